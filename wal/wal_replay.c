@@ -495,36 +495,39 @@ static void fill_to(struct wal_replay *r, uint64_t lsn, uint64_t sure)
     }
 }
 
-/* Whether a record is the next one. If it has lost its number, a segment that shows nothing in
- * between counts as lost: only repair leaves an empty one. */
-static bool follows(const struct wal_replay *r, uint64_t segment, uint64_t sequence)
+/* Whether no records are missing in front of a slot. Those at the end of a segment can vanish
+ * without a trace, and may have replaced entries: only the number of the next one tells. */
+static bool follows(const struct wal_replay *r, const struct wal_found *s)
 {
+    uint64_t segment = wal_lsn_segment(&r->layout, s->lsn);
     CHECK(segment >= r->segment_last_seen);
     CHECK(segment >= r->extent.segment_first);
-    if (sequence == 0) {
+    if (s->verdict == WAL_UNKNOWN) { /* a loss by itself; only repair leaves a segment empty */
         return segment <= r->segment_last_seen + 1;
     }
-    return r->sequence != 0 ? sequence == r->sequence + 1
-                            : r->pending || segment == r->segment_last_seen ||
-                                  segment == r->extent.segment_first;
+    bool adjacent = segment == r->segment_last_seen || segment == r->extent.segment_first;
+    if (!s->by_header) {
+        return adjacent || (r->sequence != 0 && s->sequence_first == r->sequence + 1);
+    }
+    return r->sequence != 0 ? s->record.sequence == r->sequence + 1 : r->pending || adjacent;
 }
 
-/* Before the record at 'lsn' takes effect: whether others are missing in front of it, and what was
- * filled in until then. 'sequence' 0: not known. */
-static void arrive(struct wal_replay *r, uint64_t lsn, uint64_t sequence)
+/* Before a slot takes effect: whether records are missing in front of it, and what was filled in
+ * until then. */
+static void arrive(struct wal_replay *r, const struct wal_found *s)
 {
-    CHECK(lsn != 0);
+    CHECK(s->lsn != 0);
     CHECK(r->table != NULL);
-    uint64_t segment = wal_lsn_segment(&r->layout, lsn);
+    uint64_t segment = wal_lsn_segment(&r->layout, s->lsn);
     if (segment >= r->extent.segment_last) {
         check_extent(r);
     }
-    if (!follows(r, segment, sequence) && !WAL_MUTATED(NO_SEQUENCE)) {
-        fill_to(r, lsn - 1, sure_from(r, segment)); /* what is missing may have replaced it */
-        wal_replay_lose(r, lsn);
+    if (!follows(r, s) && !WAL_MUTATED(NO_SEQUENCE)) {
+        fill_to(r, s->lsn - 1, sure_from(r, segment)); /* what is missing may have replaced it */
+        wal_replay_lose(r, s->lsn);
         r->sequence = 0;
     }
-    fill_to(r, lsn, sure_from(r, segment));
+    fill_to(r, s->lsn, sure_from(r, segment));
 }
 
 void wal_replay_slot(struct wal_replay *r, const struct wal_found *found)
@@ -534,10 +537,12 @@ void wal_replay_slot(struct wal_replay *r, const struct wal_found *found)
     CHECK(found->verdict <= WAL_UNKNOWN);
     struct wal_found s = *found;
     uint64_t segment = wal_lsn_segment(&r->layout, s.lsn);
-    bool known = s.verdict != WAL_UNKNOWN && plausible(r, &s.record);
+    if (s.verdict != WAL_UNKNOWN && !plausible(r, &s.record)) {
+        s.verdict = WAL_UNKNOWN;
+    }
     r->sequence_sure = r->pending ? r->sequence_sure : r->sequence;
-    arrive(r, s.lsn, known && s.by_header ? s.record.sequence : 0);
-    if (!known) {
+    arrive(r, &s);
+    if (s.verdict == WAL_UNKNOWN) {
         r->records_unknown++;
         wal_replay_lose(r, s.lsn);
         r->sequence = 0;
@@ -557,8 +562,6 @@ void wal_replay_slot(struct wal_replay *r, const struct wal_found *found)
     } else {
         r->sequence += r->sequence != 0;
         r->sequence_sure = 0;
-        /* The end of the segment before may have vanished, and entries that replaced others. */
-        r->marked = r->marked && segment == r->segment_last_seen;
         s.record.sequence = r->sequence;
         remember_lost(r, &s);
     }

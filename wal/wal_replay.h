@@ -12,6 +12,9 @@
  *                       └────── the log ends ────────────────────► everything above the commit
  *                               index stated before the loss is unknown
  *
+ * The first record of a segment has its number in the segment's header too. If
+ * both are lost, so may be the end of the segment before: that counts as a loss.
+ *
  * Records of a frame (wal_replace()) are set aside until their END; a record
  * outside voids them. */
 #ifndef TIDEMARK_WAL_WAL_REPLAY_H

@@ -248,6 +248,20 @@ static void visit(const struct walk *w, const struct wal_found *found)
     w->scan->visit(w->scan->context, found);
 }
 
+/* What the segment's header says of the record at 'offset'; 0: nothing. */
+static uint64_t sequence_first_at(const struct wal_scan *scan, uint64_t offset)
+{
+    CHECK(scan->segment > 0);
+    CHECK(offset >= wal_segment_records_at(scan->layout.segment_size));
+    if (offset != wal_segment_records_at(scan->layout.segment_size)) {
+        return 0;
+    }
+    struct wal_segment_header h;
+    const uint8_t *p = wal_reader_at(scan->reader, 0, WAL_SEGMENT_HEADER_SIZE);
+    bool good = wal_segment_header_decode(p, &h) == WAL_RECORD_GOOD && h.number == scan->segment;
+    return good ? h.sequence_first : 0;
+}
+
 /* A slot whose header is bad. Returns where to go on; 0: the walk is over. */
 static uint64_t step_bad_header(struct walk *w, uint64_t offset)
 {
@@ -278,6 +292,7 @@ static uint64_t step_bad_header(struct walk *w, uint64_t offset)
                                            .term = id->term,
                                            .frame = id->framed ? UINT64_MAX : 0,
                                            .lsn = found.lsn};
+        found.sequence_first = sequence_first_at(w->scan, offset);
         visit(w, &found);
         return offset + wal_record_span(id->size);
     case WAL_UNKNOWN: {

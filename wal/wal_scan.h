@@ -25,6 +25,9 @@ struct wal_found {
      * payload_crc, lsn, and frame as UINT64_MAX for "in some frame"; sequence 0. */
     struct wal_record record;
     bool by_header; /* 'record' comes from the record's own header */
+    /* Of the segment's first record, if only its identifier is left: the number that the
+     * segment's header gives it. 0: none. */
+    uint64_t sequence_first;
 };
 
 struct wal_scan {

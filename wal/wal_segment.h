@@ -20,7 +20,7 @@
  *     32  number      u64
  *     40  size        u64  of the segment
  *     48  index_first u64  of the first entry, if nothing replaces earlier ones
- *     56  sequence_first  u64  of the first record
+ *     56  sequence_first  u64  of the first record; 0: the header was lost and written anew
  *     64  zero        up to 4092
  *   4092  crc         u32  crc32c of bytes 0..4091          little-endian
  *

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What disks and file systems may do to a log, case by case: F7, F8, F9 and F11 of
+/* What disks and file systems may do to a log, case by case: F7, F8, F9, F11 and F14 of
  * docs/safety.md. */
+#include "base/check.h"
 #include "base/crc32c.h"
 #include "wal/test/wal_fixture.h"
 #include "wal/wal_record.h"
@@ -307,4 +308,99 @@ TEST(wal_faults, a_length_of_two_gigabytes_takes_no_memory)
         fake_disk_image_free(image);
         fixture_deinit(&f);
     }
+}
+
+/* --- F14: several faults around the end of a segment --- */
+
+/* Each of HURT segments is full: so many entries, and two records that replace the last two. */
+enum { HURT = 3, ENTRIES = 10, LAST = HURT * ENTRIES + 1, LARGE = 4200 };
+
+enum fault { END_ZERO, IDENTIFIERS_ZERO, FIRST_HEADER, SECOND_HEADER, SEGMENT_HEADER, FAULTS };
+
+static uint64_t true_term(uint64_t index)
+{
+    return (index + 1) / ENTRIES + 1;
+}
+
+static void write_replaced_ends(void)
+{
+    open_new();
+    for (uint64_t segment = 1; segment <= HURT; segment++) {
+        uint64_t last = segment * ENTRIES;
+        fixture_fill(&f, last - ENTRIES + 1, last, segment, LARGE);
+        fixture_fill(&f, last - 1, last, segment + 1, LARGE);
+        REQUIRE_UINT(f.extent.segment_last, segment);
+    }
+    fixture_fill(&f, LAST, LAST, HURT + 1, LARGE);
+    REQUIRE_UINT(f.extent.segment_last, HURT + 1);
+    fail_power_keeping(0);
+}
+
+static void hurt(uint64_t segment, enum fault fault)
+{
+    const char *path = fixture_segment(segment);
+    uint64_t end = fixture_offset(ENTRIES, LARGE);
+    switch (fault) {
+    case END_ZERO:
+        fake_disk_zero(f.disk, path, end, FIXTURE_SEGMENT_SIZE - end);
+        return;
+    case IDENTIFIERS_ZERO:
+        fake_disk_zero(f.disk, path, WAL_SEGMENT_HEADER_SIZE, WAL_IDENTIFIER_PAGE_SIZE);
+        return;
+    case FIRST_HEADER:
+    case SECOND_HEADER:
+        fake_disk_flip_bit(f.disk, path, fixture_offset(fault == SECOND_HEADER, LARGE), 3);
+        return;
+    case SEGMENT_HEADER:
+        fake_disk_flip_bit(f.disk, path, 0, 3);
+        return;
+    case FAULTS:
+        break;
+    }
+    PANIC("no such fault");
+}
+
+/* What the log says of an entry, if it says anything, is true. */
+static void expect_no_replaced_entry(void)
+{
+    REQUIRE_UINT(wal_index_last(f.wal), LAST);
+    for (uint64_t index = 1; index <= LAST; index++) {
+        const struct wal_hole *hole = wal_hole_at(f.wal, index);
+        REQUIRE(hole != NULL ? hole->term == 0 || hole->term == true_term(index)
+                             : fixture_reads(&f, index, true_term(index), LARGE));
+    }
+}
+
+/* An end of zeros without identifiers looks as if nothing had been written there. Only the number
+ * of the next record tells, and that may have lost its header. */
+TEST(wal_faults, no_faults_around_the_ends_of_segments_bring_back_a_replaced_entry)
+{
+    int faults_max = test_is_full() ? HURT * FAULTS : 3;
+    for (unsigned set = 0; set < 1U << HURT * FAULTS; set++) {
+        if (__builtin_popcount(set) > faults_max) {
+            continue;
+        }
+        test_context("faults %#x", set);
+        write_replaced_ends();
+        for (unsigned bit = 0; bit < HURT * FAULTS; bit++) {
+            if ((set >> bit & 1U) != 0) {
+                hurt(1 + bit / FAULTS, (enum fault)(bit % FAULTS));
+            }
+        }
+        REQUIRE_OK(fixture_open(&f));
+        expect_no_replaced_entry();
+        REQUIRE_OK(fixture_kill_and_open(&f)); /* with the segment headers that it wrote anew */
+        expect_no_replaced_entry();
+        fixture_deinit(&f);
+    }
+}
+
+TEST(wal_faults, the_first_record_of_a_segment_that_lost_its_header_puts_no_other_in_doubt)
+{
+    write_replaced_ends();
+    hurt(2, FIRST_HEADER);
+    REQUIRE_OK(fixture_open(&f));
+    EXPECT_UINT(count_holes(), 1);
+    EXPECT(wal_hole_at(f.wal, ENTRIES + 1) != NULL);
+    fixture_deinit(&f);
 }
