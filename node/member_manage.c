@@ -717,10 +717,12 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
         return;
     }
     /* At another level a cluster takes back its own, it does not grow (safety.md F1). */
-    bool may_grow = m->settings.wal_level == WAL_LEVEL_BYRL ||
-                    member_server_named(m, name, true) != NULL ||
-                    member_server_named(m, name, false) != NULL;
-    if (!may_grow) {
+    bool grows =
+        member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
+    if (grows && m->applied_index < m->led_index) {
+        return; /* the leader before may have changed the level; it asks again */
+    }
+    if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {
         refuse_join(m, peer_id, name,
                     "a cluster grows at ts.wal.wal_level = 3 alone: set it first");
         return;

@@ -289,6 +289,27 @@ TEST(member_manage, a_new_leader_does_not_judge_the_level_by_an_old_state)
     solo_close(&s);
 }
 
+/* The same for a node that asks by itself (safety.md F1). */
+TEST(member_manage, a_new_leader_does_not_grow_by_the_level_of_an_old_state)
+{
+    struct solo s;
+    open_leader(&s);
+    solo_connect(&s, FIRST, "n2");
+    expect_joins(&s, FIRST, "n2");
+    EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
+    EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "1"));
+    solo_crash(&s, false);
+    s.options.hold_apply_when_open = true;
+    solo_start(&s);
+    solo_run(&s, LONG_MS);
+    EXPECT(member_is_leader(s.member));
+    solo_connect(&s, FIRST + 1, "n3");
+    keep_asking(&s, FIRST + 1, "n3");
+    s.hold[LANE_APPLY] = false;
+    expect_refused(&s, FIRST + 1, "n3", "grows at ts.wal.wal_level = 3 alone");
+    solo_close(&s);
+}
+
 /* It gets no log, and can't know that it was added. */
 TEST(member_manage, a_spare_is_told_what_it_waits_for)
 {
