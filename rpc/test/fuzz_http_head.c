@@ -75,7 +75,7 @@ static bool read_head(struct reader *r)
     r->o.heads++;
     r->line = 0;
     byte_queue_drop(&r->in, size);
-    if (http_pairs_find(&h.headers, "content-encoding") != NULL) {
+    if (h.framing != HTTP_NO_BODY && http_pairs_find(&h.headers, "content-encoding") != NULL) {
         r->gunzip = http_gunzip_open();
     }
     http_head_deinit(&h);
