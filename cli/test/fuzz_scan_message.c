@@ -2,6 +2,7 @@
 /* Any bytes as a message of a scan: refused, or every value of it can be asked for. */
 #include "base/check.h"
 #include "cli/scan_message.h"
+#include "proto/tidemark/v1/data.pb-c.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -11,11 +12,14 @@ static size_t look_at(const struct scan_message *m, size_t column, size_t row)
         return 1;
     }
     switch (m->columns[column].type) {
-    case 3:
+    case TIDEMARK__V1__TYPE__FLOAT:
+        return scan_float(m, column, row) > 0 ? 1 : 0;
+    case TIDEMARK__V1__TYPE__DOUBLE:
         return scan_double(m, column, row) > 0 ? 1 : 0;
-    case 4:
+    case TIDEMARK__V1__TYPE__BOOL:
         return scan_bool(m, column, row) ? 1 : 0;
-    case 5: {
+    case TIDEMARK__V1__TYPE__STRING:
+    case TIDEMARK__V1__TYPE__BYTES: {
         struct bytes text = scan_string(m, column, row);
         return text.size > 0 ? text.data[text.size - 1] : 0;
     }
