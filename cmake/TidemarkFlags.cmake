@@ -39,7 +39,7 @@ endif()
 if(NOT CMAKE_C_COMPILER_LAUNCHER)
     find_program(TIDEMARK_CCACHE ccache)
     if(TIDEMARK_CCACHE)
-        set(CMAKE_C_COMPILER_LAUNCHER "${CMAKE_COMMAND};-E;env;${cache_root};${TIDEMARK_CCACHE}")
+        set(CMAKE_C_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env ${cache_root} "${TIDEMARK_CCACHE}")
     endif()
 endif()
 
