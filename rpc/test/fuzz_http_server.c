@@ -24,6 +24,7 @@ static void hang_up(struct http_fixture *f)
 {
     http_client_will_reset(f->client);
     http_client_close(f->client, &f->loop);
+    turn(f); /* while it closed, a request may have been held and its connection ended */
     for (unsigned i = 0; i < TURNS_MAX && http_fixture_stats(f).connections > 0; i++) {
         turn(f);
     }
