@@ -263,6 +263,16 @@ TEST(member_manage, a_change_that_is_done_may_be_asked_for_again)
 }
 
 /* What the one before it had set is in its log, and not in its state yet. */
+static void lead_anew_behind_level_1(struct solo *s)
+{
+    EXPECT_OK(solo_set(s, "ts.wal.wal_level", "1"));
+    solo_crash(s, false);
+    s->options.hold_apply_when_open = true;
+    solo_start(s);
+    solo_run(s, LONG_MS);
+    EXPECT(member_is_leader(s->member));
+}
+
 TEST(member_manage, a_new_leader_does_not_judge_the_level_by_an_old_state)
 {
     struct solo s;
@@ -270,12 +280,7 @@ TEST(member_manage, a_new_leader_does_not_judge_the_level_by_an_old_state)
     open_leader(&s);
     solo_connect(&s, FIRST, "n2");
     expect_joins(&s, FIRST, "n2");
-    EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "1"));
-    solo_crash(&s, false);
-    s.options.hold_apply_when_open = true;
-    solo_start(&s);
-    solo_run(&s, LONG_MS);
-    EXPECT(member_is_leader(s.member));
+    lead_anew_behind_level_1(&s);
     solo_ask_set(&s, "ts.wal.wal_level", "3", &ask);
     solo_run(&s, ASK_MS);
     EXPECT(ask.answered);
@@ -297,12 +302,7 @@ TEST(member_manage, a_new_leader_does_not_grow_by_the_level_of_an_old_state)
     solo_connect(&s, FIRST, "n2");
     expect_joins(&s, FIRST, "n2");
     EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
-    EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "1"));
-    solo_crash(&s, false);
-    s.options.hold_apply_when_open = true;
-    solo_start(&s);
-    solo_run(&s, LONG_MS);
-    EXPECT(member_is_leader(s.member));
+    lead_anew_behind_level_1(&s);
     solo_connect(&s, FIRST + 1, "n3");
     keep_asking(&s, FIRST + 1, "n3");
     s.hold[LANE_APPLY] = false;
