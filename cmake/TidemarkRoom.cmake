@@ -5,9 +5,10 @@
 #
 # tidemark_room(NAME room [DEPS rooms...] [LIBS libraries...] [TEST_DEPS rooms...])
 #
-#   <room>/*.c             library tidemark_<room>; main*.c and *_main.c are left
-#                          out. Linked with the libraries of DEPS, and with LIBS
-#                          (imported targets or names) for what it needs outside.
+#   <room>/**/*.c          library tidemark_<room>, from all subfolders except test/
+#                          and scenarios/; main*.c and *_main.c are left out. Linked
+#                          with the libraries of DEPS, and with LIBS (imported
+#                          targets or names) for what it needs outside.
 #   <room>/test/test_X.c   executable test_X with the room, testkit and TEST_DEPS;
 #                          ctest unit.<room>.X
 #   <room>/test/fuzz_X.c   executable fuzz_X around LLVMFuzzerTestOneInput(). In the
@@ -48,8 +49,10 @@ function(tidemark_room)
     if(room_UNPARSED_ARGUMENTS)
         message(FATAL_ERROR "tidemark_room: unknown '${room_UNPARSED_ARGUMENTS}'")
     endif()
-    file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.c")
-    list(FILTER sources EXCLUDE REGEX "/(main[^/]*|[^/]*_main)\\.c$")
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}"
+        "${CMAKE_CURRENT_SOURCE_DIR}/*.c")
+    list(FILTER sources EXCLUDE REGEX "^(test|scenarios)/")
+    list(FILTER sources EXCLUDE REGEX "(^|/)(main[^/]*|[^/]*_main)\\.c$")
 
     set(libraries ${room_LIBS})
     foreach(dep ${room_DEPS})

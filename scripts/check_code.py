@@ -138,12 +138,12 @@ def check_lengths(tree, file):
 
 
 def check_room(tree, room):
-    sources = [f for f in tree.files if f.room == room and f.suffix == ".c" and len(f.parts) == 2]
+    sources = [f for f in tree.files if f.room == room and f.suffix == ".c" and not f.is_test]
     if not sources:
         return
     for file in sources:
         test = f"{room}/test/test_{file.stem}.c"
-        if f"{room}/{file.stem}.h" in tree.by_path and test not in tree.by_path:
+        if file.path[:-1] + "h" in tree.by_path and test not in tree.by_path:
             tree.report(file.path, 1, "untested", f"a module without {test}")
     readme = tree.by_path.get(f"{room}/README.md")
     if readme is None:
