@@ -2,7 +2,7 @@
 /* tidemarkd-faulty: the node on a disk that keeps unsynced writes in memory, so
  * that kill -9 loses them as a power failure would. For tests alone. */
 #include "io/io_posix.h"
-#include "node/host_program.h"
+#include "node/host/host_program.h"
 #include "testkit/lossy_io.h"
 
 extern char **environ;

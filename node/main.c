@@ -2,7 +2,7 @@
 /* tidemarkd: one node. */
 #include "base/mem.h"
 #include "io/io_posix.h"
-#include "node/host_program.h"
+#include "node/host/host_program.h"
 
 extern char **environ;
 

@@ -187,7 +187,7 @@ bool check_is_converged(struct world *w)
         }
         struct member_status s = member_status(n->member);
         index = i == 0 ? s.applied_index : index;
-        bool led = s.replica.leader != 0 || s.state == MEMBER_LOCAL;
+        bool led = s.replica.leader != 0 || s.state == MEMBER_STANDALONE;
         if (!led || s.replica.commit_index != s.applied_index || s.applied_index != index) {
             return false;
         }
@@ -225,7 +225,7 @@ static void check_copies(struct node *n)
     struct wal *local = storage_wal(n->storage, STORAGE_LOCAL);
     struct member_status s = member_status(n->member);
     bool copies = s.wal_level == WAL_LEVEL_SYNC || s.wal_level == WAL_LEVEL_FLUSH;
-    if (local == NULL || copies || s.state == MEMBER_LOCAL) {
+    if (local == NULL || copies || s.state == MEMBER_STANDALONE) {
         return;
     }
     uint64_t changed_index = level_changed_index(n);

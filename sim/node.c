@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
-#include "node/member_weaken.h"
+#include "node/member/member_weaken.h"
 #include "sim/world.h"
 
 #define HELLO_US (2 * WORLD_SECOND)
@@ -552,7 +552,7 @@ bool node_is_serving(const struct node *n)
 {
     return n->up && !n->stopped && !n->paused && n->member != NULL &&
            (member_state(n->member) == MEMBER_RUNNING ||
-            (member_state(n->member) == MEMBER_LOCAL && member_status(n->member).healthy));
+            (member_state(n->member) == MEMBER_STANDALONE && member_status(n->member).healthy));
 }
 
 /* --- turns --- */

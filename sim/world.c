@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/member_weaken.h"
+#include "node/member/member_weaken.h"
 
 enum {
     FAULT_SECONDS = 30, /* at least; longer until the seed has done enough */

@@ -23,9 +23,9 @@
 
 #include "base/log.h"
 #include "base/random.h"
-#include "node/hard_state.h"
-#include "node/member.h"
-#include "node/storage.h"
+#include "node/disk/hard_state.h"
+#include "node/disk/storage.h"
+#include "node/member/member.h"
 #include "testkit/fake_disk.h"
 #include "testkit/fake_net.h"
 
@@ -110,7 +110,7 @@ struct node {
 struct client;
 
 /* Rules that the simulated machines and clients break, beside those of
- * node/member_weaken.h that the members break. */
+ * node/member/member_weaken.h that the members break. */
 enum world_weaken {
     WORLD_WEAKEN_CHANGES = 1U << 26,   /* G2: a large write is sent in two pieces */
     WORLD_WEAKEN_ROLLBACKS = 1U << 27, /* B2: nothing tells a directory from its image */

@@ -12,7 +12,7 @@
 #include "tsdb/merge_plan.h"
 #include "tsdb/part_build.h"
 
-/* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member_merge.c). */
+/* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member/checkpoint/member_compaction.c). */
 enum { PARTS_BESIDE_MAX = 256 };
 
 /* --- which parts there are --- */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How far the logs of a data directory must reach, read from outside.
  *
- *   DIR/hard-state.*   has the extent of the Raft log    (node/hard_state.h)
- *   DIR/control.*      has the extent of the local WAL   (node/control.h)
+ *   DIR/hard-state.*   has the extent of the Raft log    (node/disk/hard_state.h)
+ *   DIR/control.*      has the extent of the local WAL   (node/disk/control.h)
  *
  * Both are the node's, which draws their bytes; here they are read up to the extent.
  * unit.node.storage holds this reader against what a node writes. Nothing is written. */

@@ -2,7 +2,7 @@
 /* Any bytes as a control file: refused, or something that encodes to the same bytes,
  * or, of an older format, to bytes that mean the same. */
 #include "base/check.h"
-#include "node/control.h"
+#include "node/disk/control.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

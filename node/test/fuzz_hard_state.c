@@ -2,7 +2,7 @@
 /* Any bytes as hard state: refused, or something that encodes to the same bytes. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/hard_state.h"
+#include "node/disk/hard_state.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a statement: a name that is found lies inside them. */
 #include "base/check.h"
-#include "node/influx_query.h"
+#include "node/service/influx_query.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_posix.h"
-#include "node/host.h"
+#include "node/host/host.h"
 #include "proto/grpc/health/v1/health.pb-c.h"
 
 enum { CALL_TIMEOUT_MS = 20000, PATH_SIZE = 128, ARGUMENTS = 8 };

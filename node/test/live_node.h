@@ -14,7 +14,7 @@
 #include <protobuf-c/protobuf-c.h>
 #include <pthread.h>
 
-#include "node/config.h"
+#include "node/config/config.h"
 #include "rpc/grpc_blocking.h"
 
 struct live_node {

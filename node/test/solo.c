@@ -165,7 +165,8 @@ bool solo_try_start(struct solo *s, struct err *e)
 static bool run_lane(struct solo *s, enum lane lane)
 {
     enum member_state state = member_state(s->member);
-    if (s->options.hold_apply_when_open && (state == MEMBER_LOCAL || state == MEMBER_RUNNING)) {
+    if (s->options.hold_apply_when_open &&
+        (state == MEMBER_STANDALONE || state == MEMBER_RUNNING)) {
         s->options.hold_apply_when_open = false;
         s->hold[LANE_APPLY] = true;
     }

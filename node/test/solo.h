@@ -4,8 +4,8 @@
 #ifndef TIDEMARK_NODE_TEST_SOLO_H
 #define TIDEMARK_NODE_TEST_SOLO_H
 
-#include "node/member.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
+#include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "testkit/fake_disk.h"
 
@@ -18,7 +18,7 @@ struct solo_options {
     uint64_t segment_size;     /* of the logs; 0: 64 KiB, too small for a large change */
     size_t cache_size;         /* of applied entries in memory; 0: as in production */
     size_t checkpoint_step;    /* bytes of a checkpoint written at a time; 0: as in production */
-    unsigned weaken;           /* node/member_weaken.h */
+    unsigned weaken;           /* node/member/member_weaken.h */
     bool hold_apply_when_open; /* once the state is open, the apply lane stands still */
 };
 

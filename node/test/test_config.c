@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/config.h"
+#include "node/config/config.h"
 
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "node/config_option.h"
+#include "node/config/config_option.h"
 #include "testkit/fake_disk.h"
 #include "testkit/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/config_option.h"
+#include "node/config/config_option.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/hard_state.h"
+#include "node/disk/hard_state.h"
 
 #include "base/mem.h"
 #include "io/io_posix.h"
@@ -72,7 +72,7 @@ static struct hard_state *example(void)
     s->raft_extent = (struct wal_extent){1, 2, 300, 4, 500, 600, 70, 3};
     REQUIRE_OK(hard_state_set_blob(&s->committed, 40, bytes_str("three voters"), &e));
     REQUIRE_OK(hard_state_set_blob(&s->pending, 41, bytes_str("four"), &e));
-    REQUIRE_OK(hard_state_set_blob(&s->founding, 1, bytes_str("record"), &e));
+    REQUIRE_OK(hard_state_set_blob(&s->bootstrap, 1, bytes_str("record"), &e));
     s->cluster_formed = true;
     struct hard_state_seen seen = {0xe1, 5, 0x55, 2, false};
     REQUIRE_OK(hard_state_see(s, &seen, NULL, 0, &e));
@@ -154,7 +154,7 @@ TEST(hard_state, the_largest_state_can_be_written)
     struct bytes most = bytes_of(blob, HARD_STATE_BLOB_SIZE_MAX);
     EXPECT_OK(hard_state_set_blob(&f->next.committed, 1, most, &f->err));
     EXPECT_OK(hard_state_set_blob(&f->next.pending, 2, most, &f->err));
-    EXPECT_OK(hard_state_set_blob(&f->next.founding, 1, most, &f->err));
+    EXPECT_OK(hard_state_set_blob(&f->next.bootstrap, 1, most, &f->err));
     memset(f->next.name, 'n', LIMIT_NAME_SIZE_MAX);
     for (uint64_t i = 1; i < 2 * HARD_STATE_STARTS_MAX; i++) {
         hard_state_add_start(&f->next, i);

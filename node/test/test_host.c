@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/host.h"
+#include "node/host/host.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -11,7 +11,7 @@
 
 #include "base/random.h"
 #include "io/io_posix.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
 #include "node/test/live_service.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "testkit/http_ask.h"

@@ -7,8 +7,8 @@
 #include <uv.h>
 
 #include "io/io_posix.h"
-#include "node/member_internal.h"
-#include "node/service.h"
+#include "node/member/member_internal.h"
+#include "node/service/service.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "rpc/grpc_client.h"

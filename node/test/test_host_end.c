@@ -17,7 +17,7 @@
 #include <uv.h>
 
 #include "io/io_posix.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
 #include "node/test/live_service.h"
 #include "rpc/peer_net.h"
 #include "testkit/test.h"

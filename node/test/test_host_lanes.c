@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/host_lanes.h"
+#include "node/host/host_lanes.h"
 
 #include <uv.h>
 
 #include "base/check.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
 #include "testkit/fake_disk.h"
 #include "testkit/test.h"
 

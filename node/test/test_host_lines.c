@@ -6,7 +6,7 @@
 #include <uv.h>
 
 #include "io/io_posix.h"
-#include "node/service.h"
+#include "node/service/service.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/http_ask.h"

@@ -4,8 +4,8 @@
 #include <uv.h>
 
 #include "io/io_posix.h"
-#include "node/service.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
+#include "node/service/service.h"
 #include "node/test/live_service.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "testkit/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/host_program.h"
+#include "node/host/host_program.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 #include <uv.h>
 
 #include "base/mem.h"
-#include "node/member_internal.h"
-#include "node/service_internal.h"
+#include "node/member/member_internal.h"
+#include "node/service/service_internal.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "rpc/grpc_client.h"

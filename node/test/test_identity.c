@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/identity.h"
+#include "node/cluster/identity.h"
 
 #include <stdio.h>
 
@@ -246,17 +246,17 @@ TEST(identity, another_cluster_is_refused)
 }
 
 /* Nothing is stored either: an empty directory makes no promises yet. */
-TEST(identity, without_a_cluster_only_founding_counts)
+TEST(identity, without_a_cluster_only_bootstrap_counts)
 {
     struct fixture *f = fixture_open();
     see(f, 9, 0x999);
     f->hello.cluster_id = 0;
-    EXPECT_INT(judge(f), IDENTITY_FOUNDING);
+    EXPECT_INT(judge(f), IDENTITY_BOOTSTRAP);
     f->hello.cluster_id = CLUSTER;
     f->state.cluster_id = 0;
-    EXPECT_INT(judge(f), IDENTITY_FOUNDING);
+    EXPECT_INT(judge(f), IDENTITY_BOOTSTRAP);
     f->hello.cluster_id = 0;
-    EXPECT_INT(judge(f), IDENTITY_FOUNDING);
+    EXPECT_INT(judge(f), IDENTITY_BOOTSTRAP);
     fixture_close(f);
 }
 

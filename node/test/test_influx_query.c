@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/influx_query.h"
+#include "node/service/influx_query.h"
 
 #include "testkit/test.h"
 

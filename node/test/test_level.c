@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/level.h"
+#include "node/cluster/level.h"
 
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/log_map.h"
+#include "node/disk/log_map.h"
 
 #include <string.h>
 

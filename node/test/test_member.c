@@ -4,8 +4,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/member_internal.h"
-#include "node/member_weaken.h"
+#include "node/member/member_internal.h"
+#include "node/member/member_weaken.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"
@@ -602,7 +602,7 @@ TEST(member, a_disk_that_works_through_a_long_queue_is_not_taken_for_one_that_ha
         }
         storage_sync(s.storage);
     }
-    EXPECT(member_state(s.member) == MEMBER_LOCAL);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
     EXPECT(!asks[0].answered);
     while ((job = job_queue_pop(&worked)) != NULL) {
         job->done(job);
@@ -623,7 +623,7 @@ TEST(member, a_process_that_was_stopped_does_not_blame_its_disk)
     EXPECT_ERR(solo_write(&s, 500), ERR_DEADLINE);
     s.now_ms += 60000;
     solo_run(&s, 0);
-    EXPECT(member_state(s.member) == MEMBER_LOCAL);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
     s.hold[LANE_LOG] = false;
     EXPECT_OK(solo_write(&s, 501));
     solo_close(&s);

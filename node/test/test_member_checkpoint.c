@@ -619,7 +619,7 @@ TEST(member_checkpoint, a_slow_disk_that_works_is_not_taken_for_one_that_hangs)
         run_slowly(&s, SLOW_SYNC_MS);
     }
     EXPECT_UINT(wal_stats(w).segments, 4);
-    EXPECT(member_state(s.member) == MEMBER_LOCAL);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
     EXPECT(asks[WRITES - 1].answered);
     struct wait wait = {.request = {.done = on_done}};
     member_checkpoint(s.member, &wait.request);
@@ -627,7 +627,7 @@ TEST(member_checkpoint, a_slow_disk_that_works_is_not_taken_for_one_that_hangs)
     EXPECT(wait.done);
     EXPECT_OK(wait.code);
     EXPECT_UINT(wal_stats(w).segments, 1);
-    EXPECT(member_state(s.member) == MEMBER_LOCAL);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
     solo_close(&s);
 }
 

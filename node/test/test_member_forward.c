@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests that one node hands to another: there may be no room for them on the way, and they
  * may be none that a node hands over. */
-#include "node/member_internal.h"
+#include "node/member/member_internal.h"
 #include "node/test/solo.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "proto/tidemark/peer/v1/raft.pb-c.h"

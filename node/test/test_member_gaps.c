@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "node/salvage.h"
+#include "node/disk/salvage.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/member_weaken.h"
+#include "node/member/member_weaken.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
 
@@ -41,7 +41,7 @@ static void expect_level(struct solo *s, unsigned level)
     struct member_status status = member_status(s->member);
     EXPECT_UINT(status.wal_level, level);
     EXPECT_STR(tsdb_setting(member_tsdb(s->member), setting), text_of(level));
-    EXPECT(status.state == (level == WAL_LEVEL_BYRL ? MEMBER_RUNNING : MEMBER_LOCAL));
+    EXPECT(status.state == (level == WAL_LEVEL_BYRL ? MEMBER_RUNNING : MEMBER_STANDALONE));
     const struct control *c = storage_control(s->storage);
     EXPECT(control_log(c) == (level == WAL_LEVEL_BYRL ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL));
     EXPECT(c->wal_level == (enum wal_level)level);

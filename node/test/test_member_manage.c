@@ -3,7 +3,7 @@
  * there. Voters that are replaced are played in sim/. */
 #include <stdio.h>
 
-#include "node/member_internal.h"
+#include "node/member/member_internal.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/member.h"
+#include "node/member/member.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
 

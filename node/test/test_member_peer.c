@@ -2,7 +2,7 @@
 /* What a node keeps of the others that it has links to. */
 #include <stdio.h>
 
-#include "node/member_internal.h"
+#include "node/member/member_internal.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
@@ -274,7 +274,7 @@ TEST(member_peer, a_full_follower_still_takes_what_is_on_its_way)
     struct storage_room *found = &s.member->room.found;
     found->taken = found->unit;
     s.member->room.appended = 0;
-    struct replica_room room = member_room_for_appends(s.member);
+    struct replica_room room = member_disk_space_for_appends(s.member);
     EXPECT(room.all > found->unit / 4 * 3);
     EXPECT(room.reserved > 0);
     solo_close(&s);

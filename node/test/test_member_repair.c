@@ -3,7 +3,7 @@
  * is tested in raft/test, whole clusters in sim/. */
 #include "base/err.h"
 #include "base/mem.h"
-#include "node/member_weaken.h"
+#include "node/member/member_weaken.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "raft/repair_wire.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "node/member_internal.h"
+#include "node/member/member_internal.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "raft/repair_wire.h"

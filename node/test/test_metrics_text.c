@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/metrics_text.h"
+#include "node/service/metrics_text.h"
 
 #include "testkit/exposition.h"
 #include "testkit/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/readiness.h"
+#include "node/service/readiness.h"
 
 #include "testkit/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/recovery.h"
+#include "node/disk/recovery.h"
 
 #include "testkit/test.h"
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a damaged directory still holds, as another cluster; with real processes in
  * cluster-tests. */
-#include "node/salvage.h"
+#include "node/disk/salvage.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
 #include "node/test/solo.h"
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every method of Data, once right and once wrong, over real sockets; calls that end
  * early; health and reflection. */
-#include "node/service.h"
+#include "node/service/service.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every method of Admin, once right and once wrong, over real sockets. */
-#include "node/service.h"
+#include "node/service/service.h"
 
 #include <stdio.h>
 #include <string.h>

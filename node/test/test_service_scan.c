@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Data.Scan with aggregates and conditions, over real sockets: its messages are all made
  * on the pool, none by the job that opens the scan. */
-#include "node/service.h"
+#include "node/service/service.h"
 #include "node/test/live_node.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"

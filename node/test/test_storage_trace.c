@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "node/storage.h"
+#include "node/disk/storage.h"
 #include "testkit/fake_disk.h"
 #include "testkit/test.h"
 

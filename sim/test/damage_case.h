@@ -18,7 +18,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "node/log_map.h"
+#include "node/disk/log_map.h"
 #include "raft/test/repair_oracle.h"
 #include "sim/damage.h"
 #include "testkit/test.h"

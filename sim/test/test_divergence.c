@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/member_weaken.h"
+#include "node/member/member_weaken.h"
 #include "proto/wire.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"

@@ -58,7 +58,7 @@ TEST(wal_directory, a_new_log_survives_a_power_failure_at_once)
     fixture_deinit(&f);
 }
 
-TEST(wal_directory, founding_may_be_interrupted_anywhere)
+TEST(wal_directory, bootstrap_may_be_interrupted_anywhere)
 {
     for (uint64_t stop = 0;; stop++) {
         fixture_init(&f, WAL_RAFT);

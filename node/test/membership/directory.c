@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "node/founding_wire.h"
+#include "node/cluster/bootstrap_wire.h"
 #include "node/test/membership/world.h"
 
 enum { STEP_MS = 100 };
@@ -13,14 +13,14 @@ enum { STEP_MS = 100 };
 
 void directory_free(struct directory *d)
 {
-    founding_close(d->founding);
+    bootstrap_close(d->bootstrap);
     mem_free(d);
 }
 
 void directory_init(struct directory *d, size_t name)
 {
     unsigned epoch = d->epoch;
-    founding_close(d->founding);
+    bootstrap_close(d->bootstrap);
     memset(d, 0, sizeof *d);
     d->name = name;
     d->epoch = epoch + 1;
@@ -47,32 +47,32 @@ static void address_of(size_t name, char *dst, size_t dst_size)
 }
 
 /* All three; the founder that is content with one answer has two in its list. */
-static struct founding_peers peers_of(const struct world *w, const struct directory *d)
+static struct bootstrap_peers peers_of(const struct world *w, const struct directory *d)
 {
     bool short_list = w->mutation == MUTATION_NOT_ALL_ASKED && d->name == 0;
-    struct founding_peers peers = {.count = short_list ? 2 : NAMES};
+    struct bootstrap_peers peers = {.count = short_list ? 2 : NAMES};
     for (size_t i = 0; i < peers.count; i++) {
         address_of(i, peers.items[i], sizeof peers.items[i]);
     }
     return peers;
 }
 
-static void open_founding(struct world *w, struct directory *d)
+static void open_bootstrap(struct world *w, struct directory *d)
 {
-    struct founding_peers peers = peers_of(w, d);
-    struct founding_options options = {
+    struct bootstrap_peers peers = peers_of(w, d);
+    struct bootstrap_options options = {
         .self = {.directory_id = d->hard.directory_id},
         .peers = &peers,
         .cluster_id = d->hard.cluster_id,
         .holds_entries = d->count > 0,
-        .record = hard_state_blob_bytes(&d->hard.founding),
+        .record = hard_state_blob_bytes(&d->hard.bootstrap),
     };
     struct err e = {0};
     memcpy(options.self.name, d->hard.name, sizeof options.self.name);
     address_of(d->name, options.self.peer_address, sizeof options.self.peer_address);
-    founding_close(d->founding);
-    d->founding = NULL;
-    if (founding_open(&options, &d->founding, &e) != ERR_OK) {
+    bootstrap_close(d->bootstrap);
+    d->bootstrap = NULL;
+    if (bootstrap_open(&options, &d->bootstrap, &e) != ERR_OK) {
         wrong(w, "founding: %.100s", e.text);
     }
 }
@@ -124,7 +124,7 @@ void directory_start(struct world *w, struct directory *d)
     }
     hard_state_add_start(&d->hard, world_fresh(w));
     w->counts->starts++;
-    open_founding(w, d);
+    open_bootstrap(w, d);
     if (d->hard.cluster_id != 0) {
         close_gate(w, d);
     }
@@ -137,8 +137,8 @@ void directory_crash(struct world *w, struct directory *d)
 {
     d->up = false;
     d->role = FOLLOWER;
-    founding_close(d->founding);
-    d->founding = NULL;
+    bootstrap_close(d->bootstrap);
+    d->bootstrap = NULL;
     trace(w, "disk %zu crashes", disk_of(w, d));
 }
 
@@ -158,13 +158,13 @@ void directory_rejoin(struct world *w, struct directory *d)
     draw_id(w, d);
     if (!w->ended) {
         hard_state_add_start(&d->hard, world_fresh(w));
-        open_founding(w, d);
+        open_bootstrap(w, d);
     }
 }
 
 /* --- founding --- */
 
-static uint32_t voters_of(const struct founding_record *r)
+static uint32_t voters_of(const struct bootstrap_record *r)
 {
     uint32_t voters = 0;
     for (size_t i = 0; i < r->count; i++) {
@@ -174,19 +174,19 @@ static uint32_t voters_of(const struct founding_record *r)
 }
 
 /* Founded or adopted: durable at once, with entry 1. */
-static void settle(struct world *w, struct directory *d, const struct founding_record *decided)
+static void settle(struct world *w, struct directory *d, const struct bootstrap_record *decided)
 {
-    struct founding_record r = *decided;
+    struct bootstrap_record r = *decided;
     uint8_t configuration[4];
     struct buf bytes = {0};
     struct err e = {0};
     bytes_put_u32(configuration, voters_of(&r));
     r.configuration = bytes_of(configuration, sizeof configuration);
     CHECK(decided->configuration.size == 0 || bytes_equal(decided->configuration, r.configuration));
-    founding_record_encode(&r, &bytes);
+    bootstrap_record_encode(&r, &bytes);
     d->hard.cluster_id = r.cluster_id;
     d->hard.term = 1;
-    if (hard_state_set_blob(&d->hard.founding, 1, buf_bytes(&bytes), &e) != ERR_OK) {
+    if (hard_state_set_blob(&d->hard.bootstrap, 1, buf_bytes(&bytes), &e) != ERR_OK) {
         wrong(w, "founding record: %.100s", e.text);
     }
     uint32_t voters = voters_of(&r);
@@ -195,66 +195,66 @@ static void settle(struct world *w, struct directory *d, const struct founding_r
                                .value = voters * UINT64_C(65599),
                                .members = {voters, 0}};
     d->count = 1;
-    founding_settle(d->founding, r.cluster_id, buf_bytes(&bytes));
+    bootstrap_settle(d->bootstrap, r.cluster_id, buf_bytes(&bytes));
     buf_deinit(&bytes);
 }
 
-static void ask(struct world *w, struct directory *d, const struct founding_action *action)
+static void ask(struct world *w, struct directory *d, const struct bootstrap_action *action)
 {
     size_t name = (size_t)(action->address[1] - '1');
-    struct founding_question q = *action->question;
+    struct bootstrap_question q = *action->question;
     q.peers.count = NAMES; /* also of a founder that is mutated */
     address_of(NAMES - 1, q.peers.items[NAMES - 1], sizeof q.peers.items[0]);
     d->asked[name] = q.question;
     struct message *m = message_new(w, d, MESSAGE_QUESTION);
-    founding_question_encode(&q, &m->body);
+    bootstrap_question_encode(&q, &m->body);
     message_send(w, m, (size_t)(d->links[name] >> 32) - 1);
 }
 
-static void run_actions(struct world *w, struct directory *d, const struct founding_actions *list,
+static void run_actions(struct world *w, struct directory *d, const struct bootstrap_actions *list,
                         size_t from)
 {
     for (size_t i = 0; i < list->count; i++) {
-        const struct founding_action *a = &list->items[i];
+        const struct bootstrap_action *a = &list->items[i];
         struct message *m = NULL;
         switch (a->type) {
-        case FOUNDING_ASK:
+        case BOOTSTRAP_ASK:
             ask(w, d, a);
             break;
-        case FOUNDING_REPLY:
+        case BOOTSTRAP_REPLY:
             m = message_new(w, d, MESSAGE_ANSWER);
-            founding_answer_encode(a->answer, &m->body);
+            bootstrap_answer_encode(a->answer, &m->body);
             message_send(w, m, from);
             break;
-        case FOUNDING_FOUND:
+        case BOOTSTRAP_FOUND:
             oracle_founded(w, a->record->cluster_id);
             w->counts->founded++;
             settle(w, d, a->record);
             trace(w, "disk %zu founds a cluster", disk_of(w, d));
             break;
-        case FOUNDING_ADOPT:
+        case BOOTSTRAP_ADOPT:
             w->counts->adopted++;
             settle(w, d, a->record);
             trace(w, "disk %zu adopts the cluster", disk_of(w, d));
             break;
-        case FOUNDING_JOIN:
+        case BOOTSTRAP_JOIN:
             w->counts->joined++;
             d->hard.cluster_id = a->record->cluster_id;
-            founding_settle(d->founding, d->hard.cluster_id, bytes_of(NULL, 0));
+            bootstrap_settle(d->bootstrap, d->hard.cluster_id, bytes_of(NULL, 0));
             trace(w, "disk %zu joins the cluster", disk_of(w, d));
             break;
-        case FOUNDING_WAIT:
+        case BOOTSTRAP_WAIT:
             break;
         }
     }
 }
 
-static void step(struct world *w, struct directory *d, struct founding_event event, size_t from)
+static void step(struct world *w, struct directory *d, struct bootstrap_event event, size_t from)
 {
-    struct founding_actions actions;
+    struct bootstrap_actions actions;
     event.now_ms = (uint64_t)w->now * STEP_MS;
     event.random = world_fresh(w);
-    founding_step(d->founding, &event, &actions);
+    bootstrap_step(d->bootstrap, &event, &actions);
     run_actions(w, d, &actions, from);
 }
 
@@ -272,43 +272,44 @@ static void tick_link(struct world *w, struct directory *d, size_t name)
         return;
     }
     if (d->links[name] != 0) {
-        step(w, d, (struct founding_event){.type = FOUNDING_PEER_DOWN, .address = address}, DISKS);
+        step(w, d, (struct bootstrap_event){.type = BOOTSTRAP_PEER_DOWN, .address = address},
+             DISKS);
     }
     d->links[name] = link;
     if (link != 0) {
-        step(w, d, (struct founding_event){.type = FOUNDING_PEER_UP, .address = address}, DISKS);
+        step(w, d, (struct bootstrap_event){.type = BOOTSTRAP_PEER_UP, .address = address}, DISKS);
     }
 }
 
-void directory_tick_founding(struct world *w, struct directory *d)
+void directory_tick_bootstrap(struct world *w, struct directory *d)
 {
     for (size_t name = 0; name < NAMES; name++) {
         if (name != d->name) {
             tick_link(w, d, name);
         }
     }
-    step(w, d, (struct founding_event){.type = FOUNDING_TICK}, DISKS);
+    step(w, d, (struct bootstrap_event){.type = BOOTSTRAP_TICK}, DISKS);
 }
 
 static void deliver_question(struct world *w, struct directory *d, const struct message *m)
 {
-    struct founding_question q;
+    struct bootstrap_question q;
     struct err e = {0};
-    if (founding_question_decode(buf_bytes(&m->body), &q, &e) != ERR_OK) {
+    if (bootstrap_question_decode(buf_bytes(&m->body), &q, &e) != ERR_OK) {
         wrong(w, "%.100s", e.text);
         return;
     }
     if (w->mutation == MUTATION_NOT_ALL_ASKED && d->name == 0) {
         q.peers = peers_of(w, d);
     }
-    step(w, d, (struct founding_event){.type = FOUNDING_QUESTION, .question = &q}, m->from);
+    step(w, d, (struct bootstrap_event){.type = BOOTSTRAP_QUESTION, .question = &q}, m->from);
 }
 
 static void deliver_answer(struct world *w, struct directory *d, const struct message *m)
 {
-    struct founding_answer a;
+    struct bootstrap_answer a;
     struct err e = {0};
-    if (founding_answer_decode(buf_bytes(&m->body), &a, &e) != ERR_OK) {
+    if (bootstrap_answer_decode(buf_bytes(&m->body), &a, &e) != ERR_OK) {
         wrong(w, "%.100s", e.text);
         return;
     }
@@ -316,7 +317,7 @@ static void deliver_answer(struct world *w, struct directory *d, const struct me
         a.question = d->asked[a.answerer.peer_address[1] - '1'];
     }
     if (a.question != 0) {
-        step(w, d, (struct founding_event){.type = FOUNDING_ANSWER, .answer = &a}, m->from);
+        step(w, d, (struct bootstrap_event){.type = BOOTSTRAP_ANSWER, .answer = &a}, m->from);
     }
 }
 
@@ -504,7 +505,7 @@ void directory_deliver(struct world *w, struct directory *d, struct message *m)
     case IDENTITY_ACCEPT:
         hear(w, d, m);
         break;
-    case IDENTITY_FOUNDING:
+    case IDENTITY_BOOTSTRAP:
         if (m->kind == MESSAGE_QUESTION) {
             deliver_question(w, d, m);
         } else if (m->kind == MESSAGE_ANSWER) {

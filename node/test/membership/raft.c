@@ -308,8 +308,8 @@ static void take_append(struct world *w, struct directory *d, const struct messa
     if (!w->ended && w->wrong[0] == '\0') {
         raft_commit(w, d, m->commit < last ? m->commit : last);
     }
-    if (d->count > 0 && d->hard.cluster_id != 0 && founding_is_settled(d->founding)) {
-        founding_set_holds_entries(d->founding);
+    if (d->count > 0 && d->hard.cluster_id != 0 && bootstrap_is_settled(d->bootstrap)) {
+        bootstrap_set_holds_entries(d->bootstrap);
     }
     reply(w, d, m, true, last);
 }

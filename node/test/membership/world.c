@@ -292,7 +292,7 @@ static void tick(struct world *w, struct directory *d)
         return;
     }
     if (d->hard.cluster_id == 0) {
-        directory_tick_founding(w, d);
+        directory_tick_bootstrap(w, d);
     } else if (d->gated) {
         directory_tick_gate(w, d);
     } else if (d->role == LEADER) {
@@ -372,7 +372,7 @@ static void wipe(struct world *w, size_t disk)
 static struct directory *image_of(const struct directory *d)
 {
     struct directory *image = mem_dup(d, sizeof *d);
-    image->founding = NULL;
+    image->bootstrap = NULL;
     image->up = false;
     image->role = FOLLOWER;
     return image;
@@ -409,7 +409,7 @@ static void put_back(struct world *w, size_t disk)
         return;
     }
     unsigned epoch = d->epoch;
-    founding_close(d->founding);
+    bootstrap_close(d->bootstrap);
     *d = *image;
     d->epoch = epoch + 1;
     d->fault = true;
@@ -439,7 +439,7 @@ static void copy(struct world *w, size_t disk)
     }
     struct directory *image = image_of(d);
     directory_imaged(w, d);
-    founding_close(other->founding);
+    bootstrap_close(other->bootstrap);
     *other = *image;
     mem_free(image);
     other->fault = true;

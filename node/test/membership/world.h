@@ -19,9 +19,9 @@
 #define TIDEMARK_NODE_TEST_MEMBERSHIP_WORLD_H
 
 #include "base/random.h"
-#include "node/founding.h"
-#include "node/hard_state.h"
-#include "node/identity.h"
+#include "node/cluster/bootstrap.h"
+#include "node/cluster/identity.h"
+#include "node/disk/hard_state.h"
 
 enum {
     DISKS = 6,
@@ -90,7 +90,7 @@ struct directory {
     size_t match[IDS], next[IDS];
     int64_t heard[IDS];
     uint64_t want[NAMES]; /* newcomer under a name */
-    struct founding *founding;
+    struct bootstrap *bootstrap;
     uint64_t links[NAMES]; /* who is reached under a name; changes with each start */
     uint64_t asked[NAMES]; /* number of the question open to a name */
 };
@@ -202,7 +202,7 @@ void directory_crash(struct world *w, struct directory *d);
 void directory_imaged(struct world *w, struct directory *d);
 /* Gives up its id: refused or removed. */
 void directory_rejoin(struct world *w, struct directory *d);
-void directory_tick_founding(struct world *w, struct directory *d);
+void directory_tick_bootstrap(struct world *w, struct directory *d);
 void directory_tick_gate(struct world *w, struct directory *d);
 void directory_deliver(struct world *w, struct directory *d, struct message *m);
 void directory_free(struct directory *d);

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The messages of bootstrap.h as bytes: FoundQuestion, FoundAnswer and Founding
+ * of proto/tidemark/peer/v1/peer.proto.
+ *
+ * Decoders take bytes from a peer or the disk: ERR_CORRUPT (a text too long, too many
+ * nodes, an id or number missing), never a crash. What they give borrows from 'b'. */
+#ifndef TIDEMARK_NODE_CLUSTER_BOOTSTRAP_WIRE_H
+#define TIDEMARK_NODE_CLUSTER_BOOTSTRAP_WIRE_H
+
+#include "node/cluster/bootstrap.h"
+
+/* Append to 'out'. A record has at most BOOTSTRAP_RECORD_SIZE_MAX bytes: CHECKed. */
+void bootstrap_record_encode(const struct bootstrap_record *r, struct buf *out);
+void bootstrap_question_encode(const struct bootstrap_question *q, struct buf *out);
+void bootstrap_answer_encode(const struct bootstrap_answer *a, struct buf *out);
+
+MUST_CHECK enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *out,
+                                                 struct err *e);
+MUST_CHECK enum err_code bootstrap_question_decode(struct bytes b, struct bootstrap_question *out,
+                                                   struct err *e);
+MUST_CHECK enum err_code bootstrap_answer_decode(struct bytes b, struct bootstrap_answer *out,
+                                                 struct err *e);
+
+#endif

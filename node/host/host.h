@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The production host of a member: one loop thread (libuv) for the member and
+ * all sockets, one thread per lane, two for the pool.
+ *
+ *   host_run ──► serving ── SIGTERM, SIGINT ──► draining ──► returns
+ *                 ▲ └────── the member stops by itself ──────► returns
+ *                 └──────── ... to begin again, as a newcomer
+ *
+ * Turn of the loop: sockets and finished jobs give events to the member; before
+ * the loop waits again member_flush() proposes what has gathered, in one entry. */
+#ifndef TIDEMARK_NODE_HOST_HOST_H
+#define TIDEMARK_NODE_HOST_HOST_H
+
+#include "base/err.h"
+#include "base/log.h"
+#include "io/io.h"
+#include "node/config/config.h"
+
+struct host_ports {
+    uint16_t client, peer;
+    uint16_t http; /* 0: off */
+};
+
+struct host_options {
+    const struct config *config;
+    struct log *log; /* gets the node's name: the directory may know it by another than 'config' */
+    struct io *io;
+    /* Called each time the sockets are bound, with their ports; may be NULL. */
+    void (*listening)(void *context, const struct host_ports *ports);
+    void *context;
+};
+
+/* Runs the node until it stops. *exit_code is that of the process. An error: it could not
+ * start, e says why. Ends the process itself when a disk or a lookup of a name hangs. */
+MUST_CHECK enum err_code host_run(const struct host_options *options, int *exit_code,
+                                  struct err *e);
+
+#endif

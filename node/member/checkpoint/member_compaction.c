@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Merging parts in the background (tsdb_merge_step()). Every node does it on its own; the
+ * leader says in the command of a checkpoint whether the result is to be in it: once it has
+ * it itself. So nobody waits for a merge, but a node that is slower than the leader. One that
+ * has no room for it says so, and is waited for, though not for ever.
+ *
+ *   pool:  a step at a time, beside those of a checkpoint that leaves the merge out
+ *
+ * It takes as much of the time between two checkpoints as they do (checkpoint_completion_target):
+ * under load that is less than their interval. It makes no more pauses when another one has
+ * come and gone meanwhile. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "node/member/member_internal.h"
+
+enum {
+    RETRY_MS = 1000,
+    CHECKPOINTS_MAX = 32, /* that leave a merge out: else there would be ever more parts */
+    ALL = 1000,           /* thousandths */
+};
+
+struct merge_job {
+    struct job job;
+    struct member *member;
+    uint64_t size_max;
+    struct tsdb_merge made;
+    enum err_code code;
+    struct err err;
+};
+
+/* A merge that was decided since we last looked begins anew. */
+static void follow(struct member *m)
+{
+    uint64_t index = tsdb_merge_index(m->db);
+    if (index != m->merge.made.index) {
+        m->merge.made = (struct tsdb_merge){.index = index};
+        m->merge.started_ms = m->now_ms;
+        m->merge.passed = 0;
+        m->merge.stuck = false;
+        m->merge.short_of_room = false;
+        m->merge.retry = (struct space_backoff){0};
+    }
+}
+
+static void work_merge(struct job *job)
+{
+    struct merge_job *j = (struct merge_job *)job;
+    j->code = tsdb_merge_step(j->member->db, j->size_max, &j->made, &j->err);
+}
+
+static void take_step(struct member *m, const struct merge_job *j)
+{
+    m->merge.made = j->made;
+    if (j->code == ERR_OK) {
+        return;
+    }
+    log_warn(m->log, "node", "merge-waits", "reason=\"%s\"", j->err.text);
+    if (j->made.unreadable) {
+        m->merge.stuck = true; /* until the part is refilled */
+        member_damage_seen(m);
+    } else if (j->code == ERR_NO_SPACE) {
+        space_backoff_failed(&m->merge.retry,
+                             m->now_ms); /* a quota, say: there seemed to be room */
+    } else {
+        member_fail(m, "merging parts: %s", j->err.text); /* as a checkpoint that fails (D4) */
+    }
+}
+
+static void done_merge(struct job *job)
+{
+    struct merge_job *j = (struct merge_job *)job;
+    struct member *m = j->member;
+    bool go = member_job_ended(m, job);
+    m->merge.out = false;
+    member_view_closed(m);
+    if (go) {
+        take_step(m, j);
+    }
+    mem_free(j);
+    if (!member_is_ending(m)) {
+        member_checkpoint_resume(m);
+        member_compaction_tick(m);
+    }
+}
+
+static void submit(struct member *m, uint64_t size_max)
+{
+    struct merge_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->size_max = size_max;
+    m->merge.out = true;
+    member_view_opened(m); /* the tsdb stays */
+    member_submit(m, &j->job, LANE_POOL, work_merge, done_merge);
+}
+
+static uint64_t share_done(const struct tsdb_merge *t)
+{
+    return t->rows_total == 0 ? 0 : t->rows_done * ALL / t->rows_total;
+}
+
+static bool is_due(const struct member *m)
+{
+    uint64_t between_ms = m->settings.checkpoint_interval_ms;
+    if (m->merge.between_ms != 0 && m->merge.between_ms < between_ms) {
+        between_ms = m->merge.between_ms;
+    }
+    uint64_t time_ms = between_ms * m->settings.completion_target / ALL;
+    uint64_t passed_ms = m->now_ms - m->merge.started_ms;
+    return m->merge.passed > 0 || passed_ms >= time_ms ||
+           share_done(&m->merge.made) <= passed_ms * ALL / time_ms;
+}
+
+/* A merge must not be why writes are refused: it leaves the disk to them. */
+static bool has_room(const struct member *m)
+{
+    const struct tsdb_merge *t = &m->merge.made;
+    return member_disk_space_beside(m, t->size_max / ALL * (ALL - share_done(t)));
+}
+
+/* It is looked at each second, and told once. */
+static void wait_for_room(struct member *m)
+{
+    m->merge.retry_ms = m->now_ms + RETRY_MS;
+    if (!m->merge.short_of_room) {
+        m->merge.short_of_room = true;
+        char text[ERR_TEXT_SIZE];
+        member_compaction_message(m, text, sizeof text);
+        log_warn(m->log, "node", "merge-waits", "reason=\"%s\"", text);
+    }
+    if (m->merge.made.rows_done > 0) {
+        submit(m, 0);
+    }
+}
+
+void member_compaction_tick(struct member *m)
+{
+    bool takes_part =
+        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
+    if (!takes_part || !member_may_view(m) || m->merge.out || m->stop_asked || m->level != NULL) {
+        return;
+    }
+    follow(m);
+    const struct tsdb_merge *t = &m->merge.made;
+    if (t->index == 0 || t->whole || m->merge.stuck || m->now_ms < m->merge.retry_ms ||
+        !space_backoff_look(&m->merge.retry, m->now_ms, m->room.found.free)) {
+        return;
+    }
+    if (!has_room(m)) {
+        wait_for_room(m);
+    } else if (is_due(m)) {
+        submit(m, m->checkpoint_step != 0 ? m->checkpoint_step : MEMBER_WRITE_STEP);
+    }
+}
+
+void member_compaction_checkpointed(struct member *m)
+{
+    follow(m);
+    m->merge.passed += m->merge.made.index != m->control.checkpoint_index ? 1 : 0;
+    m->merge.between_ms = m->merge.checkpoint_ms == 0 ? 0 : m->now_ms - m->merge.checkpoint_ms;
+    m->merge.checkpoint_ms = m->now_ms;
+    member_compaction_tick(m);
+}
+
+void member_compaction_again(struct member *m)
+{
+    m->merge.stuck = m->merge.stuck && !member_has_others(m);
+}
+
+bool member_compaction_is_whole(const struct member *m)
+{
+    return m->merge.made.whole && m->merge.made.index == tsdb_merge_index(m->db);
+}
+
+bool member_compaction_lacks_room(const struct member *m)
+{
+    const struct tsdb_merge *t = &m->merge.made;
+    bool begun = m->db != NULL && t->index != 0 && t->index == tsdb_merge_index(m->db);
+    return begun && !t->whole && !has_room(m);
+}
+
+void member_compaction_message(const struct member *m, char *dst, size_t size)
+{
+    dst[0] = '\0';
+    if (member_compaction_lacks_room(m)) {
+        (void)snprintf(dst, size,
+                       "disk nearly full: files of rows can't be merged before %s has room for "
+                       "%" PRIu64 " bytes more",
+                       storage_dir(m->storage), m->merge.made.size_max);
+    }
+}
+
+/* A checkpoint with the merge would wait for it, and all that is applied after the next. */
+static bool others_have_room(const struct member *m)
+{
+    bool have = true;
+    for (size_t i = 0; i < m->known_count; i++) {
+        have = have && !(m->known[i].connected && m->known[i].no_merge_room);
+    }
+    return have;
+}
+
+bool member_compaction_is_in_the_way(const struct member *m)
+{
+    return m->merge.out && tsdb_merge_index(m->db) == 0;
+}
+
+uint64_t member_compaction_that_joins(const struct member *m)
+{
+    uint64_t index = m->merge.made.index;
+    if (m->db == NULL || index != tsdb_merge_index(m->db)) {
+        return 0; /* nobody has begun what there is now */
+    }
+    if (m->merge.made.whole) {
+        return m->merge.passed >= CHECKPOINTS_MAX || others_have_room(m) ? index : 0;
+    }
+    /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
+     * part as lost: it must not be demanded then, also before the merge has met the part again.
+     * Where the disk has no room for it, the checkpoint would wait for room, too. */
+    if (member_has_others(m) && (m->merge.stuck || m->damage.parts_waiting > 0)) {
+        return 0;
+    }
+    return !m->merge.stuck && (m->merge.passed < CHECKPOINTS_MAX || !has_room(m)) ? 0 : index;
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What time it is, said in the log so that rows expire on all nodes at once
+ * (safety.md E5). No single clock decides: it is the median of the voters' clocks,
+ * where one that is out of reach counts as far behind, so that rows stay rather too
+ * long than not long enough.
+ *
+ * The leader says it only when rows are in the way: a cluster without retention, or
+ * whose old rows are gone, writes nothing. */
+#include <stdlib.h>
+
+#include "node/member/member_internal.h"
+#include "proto/tidemark/log/v1/log.pb-c.h"
+
+enum { LOOK_MS = 5000 };
+
+uint64_t member_wall_ms(const struct member *m)
+{
+    int64_t us = io_wall_us(storage_io(m->storage));
+    return us > 0 ? (uint64_t)us / 1000 : 0;
+}
+
+static int compare(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+/* Of an even number the lower one of the two in the middle. */
+static uint64_t median(uint64_t *clocks, size_t count)
+{
+    CHECK(count > 0);
+    qsort(clocks, count, sizeof *clocks, compare);
+    return clocks[(count - 1) / 2];
+}
+
+/* 0: out of reach, or it has not said it yet. */
+static uint64_t clock_of(const struct member *m, uint64_t id, uint64_t now_ms)
+{
+    if (id == m->hard.directory_id) {
+        return now_ms;
+    }
+    for (size_t i = 0; i < m->known_count; i++) {
+        const struct peer *p = &m->known[i];
+        if (p->id == id && p->connected && p->clock_ms != 0) {
+            return p->clock_ms + (m->now_ms - p->clock_at_ms);
+        }
+    }
+    return 0;
+}
+
+static uint64_t time_of_voters(const struct member *m)
+{
+    uint64_t clocks[LIMIT_NODES_MAX];
+    size_t count = 0;
+    uint64_t now_ms = member_wall_ms(m);
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (s->role == SERVER_VOTER) {
+            clocks[count++] = clock_of(m, s->id, now_ms);
+        }
+    }
+    return count == 0 ? now_ms : median(clocks, count); /* without Raft we are alone */
+}
+
+void member_retention_tick(struct member *m)
+{
+    if (m->now_ms < m->retention_ms || m->db == NULL || m->stop_asked || m->level != NULL ||
+        !member_may_propose(m)) {
+        return;
+    }
+    m->retention_ms = m->now_ms + LOOK_MS;
+    Tidemark__Log__V1__Expire expire;
+    tidemark__log__v1__expire__init(&expire);
+    expire.time_ms = time_of_voters(m);
+    if (!tsdb_retention_due(m->db, expire.time_ms)) {
+        return;
+    }
+    struct buf body = {0};
+    tidemark__log__v1__expire__pack(
+        &expire, buf_extend(&body, tidemark__log__v1__expire__get_packed_size(&expire)));
+    member_propose_own(m, COMMAND_EXPIRE, buf_bytes(&body));
+    buf_deinit(&body);
+}

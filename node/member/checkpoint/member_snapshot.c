@@ -1,0 +1,674 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Taking a checkpoint as a snapshot. The node that needs it pulls: the manifest from
+ * the peer that named the checkpoint, then the parts that it lacks, chunk by chunk,
+ * from any node that has them; so it resumes where it was after a crash of either
+ * side, and the giver keeps nothing but the files (member_snapshot_send.c). How fast it goes is up
+ * to the giver: our own settings are old until the checkpoint is here.
+ *
+ *   MANIFEST ──► FILES ──► SWAP (waits for open scans and a checkpoint of ours)
+ *      │            │         └─► control file ─► log ─► state opened ─► done
+ *      └────────────┴── nobody has it any more ─► abandoned */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "node/member/member_internal.h"
+#include "proto/tidemark/peer/v1/peer.pb-c.h"
+
+enum {
+    ASK_AGAIN_MS = 1000,
+    SILENT_MS = 5000,  /* without an answer, but not without a word: another node is asked */
+    BAD_FILES_MAX = 2, /* then the giver's are damaged: it is told, and asked no more */
+};
+
+enum install_state { INSTALL_MANIFEST, INSTALL_FILES, INSTALL_SWAP, INSTALL_SWAPPING };
+
+struct install {
+    enum install_state state;
+    uint64_t peer;                      /* named the checkpoint */
+    uint64_t giver;                     /* is asked for the file; 0: nobody yet */
+    uint64_t refused[MEMBER_PEERS_MAX]; /* lack a file, have a bad one, or are silent */
+    size_t refused_count;
+    uint64_t index;
+    uint64_t term;
+    bool for_repair;
+    uint64_t token;    /* of the question that is out, however often it is asked; 0: none */
+    uint64_t ask_ms;   /* when to ask (again) */
+    uint64_t heard_ms; /* of the giver, last; later: when it is to be asked at the earliest */
+    uint64_t told_ms;  /* 'peer', that we are at it */
+    bool job_out;
+    bool waits;     /* for room on the disk: its job goes on at ask_ms, without a chunk */
+    bool abandoned; /* to be freed when its job ends */
+    struct buf manifest;
+    struct tsdb_install *files;
+    struct tsdb_file file;
+    struct tsdb_install_progress progress;
+    unsigned bad; /* files of the giver's that came whole and did not have their hash */
+    uint64_t offset;
+    uint64_t bytes;
+    uint64_t started_ms;
+    uint64_t time_ms; /* since 1970, when all was here */
+};
+
+struct install_job {
+    struct job job;
+    struct member *member;
+    struct install *install;
+    struct buf data;     /* of a chunk; empty: goes on with what is here */
+    struct tsdb *in_use; /* has a look at the parts of this one; or NULL */
+    bool more;
+    bool bad; /* the file is complete and does not have its hash */
+    /* Once all is here: the loop looks at those of the install meanwhile. */
+    uint64_t index;
+    uint64_t term;
+    uint64_t time_ms;
+    struct control control;
+    struct log_map map;  /* after the swap */
+    struct hash128 hash; /* of the new manifest */
+    struct tsdb *before; /* the state that is replaced */
+    struct tsdb *db;
+    enum err_code code;
+    struct err err;
+};
+
+void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
+                          bool for_repair)
+{
+    member_install_close(m);
+    struct install *t = mem_zalloc(sizeof *t);
+    t->state = INSTALL_MANIFEST;
+    t->peer = peer_id;
+    t->giver = peer_id;
+    t->index = index;
+    t->term = term;
+    t->for_repair = for_repair;
+    t->started_ms = m->now_ms;
+    t->heard_ms = m->now_ms;
+    m->install = t;
+    member_apply_clear(m);
+    member_set_message(m, "takes a checkpoint at %" PRIu64 " from a peer", index);
+}
+
+void member_install_close(struct member *m)
+{
+    struct install *t = m->install;
+    if (t == NULL) {
+        return;
+    }
+    m->install_ended_ms = m->now_ms;
+    if (t->job_out) {
+        t->abandoned = true; /* its job still uses it: freed when that ends */
+        m->install = NULL;
+        return;
+    }
+    tsdb_install_close(t->files);
+    buf_deinit(&t->manifest);
+    mem_free(t);
+    m->install = NULL;
+}
+
+bool member_install_swaps(const struct member *m)
+{
+    return m->install != NULL && m->install->state == INSTALL_SWAPPING;
+}
+
+bool member_install_drop(struct member *m)
+{
+    if (member_install_swaps(m)) {
+        return false;
+    }
+    member_install_close(m);
+    return true;
+}
+
+static void send_question(struct member *m, uint64_t peer,
+                          Tidemark__Peer__V1__FetchQuestion *question)
+{
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION;
+    message.fetch_question = question;
+    member_send_message(m, peer, &message);
+}
+
+static void ask(struct member *m, struct install *t)
+{
+    Tidemark__Peer__V1__FetchQuestion question;
+    tidemark__peer__v1__fetch_question__init(&question);
+    t->token = t->token != 0 ? t->token : m->token_next++;
+    t->ask_ms = m->now_ms + ASK_AGAIN_MS;
+    question.token = t->token;
+    question.index = t->index;
+    question.size_max = LIMIT_CHUNK_SIZE_MAX;
+    question.for_repair = t->for_repair && t->manifest.size == 0; /* the rest of that same one */
+    if (t->state == INSTALL_FILES) {
+        question.file = t->file.name;
+        question.offset = t->offset;
+    } else {
+        question.offset = t->manifest.size;
+    }
+    send_question(m, t->giver, &question);
+}
+
+/* A leader goes on sending entries to who takes nothing from it, for whatever reason. */
+static void tell_peer(struct member *m, struct install *t)
+{
+    if (t->for_repair || m->now_ms < t->told_ms + ASK_AGAIN_MS) {
+        return;
+    }
+    t->told_ms = m->now_ms;
+    Tidemark__Peer__V1__FetchQuestion question;
+    tidemark__peer__v1__fetch_question__init(&question);
+    question.index = t->index;
+    send_question(m, t->peer, &question);
+}
+
+/* What was asked for can't be had: the replica starts again from disk and asks
+ * its leader anew; a repair looks for another way. */
+static void abandon(struct member *m, const char *why)
+{
+    bool for_repair = m->install->for_repair;
+    log_warn(m->log, "node", "install-abandoned", "index=%" PRIu64 " reason=\"%s\"",
+             m->install->index, why);
+    member_install_close(m);
+    if (for_repair) {
+        member_repair_installed(m, 0, 0);
+    } else if (m->state == MEMBER_RUNNING && member_raft_stop(m)) {
+        member_raft_load(m);
+    }
+}
+
+/* The giver should look at its own copy. */
+static void tell_bad(struct member *m, const struct install *t)
+{
+    Tidemark__Peer__V1__FetchQuestion question;
+    tidemark__peer__v1__fetch_question__init(&question);
+    char name[TSDB_NAME_SIZE];
+    memcpy(name, t->file.name, sizeof name);
+    question.file = name;
+    question.bad = true;
+    send_question(m, t->giver, &question);
+}
+
+/* --- who gives --- */
+
+static bool is_refused(const struct install *t, uint64_t id)
+{
+    for (size_t i = 0; i < t->refused_count; i++) {
+        if (t->refused[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A node that holds that checkpoint or a later one, which has most of its parts. Who
+ * named it comes last: it leads, and has enough to do. 0: nobody is left. */
+static uint64_t find_giver(const struct member *m, const struct install *t)
+{
+    uint64_t last = 0;
+    for (size_t i = 0; i < m->known_count; i++) {
+        const struct peer *p = &m->known[i];
+        if (!p->connected || p->cluster_id != m->hard.cluster_id || is_refused(t, p->id)) {
+            continue;
+        }
+        if (p->id == t->peer) {
+            last = p->id;
+        } else if (p->checkpoint_index >= t->index) {
+            return p->id;
+        }
+    }
+    return last;
+}
+
+/* Asks for the file where it was, or the next node for it. */
+static void go_on(struct member *m, struct install *t)
+{
+    if (t->giver == 0 || is_refused(t, t->giver) || !member_peer_connected(m, t->giver)) {
+        t->giver = find_giver(m, t);
+        t->heard_ms = m->now_ms;
+        t->bad = 0;
+    }
+    if (t->giver == 0) {
+        abandon(m, "no node in reach has all its parts any more");
+        return;
+    }
+    ask(m, t);
+}
+
+static void refuse(struct install *t)
+{
+    if (t->refused_count < MEMBER_PEERS_MAX) {
+        t->refused[t->refused_count++] = t->giver;
+    }
+    t->giver = 0;
+}
+
+static struct install_job *new_job(struct member *m)
+{
+    struct install_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->install = m->install;
+    m->install->job_out = true;
+    return j;
+}
+
+/* False: the install is over, or the member is; the job is only to be freed. */
+static bool install_job_ended(struct install_job *j)
+{
+    struct member *m = j->member;
+    bool go = member_job_ended(m, &j->job);
+    j->install->job_out = false;
+    if (j->install->abandoned) {
+        tsdb_install_close(j->install->files);
+        buf_deinit(&j->install->manifest);
+        mem_free(j->install);
+        return false;
+    }
+    return go;
+}
+
+static void free_job(struct install_job *j)
+{
+    buf_deinit(&j->data);
+    mem_free(j);
+}
+
+static void work_files(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct install *t = j->install;
+    struct storage *s = j->member->storage;
+    if (t->files == NULL) {
+        const struct tsdb_install_options options = {
+            .io = storage_io(s),
+            .dir = storage_tsdb_dir(s),
+            .index = t->index,
+            .manifest = buf_bytes(&t->manifest),
+            .db = j->in_use,
+            .stop = &j->member->stop_closed,
+        };
+        j->code = tsdb_install_begin(&options, &t->files, &j->err);
+    } else if (j->data.size == 0) {
+        j->code = tsdb_install_again(t->files, &j->err);
+    } else {
+        j->code =
+            tsdb_install_chunk(t->files, t->file.name, t->offset, buf_bytes(&j->data), &j->err);
+        j->bad = j->code == ERR_CORRUPT;
+        j->code = j->bad ? ERR_OK : j->code; /* that file is fetched again from its start */
+    }
+    if (j->code == ERR_OK) {
+        j->more = tsdb_install_next(t->files, &t->file, &t->offset);
+    }
+    if (j->code == ERR_OK && !j->more) {
+        j->code = tsdb_install_finish(t->files, &j->index, &j->term, &j->err);
+        j->time_ms = (uint64_t)io_wall_us(storage_io(s)) / 1000;
+    }
+}
+
+/* The disk is full (safety.md H1), or a file that was here is gone: what is missing is
+ * looked for again in a while. Without its list of files nothing was begun. */
+static void wait_for_room(struct member *m, struct install *t, const char *why)
+{
+    if (t->files == NULL) {
+        abandon(m, why);
+        return;
+    }
+    if (log_news_take(&m->news, m->now_ms, t->index, "install-waits")) {
+        log_warn(m->log, "node", "install-waits", "index=%" PRIu64 " reason=\"%s\"", t->index, why);
+    }
+    t->token = 0;
+    t->waits = true;
+    t->ask_ms = m->now_ms + ASK_AGAIN_MS;
+}
+
+static void take_progress(struct member *m, struct install *t, const struct install_job *j)
+{
+    t->progress = tsdb_install_progress(t->files);
+    if (j->bad && t->bad++ == BAD_FILES_MAX) {
+        tell_bad(m, t);
+        refuse(t);
+    }
+}
+
+static void done_files(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct member *m = j->member;
+    if (j->in_use != NULL) {
+        member_view_closed(m);
+    }
+    if (install_job_ended(j)) {
+        struct install *t = m->install;
+        t->heard_ms = m->now_ms; /* nobody was asked meanwhile */
+        if (j->code == ERR_CORRUPT || j->code == ERR_NOT_FOUND) {
+            abandon(m, j->err.text);
+        } else if (j->code == ERR_NO_SPACE || j->code == ERR_STATE) {
+            wait_for_room(m, t, j->err.text);
+        } else if (j->code != ERR_OK) {
+            member_fail(m, "checkpoint from a peer: %s", j->err.text);
+        } else if (j->more) {
+            t->giver = t->state == INSTALL_FILES ? t->giver : 0;
+            t->state = INSTALL_FILES;
+            take_progress(m, t, j);
+            go_on(m, t);
+        } else {
+            t->state = INSTALL_SWAP;
+            t->index = j->index;
+            t->term = j->term;
+            t->time_ms = j->time_ms;
+            take_progress(m, t, j);
+        }
+    }
+    free_job(j);
+}
+
+static void submit_files(struct member *m, struct install_job *j)
+{
+    if (j->install->files == NULL && member_may_view(m)) {
+        j->in_use = m->db;
+        member_view_opened(m); /* the tsdb stays */
+    }
+    member_submit(m, &j->job, LANE_POOL, work_files, done_files);
+}
+
+/* False: this node does not have it; another is asked, or the install is over. */
+static bool is_answer(struct member *m, struct install *t,
+                      const Tidemark__Peer__V1__FetchAnswer *answer)
+{
+    bool manifest = t->state == INSTALL_MANIFEST;
+    bool fits = manifest ? answer->index >= t->index && answer->file_size <= LIMIT_MANIFEST_SIZE_MAX
+                         : answer->file_size == t->file.size;
+    if (!answer->gone && fits && answer->data.len > 0) {
+        return true;
+    }
+    if (manifest) {
+        abandon(m, "the peer no longer has it");
+    } else {
+        refuse(t);
+        go_on(m, t);
+    }
+    return false;
+}
+
+void member_fetch_answer(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__FetchAnswer *answer)
+{
+    struct install *t = m->install;
+    if (member_part_repair_answer(m, peer_id, answer)) {
+        return;
+    }
+    if (t == NULL || t->token == 0 || answer->token != t->token || t->giver != peer_id) {
+        return;
+    }
+    t->token = 0;
+    t->ask_ms = m->now_ms + answer->wait_ms; /* by the tick, if nothing came */
+    t->heard_ms = t->ask_ms;
+    struct bytes data = bytes_of(answer->data.data, answer->data.len);
+    if (answer->wait_ms > 0 || !is_answer(m, t, answer) || crc32c_bytes(data) != answer->crc) {
+        return;
+    }
+    t->bytes += data.size;
+    if (t->state == INSTALL_MANIFEST) {
+        t->index = answer->index;
+        buf_put_bytes(&t->manifest, data);
+        if (t->manifest.size < answer->file_size) {
+            ask(m, t);
+            return;
+        }
+    }
+    if (t->state == INSTALL_MANIFEST && m->checkpoint_cleans) {
+        t->waits = true; /* for the tick */
+        return;
+    }
+    struct install_job *j = new_job(m);
+    if (t->state == INSTALL_FILES) {
+        buf_put_bytes(&j->data, data);
+    }
+    submit_files(m, j);
+}
+
+/* --- the swap --- */
+
+static enum err_code swap_log(struct install_job *j, struct err *e)
+{
+    struct storage *s = j->member->storage;
+    struct wal *w = storage_wal(s, STORAGE_RAFT);
+    uint64_t index = j->control.checkpoint_index;
+    uint64_t term = j->control.checkpoint_term;
+    enum err_code code = storage_put_control(s, &j->control, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct log_map map;
+    log_map_take(&map, w);
+    struct log_view view = log_map_view(&map);
+    bool keep = j->install->for_repair && repair_keeps_later(&view, index, term);
+    log_map_deinit(&map);
+    return keep ? wal_cut(w, index, term, e) : wal_reset(w, index, term, e);
+}
+
+static void work_swap_log(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct storage *s = j->member->storage;
+    j->code = storage_failed(s) == NULL ? swap_log(j, &j->err) : ERR_OK;
+    if (j->code == ERR_NO_SPACE) {
+        return;
+    }
+    if (j->code != ERR_OK) {
+        (void)storage_fail(s, &j->err);
+    }
+    log_map_take(&j->map, storage_wal(s, STORAGE_RAFT));
+}
+
+/* The control file names the new checkpoint, and the log begins behind it: the one before is of
+ * no use, and none of ours, which would remove it, may come before the next one of a peer. */
+static void work_swap_state(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct member *m = j->member;
+    struct tsdb_options options = {
+        .io = storage_io(m->storage),
+        .log = m->log,
+        .dir = storage_tsdb_dir(m->storage),
+        .checkpoint_index = j->control.checkpoint_index,
+    };
+    tsdb_close(j->before);
+    j->code = tsdb_open(&options, &j->db, &j->err);
+    if (j->code == ERR_OK) {
+        j->code = tsdb_clean(j->db, &options.checkpoint_index, 1, &j->err);
+    }
+    if (j->code != ERR_OK) {
+        tsdb_close(j->db);
+        j->db = NULL;
+    }
+    j->hash = member_manifest_hash(m, options.checkpoint_index);
+}
+
+static void installed(struct member *m, const struct install *t)
+{
+    uint64_t index = t->index;
+    uint64_t term = t->term;
+    bool for_repair = t->for_repair;
+    log_info(m->log, "node", "installed", "index=%" PRIu64 " bytes=%" PRIu64, index, t->bytes);
+    member_install_close(m);
+    member_set_message(m, "%s", "");
+    member_settings_applied(m);
+    member_resolve_installed(m, index);
+    if (m->bootstrap != NULL) {
+        bootstrap_set_holds_entries(m->bootstrap);
+    }
+    if (for_repair) {
+        member_repair_installed(m, index, term);
+    } else {
+        struct event ev = {.type = EVENT_INSTALLED, .index = index, .term = term};
+        (void)member_raft_step(m, &ev, NULL);
+    }
+}
+
+static void done_swap_state(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct member *m = j->member;
+    bool go = install_job_ended(j);
+    if (j->code == ERR_OK) {
+        m->db = j->db;
+        m->applied_index = tsdb_applied_index(m->db);
+        m->applied_term = tsdb_applied_term(m->db);
+        if (go) {
+            member_adopt_state(m);
+            member_divergence_forget(m);
+            member_divergence_own(m, j->hash);
+        }
+    }
+    if (go && j->code != ERR_OK) {
+        member_fail(m, "checkpoint from a peer: %s", j->err.text);
+    } else if (go && !member_is_ending(m)) {
+        installed(m, m->install);
+        member_damage_seen(m); /* if a part could not be opened: those in use were not read */
+        member_tell_progress(m);
+    }
+    free_job(j);
+}
+
+static void done_swap_log(struct job *job)
+{
+    struct install_job *j = (struct install_job *)job;
+    struct member *m = j->member;
+    if (!install_job_ended(j)) {
+        log_map_deinit(&j->map);
+        free_job(j);
+        return;
+    }
+    m->install->job_out = true;
+    if (j->code == ERR_NO_SPACE) {
+        member_set_message(m, "disk full: a checkpoint from a peer waits for room: %s",
+                           j->err.text);
+        member_disk_space_wait(m, job);
+        return;
+    }
+    member_disk_space_forget(m);
+    log_map_deinit(&m->map);
+    m->map = j->map;
+    j->map = (struct log_map){0};
+    j->before = m->db;
+    m->db = NULL; /* the loop must not look at it while the lane closes it */
+    member_submit(m, job, LANE_APPLY, work_swap_state, done_swap_state);
+}
+
+static void try_swap(struct member *m, struct install *t)
+{
+    bool writing = m->checkpoint_running && m->checkpoint_waits == NULL;
+    if (m->views > 0 || writing || m->applying != NULL) {
+        return;
+    }
+    if (t->index <= m->control.checkpoint_index) {
+        abandon(m, "our own checkpoint is newer");
+        return;
+    }
+    t->state = INSTALL_SWAPPING;
+    member_checkpoint_close(m);
+    m->control.checkpoint_index = t->index;
+    m->control.checkpoint_term = t->term;
+    m->control.checkpoint_time_ms = t->time_ms;
+    m->control.checkpoint_duration_ms = m->now_ms - t->started_ms;
+    m->control.checkpoint_bytes = t->bytes;
+    if (member_raise_term(m, t->term)) {
+        member_put_hard(m); /* a job of its own: ours may be done again, when terms have risen */
+    }
+    struct install_job *j = new_job(m);
+    j->control = m->control;
+    member_submit(m, &j->job, LANE_LOG, work_swap_log, done_swap_log);
+}
+
+void member_install_tick(struct member *m)
+{
+    struct install *t = m->install;
+    if (t == NULL) {
+        return;
+    }
+    if (t->state <= INSTALL_FILES) {
+        tell_peer(m, t);
+    }
+    if (t->job_out || (t->waits && (m->now_ms < t->ask_ms || m->checkpoint_cleans))) {
+        return;
+    }
+    if (t->waits) {
+        t->waits = false;
+        submit_files(m, new_job(m));
+        return;
+    }
+    uint64_t time_ms = member_answer_time_ms(m, t->giver, t->token);
+    switch (t->state) {
+    case INSTALL_MANIFEST:
+        if (!member_peer_connected(m, t->peer)) {
+            abandon(m, "the link to the peer was lost");
+        } else if (time_ms >= t->ask_ms) {
+            ask(m, t);
+        }
+        break;
+    case INSTALL_FILES:
+        if (time_ms >= t->heard_ms + SILENT_MS) {
+            refuse(t);
+        }
+        if (time_ms >= t->ask_ms || !member_peer_connected(m, t->giver)) {
+            go_on(m, t);
+        }
+        break;
+    case INSTALL_SWAP:
+        try_swap(m, t);
+        break;
+    case INSTALL_SWAPPING:
+        break;
+    }
+}
+
+struct member_snapshot member_snapshot(const struct member *m)
+{
+    const struct install *t = m->install;
+    struct member_snapshot out = {0};
+    if (t == NULL) {
+        return out;
+    }
+    out.index = t->index;
+    out.progress = t->progress;
+    out.size_fetched = t->bytes;
+    out.ms = m->now_ms - t->started_ms;
+    const struct peer *from = member_peer_look(m, t->giver != 0 ? t->giver : t->peer);
+    if (from != NULL) {
+        memcpy(out.from, from->name, sizeof out.from);
+    }
+    return out;
+}
+
+void member_snapshot_message(const struct member *m, char *dst, size_t size)
+{
+    struct member_snapshot s = member_snapshot(m);
+    (void)snprintf(dst, size,
+                   "takes a checkpoint at %" PRIu64 " from %s: %zu of %zu files, %" PRIu64
+                   " of %" PRIu64 " MiB",
+                   s.index, s.from, s.progress.files_done, s.progress.files,
+                   s.progress.size_done / LIMIT_MIB, s.progress.size / LIMIT_MIB);
+}
+
+/* --- views: scans that pin the state --- */
+
+bool member_may_view(const struct member *m)
+{
+    bool swapping = m->install != NULL && m->install->state >= INSTALL_SWAP;
+    return m->db != NULL && !swapping && !member_is_ending(m);
+}
+
+void member_view_opened(struct member *m)
+{
+    CHECK(member_may_view(m));
+    m->views++;
+}
+
+void member_view_closed(struct member *m)
+{
+    CHECK(m->views > 0);
+    m->views--;
+}

@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Giving files of our checkpoints to nodes that ask for them, a chunk for a question.
+ * Nothing is kept between two questions, so that a transfer costs no more memory than
+ * the chunks that are being read: at most CHUNKS_MAX, whoever asks. Who asks while
+ * there are so many, or faster than ts.snapshot.rate, is told to ask again. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "node/member/member_internal.h"
+
+enum { TRANSFER_IDLE_MS = 2000, CHUNKS_MAX = 8, BUSY_MS = 20, PUT_OFF_MAX_MS = 1000 };
+
+struct give_job {
+    struct job job;
+    struct member *member;
+    uint64_t peer;
+    uint64_t token;
+    uint64_t index;
+    char name[TSDB_NAME_SIZE]; /* as asked */
+    uint64_t offset;
+    size_t size_max;
+    uint8_t *data;
+    size_t size;
+    uint64_t file_size;
+    bool missing;
+};
+
+static void work_give(struct job *job)
+{
+    struct give_job *g = (struct give_job *)job;
+    struct io *io = storage_io(g->member->storage);
+    char name[TSDB_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    struct file *file = NULL;
+    memcpy(name, g->name, sizeof name);
+    if (name[0] == '\0') {
+        tsdb_manifest_name(g->index, name);
+    }
+    enum err_code code = io_join(path, storage_tsdb_dir(g->member->storage), name, NULL);
+    if (code == ERR_OK) {
+        code = io_open(io, path, IO_READ, &file, NULL);
+    }
+    g->missing = code == ERR_NOT_FOUND;
+    if (code != ERR_OK) {
+        return;
+    }
+    g->data = mem_alloc(g->size_max);
+    if (file_size(file, &g->file_size, NULL) != ERR_OK ||
+        file_read_at(file, g->offset, g->data, g->size_max, &g->size, NULL) != ERR_OK) {
+        g->file_size = 0; /* no file that is asked for: another node is asked */
+        g->size = 0;
+    }
+    file_close(file);
+}
+
+static void answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__FetchAnswer *a)
+{
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_ANSWER;
+    message.fetch_answer = a;
+    member_send_message(m, peer, &message);
+}
+
+/* Who hears that gives up a checkpoint of its own that needs the file: never for one that our
+ * state should have, too. While that is replaced we can't tell. */
+static bool is_gone(const struct member *m, const struct give_job *g)
+{
+    bool named = g->name[0] != '\0';
+    return g->missing && (!named || (m->db != NULL && !tsdb_uses(m->db, g->name)));
+}
+
+static void done_give(struct job *job)
+{
+    struct give_job *g = (struct give_job *)job;
+    struct member *m = g->member;
+    m->chunks_out--;
+    if (member_job_ended(m, job)) {
+        rate_limiter_take(&m->send_limiter, m->now_ms, g->size, m->settings.snapshot_rate);
+        Tidemark__Peer__V1__FetchAnswer a;
+        tidemark__peer__v1__fetch_answer__init(&a);
+        a.token = g->token;
+        a.index = g->index;
+        a.offset = g->offset;
+        a.file_size = g->file_size;
+        a.gone = is_gone(m, g);
+        a.data.data = g->data;
+        a.data.len = g->size;
+        a.crc = crc32c(0, g->data, g->size);
+        answer(m, g->peer, &a);
+    }
+    mem_free(g->data);
+    mem_free(g);
+}
+
+/* Never for long: the rate may be raised meanwhile, which nobody tells who waits. */
+static void put_off(struct member *m, uint64_t peer, uint64_t token, uint64_t wait_ms)
+{
+    Tidemark__Peer__V1__FetchAnswer a;
+    tidemark__peer__v1__fetch_answer__init(&a);
+    a.token = token;
+    a.wait_ms = wait_ms < PUT_OFF_MAX_MS ? (uint32_t)wait_ms : PUT_OFF_MAX_MS;
+    answer(m, peer, &a);
+}
+
+static void give(struct member *m, uint64_t peer_id,
+                 const Tidemark__Peer__V1__FetchQuestion *question)
+{
+    bool named = question->file[0] != '\0';
+    struct give_job *g = mem_zalloc(sizeof *g);
+    g->member = m;
+    g->peer = peer_id;
+    g->token = question->token;
+    g->index = question->index;
+    if (!named && m->agree.disputed) { /* E4: nobody is refilled from it */
+        g->index = 0;
+    } else if (!named && question->for_repair) {
+        g->index = m->control.checkpoint_index; /* that one or any later */
+    }
+    (void)snprintf(g->name, sizeof g->name, "%s", question->file);
+    g->offset = question->offset;
+    g->size_max =
+        question->size_max < LIMIT_CHUNK_SIZE_MAX ? question->size_max : LIMIT_CHUNK_SIZE_MAX;
+    m->chunks_out++;
+    member_submit(m, &g->job, LANE_POOL, work_give, done_give);
+}
+
+void member_fetch_question(struct member *m, uint64_t peer_id,
+                           const Tidemark__Peer__V1__FetchQuestion *question)
+{
+    bool named = question->file[0] != '\0';
+    if (named && !tsdb_name_is_valid(question->file)) {
+        m->host.disconnect(m->host.context, peer_id, "asks for a file that is no part");
+        return;
+    }
+    if (question->offset > INT64_MAX - LIMIT_CHUNK_SIZE_MAX) {
+        m->host.disconnect(m->host.context, peer_id, "asks for what no file has");
+        return;
+    }
+    if (named && question->bad) {
+        member_suspect(m, question->file);
+        return;
+    }
+    struct peer *p = member_peer(m, peer_id);
+    p->fetch_ms = m->now_ms;
+    p->fetch_index = question->index;
+    if (question->size_max == 0) {
+        return; /* it takes our checkpoint, from others */
+    }
+    uint64_t wait_ms = rate_limiter_wait_ms(&m->send_limiter, m->now_ms, m->settings.snapshot_rate);
+    wait_ms = wait_ms == 0 && m->chunks_out >= CHUNKS_MAX ? BUSY_MS : wait_ms;
+    if (wait_ms > 0) {
+        put_off(m, peer_id, question->token, wait_ms);
+    } else {
+        give(m, peer_id, question);
+    }
+}
+
+void member_snapshot_send_tick(struct member *m)
+{
+    for (size_t i = 0; i < m->known_count; i++) {
+        struct peer *p = &m->known[i];
+        if (p->fetch_ms == 0 || m->now_ms < p->fetch_ms + TRANSFER_IDLE_MS) {
+            continue;
+        }
+        p->fetch_ms = 0;
+        if (member_is_leader(m)) {
+            struct event ev = {.type = EVENT_SNAPSHOT_ENDED, .id = p->id};
+            (void)member_raft_step(m, &ev, NULL);
+        }
+    }
+}

@@ -1,0 +1,549 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Committed entries on their way through the apply lane: one batch at a time,
+ * in order. Then the local copies that the level asks for, then the answers. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+#include "tsdb/settings.h"
+
+/* --- the queue --- */
+
+void member_apply_push(struct member *m, struct entry *entry)
+{
+    struct entry_queue *q = &m->apply_queue;
+    size_t left = q->count - q->head;
+    if (q->head > 0 && q->head >= left) { /* no entry is moved more than once, on average */
+        memmove(q->items, q->items + q->head, left * sizeof *q->items);
+        q->head = 0;
+        q->count = left;
+    }
+    q->items = mem_grow(q->items, &q->capacity, q->count + 1, sizeof *q->items);
+    q->items[q->count++] = entry;
+}
+
+void member_apply_clear(struct member *m)
+{
+    struct entry_queue *q = &m->apply_queue;
+    for (size_t i = q->head; i < q->count; i++) {
+        entry_unref(q->items[i]);
+    }
+    q->head = 0;
+    q->count = 0;
+}
+
+bool member_is_checkpoint(const struct entry *entry)
+{
+    return entry->type == ENTRY_COMMAND && entry->size > 0 &&
+           entry->payload[0] == COMMAND_CHECKPOINT;
+}
+
+/* --- on the lane --- */
+
+static void work_apply(struct job *job)
+{
+    struct apply_batch *b = (struct apply_batch *)job;
+    struct tsdb *db = b->member->db;
+    b->code = ERR_OK;
+    for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
+        const struct entry *entry = b->entries[i];
+        b->results[i].count = 0;
+        switch (entry->type) {
+        case ENTRY_COMMAND:
+            b->code = tsdb_apply(db, entry->index, entry->term, entry_payload(entry),
+                                 &b->results[i], &b->err);
+            if (b->code == ERR_STATE && is_weakened(b->member->weaken, WEAKEN_CHECKPOINTS)) {
+                tsdb_apply_barrier(db, entry->index, entry->term);
+                b->code = ERR_OK;
+            }
+            break;
+        case ENTRY_BARRIER:
+            tsdb_apply_barrier(db, entry->index, entry->term);
+            break;
+        case ENTRY_CHANGE:
+            tsdb_apply_configuration(db, entry->index, entry->term, entry_payload(entry));
+            break;
+        }
+    }
+}
+
+/* --- local copies (safety.md D2): metadata always, data at levels 1 and 2 --- */
+
+static bool is_metadata(const struct entry *entry)
+{
+    return entry->type == ENTRY_COMMAND && entry->size > 0 &&
+           command_is_metadata((enum command_kind)entry->payload[0]);
+}
+
+static bool wants_copy(const struct apply_batch *b, const struct entry *entry)
+{
+    return entry->type == ENTRY_COMMAND && (is_metadata(entry) || !b->copy_metadata_only);
+}
+
+static void work_copy(struct job *job)
+{
+    struct apply_batch *b = (struct apply_batch *)job;
+    struct storage *s = b->member->storage;
+    struct wal *local = storage_wal(s, STORAGE_LOCAL);
+    for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
+        const struct entry *entry = b->entries[i];
+        if (!wants_copy(b, entry) || entry->index <= wal_index_last(local)) {
+            continue; /* after a restart entries are applied again */
+        }
+        struct wal_entry record = log_map_record(entry);
+        record.type = is_metadata(entry) ? WAL_METADATA : WAL_COMMAND;
+        b->code = wal_append(local, &record, 1, entry->index, &b->err);
+        if (b->code != ERR_OK && b->code != ERR_NO_SPACE) {
+            (void)storage_fail(s, &b->err);
+            return;
+        }
+        if (b->code == ERR_OK && member_is_checkpoint(entry)) {
+            storage_rotate(s, STORAGE_LOCAL);
+        }
+    }
+    if (b->wait_copy) {
+        storage_want_sync(s, STORAGE_LOCAL);
+    }
+}
+
+static bool choose_copy(struct member *m, struct apply_batch *b)
+{
+    bool any = false;
+    bool metadata = false;
+    unsigned level = m->settings.wal_level;
+    b->copy_metadata_only = level == WAL_LEVEL_OFF || level == WAL_LEVEL_BYRL || !m->formed;
+    b->copy_metadata_only &= !is_weakened(m->weaken, WEAKEN_COPIES);
+    for (size_t i = 0; i < b->count; i++) {
+        any |= wants_copy(b, b->entries[i]);
+        metadata |= is_metadata(b->entries[i]);
+    }
+    b->wait_copy = metadata || level == WAL_LEVEL_SYNC;
+    return any && m->state != MEMBER_STANDALONE && storage_has(m->storage, STORAGE_LOCAL);
+}
+
+/* --- what the member itself learns from an entry --- */
+
+static void follow_settings(struct member *m)
+{
+    struct member_settings *s = &m->settings;
+    unsigned heartbeat_ms = s->heartbeat_ms;
+    unsigned election_ms = s->election_ms;
+    uint64_t interval_ms = s->checkpoint_interval_ms;
+    s->wal_level = (unsigned)settings_value(m->values, "ts.wal.wal_level");
+    s->heartbeat_ms = (unsigned)settings_value(m->values, "raft.heartbeat_interval");
+    s->election_ms = (unsigned)settings_value(m->values, "raft.election_timeout");
+    s->checkpoint_interval_ms = (uint64_t)settings_value(m->values, "ts.wal.checkpoint_interval");
+    s->completion_target = (unsigned)settings_value(m->values, "checkpoint_completion_target");
+    s->wal_size_max = (uint64_t)settings_value(m->values, "max_wal_size");
+    s->scrub_rate = (uint64_t)settings_value(m->values, "ts.scrub.rate");
+    s->snapshot_rate = (uint64_t)settings_value(m->values, "ts.snapshot.rate");
+    s->slot_size_max = (uint64_t)settings_value(m->values, "max_slot_wal_keep_size");
+    s->segments_kept = (uint64_t)settings_value(m->values, "wal_keep_segments");
+    s->memory_size_max = (uint64_t)settings_value(m->values, "ts.mem_segment_size.max_limit");
+    if (m->checkpoint_next_ms > m->now_ms) { /* as if it had been so since the last one */
+        uint64_t next_ms = m->checkpoint_next_ms + s->checkpoint_interval_ms;
+        m->checkpoint_next_ms = next_ms > interval_ms ? next_ms - interval_ms : m->now_ms;
+    }
+    if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
+        struct event ev = {
+            .type = EVENT_TIMERS, .heartbeat_ms = s->heartbeat_ms, .election_ms = s->election_ms};
+        (void)member_raft_step(m, &ev, NULL);
+    }
+    member_log_follow(m);
+}
+
+static void change_setting(struct member *m, const struct setting_change *c, uint64_t index)
+{
+    struct settings *next = NULL;
+    struct err e;
+    if (settings_change(m->values, c->name, c->reset ? NULL : &c->value, index, &next, &e) !=
+        ERR_OK) {
+        log_warn(m->log, "node", "setting-ignored", "name=%.*s reason=\"%s\"", (int)c->name.size,
+                 (const char *)c->name.data, e.text);
+        return;
+    }
+    settings_unref(m->values);
+    m->values = next;
+}
+
+/* As a whole: one by one they would be judged beside defaults that are not in force. */
+void member_load_settings(struct member *m)
+{
+    settings_unref(m->values);
+    m->values = tsdb_settings(m->db);
+    follow_settings(m);
+}
+
+/* What a restart needs before it can read the state is mirrored (safety.md D3). */
+static void mirror_settings(struct member *m)
+{
+    bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;
+    enum wal_level level =
+        unfinished ? m->control.wal_level : (enum wal_level)m->settings.wal_level;
+    enum wal_recovery_mode mode =
+        (enum wal_recovery_mode)settings_value(m->values, "ts.wal.recovery_mode");
+    if (m->control.wal_level != level || m->control.recovery_mode != mode) {
+        m->control.wal_level = level;
+        m->control.recovery_mode = mode;
+        member_put_control(m);
+    }
+}
+
+void member_settings_applied(struct member *m)
+{
+    mirror_settings(m);
+    m->host.settings_changed(m->host.context);
+}
+
+static void take_setting(struct member *m, const struct command *command, uint64_t index)
+{
+    struct setting_change change;
+    enum err_code code = settings_read_change(command->body, &change, NULL);
+    CHECK(code == ERR_OK); /* the state has applied it */
+    change_setting(m, &change, index);
+    follow_settings(m);
+    if (bytes_equal(change.name, bytes_str("ts.dedup.rule"))) {
+        m->checkpoint_next_ms = m->now_ms; /* it takes effect with the next one */
+    }
+    member_settings_applied(m);
+}
+
+static void take_node_start(struct member *m, const struct command *command)
+{
+    struct tsdb_node start;
+    enum err_code code = nodes_read_start(command->body, &start, NULL);
+    CHECK(code == ERR_OK); /* the state has applied it */
+    const struct tsdb_node *known = nodes_find(&m->nodes, start.directory_id);
+    bool moved = known == NULL || strcmp(known->peer_address, start.peer_address) != 0;
+    code = nodes_start(&m->nodes, command->body, NULL);
+    CHECK(code == ERR_OK);
+    if (moved) {
+        member_dial(m);
+    }
+}
+
+void member_forget_gone(struct member *m, uint64_t id)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->gone_count; i++) {
+        if (m->gone[i] != id) {
+            m->gone[kept++] = m->gone[i];
+        }
+    }
+    m->gone_count = kept;
+}
+
+static void take_node_removed(struct member *m, const struct command *command)
+{
+    uint64_t id = 0;
+    enum err_code code = nodes_read_removal(command->body, &id, NULL);
+    CHECK(code == ERR_OK); /* the state has applied it */
+    code = nodes_remove(&m->nodes, command->body, NULL);
+    CHECK(code == ERR_OK);
+    member_forget_gone(m, id);
+    /* It may have been welcomed before this start knew: told so by its next hello, it joins again. */
+    if (m->recovery.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
+        m->host.disconnect(m->host.context, id, "was removed from the cluster");
+    }
+}
+
+static void take_command(struct member *m, const struct command *command, uint64_t index)
+{
+    if (command->kind == COMMAND_SET_SETTING) {
+        take_setting(m, command, index);
+    } else if (command->kind == COMMAND_CLUSTER_FORMED && !m->formed) {
+        m->formed = true;
+        m->hard.cluster_formed = true;
+        member_put_hard(m);
+        member_set_message(m, "%s", "");
+    } else if (command->kind == COMMAND_NODE_START) {
+        take_node_start(m, command);
+    } else if (command->kind == COMMAND_NODE_REMOVED) {
+        take_node_removed(m, command);
+    }
+}
+
+/* Not what checkpoints bring with them, nor what a change of leader does: else an
+ * idle cluster would make checkpoints of checkpoints for ever. */
+static bool is_change(const struct entry *entry, const struct tsdb_results *results)
+{
+    if (!is_metadata(entry)) {
+        return entry->type != ENTRY_BARRIER && !member_is_checkpoint(entry);
+    }
+    struct cursor cursor = cursor_of(entry_payload(entry));
+    bool change = false;
+    for (size_t i = 0; i < results->count && !change; i++) {
+        struct command command;
+        enum err_code code = command_next(&cursor, &command, NULL);
+        CHECK(code == ERR_OK);
+        change = command.kind != COMMAND_NODE_START;
+    }
+    return change;
+}
+
+static void learn(struct member *m, const struct entry *entry, const struct tsdb_results *results)
+{
+    if (!is_metadata(entry)) {
+        return;
+    }
+    struct cursor cursor = cursor_of(entry_payload(entry));
+    for (size_t i = 0; i < results->count; i++) {
+        struct command command;
+        enum err_code code = command_next(&cursor, &command, NULL);
+        CHECK(code == ERR_OK);
+        if (results->items[i].code == ERR_OK) {
+            take_command(m, &command, entry->index);
+        }
+    }
+}
+
+/* What a node does that takes a refusal for impossible, as the leader has validated
+ * the command before it went into the log (safety.md D4). */
+static void trust_validation(struct member *m, uint64_t index, const struct tsdb_results *results)
+{
+    for (size_t i = 0; i < results->count; i++) {
+        if (results->items[i].code != ERR_OK) {
+            member_fail(m, "entry %" PRIu64 " was validated and can't be applied", index);
+        }
+    }
+}
+
+/* Who leads now or later tells the state of it (member_manage.c). */
+static void note_gone(struct member *m, const struct configuration *before)
+{
+    for (size_t i = 0; i < before->count; i++) {
+        uint64_t id = before->servers[i].id;
+        if (configuration_find(&m->committed, id) == NULL && m->gone_count < LIMIT_NODES_MAX) {
+            member_forget_gone(m, id);
+            m->gone[m->gone_count++] = id;
+        }
+    }
+}
+
+static void learn_configuration(struct member *m, const struct entry *entry)
+{
+    if (entry->index <= m->committed.index) {
+        return; /* applied again, by a core that was started again */
+    }
+    struct err e;
+    struct configuration before = m->committed;
+    if (configuration_decode(entry_payload(entry), entry->index, &m->committed, &e) != ERR_OK) {
+        member_fail(m, "entry %" PRIu64 ": %s", entry->index, e.text);
+        return;
+    }
+    if (hard_state_set_blob(&m->hard.committed, entry->index, entry_payload(entry), &e) != ERR_OK) {
+        member_fail(m, "entry %" PRIu64 ": %s", entry->index, e.text);
+        return;
+    }
+    note_gone(m, &before);
+    if (m->state == MEMBER_STANDALONE) {
+        m->configuration = m->committed; /* with Raft it is in force when it is appended */
+    }
+    if (m->hard.pending.index <= entry->index) {
+        m->hard.pending.index = 0;
+        m->hard.pending.size = 0;
+    }
+    member_put_hard(m);
+}
+
+/* --- the end of a batch --- */
+
+static void free_batch(struct member *m, struct apply_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        entry_unref(b->entries[i]);
+        b->entries[i] = NULL;
+    }
+    b->count = 0;
+    b->next_free = m->free_batches;
+    m->free_batches = b;
+}
+
+static void answer_batch(struct member *m, struct apply_batch *b)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        member_resolve(m, b->entries[i]->index, b->entries[i]->term, &b->results[i]);
+    }
+}
+
+static void done_copy(struct job *job)
+{
+    struct apply_batch *b = (struct apply_batch *)job;
+    struct member *m = b->member;
+    bool left_out = b->code == ERR_NO_SPACE; /* the Raft log holds it */
+    if (left_out && !m->room.copy_left_out) {
+        log_warn(m->log, "node", "copy-left-out", "reason=\"%s\"", b->err.text);
+    }
+    m->room.copy_left_out = left_out;
+    if (member_job_ended(m, job) && b->wait_copy) {
+        answer_batch(m, b);
+    }
+    free_batch(m, b);
+}
+
+static void take_batch(struct member *m, struct apply_batch *b)
+{
+    const struct entry *last = b->entries[b->count - 1];
+    m->applied_index = last->index;
+    m->applied_term = last->term;
+    if (m->bootstrap != NULL && bootstrap_is_settled(m->bootstrap)) {
+        bootstrap_set_holds_entries(m->bootstrap); /* a node that joined had none until now */
+    }
+    for (size_t i = 0; i < b->count && !member_is_ending(m); i++) {
+        learn(m, b->entries[i], &b->results[i]);
+        if (is_weakened(m->weaken, WEAKEN_REFUSALS)) {
+            trust_validation(m, b->entries[i]->index, &b->results[i]);
+        }
+        if (b->entries[i]->type == ENTRY_CHANGE) {
+            learn_configuration(m, b->entries[i]);
+        }
+        if (is_change(b->entries[i], &b->results[i])) {
+            m->changed_index = b->entries[i]->index;
+        }
+        m->log_size += b->entries[i]->size;
+        if (member_is_checkpoint(b->entries[i]) && b->results[i].count > 0) {
+            m->log_size = 0;
+            member_checkpoint_frozen(m);
+        }
+    }
+    if (m->replica != NULL) {
+        struct event ev = {.type = EVENT_APPLIED, .index = m->applied_index};
+        struct err e;
+        if (member_raft_step(m, &ev, &e) != ERR_OK && !is_weakened(m->weaken, WEAKEN_APPLY)) {
+            member_fail(m, "applied %" PRIu64 ": %s", m->applied_index, e.text);
+        }
+    }
+}
+
+static void done_apply(struct job *job)
+{
+    struct apply_batch *b = (struct apply_batch *)job;
+    struct member *m = b->member;
+    CHECK(m->applying == b);
+    m->applying = NULL;
+    bool go = member_job_ended(m, job);
+    if (go && b->code != ERR_OK) {
+        member_fail(m, "the state machine stopped behind entry %" PRIu64 ": %s", m->applied_index,
+                    b->err.text);
+        go = false;
+    }
+    if (go) {
+        take_batch(m, b);
+        go = !member_is_ending(m);
+    }
+    if (!go) {
+        free_batch(m, b);
+        return;
+    }
+    bool copy = choose_copy(m, b);
+    if (!copy || !b->wait_copy) {
+        answer_batch(m, b);
+    }
+    if (copy && !b->wait_copy) {
+        member_log_unsynced(m);
+    }
+    if (copy) {
+        member_submit(m, &b->job, LANE_LOG, work_copy, done_copy);
+    } else {
+        free_batch(m, b);
+    }
+    if (m->memory_full) {
+        member_memory_look(m);
+    }
+    member_serve_reads(m);
+    member_apply_pump(m);
+    member_standalone_applied(m);
+    member_recovery_applied(m);
+}
+
+static struct apply_batch *new_batch(struct member *m)
+{
+    struct apply_batch *b = m->free_batches;
+    if (b == NULL) {
+        b = mem_zalloc(sizeof *b);
+        b->member = m;
+    } else {
+        m->free_batches = b->next_free;
+    }
+    b->next_free = NULL;
+    b->wait_copy = false;
+    CHECK(b->count == 0);
+    return b;
+}
+
+void member_apply_pump(struct member *m)
+{
+    struct entry_queue *q = &m->apply_queue;
+    if (m->applying != NULL || q->head == q->count || member_is_ending(m)) {
+        return;
+    }
+    if (member_is_checkpoint(q->items[q->head]) && m->checkpoint_running &&
+        !is_weakened(m->weaken, WEAKEN_CHECKPOINTS)) {
+        member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
+        return;
+    }
+    struct apply_batch *b = new_batch(m);
+    while (b->count < MEMBER_APPLY_ENTRIES_MAX && q->head < q->count) {
+        struct entry *entry = q->items[q->head];
+        bool checkpoint = member_is_checkpoint(entry);
+        if (checkpoint && b->count > 0) {
+            break;
+        }
+        b->entries[b->count++] = entry;
+        q->head++;
+        if (checkpoint) {
+            break;
+        }
+    }
+    m->applying = b;
+    member_submit(m, &b->job, LANE_APPLY, work_apply, done_apply);
+}
+
+/* --- reads that wait for the state --- */
+
+static void serve_read(struct member *m, struct member_request *r)
+{
+    m->reads++;
+    member_reply_ok(r, m->applied_index);
+}
+
+static void note_awaited(struct member *m, uint64_t index)
+{
+    m->reads_index_min = index < m->reads_index_min ? index : m->reads_index_min;
+}
+
+void member_hold_read(struct member *m, struct member_request *r)
+{
+    list_push(&m->reads_waiting, r);
+    note_awaited(m, r->index);
+}
+
+void member_serve_read(struct member *m, struct member_request *r)
+{
+    if (r->index <= m->applied_index) {
+        serve_read(m, r);
+    } else {
+        member_hold_read(m, r);
+    }
+}
+
+/* After every event, while many may wait: they are looked at only when one is due. */
+void member_serve_reads(struct member *m)
+{
+    if (m->applied_index < m->reads_index_min) {
+        return;
+    }
+    m->reads_index_min = UINT64_MAX;
+    struct member_request *r = m->reads_waiting.first;
+    while (r != NULL) {
+        struct member_request *next = r->next;
+        if (r->index <= m->applied_index) {
+            list_remove(&m->reads_waiting, r);
+            serve_read(m, r);
+        } else {
+            note_awaited(m, r->index);
+        }
+        r = next;
+    }
+}

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A disk that is full (safety.md H1). A write is taken only while there is room left for
+ * what must go on without it: a segment of each log, for barriers, memberships, checkpoints
+ * and drops; the parts of the rows that are in memory; and manifests, each of which lists all
+ * series anew. So a full disk refuses writes, and never stops a node that a checkpoint would help.
+ *
+ * A follower takes no more than its log has space for already, the last eighth of a segment only
+ * for what elects, or frees space. What else it is sent it drops before libraft sees it, and
+ * serves no reads that wait for it. (Free space alone is no promise: a node that is fed a long
+ * log writes more between two looks than the disk may still have.)
+ *
+ * The log lane is asked how much room there is, and prepares the next segments on that
+ * occasion: each second, and when an eighth of a segment was appended. What was given to the
+ * lane since then is counted here. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "node/member/member_internal.h"
+
+enum { ASK_MS = 1000, RETRY_MS = 1000, HAND_OVER_MS = 10000, SEGMENT_SHARE = 8 };
+
+/* Two are kept while the next one is written. Those that are there may be much smaller. */
+enum { MANIFESTS = 3 };
+
+struct room_job {
+    struct job job;
+    struct member *member;
+    bool ahead; /* the disk has room for more than the next segments */
+    struct storage_room found;
+};
+
+/* --- asking --- */
+
+static void work_room(struct job *job)
+{
+    struct room_job *r = (struct room_job *)job;
+    storage_prepare(r->member->storage, r->ahead, &r->found);
+}
+
+static void note_low(struct member *m, bool low)
+{
+    if (low && !m->room.low) {
+        log_warn(m->log, "node", "disk-full", "dir=%s free=%" PRIu64 " needed=%" PRIu64,
+                 storage_dir(m->storage), m->room.found.free, m->room.needed);
+        m->room.hand_over_ms = m->now_ms;
+    } else if (!low && m->room.low) {
+        log_info(m->log, "node", "disk-has-room", "dir=%s free=%" PRIu64, storage_dir(m->storage),
+                 m->room.found.free);
+    }
+    if (low != m->room.low) {
+        m->room.low = low;
+        member_tell_progress(m);
+    }
+}
+
+/* What was dropped will not be applied soon: another node can tell. */
+static void refuse_reads(struct member *m)
+{
+    struct member_request *r = m->reads_waiting.first;
+    bool stuck = m->room.low && m->room.applied == m->applied_index;
+    m->room.applied = m->applied_index;
+    while (r != NULL && stuck) {
+        struct member_request *next = r->next;
+        if (r->index > m->applied_index) {
+            list_remove(&m->reads_waiting, r);
+            member_reply_error(r, ERR_UNAVAILABLE,
+                               "this node is behind the others: the disk of %s is full",
+                               storage_dir(m->storage));
+        }
+        r = next;
+    }
+}
+
+static void done_room(struct job *job)
+{
+    struct room_job *r = (struct room_job *)job;
+    struct member *m = r->member;
+    m->room.asked = false;
+    if (member_job_ended(m, job)) {
+        m->room.found = r->found;
+        m->room.appended -= m->room.appended_before;
+        m->room.next_ms = r->found.done ? m->now_ms + ASK_MS : m->now_ms;
+        struct err e;
+        /* A follower must have room for what is on its way when its leader hears that it has none. */
+        bool decides = m->state == MEMBER_STANDALONE || member_is_leader(m);
+        note_low(m, member_disk_space_for(m, decides ? 0 : (size_t)r->found.unit, &e) != ERR_OK);
+        refuse_reads(m);
+    }
+    mem_free(r);
+}
+
+static bool room_is_watched(const struct member *m)
+{
+    bool serves = m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
+    return serves && !is_weakened(m->weaken, WEAKEN_ROOM);
+}
+
+static bool is_time(const struct member *m)
+{
+    bool much = m->room.appended > m->room.found.segment / SEGMENT_SHARE;
+    return !m->room.asked && (m->now_ms >= m->room.next_ms || much);
+}
+
+/* --- who leads --- */
+
+/* Others may have room: they can't tell that we have none. */
+static void hand_over(struct member *m)
+{
+    bool looked = m->now_ms > m->led_ms + 2 * ASK_MS; /* as a leader: a follower needs more */
+    if (!m->room.low || !looked || m->now_ms < m->room.hand_over_ms || !member_is_leader(m)) {
+        return;
+    }
+    m->room.hand_over_ms = m->now_ms + HAND_OVER_MS;
+    const struct peer *next = member_peer_look(m, member_leadership_successor(m));
+    if (next != NULL && !next->no_room) {
+        member_leadership_give(m);
+    }
+}
+
+/* --- jobs that wait --- */
+
+void member_disk_space_wait(struct member *m, struct job *job)
+{
+    CHECK(job->lane == LANE_LOG);
+    job_queue_push(&m->room.waits, job);
+    m->room.retry_ms = m->now_ms + RETRY_MS;
+}
+
+void member_disk_space_retry(struct member *m)
+{
+    struct job_queue waits = m->room.waits;
+    m->room.waits = (struct job_queue){0};
+    for (struct job *job = job_queue_pop(&waits); job != NULL; job = job_queue_pop(&waits)) {
+        member_submit(m, job, job->lane, job->work, job->done);
+    }
+}
+
+void member_disk_space_tick(struct member *m)
+{
+    if (m->now_ms >= m->room.retry_ms) {
+        member_disk_space_retry(m);
+    }
+    if (!room_is_watched(m)) {
+        return;
+    }
+    if (is_time(m)) {
+        struct room_job *r = mem_zalloc(sizeof *r);
+        r->member = m;
+        /* One of each log; what they have taken is not given back at once. */
+        m->room.ahead = member_disk_space_beside(m, m->room.ahead ? 0 : 2 * m->room.found.segment);
+        r->ahead = m->room.ahead;
+        m->room.asked = true;
+        m->room.appended_before = m->room.appended;
+        member_submit(m, &r->job, LANE_LOG, work_room, done_room);
+    }
+    hand_over(m);
+}
+
+void member_disk_space_forget(struct member *m)
+{
+    m->room.found = (struct storage_room){0};
+    m->room.next_ms = m->now_ms;
+}
+
+uint64_t member_disk_space_deadline_ms(const struct member *m)
+{
+    uint64_t at = room_is_watched(m) && !m->room.asked ? m->room.next_ms : UINT64_MAX;
+    return m->room.waits.first != NULL && m->room.retry_ms < at ? m->room.retry_ms : at;
+}
+
+/* --- counting --- */
+
+void member_disk_space_appended(struct member *m, size_t payload_size)
+{
+    m->room.appended += wal_record_room(payload_size);
+}
+
+/* A large change stands in parts. */
+static uint64_t log_size(const struct member *m, uint64_t size)
+{
+    uint64_t parts = size / m->part_size + 1;
+    return parts * wal_record_room((size_t)(size / parts));
+}
+
+/* Bytes of the file system that a change of that size needs, with all that must go on. */
+static uint64_t wanted(const struct member *m, uint64_t size)
+{
+    const struct storage_room *found = &m->room.found;
+    uint64_t memory = m->db == NULL ? 0 : tsdb_memory_size(m->db);
+    uint64_t log = m->room.appended + log_size(m, size) + found->unit;
+    uint64_t manifests = m->db == NULL ? 0 : MANIFESTS * tsdb_manifest_size(m->db);
+    uint64_t checkpoint = memory + m->room.appended + size + manifests + LIMIT_ROOM_MARGIN_SIZE;
+    uint64_t lacks = log > found->taken ? log - found->taken : 0;
+    uint64_t segments = (lacks + found->unit - 1) / found->unit;
+    uint64_t needs = checkpoint + segments * found->segment;
+    /* What is free is of no use to a log that needs a file and got none. */
+    bool none = found->refused && segments > 0 && needs <= found->free;
+    return none ? found->free + needs : needs;
+}
+
+static bool is_unlimited(const struct member *m)
+{
+    return m->room.found.unit == 0 || is_weakened(m->weaken, WEAKEN_ROOM);
+}
+
+/* Bytes that are missing for a change of that size; 0: there is room. */
+static uint64_t missing(const struct member *m, uint64_t size)
+{
+    uint64_t needs = is_unlimited(m) ? 0 : wanted(m, size);
+    return needs > m->room.found.free ? needs - m->room.found.free : 0;
+}
+
+bool member_disk_space_beside(const struct member *m, uint64_t size)
+{
+    return is_unlimited(m) || wanted(m, 0) + size <= m->room.found.free;
+}
+
+enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e)
+{
+    uint64_t more = missing(m, size);
+    if (more == 0) {
+        return ERR_OK;
+    }
+    m->room.needed = m->room.found.free + more;
+    note_low(m, true);
+    return err_set(e, ERR_NO_SPACE, "disk full: %s needs %" PRIu64 " bytes free, has %" PRIu64,
+                   storage_dir(m->storage), m->room.needed, m->room.found.free);
+}
+
+enum err_code member_disk_space_of_majority(const struct member *m, struct err *e)
+{
+    size_t others = 0; /* that have room, as far as we know */
+    const char *full = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        const struct peer *p = member_peer_look(m, s->id);
+        if (s->role == SERVER_VOTER && p != NULL && p->connected) {
+            others += p->no_room ? 0 : 1;
+            full = p->no_room ? p->name : full;
+        }
+    }
+    bool few = others < configuration_voters(&m->configuration) / 2;
+    return few && full != NULL && !is_weakened(m->weaken, WEAKEN_ROOM)
+               ? err_set(e, ERR_NO_SPACE, "disk full: no majority has room, %s has none", full)
+               : ERR_OK;
+}
+
+struct replica_room member_disk_space_for_appends(const struct member *m)
+{
+    const struct storage_room *found = &m->room.found;
+    struct replica_room room = {.all = UINT64_MAX, .per_entry = wal_record_room(0)};
+    if (is_weakened(m->weaken, WEAKEN_ROOM)) {
+        return room;
+    }
+    uint64_t left = found->taken > m->room.appended ? found->taken - m->room.appended : 0;
+    uint64_t reserve = found->unit / SEGMENT_SHARE;
+    room.reserved = left < reserve ? left : reserve;
+    room.all = left - room.reserved;
+    return room;
+}
+
+bool member_disk_space_of_peer_is_low(const struct member *m)
+{
+    for (size_t i = 0; i < m->known_count; i++) {
+        if (m->known[i].connected && m->known[i].no_room) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool member_disk_space_wants_checkpoint(const struct member *m)
+{
+    /* It frees the file that it ends, for which the next one must be ready. */
+    bool wants = (m->room.low && m->room.found.done) || member_disk_space_of_peer_is_low(m);
+    return wants && m->now_ms >= m->room.checkpoint_ms;
+}
+
+void member_disk_space_message(const struct member *m, char *dst, size_t size)
+{
+    if (m->room.low) {
+        (void)snprintf(dst, size,
+                       "disk full: writes are refused; %s needs %" PRIu64
+                       " bytes free, has %" PRIu64,
+                       storage_dir(m->storage), m->room.needed, m->room.found.free);
+    } else if (member_checkpoint_lacks_room(m)) {
+        (void)snprintf(dst, size,
+                       "disk full: a checkpoint waits for room, and so will all changes behind "
+                       "the next one: make some in %s",
+                       storage_dir(m->storage));
+    } else {
+        member_memory_message(m, dst, size);
+    }
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes while the rows in memory have reached ts.mem_segment_size.max_limit: they wait
+ * for the checkpoint that makes room, and are proposed then in the order in which they came.
+ * Who comes later stands behind them, so that nobody waits for ever; who has
+ * waited for MEMBER_MEMORY_WAIT_MS is told why. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "node/member/member_internal.h"
+
+/* With what is on its way: rows of a very wide table take much more than their request. */
+static bool is_full(const struct member *m)
+{
+    return m->db != NULL && tsdb_memory_size(m->db) + m->load_size >= m->settings.memory_size_max;
+}
+
+static void refuse(struct member *m, struct member_request *r)
+{
+    member_reply_error(r, ERR_FULL,
+                       "%zu bytes of rows wait in memory for a checkpoint, at most %" PRIu64
+                       " are allowed: try again later, or raise ts.mem_segment_size.max_limit",
+                       tsdb_memory_size(m->db), m->settings.memory_size_max);
+}
+
+bool member_memory_holds(struct member *m)
+{
+    if (!m->memory_full && is_full(m)) {
+        m->memory_full = true;
+        log_warn(m->log, "node", "memory-full", "bytes=%zu limit=%" PRIu64, tsdb_memory_size(m->db),
+                 m->settings.memory_size_max);
+    }
+    return m->memory_full;
+}
+
+void member_memory_hold(struct member *m, const struct command *command, struct member_request *r)
+{
+    r->held_ms = r->held_ms == 0 ? m->now_ms : r->held_ms;
+    if (!member_hold(&m->memory_waiting, command, r)) {
+        refuse(m, r);
+    }
+}
+
+/* Memory may be full again before all are proposed: the rest goes on waiting, in its order. */
+static void propose_waiting(struct member *m)
+{
+    for (size_t left = m->memory_waiting.count; left > 0; left--) {
+        member_propose_held(m, &m->memory_waiting);
+    }
+}
+
+void member_memory_look(struct member *m)
+{
+    if (member_memory_holds(m) && !is_full(m)) {
+        m->memory_full = false;
+        log_info(m->log, "node", "memory-has-room", NULL);
+    }
+    bool leads = m->state == MEMBER_STANDALONE || member_is_leader(m);
+    if (!m->memory_full || !leads || m->stop_asked) {
+        propose_waiting(m);
+    }
+    struct member_request *r = m->memory_waiting.first;
+    while (r != NULL && m->now_ms >= r->held_ms + MEMBER_MEMORY_WAIT_MS) {
+        list_remove(&m->memory_waiting, r);
+        refuse(m, r);
+        r = m->memory_waiting.first;
+    }
+}
+
+bool member_views_are_large(const struct member *m)
+{
+    return m->db != NULL && tsdb_retained_size(m->db) > m->settings.memory_size_max;
+}
+
+void member_memory_message(const struct member *m, char *dst, size_t size)
+{
+    dst[0] = '\0';
+    if (!is_full(m)) {
+        return;
+    }
+    char doing[64] = "waits for the next checkpoint";
+    if (m->checkpoint_running) {
+        (void)snprintf(doing, sizeof doing, "a checkpoint is written, since %" PRIu64 " s",
+                       (m->now_ms - m->checkpoint_started_ms) / 1000);
+    }
+    (void)snprintf(dst, size,
+                   "writes wait while %zu bytes of rows are in memory, "
+                   "ts.mem_segment_size.max_limit is %" PRIu64 ": %s",
+                   tsdb_memory_size(m->db), m->settings.memory_size_max, doing);
+}

@@ -1,0 +1,467 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/member.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+
+static const char *const state_names[] = {
+    [MEMBER_OPENING] = "opening",     [MEMBER_FORMING] = "forming",
+    [MEMBER_REPAIRING] = "repairing", [MEMBER_STARTING] = "starting",
+    [MEMBER_RUNNING] = "running",     [MEMBER_STANDALONE] = "standalone",
+    [MEMBER_STOPPING] = "stopping",   [MEMBER_STOPPED] = "stopped",
+};
+
+#define BIT(state) (1U << (state))
+
+static const unsigned allowed[] = {
+    [MEMBER_OPENING] = BIT(MEMBER_FORMING) | BIT(MEMBER_REPAIRING) | BIT(MEMBER_STARTING) |
+                       BIT(MEMBER_STANDALONE) | BIT(MEMBER_STOPPING),
+    [MEMBER_FORMING] = BIT(MEMBER_STARTING) | BIT(MEMBER_STOPPING),
+    [MEMBER_REPAIRING] = BIT(MEMBER_STARTING) | BIT(MEMBER_STOPPING),
+    [MEMBER_STARTING] = BIT(MEMBER_RUNNING) | BIT(MEMBER_REPAIRING) | BIT(MEMBER_STOPPING),
+    [MEMBER_RUNNING] = BIT(MEMBER_STARTING) | BIT(MEMBER_STANDALONE) | BIT(MEMBER_STOPPING),
+    [MEMBER_STANDALONE] = BIT(MEMBER_STARTING) | BIT(MEMBER_STOPPING),
+    [MEMBER_STOPPING] = BIT(MEMBER_STOPPED),
+    [MEMBER_STOPPED] = 0,
+};
+
+const char *member_state_name(enum member_state state)
+{
+    CHECK(state <= MEMBER_STOPPED);
+    return state_names[state];
+}
+
+void member_set_state(struct member *m, enum member_state next)
+{
+    CHECK((allowed[m->state] & BIT(next)) != 0);
+    CHECK((next == MEMBER_RUNNING) == (m->replica != NULL));
+    CHECK(next != MEMBER_STOPPED || m->jobs_out == 0);
+    log_info(m->log, "node", "state", "from=%s to=%s", state_names[m->state], state_names[next]);
+    m->state = next;
+}
+
+bool member_is_ending(const struct member *m)
+{
+    return m->state >= MEMBER_STOPPING;
+}
+
+void member_set_message(struct member *m, const char *format, ...)
+{
+    char text[sizeof m->message];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (strcmp(text, m->message) == 0) {
+        return;
+    }
+    memcpy(m->message, text, sizeof text);
+    if (text[0] != '\0') {
+        log_info(m->log, "node", "message", "text=\"%s\"", text);
+    }
+}
+
+/* --- jobs --- */
+
+static void submit(struct member *m, struct job *job, void (*work)(struct job *),
+                   void (*done)(struct job *))
+{
+    CHECK(m->state != MEMBER_STOPPED);
+    job->work = work;
+    job->done = done;
+    m->jobs_out++;
+    if (job->lane == LANE_LOG && m->log_jobs_out++ == 0) {
+        m->log_progress_ms = m->now_ms;
+    }
+    m->host.submit(m->host.context, job);
+}
+
+void member_submit(struct member *m, struct job *job, enum lane lane, void (*work)(struct job *),
+                   void (*done)(struct job *))
+{
+    job->lane = lane;
+    job->first = true;
+    submit(m, job, work, done);
+}
+
+void member_submit_long(struct member *m, struct job *job, void (*work)(struct job *),
+                        void (*done)(struct job *))
+{
+    job->lane = LANE_POOL;
+    job->first = false;
+    submit(m, job, work, done);
+}
+
+bool member_job_ended(struct member *m, const struct job *job)
+{
+    CHECK(m->jobs_out > 0);
+    m->jobs_out--;
+    if (job->lane == LANE_LOG) {
+        CHECK(m->log_jobs_out > 0);
+        m->log_jobs_out--;
+        m->log_progress_ms = m->now_ms;
+        const char *failed = storage_failed(m->storage);
+        if (failed != NULL) {
+            member_fail(m, "%s", failed);
+        }
+    }
+    return !member_is_ending(m);
+}
+
+struct hard_job {
+    struct job job;
+    struct member *member;
+    struct hard_state hard;
+};
+
+static void work_put_hard(struct job *job)
+{
+    struct hard_job *h = (struct hard_job *)job;
+    struct err e;
+    if (storage_put_hard(h->member->storage, &h->hard, &e) != ERR_OK) {
+        (void)storage_fail(h->member->storage, &e);
+    }
+}
+
+static void done_put_hard(struct job *job)
+{
+    struct hard_job *h = (struct hard_job *)job;
+    (void)member_job_ended(h->member, job);
+    mem_free(h);
+}
+
+void member_put_hard(struct member *m)
+{
+    struct hard_job *h = mem_zalloc(sizeof *h);
+    h->member = m;
+    h->hard = m->hard;
+    member_submit(m, &h->job, LANE_LOG, work_put_hard, done_put_hard);
+}
+
+struct control_job {
+    struct job job;
+    struct member *member;
+    struct control control;
+};
+
+static void work_put_control(struct job *job)
+{
+    struct control_job *c = (struct control_job *)job;
+    struct err e;
+    if (storage_put_control(c->member->storage, &c->control, &e) != ERR_OK) {
+        (void)storage_fail(c->member->storage, &e);
+    }
+}
+
+static void done_put_control(struct job *job)
+{
+    struct control_job *c = (struct control_job *)job;
+    (void)member_job_ended(c->member, job);
+    mem_free(c);
+}
+
+void member_put_control(struct member *m)
+{
+    struct control_job *c = mem_zalloc(sizeof *c);
+    c->member = m;
+    c->control = m->control;
+    member_submit(m, &c->job, LANE_LOG, work_put_control, done_put_control);
+}
+
+/* --- opening --- */
+
+struct open_job {
+    struct job job;
+    struct member *member;
+    struct tsdb *db;
+    struct hash128 hash; /* of the manifest */
+    enum err_code code;
+    struct err err;
+};
+
+static void work_open(struct job *job)
+{
+    struct open_job *o = (struct open_job *)job;
+    struct member *m = o->member;
+    struct tsdb_options options = {
+        .io = storage_io(m->storage),
+        .log = m->log,
+        .dir = storage_tsdb_dir(m->storage),
+        .checkpoint_index = m->control.checkpoint_index,
+        .forget_sessions = is_weakened(m->weaken, WEAKEN_SESSIONS),
+    };
+    o->code = tsdb_open(&options, &o->db, &o->err);
+    o->hash = member_manifest_hash(m, options.checkpoint_index);
+}
+
+static void open_state(struct member *m);
+
+/* A damaged manifest: a cluster's state is in the log from its beginning, or in the
+ * checkpoint that the repair takes from another node. A node alone has nothing else. */
+static bool open_without(struct member *m, const struct open_job *o)
+{
+    bool damaged = (o->code == ERR_CORRUPT || o->code == ERR_IO) && !member_is_known_alone(m);
+    bool raft = m->hard.cluster_id != 0 && m->control.era_count > 0 &&
+                m->control.eras[m->control.era_count - 1].log == CONTROL_LOG_RAFT;
+    if (!damaged || !raft || m->control.checkpoint_index == 0) {
+        return false;
+    }
+    log_error(m->log, "node", "checkpoint-lost", "index=%" PRIu64 " reason=\"%s\"",
+              m->control.checkpoint_index, o->err.text);
+    m->control.checkpoint_index = 0;
+    m->control.checkpoint_term = 0;
+    member_put_control(m);
+    open_state(m);
+    return true;
+}
+
+static void done_open(struct job *job)
+{
+    struct open_job *o = (struct open_job *)job;
+    struct member *m = o->member;
+    bool go = member_job_ended(m, job);
+    if (o->code != ERR_OK) {
+        if (go && !open_without(m, o)) {
+            member_fail(m, "checkpoint %" PRIu64 ": %s", m->control.checkpoint_index, o->err.text);
+        }
+    } else {
+        m->db = o->db;
+        m->agree.index = m->control.checkpoint_index;
+        m->agree.manifest = o->hash;
+        m->applied_index = tsdb_applied_index(m->db);
+        m->applied_term = tsdb_applied_term(m->db);
+    }
+    mem_free(o);
+    if (go && m->db != NULL) {
+        member_damage_seen(m); /* if a part could not be opened */
+        member_begin(m);
+    }
+}
+
+static void open_state(struct member *m)
+{
+    struct open_job *o = mem_zalloc(sizeof *o);
+    o->member = m;
+    member_submit(m, &o->job, LANE_APPLY, work_open, done_open);
+}
+
+/* No entry is being applied yet: the loop may look into the tsdb. */
+void member_adopt_state(struct member *m)
+{
+    m->formed = tsdb_cluster_formed(m->db) || m->hard.cluster_formed;
+    uint64_t index = 0;
+    struct bytes bytes = tsdb_configuration(m->db, &index);
+    struct err e;
+    if (bytes.size > 0) {
+        if (configuration_decode(bytes, index, &m->committed, &e) != ERR_OK) {
+            member_fail(m, "checkpoint %" PRIu64 ": %s", m->control.checkpoint_index, e.text);
+            return;
+        }
+        m->configuration = m->committed;
+        m->named_configuration = m->committed;
+    }
+    m->merge.made = (struct tsdb_merge){0}; /* was of the state before */
+    member_load_settings(m);
+    size_t count = 0;
+    const struct tsdb_node *nodes = tsdb_nodes(m->db, &count);
+    m->nodes.items = mem_grow(m->nodes.items, &m->nodes.capacity, count + 1, sizeof *nodes);
+    if (count > 0) {
+        memcpy(m->nodes.items, nodes, count * sizeof *nodes);
+    }
+    m->nodes.count = count;
+    for (size_t i = 0; i < count; i++) {
+        member_forget_gone(m, nodes[i].removed != 0 ? nodes[i].directory_id : 0);
+    }
+}
+
+static void found_or_resume(struct member *m)
+{
+    if (m->hard.cluster_id == 0 && m->peer_address_count > 1) {
+        member_set_state(m, MEMBER_FORMING);
+        member_bootstrap_start(m);
+    } else if (m->hard.cluster_id == 0) {
+        member_bootstrap_alone(m);
+    } else {
+        member_bootstrap_resume(m);
+    }
+}
+
+void member_begin(struct member *m)
+{
+    member_adopt_state(m);
+    if (member_is_ending(m)) {
+        return;
+    }
+    if (m->peer_address_count > 1 || m->hard.cluster_id != 0) {
+        member_bootstrap_open(m); /* alone, it tells who asks that a cluster is here */
+    }
+    if (member_is_ending(m)) {
+        return;
+    }
+    if (m->hard.cluster_id == 0 || m->control.era_count == 0) {
+        found_or_resume(m);
+        return;
+    }
+    if (m->control.eras[m->control.era_count - 1].log == CONTROL_LOG_LOCAL) {
+        member_go_local(m);
+        return;
+    }
+    member_dial(m);
+    member_raft_load(m);
+}
+
+void member_go_local(struct member *m)
+{
+    m->formed = true;
+    member_set_state(m, MEMBER_STANDALONE);
+    member_standalone_start(m);
+}
+
+static void copy_options(struct member *m, const struct member_options *o)
+{
+    m->host = *o->host;
+    m->log = o->log;
+    m->storage = o->storage;
+    (void)snprintf(m->peer_address, sizeof m->peer_address, "%s", o->peer_address);
+    (void)snprintf(m->client_address, sizeof m->client_address, "%s", o->client_address);
+    m->peer_address_count = o->peer_count;
+    m->peers = mem_array(o->peer_count + 1, sizeof *m->peers);
+    for (size_t i = 0; i < o->peer_count; i++) {
+        m->peers[i] = mem_strdup(o->peers[i]);
+    }
+    m->wal_level_new = o->wal_level;
+    m->log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
+    m->part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
+    m->cache_size_max = o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
+    m->scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
+    m->checkpoint_step = o->checkpoint_step;
+    m->weaken = o->weaken;
+    m->random = random_seeded(o->seed);
+}
+
+struct member *member_open(const struct member_options *options, uint64_t now_ms)
+{
+    CHECK(options->host->submit != NULL);
+    CHECK(options->host->send != NULL);
+    CHECK(options->host->stopped != NULL);
+    CHECK(options->part_size <= COMMAND_PART_SIZE_MAX);
+    CHECK(options->storage != NULL);
+    struct member *m = mem_zalloc(sizeof *m);
+    copy_options(m, options);
+    m->state = MEMBER_OPENING;
+    m->now_ms = now_ms;
+    m->ticked_ms = now_ms;
+    m->log_settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
+    /* An answer to the process before this one must not fit a question of ours. */
+    m->token_next = random_u64(&m->random) >> 1 | 1;
+    m->hard = *storage_hard(m->storage);
+    m->term_durable = m->hard.term;
+    m->control = *storage_control(m->storage);
+    open_state(m);
+    return m;
+}
+
+/* --- time --- */
+
+void member_time(struct member *m, uint64_t now_ms)
+{
+    CHECK(now_ms >= m->now_ms);
+    m->now_ms = now_ms;
+}
+
+/* Only while others rely on us (safety.md H2): a start reads the whole log in one job, a
+ * change of the level makes new segments in one, and nothing is wrong. So does a checkpoint of
+ * a peer while it is put in place: that may take longer, but not for ever. A slow disk with a
+ * long queue does not hang: it finishes one sync after the other. */
+static void check_disk(struct member *m)
+{
+    unsigned pulse = storage_pulse(m->storage);
+    if (pulse != m->log_pulse) {
+        m->log_pulse = pulse;
+        m->log_progress_ms = m->now_ms;
+    }
+    bool serves = m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
+    bool takes_part = serves && !member_level_reads_here(m);
+    unsigned limit_ms = member_install_swaps(m) ? MEMBER_SWAP_HANG_MS : MEMBER_DISK_HANG_MS;
+    if (takes_part && !is_weakened(m->weaken, WEAKEN_HANGS) && m->log_jobs_out > 0 &&
+        m->now_ms >= m->log_progress_ms + limit_ms) {
+        member_fail(m,
+                    "the disk of %s has not finished a write for %u ms: the node can't tell "
+                    "what is durable",
+                    storage_dir(m->storage), limit_ms);
+    }
+}
+
+void member_tick(struct member *m, uint64_t now_ms)
+{
+    member_time(m, now_ms);
+    if (now_ms > m->ticked_ms + MEMBER_STOPPED_MS) {
+        m->log_progress_ms = now_ms; /* we were stopped, not the disk: its time begins now */
+    }
+    m->ticked_ms = now_ms;
+    if (!member_is_ending(m)) {
+        check_disk(m);
+    }
+    if (!member_is_ending(m)) {
+        member_disk_space_tick(m);
+        member_bootstrap_tick(m);
+        member_repair_tick(m);
+        member_raft_tick(m);
+        member_peer_tick(m);
+        member_install_tick(m);
+        member_snapshot_send_tick(m);
+        member_part_repair_tick(m);
+        member_scrub_tick(m);
+        member_memory_look(m);
+        member_checkpoint_tick(m);
+        member_compaction_tick(m);
+        member_retention_tick(m);
+        member_manage_tick(m);
+        member_level_tick(m);
+        member_mark(m);
+        member_log_tick(m);
+        member_leader_tick(m);
+        member_expire(m);
+        member_stop_tick(m);
+    }
+    member_end_if_idle(m);
+}
+
+static uint64_t earliest(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+uint64_t member_deadline_ms(const struct member *m)
+{
+    uint64_t at = m->ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
+    if (m->state == MEMBER_STOPPING || m->stop_asked) {
+        return m->now_ms + 10;
+    }
+    if (m->replica != NULL) {
+        at = earliest(at, replica_deadline_ms(m->replica));
+    }
+    at = earliest(at, member_disk_space_deadline_ms(m));
+    if (m->leader_gone_ms != 0) {
+        at = earliest(at, m->leader_gone_ms);
+    }
+    if (m->state == MEMBER_STARTING) {
+        at = earliest(at, m->gate_open_ms);
+    }
+    if (m->mark_due) {
+        at = earliest(at, m->appended_ms + MEMBER_MARK_IDLE_MS);
+    }
+    if (m->log_sync_ms != 0) {
+        at = earliest(at, m->log_sync_ms);
+    }
+    if (m->level != NULL || m->manage != NULL || m->install != NULL || m->deadlines_ms != 0) {
+        at = earliest(at, m->ticked_ms + (m->level != NULL ? 1 : 20));
+    }
+    at = earliest(at, member_bootstrap_deadline_ms(m));
+    at = earliest(at, member_repair_deadline_ms(m));
+    at = earliest(at, member_scrub_deadline_ms(m));
+    return at <= m->now_ms ? m->now_ms + 1 : at;
+}

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How far the recovery of this start is (recovery.h). In a cluster the Raft log was read
+ * before the first of its entries is known to be committed: where they stand was noted
+ * then, step by step, and a step counts once its last entry is applied. */
+#include <inttypes.h>
+
+#include "node/member/member_internal.h"
+
+static const char *log_name(const struct member *m)
+{
+    return m->state == MEMBER_STANDALONE ? "local WAL" : "Raft log";
+}
+
+void member_recovery_step(struct member *m, const struct recovery_step *step)
+{
+    struct recovery *r = &m->recovery;
+    char lsn[WAL_LSN_TEXT_SIZE];
+    if (r->phase != RECOVERY_LOAD && r->phase != RECOVERY_REDO) {
+        return; /* that of this start is over: the way to commit was changed, or a repair ended */
+    }
+    recovery_advance(r, step);
+    if (!recovery_line_due(r, m->now_ms)) {
+        return;
+    }
+    struct recovery_view v = recovery_look(r, m->now_ms);
+    member_set_message(m,
+                       "%s of the %s: entry %" PRIu64 " at %s, %" PRIu64 " bytes left, %" PRIu64
+                       " a second, about %" PRIu64 " ms",
+                       recovery_phase_name(r->phase), log_name(m), step->index,
+                       wal_lsn_text(step->lsn, lsn), v.bytes_left, v.bytes_per_second,
+                       v.remaining_ms);
+}
+
+void member_recovery_end(struct member *m)
+{
+    struct recovery *r = &m->recovery;
+    /* Of an open change the other parts never came: it never took effect (safety.md G2). */
+    recovery_end(r, m->now_ms, m->state == MEMBER_STANDALONE && tsdb_has_open_change(m->db));
+    log_info(m->log, "node", "recovered",
+             "analysis_ms=%" PRIu64 " load_ms=%" PRIu64 " redo_ms=%" PRIu64 " entries=%" PRIu64
+             " undone=%" PRIu64,
+             r->analysis_ms, r->load_ms, r->redo_ms, r->entries, r->undone);
+}
+
+/* --- in a cluster --- */
+
+void member_recovery_load(struct member *m)
+{
+    if (m->recovery.phase != RECOVERY_DONE) {
+        recovery_begin(&m->recovery, RECOVERY_LOAD, m->now_ms, storage_analysis_ms(m->storage));
+    }
+}
+
+void member_recovery_read(struct member *m, struct recovery_steps *steps)
+{
+    while (steps->next < steps->count) {
+        member_recovery_step(m, &steps->items[steps->next++]);
+    }
+}
+
+/* Redo begins behind the checkpoint. */
+void member_recovery_loaded(struct member *m, struct recovery_steps *steps)
+{
+    recovery_steps_deinit(&m->redo);
+    if (m->recovery.phase == RECOVERY_DONE) {
+        return;
+    }
+    m->redo = *steps;
+    *steps = (struct recovery_steps){0};
+    struct recovery_steps *redo = &m->redo;
+    redo->next = 0;
+    while (redo->next < redo->count && redo->items[redo->next].index <= m->applied_index) {
+        redo->next++;
+    }
+    if (redo->next < redo->count) {
+        struct recovery_step *first = &redo->items[redo->next];
+        uint64_t left = first->index - m->applied_index;
+        first->entries = first->entries < left ? first->entries : left;
+    }
+}
+
+void member_recovery_applied(struct member *m)
+{
+    struct recovery_steps *redo = &m->redo;
+    if (m->state != MEMBER_RUNNING || m->recovery.phase == RECOVERY_DONE) {
+        return;
+    }
+    if (m->recovery.phase == RECOVERY_LOAD) {
+        recovery_redo(&m->recovery, m->now_ms);
+    }
+    while (redo->next < redo->count && redo->items[redo->next].index <= m->applied_index) {
+        member_recovery_step(m, &redo->items[redo->next++]);
+    }
+    /* Of what stood at the end another leader may have replaced some. */
+    bool all =
+        redo->next == redo->count || m->applied_index >= replica_status(m->replica).last_index;
+    if (all) {
+        member_recovery_end(m);
+        recovery_steps_deinit(redo);
+        if (m->recovery.said) {
+            member_set_message(m, "%s", m->formed ? "" : "cluster is forming");
+        }
+    }
+}

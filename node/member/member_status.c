@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What others may see of a member. */
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+
+enum member_state member_state(const struct member *m)
+{
+    return m->state;
+}
+
+bool member_has_failed(const struct member *m)
+{
+    return m->exit_code == 1;
+}
+
+const struct configuration *member_configuration(const struct member *m)
+{
+    return &m->configuration;
+}
+
+struct member_addresses member_addresses_of(const struct member *m, uint64_t id)
+{
+    const struct tsdb_node *n = nodes_find(&m->nodes, id);
+    if (n != NULL && n->peer_address[0] != '\0') {
+        return (struct member_addresses){n->peer_address, n->client_address};
+    }
+    const struct server *s = configuration_find(&m->configuration, id);
+    const char *at = s == NULL ? NULL : strchr(s->address, '@');
+    return (struct member_addresses){at == NULL ? "" : at + 1, ""};
+}
+
+struct tsdb *member_tsdb(const struct member *m)
+{
+    return m->db;
+}
+
+uint64_t member_applied_index(const struct member *m)
+{
+    return m->applied_index;
+}
+
+struct storage *member_storage(const struct member *m)
+{
+    return m->storage;
+}
+
+const struct member_host *member_host(const struct member *m)
+{
+    return &m->host;
+}
+
+static size_t place_of(const struct member *m, uint64_t id)
+{
+    size_t i = 0;
+    while (i < m->known_count && m->known[i].id != id) {
+        i++;
+    }
+    return i;
+}
+
+struct peer *member_peer(struct member *m, uint64_t id)
+{
+    size_t i = place_of(m, id);
+    return i < m->known_count ? &m->known[i] : NULL;
+}
+
+const struct peer *member_peer_look(const struct member *m, uint64_t id)
+{
+    size_t i = place_of(m, id);
+    return i < m->known_count ? &m->known[i] : NULL;
+}
+
+uint64_t member_answer_time_ms(const struct member *m, uint64_t id, uint64_t token)
+{
+    const struct peer *p = member_peer_look(m, id);
+    return token == 0 || p == NULL ? m->now_ms : p->clock_at_ms;
+}
+
+bool member_peer_connected(const struct member *m, uint64_t id)
+{
+    const struct peer *p = member_peer_look(m, id);
+    return p != NULL && p->connected;
+}
+
+bool member_is_claimed(const struct member *m)
+{
+    bool alone = m->state == MEMBER_STANDALONE || configuration_voters(&m->configuration) == 1;
+    return alone && m->claimed_ms != 0 && m->now_ms < m->claimed_ms + MEMBER_REFUSED_MS;
+}
+
+static bool is_healthy(const struct member *m)
+{
+    if (member_is_claimed(m)) {
+        return false;
+    }
+    if (m->state == MEMBER_STANDALONE) {
+        return m->local_ready; /* the local WAL is replayed */
+    }
+    if (member_level_reads_here(m)) {
+        return true;
+    }
+    if (m->state != MEMBER_RUNNING || !m->formed) {
+        return false;
+    }
+    struct replica_status status = replica_status(m->replica);
+    return status.leader != 0 && !status.installing;
+}
+
+bool member_is_refused(const struct member *m)
+{
+    return m->refused[0] != '\0' && m->now_ms < m->refused_ms + MEMBER_REFUSED_MS && !is_healthy(m);
+}
+
+/* With fewer voters than are needed, someone has to start one, or mend the network. */
+static void put_no_leader(const struct member *m, char *dst, size_t size)
+{
+    if (m->replica == NULL || replica_status(m->replica).leader != 0) {
+        return;
+    }
+    size_t voters = configuration_voters(&m->configuration);
+    size_t here = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        bool connected = s->id == m->hard.directory_id || member_peer_connected(m, s->id);
+        here += s->role == SERVER_VOTER && connected ? 1 : 0;
+    }
+    (void)snprintf(dst, size, "no leader is known: %zu of %zu voters connected, %zu needed", here,
+                   voters, voters / 2 + 1);
+}
+
+static void put_message(const struct member *m, char *dst, size_t size)
+{
+    bool refused = member_is_refused(m);
+    (void)snprintf(dst, size, "%s%s%s", m->message, m->message[0] != '\0' && refused ? "; " : "",
+                   refused ? m->refused : "");
+    if (m->install != NULL && !refused) {
+        member_snapshot_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        put_no_leader(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        member_disk_space_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        (void)snprintf(dst, size, "%s", m->agree.text);
+    }
+    if (dst[0] == '\0') {
+        member_part_repair_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        member_compaction_message(m, dst, size);
+    }
+}
+
+void member_look(const struct member *m, struct member_status *s)
+{
+    s->state = m->state;
+    s->cluster_id = m->hard.cluster_id;
+    s->directory_id = m->hard.directory_id;
+    s->start_counter = m->hard.start_counter;
+    s->applied_index = m->applied_index;
+    s->checkpoint_index = m->control.checkpoint_index;
+    s->checkpoint_time_ms = m->control.checkpoint_time_ms;
+    s->checkpoint_ms = m->control.checkpoint_duration_ms;
+    s->checkpoint_bytes = m->control.checkpoint_bytes;
+    s->wal_level = m->settings.wal_level;
+    s->formed = m->formed;
+    s->healthy = is_healthy(m);
+    s->disk_full = m->room.low || member_checkpoint_lacks_room(m);
+    s->writes = m->writes;
+    s->rows_written = m->rows_written;
+    s->reads = m->reads;
+    s->damage = m->damage;
+    s->recovery = m->recovery;
+    s->recovery_view = recovery_look(&m->recovery, m->now_ms);
+    s->repaired = m->repair_total;
+    s->repair = m->repair != NULL ? repair_status(m->repair) : (struct repair_status){0};
+    if (m->replica != NULL) {
+        s->replica = replica_status(m->replica);
+    } else {
+        s->replica = (struct replica_status){.term = m->hard.term,
+                                             .commit_index = m->applied_index,
+                                             .applied_index = m->applied_index,
+                                             .commit_heard = m->applied_index,
+                                             .last_index = m->applied_index,
+                                             .durable_index = m->applied_index};
+    }
+}
+
+struct member_status member_status(const struct member *m)
+{
+    struct member_status s = {0};
+    member_look(m, &s);
+    s.snapshot = member_snapshot(m);
+    (void)snprintf(s.name, sizeof s.name, "%s", m->hard.name);
+    (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->peer_address);
+    (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->client_address);
+    memcpy(s.raft_retained_by, m->retained_by, sizeof s.raft_retained_by);
+    put_message(m, s.message, sizeof s.message);
+    return s;
+}

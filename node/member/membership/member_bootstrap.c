@@ -1,0 +1,537 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a directory gets into a cluster: founds one alone, founds or adopts one
+ * with the peers of the list, or joins one that is there (bootstrap.h). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+#include "proto/tidemark/log/v1/log.pb-c.h"
+#include "proto/tidemark/peer/v1/peer.pb-c.h"
+
+enum { JOIN_INTERVAL_MS = 500 };
+
+static uint64_t fresh_random(struct member *m)
+{
+    uint64_t v = io_entropy_u64(storage_io(m->storage));
+    return v != 0 ? v : 1;
+}
+
+/* --- making the decision durable --- */
+
+struct found_job {
+    struct job job;
+    struct member *member;
+    struct hard_state hard;
+    struct control control;
+    bool raft;
+    struct buf entry; /* payload of entry 1; empty: none to write */
+    bool refused;
+    struct err why;
+};
+
+/* What is founded begins empty, and its first checkpoint removes all others: they may be the only
+ * backup, given to a node instead of to 'tidemarkd salvage'. Who joins a cluster takes over the
+ * parts that it has, also its own of before it gave up its identity. */
+static enum err_code check_no_state(const struct found_job *f, struct err *e)
+{
+    struct storage *s = f->member->storage;
+    struct io_name *names = NULL;
+    size_t count = 0;
+    if (f->raft && f->entry.size == 0) {
+        return ERR_OK;
+    }
+    enum err_code code = io_list(storage_io(s), storage_tsdb_dir(s), &names, &count, e);
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        if (strncmp(names[i].name, "checkpoint-", 11) == 0 && tsdb_name_is_valid(names[i].name)) {
+            code = err_set(e, ERR_EXISTS,
+                           "%s holds checkpoints of another node: 'tidemarkd salvage' takes "
+                           "them over",
+                           storage_tsdb_dir(s));
+        }
+    }
+    mem_free(names);
+    return code;
+}
+
+/* libraft's bootstrap: every founder starts from the same entry 1 of term 1. */
+static enum err_code write_first_entry(struct storage *s, struct bytes payload, struct err *e)
+{
+    struct wal *w = storage_wal(s, STORAGE_RAFT);
+    if (payload.size == 0 || wal_index_last(w) > 0 || wal_index_first(w) > 1) {
+        return ERR_OK;
+    }
+    struct wal_entry first = {.index = 1, .term = 1, .type = WAL_CHANGE, .payload = payload};
+    enum err_code code = wal_append(w, &first, 1, 0, e);
+    return code == ERR_OK ? wal_sync(w, e) : code;
+}
+
+/* The control file names the era last: a start that finds none founds again. */
+static enum err_code found(struct found_job *f, struct err *e)
+{
+    struct storage *s = f->member->storage;
+    enum err_code code = storage_put_hard(s, &f->hard, e);
+    if (code == ERR_OK && f->raft && storage_wal(s, STORAGE_RAFT) == NULL) {
+        code = storage_make_log(s, STORAGE_RAFT, 0, 0, e);
+    }
+    if (code == ERR_OK && f->raft) {
+        code = write_first_entry(s, buf_bytes(&f->entry), e);
+    }
+    if (code == ERR_OK && storage_wal(s, STORAGE_LOCAL) == NULL) {
+        code = storage_make_log(s, STORAGE_LOCAL, 0, 0, e);
+    }
+    return code == ERR_OK ? storage_put_control(s, &f->control, e) : code;
+}
+
+static void work_found(struct job *job)
+{
+    struct found_job *f = (struct found_job *)job;
+    struct err e;
+    f->refused = check_no_state(f, &f->why) != ERR_OK;
+    if (!f->refused && storage_failed(f->member->storage) == NULL && found(f, &e) != ERR_OK) {
+        (void)storage_fail(f->member->storage, &e);
+    }
+}
+
+static void settled(struct member *m, bool raft)
+{
+    log_info(m->log, "node", "cluster", "id=%016" PRIx64 " directory=%016" PRIx64,
+             m->hard.cluster_id, m->hard.directory_id);
+    if (m->bootstrap == NULL) {
+        member_bootstrap_open(m);
+    } else if (!bootstrap_is_settled(m->bootstrap)) {
+        bootstrap_settle(m->bootstrap, m->hard.cluster_id,
+                         hard_state_blob_bytes(&m->hard.bootstrap));
+    }
+    if (member_is_ending(m)) {
+        return;
+    }
+    member_hello_changed(m);
+    if (!raft) {
+        member_go_local(m);
+        return;
+    }
+    member_dial(m);
+    member_raft_load(m);
+}
+
+static void done_found(struct job *job)
+{
+    struct found_job *f = (struct found_job *)job;
+    struct member *m = f->member;
+    bool raft = f->raft;
+    uint64_t term = f->hard.term;
+    bool go = member_job_ended(m, job);
+    if (go && f->refused) {
+        member_fail(m, "%s", f->why.text);
+        go = false;
+    }
+    buf_deinit(&f->entry);
+    mem_free(f);
+    if (go) {
+        m->term_durable = term;
+        settled(m, raft);
+    }
+}
+
+static void submit_found(struct member *m, bool raft, struct bytes entry)
+{
+    struct control_era era = {
+        .log = raft ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL,
+        .index_first = 1,
+        .term_first = 1,
+    };
+    m->control.cluster_id = m->hard.cluster_id;
+    m->control.wal_level = raft ? WAL_LEVEL_BYRL : (enum wal_level)m->wal_level_new;
+    if (m->control.era_count == 0) {
+        struct err e;
+        enum err_code code = control_add_era(&m->control, &era, &e);
+        CHECK(code == ERR_OK);
+    }
+    bool joins = raft && entry.size == 0;
+    if (!joins && m->hard.term == 0) {
+        m->hard.term = 1;
+    }
+    struct found_job *f = mem_zalloc(sizeof *f);
+    f->member = m;
+    f->hard = m->hard;
+    f->control = m->control;
+    f->raft = raft;
+    buf_put_bytes(&f->entry, entry);
+    member_submit(m, &f->job, LANE_LOG, work_found, done_found);
+}
+
+/* --- one node alone --- */
+
+void member_own_configuration(const struct member *m, struct configuration *out)
+{
+    *out = (struct configuration){.index = 1, .count = 1};
+    struct server *s = &out->servers[0];
+    s->id = m->hard.directory_id;
+    s->role = SERVER_VOTER;
+    (void)snprintf(s->address, sizeof s->address, "%s@%s", m->hard.name, m->peer_address);
+}
+
+void member_bootstrap_alone(struct member *m)
+{
+    if (m->hard.cluster_id == 0) {
+        m->hard.cluster_id = fresh_random(m);
+    }
+    bool raft = m->wal_level_new == WAL_LEVEL_BYRL;
+    struct buf entry = {0};
+    if (raft) {
+        struct configuration own;
+        member_own_configuration(m, &own);
+        configuration_encode(&own, &entry);
+    }
+    submit_found(m, raft, buf_bytes(&entry));
+    buf_deinit(&entry);
+}
+
+/* --- founding with peers --- */
+
+static void send_question(struct member *m, const struct bootstrap_action *a)
+{
+    uint64_t id = member_peer_at(m, a->address);
+    if (id == 0) {
+        return;
+    }
+    struct buf body = {0};
+    bootstrap_question_encode(a->question, &body);
+    member_send_bytes(m, id, PEER_FIELD_FOUND_QUESTION, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+static void send_answer(struct member *m, uint64_t peer_id, const struct bootstrap_action *a)
+{
+    struct buf body = {0};
+    bootstrap_answer_encode(a->answer, &body);
+    member_send_bytes(m, peer_id, PEER_FIELD_FOUND_ANSWER, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+static void found_configuration(const struct bootstrap_record *record, struct buf *out)
+{
+    struct configuration c = {.index = 1, .count = record->count};
+    for (size_t i = 0; i < record->count; i++) {
+        const struct bootstrap_member *f = &record->members[i];
+        c.servers[i].id = f->directory_id;
+        c.servers[i].role = SERVER_VOTER;
+        (void)snprintf(c.servers[i].address, sizeof c.servers[i].address, "%s@%s", f->name,
+                       f->peer_address);
+    }
+    configuration_encode(&c, out);
+}
+
+static void decide(struct member *m, const struct bootstrap_record *record, struct bytes entry)
+{
+    struct bootstrap_record whole = *record;
+    whole.configuration = entry;
+    m->hard.cluster_id = record->cluster_id;
+    struct buf bytes = {0};
+    if (entry.size > 0) {
+        bootstrap_record_encode(&whole, &bytes);
+        struct err e;
+        if (hard_state_set_blob(&m->hard.bootstrap, 1, buf_bytes(&bytes), &e) != ERR_OK) {
+            member_fail(m, "founding: %s", e.text);
+        }
+    }
+    buf_deinit(&bytes);
+    if (!member_is_ending(m)) {
+        submit_found(m, true, entry);
+    }
+}
+
+static void run_bootstrap(struct member *m, uint64_t peer_id, const struct bootstrap_actions *list)
+{
+    for (size_t i = 0; i < list->count && !member_is_ending(m); i++) {
+        const struct bootstrap_action *a = &list->items[i];
+        struct buf entry = {0};
+        switch (a->type) {
+        case BOOTSTRAP_ASK:
+            send_question(m, a);
+            break;
+        case BOOTSTRAP_REPLY:
+            send_answer(m, peer_id, a);
+            break;
+        case BOOTSTRAP_FOUND:
+            found_configuration(a->record, &entry);
+            decide(m, a->record, buf_bytes(&entry));
+            break;
+        case BOOTSTRAP_ADOPT:
+            decide(m, a->record, a->record->configuration);
+            break;
+        case BOOTSTRAP_JOIN:
+            decide(m, a->record, (struct bytes){0});
+            break;
+        case BOOTSTRAP_WAIT:
+            member_set_message(m, "%s", a->text);
+            break;
+        }
+        buf_deinit(&entry);
+    }
+}
+
+static void step_bootstrap(struct member *m, uint64_t peer_id, struct bootstrap_event *event)
+{
+    if (m->bootstrap == NULL) {
+        return;
+    }
+    event->now_ms = m->now_ms;
+    event->random = fresh_random(m);
+    struct bootstrap_actions *actions = mem_zalloc(sizeof *actions);
+    bootstrap_step(m->bootstrap, event, actions);
+    run_bootstrap(m, peer_id, actions);
+    mem_free(actions);
+}
+
+/* Of the cluster that it is bound to. Who has joined and got no log yet knows nothing of it: were
+ * the others emptied, it would lead new founders into a cluster that is nowhere any more. */
+static bool holds_entries(const struct member *m)
+{
+    bool alone = m->control.era_count > 0 && control_log(&m->control) == CONTROL_LOG_LOCAL;
+    bool log = storage_has(m->storage, STORAGE_RAFT) &&
+               wal_index_last(storage_wal(m->storage, STORAGE_RAFT)) > 0;
+    return m->hard.cluster_id != 0 && (m->applied_index > 0 || alone || log);
+}
+
+void member_bootstrap_open(struct member *m)
+{
+    struct bootstrap_peers peers;
+    struct err e;
+    if (bootstrap_peers_make((const char *const *)m->peers, m->peer_address_count, &peers, &e) !=
+        ERR_OK) {
+        member_fail(m, "peers: %s", e.text);
+        return;
+    }
+    struct bootstrap_options options = {
+        .self = {.directory_id = m->hard.directory_id},
+        .peers = &peers,
+        .cluster_id = m->hard.cluster_id,
+        .holds_entries = holds_entries(m),
+        .record = hard_state_blob_bytes(&m->hard.bootstrap),
+    };
+    memcpy(options.self.name, m->hard.name, sizeof options.self.name);
+    memcpy(options.self.peer_address, m->peer_address, sizeof options.self.peer_address);
+    memcpy(options.self.client_address, m->client_address, sizeof options.self.client_address);
+    if (bootstrap_open(&options, &m->bootstrap, &e) != ERR_OK) {
+        member_fail(m, "peers: %s", e.text);
+    }
+}
+
+void member_bootstrap_start(struct member *m)
+{
+    CHECK(m->state == MEMBER_FORMING);
+    CHECK(m->bootstrap != NULL);
+    member_dial(m);
+    for (size_t i = 0; i < m->known_count; i++) { /* who dialed us while we were opening */
+        if (m->known[i].connected) {
+            member_bootstrap_peer(m, m->known[i].peer_address, true);
+        }
+    }
+    struct bootstrap_event ev = {.type = BOOTSTRAP_TICK};
+    step_bootstrap(m, 0, &ev);
+}
+
+/* A first start that a crash cut short between hard state and control file. Who founded with
+ * others has the record, and goes on with them, whatever peers it is given now. Who founded alone
+ * has none, but a term. One that joined a cluster, or is under a new id in its own (safety.md B3),
+ * has neither: it would answer for that cluster alone, else. */
+void member_bootstrap_resume(struct member *m)
+{
+    CHECK(m->control.era_count == 0);
+    if (m->hard.bootstrap.size == 0 && m->hard.term > 0) {
+        member_bootstrap_alone(m);
+        return;
+    }
+    struct bytes blob = hard_state_blob_bytes(&m->hard.bootstrap);
+    struct bootstrap_record *record = mem_zalloc(sizeof *record);
+    struct err e;
+    if (blob.size > 0 && bootstrap_record_decode(blob, record, &e) != ERR_OK) {
+        member_fail(m, "founding record: %s", e.text);
+    } else {
+        submit_found(m, true, record->configuration);
+    }
+    mem_free(record);
+}
+
+void member_bootstrap_peer(struct member *m, const char *address, bool up)
+{
+    struct bootstrap_event ev = {.type = up ? BOOTSTRAP_PEER_UP : BOOTSTRAP_PEER_DOWN,
+                                 .address = address};
+    step_bootstrap(m, 0, &ev);
+}
+
+void member_bootstrap_question(struct member *m, uint64_t peer_id, struct bytes question)
+{
+    struct bootstrap_question *q = mem_zalloc(sizeof *q);
+    struct err e;
+    if (bootstrap_question_decode(question, q, &e) == ERR_OK) {
+        struct bootstrap_event ev = {.type = BOOTSTRAP_QUESTION, .question = q};
+        step_bootstrap(m, peer_id, &ev);
+    }
+    mem_free(q);
+}
+
+void member_bootstrap_answer(struct member *m, struct bytes answer)
+{
+    struct bootstrap_answer *a = mem_zalloc(sizeof *a);
+    struct err e;
+    if (bootstrap_answer_decode(answer, a, &e) == ERR_OK) {
+        struct bootstrap_event ev = {.type = BOOTSTRAP_ANSWER, .answer = a};
+        step_bootstrap(m, 0, &ev);
+    }
+    mem_free(a);
+}
+
+/* --- joining --- */
+
+static void ask_to_join(struct member *m)
+{
+    Tidemark__Peer__V1__JoinRequest request;
+    tidemark__peer__v1__join_request__init(&request);
+    request.name = m->hard.name;
+    request.peer_address = m->peer_address;
+    request.client_address = m->client_address;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REQUEST;
+    message.join_request = &request;
+    for (size_t i = 0; i < m->known_count; i++) {
+        if (m->known[i].connected) {
+            member_send_message(m, m->known[i].id, &message);
+        }
+    }
+}
+
+static bool is_anybody_connected(const struct member *m)
+{
+    for (size_t i = 0; i < m->known_count; i++) {
+        if (m->known[i].connected) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void join_tick(struct member *m)
+{
+    bool member = configuration_find(&m->configuration, m->hard.directory_id) != NULL;
+    if (member && m->join_ms != 0) {
+        m->join_ms = 0;
+        member_set_message(m, "%s", ""); /* it waits no more */
+        member_hello_changed(m);         /* of a member the leader records it */
+    }
+    if (m->state != MEMBER_RUNNING || member || m->now_ms < m->join_ms) {
+        return;
+    }
+    m->join_ms = m->now_ms + JOIN_INTERVAL_MS;
+    bool lost = m->peer_address_count <= 1 && !is_anybody_connected(m);
+    member_set_message(m, "waits to take part in cluster %016" PRIx64 "%s", m->hard.cluster_id,
+                       lost ? ", and reaches none of its nodes: start it with --peers" : "");
+    ask_to_join(m);
+}
+
+/* --- forming: all founders have adopted --- */
+
+bool member_serves_clients(const struct member *m)
+{
+    return m->formed || is_weakened(m->weaken, WEAKEN_FORMING);
+}
+
+void member_put_level(struct buf *body, unsigned level)
+{
+    Tidemark__Log__V1__SetSetting set;
+    tidemark__log__v1__set_setting__init(&set);
+    set.name = (char *)(uintptr_t)"ts.wal.wal_level";
+    char value[16];
+    (void)snprintf(value, sizeof value, "%u", level);
+    set.value = value;
+    tidemark__log__v1__set_setting__pack(
+        &set, buf_extend(body, tidemark__log__v1__set_setting__get_packed_size(&set)));
+}
+
+static void propose_level(struct member *m, unsigned level)
+{
+    struct buf body = {0};
+    member_put_level(&body, level);
+    member_propose_own(m, COMMAND_SET_SETTING, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+void member_propose_formed(struct member *m)
+{
+    Tidemark__Log__V1__ClusterFormed formed;
+    tidemark__log__v1__cluster_formed__init(&formed);
+    formed.cluster_id = m->hard.cluster_id;
+    struct buf body = {0};
+    tidemark__log__v1__cluster_formed__pack(
+        &formed, buf_extend(&body, tidemark__log__v1__cluster_formed__get_packed_size(&formed)));
+    member_propose_own(m, COMMAND_CLUSTER_FORMED, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+void member_formed_tick(struct member *m)
+{
+    if (m->formed || !member_is_leader(m)) {
+        return;
+    }
+    struct replica_status status = replica_status(m->replica);
+    struct bootstrap_voter voters[LIMIT_NODES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (s->role != SERVER_VOTER) {
+            continue;
+        }
+        uint64_t match = s->id == m->hard.directory_id ? status.last_index : 0;
+        uint64_t silent = 0;
+        (void)replica_peer(m->replica, s->id, &match, &silent);
+        voters[count++] = (struct bootstrap_voter){s->address, match};
+    }
+    char text[BOOTSTRAP_TEXT_SIZE];
+    bool open = member_is_open(m, m->formed_proposed);
+    if (bootstrap_is_formed(voters, count, text) && !open && status.leader_ready) {
+        /* Refused while the lead is being handed over: then it is not open, and said again. */
+        propose_level(m, WAL_LEVEL_BYRL);
+        member_propose_formed(m);
+        m->formed_proposed = member_last_proposed(m);
+    } else if (!open) {
+        member_set_message(m, "%s", text);
+    }
+}
+
+void member_standalone_first(struct member *m)
+{
+    if (m->applied_index == 0 && m->local_index == 0 && m->settings.wal_level != m->wal_level_new) {
+        propose_level(m, m->wal_level_new);
+    }
+}
+
+/* --- time --- */
+
+void member_bootstrap_tick(struct member *m)
+{
+    if (m->state == MEMBER_FORMING && m->now_ms >= m->found_ms) {
+        m->found_ms = m->now_ms + BOOTSTRAP_ASK_INTERVAL_MS;
+        struct bootstrap_event ev = {.type = BOOTSTRAP_TICK};
+        step_bootstrap(m, 0, &ev);
+    }
+    join_tick(m);
+    member_formed_tick(m);
+}
+
+uint64_t member_bootstrap_deadline_ms(const struct member *m)
+{
+    if (m->state == MEMBER_FORMING) {
+        return m->found_ms;
+    }
+    bool forming = m->state == MEMBER_RUNNING && !m->formed;
+    return forming ? m->now_ms + BOOTSTRAP_ASK_INTERVAL_MS / 4 : UINT64_MAX;
+}
+
+void member_bootstrap_close(struct member *m)
+{
+    bootstrap_close(m->bootstrap);
+    m->bootstrap = NULL;
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Handing over the lead. The replica tries one voter for two election timeouts,
+ * and takes no entries meanwhile: it had better be one that is there. */
+#include "node/member/member_internal.h"
+
+uint64_t member_leadership_successor(const struct member *m)
+{
+    uint64_t best = 0;
+    uint64_t best_match = 0;
+    unsigned best_fit = 0;
+    for (size_t i = 0; member_is_leader(m) && i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        uint64_t match = 0;
+        uint64_t silent_ms = 0;
+        if (s->role != SERVER_VOTER || s->id == m->hard.directory_id ||
+            !member_peer_connected(m, s->id) ||
+            !replica_peer(m->replica, s->id, &match, &silent_ms)) {
+            continue;
+        }
+        /* Room is of use to one that is nearly there: the others wait for it. */
+        bool near = match + MEMBER_TRAILING_ENTRIES >= replica_status(m->replica).last_index;
+        unsigned heard = silent_ms < m->settings.election_ms ? 2 : 0;
+        unsigned fit = heard + (near && !member_peer_look(m, s->id)->no_room ? 1 : 0);
+        if (best == 0 || fit > best_fit || (fit == best_fit && match > best_match)) {
+            best = s->id;
+            best_match = match;
+            best_fit = fit;
+        }
+    }
+    return best;
+}
+
+void member_leadership_give(struct member *m)
+{
+    struct event ev = {.type = EVENT_TRANSFER, .id = member_leadership_successor(m)};
+    if (ev.id != 0) {
+        (void)member_raft_step(m, &ev, NULL); /* refused while one is under way */
+    }
+}
+
+/* --- asked for by a client --- */
+
+void member_transfer(struct member *m, const char *name, struct member_request *r)
+{
+    member_start_request(m, r);
+    const struct server *to = member_server_named(m, name, true);
+    struct event ev = {.type = EVENT_TRANSFER, .id = to == NULL ? 0 : to->id};
+    struct err e;
+    if (m->state == MEMBER_STANDALONE) {
+        member_reply_error(r, ERR_STATE, "this node commits without Raft: it leads nobody");
+    } else if (name[0] != '\0' && to == NULL) {
+        member_reply_error(r, ERR_NOT_FOUND, "no voter is named '%s'", name);
+    } else if (m->level != NULL) {
+        member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
+    } else if (!member_is_leader(m)) {
+        member_reply_error(r, ERR_NOT_LEADER, "%s",
+                           member_why_not_here(m, "leadership is handed over by the leader"));
+    } else if (ev.id == m->hard.directory_id) {
+        member_reply_error(r, ERR_STATE, "'%s' leads already", name);
+    } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
+        member_reply_error(r, e.code, "%s", e.text);
+    } else {
+        list_push(&m->transfers, r);
+    }
+}
+
+/* Bounded by the replica: it gives a hand-over up after two election timeouts, and a
+ * follower that hears of no leader becomes a candidate. */
+void member_leadership_settle(struct member *m)
+{
+    struct member_request *r = m->transfers.first;
+    if (r == NULL) {
+        return;
+    }
+    struct replica_status s = {.role = REPLICA_CANDIDATE};
+    if (m->replica != NULL) {
+        s = replica_status(m->replica);
+    }
+    if (s.role == REPLICA_LEADER && s.transferee == 0) {
+        list_remove(&m->transfers, r);
+        member_reply_error(r, ERR_DEADLINE,
+                           "no other node took the lead in time: this one leads on");
+    } else if (s.role == REPLICA_CANDIDATE) {
+        list_remove(&m->transfers, r);
+        member_reply_error(r, ERR_UNKNOWN_OUTCOME,
+                           "this node no longer leads, and heard of no other leader: look at the "
+                           "status, then retry");
+    } else if (s.role == REPLICA_FOLLOWER && s.leader != 0) {
+        list_remove(&m->transfers, r);
+        member_reply_ok(r, 0);
+    }
+}

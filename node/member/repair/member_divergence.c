@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether all nodes made the same checkpoint. Each tells the hash of its manifest, which
+ * names everything, with its progress. Where two differ at one index, all read their
+ * checkpoint of that index, however many are made meanwhile, and tell the hash of what it
+ * says, decoded: two encoders are no divergence (safety.md E2). All begin with the same one:
+ * who sees a difference waits for those that are still reading another, and who hears that
+ * one is read that it has, too, reads it.
+ *
+ *   ours is that of a majority    the others are named in the log
+ *   another is a majority's       we have diverged: our checkpoint is given up, and with
+ *                                 it all that was applied; we start again from our log,
+ *                                 or from a checkpoint of the others (E4)
+ *   neither                       one against one: nobody is refilled, both say so, and
+ *                                 nobody is given a checkpoint of ours */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+
+/* Two versions of the program may differ for as long as both run: at most a fifth of the time
+ * goes into reading. */
+enum { PAUSE_FACTOR = 4 };
+
+static bool is_none(struct hash128 h)
+{
+    return h.low == 0 && h.high == 0;
+}
+
+/* --- the hash of what a checkpoint says --- */
+
+/* Opened a second time, beside the state in use: only its files are read. */
+struct content_job {
+    struct job job; /* opens, reads, closes */
+    struct member *member;
+    uint64_t index;
+    struct tsdb *db;
+    struct tsdb_view *view;
+    struct hash128 hash;
+    enum err_code code;
+    struct err err;
+};
+
+bool member_long_read_begin(struct member *m)
+{
+    bool begins = !m->long_read;
+    m->long_read = true;
+    return begins;
+}
+
+void member_long_read_end(struct member *m)
+{
+    CHECK(m->long_read);
+    m->long_read = false;
+}
+
+static void work_close(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    if (c->view != NULL) {
+        tsdb_view_unpin(c->view);
+    }
+    tsdb_close(c->db);
+}
+
+static void done_close(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    (void)member_job_ended(c->member, job);
+    member_long_read_end(c->member);
+    mem_free(c);
+}
+
+static void judge(struct member *m);
+
+static void end_content(struct content_job *c, bool go)
+{
+    struct member *m = c->member;
+    struct agreement *a = &m->agree;
+    if (go && c->index == a->reading_index) { /* else it is forgotten */
+        a->reading_index = 0;
+        a->again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - a->begun_ms);
+        if (c->code == ERR_OK) {
+            a->read_index = c->index;
+            a->content = c->hash;
+        } else { /* replaced meanwhile, or damaged: a later one is judged */
+            log_warn(m->log, "node", "checkpoint-not-compared", "index=%" PRIu64 " reason=\"%s\"",
+                     c->index, c->err.text);
+        }
+        member_tell_progress(m);
+        judge(m);
+    }
+    member_submit(m, &c->job, LANE_POOL, work_close, done_close);
+}
+
+static void work_read(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    c->code = tsdb_view_hash(c->view, &c->hash, &c->err);
+}
+
+static void done_read(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    c->member->agree.view = NULL;
+    end_content(c, member_job_ended(c->member, job));
+}
+
+static void work_open(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    struct tsdb_options options = {
+        .io = storage_io(c->member->storage),
+        .dir = storage_tsdb_dir(c->member->storage),
+        .checkpoint_index = c->index,
+    };
+    c->code = tsdb_open(&options, &c->db, &c->err);
+    if (c->code == ERR_OK) {
+        c->view = tsdb_view_pin(c->db);
+    }
+}
+
+static void done_open(struct job *job)
+{
+    struct content_job *c = (struct content_job *)job;
+    struct member *m = c->member;
+    bool go = member_job_ended(m, job);
+    if (!go || c->code != ERR_OK || c->index != m->agree.reading_index) {
+        end_content(c, go);
+        return;
+    }
+    m->agree.view = c->view;
+    member_submit_long(m, &c->job, work_read, done_read);
+}
+
+static void read_content(struct member *m)
+{
+    if (!member_long_read_begin(m)) {
+        return;
+    }
+    struct content_job *c = mem_zalloc(sizeof *c);
+    c->member = m;
+    c->index = m->agree.index;
+    m->agree.reading_index = c->index;
+    m->agree.tried_index = c->index;
+    m->agree.begun_ms = m->now_ms;
+    member_submit(m, &c->job, LANE_POOL, work_open, done_open);
+}
+
+void member_divergence_forget(struct member *m)
+{
+    member_divergence_close(m);
+    m->agree.read_index = 0;
+    m->agree.content = (struct hash128){0};
+    m->agree.reading_index = 0;
+    m->agree.tried_index = 0;
+    m->agree.again_ms = 0;
+}
+
+void member_divergence_close(struct member *m)
+{
+    if (m->agree.view != NULL) {
+        tsdb_view_stop(m->agree.view);
+    }
+}
+
+/* --- judging --- */
+
+/* What the voters say of the checkpoint that we read last. */
+struct views {
+    size_t voters;
+    size_t with_us; /* ourselves included, if we vote */
+    struct hash128 others[LIMIT_NODES_MAX];
+    const struct peer *names[LIMIT_NODES_MAX];
+    size_t count;
+    size_t differ; /* voters that did when they were compared last */
+    bool awaited;  /* somebody is still reading it */
+    /* of our newest one */
+    bool unlike; /* another manifest than ours */
+    bool asked;  /* somebody reads it, or has */
+    bool busy;   /* somebody still reads another one */
+    bool slower; /* somebody still reads the last one that we did */
+};
+
+/* Both have the same checkpoint: whether its manifest is the same, too. */
+static void compare_manifests(const struct agreement *a, struct views *v, struct peer *p)
+{
+    if (hash128_equal(p->checkpoint_hash, a->manifest)) {
+        p->equal_index = a->index;
+        p->compared = false;
+        p->differs = false;
+        return;
+    }
+    v->unlike = true;
+    p->differs |= !p->compared; /* until it is read; then what was found last counts */
+}
+
+static void add_view(const struct agreement *a, struct views *v, struct peer *p)
+{
+    if (p->checkpoint_index == 0) { /* it has given its own up */
+        p->equal_index = 0;
+        p->compared = false;
+        p->differs = false;
+    } else if (p->checkpoint_index == a->index && !is_none(p->checkpoint_hash)) {
+        compare_manifests(a, v, p);
+    }
+    if (p->equal_index >= a->read_index) {
+        v->with_us++;
+    } else if (p->read_index == a->read_index) {
+        p->compared = true;
+        p->differs = !hash128_equal(p->content, a->content);
+        if (p->differs) {
+            v->names[v->count] = p;
+            v->others[v->count++] = p->content;
+        } else {
+            v->with_us++;
+        }
+    } else {
+        v->awaited |= p->connected && p->reading_index == a->read_index;
+    }
+    v->differ += p->differs ? 1 : 0;
+}
+
+static struct views collect(struct member *m)
+{
+    const struct agreement *a = &m->agree;
+    struct views v = {0};
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        bool self = s->id == m->hard.directory_id;
+        struct peer *p = self ? NULL : member_peer(m, s->id);
+        if (p != NULL) { /* a standby wants to know, too */
+            v.asked |= p->reading_index == a->index || p->read_index == a->index;
+            bool reads = p->connected && p->reading_index != 0;
+            v.busy |= reads && p->reading_index != a->index;
+            v.slower |= reads && p->reading_index == a->tried_index && a->reading_index == 0;
+        }
+        if (s->role != SERVER_VOTER) {
+            continue;
+        }
+        v.voters++;
+        v.with_us += self ? 1 : 0;
+        if (p != NULL) {
+            add_view(a, &v, p);
+        }
+    }
+    return v;
+}
+
+/* The largest number of others that agree with each other, and one of them. */
+static size_t largest(const struct views *v, size_t *one)
+{
+    size_t most = 0;
+    for (size_t i = 0; i < v->count; i++) {
+        size_t count = 0;
+        for (size_t k = 0; k < v->count; k++) {
+            count += hash128_equal(v->others[k], v->others[i]) ? 1 : 0;
+        }
+        if (count > most) {
+            most = count;
+            *one = i;
+        }
+    }
+    return most;
+}
+
+static void dispute(struct member *m, const struct views *v, size_t one, size_t majority)
+{
+    char ours[HASH128_TEXT_SIZE];
+    char theirs[HASH128_TEXT_SIZE];
+    char text[sizeof m->agree.text];
+    hash128_text(m->agree.content, ours);
+    hash128_text(v->others[one], theirs);
+    (void)snprintf(text, sizeof text,
+                   "checkpoint %" PRIu64 " differs from that of %s (%.8s, %.8s): %s",
+                   m->agree.read_index, v->names[one]->name, ours, theirs,
+                   v->with_us >= majority ? "it has diverged, a majority has ours"
+                                          : "one against one, nobody is refilled");
+    if (strcmp(text, m->agree.text) != 0) {
+        memcpy(m->agree.text, text, sizeof text);
+        log_error(m->log, "node", "checkpoints-differ", "reason=\"%s\"", text);
+    }
+    m->agree.disputed = v->with_us < majority;
+}
+
+static bool must_read(const struct member *m, const struct views *v)
+{
+    const struct agreement *a = &m->agree;
+    bool begins = v->unlike && !v->busy && m->now_ms >= a->again_ms;
+    return a->tried_index != a->index && (v->asked || begins);
+}
+
+static void judge(struct member *m)
+{
+    if (member_is_ending(m) || m->state != MEMBER_RUNNING || is_none(m->agree.manifest)) {
+        return;
+    }
+    struct views v = collect(m);
+    if (v.slower) { /* who reads longest needs the longest pause */
+        m->agree.again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - m->agree.begun_ms);
+    }
+    if (m->room.low && v.differ == 0) {
+        member_divergence_close(
+            m); /* parts that were dropped since stay on the disk while it is read */
+    } else if (must_read(m, &v)) {
+        read_content(m);
+    }
+    if (v.count == 0 && v.differ > 0) {
+        return; /* not at one index at this moment */
+    }
+    if (v.count == 0) {
+        m->agree.disputed = false;
+        m->agree.text[0] = '\0';
+        return;
+    }
+    size_t majority = v.voters / 2 + 1;
+    size_t one = 0;
+    size_t against = largest(&v, &one);
+    if (against >= majority || is_weakened(m->weaken, WEAKEN_MAJORITY)) {
+        char why[ERR_TEXT_SIZE];
+        (void)snprintf(why, sizeof why,
+                       "this node has diverged: its checkpoint %" PRIu64
+                       " is not that of a majority, of which is %s",
+                       m->agree.read_index, v.names[one]->name);
+        member_checkpoint_lost(m, why);
+        return;
+    }
+    if (!v.awaited) {
+        dispute(m, &v, one, majority);
+    }
+}
+
+void member_divergence_own(struct member *m, struct hash128 manifest)
+{
+    m->agree.index = m->control.checkpoint_index;
+    m->agree.manifest = manifest;
+    judge(m);
+}
+
+void member_divergence_peer(struct member *m, struct peer *p,
+                            const Tidemark__Peer__V1__Progress *progress)
+{
+    p->checkpoint_hash =
+        (struct hash128){.low = progress->manifest_low, .high = progress->manifest_high};
+    p->read_index = progress->read_index;
+    p->reading_index = progress->reading_index;
+    p->content = (struct hash128){.low = progress->content_low, .high = progress->content_high};
+    judge(m);
+}
+
+struct hash128 member_manifest_hash(const struct member *m, uint64_t index)
+{
+    char name[TSDB_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    struct buf bytes = {0};
+    struct hash128 hash = {0};
+    tsdb_manifest_name(index, name);
+    if (index > 0 && io_join(path, storage_tsdb_dir(m->storage), name, NULL) == ERR_OK &&
+        io_read_file(storage_io(m->storage), path, LIMIT_MANIFEST_SIZE_MAX, &bytes, NULL) ==
+            ERR_OK) {
+        hash = hash128(buf_bytes(&bytes));
+    }
+    buf_deinit(&bytes);
+    return hash;
+}

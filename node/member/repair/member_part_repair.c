@@ -1,0 +1,697 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Parts that are damaged are refilled from whoever has their twin: the part of the
+ * same hash (safety.md E4). One part at a time, chunk by chunk, from one node after the
+ * other; what came in part from one and in part from another is judged by its hash.
+ *
+ *   IDLE ── damage was seen ──► LOOKING   apply: which parts are damaged?
+ *   LOOKING ──► CHECKING                  pool: read anew from the disk; perhaps it is whole
+ *   CHECKING ──► FETCHING                 the next node that is connected
+ *   CHECKING, FETCHING ──► USING          apply: the file is used from now on ──► LOOKING
+ *   CHECKING, FETCHING ──► WAITING        nobody in reach has it, or the disk has no room
+ *   WAITING ──► LOOKING                   a little later
+ *   LOOKING ──► IDLE                      no part is damaged
+ *
+ * A look lists TSDB_DAMAGE_MAX parts at most: after one that found so many, and helped,
+ * the next comes at once. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "node/member/member_internal.h"
+
+enum {
+    ASK_AGAIN_MS = 1000,
+    ASK_LIMIT_MS = 5000, /* without an answer the next node is asked */
+    WAIT_MIN_MS = 1000,
+    WAIT_MAX_MS = 60000,
+};
+
+enum refill_state {
+    REFILL_IDLE,
+    REFILL_LOOKING,
+    REFILL_CHECKING,
+    REFILL_FETCHING,
+    REFILL_USING,
+    REFILL_WAITING,
+};
+
+struct refill {
+    enum refill_state state;
+    bool job_out;
+    bool seen;    /* damage was seen since the last look */
+    bool all;     /* the round looks for every damaged part, not only for new ones */
+    bool full;    /* the last look may have left some out */
+    bool helped;  /* a part was refilled, or is needed no more, since the last look */
+    bool no_room; /* the disk had none for a part, since the last look */
+    struct tsdb_damage parts[TSDB_DAMAGE_MAX];
+    size_t count;
+    size_t at; /* being refilled; those before it could not be */
+    struct tsdb_install *files;
+    struct tsdb_file file;
+    uint64_t offset;
+    size_t peer_at;  /* in the list of known nodes: the one that is asked */
+    bool asked;      /* anybody, for this part */
+    bool gone;       /* everybody who was asked has it no longer */
+    uint64_t token;  /* of the question that is out, however often it is asked; 0: none */
+    uint64_t ask_ms; /* when to ask again */
+    uint64_t answered_ms;
+    uint64_t wait_ms, again_ms; /* WAITING */
+    size_t connected;
+};
+
+struct refill_job {
+    struct job job;
+    struct member *member;
+    /* For LANE_APPLY, which closes it behind this job if it is replaced: the loop changes what the
+     * member has meanwhile. NULL: a checkpoint takes its place just now. */
+    struct tsdb *db;
+    struct refill *refill;
+    struct tsdb_damage parts[TSDB_DAMAGE_MAX]; /* LOOKING */
+    size_t count;
+    struct buf data; /* FETCHING: of a chunk */
+    bool more;
+    bool bad; /* what is complete now does not have its hash */
+    enum err_code code;
+    struct err err;
+};
+
+/* A newcomer that waits for its seat gets no log: it has nothing to refill a part from. */
+static bool has_nothing(const struct member *m, const struct server *s)
+{
+    const struct peer *p = member_peer_look(m, s->id);
+    bool holds = p != NULL && (p->checkpoint_index != 0 || p->applied_index != 0);
+    bool may_say = p != NULL && p->connected && p->clock_ms == 0;
+    return s->role == SERVER_SPARE && !holds && !may_say;
+}
+
+bool member_has_others(const struct member *m)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        others += s->id != m->hard.directory_id && !has_nothing(m, s) ? 1 : 0;
+    }
+    return m->state != MEMBER_STANDALONE && others > 0;
+}
+
+/* Who votes alone may be the only one to have the checkpoint, or an entry: a spare gets no log, and
+ * a standby may not be as far. */
+bool member_is_known_alone(const struct member *m)
+{
+    const struct hard_state_blob *blobs[] = {&m->hard.committed, &m->hard.pending};
+    size_t known = 0;
+    size_t alone = 0;
+    for (size_t i = 0; i < 2; i++) {
+        struct configuration c;
+        if (blobs[i]->index != 0 && configuration_decode(hard_state_blob_bytes(blobs[i]),
+                                                         blobs[i]->index, &c, NULL) == ERR_OK) {
+            const struct server *self = configuration_find(&c, m->hard.directory_id);
+            bool votes = self != NULL && self->role == SERVER_VOTER;
+            known++;
+            alone += votes && configuration_voters(&c) == 1 ? 1 : 0;
+        }
+    }
+    return known > 0 && alone == known;
+}
+
+static const char *part_of(const struct refill *r)
+{
+    return r->parts[r->at].file.name;
+}
+
+static struct refill_job *new_job(struct member *m)
+{
+    struct refill_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->db = m->db;
+    j->refill = m->refill;
+    CHECK(!m->refill->job_out);
+    m->refill->job_out = true;
+    return j;
+}
+
+static bool refill_job_ended(struct refill_job *j)
+{
+    j->refill->job_out = false;
+    return member_job_ended(j->member, &j->job);
+}
+
+static void free_job(struct refill_job *j)
+{
+    buf_deinit(&j->data);
+    mem_free(j);
+}
+
+/* --- looking --- */
+
+static void work_look(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    if (j->db != NULL) {
+        j->count = tsdb_damaged(j->db, j->parts);
+    }
+}
+
+static bool is_listed(const struct tsdb_damage *parts, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(parts[i].file.name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What was seen and not looked at yet counts as one: no moment may say that all is whole. */
+static void count_waiting(struct member *m)
+{
+    const struct refill *r = m->refill;
+    m->damage.parts_waiting = r->count > 0 ? r->count : r->seen ? 1 : 0;
+}
+
+static void take_list(struct member *m, const struct refill_job *j)
+{
+    struct refill *r = m->refill;
+    r->full = j->count == TSDB_DAMAGE_MAX;
+    r->helped = false;
+    for (size_t i = 0; i < r->count; i++) { /* merged into another, or of a state replaced */
+        bool gone = !is_listed(j->parts, j->count, r->parts[i].file.name);
+        m->damage.parts_dropped += gone ? 1 : 0;
+    }
+    for (size_t i = 0; i < j->count; i++) {
+        const struct tsdb_damage *d = &j->parts[i];
+        if (!is_listed(r->parts, r->count, d->file.name)) {
+            m->damage.parts_found++;
+            log_error(m->log, "node", "part-damaged",
+                      "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name, d->vgroup,
+                      d->row_count, d->file.size);
+        }
+    }
+    size_t known = 0;
+    for (size_t i = 0; i < r->count; i++) { /* what nobody has comes first, and is passed over */
+        if (is_listed(j->parts, j->count, r->parts[i].file.name)) {
+            r->parts[known++] = r->parts[i];
+        }
+    }
+    size_t count = known;
+    for (size_t i = 0; i < j->count && count < TSDB_DAMAGE_MAX; i++) {
+        if (!is_listed(r->parts, known, j->parts[i].file.name)) {
+            r->parts[count++] = j->parts[i];
+        }
+    }
+    r->count = count;
+    r->at = r->all ? 0 : known;
+    r->wait_ms = count > known ? 0 : r->wait_ms; /* the new ones are not looked for in vain yet */
+    count_waiting(m);
+}
+
+static void check_part(struct member *m);
+
+static void done_look(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct member *m = j->member;
+    if (refill_job_ended(j)) {
+        take_list(m, j);
+        check_part(m);
+    }
+    free_job(j);
+}
+
+/* 'all': also for those that nobody had a moment ago. */
+static void look(struct member *m, bool all)
+{
+    m->refill->state = REFILL_LOOKING;
+    m->refill->seen = false;
+    m->refill->all = all;
+    m->refill->no_room = false;
+    member_submit(m, &new_job(m)->job, LANE_APPLY, work_look, done_look);
+}
+
+void member_damage_seen(struct member *m)
+{
+    if (member_is_ending(m)) {
+        return;
+    }
+    if (m->refill == NULL) {
+        m->refill = mem_zalloc(sizeof *m->refill);
+    }
+    m->refill->seen = true;
+    count_waiting(m);
+    member_part_repair_tick(m);
+}
+
+struct suspect_job {
+    struct job job;
+    struct member *member;
+    struct tsdb *db; /* as in refill_job */
+    char name[TSDB_NAME_SIZE];
+};
+
+static void work_suspect(struct job *job)
+{
+    struct suspect_job *s = (struct suspect_job *)job;
+    if (s->db != NULL) {
+        tsdb_suspect(s->db, s->name);
+    }
+}
+
+static void done_suspect(struct job *job)
+{
+    struct suspect_job *s = (struct suspect_job *)job;
+    if (member_job_ended(s->member, job)) {
+        member_damage_seen(s->member);
+    }
+    mem_free(s);
+}
+
+void member_suspect(struct member *m, const char *part)
+{
+    struct suspect_job *s = mem_zalloc(sizeof *s);
+    s->member = m;
+    s->db = m->db;
+    (void)snprintf(s->name, sizeof s->name, "%s", part);
+    member_submit(m, &s->job, LANE_APPLY, work_suspect, done_suspect);
+}
+
+/* --- one part --- */
+
+static void close_files(struct refill *r)
+{
+    tsdb_install_close(r->files);
+    r->files = NULL;
+    r->token = 0;
+}
+
+static void pass_part(struct member *m)
+{
+    close_files(m->refill);
+    m->refill->at++;
+    check_part(m);
+}
+
+static void end_part(struct member *m)
+{
+    struct refill *r = m->refill;
+    close_files(r);
+    r->helped = true;
+    r->count--;
+    memmove(&r->parts[r->at], &r->parts[r->at + 1], (r->count - r->at) * sizeof r->parts[0]);
+    count_waiting(m);
+    check_part(m);
+}
+
+static void finish_files(struct refill_job *j)
+{
+    uint64_t index = 0;
+    uint64_t term = 0;
+    j->code = tsdb_install_finish(j->refill->files, &index, &term, &j->err);
+}
+
+static void work_check(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct refill *r = j->refill;
+    struct storage *s = j->member->storage;
+    j->code = tsdb_refill_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
+                                &j->member->stop_closed, &r->files, &j->err);
+    j->more = j->code == ERR_OK && tsdb_install_next(r->files, &r->file, &r->offset);
+    if (j->code == ERR_OK && !j->more) {
+        finish_files(j); /* a crash may have left it whole beside the damaged one */
+    }
+}
+
+static void use_part(struct member *m);
+static void ask_next(struct member *m);
+
+/* The disk takes no files: no room, or worse; the log lane will notice the latter. */
+static void fail_part(struct member *m, const struct refill_job *j)
+{
+    log_warn(m->log, "node", "part-not-written", "part=%s reason=\"%s\"", part_of(m->refill),
+             j->err.text);
+    m->refill->no_room |= j->code == ERR_NO_SPACE;
+    pass_part(m);
+}
+
+/* A refill must not be why writes are refused, unless a checkpoint waits for it: once that has
+ * the part, it makes room. */
+static bool has_room(const struct member *m)
+{
+    uint64_t size = m->refill->file.size - m->refill->offset;
+    bool awaited = m->checkpoint_waits != NULL && !member_checkpoint_lacks_room(m);
+    return member_disk_space_beside(m, size) || (awaited && size < m->room.found.free);
+}
+
+static void work_drop(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    j->code = tsdb_refill_drop(j->refill->files, &j->err);
+    if (j->code == ERR_OK) {
+        j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has no room for it beside writes");
+    }
+}
+
+static void done_drop(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    if (refill_job_ended(j)) {
+        fail_part(j->member, j);
+    }
+    free_job(j);
+}
+
+/* It waits, and what came of it takes no room meanwhile. */
+static void drop_part(struct member *m)
+{
+    member_submit(m, &new_job(m)->job, LANE_POOL, work_drop, done_drop);
+}
+
+static void done_check(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct member *m = j->member;
+    if (refill_job_ended(j)) {
+        struct refill *r = m->refill;
+        if (j->code != ERR_OK) {
+            fail_part(m, j);
+        } else if (!j->more) {
+            use_part(m);
+        } else if (!has_room(m)) {
+            drop_part(m);
+        } else {
+            r->state = REFILL_FETCHING;
+            r->peer_at = SIZE_MAX;
+            r->asked = false;
+            r->gone = true;
+            ask_next(m);
+        }
+    }
+    free_job(j);
+}
+
+static size_t count_connected(const struct member *m)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < m->known_count; i++) {
+        count += m->known[i].connected ? 1 : 0;
+    }
+    return count;
+}
+
+/* Each look reads the damaged files anew, so it comes less and less often. */
+static void set_next_look(struct member *m)
+{
+    struct refill *r = m->refill;
+    if (r->count == 0) {
+        r->wait_ms = 0;
+    } else if (r->all || r->wait_ms == 0) {
+        r->wait_ms = r->wait_ms == 0 ? WAIT_MIN_MS : 2 * r->wait_ms;
+        r->wait_ms = r->wait_ms < WAIT_MAX_MS ? r->wait_ms : WAIT_MAX_MS;
+        r->again_ms = m->now_ms + r->wait_ms;
+    }
+    r->connected = count_connected(m);
+}
+
+static void end_round(struct member *m)
+{
+    struct refill *r = m->refill;
+    set_next_look(m);
+    /* What a checkpoint or a merge waits for may be whole now, whatever else is damaged: also
+     * since before they said that they wait, hence now and then without a reason. Where no
+     * other node is, they spare that. */
+    bool seldom = r->all && r->wait_ms == WAIT_MAX_MS;
+    if (r->count == 0 || r->helped || seldom || !member_has_others(m)) {
+        member_checkpoint_again(m);
+    }
+    if (r->full && r->helped) {
+        look(m, false);
+    } else {
+        r->state = r->count == 0 ? REFILL_IDLE : REFILL_WAITING;
+    }
+}
+
+static void check_part(struct member *m)
+{
+    struct refill *r = m->refill;
+    if (r->at == r->count) {
+        end_round(m);
+        return;
+    }
+    r->state = REFILL_CHECKING;
+    member_submit(m, &new_job(m)->job, LANE_POOL, work_check, done_check);
+}
+
+/* --- fetching --- */
+
+static void ask_peer(struct member *m, bool bad)
+{
+    struct refill *r = m->refill;
+    Tidemark__Peer__V1__FetchQuestion question;
+    tidemark__peer__v1__fetch_question__init(&question);
+    r->token = r->token != 0 ? r->token : m->token_next++;
+    r->ask_ms = m->now_ms + ASK_AGAIN_MS;
+    question.token = r->token;
+    question.file = r->file.name;
+    question.offset = r->offset;
+    question.size_max = bad ? 0 : LIMIT_CHUNK_SIZE_MAX;
+    question.bad = bad;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION;
+    message.fetch_question = &question;
+    member_send_message(m, m->known[r->peer_at].id, &message);
+}
+
+/* Nobody can help with this part. When all who were asked have merged it into others,
+ * and one is ahead of us, its checkpoint can replace ours. One that is on its way already
+ * takes over all parts that are whole: only without it ours is given up. */
+static void give_up_part(struct member *m)
+{
+    const struct refill *r = m->refill;
+    bool ahead = false;
+    for (size_t i = 0; i < m->known_count; i++) {
+        ahead |=
+            m->known[i].connected && m->known[i].checkpoint_index > m->control.checkpoint_index;
+    }
+    if (r->asked && r->gone && ahead && m->install == NULL) {
+        char why[ERR_TEXT_SIZE];
+        (void)snprintf(why, sizeof why,
+                       "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",
+                       part_of(r), m->control.checkpoint_index);
+        member_checkpoint_lost(m, why);
+        return;
+    }
+    log_warn(m->log, "node", "part-waits", "part=%s reason=\"%s\"", part_of(r),
+             r->asked ? "no node that was asked has it whole" : "no other node is connected");
+    pass_part(m);
+}
+
+static void ask_next(struct member *m)
+{
+    struct refill *r = m->refill;
+    r->token = 0;
+    for (r->peer_at++; r->peer_at < m->known_count; r->peer_at++) {
+        const struct peer *p = &m->known[r->peer_at];
+        if (p->connected && p->cluster_id == m->hard.cluster_id) {
+            r->asked = true;
+            r->answered_ms = m->now_ms;
+            ask_peer(m, false);
+            return;
+        }
+    }
+    give_up_part(m);
+}
+
+static void work_chunk(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct refill *r = j->refill;
+    j->code = tsdb_install_chunk(r->files, r->file.name, r->offset, buf_bytes(&j->data), &j->err);
+    j->bad = j->code == ERR_CORRUPT;
+    if (j->code == ERR_OK || j->bad) {
+        j->code = ERR_OK;
+        j->more = tsdb_install_next(r->files, &r->file, &r->offset);
+    }
+    if (j->code == ERR_OK && !j->more) {
+        finish_files(j);
+    }
+}
+
+static void done_chunk(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct member *m = j->member;
+    if (refill_job_ended(j)) {
+        struct refill *r = m->refill;
+        r->answered_ms = m->now_ms; /* nobody was asked meanwhile */
+        if (j->code != ERR_OK) {
+            fail_part(m, j);
+        } else if (j->bad) { /* that node's is damaged too: it should look */
+            r->gone = false;
+            ask_peer(m, true);
+            ask_next(m);
+        } else if (j->more && !has_room(m)) {
+            drop_part(m);
+        } else if (j->more) {
+            ask_peer(m, false);
+        } else {
+            log_info(m->log, "node", "part-refilled", "part=%s size=%" PRIu64 " from=%s",
+                     part_of(r), r->parts[r->at].file.size, m->known[r->peer_at].name);
+            use_part(m);
+        }
+    }
+    free_job(j);
+}
+
+bool member_part_repair_answer(struct member *m, uint64_t peer_id,
+                               const Tidemark__Peer__V1__FetchAnswer *answer)
+{
+    struct refill *r = m->refill;
+    if (r == NULL || r->state != REFILL_FETCHING || r->token == 0 || answer->token != r->token ||
+        m->known[r->peer_at].id != peer_id) {
+        return false;
+    }
+    if (answer->wait_ms > 0) {
+        r->token = 0;
+        r->ask_ms = m->now_ms + answer->wait_ms;
+        r->answered_ms = r->ask_ms;
+        return true;
+    }
+    struct bytes data = bytes_of(answer->data.data, answer->data.len);
+    if (answer->gone || answer->file_size != r->file.size) {
+        r->gone &= answer->gone != 0;
+        ask_next(m);
+        return true;
+    }
+    r->token = 0;
+    if (crc32c_bytes(data) != answer->crc || data.size == 0 || answer->offset != r->offset) {
+        return true; /* asked again by the tick */
+    }
+    struct refill_job *j = new_job(m);
+    buf_put_bytes(&j->data, data);
+    member_submit(m, &j->job, LANE_POOL, work_chunk, done_chunk);
+    return true;
+}
+
+/* --- using it --- */
+
+static void work_use(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    if (j->db != NULL) {
+        j->code = tsdb_refilled(j->db, part_of(j->refill), &j->err);
+    }
+}
+
+static void done_use(struct job *job)
+{
+    struct refill_job *j = (struct refill_job *)job;
+    struct member *m = j->member;
+    if (refill_job_ended(j)) {
+        if (j->code == ERR_OK) {
+            m->damage.parts_refilled++;
+            end_part(m);
+        } else if (j->code == ERR_NOT_FOUND) {
+            m->damage.parts_dropped++;
+            end_part(m);
+        } else {
+            fail_part(m, j);
+        }
+    }
+    free_job(j);
+}
+
+static void use_part(struct member *m)
+{
+    close_files(m->refill);
+    m->refill->state = REFILL_USING;
+    member_submit(m, &new_job(m)->job, LANE_APPLY, work_use, done_use);
+}
+
+/* --- time --- */
+
+static void fetch_tick(struct member *m)
+{
+    struct refill *r = m->refill;
+    const struct peer *p = &m->known[r->peer_at];
+    uint64_t time_ms = member_answer_time_ms(m, p->id, r->token);
+    if (!p->connected || time_ms >= r->answered_ms + ASK_LIMIT_MS) {
+        r->gone = false;
+        ask_next(m);
+    } else if (time_ms >= r->ask_ms) {
+        ask_peer(m, false);
+    }
+}
+
+void member_part_repair_tick(struct member *m)
+{
+    struct refill *r = m->refill;
+    if (r == NULL || r->job_out || m->db == NULL) {
+        return;
+    }
+    switch (r->state) {
+    case REFILL_IDLE:
+        if (r->seen) {
+            look(m, true);
+        }
+        break;
+    case REFILL_WAITING:
+        if (m->now_ms >= r->again_ms || count_connected(m) > r->connected) {
+            look(m, true);
+        } else if (r->seen) {
+            look(m, false);
+        }
+        break;
+    case REFILL_FETCHING:
+        fetch_tick(m);
+        break;
+    case REFILL_LOOKING:
+    case REFILL_CHECKING:
+    case REFILL_USING:
+        break;
+    }
+}
+
+bool member_part_repair_is_due(const struct member *m)
+{
+    return m->refill != NULL && (m->refill->state != REFILL_IDLE || m->refill->seen);
+}
+
+size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TSDB_DAMAGE_MAX])
+{
+    const struct refill *r = m->refill;
+    if (r == NULL || r->wait_ms < WAIT_MAX_MS) {
+        return 0;
+    }
+    memcpy(out, r->parts, r->count * sizeof r->parts[0]);
+    return r->count;
+}
+
+void member_part_repair_close(struct member *m)
+{
+    if (m->refill != NULL) {
+        CHECK(!m->refill->job_out);
+        close_files(m->refill);
+        mem_free(m->refill);
+        m->refill = NULL;
+    }
+}
+
+void member_part_repair_message(const struct member *m, char *dst, size_t size)
+{
+    dst[0] = '\0';
+    const struct refill *r = m->refill;
+    if (r == NULL || r->count == 0) {
+        return;
+    }
+    const struct tsdb_damage *d = &r->parts[0];
+    const char *what = "it is being refilled from another node";
+    if (!member_has_others(m)) {
+        what = "no other node has it, its rows can't be read; all others can";
+    } else if (r->state == REFILL_WAITING) {
+        what = r->no_room ? "waits for room on the disk" : "waits for a node that has it whole";
+    }
+    (void)snprintf(dst, size, "%s (VGroup %u, %" PRIu64 " rows) is damaged%s: %s", d->file.name,
+                   d->vgroup, d->row_count, r->count > 1 ? ", others too" : "", what);
+}

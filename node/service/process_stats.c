@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/service/process_stats.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+
+enum {
+    TEXT_SIZE_MAX = 8 * 1024,
+    TICK_US = 10 * 1000, /* USER_HZ is 100 for all programs */
+    /* Fields of stat behind the name, which may hold blanks: the state is 0. */
+    FIELD_UTIME = 11,
+    FIELD_STIME = 12,
+    FIELD_VSIZE = 20,
+    FIELD_RSS = 21,
+};
+
+void process_stats_take_stat(struct process_stats *f, const char *text)
+{
+    const char *p = strrchr(text, ')');
+    uint64_t fields[FIELD_RSS + 1] = {0};
+    if (p == NULL) {
+        return;
+    }
+    for (size_t i = 0; i <= FIELD_RSS; i++) {
+        p = strchr(p, ' ');
+        if (p == NULL) {
+            return;
+        }
+        p++;
+        fields[i] = strtoull(p, NULL, 10);
+    }
+    f->cpu_us = (fields[FIELD_UTIME] + fields[FIELD_STIME]) * TICK_US;
+    f->virtual_size = fields[FIELD_VSIZE];
+    f->resident_size = fields[FIELD_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+void process_stats_take_limits(struct process_stats *f, const char *text)
+{
+    static const char name[] = "Max open files";
+    const char *p = strstr(text, name);
+    if (p != NULL) {
+        f->files_max = strtoull(p + sizeof name - 1, NULL, 10);
+    }
+}
+
+/* "" when it can't be read. */
+static const char *read_text(struct io *io, const char *path, struct buf *text)
+{
+    buf_reset(text);
+    bool read = io_read_file(io, path, TEXT_SIZE_MAX, text, NULL) == ERR_OK;
+    buf_put_u8(text, 0);
+    return read ? (const char *)text->data : "";
+}
+
+struct process_stats process_stats_read(struct io *io)
+{
+    struct process_stats f = {0};
+    struct buf text = {0};
+    struct io_name *names = NULL;
+    size_t count = 0;
+    process_stats_take_stat(&f, read_text(io, "/proc/self/stat", &text));
+    process_stats_take_limits(&f, read_text(io, "/proc/self/limits", &text));
+    buf_deinit(&text);
+    if (io_list(io, "/proc/self/fd", &names, &count, NULL) == ERR_OK) {
+        f.files = count;
+        mem_free(names);
+    }
+    return f;
+}
+
+/* Of the cgroup at 'path', which a line ends, and of those above it. In a container it may be as the
+ * host sees it: then only the top is found, which is its own. */
+static uint64_t least_limit(struct io *io, const char *root, const char *name, const char *path)
+{
+    uint64_t least = UINT64_MAX;
+    struct buf text = {0};
+    char at[IO_PATH_MAX];
+    (void)snprintf(at, sizeof at, "%.*s", (int)strcspn(path, "\n"), path);
+    for (char *end = at + strlen(at); end != NULL; end = strrchr(at, '/')) {
+        char file[IO_PATH_MAX];
+        *end = '\0';
+        (void)snprintf(file, sizeof file, "%s%s/%s", root, at, name);
+        uint64_t limit = strtoull(read_text(io, file, &text), NULL, 10); /* "max" is none */
+        least = limit > 0 && limit < least ? limit : least;
+    }
+    buf_deinit(&text);
+    return least;
+}
+
+uint64_t process_memory_size(struct io *io)
+{
+    static const char total[] = "MemTotal:";
+    static const struct {
+        const char *line, *root, *name;
+    } kinds[] = {{"0::/", "/sys/fs/cgroup", "memory.max"},
+                 {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"}};
+    struct buf text = {0};
+    const char *p = strstr(read_text(io, "/proc/meminfo", &text), total);
+    uint64_t size = p == NULL ? 0 : strtoull(p + sizeof total - 1, NULL, 10) * LIMIT_KIB;
+    const char *groups = read_text(io, "/proc/self/cgroup", &text);
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        p = strstr(groups, kinds[i].line);
+        if (p != NULL) {
+            const char *path = p + strlen(kinds[i].line) - 1;
+            uint64_t limit = least_limit(io, kinds[i].root, kinds[i].name, path);
+            size = limit < size ? limit : size;
+        }
+    }
+    buf_deinit(&text);
+    return size;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the kernel says about this process, from /proc and its cgroup. What can't be read is 0. */
+#ifndef TIDEMARK_NODE_SERVICE_PROCESS_STATS_H
+#define TIDEMARK_NODE_SERVICE_PROCESS_STATS_H
+
+#include "io/io.h"
+
+struct process_stats {
+    uint64_t cpu_us;        /* user and system time of all threads */
+    uint64_t resident_size; /* memory that is in RAM */
+    uint64_t virtual_size;
+    uint64_t files, files_max; /* open descriptors, and how many there may be */
+};
+
+struct process_stats process_stats_read(struct io *io);
+
+/* Memory that this process may use: the machine's, or its cgroup's (v1 or v2) if that is less. 0:
+ * not known. */
+uint64_t process_memory_size(struct io *io);
+
+/* The texts of /proc/self/stat and /proc/self/limits; for process_stats_read(). */
+void process_stats_take_stat(struct process_stats *f, const char *text);
+void process_stats_take_limits(struct process_stats *f, const char *text);
+
+#endif

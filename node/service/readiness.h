@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Whether a node should get requests now, check by check, as probes of containers
+ * and load balancers ask it:
+ *
+ *   leader    a leader is known; of a node alone: its log is replayed
+ *   applied   at most READINESS_LAG_MAX committed changes are not applied here
+ *   draining  the node was not told to stop */
+#ifndef TIDEMARK_NODE_SERVICE_READINESS_H
+#define TIDEMARK_NODE_SERVICE_READINESS_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "node/member/member.h"
+
+enum { READINESS_LAG_MAX = 10000, READINESS_CHECKS = 3 };
+
+struct readiness_check {
+    const char *name;
+    bool passed;
+    char why[200]; /* not; "" when it passed */
+};
+
+struct readiness {
+    bool ready; /* all passed */
+    struct readiness_check checks[READINESS_CHECKS];
+};
+
+void readiness_judge(const struct member_status *s, bool draining, struct readiness *out);
+/* What tidemark status --check asks: ready, and the disk has room. One that is full keeps no reader
+ * away. */
+bool readiness_is_healthy(const struct member_status *s, bool draining);
+/* "[+]leader ok" or "[-]leader failed: no leader is known", a line for each check. */
+void readiness_put_checks(const struct readiness *r, struct buf *out);
+/* The reason of the first check that failed; "" when all passed. */
+const char *readiness_why(const struct readiness *r);
+
+#endif

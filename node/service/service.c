@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/service/service.h"
+
+#include <stdio.h>
+
+#include "node/service/service_internal.h"
+#include "proto/descriptors.h"
+#include "proto/message_json.h"
+
+/* --- one call --- */
+
+static bool is_open(const struct call *c)
+{
+    return c->grpc != NULL || c->http != NULL;
+}
+
+static void try_release(struct call *c)
+{
+    if (!is_open(c) && !c->job_out && !c->asked) {
+        c->release(c);
+    }
+}
+
+static void stop_asking(struct call *c)
+{
+    if (c->asked) {
+        member_cancel(c->service->member, &c->request);
+        c->asked = false;
+    }
+}
+
+static void on_cancelled(struct grpc_call *grpc, void *user)
+{
+    struct call *c = user;
+    CHECK(c->grpc == grpc);
+    stop_asking(c);
+    c->grpc = NULL;
+    grpc_call_finish(grpc, GRPC_CANCELLED, NULL);
+    try_release(c);
+}
+
+static const struct grpc_call_events watch_events = {.cancelled = on_cancelled};
+
+void call_begin(struct call *c, struct service *s, struct grpc_call *grpc,
+                void (*release)(struct call *c))
+{
+    c->service = s;
+    c->grpc = grpc;
+    c->release = release;
+    grpc_call_watch(grpc, &watch_events, c);
+}
+
+static void on_http_cancelled(struct http_request *http, void *user)
+{
+    struct call *c = user;
+    CHECK(c->http == http);
+    stop_asking(c);
+    c->http = NULL;
+    http_request_answer(http, HTTP_UNAVAILABLE, NULL, (struct bytes){0});
+    try_release(c);
+}
+
+void call_begin_http(struct call *c, struct service *s, struct http_request *http,
+                     void (*release)(struct call *c))
+{
+    c->service = s;
+    c->http = http;
+    c->release = release;
+    http_request_watch(http, on_http_cancelled, c);
+}
+
+void call_answer(struct call *c, enum http_status status, const char *type, struct bytes body)
+{
+    struct http_request *http = c->http;
+    if (http != NULL) {
+        c->http = NULL;
+        http_request_answer(http, status, type, body);
+    }
+    try_release(c);
+}
+
+/* 'message' was encoded here. */
+static void answer_json(struct call *c, struct bytes message)
+{
+    struct buf text = {0};
+    ProtobufCMessage *m = protobuf_c_message_unpack(c->json, NULL, message.size, message.data);
+    CHECK(m != NULL);
+    message_json_put(&text, m);
+    buf_put_u8(&text, '\n');
+    protobuf_c_message_free_unpacked(m, NULL);
+    call_answer(c, HTTP_OK, "application/json", buf_bytes(&text));
+    buf_deinit(&text);
+}
+
+void call_reply(struct call *c, struct bytes message)
+{
+    struct grpc_call *grpc = c->grpc;
+    if (c->http != NULL) {
+        answer_json(c, message);
+        return;
+    }
+    if (grpc != NULL) {
+        c->grpc = NULL;
+        grpc_call_reply(grpc, message);
+    }
+    try_release(c);
+}
+
+/* What member_propose() refuses with these changes nothing; so do reads. */
+static bool has_no_effect(enum err_code code)
+{
+    return code == ERR_UNAVAILABLE || code == ERR_NOT_LEADER || code == ERR_FULL ||
+           code == ERR_NO_SPACE;
+}
+
+void call_fail(struct call *c, enum err_code code, const char *text, const char *leader)
+{
+    struct grpc_call *grpc = c->grpc;
+    if (grpc != NULL) {
+        c->grpc = NULL;
+        if (has_no_effect(code)) {
+            grpc_call_trailer(grpc, GRPC_TRAILER_EFFECT, GRPC_EFFECT_NONE);
+        }
+        if (leader != NULL && leader[0] != '\0') {
+            grpc_call_trailer(grpc, GRPC_TRAILER_LEADER, leader);
+        }
+        grpc_call_finish(grpc, grpc_status_of_err(code), text);
+    }
+    struct http_request *http = c->http;
+    if (http != NULL) {
+        c->http = NULL;
+        http_request_refuse(http, http_status_of_err(code), text);
+    }
+    try_release(c);
+}
+
+void call_end_stream(struct call *c)
+{
+    struct grpc_call *grpc = c->grpc;
+    if (grpc != NULL) {
+        c->grpc = NULL;
+        grpc_call_finish(grpc, GRPC_OK, NULL);
+    }
+    try_release(c);
+}
+
+void call_submit(struct call *c, enum lane lane, void (*work)(struct job *),
+                 void (*done)(struct job *))
+{
+    CHECK(!c->job_out);
+    c->job_out = true;
+    c->job.lane = lane;
+    c->job.work = work;
+    c->job.done = done;
+    c->job.context = c;
+    const struct member_host *host = member_host(c->service->member);
+    host->submit(host->context, &c->job);
+}
+
+bool call_job_ended(struct call *c)
+{
+    CHECK(c->job_out);
+    c->job_out = false;
+    return is_open(c);
+}
+
+bool call_is_over(struct call *c)
+{
+    if (is_open(c)) {
+        return false;
+    }
+    try_release(c);
+    return true;
+}
+
+void call_answered(struct call *c)
+{
+    c->asked = false;
+}
+
+struct call *call_of_job(struct job *job)
+{
+    return job->context;
+}
+
+bool service_is_ready(struct service *s, struct grpc_call *grpc)
+{
+    if (s->member == NULL || member_state(s->member) >= MEMBER_STOPPING) {
+        grpc_call_trailer(grpc, GRPC_TRAILER_EFFECT, GRPC_EFFECT_NONE);
+        grpc_call_finish(grpc, GRPC_UNAVAILABLE,
+                         s->member == NULL ? "the node is starting" : "the node is stopping");
+        return false;
+    }
+    return true;
+}
+
+/* --- life --- */
+
+static void add_methods(struct service *s)
+{
+    struct grpc_method *methods = mem_array(SERVICE_METHODS_MAX, sizeof *methods);
+    size_t count = 0;
+    count += service_data_add(s, methods + count);
+    count += service_lines_add_method(s, methods + count);
+    count += service_scan_add(s, methods + count);
+    count += service_admin_add(s, methods + count);
+    count += service_status_add(s, methods + count);
+    CHECK(count <= SERVICE_METHODS_MAX);
+    s->methods = methods;
+    grpc_server_add(s->server, methods, count);
+}
+
+/* The limits are made for 4 GiB; where there is less they are in proportion, so that clients are
+ * refused before the kernel ends the node. */
+size_t service_limit(const struct service *s, size_t limit)
+{
+    enum { FULL_MIB = 4096, LEAST = 16 };
+    uint64_t memory = s->memory_size / LIMIT_MIB;
+    if (s->memory_size == 0 || memory >= FULL_MIB) {
+        return limit;
+    }
+    size_t share = (size_t)(limit * memory / FULL_MIB);
+    return share > limit / LEAST ? share : limit / LEAST;
+}
+
+enum err_code service_open(const struct service_options *options, struct service **out,
+                           struct err *e)
+{
+    struct service *s = mem_zalloc(sizeof *s);
+    TAILQ_INIT(&s->scans_waiting);
+    TAILQ_INIT(&s->scans_opening);
+    TAILQ_INIT(&s->scans_quick);
+    s->log = options->log;
+    s->io = options->io;
+    s->started_us = io_monotonic_us(s->io);
+    s->started_wall_us = (uint64_t)io_wall_us(s->io);
+    s->start = io_entropy_u64(s->io) | 1;
+    s->memory_size = process_memory_size(s->io);
+    s->scans_size_max = service_limit(s, LIMIT_SCANS_SIZE_MAX);
+    (void)snprintf(s->name, sizeof s->name, "%s", options->name);
+    (void)snprintf(s->client_address, sizeof s->client_address, "%s", options->client_address);
+    struct grpc_server_options server = {
+        .loop = options->loop,
+        .log = options->log,
+        .address = options->address,
+        .message_size_max = options->message_size_max,
+        .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
+        .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),
+    };
+    enum err_code code = grpc_server_open(&server, &s->server, e);
+    if (code != ERR_OK) {
+        mem_free(s);
+        return code;
+    }
+    add_methods(s);
+    s->health = grpc_health_open(s->server);
+    code = grpc_reflection_open(
+        s->server, bytes_of(proto_descriptor_set, proto_descriptor_set_size), &s->reflection, e);
+    CHECK(code == ERR_OK); /* the set is part of the program */
+    code = service_http_open(s, options, e);
+    if (code != ERR_OK) {
+        service_close_server(s);
+        service_close(s);
+        return code;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void service_opening(struct service *s, const struct storage_progress *progress)
+{
+    CHECK(s->member == NULL);
+    s->opening = progress;
+}
+
+void service_start(struct service *s, struct member *m)
+{
+    CHECK(s->member == NULL);
+    s->member = m;
+}
+
+uint16_t service_port(const struct service *s)
+{
+    return grpc_server_port(s->server);
+}
+
+uint16_t service_http_port(const struct service *s)
+{
+    return s->http == NULL ? 0 : http_server_port(s->http);
+}
+
+void service_tick(struct service *s)
+{
+    struct member_status status = member_status(s->member);
+    service_scan_tick(s);
+    if (s->server != NULL && !s->draining) {
+        grpc_health_set(s->health, "", status.healthy);
+        grpc_health_set(s->health, "tidemark.raft",
+                        status.healthy && status.state == MEMBER_RUNNING);
+    }
+}
+
+void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *context), void *context)
+{
+    s->draining = true;
+    grpc_health_shut_down(s->health);
+    grpc_reflection_shut_down(s->reflection);
+    service_end_watches(s);
+    service_hash_stop(s);
+    grpc_server_drain(s->server, grace_ms, done, context);
+}
+
+bool service_has_calls(const struct service *s)
+{
+    struct grpc_server_stats grpc = {0};
+    struct http_server_stats http = {0};
+    if (s->server != NULL) {
+        grpc_server_stats(s->server, &grpc);
+    }
+    if (s->http != NULL) {
+        http_server_stats(s->http, &http);
+    }
+    return grpc.calls_open > 0 || http.requests_open > 0 || http.answers_open > 0;
+}
+
+void service_close_server(struct service *s)
+{
+    if (s != NULL && s->server != NULL) {
+        s->closing = true;
+        grpc_server_close(s->server);
+        s->server = NULL;
+        http_server_close(s->http);
+        s->http = NULL;
+        grpc_health_close(s->health);
+        grpc_reflection_close(s->reflection);
+        CHECK(s->watchers == NULL); /* closing the server ended their calls */
+    }
+}
+
+void service_close(struct service *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    CHECK(s->server == NULL);
+    mem_free(s->methods);
+    mem_free(s->routes);
+    mem_free(s);
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a node serves: the gRPC services tidemark.v1.Data, tidemark.v1.Admin, health
+ * and reflection, and over HTTP the line protocol, metrics, probes and the status as
+ * JSON. They turn calls into requests to the member and jobs on the lanes, and
+ * answers into messages; they keep no state of their own but open calls.
+ *
+ *   service_open ──► (calls but status are refused) ── service_start ──► serving
+ *       ── service_drain ──► no new calls ── service_close_server ──► idle ── service_close
+ *
+ * HTTP goes on while the node drains, so that it can say so. Everything runs on the
+ * loop's thread. */
+#ifndef TIDEMARK_NODE_SERVICE_SERVICE_H
+#define TIDEMARK_NODE_SERVICE_SERVICE_H
+
+#include "base/err.h"
+#include "base/log.h"
+#include "io/io.h"
+#include "node/member/member.h"
+
+struct service;
+struct uv_loop_s;
+
+struct service_options {
+    struct uv_loop_s *loop;
+    const struct log *log;
+    struct io *io;
+    const char *address;      /* "host:port" to listen on */
+    size_t message_size_max;  /* of one request */
+    const char *http_address; /* NULL: no HTTP */
+    bool http_may_be_taken;   /* then there is none, and a warning */
+    const char *name;         /* of the node, as these two until service_start() */
+    const char *client_address;
+};
+
+/* Binds. ERR_EXISTS: the address is in use. */
+MUST_CHECK enum err_code service_open(const struct service_options *options, struct service **out,
+                                      struct err *e);
+/* The directory is being opened: until there is a member, the status tells how far that
+ * is. NULL: no longer. */
+struct storage_progress;
+void service_opening(struct service *s, const struct storage_progress *progress);
+/* The member is there. */
+void service_start(struct service *s, struct member *m);
+uint16_t service_port(const struct service *s);
+uint16_t service_http_port(const struct service *s); /* 0: off */
+
+void service_status_asked(struct service *s, uint64_t peer_id, uint64_t token);
+void service_settings_changed(struct service *s);
+void service_tick(struct service *s); /* health; now and then */
+
+/* No new calls; open ones may end until grace_ms has passed. */
+void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *context),
+                   void *context);
+/* Whether a client waits for an answer. */
+bool service_has_calls(const struct service *s);
+void service_close_server(struct service *s); /* NULL is fine */
+/* After service_close_server(), when no job is out. */
+void service_close(struct service *s);
+
+#endif

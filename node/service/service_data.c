@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemark.v1.Data: OpenSession, and what changes rows: Write, Delete, SetTags. The
+ * bytes of those requests go into the log as they came. */
+#include "node/service/service_internal.h"
+
+enum { DURABILITY_MEMORY = 1, DURABILITY_FILE_SYSTEM, DURABILITY_DISK, DURABILITY_MAJORITY };
+
+static void release(struct call *c)
+{
+    mem_free(c);
+}
+
+static unsigned durability_of(unsigned wal_level)
+{
+    switch (wal_level) {
+    case WAL_LEVEL_OFF:
+        return DURABILITY_MEMORY;
+    case WAL_LEVEL_SYNC:
+        return DURABILITY_DISK;
+    default:
+        return DURABILITY_FILE_SYSTEM;
+    }
+}
+
+void service_put_durability(const struct service *s, uint32_t field, struct buf *out)
+{
+    if (member_state(s->member) != MEMBER_STANDALONE) { /* Raft may start anew while it answers */
+        wire_put_uint(out, field, DURABILITY_MAJORITY);
+        return;
+    }
+    wire_put_uint(out, field, durability_of(member_status(s->member).wal_level));
+    wire_put_fixed64(out, field + 1, s->start);
+}
+
+/* The answers to all changes have the same fields. */
+static void done_change(struct member_request *r, const struct member_reply *reply)
+{
+    struct call *c = (struct call *)r;
+    call_answered(c);
+    if (reply->code != ERR_OK) {
+        if (reply->result.session_unknown && c->grpc != NULL) {
+            grpc_call_trailer(c->grpc, GRPC_TRAILER_SESSION, GRPC_SESSION_UNKNOWN);
+        }
+        call_fail(c, reply->code, reply->text, reply->leader);
+        return;
+    }
+    struct buf answer = {0};
+    wire_put_uint(&answer, 1, reply->result.index);
+    wire_put_uint(&answer, 2, reply->result.rows);
+    service_put_durability(c->service, 3, &answer);
+    call_reply(c, buf_bytes(&answer));
+    buf_deinit(&answer);
+}
+
+/* The id of a request for a change, without looking at the rest. */
+static bool read_id(struct bytes request, struct command *command)
+{
+    struct cursor c = cursor_of(request);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number != 1) {
+            continue;
+        }
+        struct cursor id = cursor_of(wire_bytes(&c, &f));
+        struct wire_field g;
+        while (wire_next(&id, &g)) {
+            if (g.number == 1) {
+                command->session = wire_uint(&id, &g);
+            } else if (g.number == 2) {
+                command->sequence = wire_uint(&id, &g);
+            } else if (g.number == 3) {
+                command->sequence_open = wire_uint(&id, &g);
+            }
+        }
+        if (id.bad) {
+            return false;
+        }
+    }
+    return !c.bad;
+}
+
+static struct call *begin(struct service *s, struct grpc_call *grpc,
+                          void (*done)(struct member_request *, const struct member_reply *))
+{
+    struct call *c = mem_zalloc(sizeof *c);
+    call_begin(c, s, grpc, release);
+    c->request.done = done;
+    c->asked = true;
+    return c;
+}
+
+static void change_rows(struct service *s, struct grpc_call *grpc, enum command_kind kind,
+                        struct bytes message)
+{
+    struct command command = {.kind = kind, .body = message};
+    if (!service_is_ready(s, grpc)) {
+        return;
+    }
+    if (!read_id(message, &command)) {
+        grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
+        return;
+    }
+    struct call *c = begin(s, grpc, done_change);
+    member_propose(s->member, &command, &c->request);
+}
+
+static void on_write(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_rows(context, grpc, COMMAND_WRITE, message);
+}
+
+static void on_delete(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_rows(context, grpc, COMMAND_DELETE, message);
+}
+
+static void done_open(struct member_request *r, const struct member_reply *reply)
+{
+    struct call *c = (struct call *)r;
+    call_answered(c);
+    if (reply->code != ERR_OK) {
+        call_fail(c, reply->code, reply->text, reply->leader);
+        return;
+    }
+    struct buf answer = {0};
+    wire_put_uint(&answer, 1, reply->result.session);
+    call_reply(c, buf_bytes(&answer));
+    buf_deinit(&answer);
+}
+
+static void on_open(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    struct service *s = context;
+    if (!service_is_ready(s, grpc)) {
+        return;
+    }
+    /* The id of a session that a power failure made the state forget must not
+     * come again for another client: the node's own nonce, behind what the
+     * client sent, decides. */
+    struct buf body = {0};
+    buf_put_bytes(&body, message);
+    wire_put_fixed64(&body, 2, io_entropy_u64(storage_io(member_storage(s->member))));
+    struct command command = {.kind = COMMAND_OPEN_SESSION, .body = buf_bytes(&body)};
+    struct call *c = begin(s, grpc, done_open);
+    member_propose(s->member, &command, &c->request);
+    buf_deinit(&body);
+}
+
+static void on_set_tags(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_rows(context, grpc, COMMAND_SET_TAGS, message);
+}
+
+size_t service_data_add(struct service *s, struct grpc_method *methods)
+{
+    methods[0] = (struct grpc_method){
+        .path = "/tidemark.v1.Data/Write", .kind = GRPC_UNARY, .message = on_write, .context = s};
+    methods[1] = (struct grpc_method){.path = "/tidemark.v1.Data/OpenSession",
+                                      .kind = GRPC_UNARY,
+                                      .message = on_open,
+                                      .context = s};
+    methods[2] = (struct grpc_method){
+        .path = "/tidemark.v1.Data/Delete", .kind = GRPC_UNARY, .message = on_delete, .context = s};
+    methods[3] = (struct grpc_method){.path = "/tidemark.v1.Data/SetTags",
+                                      .kind = GRPC_UNARY,
+                                      .message = on_set_tags,
+                                      .context = s};
+    return 4;
+}

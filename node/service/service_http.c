@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The HTTP server of a node, and what tells others whether it lives, is ready and
+ * what it is. */
+#include "base/json_text.h"
+#include "base/version.h"
+#include "node/service/readiness.h"
+#include "node/service/service_internal.h"
+
+enum { ROUTES_MAX = 16 };
+
+static const char text_type[] = "text/plain; charset=utf-8";
+
+static struct readiness judge(const struct service *s)
+{
+    struct readiness r;
+    struct member_status status = {.message = "the node is starting"};
+    if (s->member != NULL) {
+        status = member_status(s->member);
+    }
+    readiness_judge(&status, s->draining, &r);
+    return r;
+}
+
+/* Whether the process does its work, and nothing else: a node that waits for others
+ * must not be restarted for it. A loop that hangs does not answer. */
+static void on_livez(struct http_request *r, struct bytes body, void *context)
+{
+    (void)body;
+    (void)context;
+    http_request_answer(r, HTTP_OK, text_type, bytes_str("ok\n"));
+}
+
+static void on_readyz(struct http_request *r, struct bytes body, void *context)
+{
+    struct readiness ready = judge(context);
+    struct buf text = {0};
+    (void)body;
+    if (!ready.ready || http_request_parameter(r, "verbose") != NULL) {
+        readiness_put_checks(&ready, &text);
+    }
+    buf_printf(&text, ready.ready ? "ok\n" : "not ready\n");
+    http_request_answer(r, ready.ready ? HTTP_OK : HTTP_UNAVAILABLE, text_type, buf_bytes(&text));
+    buf_deinit(&text);
+}
+
+/* The same for clients of InfluxDB. */
+static void on_health(struct http_request *r, struct bytes body, void *context)
+{
+    struct readiness ready = judge(context);
+    struct buf text = {0};
+    (void)body;
+    buf_printf(&text, "{\"name\":\"tidemark\",\"status\":\"%s\",\"message\":",
+               ready.ready ? "pass" : "fail");
+    json_text_put(&text, bytes_str(ready.ready ? "ready" : readiness_why(&ready)));
+    buf_printf(&text, ",\"version\":\"%s\"}\n", TIDEMARK_VERSION);
+    http_request_answer(r, ready.ready ? HTTP_OK : HTTP_UNAVAILABLE, "application/json",
+                        buf_bytes(&text));
+    buf_deinit(&text);
+}
+
+/* Clients of InfluxDB look for the first header, and some for a number in it. */
+static void on_ping(struct http_request *r, struct bytes body, void *context)
+{
+    (void)body;
+    (void)context;
+    http_request_put_header(r, "X-Influxdb-Version", "1.8.10");
+    http_request_put_header(r, "X-Influxdb-Build", "tidemark " TIDEMARK_VERSION);
+    http_request_answer(r, HTTP_NO_CONTENT, NULL, (struct bytes){0});
+}
+
+static size_t add_probes(struct service *s, struct http_route *routes)
+{
+    routes[0] = (struct http_route){"GET", "/livez", 0, on_livez, s};
+    routes[1] = (struct http_route){"GET", "/readyz", 0, on_readyz, s};
+    routes[2] = (struct http_route){"GET", "/health", 0, on_health, s};
+    routes[3] = (struct http_route){"GET", "/ping", 0, on_ping, s};
+    return 4;
+}
+
+static void add_routes(struct service *s)
+{
+    struct http_route *routes = mem_array(ROUTES_MAX, sizeof *routes);
+    size_t count = 0;
+    count += service_lines_add(s, routes + count);
+    count += service_query_add(s, routes + count);
+    count += add_probes(s, routes + count);
+    count += service_metrics_add(s, routes + count);
+    count += service_status_routes(s, routes + count);
+    count += service_admin_routes(s, routes + count);
+    CHECK(count <= ROUTES_MAX);
+    s->routes = routes;
+    http_server_add(s->http, routes, count);
+}
+
+enum err_code service_http_open(struct service *s, const struct service_options *options,
+                                struct err *e)
+{
+    if (options->http_address == NULL) {
+        return ERR_OK;
+    }
+    struct http_server_options server = {
+        .loop = options->loop,
+        .log = options->log,
+        .address = options->http_address,
+        .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
+    };
+    enum err_code code = http_server_open(&server, &s->http, e);
+    if (code == ERR_OK) {
+        add_routes(s);
+        return ERR_OK;
+    }
+    if (code == ERR_EXISTS && options->http_may_be_taken) {
+        log_warn(s->log, "node", "http-off",
+                 "reason=\"%s\" remedy=\"give --listen-http another address, or off\"", e->text);
+        return ERR_OK;
+    }
+    return err_wrap(e, "http");
+}
+
+bool service_http_is_ready(struct service *s, struct http_request *r)
+{
+    if (s->member == NULL || member_state(s->member) >= MEMBER_STOPPING) {
+        http_request_refuse(r, HTTP_UNAVAILABLE,
+                            s->member == NULL ? "the node is starting" : "the node is stopping");
+        return false;
+    }
+    return true;
+}

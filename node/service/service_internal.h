@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the parts of the services share. Only node/service*.c may include this.
+ *
+ *   service.c         life, health, errors
+ *   service_data.c    OpenSession, Write
+ *   service_scan.c    Scan, and the state hash
+ *   service_admin.c   settings, catalog, members, checkpoints
+ *   service_status.c  NodeStatus, ClusterStatus
+ *   service_stats.c what both need of the logs and the process
+ *   service_http.c    the HTTP server: probes
+ *   service_metrics.c ... and metrics
+ *   service_lines.c   ... and lines of the line protocol; WriteLines
+ *   service_query.c   ... and what its clients ask first */
+#ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
+#define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
+
+#include <protobuf-c/protobuf-c.h>
+#include <sys/queue.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "node/disk/storage.h"
+#include "node/service/process_stats.h"
+#include "node/service/service.h"
+#include "proto/wire.h"
+#include "rpc/grpc_health.h"
+#include "rpc/grpc_reflection.h"
+#include "rpc/grpc_server.h"
+#include "rpc/http_server.h"
+#include "tsdb/tsdb.h"
+
+struct scan_call;
+struct watcher;
+
+/* Log figures as they were when somebody last asked. */
+struct log_figures {
+    bool has;
+    uint64_t index_first, index_last, index_durable;
+    uint64_t lsn_end, lsn_durable;
+    size_t holes;
+    struct wal_stats stats;
+    struct wal_position position; /* towards the last checkpoint */
+    uint64_t segment_size;
+};
+
+struct service {
+    const struct log *log;
+    struct io *io;
+    struct member *member; /* NULL until service_start() */
+    char name[LIMIT_NAME_SIZE_MAX + 1];
+    char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
+    const struct storage_progress *opening; /* of the directory; NULL: no longer */
+    struct grpc_server *server;
+    struct grpc_health *health;
+    struct grpc_reflection *reflection;
+    struct grpc_method *methods;
+    struct http_server *http; /* NULL: off */
+    struct http_route *routes;
+    struct watcher *watchers;
+    LIST_HEAD(, scan_call) scans;
+    TAILQ_HEAD(, scan_call) scans_waiting; /* for memory, the first one first */
+    size_t scans_waiting_count;
+    TAILQ_HEAD(, scan_call) scans_opening; /* for their first batch */
+    size_t scans_opening_out;              /* that are being made */
+    TAILQ_HEAD(, scan_call) scans_quick;   /* for the read lane ... */
+    bool scans_quick_out;                  /* ... which has one */
+    uint64_t scans_size; /* memory of those that gather, or what is set aside for it */
+    uint64_t scans_size_max;
+    uint64_t memory_size;   /* that this process may use; 0: not known */
+    bool closing;           /* no new work begins */
+    struct scan_call *hash; /* the one that makes a state hash; NULL: none */
+    uint64_t views_index;   /* applied when the last reader was ended for what its state keeps */
+    uint64_t in_the_way_ms; /* since when a checkpoint of a peer waits for readers; 0: none does */
+    uint64_t started_us, started_wall_us;
+    uint64_t start; /* random, of this process; not 0 */
+    bool draining;
+};
+
+/* Read on the log lane; embedded first in what whoever asks needs besides. */
+struct figures {
+    struct job job;
+    struct service *service;
+    struct log_figures logs[2]; /* by enum storage_log */
+    struct process_stats process;
+    uint64_t disk_free; /* bytes; 0 also where that can't be told */
+    void (*done)(struct figures *f);
+};
+
+/* tidemark.v1.Role */
+enum service_role {
+    ROLE_FOLLOWER = 1,
+    ROLE_CANDIDATE = 2,
+    ROLE_LEADER = 3,
+    ROLE_STANDALONE = 4,
+    ROLE_FORMING = 5,
+    ROLE_REPAIRING = 6,
+    ROLE_SPARE = 7,
+    ROLE_UNREACHABLE = 8,
+};
+
+/* One open call of a client, over gRPC or HTTP; embedded first in what a handler needs besides. */
+struct call {
+    struct member_request request;
+    struct job job;
+    struct service *service;
+    struct grpc_call *_Atomic grpc;         /* one of the two; NULL once finished: jobs may look */
+    struct http_request *http;              /* its body lasts as long */
+    const ProtobufCMessageDescriptor *json; /* HTTP: what call_reply() shows as JSON */
+    bool asked;                             /* the member has the request */
+    bool job_out;
+    void (*release)(struct call *c); /* frees it; when nothing is out any more */
+};
+
+/* Common begin: 'c' is zeroed. The call is watched: when the client leaves, the
+ * request is cancelled, and the call ends once no job is out. */
+void call_begin(struct call *c, struct service *s, struct grpc_call *grpc,
+                void (*release)(struct call *c));
+/* The same over HTTP: what a job reads of the request must be kept before. */
+void call_begin_http(struct call *c, struct service *s, struct http_request *http,
+                     void (*release)(struct call *c));
+/* Each ends the call and releases it. */
+void call_reply(struct call *c, struct bytes message);
+void call_fail(struct call *c, enum err_code code, const char *text, const char *leader);
+void call_answer(struct call *c, enum http_status status, const char *type, struct bytes body);
+void call_end_stream(struct call *c);
+/* The client has left: true, and the call is over (released). */
+bool call_is_over(struct call *c);
+void call_submit(struct call *c, enum lane lane, void (*work)(struct job *),
+                 void (*done)(struct job *));
+/* First statement of a job's done(): false when the call is over. */
+bool call_job_ended(struct call *c);
+/* First statement of a request's done(). */
+void call_answered(struct call *c);
+struct call *call_of_job(struct job *job);
+bool service_is_ready(struct service *s, struct grpc_call *grpc);
+/* What a limit of memory for clients is on this machine. */
+size_t service_limit(const struct service *s, size_t limit);
+/* "": this node knows none. */
+void service_leader_name(const struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1]);
+
+/* The fields 'durability' and, behind it, 'start' of what answers a write now. */
+void service_put_durability(const struct service *s, uint32_t field, struct buf *out);
+
+size_t service_data_add(struct service *s, struct grpc_method *methods);
+size_t service_scan_add(struct service *s, struct grpc_method *methods);
+void service_scan_tick(struct service *s); /* ends those that nobody reads */
+void service_hash_stop(struct service *s); /* ends the one that is being made */
+size_t service_admin_add(struct service *s, struct grpc_method *methods);
+size_t service_status_add(struct service *s, struct grpc_method *methods);
+/* Calls that would never end by themselves. */
+void service_end_watches(struct service *s);
+
+/* 'done' gets them on the loop, and frees them. */
+void service_read_figures(struct service *s, struct figures *f, void (*done)(struct figures *f));
+enum service_role service_role_of(const struct member *m, const struct member_status *s);
+
+size_t service_lines_add(struct service *s, struct http_route *routes);
+size_t service_lines_add_method(struct service *s, struct grpc_method *methods);
+size_t service_query_add(struct service *s, struct http_route *routes);
+
+enum err_code service_http_open(struct service *s, const struct service_options *options,
+                                struct err *e);
+/* First statement of a handler that needs the member: false when it answered. */
+bool service_http_is_ready(struct service *s, struct http_request *r);
+size_t service_metrics_add(struct service *s, struct http_route *routes);
+size_t service_status_routes(struct service *s, struct http_route *routes);
+size_t service_admin_routes(struct service *s, struct http_route *routes);
+
+enum { SERVICE_METHODS_MAX = 40 };
+
+#endif

@@ -1,0 +1,561 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* POST /write and POST /api/v2/write, and the same over gRPC, Data.WriteLines: lines of the
+ * line protocol (tsdb/line_batch.h).
+ *
+ *      ┌──────── lines are left ───────┐
+ *      ▼                               │
+ *   READING ──┬── all is there ──► WRITING ──► answered
+ *      ▲      └─► CHANGING ──► ...     │
+ *      └── CATCHING_UP ◄──┴────────────┴── the catalog is another than the one that was read
+ *
+ *   READING       the pool makes commands of the lines, or of so many as fit in one batch
+ *   CHANGING      the next change of the catalog is out, one after the other
+ *   WRITING       write requests are out, a few at a time
+ *   CATCHING_UP   this node waits until it knows what the leader knows
+ *
+ * A node that applies its log again, or lags behind, reads with an old catalog and old settings:
+ * nothing is refused and nothing is made before it has caught up once. What is written names the
+ * table by its id, too: one that was dropped and made again may have another unit of time.
+ *
+ * Reading anew writes again what is stored already: the same rows in the same places.
+ * That is also why clients may send a request again that was not answered, and why they
+ * are told to whenever that can help: 400 is for lines that can never be stored. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/utf8.h"
+#include "node/service/service_internal.h"
+#include "proto/line_protocol.h"
+#include "tsdb/line_batch.h"
+
+enum {
+    ROUNDS_MAX = 9,    /* times that a request is read: others may change the catalog, too */
+    PARTS_OUT_MAX = 8, /* a follower's queue to the leader has no room for a whole request */
+    TEXT_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX, /* unpacked; it becomes several write requests */
+};
+
+enum state { READING, CHANGING, CATCHING_UP, WRITING };
+
+struct lines;
+
+struct part {
+    struct member_request request; /* first */
+    struct lines *lines;
+    bool out;
+};
+
+struct lines {
+    enum state state;
+    struct service *service;
+    struct http_request *http; /* one of the two */
+    struct grpc_call *grpc;
+    struct bytes text; /* the request's */
+    struct line_options options;
+    struct line_batch *batch;
+    struct buf refusals;     /* of gRPC: as they stand in the answer */
+    size_t refusals_size;    /* of lines in front of the batch */
+    struct catalog *catalog; /* that the batch borrows from */
+    struct job job;
+    bool job_out;
+    struct part change; /* or the read of CATCHING_UP */
+    size_t change_next;
+    struct part parts[PARTS_OUT_MAX]; /* a write each */
+    size_t parts_out;
+    size_t write_next; /* the first one that was not out yet */
+    unsigned rounds;
+    bool caught_up; /* the lines are read with all that was acknowledged before they came */
+    struct err err; /* of the writes: one that a new catalog can't help, if there is any */
+};
+
+/* --- the end --- */
+
+static bool is_idle(const struct lines *l)
+{
+    return !l->job_out && !l->change.out && l->parts_out == 0;
+}
+
+static void release(struct lines *l)
+{
+    CHECK(is_idle(l));
+    line_batch_close(l->batch);
+    catalog_unref(l->catalog);
+    buf_deinit(&l->refusals);
+    mem_free(l);
+}
+
+static bool is_cancelled(const struct lines *l)
+{
+    return l->http != NULL ? http_request_is_cancelled(l->http) : grpc_call_is_cancelled(l->grpc);
+}
+
+/* Of what nobody waits for any more. */
+static void drop(struct lines *l)
+{
+    if (l->http != NULL) {
+        http_request_answer(l->http, HTTP_UNAVAILABLE, NULL, (struct bytes){0});
+    } else {
+        grpc_call_finish(l->grpc, GRPC_CANCELLED, NULL);
+    }
+    release(l);
+}
+
+static void fail(struct lines *l, const struct err *e)
+{
+    if (l->http != NULL) {
+        http_request_fail(l->http, e);
+    } else {
+        grpc_call_fail(l->grpc, e);
+    }
+    release(l);
+}
+
+static void reply(struct lines *l)
+{
+    const struct line_counts *counts = line_batch_counts(l->batch);
+    struct buf message = {0};
+    wire_put_uint(&message, 1, counts->lines);
+    wire_put_uint(&message, 2, counts->refused);
+    buf_put_bytes(&message, buf_bytes(&l->refusals));
+    service_put_durability(l->service, 4, &message);
+    grpc_call_reply(l->grpc, buf_bytes(&message));
+    buf_deinit(&message);
+}
+
+static void answer(struct lines *l)
+{
+    const struct line_counts *counts = line_batch_counts(l->batch);
+    if (l->grpc != NULL) {
+        reply(l);
+    } else if (counts->refused == 0) {
+        http_request_answer(l->http, HTTP_NO_CONTENT, NULL, (struct bytes){0});
+    } else {
+        char text[ERR_TEXT_SIZE + 64];
+        (void)snprintf(text, sizeof text, "partial write: %s dropped=%" PRIu64, counts->reason.text,
+                       counts->refused);
+        http_request_refuse(l->http, HTTP_BAD_REQUEST, text);
+    }
+    release(l);
+}
+
+/* The client has left: what is out may still take effect, but nobody waits for it. */
+static void cancel(struct lines *l)
+{
+    struct member *m = l->service->member;
+    if (l->change.out) {
+        member_cancel(m, &l->change.request);
+        l->change.out = false;
+    }
+    for (size_t i = 0; i < PARTS_OUT_MAX; i++) {
+        if (l->parts[i].out) {
+            member_cancel(m, &l->parts[i].request);
+            l->parts[i].out = false;
+            l->parts_out--;
+        }
+    }
+    if (!l->job_out) {
+        drop(l);
+    }
+}
+
+static void on_http_cancelled(struct http_request *http, void *user)
+{
+    (void)http;
+    cancel(user);
+}
+
+static void on_grpc_cancelled(struct grpc_call *grpc, void *user)
+{
+    (void)grpc;
+    cancel(user);
+}
+
+/* --- jobs --- */
+
+static void submit(struct lines *l, void (*work)(struct job *), void (*done)(struct job *))
+{
+    CHECK(!l->job_out);
+    l->job_out = true;
+    l->job = (struct job){.lane = LANE_POOL, .work = work, .done = done, .context = l};
+    const struct member_host *host = member_host(l->service->member);
+    host->submit(host->context, &l->job);
+}
+
+/* First statement of a job's done(); NULL: nobody waits any more. */
+static struct lines *job_ended(struct job *job)
+{
+    struct lines *l = job->context;
+    l->job_out = false;
+    if (is_cancelled(l)) {
+        drop(l);
+        return NULL;
+    }
+    return l;
+}
+
+static void work_nothing(struct job *job)
+{
+    (void)job;
+}
+
+/* An answer of the member comes in the middle of its work: what asks it again has to
+ * wait for the next turn. */
+static void go_on_later(struct lines *l, void (*done)(struct job *))
+{
+    submit(l, work_nothing, done);
+}
+
+/* --- the catalog --- */
+
+/* Whether the catalog may be another than the one that was read: of a batch that
+ * fits its catalog, nothing else is refused so. */
+static bool is_outdated(enum err_code code)
+{
+    return code == ERR_EXISTS || code == ERR_NOT_FOUND || code == ERR_INVALID ||
+           code == ERR_RANGE || code == ERR_STATE;
+}
+
+static void read_text(struct lines *l);
+
+static void done_catch_up(struct member_request *r, const struct member_reply *reply)
+{
+    struct lines *l = ((struct part *)r)->lines;
+    l->change.out = false;
+    if (reply->code != ERR_OK) {
+        struct err e;
+        (void)err_set(&e, reply->code, "%s", reply->text);
+        fail(l, &e);
+        return;
+    }
+    l->caught_up = true;
+    read_text(l);
+}
+
+static void read_anew(struct lines *l)
+{
+    if (++l->rounds == ROUNDS_MAX) {
+        struct err e;
+        (void)err_set(&e, ERR_UNAVAILABLE, "the tables are being changed: retry (%s)", l->err.text);
+        fail(l, &e);
+        return;
+    }
+    l->state = CATCHING_UP;
+    l->change.request = (struct member_request){.done = done_catch_up};
+    l->change.out = true;
+    member_read(l->service->member, false, 0, &l->change.request);
+}
+
+static void catch_up(struct job *job)
+{
+    struct lines *l = job_ended(job);
+    if (l != NULL) {
+        read_anew(l);
+    }
+}
+
+/* --- commands --- */
+
+static void propose(struct lines *l, const struct line_command *c, struct part *part,
+                    void (*done)(struct member_request *, const struct member_reply *))
+{
+    struct command command = {.kind = c->kind, .body = buf_bytes(&c->body)};
+    part->request = (struct member_request){.done = done};
+    part->lines = l;
+    part->out = true;
+    member_propose(l->service->member, &command, &part->request);
+}
+
+static void go_on(struct job *job);
+
+static void end_batch(struct lines *l)
+{
+    l->options.before = *line_batch_counts(l->batch);
+    l->refusals_size = l->refusals.size;
+    l->options.end = 0;
+    l->rounds = 0;
+    if (l->options.before.size < l->text.size) {
+        read_text(l);
+    } else {
+        answer(l);
+    }
+}
+
+static void end_writes(struct lines *l)
+{
+    size_t count = 0;
+    (void)line_batch_writes(l->batch, &count);
+    if (l->err.code == ERR_OK && l->write_next < count) {
+        go_on_later(l, go_on);
+    } else if (l->err.code == ERR_OK) {
+        end_batch(l);
+    } else if (is_outdated(l->err.code)) {
+        go_on_later(l, catch_up);
+    } else {
+        fail(l, &l->err);
+    }
+}
+
+static void done_write(struct member_request *r, const struct member_reply *reply)
+{
+    struct part *part = (struct part *)r;
+    struct lines *l = part->lines;
+    part->out = false;
+    l->parts_out--;
+    if (reply->code != ERR_OK && (l->err.code == ERR_OK || is_outdated(l->err.code))) {
+        (void)err_set(&l->err, reply->code, "%s", reply->text);
+    }
+    if (l->parts_out == 0) {
+        end_writes(l);
+    }
+}
+
+static void write_some(struct lines *l)
+{
+    size_t count = 0;
+    const struct line_command *writes = line_batch_writes(l->batch, &count);
+    size_t from = l->write_next;
+    size_t left = count - from;
+    size_t some = left < PARTS_OUT_MAX ? left : PARTS_OUT_MAX;
+    l->state = WRITING;
+    l->err = (struct err){.code = ERR_OK};
+    l->write_next = from + some;
+    l->parts_out = some + 1; /* one for this loop: answers may come in it */
+    for (size_t i = 0; i < some; i++) {
+        propose(l, &writes[from + i], &l->parts[i], done_write);
+    }
+    if (--l->parts_out == 0) {
+        end_writes(l);
+    }
+}
+
+static void done_change(struct member_request *r, const struct member_reply *reply)
+{
+    struct lines *l = ((struct part *)r)->lines;
+    l->change.out = false;
+    /* Another request may have made it; what that lacks is found when all is read anew. */
+    if (reply->code == ERR_OK || reply->code == ERR_EXISTS) {
+        l->change_next++;
+        go_on_later(l, go_on);
+        return;
+    }
+    (void)err_set(&l->err, reply->code, "%s", reply->text);
+    if (is_outdated(reply->code)) {
+        go_on_later(l, catch_up);
+    } else {
+        fail(l, &l->err);
+    }
+}
+
+/* The next change, or the next writes. What is written was read when all was there. */
+static void go_on(struct job *job)
+{
+    struct lines *l = job_ended(job);
+    if (l == NULL) {
+        return;
+    }
+    size_t count = 0;
+    const struct line_command *changes = line_batch_changes(l->batch, &count);
+    if (l->change_next < count) {
+        l->state = CHANGING;
+        line_batch_drop_writes(l->batch);
+        propose(l, &changes[l->change_next], &l->change, done_change);
+    } else if (count > 0) {
+        read_anew(l);
+    } else {
+        write_some(l);
+    }
+}
+
+/* --- reading --- */
+
+/* A reason may have bytes of the line in it, or end in the middle of a character. */
+static void note_refusal(void *context, uint64_t line, const char *reason)
+{
+    struct lines *l = context;
+    char text[ERR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text, "%s", reason);
+    bool readable = utf8_is_valid(bytes_str(text));
+    for (char *p = text; !readable && *p != '\0'; p++) {
+        if (((uint8_t)*p & 0x80) != 0) {
+            *p = '?';
+        }
+    }
+    if (line_batch_counts(l->batch)->refused < LINE_REFUSALS_MAX) {
+        size_t mark = wire_begin(&l->refusals, 3);
+        wire_put_uint(&l->refusals, 1, line);
+        wire_put_str(&l->refusals, 2, text);
+        wire_end(&l->refusals, mark);
+    }
+}
+
+static void work_read(struct job *job)
+{
+    struct lines *l = job->context;
+    l->refusals.size = l->refusals_size;
+    l->err = (struct err){.code = ERR_OK};
+    enum err_code code = line_batch_read(l->batch, l->catalog, &l->options, l->text, &l->err);
+    CHECK(code == l->err.code);
+    if (code == ERR_OK) { /* else lines behind it might need one change more each time */
+        l->options.end = line_batch_counts(l->batch)->size;
+    }
+}
+
+/* Whether all lines fit what this node knows. */
+static bool is_simple(const struct lines *l)
+{
+    size_t changes = 0;
+    (void)line_batch_changes(l->batch, &changes);
+    return l->err.code == ERR_OK && changes == 0 && line_batch_counts(l->batch)->refused == 0;
+}
+
+static void done_read(struct job *job)
+{
+    struct lines *l = job->context;
+    if (!l->caught_up && !is_simple(l)) {
+        catch_up(job);
+        return;
+    }
+    if (l->err.code != ERR_OK && !is_cancelled(l)) {
+        l->job_out = false;
+        fail(l, &l->err);
+        return;
+    }
+    go_on(job);
+}
+
+static void read_text(struct lines *l)
+{
+    struct tsdb *db = member_tsdb(l->service->member);
+    if (db == NULL) {
+        struct err e;
+        (void)err_set(&e, ERR_UNAVAILABLE, "the node is starting");
+        fail(l, &e);
+        return;
+    }
+    l->state = READING;
+    l->options.create = tsdb_setting_value(db, "ts.line_protocol.auto_create") != 0;
+    catalog_unref(l->catalog);
+    l->catalog = tsdb_catalog(db);
+    l->change_next = 0;
+    l->write_next = 0;
+    submit(l, work_read, done_read);
+}
+
+/* --- requests --- */
+
+static const char *parameter(struct http_request *r, const char *name)
+{
+    const char *value = http_request_parameter(r, name);
+    return value == NULL ? "" : value;
+}
+
+/* "db" of version 1; of version 2 "bucket", which may name a retention policy behind a
+ * slash. Policies and organisations are names of something that is not here. */
+static struct bytes database_of(struct http_request *r)
+{
+    const char *bucket = parameter(r, "bucket");
+    const char *slash = strchr(bucket, '/');
+    if (bucket[0] == '\0') {
+        return bytes_str(parameter(r, "db"));
+    }
+    return slash == NULL ? bytes_str(bucket) : bytes_of(bucket, (size_t)(slash - bucket));
+}
+
+static enum err_code make_options(struct service *s, struct bytes database, struct bytes precision,
+                                  struct line_options *out, struct err *e)
+{
+    *out = (struct line_options){.database = database, .now_ns = io_wall_us(s->io) * 1000};
+    if (!line_precision(precision, &out->unit_ns)) {
+        return err_set(e, ERR_INVALID, "the precision must be one of ns, us, ms, s, m, h");
+    }
+    return database.size > 0 ? ERR_OK : err_set(e, ERR_INVALID, "the database is missing");
+}
+
+static struct lines *begin(struct service *s, struct bytes text, const struct line_options *options)
+{
+    struct lines *l = mem_zalloc(sizeof *l);
+    l->service = s;
+    l->text = text;
+    l->options = *options;
+    l->batch = line_batch_open();
+    l->change.lines = l;
+    return l;
+}
+
+static void on_write(struct http_request *r, struct bytes body, void *context)
+{
+    struct service *s = context;
+    struct line_options options;
+    struct err e;
+    if (!service_http_is_ready(s, r)) {
+        return;
+    }
+    if (make_options(s, database_of(r), bytes_str(parameter(r, "precision")), &options, &e) !=
+        ERR_OK) {
+        http_request_fail(r, &e);
+        return;
+    }
+    struct lines *l = begin(s, body, &options);
+    l->http = r;
+    http_request_watch(r, on_http_cancelled, l);
+    read_text(l);
+}
+
+static const struct grpc_call_events watch_events = {.cancelled = on_grpc_cancelled};
+
+static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    struct service *s = context;
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    struct bytes database = {0};
+    struct bytes text = {0};
+    struct bytes precision = {0};
+    uint64_t now_ns = 0;
+    if (!service_is_ready(s, grpc)) {
+        return;
+    }
+    while (wire_next(&c, &f)) {
+        if (f.number == 1) {
+            database = wire_bytes(&c, &f);
+        } else if (f.number == 2) {
+            text = wire_bytes(&c, &f);
+        } else if (f.number == 3) {
+            precision = wire_bytes(&c, &f);
+        } else if (f.number == 4) {
+            now_ns = wire_fixed64(&c, &f);
+        }
+    }
+    struct line_options options;
+    struct err e;
+    if (c.bad) {
+        grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
+        return;
+    }
+    if (make_options(s, database, precision, &options, &e) != ERR_OK) {
+        grpc_call_fail(grpc, &e);
+        return;
+    }
+    options.now_ns = now_ns == 0 ? options.now_ns : (int64_t)now_ns;
+    options.refused = note_refusal;
+    struct lines *l = begin(s, text, &options);
+    l->options.context = l;
+    l->grpc = grpc;
+    grpc_call_watch(grpc, &watch_events, l);
+    read_text(l);
+}
+
+size_t service_lines_add(struct service *s, struct http_route *routes)
+{
+    routes[0] = (struct http_route){"POST", "/write", TEXT_SIZE_MAX, on_write, s};
+    routes[1] = (struct http_route){"POST", "/api/v2/write", TEXT_SIZE_MAX, on_write, s};
+    return 2;
+}
+
+size_t service_lines_add_method(struct service *s, struct grpc_method *methods)
+{
+    methods[0] = (struct grpc_method){.path = "/tidemark.v1.Data/WriteLines",
+                                      .kind = GRPC_UNARY,
+                                      .message = on_write_lines,
+                                      .context = s};
+    return 1;
+}

@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GET /metrics. The figures of the logs are read on their lane first. What is
+ * exported, its name and its meaning stand in the tables below. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/version.h"
+#include "node/service/metrics_text.h"
+#include "node/service/readiness.h"
+#include "node/service/service_internal.h"
+
+/* One number of a struct: a family of its own, or one sample of it. */
+struct metric {
+    const char *name;
+    enum metrics_type type;
+    const char *help;
+    size_t offset; /* of a uint64_t */
+    bool is_us;    /* held in microseconds, shown in seconds */
+};
+
+static const struct metrics_label no_label = {0};
+
+static void put_metric(struct buf *out, const struct metric *m, struct metrics_label label,
+                       const void *values)
+{
+    uint64_t v = 0;
+    memcpy(&v, (const char *)values + m->offset, sizeof v);
+    if (m->is_us) {
+        metrics_text_us(out, m->name, label, v);
+    } else {
+        metrics_text_uint(out, m->name, label, v);
+    }
+}
+
+static void put_table(struct buf *out, const struct metric *table, size_t count, const void *values)
+{
+    for (size_t i = 0; i < count; i++) {
+        metrics_text_family(out, table[i].name, table[i].type, table[i].help);
+        put_metric(out, &table[i], no_label, values);
+    }
+}
+
+#define COUNT(table) (sizeof(table) / sizeof(table)[0])
+
+/* --- the node --- */
+
+struct node_values {
+    uint64_t healthy, has_leader, draining;
+    uint64_t disk_full, disk_free;
+    uint64_t term, commit_index, applied_index, last_index;
+    uint64_t checkpoint_index, checkpoint_time_us, checkpoint_us, checkpoint_size;
+    uint64_t wal_level, starts;
+    uint64_t writes, rows, reads;
+    uint64_t parts_found, parts_refilled, parts_dropped, parts_waiting;
+    uint64_t scrubbed, rounds_parts, rounds_logs;
+    uint64_t recovery_us, recovery_left;
+    uint64_t memory;
+};
+
+#define OF(field) offsetof(struct node_values, field)
+
+static const struct metric node_metrics[] = {
+    {"tidemark_healthy", METRICS_GAUGE, "1: reads and changes can be served.", OF(healthy), false},
+    {"tidemark_has_leader", METRICS_GAUGE, "1: a leader is known. A node alone is its own.",
+     OF(has_leader), false},
+    {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
+    {"tidemark_disk_full", METRICS_GAUGE, "1: writes are refused, or a checkpoint waits for room.",
+     OF(disk_full), false},
+    {"tidemark_disk_free_bytes", METRICS_GAUGE, "Free space where the data directory is.",
+     OF(disk_free), false},
+    {"tidemark_raft_term", METRICS_GAUGE, "Current term.", OF(term), false},
+    {"tidemark_commit_index", METRICS_GAUGE, "Last change known as committed.", OF(commit_index),
+     false},
+    {"tidemark_applied_index", METRICS_GAUGE, "Last change applied here.", OF(applied_index),
+     false},
+    {"tidemark_last_index", METRICS_GAUGE, "Last change in the log.", OF(last_index), false},
+    {"tidemark_checkpoint_index", METRICS_GAUGE, "Last change in the newest checkpoint.",
+     OF(checkpoint_index), false},
+    {"tidemark_checkpoint_timestamp_seconds", METRICS_GAUGE,
+     "When the newest checkpoint became durable, since 1970.", OF(checkpoint_time_us), true},
+    {"tidemark_checkpoint_duration_seconds", METRICS_GAUGE, "How long the newest checkpoint took.",
+     OF(checkpoint_us), true},
+    {"tidemark_checkpoint_size_bytes", METRICS_GAUGE, "What the newest checkpoint wrote.",
+     OF(checkpoint_size), false},
+    {"tidemark_wal_level", METRICS_GAUGE, "ts.wal.wal_level: 0 off, 1 sync, 2 flush, 3 byrl.",
+     OF(wal_level), false},
+    {"tidemark_starts_total", METRICS_COUNTER, "Starts of this data directory.", OF(starts), false},
+    {"tidemark_writes_total", METRICS_COUNTER, "Write requests acknowledged.", OF(writes), false},
+    {"tidemark_rows_written_total", METRICS_COUNTER, "Rows of these requests.", OF(rows), false},
+    {"tidemark_scans_total", METRICS_COUNTER, "Scans served.", OF(reads), false},
+    {"tidemark_parts_damaged_total", METRICS_COUNTER, "Parts of checkpoints found damaged.",
+     OF(parts_found), false},
+    {"tidemark_parts_refilled_total", METRICS_COUNTER, "Damaged parts taken from another node.",
+     OF(parts_refilled), false},
+    {"tidemark_parts_dropped_total", METRICS_COUNTER,
+     "Damaged parts that were no longer needed before they were refilled.", OF(parts_dropped),
+     false},
+    {"tidemark_parts_waiting", METRICS_GAUGE, "Damaged parts that wait for a node that has them.",
+     OF(parts_waiting), false},
+    {"tidemark_scrubbed_bytes_total", METRICS_COUNTER, "Logs and parts read to find damage.",
+     OF(scrubbed), false},
+    {"tidemark_scrub_rounds_parts_total", METRICS_COUNTER, "Times that all parts were read.",
+     OF(rounds_parts), false},
+    {"tidemark_scrub_rounds_logs_total", METRICS_COUNTER, "Times that the Raft log was read.",
+     OF(rounds_logs), false},
+    {"tidemark_recovery_duration_seconds", METRICS_GAUGE,
+     "How long this start took to open and replay the log of a node alone.", OF(recovery_us), true},
+    {"tidemark_recovery_left_bytes", METRICS_GAUGE, "What is still to be replayed.",
+     OF(recovery_left), false},
+    {"tidemark_memory_in_use_bytes", METRICS_GAUGE, "Memory asked for by the node's own code.",
+     OF(memory), false},
+};
+
+#undef OF
+
+static void put_node(struct buf *out, const struct figures *f, const struct member_status *s)
+{
+    bool draining = f->service->draining;
+    bool alone = s->state == MEMBER_STANDALONE;
+    struct node_values v = {
+        .healthy = readiness_is_healthy(s, draining),
+        .has_leader = alone || s->replica.leader != 0,
+        .draining = draining,
+        .disk_full = s->disk_full,
+        .disk_free = f->disk_free,
+        .term = s->replica.term,
+        .commit_index = s->replica.commit_heard,
+        .applied_index = s->applied_index,
+        .last_index = s->replica.last_index,
+        .checkpoint_index = s->checkpoint_index,
+        .checkpoint_time_us = s->checkpoint_time_ms * 1000,
+        .checkpoint_us = s->checkpoint_ms * 1000,
+        .checkpoint_size = s->checkpoint_bytes,
+        .wal_level = s->wal_level,
+        .starts = s->start_counter,
+        .writes = s->writes,
+        .rows = s->rows_written,
+        .reads = s->reads,
+        .parts_found = s->damage.parts_found,
+        .parts_refilled = s->damage.parts_refilled,
+        .parts_dropped = s->damage.parts_dropped,
+        .parts_waiting = s->damage.parts_waiting,
+        .scrubbed = s->damage.scrubbed,
+        .rounds_parts = s->damage.rounds_parts,
+        .rounds_logs = s->damage.rounds_logs,
+        .recovery_us = (s->recovery.analysis_ms + s->recovery.redo_ms) * 1000,
+        .recovery_left = s->recovery_view.bytes_left,
+        .memory = mem_in_use(),
+    };
+    put_table(out, node_metrics, COUNT(node_metrics), &v);
+}
+
+/* One series for each role, 1 for the one that it has. */
+static void put_role(struct buf *out, enum service_role role)
+{
+    static const char name[] = "tidemark_role";
+    static const char *const roles[] = {
+        [ROLE_FOLLOWER] = "follower", [ROLE_CANDIDATE] = "candidate",
+        [ROLE_LEADER] = "leader",     [ROLE_STANDALONE] = "standalone",
+        [ROLE_FORMING] = "forming",   [ROLE_REPAIRING] = "repairing",
+        [ROLE_SPARE] = "spare",
+    };
+    metrics_text_family(out, name, METRICS_GAUGE, "1 for what this node is now.");
+    for (size_t i = ROLE_FOLLOWER; i < COUNT(roles); i++) {
+        metrics_text_uint(out, name, (struct metrics_label){"role", roles[i]}, role == i);
+    }
+}
+
+static void put_info(struct buf *out, const struct member_status *s)
+{
+    struct metrics_label version = {"version", TIDEMARK_VERSION};
+    struct metrics_label node = {"name", s->name};
+    metrics_text_family(out, "tidemark_build_info", METRICS_GAUGE, "The version that runs.");
+    metrics_text_uint(out, "tidemark_build_info", version, 1);
+    metrics_text_family(out, "tidemark_node_info", METRICS_GAUGE, "What people call this node.");
+    metrics_text_uint(out, "tidemark_node_info", node, 1);
+}
+
+/* --- the logs --- */
+
+struct log_values {
+    uint64_t index_first, index_last, index_durable, index_checkpoint;
+    uint64_t lsn_end, lsn_durable, lsn_checkpoint;
+    uint64_t segments, segments_recycled, segment_size;
+    uint64_t records, size, buffers_full;
+    uint64_t holes, found, filled, dropped, torn;
+};
+
+#define OF(field) offsetof(struct log_values, field)
+
+static const struct metric log_metrics[] = {
+    {"tidemark_log_first_index", METRICS_GAUGE, "First entry held.", OF(index_first), false},
+    {"tidemark_log_last_index", METRICS_GAUGE, "Last entry held.", OF(index_last), false},
+    {"tidemark_log_synced_index", METRICS_GAUGE, "Last entry synced.", OF(index_durable), false},
+    {"tidemark_log_end_bytes", METRICS_GAUGE, "End of the log, as a position.", OF(lsn_end), false},
+    {"tidemark_log_synced_bytes", METRICS_GAUGE, "Position up to which it is synced.",
+     OF(lsn_durable), false},
+    {"tidemark_log_checkpoint_bytes", METRICS_GAUGE,
+     "Position where a replay from the last checkpoint begins.", OF(lsn_checkpoint), false},
+    {"tidemark_log_segments", METRICS_GAUGE, "Files in use.", OF(segments), false},
+    {"tidemark_log_segments_recycled", METRICS_GAUGE, "Spare files, for new segments.",
+     OF(segments_recycled), false},
+    {"tidemark_log_segment_size_bytes", METRICS_GAUGE, "Size of one file.", OF(segment_size),
+     false},
+    {"tidemark_log_records_total", METRICS_COUNTER, "Records written.", OF(records), false},
+    {"tidemark_log_written_bytes_total", METRICS_COUNTER, "Bytes of these records.", OF(size),
+     false},
+    {"tidemark_log_buffers_full_total", METRICS_COUNTER,
+     "Writes made because wal_buffers was full.", OF(buffers_full), false},
+    {"tidemark_log_holes", METRICS_GAUGE, "Entries lost to damage and not repaired yet.", OF(holes),
+     false},
+    {"tidemark_log_holes_found_total", METRICS_COUNTER, "Entries found damaged.", OF(found), false},
+    {"tidemark_log_holes_filled_total", METRICS_COUNTER, "Damaged entries taken from another node.",
+     OF(filled), false},
+    {"tidemark_log_holes_dropped_total", METRICS_COUNTER,
+     "Damaged entries proved as never committed.", OF(dropped), false},
+    {"tidemark_log_torn_records", METRICS_GAUGE,
+     "Records cut by a crash, never acknowledged, at the last open.", OF(torn), false},
+};
+
+#undef OF
+
+static const char *const log_names[] = {[STORAGE_RAFT] = "raft", [STORAGE_LOCAL] = "local"};
+
+enum { LOGS = sizeof log_names / sizeof log_names[0] };
+
+static struct log_values log_values(const struct log_figures *f, const struct wal_report *report)
+{
+    return (struct log_values){
+        .index_first = f->index_first,
+        .index_last = f->index_last,
+        .index_durable = f->index_durable,
+        .lsn_end = f->lsn_end,
+        .lsn_durable = f->lsn_durable,
+        .lsn_checkpoint = f->position.lsn,
+        .segments = f->stats.segments,
+        .segments_recycled = f->position.segments_recycled,
+        .segment_size = f->segment_size,
+        .records = f->stats.records,
+        .size = f->stats.bytes,
+        .buffers_full = f->stats.buffers_full,
+        .holes = f->holes,
+        .found = f->stats.holes_found,
+        .filled = f->stats.holes_filled,
+        .dropped = f->stats.holes_dropped,
+        .torn = report->records_torn,
+    };
+}
+
+static void put_latencies(struct buf *out, const struct figures *f, bool syncs)
+{
+    const char *name = syncs ? "tidemark_log_sync_seconds" : "tidemark_log_write_seconds";
+    metrics_text_family(out, name, METRICS_HISTOGRAM,
+                        syncs ? "How long syncs took." : "How long writes of records took.");
+    for (size_t i = 0; i < LOGS; i++) {
+        const struct wal_latency *l = syncs ? &f->logs[i].stats.syncs : &f->logs[i].stats.writes;
+        struct metrics_times times = {l->buckets, WAL_LATENCY_BUCKETS, l->us};
+        if (f->logs[i].has) {
+            metrics_text_times(out, name, (struct metrics_label){"log", log_names[i]}, &times);
+        }
+    }
+}
+
+static void put_logs(struct buf *out, const struct figures *f)
+{
+    const struct storage *storage = member_storage(f->service->member);
+    struct log_values values[LOGS];
+    for (size_t i = 0; i < LOGS; i++) {
+        if (f->logs[i].has) {
+            values[i] = log_values(&f->logs[i], storage_report(storage, (enum storage_log)i));
+        }
+    }
+    for (size_t m = 0; m < COUNT(log_metrics); m++) {
+        const struct metric *metric = &log_metrics[m];
+        metrics_text_family(out, metric->name, metric->type, metric->help);
+        for (size_t i = 0; i < LOGS; i++) {
+            if (f->logs[i].has) {
+                put_metric(out, metric, (struct metrics_label){"log", log_names[i]}, &values[i]);
+            }
+        }
+    }
+    put_latencies(out, f, false);
+    put_latencies(out, f, true);
+}
+
+/* --- the interfaces, and the process --- */
+
+struct outer_values {
+    uint64_t grpc_connections, grpc_open, grpc_started, grpc_refused, grpc_cancelled;
+    uint64_t http_connections, http_open, http_taken, http_refused, http_lost;
+    uint64_t cpu_us, resident, virtual_size, files, files_max, start_us;
+};
+
+#define OF(field) offsetof(struct outer_values, field)
+
+static const struct metric outer_metrics[] = {
+    {"tidemark_grpc_connections", METRICS_GAUGE, "Connections of clients.", OF(grpc_connections),
+     false},
+    {"tidemark_grpc_calls_open", METRICS_GAUGE, "Calls under way.", OF(grpc_open), false},
+    {"tidemark_grpc_calls_total", METRICS_COUNTER, "Calls begun.", OF(grpc_started), false},
+    {"tidemark_grpc_calls_refused_total", METRICS_COUNTER,
+     "Calls refused for their size, form or number.", OF(grpc_refused), false},
+    {"tidemark_grpc_calls_cancelled_total", METRICS_COUNTER,
+     "Calls whose client left or whose time was over.", OF(grpc_cancelled), false},
+    {"tidemark_http_connections", METRICS_GAUGE, "Connections of clients.", OF(http_connections),
+     false},
+    {"tidemark_http_requests_open", METRICS_GAUGE, "Requests under way.", OF(http_open), false},
+    {"tidemark_http_requests_total", METRICS_COUNTER, "Requests begun.", OF(http_taken), false},
+    {"tidemark_http_requests_refused_total", METRICS_COUNTER,
+     "Requests refused for their size, form or path.", OF(http_refused), false},
+    {"tidemark_http_requests_lost_total", METRICS_COUNTER,
+     "Requests whose client left before the answer.", OF(http_lost), false},
+    {"process_cpu_seconds_total", METRICS_COUNTER, "User and system time of all threads.",
+     OF(cpu_us), true},
+    {"process_resident_memory_bytes", METRICS_GAUGE, "Memory that is in RAM.", OF(resident), false},
+    {"process_virtual_memory_bytes", METRICS_GAUGE, "Address space.", OF(virtual_size), false},
+    {"process_open_fds", METRICS_GAUGE, "Open file descriptors.", OF(files), false},
+    {"process_max_fds", METRICS_GAUGE, "How many there may be.", OF(files_max), false},
+    {"process_start_time_seconds", METRICS_GAUGE, "When the process began to serve, since 1970.",
+     OF(start_us), true},
+};
+
+#undef OF
+
+static void put_outer(struct buf *out, const struct service *s, const struct process_stats *p)
+{
+    struct grpc_server_stats grpc;
+    struct http_server_stats http;
+    grpc_server_stats(s->server, &grpc);
+    http_server_stats(s->http, &http);
+    struct outer_values v = {
+        .grpc_connections = grpc.connections,
+        .grpc_open = grpc.calls_open,
+        .grpc_started = grpc.calls_started,
+        .grpc_refused = grpc.calls_refused,
+        .grpc_cancelled = grpc.calls_cancelled,
+        .http_connections = http.connections,
+        .http_open = http.requests_open,
+        .http_taken = http.requests_taken,
+        .http_refused = http.requests_refused,
+        .http_lost = http.requests_lost,
+        .cpu_us = p->cpu_us,
+        .resident = p->resident_size,
+        .virtual_size = p->virtual_size,
+        .files = p->files,
+        .files_max = p->files_max,
+        .start_us = s->started_wall_us,
+    };
+    put_table(out, outer_metrics, COUNT(outer_metrics), &v);
+}
+
+/* --- the request --- */
+
+struct scrape {
+    struct figures figures; /* first */
+    struct http_request *request;
+};
+
+static void on_figures(struct figures *f)
+{
+    struct scrape *scrape = (struct scrape *)f;
+    struct service *s = f->service;
+    struct buf text = {0};
+    if (!http_request_is_cancelled(scrape->request)) {
+        struct member_status status = member_status(s->member);
+        put_info(&text, &status);
+        put_role(&text, service_role_of(s->member, &status));
+        put_node(&text, f, &status);
+        put_logs(&text, f);
+        put_outer(&text, s, &f->process);
+    }
+    http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));
+    buf_deinit(&text);
+    mem_free(scrape);
+}
+
+static void on_metrics(struct http_request *r, struct bytes body, void *context)
+{
+    struct service *s = context;
+    (void)body;
+    if (service_http_is_ready(s, r)) {
+        struct scrape *scrape = mem_zalloc(sizeof *scrape);
+        scrape->request = r;
+        service_read_figures(s, &scrape->figures, on_figures);
+    }
+}
+
+size_t service_metrics_add(struct service *s, struct http_route *routes)
+{
+    routes[0] = (struct http_route){"GET", "/metrics", 0, on_metrics, s};
+    return 1;
+}

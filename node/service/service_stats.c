@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Figures for status and metrics that belong to other threads, or take a while to get. */
+#include "node/service/service_internal.h"
+
+/* Those that are, or have to be, filled. One below the checkpoint whose identity is lost
+ * leaves with the next cut: nobody needs it. */
+static size_t count_holes(const struct wal *w, uint64_t checkpoint_index)
+{
+    size_t count = 0;
+    size_t wanted = 0;
+    const struct wal_hole *holes = wal_holes(w, &count);
+    for (size_t i = 0; i < count; i++) {
+        wanted += !holes[i].unknown || holes[i].index > checkpoint_index ? 1 : 0;
+    }
+    return wanted;
+}
+
+static void read_log(struct storage *storage, enum storage_log log, uint64_t checkpoint_index,
+                     struct log_figures *f)
+{
+    struct wal *w = storage_wal(storage, log);
+    *f = (struct log_figures){.has = w != NULL};
+    if (w == NULL) {
+        return;
+    }
+    f->index_first = wal_index_first(w);
+    f->index_last = wal_index_last(w);
+    f->index_durable = wal_index_durable(w);
+    f->lsn_end = wal_lsn_end(w);
+    f->lsn_durable = wal_lsn_durable(w);
+    f->holes = count_holes(w, checkpoint_index);
+    f->segment_size = storage_segment_size(storage);
+    f->stats = wal_stats(w);
+    f->position = wal_position(w, checkpoint_index);
+}
+
+static void work(struct job *job)
+{
+    struct figures *f = job->context;
+    struct storage *storage = member_storage(f->service->member);
+    uint64_t index = storage_control(storage)->checkpoint_index;
+    read_log(storage, STORAGE_RAFT, index, &f->logs[STORAGE_RAFT]);
+    read_log(storage, STORAGE_LOCAL, index, &f->logs[STORAGE_LOCAL]);
+    f->process = process_stats_read(f->service->io);
+    if (io_space(f->service->io, storage_dir(storage), &f->disk_free, NULL) != ERR_OK) {
+        f->disk_free = 0;
+    }
+}
+
+static void done(struct job *job)
+{
+    struct figures *f = job->context;
+    f->done(f);
+}
+
+void service_read_figures(struct service *s, struct figures *f, void (*then)(struct figures *f))
+{
+    f->service = s;
+    f->done = then;
+    f->job.lane = LANE_LOG;
+    f->job.work = work;
+    f->job.done = done;
+    f->job.context = f;
+    const struct member_host *host = member_host(s->member);
+    host->submit(host->context, &f->job);
+}
