@@ -17,8 +17,8 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "io/io_posix.h"
-#include "tsdb/encoding.h"
-#include "tsdb/part_writer.h"
+#include "tsdb/codec/encoding.h"
+#include "tsdb/store/part_writer.h"
 
 enum { BLOCK = LIMIT_BLOCK_ROWS_MAX, FLEET_COLUMNS = 10 };
 

@@ -14,7 +14,7 @@
 #include "base/random.h"
 #include "io/io_posix.h"
 #include "proto/wire.h"
-#include "tsdb/aggregate.h"
+#include "tsdb/query/aggregate.h"
 #include "tsdb/tsdb.h"
 
 enum {

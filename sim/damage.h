@@ -10,7 +10,7 @@
 #define TIDEMARK_SIM_DAMAGE_H
 
 #include "sim/world.h"
-#include "tsdb/manifest.h"
+#include "tsdb/checkpoint/manifest.h"
 
 enum { DAMAGE_BLOCK_SIZE = 4096 }; /* of a file system */
 

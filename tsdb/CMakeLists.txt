@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 tidemark_room(NAME tsdb DEPS base io proto LIBS m)
-tidemark_program(NAME settings_doc SOURCES main_settings_doc.c DEPS tsdb)
+tidemark_program(NAME settings_doc SOURCES settings/main_settings_doc.c DEPS tsdb)
 # Every machine computes the same doubles: no product and sum in one rounding.
 target_compile_options(tidemark_tsdb PRIVATE -ffp-contract=off)
 # Their loops over columns gain most from vector instructions.
-set_source_files_properties(aggregate.c block.c block_statistics.c encoding.c packing.c PROPERTIES
+set_source_files_properties(query/aggregate.c codec/block.c codec/block_statistics.c
+    codec/encoding.c codec/packing.c PROPERTIES
     COMPILE_OPTIONS "$<$<CONFIG:Release>:-O3>")

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "proto/packed.h"
 #include "proto/wire.h"
-#include "tsdb/checkpoint.h"
+#include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
 #include "tsdb/tag_change.h"
 

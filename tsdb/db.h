@@ -8,14 +8,14 @@
 #include "tsdb/large_change.h"
 #include "tsdb/nodes.h"
 #include "tsdb/sessions.h"
+#include "tsdb/store/write_batch.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/version.h"
-#include "tsdb/write_batch.h"
 
 struct freeze;
 struct last_rows;
 struct merge;
-struct merge_task;
+struct compaction_task;
 
 struct tsdb {
     struct io *io;
@@ -69,8 +69,9 @@ void db_grow_manifest(struct tsdb *db, uint64_t more);
 void db_count_series(struct tsdb *db);
 
 /* Owner. Merges what the task says, from now on, and nothing else; one of zeros: nothing. */
-void db_begin_merge(struct tsdb *db, const struct merge_task *task, const struct part_set *parts,
-                    struct catalog *catalog, struct tombstones *tombstones);
+void db_begin_merge(struct tsdb *db, const struct compaction_task *task,
+                    const struct part_set *parts, struct catalog *catalog,
+                    struct tombstones *tombstones);
 
 /* Makes a directory that may be there, durably. */
 MUST_CHECK enum err_code db_make_dir(struct io *io, const char *dir, struct err *e);

@@ -7,8 +7,8 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "proto/wire.h"
-#include "tsdb/scan_request.h"
-#include "tsdb/series.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/query/scan_request.h"
 
 /* Fields of tidemark.v1.SetTagsRequest that a DeleteRequest hasn't, and of TagValue. */
 enum { FIELD_VALUES = 9 };

@@ -6,11 +6,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/checkpoint.h"
+#include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/checkpoint/compaction.h"
+#include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
-#include "tsdb/last_rows.h"
-#include "tsdb/manifest.h"
-#include "tsdb/merge.h"
+#include "tsdb/store/last_rows.h"
 
 void tsdb_manifest_name(uint64_t index, char dst[TSDB_NAME_SIZE])
 {
@@ -186,7 +186,7 @@ void tsdb_close(struct tsdb *db)
         return;
     }
     checkpoint_drop(db);
-    merge_close(db->merge);
+    compaction_close(db->merge);
     versions_deinit(&db->versions);
     last_rows_close(db->last_rows);
     sessions_close(db->sessions);

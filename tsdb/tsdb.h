@@ -137,7 +137,7 @@ struct tsdb_node {
 const struct tsdb_node *tsdb_nodes(const struct tsdb *db, size_t *count);
 bool tsdb_cluster_formed(const struct tsdb *db);
 
-/* --- settings: one table of all (tsdb/settings.h) --- */
+/* --- settings: one table of all (tsdb/settings/settings.h) --- */
 
 /* The canonical text of a setting's value in force. NULL: no such setting. */
 const char *tsdb_setting(const struct tsdb *db, const char *name);
@@ -262,7 +262,7 @@ MUST_CHECK enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_
  * first later checkpoint whose command (log.v1.Checkpoint) asks for it;
  * writing that one includes what is left of it. */
 
-struct tsdb_merge {
+struct tsdb_compaction {
     uint64_t index; /* of the checkpoint that decided it; 0: there is nothing to merge */
     uint64_t rows_done;
     uint64_t rows_total; /* at most so many */
@@ -273,12 +273,12 @@ struct tsdb_merge {
 
 /* Any thread. Of the merge that is under way, or done and not yet asked for; 0: there is none,
  * or a checkpoint has it. That changes only when a checkpoint is frozen, and when it is finished. */
-uint64_t tsdb_merge_index(const struct tsdb *db);
+uint64_t tsdb_compaction_index(const struct tsdb *db);
 /* Any one thread, while there is one; who has begun a step before a checkpoint took the merge
  * must end it before a step of that checkpoint. Writes about size_max bytes more; 0: removes what was written, which gives back its room. After an error the next
  * step begins anew. */
-MUST_CHECK enum err_code tsdb_merge_step(struct tsdb *db, uint64_t size_max, struct tsdb_merge *out,
-                                         struct err *e);
+MUST_CHECK enum err_code tsdb_compaction_step(struct tsdb *db, uint64_t size_max,
+                                              struct tsdb_compaction *out, struct err *e);
 
 /* --- a checkpoint as a snapshot (any one thread; files only, no struct tsdb) --- */
 
@@ -361,14 +361,15 @@ void tsdb_suspect(struct tsdb *db, const char *name);
 /* Any one thread. Reads the file anew from the disk; when it is whole after all there is
  * nothing to fetch. Then as an install of that one file; finish gives index and term 0. 'stop' as
  * there. */
-MUST_CHECK enum err_code tsdb_refill_begin(struct io *io, const char *dir,
-                                           const struct tsdb_file *file, const atomic_bool *stop,
-                                           struct tsdb_install **out, struct err *e);
+MUST_CHECK enum err_code tsdb_part_repair_begin(struct io *io, const char *dir,
+                                                const struct tsdb_file *file,
+                                                const atomic_bool *stop, struct tsdb_install **out,
+                                                struct err *e);
 /* While a chunk is missing: gives back the room of those that came, and begins anew. */
-MUST_CHECK enum err_code tsdb_refill_drop(struct tsdb_install *t, struct err *e);
+MUST_CHECK enum err_code tsdb_part_repair_drop(struct tsdb_install *t, struct err *e);
 /* Owner. The file is whole: it is used from now on. ERR_NOT_FOUND: no part is called
  * so any more. */
-MUST_CHECK enum err_code tsdb_refilled(struct tsdb *db, const char *name, struct err *e);
+MUST_CHECK enum err_code tsdb_part_repaired(struct tsdb *db, const char *name, struct err *e);
 
 /* What tsdb_rescue() could take from a damaged directory. */
 struct tsdb_rescued {

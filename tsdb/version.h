@@ -17,11 +17,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "tsdb/catalog.h"
-#include "tsdb/memtable.h"
-#include "tsdb/part.h"
-#include "tsdb/settings.h"
-#include "tsdb/tombstones.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
+#include "tsdb/store/memtable.h"
+#include "tsdb/store/part.h"
+#include "tsdb/store/tombstones.h"
 
 /* One memory table for each VGroup. */
 struct memory {

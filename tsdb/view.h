@@ -5,7 +5,7 @@
 
 #include <stdatomic.h>
 
-#include "tsdb/row_merge.h"
+#include "tsdb/store/row_merge.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/version.h"
 

@@ -10,7 +10,7 @@
 #include "node/disk/storage.h"
 #include "proto/command.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 #include "tsdb/tsdb.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_promise.h"

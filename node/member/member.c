@@ -263,7 +263,7 @@ void member_adopt_state(struct member *m)
         m->configuration = m->committed;
         m->named_configuration = m->committed;
     }
-    m->merge.made = (struct tsdb_merge){0}; /* was of the state before */
+    m->merge.made = (struct tsdb_compaction){0}; /* was of the state before */
     member_load_settings(m);
     size_t count = 0;
     const struct tsdb_node *nodes = tsdb_nodes(m->db, &count);

@@ -327,7 +327,7 @@ struct member {
     uint64_t kept_index;          /* lowest index that wal_keep_segments keeps */
     char retained_by[200]; /* why the last checkpoint did not cut the Raft log to its index */
     struct {
-        struct tsdb_merge made; /* as far as it is */
+        struct tsdb_compaction made; /* as far as it is */
         uint64_t started_ms;
         uint64_t checkpoint_ms;     /* when the last checkpoint ended */
         uint64_t between_ms;        /* from the end of the one before it; 0: not known */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "node/member/member_internal.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 static void close_parts(struct member *m)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /write and POST /api/v2/write, and the same over gRPC, Data.WriteLines: lines of the
- * line protocol (tsdb/line_batch.h).
+ * line protocol (tsdb/lines/line_batch.h).
  *
  *      ┌──────── lines are left ───────┐
  *      ▼                               │
@@ -26,7 +26,7 @@
 #include "base/utf8.h"
 #include "node/service/service_internal.h"
 #include "proto/line_protocol.h"
-#include "tsdb/line_batch.h"
+#include "tsdb/lines/line_batch.h"
 
 enum {
     ROUNDS_MAX = 9,    /* times that a request is read: others may change the catalog, too */

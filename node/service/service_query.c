@@ -6,7 +6,7 @@
 #include "node/service/influx_query.h"
 #include "node/service/service_internal.h"
 #include "rpc/http_pairs.h"
-#include "tsdb/catalog.h"
+#include "tsdb/catalog/catalog.h"
 
 enum { FORM_SIZE_MAX = 64 * LIMIT_KIB };
 

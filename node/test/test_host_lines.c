@@ -11,7 +11,7 @@
 #include "proto/wire.h"
 #include "testkit/http_ask.h"
 #include "testkit/test.h"
-#include "tsdb/catalog.h"
+#include "tsdb/catalog/catalog.h"
 
 struct fixture {
     struct solo solo;

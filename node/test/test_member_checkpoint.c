@@ -8,7 +8,7 @@
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/series.h"
+#include "tsdb/catalog/series.h"
 
 enum { WAIT_MS = 100000, STEP_MS = 50, INTERVAL_MS = 10000, MANY_ROWS = 20000 };
 

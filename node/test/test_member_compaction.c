@@ -8,7 +8,7 @@
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "tsdb/tsdb.h"
 
 enum { INTERVAL_MS = 10000, INTERVALS = 12 };
@@ -55,7 +55,7 @@ TEST(member_compaction, takes_as_long_as_the_checkpoints_leave_it)
     solo_run(&s, 1500);
     EXPECT_OK(solo_make_table(&s));
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
-    for (int64_t i = 0; tsdb_merge_index(member_tsdb(s.member)) == 0; i++) {
+    for (int64_t i = 0; tsdb_compaction_index(member_tsdb(s.member)) == 0; i++) {
         REQUIRE(i <= LIMIT_PARTS_PER_VGROUP);
         EXPECT_OK(solo_write_series(&s, i, SOLO_ROWS_MAX));
         solo_run(&s, BETWEEN_MS);
@@ -214,7 +214,7 @@ TEST(member_compaction, waits_for_a_node_that_has_no_room_for_it_but_not_for_eve
     (void)open_before_merge(&s, 3);
     make_checkpoint(&s);
     solo_run(&s, INTERVAL_MS / 4);
-    uint64_t index = tsdb_merge_index(member_tsdb(s.member));
+    uint64_t index = tsdb_compaction_index(member_tsdb(s.member));
     EXPECT(member_compaction_is_whole(s.member));
     struct peer *p = add_voter(&s);
     EXPECT_UINT(member_compaction_that_joins(s.member), index);

@@ -2,7 +2,7 @@
 /* How the settings of the logs reach them, and the sync in the background. */
 #include "node/test/solo.h"
 #include "testkit/test.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 enum { STEP_MS = 20, WRITES = 40 };
 

@@ -15,7 +15,7 @@
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 
 enum { ROWS = 5 };
 

@@ -8,7 +8,7 @@
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "wal/wal_inspect.h"
 
 enum { ROWS = 40, ROUND_MS = 11000, KIB = 1024 };

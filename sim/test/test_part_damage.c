@@ -11,7 +11,7 @@
 #include "sim/test/change_case.h"
 #include "sim/test/damage_case.h"
 #include "testkit/fake_disk_damage.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_segment.h"
 

@@ -4,7 +4,7 @@
 #define TIDEMARK_TSDB_TEST_BLOCK_REPAIR_H
 
 #include "base/crc32c.h"
-#include "tsdb/block.h"
+#include "tsdb/codec/block.h"
 #include "tsdb/test/fixture.h"
 
 /* That of the head, if it says how long it is. */

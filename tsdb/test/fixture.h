@@ -22,8 +22,8 @@
 #include "proto/wire.h"
 #include "testkit/fake_disk.h"
 #include "testkit/test.h"
+#include "tsdb/core/value.h"
 #include "tsdb/tsdb.h"
-#include "tsdb/value.h"
 
 #define UNUSED_OK __attribute__((unused))
 

@@ -3,7 +3,7 @@
  * that can be encoded again. */
 #include "base/check.h"
 #include "base/crc32c.h"
-#include "tsdb/manifest.h"
+#include "tsdb/checkpoint/manifest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -17,7 +17,7 @@ static void check_again(const struct manifest *m)
         manifest_put_part(&b, &m->parts[i], &m->extents[i]);
     }
     tombstones_encode(m->tombstones, &b);
-    merge_task_encode(&m->merge, &b);
+    compaction_task_encode(&m->merge, &b);
     manifest_put_catalog(&b, m->catalog, m->settings);
     manifest_put_members(&b, &m->nodes, buf_bytes(&m->configuration), m->configuration_index);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);

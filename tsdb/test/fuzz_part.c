@@ -2,7 +2,7 @@
 /* A part of any bytes, the checksums of header, index and footer made right:
  * refused, or read without a crash. */
 #include "base/crc32c.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "tsdb/test/random_rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

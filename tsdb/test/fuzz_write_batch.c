@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A write request of any bytes against the table d.m of fixture.h: refused, or
  * rows that a memory table takes and a merge gives back. */
-#include "tsdb/memory_source.h"
+#include "tsdb/store/memory_source.h"
+#include "tsdb/store/write_batch.h"
 #include "tsdb/test/fixture.h"
-#include "tsdb/write_batch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

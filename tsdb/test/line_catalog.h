@@ -9,8 +9,8 @@
 
 #include "base/check.h"
 #include "proto/wire.h"
-#include "tsdb/line_batch.h"
-#include "tsdb/write_batch.h"
+#include "tsdb/lines/line_batch.h"
+#include "tsdb/store/write_batch.h"
 
 #define LINE_UNUSED_OK __attribute__((unused))
 

@@ -4,7 +4,7 @@
 #ifndef TIDEMARK_TSDB_TEST_RANDOM_BATCH_H
 #define TIDEMARK_TSDB_TEST_RANDOM_BATCH_H
 
-#include "tsdb/memtable.h"
+#include "tsdb/store/memtable.h"
 #include "tsdb/test/random_rows.h"
 
 /* A batch of rows (time, i = value): the other columns are left out. */

@@ -5,7 +5,7 @@
 #define TIDEMARK_TSDB_TEST_RANDOM_ROWS_H
 
 #include "base/random.h"
-#include "tsdb/rows.h"
+#include "tsdb/codec/rows.h"
 #include "tsdb/test/fixture.h"
 
 enum { EXAMPLE_COLUMNS = 9 };

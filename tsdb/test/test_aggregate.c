@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/aggregate.h"
+#include "tsdb/query/aggregate.h"
 
 #include <math.h>
 

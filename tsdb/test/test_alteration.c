@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tables that change while they hold rows, in memory and in parts. */
-#include "tsdb/alteration.h"
+#include "tsdb/catalog/alteration.h"
 
 #include "testkit/test.h"
-#include "tsdb/catalog.h"
-#include "tsdb/series.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/core/value.h"
 #include "tsdb/test/fixture.h"
-#include "tsdb/value.h"
 
 enum { ADD_COLUMN = 4, ADD_TAG = 5, DROP = 6, RENAME = 7, RENAME_TO = 8, WIDEN = 9 };
 enum { WIDEN_TYPE = 10, WIDEN_SIZE_MAX = 11 };

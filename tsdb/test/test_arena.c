@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/arena.h"
+#include "tsdb/core/arena.h"
 
 #include "testkit/test.h"
 

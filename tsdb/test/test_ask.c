@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "testkit/test.h"
 #include "tsdb/db.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 #include "tsdb/test/fixture.h"
 
 static Tidemark__V1__ListSettingsResponse *list(struct fixture *f, const char *pattern,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/block.h"
+#include "tsdb/codec/block.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/block_repair.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/block_statistics.h"
+#include "tsdb/codec/block_statistics.h"
 
 #include "base/random.h"
 #include "testkit/test.h"

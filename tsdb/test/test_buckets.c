@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/buckets.h"
+#include "tsdb/query/buckets.h"
 
 #include "base/limits.h"
 #include "base/random.h"

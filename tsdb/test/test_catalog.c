@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/catalog.h"
+#include "tsdb/catalog/catalog.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/checkpoint.h"
+#include "tsdb/checkpoint/checkpoint.h"
 
 #include "base/random.h"
 #include "testkit/test.h"
-#include "tsdb/manifest.h"
+#include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture.h"
 
 /* --- merging --- */
@@ -597,8 +597,8 @@ TEST(checkpoint, a_crash_at_any_call_leaves_a_checkpoint_to_open)
             struct fixture f = crash_world(&old);
             struct tsdb_checkpoint c = {0};
             fake_disk_stop_after(f.disk, stop);
-            struct tsdb_merge merge; /* begun before or with the checkpoint that it joins */
-            (void)!(how % 2 == 0 ? ERR_OK : tsdb_merge_step(f.db, 1, &merge, &f.err));
+            struct tsdb_compaction merge; /* begun before or with the checkpoint that it joins */
+            (void)!(how % 2 == 0 ? ERR_OK : tsdb_compaction_step(f.db, 1, &merge, &f.err));
             EXPECT_OK(freeze(&f));
             uint64_t new_index = f.index;
             unsigned steps = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/decimal.h"
+#include "tsdb/codec/decimal.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/encoding.h"
+#include "tsdb/codec/encoding.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/extent.h"
+#include "tsdb/store/extent.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Aggregates of a whole tsdb beside a plain model: rows with nulls and NaN, out of order,
  * overridden, in several parts and in memory. */
-#include "tsdb/group_scan.h"
+#include "tsdb/query/group_scan.h"
 
 #include <math.h>
 #include <pthread.h>

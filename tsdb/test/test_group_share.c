@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/group_share.h"
+#include "tsdb/query/group_share.h"
 
 #include "tsdb/test/scan_table.h"
 

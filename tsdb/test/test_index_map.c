@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/index_map.h"
+#include "tsdb/core/index_map.h"
 
 #include <pthread.h>
 

@@ -3,7 +3,7 @@
 #include "base/random.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/manifest.h"
+#include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture.h"
 
 static struct buf manifest; /* of the sender's checkpoint */
@@ -225,7 +225,7 @@ TEST(install, what_is_fetched_is_synced_little_by_little)
     struct buf data = {0};
     memset(buf_extend(&data, CHUNK), 'x', CHUNK);
     part_name((struct hash128){1, 2}, file.name);
-    REQUIRE_OK(tsdb_refill_begin(r.io, "tsdb", &file, NULL, &t, &r.err));
+    REQUIRE_OK(tsdb_part_repair_begin(r.io, "tsdb", &file, NULL, &t, &r.err));
     uint64_t before = fake_disk_calls_of(r.disk, FAKE_DISK_SYNC);
     for (uint64_t i = 0; i < CHUNKS; i++) {
         EXPECT_OK(tsdb_install_chunk(t, file.name, i * CHUNK, buf_bytes(&data), &r.err));

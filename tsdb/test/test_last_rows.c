@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/last_rows.h"
+#include "tsdb/store/last_rows.h"
 
 #include <pthread.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/line_batch.h"
+#include "tsdb/lines/line_batch.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/line_value.h"
+#include "tsdb/lines/line_value.h"
 
 #include "testkit/test.h"
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/manifest.h"
+#include "tsdb/checkpoint/manifest.h"
 
 #include "base/crc32c.h"
 #include "testkit/test.h"
-#include "tsdb/series.h"
+#include "tsdb/catalog/series.h"
 #include "tsdb/test/fixture.h"
 
 /* A manifest with something in each of its pieces. */

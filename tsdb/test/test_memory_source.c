@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/memory_source.h"
+#include "tsdb/store/memory_source.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/random_batch.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/memtable.h"
+#include "tsdb/store/memtable.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/random_batch.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/packing.h"
+#include "tsdb/codec/packing.h"
 
 #include "base/limits.h"
 #include "base/mem.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/part_writer.h"
+#include "tsdb/store/part_writer.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/random_rows.h"

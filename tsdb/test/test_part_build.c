@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The bytes that checkpoints and merges make of it are looked at in test_checkpoint.c and
- * test_merge.c. */
-#include "tsdb/part_build.h"
+ * test_compaction.c. */
+#include "tsdb/checkpoint/part_build.h"
 
 #include "testkit/test.h"
 #include "tsdb/db.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/predicate.h"
+#include "tsdb/query/predicate.h"
 
 #include <math.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/row_draft.h"
+#include "tsdb/lines/row_draft.h"
 
 #include "base/mem.h"
 #include "base/random.h"

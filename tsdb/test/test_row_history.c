@@ -4,8 +4,8 @@
  * refilled, against a naive model: for each series a table of rows by time. */
 #include "base/random.h"
 #include "testkit/test.h"
-#include "tsdb/predicate.h"
-#include "tsdb/rows.h"
+#include "tsdb/codec/rows.h"
+#include "tsdb/query/predicate.h"
 #include "tsdb/test/scan_table.h"
 
 enum { SERIES = 5, TIMES = 40, STEPS = 300, ENTRIES_MAX = STEPS * 2, RETENTION_MS = 1000 };
@@ -378,8 +378,8 @@ static void begin_checkpoint(struct history *h)
 static void merge_some(struct history *h, struct replica *r)
 {
     static const uint64_t sizes[] = {1, 1, 1, 200, UINT64_MAX, 0};
-    struct tsdb_merge made;
-    EXPECT_OK(tsdb_merge_step(r->f.db, sizes[random_below(&h->random, 6)], &made, &r->f.err));
+    struct tsdb_compaction made;
+    EXPECT_OK(tsdb_compaction_step(r->f.db, sizes[random_below(&h->random, 6)], &made, &r->f.err));
     h->merge_steps += made.index != 0 ? 1 : 0;
 }
 

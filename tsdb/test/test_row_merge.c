@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/row_merge.h"
+#include "tsdb/store/row_merge.h"
 
 #include "base/mem.h"
 #include "testkit/test.h"
-#include "tsdb/part_writer.h"
+#include "tsdb/store/part_writer.h"
 #include "tsdb/test/random_batch.h"
 
 enum { TIMES = 200, PLACES_MAX = 6 };

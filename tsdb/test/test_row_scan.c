@@ -2,8 +2,8 @@
 /* Scans of a whole tsdb: rows in memory, in parts, and in both. */
 #include "base/random.h"
 #include "testkit/test.h"
+#include "tsdb/core/value.h"
 #include "tsdb/test/fixture.h"
-#include "tsdb/value.h"
 
 static void put_filter(struct buf *b, const char *tag, const char *value)
 {

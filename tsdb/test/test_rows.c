@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/rows.h"
+#include "tsdb/codec/rows.h"
 
 #include "testkit/test.h"
 #include "tsdb/test/random_rows.h"

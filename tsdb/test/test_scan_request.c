@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/scan_request.h"
+#include "tsdb/query/scan_request.h"
 
 #include "base/random.h"
 #include "testkit/test.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "tsdb/test/fixture.h"
 
 enum { SERIES = 12, STEPS_MAX = 100000 };
@@ -95,7 +95,7 @@ TEST(scrub, finds_damage_anywhere_in_a_part)
         EXPECT_CONTAINS(path, found[0].file.name);
         if (at < size) {
             fake_disk_flip_bit(f.disk, path, at, (unsigned)(at % 8));
-            EXPECT_OK(tsdb_refilled(f.db, found[0].file.name, &f.err));
+            EXPECT_OK(tsdb_part_repaired(f.db, found[0].file.name, &f.err));
         }
         tsdb_scrub_close(s);
     }

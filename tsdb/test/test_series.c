@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/series.h"
+#include "tsdb/catalog/series.h"
 
 #include <stdio.h>
 
 #include "base/mem.h"
 #include "testkit/test.h"
-#include "tsdb/tag_index.h"
+#include "tsdb/catalog/tag_index.h"
 
 static struct bytes key_of(struct buf *b, unsigned i)
 {

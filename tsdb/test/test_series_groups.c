@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/series_groups.h"
+#include "tsdb/query/series_groups.h"
 
 #include "tsdb/test/scan_table.h"
 

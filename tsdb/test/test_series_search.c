@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/series_search.h"
+#include "tsdb/query/series_search.h"
 
 #include <pthread.h>
 
 #include "base/random.h"
-#include "tsdb/tag_index.h"
+#include "tsdb/catalog/tag_index.h"
 #include "tsdb/test/fixture.h"
 
 enum { HOSTS = 40 };

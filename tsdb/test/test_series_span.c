@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/series_span.h"
+#include "tsdb/query/series_span.h"
 
 #include "tsdb/test/fixture.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 #include "testkit/test.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/settings_doc.h"
+#include "tsdb/settings/settings_doc.h"
 
 #include "io/io_posix.h"
 #include "testkit/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/table.h"
+#include "tsdb/catalog/table.h"
 
 #include "base/mem.h"
 #include "proto/wire.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/tag_index.h"
+#include "tsdb/catalog/tag_index.h"
 
 #include <stdio.h>
 
 #include "testkit/test.h"
-#include "tsdb/series.h"
+#include "tsdb/catalog/series.h"
 
 enum { SERIES = 1000, RACKS = 7 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rows in the order of time beside a plain model. */
-#include "tsdb/time_scan.h"
+#include "tsdb/query/time_scan.h"
 
 #include "base/random.h"
 #include "tsdb/test/scan_table.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/time_windows.h"
+#include "tsdb/query/time_windows.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/tombstones.h"
+#include "tsdb/store/tombstones.h"
 
 #include "testkit/test.h"
 #include "tsdb/db.h"

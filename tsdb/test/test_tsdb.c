@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "io/io_posix.h"
-#include "tsdb/part.h"
+#include "tsdb/store/part.h"
 #include "tsdb/test/fixture.h"
 
 TEST(tsdb, rows_written_are_rows_scanned)

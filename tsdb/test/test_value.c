@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/value.h"
+#include "tsdb/core/value.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/write_batch.h"
+#include "tsdb/store/write_batch.h"
 
 #include "base/random.h"
 #include "testkit/test.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Merging parts in the background (tsdb_merge_step()). Every node does it on its own; the
+/* Merging parts in the background (tsdb_compaction_step()). Every node does it on its own; the
  * leader says in the command of a checkpoint whether the result is to be in it: once it has
  * it itself. So nobody waits for a merge, but a node that is slower than the leader. One that
  * has no room for it says so, and is waited for, though not for ever.
@@ -24,7 +24,7 @@ struct merge_job {
     struct job job;
     struct member *member;
     uint64_t size_max;
-    struct tsdb_merge made;
+    struct tsdb_compaction made;
     enum err_code code;
     struct err err;
 };
@@ -32,9 +32,9 @@ struct merge_job {
 /* A merge that was decided since we last looked begins anew. */
 static void follow(struct member *m)
 {
-    uint64_t index = tsdb_merge_index(m->db);
+    uint64_t index = tsdb_compaction_index(m->db);
     if (index != m->merge.made.index) {
-        m->merge.made = (struct tsdb_merge){.index = index};
+        m->merge.made = (struct tsdb_compaction){.index = index};
         m->merge.started_ms = m->now_ms;
         m->merge.passed = 0;
         m->merge.stuck = false;
@@ -46,7 +46,7 @@ static void follow(struct member *m)
 static void work_merge(struct job *job)
 {
     struct merge_job *j = (struct merge_job *)job;
-    j->code = tsdb_merge_step(j->member->db, j->size_max, &j->made, &j->err);
+    j->code = tsdb_compaction_step(j->member->db, j->size_max, &j->made, &j->err);
 }
 
 static void take_step(struct member *m, const struct merge_job *j)
@@ -94,7 +94,7 @@ static void submit(struct member *m, uint64_t size_max)
     member_submit(m, &j->job, LANE_POOL, work_merge, done_merge);
 }
 
-static uint64_t share_done(const struct tsdb_merge *t)
+static uint64_t share_done(const struct tsdb_compaction *t)
 {
     return t->rows_total == 0 ? 0 : t->rows_done * ALL / t->rows_total;
 }
@@ -114,7 +114,7 @@ static bool is_due(const struct member *m)
 /* A merge must not be why writes are refused: it leaves the disk to them. */
 static bool has_room(const struct member *m)
 {
-    const struct tsdb_merge *t = &m->merge.made;
+    const struct tsdb_compaction *t = &m->merge.made;
     return member_disk_space_beside(m, t->size_max / ALL * (ALL - share_done(t)));
 }
 
@@ -141,7 +141,7 @@ void member_compaction_tick(struct member *m)
         return;
     }
     follow(m);
-    const struct tsdb_merge *t = &m->merge.made;
+    const struct tsdb_compaction *t = &m->merge.made;
     if (t->index == 0 || t->whole || m->merge.stuck || m->now_ms < m->merge.retry_ms ||
         !space_backoff_look(&m->merge.retry, m->now_ms, m->room.found.free)) {
         return;
@@ -169,13 +169,13 @@ void member_compaction_again(struct member *m)
 
 bool member_compaction_is_whole(const struct member *m)
 {
-    return m->merge.made.whole && m->merge.made.index == tsdb_merge_index(m->db);
+    return m->merge.made.whole && m->merge.made.index == tsdb_compaction_index(m->db);
 }
 
 bool member_compaction_lacks_room(const struct member *m)
 {
-    const struct tsdb_merge *t = &m->merge.made;
-    bool begun = m->db != NULL && t->index != 0 && t->index == tsdb_merge_index(m->db);
+    const struct tsdb_compaction *t = &m->merge.made;
+    bool begun = m->db != NULL && t->index != 0 && t->index == tsdb_compaction_index(m->db);
     return begun && !t->whole && !has_room(m);
 }
 
@@ -202,13 +202,13 @@ static bool others_have_room(const struct member *m)
 
 bool member_compaction_is_in_the_way(const struct member *m)
 {
-    return m->merge.out && tsdb_merge_index(m->db) == 0;
+    return m->merge.out && tsdb_compaction_index(m->db) == 0;
 }
 
 uint64_t member_compaction_that_joins(const struct member *m)
 {
     uint64_t index = m->merge.made.index;
-    if (m->db == NULL || index != tsdb_merge_index(m->db)) {
+    if (m->db == NULL || index != tsdb_compaction_index(m->db)) {
         return 0; /* nobody has begun what there is now */
     }
     if (m->merge.made.whole) {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "node/member/member_internal.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 /* --- the queue --- */
 

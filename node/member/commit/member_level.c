@@ -24,7 +24,7 @@
 
 #include "node/cluster/level.h"
 #include "node/member/member_internal.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 enum { SWITCH_LIMIT_MS = 60000 };
 

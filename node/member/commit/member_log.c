@@ -3,7 +3,7 @@
  * wal_compression), the sync in the background of what was answered without one
  * (wal_writer_delay), and marks. */
 #include "node/member/member_internal.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 struct log_settings_job {
     struct job job;

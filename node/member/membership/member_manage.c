@@ -18,7 +18,7 @@
 
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
-#include "tsdb/settings.h"
+#include "tsdb/settings/settings.h"
 
 enum {
     CAUGHT_UP_ENTRIES = LIMIT_UNCOMMITTED_ENTRIES, /* behind the leader, to become a voter */

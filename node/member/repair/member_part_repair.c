@@ -314,8 +314,8 @@ static void work_check(struct job *job)
     struct refill_job *j = (struct refill_job *)job;
     struct refill *r = j->refill;
     struct storage *s = j->member->storage;
-    j->code = tsdb_refill_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
-                                &j->member->stop_closed, &r->files, &j->err);
+    j->code = tsdb_part_repair_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
+                                     &j->member->stop_closed, &r->files, &j->err);
     j->more = j->code == ERR_OK && tsdb_install_next(r->files, &r->file, &r->offset);
     if (j->code == ERR_OK && !j->more) {
         finish_files(j); /* a crash may have left it whole beside the damaged one */
@@ -346,7 +346,7 @@ static bool has_room(const struct member *m)
 static void work_drop(struct job *job)
 {
     struct refill_job *j = (struct refill_job *)job;
-    j->code = tsdb_refill_drop(j->refill->files, &j->err);
+    j->code = tsdb_part_repair_drop(j->refill->files, &j->err);
     if (j->code == ERR_OK) {
         j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has no room for it beside writes");
     }
@@ -580,7 +580,7 @@ static void work_use(struct job *job)
 {
     struct refill_job *j = (struct refill_job *)job;
     if (j->db != NULL) {
-        j->code = tsdb_refilled(j->db, part_of(j->refill), &j->err);
+        j->code = tsdb_part_repaired(j->db, part_of(j->refill), &j->err);
     }
 }
 

@@ -1,0 +1,495 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/checkpoint/checkpoint.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/checkpoint/compaction.h"
+#include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/checkpoint/manifest.h"
+#include "tsdb/checkpoint/part_build.h"
+
+/* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member/checkpoint/member_compaction.c). */
+enum { PARTS_BESIDE_MAX = 256 };
+
+/* --- which parts there are --- */
+
+static const struct part_set *parts_before(const struct freeze *f)
+{
+    return f->version->parts;
+}
+
+static const struct memtable *new_rows(const struct freeze *f, unsigned vgroup)
+{
+    return f->version->frozen->tables[vgroup];
+}
+
+/* Whether the merge takes the place of the part, or would if it had rows. */
+static bool is_merged(const struct tsdb *db, const struct freeze *f, const struct part *p)
+{
+    return f->fate == MERGE_JOINS && compaction_task_has(compaction_task(db->merge), part_info(p));
+}
+
+/* Parts that have no rows any more which somebody reads go unread. A merge that goes on needs
+ * all of its own: it is given up for one that could go, or that one would stay for as long as
+ * the disk has no room for the merge. One that joins is given up when half of them could. */
+static void find_gone(struct tsdb *db, struct freeze *f)
+{
+    const struct version *v = f->version;
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, v->catalog, settings_value(v->settings, "ts.partition_interval"));
+    uint64_t merged = 0; /* bytes */
+    uint64_t merged_gone = 0;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        f->gone[i] = mem_array(v->parts->counts[i] + 1, sizeof(bool));
+        for (size_t j = 0; j < v->parts->counts[i]; j++) {
+            const struct part *p = v->parts->items[i][j];
+            f->gone[i][j] = compaction_is_gone(&rules, part_extents(p));
+            if (f->fate != MERGE_VOID &&
+                compaction_task_has(compaction_task(db->merge), part_info(p))) {
+                merged += part_info(p)->size;
+                merged_gone += f->gone[i][j] ? part_info(p)->size : 0;
+            }
+        }
+    }
+    compaction_rules_deinit(&rules);
+    if (merged_gone > 0 && (f->fate == MERGE_GOES_ON || merged_gone >= merged / 2)) {
+        f->fate = MERGE_VOID;
+    }
+}
+
+/* The parts of a VGroup as they will be, newest first, into room for two more than
+ * there are: how many. */
+static size_t parts_then(const struct tsdb *db, const struct freeze *f, unsigned vgroup,
+                         struct part **out)
+{
+    const struct part_set *before = parts_before(f);
+    size_t count = 0;
+    bool put = false; /* the merged one: where the first of its parts was */
+    if (f->made[vgroup] != NULL) {
+        out[count++] = f->made[vgroup];
+    }
+    for (size_t i = 0; i < before->counts[vgroup]; i++) {
+        struct part *p = before->items[vgroup][i];
+        if (is_merged(db, f, p)) {
+            if (f->merged != NULL && !put) {
+                out[count++] = f->merged;
+            }
+            put = true;
+        } else if (!f->gone[vgroup][i]) {
+            out[count++] = p;
+        }
+    }
+    return count;
+}
+
+static void list_parts_then(const struct tsdb *db, const struct freeze *f,
+                            struct part_list lists[VGROUP_COUNT])
+{
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        lists[i].items = mem_array(parts_before(f)->counts[i] + 2, sizeof(struct part *));
+        lists[i].count = parts_then(db, f, i, lists[i].items);
+    }
+}
+
+static void free_lists(struct part_list lists[VGROUP_COUNT])
+{
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        mem_free(lists[i].items);
+    }
+}
+
+/* --- freezing --- */
+
+static void close_made(struct freeze *f)
+{
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        part_close(f->made[i]);
+        f->made[i] = NULL;
+    }
+    part_build_close(f->build);
+    f->build = NULL;
+    compaction_task_deinit(&f->next);
+}
+
+/* What was written is given up, but for a merge that is whole: the writing begins anew. */
+static void rewind_writing(struct tsdb *db, struct freeze *f)
+{
+    close_made(f);
+    f->vgroup = 0;
+    f->rows_made = 0;
+    f->progress = (struct tsdb_checkpoint){.index = f->index, .term = f->term};
+    f->progress.rows_total = memory_row_count(f->version->frozen);
+    if (f->fate == MERGE_JOINS) {
+        f->progress.rows_total += compaction_row_count(db->merge);
+    }
+}
+
+void tsdb_checkpoint_spare(struct tsdb *db)
+{
+    struct freeze *f = db->freeze;
+    CHECK(f != NULL);
+    CHECK(!f->written);
+    f->spared = true;
+    if (f->fate == MERGE_JOINS && !f->merge_ended && compaction_is_damaged(db->merge)) {
+        f->fate = MERGE_VOID;
+    }
+    rewind_writing(db, f);
+}
+
+static bool concerns_any(const void *context, uint64_t table_id, const struct hidden *h)
+{
+    const struct part_set *parts = context;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            if (part_has_hidden(parts->items[i][j], table_id, h)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Nobody has room for it, or it would be done, and no other merge begins: there would be ever more
+ * parts, until no node could open them. What is chosen then needs little room (compaction_task.c). */
+static bool holds_up_others(const struct tsdb *db)
+{
+    const struct part_set *parts = db->versions.current->parts;
+    uint64_t index = compaction_task(db->merge)->index;
+    bool many = false;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        many = many || (parts->counts[i] >= PARTS_BESIDE_MAX &&
+                        part_info(parts->items[i][PARTS_BESIDE_MAX - 1])->index_until > index);
+    }
+    return many;
+}
+
+/* The last manifest has the tables as they were when the merge was decided, or that would be void
+ * already: a node that starts again there makes the same part, whatever was changed since. The
+ * manifest of this checkpoint has the tables as they are now. */
+static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpoint_order *order)
+{
+    if (db->merge == NULL) {
+        return MERGE_VOID;
+    }
+    const struct compaction_task *t = compaction_task(db->merge);
+    bool meant = order->merge_index == 0 || order->merge_index == t->index;
+    if (!order->merge_goes_on && meant) {
+        return MERGE_JOINS; /* the leader has its result, whatever was lost since */
+    }
+    bool valid = compaction_task_is_valid(t, db->versions.current->catalog) && !holds_up_others(db);
+    return !valid || compaction_has_lost(db->merge, &order->lost) ? MERGE_VOID : MERGE_GOES_ON;
+}
+
+void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
+{
+    CHECK(db->freeze == NULL);
+    CHECK(db->versions.current->frozen == NULL);
+    struct version v = versions_copy(&db->versions);
+    v.frozen = v.active;
+    v.active = memory_new(db->generation_next++, db_dedup_rule(v.settings));
+    /* What is in memory came after the last checkpoint. */
+    struct tombstones *left =
+        tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, v.parts);
+    tombstones_unref(v.tombstones);
+    v.tombstones = left;
+    versions_put(&db->versions, v);
+
+    struct freeze *f = mem_zalloc(sizeof *f);
+    f->index = tsdb_applied_index(db);
+    f->term = tsdb_applied_term(db);
+    f->version = versions_pin(&db->versions);
+    manifest_put_members(&f->members, &db->nodes, buf_bytes(&db->configuration),
+                         db->configuration_index);
+    manifest_put_sessions(&f->sessions, db->sessions, db->series_id_next);
+    f->manifest_size_then = tsdb_manifest_size(db);
+    f->fate = fate_of_merge(db, order);
+    f->lost = order->lost;
+    find_gone(db, f);
+    if (f->fate != MERGE_GOES_ON) {
+        atomic_store_explicit(&db->merge_index, 0, memory_order_release);
+    }
+    rewind_writing(db, f);
+    db->freeze = f;
+    atomic_store_explicit(&db->frozen, true, memory_order_release);
+}
+
+void checkpoint_drop(struct tsdb *db)
+{
+    struct freeze *f = db->freeze;
+    if (f == NULL) {
+        return;
+    }
+    close_made(f);
+    part_close(f->merged);
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        mem_free(f->gone[i]);
+    }
+    version_unpin(f->version);
+    buf_deinit(&f->members);
+    buf_deinit(&f->sessions);
+    mem_free(f);
+    db->freeze = NULL;
+    atomic_store_explicit(&db->frozen, false, memory_order_release);
+}
+
+/* --- writing --- */
+
+/* What the rest of the merge takes is part of the checkpoint. */
+static enum err_code write_merge(struct tsdb *db, struct freeze *f, uint64_t *budget, struct err *e)
+{
+    bool whole = false;
+    enum err_code code = compaction_step(db->merge, budget, &whole, &f->progress.unreadable, e);
+    if (code == ERR_OK && whole) {
+        code = compaction_finish(db->merge, &f->merged, e);
+        f->merge_ended = code == ERR_OK;
+    }
+    if (f->merge_ended && f->merged != NULL) {
+        uint64_t size = part_info(f->merged)->size;
+        (void)atomic_fetch_add_explicit(&db->written, size, memory_order_relaxed);
+        f->progress.bytes_written += size;
+    }
+    return code;
+}
+
+static enum err_code begin_part(struct tsdb *db, struct freeze *f, struct err *e)
+{
+    const struct part_set *parts = parts_before(f);
+    const size_t count = parts->counts[f->vgroup];
+    /* Parts of a VGroup follow each other: this one begins behind the newest. */
+    const struct part_info info = {
+        .vgroup = f->vgroup,
+        .index_from = count == 0 ? 1 : part_info(parts->items[f->vgroup][0])->index_until + 1,
+        .index_until = f->index,
+        .index_deletes = f->index,
+    };
+    const struct part_content content = {
+        .index = f->index,
+        .catalog = f->version->catalog,
+        .tombstones = f->version->tombstones,
+        .memory = new_rows(f, f->vgroup),
+        .parts = parts->items[f->vgroup],
+        .part_count = count,
+        .spared = f->spared,
+    };
+    return part_build_open(db->io, db->dir, &info, &content, &f->build, e);
+}
+
+/* The part is whole: it gets its name. */
+static enum err_code end_part(struct tsdb *db, struct freeze *f, struct err *e)
+{
+    struct part *made = NULL;
+    f->rows_made += part_build_rows(f->build);
+    enum err_code code = part_build_finish(f->build, &made, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (made != NULL) {
+        uint64_t size = part_info(made)->size;
+        (void)atomic_fetch_add_explicit(&db->written, size, memory_order_relaxed);
+        (void)atomic_fetch_add_explicit(&db->written_first, size, memory_order_relaxed);
+        f->progress.bytes_written += size;
+    }
+    part_build_close(f->build);
+    f->build = NULL;
+    f->made[f->vgroup++] = made;
+    return ERR_OK;
+}
+
+/* Writes on at the new rows of one VGroup. */
+static enum err_code write_part(struct tsdb *db, struct freeze *f, uint64_t *budget, struct err *e)
+{
+    bool whole = false;
+    enum err_code code = f->build == NULL ? begin_part(db, f, e) : ERR_OK;
+    if (code == ERR_OK) {
+        code = part_build_step(f->build, budget, &whole, e);
+        f->progress.unreadable = part_build_unreadable(f->build);
+    }
+    return code == ERR_OK && whole ? end_part(db, f, e) : code;
+}
+
+/* About size_max bytes more. */
+static enum err_code write_parts(struct tsdb *db, struct freeze *f, uint64_t size_max,
+                                 struct err *e)
+{
+    uint64_t budget = size_max;
+    enum err_code code = ERR_OK;
+    if (f->fate == MERGE_JOINS && !f->merge_ended) {
+        code = write_merge(db, f, &budget, e);
+    }
+    bool merging = f->fate == MERGE_JOINS && !f->merge_ended;
+    while (code == ERR_OK && !merging && f->vgroup < VGROUP_COUNT && budget > 0) {
+        if (memtable_row_count(new_rows(f, f->vgroup)) > 0) {
+            code = write_part(db, f, &budget, e);
+        } else {
+            f->vgroup++;
+        }
+    }
+    f->progress.rows_done = f->rows_made + (f->build == NULL ? 0 : part_build_rows(f->build));
+    if (f->fate == MERGE_JOINS) {
+        f->progress.rows_done += compaction_rows_done(db->merge);
+    }
+    return code;
+}
+
+/* What is merged after this checkpoint: as before, or decided now that all parts are known. */
+static const struct compaction_task *choose_next(const struct tsdb *db, struct freeze *f,
+                                                 const struct part_list lists[VGROUP_COUNT])
+{
+    if (f->fate == MERGE_GOES_ON) {
+        return compaction_task(db->merge);
+    }
+    const struct merge_state state = {
+        .index = f->index,
+        .parts = lists,
+        .catalog = f->version->catalog,
+        .settings = f->version->settings,
+        .tombstones = f->version->tombstones,
+        .lost = &f->lost,
+        .spared = f->spared,
+    };
+    f->next = compaction_task_choose(&state);
+    return &f->next;
+}
+
+static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
+{
+    struct part_list lists[VGROUP_COUNT];
+    list_parts_then(db, f, lists);
+    f->progress.parts_written = 0; /* a try before may have found no room */
+    f->progress.parts_kept = 0;
+    size_t count = 0;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        count += lists[i].count;
+    }
+    manifest_begin(b, f->index, f->term, count);
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < lists[i].count; j++) {
+            const struct part *p = lists[i].items[j];
+            bool is_new = p == f->made[i] || p == f->merged;
+            f->progress.parts_written += is_new ? 1 : 0;
+            f->progress.parts_kept += is_new ? 0 : 1;
+            manifest_put_part(b, part_info(p), part_extents(p));
+        }
+    }
+    f->progress.parts_dropped = (unsigned)part_set_count(parts_before(f)) - f->progress.parts_kept;
+    tombstones_encode(f->version->tombstones, b);
+    compaction_task_encode(choose_next(db, f, lists), b);
+    free_lists(lists);
+    manifest_put_catalog(b, f->version->catalog, f->version->settings);
+    buf_put_bytes(b, buf_bytes(&f->members));
+    buf_put_bytes(b, buf_bytes(&f->sessions));
+    manifest_put_series(b, f->version->catalog, f->index);
+    manifest_end(b);
+}
+
+static enum err_code write_manifest(struct tsdb *db, struct freeze *f, struct err *e)
+{
+    struct buf b = {0};
+    put_manifest(db, f, &b);
+    char name[TSDB_NAME_SIZE];
+    tsdb_manifest_name(f->index, name);
+    enum err_code code = ERR_OK;
+    if (b.size > LIMIT_MANIFEST_SIZE_MAX) {
+        code = err_set(e, ERR_FULL, "the manifest has %zu bytes, at most %d are allowed", b.size,
+                       LIMIT_MANIFEST_SIZE_MAX);
+    }
+    if (code == ERR_OK) {
+        code = io_replace_file(db->io, db->dir, name, buf_bytes(&b), e);
+    }
+    f->manifest_size = b.size;
+    f->progress.bytes_written += code == ERR_OK ? b.size : 0;
+    buf_deinit(&b);
+    return code;
+}
+
+enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct tsdb_checkpoint *out,
+                                   bool *done, struct err *e)
+{
+    struct freeze *f = db->freeze;
+    CHECK(f != NULL);
+    CHECK(!f->written);
+    CHECK(size_max > 0);
+    *done = false;
+    enum err_code code = write_parts(db, f, size_max, e);
+    bool whole = f->vgroup == VGROUP_COUNT;
+    if (code == ERR_OK && whole) {
+        code = io_sync_dir(db->io, db->dir, e); /* the parts' names, before the manifest */
+    }
+    if (code == ERR_OK && whole) {
+        code = write_manifest(db, f, e);
+    }
+    if (code == ERR_NO_SPACE) { /* the parts that are whole take no room a second time */
+        part_build_close(f->build);
+        f->build = NULL;
+        compaction_task_deinit(&f->next);
+        *out = f->progress;
+    } else if (code != ERR_OK) {
+        bool unreadable = f->progress.unreadable;
+        rewind_writing(db, f);
+        *out = f->progress;
+        out->unreadable = unreadable;
+    }
+    if (code != ERR_OK) {
+        (void)err_wrap(e, "writing checkpoint %" PRIu64, f->index);
+        return code;
+    }
+    *out = f->progress;
+    *done = whole;
+    f->written = whole;
+    if (whole) {
+        log_info(db->log, "tsdb", "checkpoint-written",
+                 "index=%" PRIu64 " parts-written=%u parts-kept=%u bytes=%" PRIu64, f->index,
+                 out->parts_written, out->parts_kept, out->bytes_written);
+    }
+    return ERR_OK;
+}
+
+enum err_code tsdb_checkpoint_write(struct tsdb *db, struct tsdb_checkpoint *out, struct err *e)
+{
+    bool done = false;
+    enum err_code code = tsdb_checkpoint_step(db, UINT64_MAX, out, &done, e);
+    CHECK(code != ERR_OK || done);
+    return code;
+}
+
+/* The parts as they are from now on. */
+static struct part_set *parts_after(const struct tsdb *db, const struct freeze *f)
+{
+    struct part_set *s = part_set_new();
+    struct part_list lists[VGROUP_COUNT];
+    list_parts_then(db, f, lists);
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = lists[i].count; j > 0; j--) {
+            part_set_put(s, i, part_ref(lists[i].items[j - 1]));
+        }
+    }
+    free_lists(lists);
+    return s;
+}
+
+enum err_code tsdb_checkpoint_finish(struct tsdb *db, struct err *e)
+{
+    struct freeze *f = db->freeze;
+    if (f == NULL || !f->written) {
+        return err_set(e, ERR_STATE, "there is no written checkpoint to finish");
+    }
+    struct version v = versions_copy(&db->versions);
+    part_set_unref(v.parts);
+    v.parts = parts_after(db, f);
+    memory_unref(v.frozen);
+    v.frozen = NULL;
+    if (f->fate != MERGE_GOES_ON) {
+        db_begin_merge(db, &f->next, v.parts, f->version->catalog, f->version->tombstones);
+    }
+    atomic_store_explicit(&db->checkpoint_index, f->index, memory_order_release);
+    uint64_t since = tsdb_manifest_size(db) - f->manifest_size_then;
+    atomic_store_explicit(&db->manifest_size, f->manifest_size + since, memory_order_relaxed);
+    checkpoint_drop(db);
+    versions_put(&db->versions, v);
+    db_update_memory_size(db);
+    return ERR_OK;
+}

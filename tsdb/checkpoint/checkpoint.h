@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turning the state after one index into files, while later entries are applied.
+ *
+ *   LIVE ── checkpoint_freeze (apply lane, at the command) ──► FROZEN
+ *   FROZEN ── tsdb_checkpoint_step (any thread) ... : parts, then manifest, durable
+ *   FROZEN ── tsdb_checkpoint_finish (apply lane) ──► LIVE
+ *
+ * What is written is decided by the state alone, so that every node writes the same
+ * bytes: for each VGroup one new part from the frozen memory. Parts whose rows have all
+ * expired go. Merges of parts are made beside checkpoints (compaction.h), and take the place
+ * of their parts in one that says so.
+ * A crash at any point leaves the checkpoint before it, whole: parts get their
+ * names when they are whole and synced, the manifest last. */
+#ifndef TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
+#define TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
+
+#include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/db.h"
+
+struct part_build;
+
+/* What becomes of the merge that was decided with an earlier checkpoint. */
+enum merge_fate {
+    MERGE_VOID,    /* there is none, nothing of it is left, or it would go on and can't: its
+                    * tables have changed, a part is lost or has expired, or too many others wait */
+    MERGE_GOES_ON, /* its parts stay as they are */
+    MERGE_JOINS,   /* its part is in this checkpoint: the rest of it is done first */
+};
+
+/* What the command says. */
+struct checkpoint_order {
+    bool merge_goes_on;
+    uint64_t merge_index; /* that joins if it does not; 0: whichever there is */
+    struct lost_parts lost;
+};
+
+struct freeze {
+    uint64_t index;
+    uint64_t term;
+    struct version *version; /* pinned: catalog, settings, parts, and the frozen memory */
+    struct buf members;      /* encoded pieces of the manifest that change with every entry */
+    struct buf sessions;
+    uint64_t manifest_size_then; /* what was expected of it when the state was frozen */
+    bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
+    enum merge_fate fate;
+    struct lost_parts lost;
+    bool spared; /* damaged parts are passed over */
+    /* The writer's. */
+    bool merge_ended;
+    struct part *merged;             /* NULL: not yet, or without rows */
+    struct part *made[VGROUP_COUNT]; /* the same, of the new rows */
+    unsigned vgroup;                 /* those before it are done */
+    struct part_build *build;        /* of this one; NULL: not begun */
+    uint64_t rows_made;
+    struct compaction_task next; /* decided with this checkpoint */
+    uint64_t manifest_size;      /* as written */
+    struct tsdb_checkpoint progress;
+    bool written;
+};
+
+/* Apply lane, LIVE, after the checkpoint's entry was noted as applied. */
+void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order);
+void checkpoint_drop(struct tsdb *db); /* at close: gives up what is frozen */
+
+#endif

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/checkpoint/compaction_plan.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+
+enum { MERGE_GROWTH = 2, ALL = 1000 };
+
+static int compare_ids(const void *a, const void *b)
+{
+    const struct table *x = *(const struct table *const *)a;
+    const struct table *y = *(const struct table *const *)b;
+    return x->id < y->id ? -1 : x->id > y->id;
+}
+
+void compaction_rules_init(struct compaction_rules *r, const struct catalog *catalog,
+                           int64_t partition_ms)
+{
+    CHECK(partition_ms > 0);
+    r->partition_ms = partition_ms;
+    r->table_count = catalog_table_count(catalog);
+    r->tables = mem_array(r->table_count + 1, sizeof(struct table *));
+    for (size_t i = 0; i < r->table_count; i++) {
+        r->tables[i] = catalog_table(catalog, i);
+    }
+    qsort(r->tables, r->table_count, sizeof(struct table *), compare_ids);
+}
+
+void compaction_rules_deinit(struct compaction_rules *r)
+{
+    mem_free(r->tables);
+    *r = (struct compaction_rules){0};
+}
+
+/* --- looking at a part --- */
+
+/* NULL: it was dropped. */
+static const struct table *find_table(const struct compaction_rules *r, uint64_t id)
+{
+    size_t low = 0;
+    size_t high = r->table_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (r->tables[middle]->id < id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < r->table_count && r->tables[low]->id == id ? r->tables[low] : NULL;
+}
+
+static int64_t partition_of(const struct compaction_rules *r, const struct table *t, int64_t time)
+{
+    int64_t ms = table_time_ms(t, time);
+    return ms / r->partition_ms - (ms % r->partition_ms < 0 ? 1 : 0);
+}
+
+/* Of rows from before the floor to after it: as if they were spread evenly over their time, but
+ * none over the future, which a few rows of a clock that is ahead make long. */
+static uint64_t size_expired(const struct table *t, const struct extent *e)
+{
+    int64_t said = table_time_said(t);
+    int64_t last = e->time_last < said ? e->time_last : said;
+    uint64_t width = (uint64_t)last - (uint64_t)e->time_first;
+    uint64_t before = (uint64_t)t->time_floor - (uint64_t)e->time_first;
+    uint64_t share = before / (width / ALL + 1);
+    return e->size / ALL * (share < ALL ? share : ALL);
+}
+
+/* 't': of the extent's table; NULL: that was dropped. */
+static bool is_gone(const struct table *t, const struct extent *e)
+{
+    return t == NULL || e->time_last < t->time_floor;
+}
+
+static void look_at_extent(const struct compaction_rules *r, const struct extent *e,
+                           struct merge_part *out)
+{
+    const struct table *t = find_table(r, e->table_id);
+    if (is_gone(t, e)) {
+        out->size_gone += e->size;
+        return;
+    }
+    int64_t first = partition_of(r, t, e->time_first);
+    int64_t last = partition_of(r, t, e->time_last);
+    if (e->time_first < t->time_floor) {
+        /* What lies within one partition is soon gone as a whole. */
+        out->size_gone += last > first ? size_expired(t, e) : 0;
+        first = partition_of(r, t, t->time_floor);
+    }
+    out->partition_first = out->gone || first < out->partition_first ? first : out->partition_first;
+    out->partition_last = out->gone || last > out->partition_last ? last : out->partition_last;
+    out->gone = false;
+}
+
+bool compaction_is_gone(const struct compaction_rules *r, const struct extents *x)
+{
+    size_t i = 0;
+    while (i < x->count && is_gone(find_table(r, x->items[i].table_id), &x->items[i])) {
+        i++;
+    }
+    return i == x->count;
+}
+
+struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
+                             const struct extents *x)
+{
+    struct merge_part part = {.size = size, .gone = true};
+    for (size_t i = 0; i < x->count; i++) {
+        look_at_extent(r, &x->items[i], &part);
+    }
+    return part;
+}
+
+/* --- deciding --- */
+
+/* Whether an older part may be joined to the newer ones; these span more then. */
+static bool join(struct merge_part *newer, const struct merge_part *older)
+{
+    if (older->gone || newer->gone) {
+        *newer = newer->gone ? *older : *newer;
+        return true;
+    }
+    int64_t first = newer->partition_first < older->partition_first ? newer->partition_first
+                                                                    : older->partition_first;
+    int64_t last = newer->partition_last > older->partition_last ? newer->partition_last
+                                                                 : older->partition_last;
+    /* A part that spans several partitions as it is loses nothing by what lies within. */
+    bool spreads = first < older->partition_first || last > older->partition_last;
+    if (first < last && spreads && older->size >= LIMIT_PART_SIZE_SMALL) {
+        return false;
+    }
+    newer->partition_first = first;
+    newer->partition_last = last;
+    return true;
+}
+
+/* Of the newest parts, those that may become one; where there are too many, whatever
+ * their times are. */
+static size_t count_joinable(const struct merge_part *parts, size_t count, bool too_many)
+{
+    if (count == 0 || parts[0].size >= LIMIT_MERGE_SIZE_MAX) {
+        return 0;
+    }
+    struct merge_part joined = parts[0];
+    size_t n = 1;
+    while (n < count && parts[n].size < LIMIT_MERGE_SIZE_MAX &&
+           (join(&joined, &parts[n]) || too_many)) {
+        n++;
+    }
+    return n;
+}
+
+/* The newest part is the smallest, as a rule. It takes in the next older one
+ * while that is at most twice what was gathered. Where there are too many parts all may
+ * be joinable: it stops once it has enough for a part that is not merged again. */
+size_t compaction_count_newest(const struct merge_part *parts, size_t count)
+{
+    bool too_many = count > LIMIT_PARTS_APART;
+    uint64_t enough = too_many ? LIMIT_MERGE_SIZE_MAX : UINT64_MAX;
+    size_t joinable = count_joinable(parts, count, too_many);
+    if (joinable < LIMIT_PARTS_PER_VGROUP) {
+        return 0;
+    }
+    uint64_t total = parts[0].size;
+    size_t merged = 1;
+    while (merged < joinable && total < enough &&
+           (merged < 2 || parts[merged].size <= MERGE_GROWTH * total)) {
+        total += parts[merged++].size;
+    }
+    return merged;
+}
+
+size_t compaction_find_worn(const struct merge_part *parts, size_t count)
+{
+    for (size_t i = count; i > 0; i--) {
+        const struct merge_part *p = &parts[i - 1];
+        if (!p->gone && p->size_gone >= p->size / 2) {
+            return i - 1;
+        }
+    }
+    return count;
+}

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/checkpoint/compaction_task.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/checkpoint/compaction_plan.h"
+
+bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h)
+{
+    const struct extent *x = extents_find(part_extents(p), table_id);
+    return x != NULL && part_info(p)->index_deletes < h->index && x->time_first <= h->until &&
+           x->time_last >= h->from;
+}
+
+/* --- deciding --- */
+
+/* For one merge. So many gather where larger ones had no room (a slow disk has up to about 140), or
+ * where short partitions are joined: several small merges do as well. Each takes twice as many as
+ * is usual: under full load each of the four VGroups gets two new ones meanwhile. */
+enum { PARTS_GATHERED = 256, GATHERED_ONCE = 2 * LIMIT_PARTS_PER_VGROUP };
+
+struct choice {
+    unsigned vgroup;
+    size_t first;
+    size_t count; /* 0: nothing */
+};
+
+static bool concerns(const void *part, uint64_t table_id, const struct hidden *h)
+{
+    return part_has_hidden(part, table_id, h);
+}
+
+static bool can_be_merged(const struct merge_state *s, const struct part *p)
+{
+    return !(s->spared && part_is_damaged(p)) && !lost_parts_have(s->lost, p);
+}
+
+/* The part that has waited longest for deletes to be carried out: only writing it anew
+ * lets their tombstones go. */
+static struct choice find_undeleted(const struct merge_state *s)
+{
+    struct choice c = {0};
+    uint64_t oldest = UINT64_MAX;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < s->parts[i].count; j++) {
+            const struct part *p = s->parts[i].items[j];
+            if (part_info(p)->index_deletes < oldest && can_be_merged(s, p) &&
+                tombstones_any(s->tombstones, concerns, p)) {
+                c = (struct choice){.vgroup = i, .first = j, .count = 1};
+                oldest = part_info(p)->index_deletes;
+            }
+        }
+    }
+    return c;
+}
+
+/* How many of the newest parts may be looked at. */
+static size_t count_usable(const struct merge_state *s, unsigned vgroup)
+{
+    const struct part_list *l = &s->parts[vgroup];
+    size_t count = 0;
+    while (count < l->count && can_be_merged(s, l->items[count])) {
+        count++;
+    }
+    return count;
+}
+
+/* The VGroup with the most new parts to join, or else a part that is worn. */
+static struct choice find_merge(const struct merge_state *s)
+{
+    struct choice newest = {0};
+    struct choice worn = {0};
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, s->catalog, settings_value(s->settings, "ts.partition_interval"));
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        size_t count = count_usable(s, i);
+        struct merge_part *parts = mem_array(count + 1, sizeof *parts);
+        for (size_t j = 0; j < count; j++) {
+            const struct part *p = s->parts[i].items[j];
+            parts[j] = merge_look(&rules, part_info(p)->size, part_extents(p));
+        }
+        size_t joined = compaction_count_newest(parts, count);
+        if (joined > newest.count) {
+            newest = (struct choice){.vgroup = i, .count = joined};
+        }
+        size_t found = compaction_find_worn(parts, count);
+        if (found < count && worn.count == 0) {
+            worn = (struct choice){.vgroup = i, .first = found, .count = 1};
+        }
+        mem_free(parts);
+    }
+    compaction_rules_deinit(&rules);
+    return newest.count > 0 ? newest : worn;
+}
+
+/* Of those that may become one, the neighbours that need the least room for it. */
+static struct choice find_smallest(const struct part_list *l, struct choice c)
+{
+    struct choice smallest = c;
+    uint64_t least = UINT64_MAX;
+    for (size_t i = c.first; i + GATHERED_ONCE <= c.first + c.count; i++) {
+        uint64_t size = 0;
+        for (size_t j = i; j < i + GATHERED_ONCE; j++) {
+            size += part_info(l->items[j])->size;
+        }
+        if (size <= least) {
+            smallest = (struct choice){c.vgroup, i, GATHERED_ONCE};
+            least = size;
+        }
+    }
+    return smallest;
+}
+
+static bool has_rows_of(const struct part_list *l, const struct choice *c, uint64_t table_id)
+{
+    for (size_t i = c->first; i < c->first + c->count; i++) {
+        if (extents_find(part_extents(l->items[i]), table_id) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int compare_tables(const void *a, const void *b)
+{
+    const struct merge_table *x = a;
+    const struct merge_table *y = b;
+    return x->id < y->id ? -1 : x->id > y->id;
+}
+
+struct compaction_task compaction_task_choose(const struct merge_state *s)
+{
+    struct choice c = find_merge(s);
+    struct compaction_task t = {0};
+    if (tombstones_are_many(s->tombstones) && c.count < 2 * LIMIT_PARTS_PER_VGROUP) {
+        struct choice undeleted = find_undeleted(s); /* else no more deletes are taken soon */
+        c = undeleted.count > 0 ? undeleted : c;
+    }
+    if (c.count == 0) {
+        return t;
+    }
+    const struct part_list *l = &s->parts[c.vgroup];
+    c = c.count >= PARTS_GATHERED ? find_smallest(l, c) : c;
+    t.index = s->index;
+    t.vgroup = c.vgroup;
+    t.index_until = part_info(l->items[c.first])->index_until;
+    t.index_from = part_info(l->items[c.first + c.count - 1])->index_from;
+    t.tables = mem_array(catalog_table_count(s->catalog) + 1, sizeof *t.tables);
+    for (size_t i = 0; i < catalog_table_count(s->catalog); i++) {
+        const struct table *table = catalog_table(s->catalog, i);
+        if (has_rows_of(l, &c, table->id)) {
+            t.tables[t.table_count++] =
+                (struct merge_table){table->id, table->version, table->time_floor};
+        }
+    }
+    qsort(t.tables, t.table_count, sizeof *t.tables, compare_tables);
+    return t;
+}
+
+/* --- life and use --- */
+
+void compaction_task_deinit(struct compaction_task *t)
+{
+    mem_free(t->tables);
+    *t = (struct compaction_task){0};
+}
+
+struct compaction_task compaction_task_copy(const struct compaction_task *t)
+{
+    struct compaction_task copy = *t;
+    copy.tables =
+        t->table_count == 0 ? NULL : mem_dup(t->tables, t->table_count * sizeof *t->tables);
+    return copy;
+}
+
+bool compaction_task_has(const struct compaction_task *t, const struct part_info *p)
+{
+    return t->index != 0 && p->vgroup == t->vgroup && p->index_from >= t->index_from &&
+           p->index_until <= t->index_until;
+}
+
+bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now)
+{
+    size_t found = 0;
+    for (size_t i = 0; i < catalog_table_count(now); i++) {
+        const struct table *table = catalog_table(now, i);
+        const struct merge_table key = {.id = table->id};
+        const struct merge_table *then =
+            t->table_count == 0
+                ? NULL
+                : bsearch(&key, t->tables, t->table_count, sizeof *t->tables, compare_tables);
+        found += then != NULL && then->version == table->version ? 1 : 0;
+    }
+    return found == t->table_count;
+}
+
+bool lost_parts_have(const struct lost_parts *l, const struct part *p)
+{
+    struct hash128 hash = part_info(p)->hash;
+    for (size_t i = 0; i < l->count; i++) {
+        if (hash128_equal(l->hashes[i], hash)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- as bytes --- */
+
+void compaction_task_encode(const struct compaction_task *t, struct buf *out)
+{
+    buf_put_varint(out, t->index);
+    if (t->index == 0) {
+        return;
+    }
+    buf_put_u8(out, (uint8_t)t->vgroup);
+    buf_put_varint(out, t->index_from);
+    buf_put_varint(out, t->index_until);
+    buf_put_varint(out, t->table_count);
+    for (size_t i = 0; i < t->table_count; i++) {
+        buf_put_varint(out, t->tables[i].id);
+        buf_put_varint(out, t->tables[i].version);
+        buf_put_u64(out, (uint64_t)t->tables[i].time_floor);
+    }
+}
+
+void compaction_task_decode(struct cursor *in, struct compaction_task *out)
+{
+    *out = (struct compaction_task){.index = cursor_varint(in)};
+    if (in->bad || out->index == 0) {
+        return;
+    }
+    out->vgroup = cursor_u8(in);
+    out->index_from = cursor_varint(in);
+    out->index_until = cursor_varint(in);
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || out->vgroup >= VGROUP_COUNT || out->index_from > out->index_until ||
+              out->index_until > out->index || count > LIMIT_TABLES_MAX;
+    out->tables = in->bad ? NULL : mem_array((size_t)count + 1, sizeof *out->tables);
+    uint64_t before = 0;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        uint64_t id = cursor_varint(in);
+        uint64_t version = cursor_varint(in);
+        int64_t floor = (int64_t)cursor_u64(in);
+        in->bad = in->bad || id <= before || version > UINT32_MAX;
+        out->tables[out->table_count++] = (struct merge_table){id, (uint32_t)version, floor};
+        before = id;
+    }
+}

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Parts of one VGroup that are to become one: decided with a checkpoint, done in the
+ * background, in place with the checkpoint that the leader says (log.v1.Checkpoint).
+ *
+ * All nodes must write the same bytes, also one that starts again halfway. So the manifest
+ * holds what the decision was made of: the rows are those of the state after 'index',
+ * whatever came since. A checkpoint that leaves the merge for a later one makes the task void if a
+ * table was changed or dropped: its manifest has no place for the old one. So do a part that the
+ * log calls lost then, one whose rows have all expired, and very many newer parts.
+ *
+ *   encoded:  index varint (0: there is none, and nothing follows) | vgroup u8
+ *             | index_from varint | index_until varint
+ *             | tables varint | (table id varint, version varint, floor i64) ...  by rising id */
+#ifndef TIDEMARK_TSDB_CHECKPOINT_COMPACTION_TASK_H
+#define TIDEMARK_TSDB_CHECKPOINT_COMPACTION_TASK_H
+
+#include "base/bytes.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
+#include "tsdb/store/part.h"
+#include "tsdb/store/tombstones.h"
+#include "tsdb/tsdb.h"
+
+/* A table as it was. */
+struct merge_table {
+    uint64_t id;
+    uint32_t version;
+    int64_t time_floor;
+};
+
+struct compaction_task {
+    uint64_t index; /* of the checkpoint that it was decided with; 0: none */
+    unsigned vgroup;
+    uint64_t index_from;        /* of the oldest part */
+    uint64_t index_until;       /* of the newest */
+    struct merge_table *tables; /* that the parts have rows of; those that are gone are not here */
+    size_t table_count;
+};
+
+/* The parts of one VGroup, newest first; borrowed. */
+struct part_list {
+    struct part **items;
+    size_t count;
+};
+
+/* Parts that no node in reach has whole, as the log says. */
+struct lost_parts {
+    struct hash128 hashes[TSDB_DAMAGE_MAX];
+    size_t count;
+};
+
+/* What the decision is made of: the state after 'index'. */
+struct merge_state {
+    uint64_t index;
+    const struct part_list *parts; /* VGROUP_COUNT */
+    const struct catalog *catalog;
+    const struct settings *settings;
+    const struct tombstones *tombstones;
+    const struct lost_parts *lost; /* can't be merged */
+    bool spared; /* nor can parts that are damaged here: only where no other node is */
+};
+
+/* What is most worth merging, if anything; the caller's. */
+struct compaction_task compaction_task_choose(const struct merge_state *s);
+void compaction_task_deinit(struct compaction_task *t);
+struct compaction_task compaction_task_copy(const struct compaction_task *t);
+/* Whether the tables are still what they were. */
+bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now);
+/* Whether the part is one of those to be merged. */
+bool compaction_task_has(const struct compaction_task *t, const struct part_info *p);
+
+bool lost_parts_have(const struct lost_parts *l, const struct part *p);
+
+void compaction_task_encode(const struct compaction_task *t, struct buf *out);
+/* Sets in->bad if it is malformed. */
+void compaction_task_decode(struct cursor *in, struct compaction_task *out);
+
+/* Whether a part still has rows that the delete hides. */
+bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h);
+
+#endif

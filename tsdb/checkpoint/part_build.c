@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/checkpoint/part_build.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/store/part_writer.h"
+#include "tsdb/store/row_merge.h"
+
+/* One series that may have rows to write. */
+struct item {
+    const struct series *series;
+    const struct table *table;          /* its version at the index of the content */
+    const struct memory_series *memory; /* NULL: they come from parts */
+};
+
+struct part_build {
+    struct io *io;
+    char dir[IO_PATH_MAX];
+    struct part_content content;
+    struct part_info info;
+    struct part_writer *writer;
+    bool unreadable;
+    struct item *items; /* by rising id */
+    size_t count;
+    size_t capacity;
+    struct part **beneath; /* borrowed; those that may have rows of the times in memory */
+    size_t beneath_count;
+    size_t at;  /* the item that is written */
+    bool begun; /* its rows are being merged */
+    /* Kept while series of one table follow each other. */
+    const struct table *table;
+    uint32_t *places;
+    struct row_merge *merge;
+    struct rows rows;
+    struct rows rest;
+};
+
+/* --- whose rows --- */
+
+static int compare_items(const void *a, const void *b)
+{
+    const struct item *x = a;
+    const struct item *y = b;
+    return x->series->id < y->series->id ? -1 : x->series->id > y->series->id;
+}
+
+static void add_item(struct part_build *x, const struct series *series, const struct table *table,
+                     const struct memory_series *memory)
+{
+    x->items = mem_grow(x->items, &x->capacity, x->count + 1, sizeof *x->items);
+    x->items[x->count++] = (struct item){series, table, memory};
+}
+
+/* Rows of tables that are gone are left behind. */
+static void list_memory(struct part_build *x)
+{
+    for (struct memory_series *s = memtable_first(x->content.memory); s != NULL; s = s->next) {
+        const struct table *t = catalog_version(x->content.catalog, s->table);
+        if (t != NULL) {
+            add_item(x, s->series, t, s);
+        }
+    }
+}
+
+/* Any series of the VGroup may have rows in its parts. */
+static void list_all(struct part_build *x)
+{
+    const struct catalog *catalog = x->content.catalog;
+    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
+        const struct table *t = catalog_table(catalog, i);
+        size_t count = series_set_count(t->series);
+        for (size_t j = 0; j < count; j++) {
+            const struct series *s = series_set_at(t->series, j);
+            if (s->vgroup == x->info.vgroup && s->index_created <= x->content.index) {
+                add_item(x, s, t, NULL);
+            }
+        }
+    }
+}
+
+static struct series_span times_of(const struct part_build *x, const struct item *item)
+{
+    struct series_span span = {0};
+    series_span_add_memory(&span, item->memory, x->content.index);
+    return span;
+}
+
+/* Whether the part has rows of some table in the times that are given for it. */
+static bool has_times(const struct part *p, const struct extents *times)
+{
+    for (size_t i = 0; i < times->count; i++) {
+        const struct extent *t = &times->items[i];
+        const struct extent *x = extents_find(part_extents(p), t->table_id);
+        if (x != NULL && x->time_last >= t->time_first && x->time_first <= t->time_last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* New rows are nearly always later than all older ones: no part is looked at then, however many
+ * series and parts there are. Where new rows just take the place of older ones none is ever. */
+static void choose_beneath(struct part_build *x)
+{
+    const struct part_content *c = &x->content;
+    struct extents times = {0}; /* of new rows, by table */
+    for (size_t i = 0; i < x->count; i++) {
+        const struct item *item = &x->items[i];
+        if (item->memory->rule == DEDUP_OVERRIDE) {
+            continue;
+        }
+        struct series_span span = times_of(x, item);
+        if (span.row_count > 0) {
+            extents_add(&times, &(struct extent){.table_id = item->table->id,
+                                                 .time_first = span.first,
+                                                 .time_last = span.last,
+                                                 .row_count = span.row_count});
+        }
+    }
+    x->beneath = mem_array(c->part_count + 1, sizeof(struct part *));
+    for (size_t i = 0; i < c->part_count; i++) {
+        if (has_times(c->parts[i], &times) && !(c->spared && part_is_damaged(c->parts[i]))) {
+            x->beneath[x->beneath_count++] = c->parts[i];
+        }
+    }
+    extents_deinit(&times);
+}
+
+/* --- their rows --- */
+
+static void leave_table(struct part_build *x)
+{
+    row_merge_close(x->merge);
+    rows_deinit(&x->rows);
+    rows_deinit(&x->rest);
+    mem_free(x->places);
+    x->merge = NULL;
+    x->places = NULL;
+    x->table = NULL;
+}
+
+static void enter_table(struct part_build *x, const struct table *t)
+{
+    if (x->table == t) {
+        return;
+    }
+    leave_table(x);
+    x->table = t;
+    size_t count = t->column_count - 1;
+    x->places = mem_array(count + 1, sizeof *x->places);
+    for (size_t i = 0; i < count; i++) {
+        x->places[i] = (uint32_t)i + 1;
+    }
+    struct row_range all = {t, x->places, count, INT64_MIN, INT64_MAX};
+    x->merge = row_merge_new(&all);
+    rows_init(&x->rows, t, x->places, count);
+    rows_init(&x->rest, t, x->places, count);
+}
+
+/* Writes what is gathered, as far as it makes whole blocks: the place of a cut
+ * depends on the rows alone, never on the batches in which they came. */
+static enum err_code write_blocks(struct part_build *x, uint64_t series_id, bool done,
+                                  struct err *e)
+{
+    size_t max = rows_batch_max(x->table->column_count);
+    size_t from = 0;
+    while (from < x->rows.count) {
+        size_t to = rows_fit(&x->rows, from, ROWS_HEAP_SIZE);
+        to = to - from < max ? to : from + max;
+        bool alone =
+            rows_string_size(&x->rows, from) > ROWS_HEAP_SIZE; /* no other fits beside it */
+        if (to == x->rows.count && to - from < max && !alone && !done) {
+            break; /* more rows may join this block */
+        }
+        enum err_code code = part_writer_add(x->writer, series_id, &x->rows, from, to, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        from = to;
+    }
+    rows_clear(&x->rest);
+    rows_append(&x->rest, &x->rows, from, x->rows.count);
+    struct rows swap = x->rows;
+    x->rows = x->rest;
+    x->rest = swap;
+    return ERR_OK;
+}
+
+static void begin_series(struct part_build *x, const struct item *item)
+{
+    const struct part_content *c = &x->content;
+    enter_table(x, item->table);
+    row_merge_begin(x->merge);
+    row_merge_hide(x->merge, c->tombstones, item->series->id);
+    if (item->memory != NULL) {
+        struct series_span span = times_of(x, item);
+        row_merge_set_times(x->merge, span.first, span.last); /* few parts have some of these */
+        row_merge_add_memory(x->merge, item->memory, c->index);
+        size_t count = item->memory->rule == DEDUP_OVERRIDE ? 0 : x->beneath_count;
+        for (size_t i = 0; i < count; i++) {
+            row_merge_add_beneath(x->merge, x->beneath[i], item->series->id);
+        }
+    } else {
+        for (size_t i = 0; i < c->part_count; i++) {
+            row_merge_add_part(x->merge, c->parts[i], item->series->id);
+        }
+    }
+    rows_clear(&x->rows);
+    x->begun = true;
+}
+
+/* Whether the table still has all columns of the block, with the same types: else coding
+ * its rows anew would make another block of them. */
+static bool has_columns_of(const struct table *t, const struct block_header *h,
+                           const struct block_column *columns)
+{
+    size_t at = 1;
+    for (size_t i = 1; i < h->column_count; i++) { /* both by rising id; first the timestamp */
+        while (at < t->column_count && t->columns[at].id < columns[i].id) {
+            at++;
+        }
+        if (at == t->column_count || t->columns[at].id != columns[i].id ||
+            t->columns[at].type != columns[i].type) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A full block whose rows all stay as they are is taken over as it is: the same bytes as if
+ * it were coded anew, for a fraction of the time. */
+static enum err_code copy_block(struct part_build *x, bool *copied, struct err *e)
+{
+    *copied = false;
+    struct part_source *s = x->rows.count > 0 ? NULL : row_merge_whole_block(x->merge);
+    if (s == NULL || part_source_peek(s)->row_count != rows_batch_max(x->table->column_count)) {
+        return ERR_OK;
+    }
+    struct block_header h;
+    struct block_column *columns = NULL;
+    struct bytes block;
+    enum err_code code = part_source_block(s, &h, &columns, &block, e);
+    x->unreadable = code == ERR_CORRUPT || code == ERR_IO;
+    if (code == ERR_OK && has_columns_of(x->table, &h, columns)) {
+        code = part_writer_add_block(x->writer, x->table->id, &h, block, e);
+        part_source_skip(s);
+        *copied = true;
+    }
+    mem_free(columns);
+    return code;
+}
+
+/* The next batch of rows of the series that is written. */
+static enum err_code write_batch(struct part_build *x, struct err *e)
+{
+    const struct item *item = &x->items[x->at];
+    if (!x->begun) {
+        begin_series(x, item);
+    }
+    bool copied = false;
+    enum err_code copy = copy_block(x, &copied, e);
+    if (copy != ERR_OK || copied) {
+        return copy;
+    }
+    bool done = false;
+    enum err_code code =
+        row_merge_next(x->merge, &x->rows, rows_batch_max(x->table->column_count), &done, e);
+    x->unreadable = code == ERR_CORRUPT || code == ERR_IO;
+    if (code == ERR_OK) {
+        code = write_blocks(x, item->series->id, done, e);
+    }
+    if (code == ERR_OK && done) {
+        x->begun = false;
+        x->at++;
+    }
+    return code;
+}
+
+/* --- life --- */
+
+enum err_code part_build_open(struct io *io, const char *dir, const struct part_info *info,
+                              const struct part_content *content, struct part_build **out,
+                              struct err *e)
+{
+    *out = NULL;
+    struct part_build *x = mem_zalloc(sizeof *x);
+    x->io = io;
+    x->info = *info;
+    x->content = *content;
+    CHECK(strlen(dir) < sizeof x->dir);
+    memcpy(x->dir, dir, strlen(dir) + 1);
+    enum err_code code = part_writer_open(io, dir, info, &x->writer, e);
+    if (code != ERR_OK) {
+        part_build_close(x);
+        return code;
+    }
+    if (content->memory != NULL) {
+        list_memory(x);
+        choose_beneath(x);
+    } else {
+        list_all(x);
+    }
+    if (x->count > 0) {
+        qsort(x->items, x->count, sizeof *x->items, compare_items);
+    }
+    *out = x;
+    return ERR_OK;
+}
+
+enum err_code part_build_step(struct part_build *b, uint64_t *budget, bool *whole, struct err *e)
+{
+    uint64_t begin = part_writer_size(b->writer);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && b->at < b->count && part_writer_size(b->writer) - begin < *budget) {
+        code = write_batch(b, e);
+    }
+    uint64_t wrote = part_writer_size(b->writer) - begin;
+    *budget -= wrote < *budget ? wrote : *budget;
+    *whole = code == ERR_OK && b->at == b->count;
+    return code == ERR_OK ? part_writer_sync(b->writer, e) : code;
+}
+
+bool part_build_unreadable(const struct part_build *b)
+{
+    return b->unreadable;
+}
+
+size_t part_build_beneath(const struct part_build *b)
+{
+    return b->beneath_count;
+}
+
+uint64_t part_build_rows(const struct part_build *b)
+{
+    return part_writer_rows(b->writer);
+}
+
+enum err_code part_build_finish(struct part_build *b, struct part **out, struct err *e)
+{
+    CHECK(b->at == b->count);
+    *out = NULL;
+    struct part_info info;
+    enum err_code code = part_writer_finish(b->writer, &info, e);
+    if (code == ERR_OK && info.row_count > 0) {
+        code = part_open(b->io, b->dir, &info, out, e);
+    }
+    if (code == ERR_OK && *out != NULL) {
+        struct extents extents = part_writer_take_extents(b->writer);
+        part_set_extents(*out, &extents);
+    }
+    return code;
+}
+
+void part_build_close(struct part_build *b)
+{
+    if (b == NULL) {
+        return;
+    }
+    part_writer_close(b->writer);
+    leave_table(b);
+    mem_free(b->beneath);
+    mem_free(b->items);
+    mem_free(b);
+}

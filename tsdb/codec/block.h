@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Some rows of one series, at most LIMIT_BLOCK_ROWS_MAX, as bytes.
+ *
+ *   block:    head | data ...
+ *   head:     size u32 | head size u32 | crc32c u32 | version u8 | zero u8 | columns u16
+ *             | rows u32 | series id u64 | first time i64 | last time i64 | entry ...
+ *   entry:    column id varint | type u8 | encoding u8 | nulls varint | data size varint
+ *             | data crc32c u32 | statistics, but of the timestamp (block_statistics.h)
+ *   data:     null bits (a bit a row, 1 = null; only where there are nulls) | encoded values
+ *
+ * The head's crc covers all of it that follows; each column's data has its own,
+ * so that who needs the statistics or a few columns reads and checks no more. The first
+ * entry is the timestamp (id 0), the others follow by rising id; a column without a value
+ * in the block has no entry. Times rise. Versions 1 and 2 (other encodings, one checksum
+ * over all) are not read: nothing was released with them. */
+#ifndef TIDEMARK_TSDB_CODEC_BLOCK_H
+#define TIDEMARK_TSDB_CODEC_BLOCK_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "tsdb/codec/block_statistics.h"
+#include "tsdb/codec/rows.h"
+
+enum {
+    BLOCK_VERSION = 3,
+    BLOCK_HEADER_SIZE = 44 /* the head without entries */
+};
+
+struct block_header {
+    uint32_t size;
+    uint32_t head_size;
+    uint64_t series_id;
+    uint32_t row_count;
+    uint16_t column_count;
+    int64_t time_first;
+    int64_t time_last;
+};
+
+struct block_column {
+    uint32_t id;
+    enum value_type type;
+    uint8_t encoding;
+    uint32_t value_count;
+    uint32_t crc;       /* of the two that follow */
+    struct bytes nulls; /* empty: none is null */
+    struct bytes data;
+    struct block_statistics statistics; /* of the timestamp: without a sum */
+};
+
+/* Appends rows [from, to) of 'rows', which hold all columns of their table. */
+void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
+                  struct buf *out);
+
+/* A block whose bytes come as they are needed. */
+struct block_input {
+    struct bytes block; /* what load() did not provide may hold anything */
+    /* Provides bytes [from, to); each call may repeat what is there. NULL: all are. */
+    enum err_code (*load)(void *context, size_t from, size_t to, struct err *e);
+    void *context;
+};
+
+/* Reads and checks the head. *columns is the caller's, to be given to mem_free();
+ * their data are views of the block, neither loaded nor checked. ERR_CORRUPT;
+ * ERR_UNSUPPORTED: another version; or what load() gives. */
+MUST_CHECK enum err_code block_open(const struct block_input *in, struct block_header *h,
+                                    struct block_column **columns, struct err *e);
+/* Loads all columns of an open block and compares their checksums. */
+MUST_CHECK enum err_code block_verify(const struct block_input *in, const struct block_header *h,
+                                      const struct block_column *columns, struct err *e);
+/* The column of that id among them; NULL: the block has no value of it. */
+const struct block_column *block_find_column(const struct block_header *h,
+                                             const struct block_column *columns, uint32_t id);
+/* All rows of a block, the columns that 'rows' wants, in place of what it holds.
+ * ERR_CORRUPT: also when the checksums hold but the content is no block. */
+MUST_CHECK enum err_code block_decode(const struct block_input *in, struct block_header *h,
+                                      struct rows *rows, struct err *e);
+
+/* The last row alone, in place of what 'rows' holds: from the statistics, unless a string
+ * is wanted. ERR_CORRUPT as above. */
+MUST_CHECK enum err_code block_decode_last(const struct block_input *in, struct block_header *h,
+                                           struct rows *rows, struct err *e);
+
+#endif

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_limits.h"
+
+#include "base/check.h"
+#include "tsdb/catalog/series.h"
+
+enum {
+    LINE_SIZE_MIN = 8, /* of one that names a series of its own: "m,t=a v=1" */
+    STORED_MAX = 8,    /* bytes that a byte of a tag's text takes in a series, at most */
+};
+
+static size_t rest(size_t limit, size_t used)
+{
+    return used < limit ? limit - used : 0;
+}
+
+void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size)
+{
+    size_t columns = 0;
+    size_t series = 0;
+    size_t size = 0;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        columns += t->column_count + t->tag_count;
+        series += series_set_count(t->series);
+        size += series_set_size(t->series);
+    }
+    r->left = (struct line_limits_share){
+        .tables = rest(LIMIT_TABLES_MAX, catalog_table_count(c)),
+        .columns = rest(LIMIT_CATALOG_COLUMNS_MAX, columns),
+        .series = rest(LIMIT_SERIES_MAX, series),
+        .series_size = rest(LIMIT_SERIES_SIZE_MAX, size),
+    };
+    r->taken = (struct line_limits_share){0};
+    r->series_counted =
+        r->left.series < text_size / LINE_SIZE_MIN || r->left.series_size / STORED_MAX < text_size;
+}
+
+void line_limits_deinit(struct line_limits *r)
+{
+    buf_deinit(&r->key);
+}
+
+void line_limits_begin(struct line_limits *r)
+{
+    r->taken = (struct line_limits_share){0};
+}
+
+void line_limits_keep(struct line_limits *r)
+{
+    CHECK(r->taken.tables <= r->left.tables);
+    CHECK(r->taken.columns <= r->left.columns);
+    CHECK(r->taken.series <= r->left.series);
+    CHECK(r->taken.series_size <= r->left.series_size);
+    r->left.tables -= r->taken.tables;
+    r->left.columns -= r->taken.columns;
+    r->left.series -= r->taken.series;
+    r->left.series_size -= r->taken.series_size;
+    r->taken = (struct line_limits_share){0};
+}
+
+enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
+{
+    if (r->taken.tables == r->left.tables) {
+        return err_set(e, ERR_FULL, "there are as many tables as there may be (%d)",
+                       LIMIT_TABLES_MAX);
+    }
+    r->taken.tables++;
+    return line_limits_take_column(r, e);
+}
+
+enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
+{
+    if (r->taken.columns == r->left.columns) {
+        return err_set(e, ERR_FULL,
+                       "all tables together have as many columns and tags as they may have (%d)",
+                       LIMIT_CATALOG_COLUMNS_MAX);
+    }
+    r->taken.columns++;
+    return ERR_OK;
+}
+
+/* Puts the series' key together as a write request does. False: it has a tag that the
+ * table lacks. The draft has the table's primary tags first, in the table's order. */
+static bool make_key(struct line_limits *r, const struct row_draft *d, const struct bytes *tags)
+{
+    size_t place = 0;
+    buf_reset(&r->key);
+    for (size_t i = 0; i < d->table->tag_count; i++) {
+        const struct tag *tag = &d->table->tags[i];
+        if (tag->primary && tags[place].data != NULL) {
+            tags_put(&r->key, tag->id, tags[place]);
+        }
+        place += tag->primary || tag->not_null ? 1 : 0;
+    }
+    for (; place < d->tag_count; place++) {
+        if (d->tags[place].primary && tags[place].data != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_known(struct line_limits *r, const struct row_draft *d, const struct bytes *tags)
+{
+    if (d->table == NULL || !make_key(r, d, tags)) {
+        return false;
+    }
+    struct bytes key = buf_bytes(&r->key);
+    return series_set_find(d->table->series, series_key_hash(key), key) != NULL;
+}
+
+enum err_code line_limits_take_series(struct line_limits *r, const struct row_draft *d,
+                                      const struct bytes *tags, struct err *e)
+{
+    enum { TAG_SIZE = 8 }; /* id and size of a value, about */
+    if (!r->series_counted || is_known(r, d, tags)) {
+        return ERR_OK;
+    }
+    size_t size = 0; /* of the key, and of all tags */
+    for (size_t i = 0; i < d->tag_count; i++) {
+        size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
+    }
+    if (r->taken.series == r->left.series || size > r->left.series_size) {
+        return err_set(e, ERR_FULL, "a new series: there are as many as there may be");
+    }
+    r->taken.series++;
+    r->taken.series_size += size;
+    return ERR_OK;
+}

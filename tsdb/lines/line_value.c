@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_value.h"
+
+#include <math.h>
+
+#include "base/check.h"
+#include "base/utf8.h"
+
+enum value_type line_value_type(enum line_type type)
+{
+    switch (type) {
+    case LINE_FLOAT:
+        return VALUE_DOUBLE;
+    case LINE_INTEGER:
+    case LINE_UNSIGNED:
+        return VALUE_INT64;
+    case LINE_BOOL:
+        return VALUE_BOOL;
+    case LINE_STRING:
+        return VALUE_STRING;
+    }
+    PANIC("line type %d", (int)type);
+}
+
+static bool is_whole(const struct line_field *f)
+{
+    return f->type == LINE_INTEGER || f->type == LINE_UNSIGNED;
+}
+
+static enum err_code out_of_range(enum value_type type, struct err *e)
+{
+    return err_set(e, ERR_RANGE, "it is outside the range of the column's type, %s",
+                   value_type_name(type));
+}
+
+static enum err_code convert_float(struct line_field *f, struct err *e)
+{
+    double wide = 0;
+    memcpy(&wide, &f->word, sizeof wide);
+    float narrow = (float)wide;
+    if (isinf(narrow)) {
+        return out_of_range(VALUE_FLOAT, e);
+    }
+    uint32_t bits = 0;
+    memcpy(&bits, &narrow, sizeof bits);
+    f->word = bits;
+    return ERR_OK;
+}
+
+static enum err_code check_text(enum value_type type, uint32_t size_max, struct bytes text,
+                                struct err *e)
+{
+    if (text.size > size_max) {
+        return err_set(e, ERR_RANGE, "it has %zu bytes, at most %u are allowed", text.size,
+                       size_max);
+    }
+    return type == VALUE_BYTES || utf8_is_valid(text) ? ERR_OK
+                                                      : err_set(e, ERR_INVALID, "it is not UTF-8");
+}
+
+/* Whether a column of that type takes values of that kind. */
+static bool matches(enum value_type type, const struct line_field *f)
+{
+    switch (type) {
+    case VALUE_DOUBLE:
+    case VALUE_FLOAT:
+        return f->type == LINE_FLOAT;
+    case VALUE_TIMESTAMP:
+    case VALUE_INT64:
+    case VALUE_INT32:
+    case VALUE_INT16:
+        return is_whole(f);
+    case VALUE_BOOL:
+        return f->type == LINE_BOOL;
+    case VALUE_STRING:
+    case VALUE_BYTES:
+        return f->type == LINE_STRING;
+    case VALUE_TYPE_END:
+        break;
+    }
+    PANIC("value type %d", (int)type);
+}
+
+enum err_code line_value_convert(enum value_type type, uint32_t size_max, struct line_field *f,
+                                 struct err *e)
+{
+    if (!matches(type, f)) {
+        return err_set(e, ERR_INVALID, "it is %s %s, but the column's type is %s",
+                       is_whole(f) ? "an" : "a", line_type_name(f->type), value_type_name(type));
+    }
+    if (f->type == LINE_STRING) {
+        return check_text(type, size_max, f->text, e);
+    }
+    if (type == VALUE_FLOAT) {
+        return convert_float(f, e);
+    }
+    bool too_large = f->type == LINE_UNSIGNED && f->word > INT64_MAX;
+    return too_large || !value_word_is_valid(type, f->word) ? out_of_range(type, e) : ERR_OK;
+}
+
+int64_t line_value_unit(uint32_t precision)
+{
+    return precision == 9 ? 1 : precision == 6 ? 1000 : 1000000;
+}
+
+enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns, int64_t *out,
+                              struct err *e)
+{
+    if (unit_ns >= table_unit_ns) {
+        return __builtin_mul_overflow(time, unit_ns / table_unit_ns, out)
+                   ? err_set(e, ERR_RANGE, "the time is out of range")
+                   : ERR_OK;
+    }
+    int64_t count = table_unit_ns / unit_ns;
+    *out = time / count;
+    return time % count == 0
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "the time is more exact than the table's precision");
+}

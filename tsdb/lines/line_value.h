@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values of lines (proto/line_protocol.h) as values of columns.
+ *
+ *   float              DOUBLE, or the nearest FLOAT
+ *   integer, unsigned  INT64, INT32, INT16, TIMESTAMP, if it is in their range
+ *   boolean            BOOL
+ *   text               STRING if it is UTF-8, BYTES
+ *
+ * Everything else is a conflict, also where a number would fit: a column whose values
+ * change their kind by chance is a mistake that somebody wants to see. */
+#ifndef TIDEMARK_TSDB_LINES_LINE_VALUE_H
+#define TIDEMARK_TSDB_LINES_LINE_VALUE_H
+
+#include "base/err.h"
+#include "proto/line_protocol.h"
+#include "tsdb/core/value.h"
+
+/* Of a column that is made for such values. */
+enum value_type line_value_type(enum line_type type);
+
+/* Changes the field's word to one of the column's type; its text is unescaped already.
+ * ERR_INVALID, ERR_RANGE: the column does not hold it. */
+MUST_CHECK enum err_code line_value_convert(enum value_type type, uint32_t size_max,
+                                            struct line_field *field, struct err *e);
+
+/* Nanoseconds of one step of a table's times. */
+int64_t line_value_unit(uint32_t precision);
+/* A time in units of so many nanoseconds as one in others. ERR_RANGE; ERR_INVALID: not exactly. */
+MUST_CHECK enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns,
+                                         int64_t *out, struct err *e);
+
+#endif

@@ -1,0 +1,497 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/aggregate.h"
+
+#include <math.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "proto/wire.h"
+#include "tsdb/codec/decimal.h"
+
+/* Fields of tidemark.v1.Aggregate. */
+enum { FIELD_FUNCTION = 1, FIELD_COLUMN = 2 };
+
+enum { NAME_SIZE = LIMIT_NAME_SIZE_MAX + 16, PIECE = 1024 };
+
+static const char *const names[] = {
+    [AGGREGATE_COUNT] = "count", [AGGREGATE_SUM] = "sum",       [AGGREGATE_AVG] = "avg",
+    [AGGREGATE_MIN] = "min",     [AGGREGATE_MAX] = "max",       [AGGREGATE_FIRST] = "first",
+    [AGGREGATE_LAST] = "last",   [AGGREGATE_STDDEV] = "stddev",
+};
+
+static bool is_real(enum value_type type)
+{
+    return type == VALUE_DOUBLE || type == VALUE_FLOAT;
+}
+
+static enum decimal_kind kind_of(enum value_type type)
+{
+    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+}
+
+static uint64_t word_of(double v)
+{
+    uint64_t word = UINT64_C(0x7ff8000000000000); /* one NaN, so that all machines agree */
+    if (v == v) {
+        memcpy(&word, &v, sizeof word);
+    }
+    return word;
+}
+
+/* The same, of a column's type. */
+static uint64_t word_of_real(enum value_type type, double v)
+{
+    if (type == VALUE_DOUBLE) {
+        return word_of(v);
+    }
+    float narrow = (float)v;
+    uint32_t low = UINT32_C(0x7fc00000);
+    if (v == v) {
+        memcpy(&low, &narrow, sizeof low);
+    }
+    return low;
+}
+
+/* --- reading --- */
+
+/* The type of the answer; VALUE_TYPE_END: there is none. */
+static enum value_type result_of(enum aggregate_function function, enum value_type type)
+{
+    bool number =
+        is_real(type) || type == VALUE_INT64 || type == VALUE_INT32 || type == VALUE_INT16;
+    switch (function) {
+    case AGGREGATE_COUNT:
+        return VALUE_INT64;
+    case AGGREGATE_SUM:
+        return !number ? VALUE_TYPE_END : is_real(type) ? VALUE_DOUBLE : VALUE_INT64;
+    case AGGREGATE_AVG:
+    case AGGREGATE_STDDEV:
+        return number ? VALUE_DOUBLE : VALUE_TYPE_END;
+    case AGGREGATE_MIN:
+    case AGGREGATE_MAX:
+    case AGGREGATE_FIRST:
+    case AGGREGATE_LAST:
+        break;
+    }
+    return value_is_long(type) ? VALUE_TYPE_END : type;
+}
+
+enum err_code aggregate_read(struct aggregate *a, const struct table *table, struct bytes message,
+                             struct arena *arena, struct err *e)
+{
+    struct bytes column = {0};
+    uint64_t function = 0;
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == FIELD_FUNCTION) {
+            function = wire_uint(&c, &f);
+        } else if (f.number == FIELD_COLUMN) {
+            column = wire_bytes(&c, &f);
+        }
+    }
+    if (c.bad || function < AGGREGATE_COUNT || function > AGGREGATE_STDDEV) {
+        return err_set(e, ERR_INVALID, "an aggregate of the scan request is malformed");
+    }
+    *a = (struct aggregate){.function = (enum aggregate_function)function};
+    bool rows = column.size == 0 && a->function == AGGREGATE_COUNT;
+    enum err_code code = rows ? ERR_OK : table_need_column(table, column, &a->place, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct column *of = &table->columns[a->place];
+    a->column_id = of->id;
+    a->type = of->type;
+    a->type_result = result_of(a->function, a->type);
+    if (a->type_result == VALUE_TYPE_END) {
+        return err_set(e, ERR_INVALID, "no %s of column \"%s\", which is %s", names[function],
+                       of->name, value_type_name(a->type));
+    }
+    char *name = arena_take(arena, NAME_SIZE);
+    (void)snprintf(name, NAME_SIZE, "%s(%s)", names[function], rows ? "*" : of->name);
+    a->name = name;
+    return ERR_OK;
+}
+
+/* --- taking in --- */
+
+static void add_wide(struct aggregate_state *s, uint64_t low, uint64_t high)
+{
+    s->word += low;
+    s->high += high + (s->word < low ? 1 : 0);
+}
+
+/* In halves, so that several are added at once and none is lost. */
+static void sum_whole(struct aggregate_state *s, const uint64_t *words, size_t n)
+{
+    uint64_t lower = 0;
+    int64_t upper = 0;
+    for (size_t i = 0; i < n; i++) {
+        lower += words[i] & UINT32_MAX;
+        upper += (int64_t)words[i] >> 32;
+    }
+    add_wide(s, lower, 0);
+    add_wide(s, (uint64_t)upper << 32, (uint64_t)(upper >> 32));
+}
+
+static void sum_reals(enum decimal_kind kind, struct aggregate_state *s, const uint64_t *words,
+                      size_t n)
+{
+    double sum = s->sum;
+    for (size_t i = 0; i < n; i++) {
+        sum += decimal_value(kind, words[i]);
+    }
+    s->sum = sum;
+}
+
+/* How far a value is above another, which is exact where both are large and close. */
+static double above(enum value_type type, uint64_t base, uint64_t word)
+{
+    if (is_real(type)) {
+        return decimal_value(kind_of(type), word) - decimal_value(kind_of(type), base);
+    }
+    return (int64_t)word >= (int64_t)base ? (double)(word - base) : -(double)(base - word);
+}
+
+/* Welford, of the distances from the first value: a sum of squares would lose the digits that a
+ * large mean takes, and so would the mean itself. */
+static void add_deviations(enum value_type type, struct aggregate_state *s, const uint64_t *words,
+                           size_t n)
+{
+    s->word = s->count == 0 ? words[0] : s->word;
+    for (size_t i = 0; i < n; i++) {
+        double v = above(type, s->word, words[i]);
+        double distance = v - s->sum;
+        s->sum += distance / (double)(s->count + i + 1);
+        s->squares += distance * (v - s->sum);
+    }
+}
+
+/* Of equal ones the first stays. */
+static void find_whole(struct aggregate_state *s, const uint64_t *words, size_t n, bool least)
+{
+    int64_t best = (int64_t)(s->count == 0 ? words[0] : s->word);
+    for (size_t i = 0; i < n; i++) {
+        int64_t v = (int64_t)words[i];
+        best = (least ? v < best : v > best) ? v : best;
+    }
+    s->word = (uint64_t)best;
+}
+
+/* A NaN stays only where there is nothing else; comparisons with it are false. */
+static void find_real(enum value_type type, struct aggregate_state *s, const uint64_t *words,
+                      size_t n, bool least)
+{
+    enum decimal_kind kind = kind_of(type);
+    double best = decimal_value(kind, s->count == 0 ? words[0] : s->word);
+    size_t i = 0;
+    for (; i < n && best != best; i++) {
+        best = decimal_value(kind, words[i]);
+    }
+    for (; i < n && least; i++) {
+        double v = decimal_value(kind, words[i]);
+        best = v < best ? v : best;
+    }
+    for (; i < n; i++) {
+        double v = decimal_value(kind, words[i]);
+        best = v > best ? v : best;
+    }
+    s->word = word_of_real(type, best);
+}
+
+/* n > 0 values without nulls. */
+static void add_values(const struct aggregate *a, struct aggregate_state *s, const uint64_t *words,
+                       size_t n)
+{
+    bool least = a->function == AGGREGATE_MIN;
+    switch (a->function) {
+    case AGGREGATE_SUM:
+    case AGGREGATE_AVG:
+        if (is_real(a->type)) {
+            sum_reals(kind_of(a->type), s, words, n);
+        } else {
+            sum_whole(s, words, n);
+        }
+        break;
+    case AGGREGATE_MIN:
+    case AGGREGATE_MAX:
+        if (is_real(a->type)) {
+            find_real(a->type, s, words, n, least);
+        } else {
+            find_whole(s, words, n, least);
+        }
+        break;
+    case AGGREGATE_STDDEV:
+        add_deviations(a->type, s, words, n);
+        break;
+    case AGGREGATE_COUNT:
+    case AGGREGATE_FIRST:
+    case AGGREGATE_LAST:
+        break;
+    }
+    s->count += n;
+}
+
+/* The first or last value of a series, if it is before or after the one that is there. Of two
+ * of one time that of the older series stays. */
+static void take_end(const struct aggregate *a, struct aggregate_state *s, int64_t time,
+                     uint64_t word, uint64_t series_id)
+{
+    bool nearer = a->function == AGGREGATE_FIRST ? time < s->time : time > s->time;
+    if (s->count == 0 || nearer || (time == s->time && series_id < s->high)) {
+        s->time = time;
+        s->word = word;
+        s->high = series_id;
+    }
+}
+
+/* The place of the first or last value among rows [from, to), or 'to'. */
+static size_t find_end(const uint8_t *nulls, size_t from, size_t to, bool first)
+{
+    for (size_t i = 0; i < to - from; i++) {
+        size_t at = first ? from + i : to - 1 - i;
+        if (nulls == NULL || nulls[at] == 0) {
+            return at;
+        }
+    }
+    return to;
+}
+
+static void add_end(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
+                    const uint64_t *words, const uint8_t *nulls, const size_t range[2])
+{
+    size_t at = find_end(nulls, range[0], range[1], a->function == AGGREGATE_FIRST);
+    if (at < range[1]) {
+        take_end(a, s, rows->times[at], words[at], rows->series_id);
+        s->count++;
+    }
+}
+
+static void add_without_nulls(const struct aggregate *a, struct aggregate_state *s,
+                              const struct rows_column *c, size_t from, size_t to)
+{
+    uint64_t values[PIECE];
+    size_t n = 0;
+    for (size_t row = from; row < to; row++) {
+        values[n] = c->words[row];
+        n += c->nulls[row] == 0 ? 1 : 0;
+        if (n == PIECE || (row + 1 == to && n > 0)) {
+            add_values(a, s, values, n);
+            n = 0;
+        }
+    }
+}
+
+void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
+                   size_t from, size_t to)
+{
+    CHECK(from < to);
+    CHECK(to <= rows->count);
+    const struct rows_column *c = a->place == 0 ? NULL : &rows->columns[a->column];
+    CHECK(c == NULL || c->place == a->place);
+    const void *times = rows->times;
+    const uint64_t *words = c == NULL ? times : c->words;
+    bool any_null = c != NULL && c->any_null;
+    if (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) {
+        size_t range[2] = {from, to};
+        add_end(a, s, rows, words, any_null ? c->nulls : NULL, range);
+    } else if (any_null) {
+        add_without_nulls(a, s, c, from, to);
+    } else {
+        add_values(a, s, words + from, to - from);
+    }
+}
+
+/* --- whole blocks --- */
+
+/* What the function needs of the statistics. */
+static uint64_t word_for(const struct aggregate *a, const struct block_column *c)
+{
+    const struct block_statistics *s = &c->statistics;
+    return a->function == AGGREGATE_MIN     ? s->least
+           : a->function == AGGREGATE_MAX   ? s->greatest
+           : a->function == AGGREGATE_FIRST ? s->first
+                                            : s->last;
+}
+
+bool aggregate_may_know_blocks(const struct aggregate *a)
+{
+    bool sum = a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG;
+    return a->function != AGGREGATE_STDDEV && !(sum && is_real(a->type));
+}
+
+bool aggregate_knows_block(const struct aggregate *a, const struct block_column *c)
+{
+    CHECK(aggregate_may_know_blocks(a));
+    if (c == NULL || a->function == AGGREGATE_COUNT) {
+        return true;
+    }
+    if (!value_can_widen(c->type, a->type)) {
+        return false;
+    }
+    bool end = a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST;
+    if (end && c->nulls.size > 0) { /* the time of the value is not known */
+        return false;
+    }
+    return a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG ||
+           value_word_is_valid(c->type, word_for(a, c));
+}
+
+void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
+                         const struct block_header *h, const struct block_column *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    uint64_t count = s->count + c->value_count;
+    if (a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG) {
+        add_wide(s, c->statistics.sum_low, c->statistics.sum_high);
+    } else if (a->function != AGGREGATE_COUNT) {
+        uint64_t word = value_widen(c->type, a->type, word_for(a, c));
+        if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
+            add_values(a, s, &word, 1);
+        } else {
+            int64_t time = a->function == AGGREGATE_FIRST ? h->time_first : h->time_last;
+            take_end(a, s, time, word, h->series_id);
+        }
+    }
+    s->count = count;
+}
+
+/* --- what others took in --- */
+
+/* Chan, Golub and LeVeque, "Updating Formulae and a Pairwise Algorithm for Computing Sample
+ * Variances", 1979. */
+static void merge_deviations(enum value_type type, struct aggregate_state *s,
+                             const struct aggregate_state *other)
+{
+    double own = (double)s->count;
+    double more = (double)other->count;
+    double distance = above(type, s->word, other->word) + other->sum - s->sum;
+    s->sum += distance * more / (own + more);
+    s->squares += other->squares + distance * distance * own * more / (own + more);
+}
+
+void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
+                     const struct aggregate_state *other)
+{
+    if (s->count == 0 || other->count == 0) {
+        *s = s->count == 0 ? *other : *s;
+        return;
+    }
+    uint64_t count = s->count + other->count;
+    switch (a->function) {
+    case AGGREGATE_SUM:
+    case AGGREGATE_AVG:
+        s->sum += other->sum;
+        add_wide(s, other->word, other->high);
+        break;
+    case AGGREGATE_MIN:
+    case AGGREGATE_MAX:
+        add_values(a, s, &other->word, 1);
+        break;
+    case AGGREGATE_STDDEV:
+        merge_deviations(a->type, s, other);
+        break;
+    case AGGREGATE_FIRST:
+    case AGGREGATE_LAST:
+        take_end(a, s, other->time, other->word, other->high);
+        break;
+    case AGGREGATE_COUNT:
+        break;
+    }
+    s->count = count;
+}
+
+/* --- the answer --- */
+
+/* The nearest double, or the one beside it. By its size without the sign: halves of
+ * different signs would cancel out. */
+static double wide_value(uint64_t low, uint64_t high)
+{
+    bool negative = (int64_t)high < 0;
+    if (negative) {
+        low = 0 - low;
+        high = ~high + (low == 0 ? 1 : 0);
+    }
+    double v = (double)high * 18446744073709551616.0 + (double)low;
+    return negative ? -v : v;
+}
+
+static enum err_code sum_result(const struct aggregate *a, const struct aggregate_state *s,
+                                uint64_t *word, struct err *e)
+{
+    if (is_real(a->type)) {
+        *word = word_of(s->sum);
+        return ERR_OK;
+    }
+    if (s->high != ((int64_t)s->word < 0 ? UINT64_MAX : 0)) {
+        return err_set(e, ERR_RANGE, "%s is %.17g, outside the range of int64", a->name,
+                       wide_value(s->word, s->high));
+    }
+    *word = s->word;
+    return ERR_OK;
+}
+
+enum err_code aggregate_result(const struct aggregate *a, const struct aggregate_state *s,
+                               uint64_t *word, bool *null, struct err *e)
+{
+    uint64_t needed = a->function == AGGREGATE_STDDEV ? 2 : a->function == AGGREGATE_COUNT ? 0 : 1;
+    *word = 0;
+    *null = s->count < needed;
+    if (*null) {
+        return ERR_OK;
+    }
+    switch (a->function) {
+    case AGGREGATE_COUNT:
+        *word = s->count;
+        break;
+    case AGGREGATE_SUM:
+        return sum_result(a, s, word, e);
+    case AGGREGATE_AVG:
+        *word =
+            word_of((is_real(a->type) ? s->sum : wide_value(s->word, s->high)) / (double)s->count);
+        break;
+    case AGGREGATE_STDDEV:
+        *word = word_of(sqrt(s->squares / (double)(s->count - 1)));
+        break;
+    case AGGREGATE_MIN:
+    case AGGREGATE_MAX:
+    case AGGREGATE_FIRST:
+    case AGGREGATE_LAST:
+        *word = s->word;
+        break;
+    }
+    return ERR_OK;
+}
+
+/* --- gaps --- */
+
+static uint64_t real_between(enum value_type type, uint64_t from, uint64_t to, size_t at,
+                             size_t steps)
+{
+    double first = decimal_value(kind_of(type), from);
+    double last = decimal_value(kind_of(type), to);
+    double v = first + (last - first) * (double)at / (double)steps;
+    if (isinf(v) && isfinite(first) && isfinite(last)) { /* the way is longer than a number */
+        v = first * ((double)(steps - at) / (double)steps) + last * ((double)at / (double)steps);
+    }
+    return word_of_real(type, v);
+}
+
+uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to, size_t at,
+                           size_t steps)
+{
+    CHECK(at < steps);
+    CHECK(steps <= UINT32_MAX);
+    if (from == to) {
+        return from;
+    }
+    if (is_real(a->type_result)) {
+        return real_between(a->type_result, from, to, at, steps);
+    }
+    bool rises = (int64_t)from < (int64_t)to;
+    uint64_t distance = rises ? to - from : from - to;
+    uint64_t part = distance / steps * at + (distance % steps * at + steps / 2) / steps;
+    return rises ? from + part : from - part;
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What is made of the values of one column in one group of rows: a
+ * tidemark.v1.Aggregate, and what it has taken in so far.
+ *
+ *   state of zeros ── aggregate_add() for runs of rows ── aggregate_result()
+ *
+ * Nulls are passed over. Sums of whole numbers are exact (128 bits); those of
+ * floating-point numbers are made value by value in the order of the calls, so
+ * that the same rows in the same order give the same bits. Any one thread.
+ *
+ * Several threads may each take in some of the series, into states of their own, which
+ * aggregate_merge() makes one of. */
+#ifndef TIDEMARK_TSDB_QUERY_AGGREGATE_H
+#define TIDEMARK_TSDB_QUERY_AGGREGATE_H
+
+#include "tsdb/codec/block.h"
+#include "tsdb/core/arena.h"
+
+/* tidemark.v1.Function */
+enum aggregate_function {
+    AGGREGATE_COUNT = 1,
+    AGGREGATE_SUM = 2,
+    AGGREGATE_AVG = 3,
+    AGGREGATE_MIN = 4,
+    AGGREGATE_MAX = 5,
+    AGGREGATE_FIRST = 6,
+    AGGREGATE_LAST = 7,
+    AGGREGATE_STDDEV = 8,
+};
+
+struct aggregate {
+    enum aggregate_function function;
+    uint32_t column_id;          /* of the column */
+    size_t place;                /* of the column in the table; 0: the timestamp */
+    size_t column;               /* the same among those of the rows; set by the caller */
+    enum value_type type;        /* of the column */
+    enum value_type type_result; /* of the answer */
+    const char *name;            /* "avg(x)"; in the arena */
+};
+
+struct aggregate_state {
+    uint64_t count; /* values */
+    uint64_t word;  /* MIN, MAX, FIRST, LAST: the value; sum of whole numbers: lower half;
+                     * STDDEV: the first value */
+    uint64_t high;  /* sum of whole numbers: upper half; FIRST, LAST: the series' id */
+    double sum;     /* of floating-point numbers; STDDEV: the mean less the first value */
+    double squares; /* STDDEV: of the distances from the mean */
+    int64_t time;   /* FIRST, LAST: of the value */
+};
+
+/* ERR_INVALID, ERR_NOT_FOUND: what is wrong with the message. */
+MUST_CHECK enum err_code aggregate_read(struct aggregate *a, const struct table *table,
+                                        struct bytes message, struct arena *arena, struct err *e);
+/* Takes in rows [from, to) of one series. */
+void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
+                   size_t from, size_t to);
+/* Whether statistics of blocks can do for it at all: never for a sum of floating-point numbers,
+ * which must be made in order, nor for a deviation. */
+bool aggregate_may_know_blocks(const struct aggregate *a);
+/* Whether the statistics of a column say all that is needed of a block; NULL: the block has no
+ * value of it. */
+bool aggregate_knows_block(const struct aggregate *a, const struct block_column *c);
+/* Then takes in all its rows. */
+void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
+                         const struct block_header *h, const struct block_column *c);
+/* Takes in all that 'other' has, of other series. In the same order it gives the same bits. */
+void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
+                     const struct aggregate_state *other);
+/* *null: there is no value, and the word is 0. ERR_RANGE: a sum does not fit. */
+MUST_CHECK enum err_code aggregate_result(const struct aggregate *a,
+                                          const struct aggregate_state *s, uint64_t *word,
+                                          bool *null, struct err *e);
+/* What lies 'at' of so many steps on the way between two results; whole numbers are rounded. */
+uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to, size_t at,
+                           size_t steps);
+
+#endif

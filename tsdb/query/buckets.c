@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/buckets.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+
+enum { SLOTS_MIN = 64 };
+
+void buckets_init(struct buckets *b, const struct aggregate *aggregates, size_t aggregate_count,
+                  const struct bucket_scale *scale)
+{
+    CHECK(aggregate_count > 0);
+    CHECK(scale->width >= 0);
+    *b = (struct buckets){.aggregates = aggregates,
+                          .aggregate_count = aggregate_count,
+                          .size_max = LIMIT_BUCKETS_SIZE_MAX,
+                          .scale = *scale};
+}
+
+size_t buckets_item_size(size_t aggregate_count)
+{
+    return sizeof(struct bucket) + aggregate_count * sizeof(struct aggregate_state);
+}
+
+size_t buckets_size(const struct buckets *b)
+{
+    return b->capacity * sizeof *b->items + b->states_capacity * sizeof *b->states +
+           b->slot_count * sizeof *b->slots;
+}
+
+void buckets_deinit(struct buckets *b)
+{
+    mem_free(b->items);
+    mem_free(b->states);
+    mem_free(b->slots);
+    *b = (struct buckets){0};
+}
+
+void buckets_clear(struct buckets *b)
+{
+    b->count = 0;
+    b->recent = 0;
+    b->hashed = false;
+}
+
+/* 0 to width - 1, also of what is below 0. */
+static int64_t remainder_of(int64_t v, int64_t width)
+{
+    int64_t rest = v % width;
+    return rest < 0 ? rest + width : rest;
+}
+
+void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first, int64_t *last)
+{
+    int64_t width = scale->width;
+    if (width == 0) {
+        *first = INT64_MIN;
+        *last = INT64_MAX;
+        return;
+    }
+    int64_t offset = remainder_of(time, width) - remainder_of(scale->origin, width);
+    offset += offset < 0 ? width : 0;
+    int64_t rest = width - 1 - offset;
+    *first = time < INT64_MIN + offset ? INT64_MIN : time - offset;
+    *last = time > INT64_MAX - rest ? INT64_MAX : time + rest;
+}
+
+/* --- finding one --- */
+
+static int compare_times(int64_t a, int64_t b)
+{
+    return a < b ? -1 : a > b;
+}
+
+static int by_group(const void *a, const void *b)
+{
+    const struct bucket *x = a;
+    const struct bucket *y = b;
+    if (x->group != y->group) {
+        return x->group < y->group ? -1 : 1;
+    }
+    return compare_times(x->start, y->start);
+}
+
+static size_t slot_of(const struct buckets *b, const struct bucket *wanted)
+{
+    uint64_t hash =
+        ((uint64_t)wanted->start ^ (uint64_t)wanted->group << 40) * UINT64_C(0x9e3779b97f4a7c15);
+    return (size_t)(hash >> 32) & (b->slot_count - 1);
+}
+
+/* Where it is, or the free slot where it belongs. */
+static uint32_t *find_slot(const struct buckets *b, const struct bucket *wanted)
+{
+    for (size_t i = slot_of(b, wanted);; i = (i + 1) & (b->slot_count - 1)) {
+        uint32_t place = b->slots[i];
+        if (place == 0 || by_group(&b->items[place - 1], wanted) == 0) {
+            return &b->slots[i];
+        }
+    }
+}
+
+/* All anew, with room for more. */
+static void fill_slots(struct buckets *b)
+{
+    mem_free(b->slots);
+    b->slot_count = SLOTS_MIN;
+    while (b->count >= b->slot_count / 2) {
+        b->slot_count *= 2;
+    }
+    b->slots = mem_array(b->slot_count, sizeof *b->slots);
+    for (size_t i = 0; i < b->count; i++) {
+        *find_slot(b, &b->items[i]) = (uint32_t)i + 1;
+    }
+    b->hashed = true;
+}
+
+static enum err_code add_bucket(struct buckets *b, size_t group, int64_t start, struct err *e)
+{
+    if (b->count >= b->size_max / buckets_item_size(b->aggregate_count)) {
+        return err_set(e, ERR_FULL,
+                       "the aggregates of %zu time buckets and groups take more than %zu MiB: ask "
+                       "for less time, wider buckets or fewer series at once",
+                       b->count, b->size_max / LIMIT_MIB);
+    }
+    size_t states_at = b->count * b->aggregate_count;
+    b->items = mem_grow(b->items, &b->capacity, b->count + 1, sizeof *b->items);
+    b->states =
+        mem_grow(b->states, &b->states_capacity, states_at + b->aggregate_count, sizeof *b->states);
+    memset(b->states + states_at, 0, b->aggregate_count * sizeof *b->states);
+    b->items[b->count++] = (struct bucket){.group = group, .start = start, .states_at = states_at};
+    return ERR_OK;
+}
+
+static bool is_at(const struct buckets *b, size_t i, const struct bucket *wanted)
+{
+    return i < b->count && by_group(&b->items[i], wanted) == 0;
+}
+
+/* Its place, or the count. While all came in order, they are searched as they stand. */
+static size_t find_place(struct buckets *b, const struct bucket *wanted)
+{
+    if (b->hashed) {
+        uint32_t place = *find_slot(b, wanted);
+        return place == 0 ? b->count : place - 1;
+    }
+    if (b->count == 0 || by_group(&b->items[b->count - 1], wanted) < 0) {
+        return b->count;
+    }
+    const struct bucket *found = bsearch(wanted, b->items, b->count, sizeof *b->items, by_group);
+    return found == NULL ? b->count : (size_t)(found - b->items);
+}
+
+/* Of the newest one, where they don't all stand in order any more. */
+static void take_slot(struct buckets *b)
+{
+    const struct bucket *newest = &b->items[b->count - 1];
+    if (b->hashed && b->count <= b->slot_count / 2) {
+        *find_slot(b, newest) = (uint32_t)b->count;
+    } else if (b->hashed || (b->count > 1 && by_group(newest - 1, newest) > 0)) {
+        fill_slots(b);
+    }
+}
+
+/* Makes it the recent one. Rows come by time, so that it mostly is that, or the next. */
+static enum err_code find_bucket(struct buckets *b, size_t group, int64_t start, struct err *e)
+{
+    struct bucket wanted = {.group = group, .start = start};
+    if (is_at(b, b->recent, &wanted)) {
+        return ERR_OK;
+    }
+    if (is_at(b, b->recent + 1, &wanted)) {
+        b->recent++;
+        return ERR_OK;
+    }
+    size_t place = find_place(b, &wanted);
+    if (place == b->count) {
+        enum err_code code = add_bucket(b, group, start, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        take_slot(b);
+    }
+    b->recent = place;
+    return ERR_OK;
+}
+
+enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time, struct err *e)
+{
+    int64_t first = 0;
+    int64_t last = 0;
+    bucket_range(&b->scale, time, &first, &last);
+    return find_bucket(b, group, first, e);
+}
+
+enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_t until,
+                           struct err *e)
+{
+    size_t count = b->count;
+    if (first == count) {
+        return ERR_OK;
+    }
+    int64_t least = b->items[first].start;
+    int64_t greatest = least;
+    for (size_t i = first; i < count; i++) {
+        least = b->items[i].start < least ? b->items[i].start : least;
+        greatest = b->items[i].start > greatest ? b->items[i].start : greatest;
+    }
+    int64_t time = from > INT64_MIN ? from : least;
+    int64_t end = until < INT64_MAX ? until : greatest;
+    for (;;) {
+        int64_t start = 0;
+        int64_t last = 0;
+        size_t before = b->count;
+        bucket_range(&b->scale, time, &start, &last);
+        enum err_code code = find_bucket(b, b->items[first].group, start, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        b->items[b->recent].gap = b->count > before;
+        if (last >= end) {
+            return ERR_OK;
+        }
+        time = last + 1;
+    }
+}
+
+/* --- rows --- */
+
+/* The first row after 'last'. Most buckets hold few rows, some very many. */
+static size_t find_end(const struct rows *rows, size_t from, int64_t last)
+{
+    size_t step = 1;
+    size_t at = from;
+    while (rows->count - at > step && rows->times[at + step] <= last) {
+        at += step;
+        step *= 2;
+    }
+    for (; step > 0; step /= 2) {
+        if (rows->count - at > step && rows->times[at + step] <= last) {
+            at += step;
+        }
+    }
+    return at + 1;
+}
+
+enum err_code buckets_add(struct buckets *b, size_t group, const struct rows *rows, struct err *e)
+{
+    for (size_t from = 0; from < rows->count;) {
+        int64_t start = 0;
+        int64_t last = 0;
+        bucket_range(&b->scale, rows->times[from], &start, &last);
+        size_t to = find_end(rows, from, last);
+        enum err_code code = find_bucket(b, group, start, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        struct aggregate_state *states = b->states + b->items[b->recent].states_at;
+        for (size_t i = 0; i < b->aggregate_count; i++) {
+            aggregate_add(&b->aggregates[i], &states[i], rows, from, to);
+        }
+        from = to;
+    }
+    return ERR_OK;
+}
+
+enum err_code buckets_add_block(struct buckets *b, size_t group, const struct block_header *h,
+                                const struct block_column *columns, bool *taken, struct err *e)
+{
+    const struct aggregate *a = b->aggregates;
+    int64_t first = 0;
+    int64_t last = 0;
+    bucket_range(&b->scale, h->time_first, &first, &last);
+    CHECK(h->time_last <= last);
+    *taken = true;
+    for (size_t i = 0; i < b->aggregate_count && *taken; i++) {
+        *taken = aggregate_knows_block(&a[i], block_find_column(h, columns, a[i].column_id));
+    }
+    if (!*taken) {
+        return ERR_OK;
+    }
+    enum err_code code = find_bucket(b, group, first, e);
+    struct aggregate_state *states = b->states + b->items[b->recent].states_at;
+    for (size_t i = 0; i < b->aggregate_count && code == ERR_OK; i++) {
+        aggregate_add_block(&a[i], &states[i], h, block_find_column(h, columns, a[i].column_id));
+    }
+    return code;
+}
+
+enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from, size_t *at,
+                            struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (; code == ERR_OK && *at < from->count && from->items[*at].group == group; (*at)++) {
+        code = find_bucket(b, group, from->items[*at].start, e);
+        const struct aggregate_state *others = buckets_states(from, *at);
+        struct aggregate_state *states = b->states + b->items[b->recent].states_at;
+        for (size_t i = 0; i < b->aggregate_count && code == ERR_OK; i++) {
+            aggregate_merge(&b->aggregates[i], &states[i], &others[i]);
+        }
+    }
+    return code;
+}
+
+/* --- giving --- */
+
+static int by_time(const void *a, const void *b)
+{
+    int order = compare_times(((const struct bucket *)a)->start, ((const struct bucket *)b)->start);
+    return order != 0 ? order : by_group(a, b);
+}
+
+static int by_time_down(const void *a, const void *b)
+{
+    int order = compare_times(((const struct bucket *)b)->start, ((const struct bucket *)a)->start);
+    return order != 0 ? order : by_group(a, b);
+}
+
+void buckets_sort(struct buckets *b, enum scan_order order)
+{
+    int (*compare)(const void *, const void *) = order == SCAN_BY_SERIES        ? by_group
+                                                 : order == SCAN_TIME_ASCENDING ? by_time
+                                                                                : by_time_down;
+    bool sorted = true;
+    for (size_t i = 1; i < b->count && sorted; i++) {
+        sorted = compare(&b->items[i - 1], &b->items[i]) < 0;
+    }
+    if (!sorted) {
+        qsort(b->items, b->count, sizeof *b->items, compare);
+    }
+}
+
+/* The gaps between two buckets of a group; of the one after them only a line takes notice. */
+static enum err_code bridge(struct buckets *b, size_t before, size_t after, bool line,
+                            struct err *e)
+{
+    for (size_t a = 0; a < b->aggregate_count; a++) {
+        if (b->aggregates[a].function == AGGREGATE_COUNT) {
+            continue; /* 0 */
+        }
+        uint64_t from = 0;
+        bool null = false;
+        enum err_code code = buckets_result(b, before, a, &from, &null, e);
+        uint64_t to = from;
+        if (code == ERR_OK && line && !null) {
+            code = buckets_result(b, after, a, &to, &null, e);
+        }
+        if (code != ERR_OK) {
+            return code;
+        }
+        for (size_t i = before + 1; i < after && !null; i++) {
+            struct aggregate_state *s = &b->states[b->items[i].states_at + a];
+            s->word = aggregate_between(&b->aggregates[a], from, to, i - before, after - before);
+            s->count = 1;
+        }
+    }
+    return ERR_OK;
+}
+
+enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct err *e)
+{
+    const struct bucket *items = b->items;
+    bool line = fill == BUCKET_FILL_LINEAR;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0, end = 0; i < b->count && code == ERR_OK; i = end) {
+        end = i + 1;
+        while (end < b->count && items[end].gap && items[end].group == items[i].group) {
+            end++;
+        }
+        bool gaps = end > i + 1 && !items[i].gap;
+        bool closed = end < b->count && items[end].group == items[i].group;
+        if (gaps && (closed || !line)) {
+            code = bridge(b, i, end, line, e);
+        }
+    }
+    return code;
+}
+
+enum err_code buckets_result(const struct buckets *b, size_t i, size_t aggregate, uint64_t *word,
+                             bool *null, struct err *e)
+{
+    const struct aggregate *a = &b->aggregates[aggregate];
+    const struct aggregate_state *s = &buckets_states(b, i)[aggregate];
+    if (b->items[i].gap && a->function != AGGREGATE_COUNT) {
+        *word = s->word;
+        *null = s->count == 0;
+        return ERR_OK;
+    }
+    return aggregate_result(a, s, word, null, e);
+}
+
+const struct aggregate_state *buckets_states(const struct buckets *b, size_t i)
+{
+    CHECK(i < b->count);
+    return b->states + b->items[i].states_at;
+}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Aggregates of rows by group and time: a bucket for each group and each stretch of
+ * time in which it has rows.
+ *
+ *   buckets_add() for the rows of one series after the other
+ *   ── buckets_sort() ── buckets_result() ... ── buckets_clear() ── and again
+ *
+ * Memory is bounded, by LIMIT_BUCKETS_SIZE_MAX unless 'size_max' is set lower. Any one thread. */
+#ifndef TIDEMARK_TSDB_QUERY_BUCKETS_H
+#define TIDEMARK_TSDB_QUERY_BUCKETS_H
+
+#include "tsdb/query/aggregate.h"
+
+/* tidemark.v1.Order */
+enum scan_order {
+    SCAN_BY_SERIES = 0,
+    SCAN_TIME_ASCENDING = 1,
+    SCAN_TIME_DESCENDING = 2,
+};
+
+/* Which buckets there are: of a width from an origin on, to both ends of time. */
+struct bucket_scale {
+    int64_t width; /* 0: one for all time */
+    int64_t origin;
+};
+
+/* The first and last time of the bucket that 'time' is in. */
+void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first, int64_t *last);
+
+/* tidemark.v1.Fill */
+enum bucket_fill {
+    BUCKET_FILL_NONE = 0,
+    BUCKET_FILL_NULL = 1,
+    BUCKET_FILL_PREVIOUS = 2,
+    BUCKET_FILL_LINEAR = 3,
+};
+
+struct bucket {
+    size_t group;
+    int64_t start;    /* its first time */
+    bool gap;         /* it has no rows, and is there to fill a gap */
+    size_t states_at; /* of its states, one for each aggregate. Of a gap: word is the result,
+                         count 0: null */
+};
+
+struct buckets {
+    const struct aggregate *aggregates; /* borrowed */
+    size_t aggregate_count;
+    size_t size_max; /* bytes */
+    struct bucket_scale scale;
+    struct bucket *items;
+    size_t count;
+    size_t capacity;
+    struct aggregate_state *states;
+    size_t states_capacity;
+    bool hashed;     /* they don't stand by group and time any more: found by slots */
+    uint32_t *slots; /* hash table: 1 + place in items, 0: free */
+    size_t slot_count;
+    size_t recent; /* place of the one that was used last */
+};
+
+void buckets_init(struct buckets *b, const struct aggregate *aggregates, size_t aggregate_count,
+                  const struct bucket_scale *scale);
+/* Bytes of one, for so many aggregates. */
+size_t buckets_item_size(size_t aggregate_count);
+size_t buckets_size(const struct buckets *b); /* bytes of memory */
+void buckets_deinit(struct buckets *b);       /* buckets of zeros are fine */
+/* Takes in all rows, which are of one series of 'group'. ERR_FULL: there are too many buckets. */
+MUST_CHECK enum err_code buckets_add(struct buckets *b, size_t group, const struct rows *rows,
+                                     struct err *e);
+/* Takes in a whole block, which lies in one bucket, from its statistics. *taken is false, and
+ * nothing was taken in, where they don't say all that is needed. */
+MUST_CHECK enum err_code buckets_add_block(struct buckets *b, size_t group,
+                                           const struct block_header *h,
+                                           const struct block_column *columns, bool *taken,
+                                           struct err *e);
+/* Takes in the buckets of 'group' that stand from *at on in 'from', which has taken in one group
+ * after the other; *at is behind them then. */
+MUST_CHECK enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from,
+                                       size_t *at, struct err *e);
+/* The one around 'time', without rows, if it is not there. */
+MUST_CHECK enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time,
+                                           struct err *e);
+/* Fills the gaps of a group: its buckets are all from 'first' on. Between the first and the
+ * last of them, or from 'from' and to 'until' if these are not the ends of all time. */
+MUST_CHECK enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_t until,
+                                      struct err *e);
+/* By group, then by time; or by time, then by group. No more may be added before they are
+ * cleared. */
+void buckets_sort(struct buckets *b, enum scan_order order);
+/* Once they are sorted by group: gives gaps the results of the buckets around them, counts
+ * excepted. PREVIOUS or LINEAR. ERR_RANGE as of aggregate_result(). */
+MUST_CHECK enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct err *e);
+/* As aggregate_result(), of one of the aggregates of bucket i, which may be a gap. */
+MUST_CHECK enum err_code buckets_result(const struct buckets *b, size_t i, size_t aggregate,
+                                        uint64_t *word, bool *null, struct err *e);
+const struct aggregate_state *buckets_states(const struct buckets *b, size_t i);
+void buckets_clear(struct buckets *b);
+
+#endif

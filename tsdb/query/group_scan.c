@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/group_scan.h"
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/query/group_share.h"
+#include "tsdb/query/scan_response.h"
+#include "tsdb/query/series_reader.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/query/time_windows.h"
+
+enum { RANGE_SIZE = 16 * LIMIT_MIB }; /* more than an item for each aggregate there may be */
+
+enum state { READING, GIVING, ENDED };
+
+static const unsigned allowed[] = {
+    [READING] = 1U << GIVING,
+    [GIVING] = 1U << READING | 1U << ENDED,
+    [ENDED] = 0,
+};
+
+struct group_scan {
+    enum state state;
+    const struct tsdb_view *view;
+    const struct scan_request *request;
+    bool started; /* the first message is out */
+    uint64_t total;
+    /* Reading. */
+    bool prepared;
+    struct series_groups groups;
+    struct group_share *shares[VGROUP_COUNT]; /* those that have series */
+    size_t share_count;
+    struct time_windows windows; /* in the order of time */
+    bool gave;                   /* the last range had buckets */
+    struct group_range range;
+    struct buckets buckets; /* of all shares */
+    /* Giving. */
+    size_t given;    /* of the buckets */
+    uint64_t *words; /* of one column of a message */
+    uint8_t *nulls;
+    uint32_t *places;
+    size_t capacity;        /* rows of these three */
+    uint32_t *group_places; /* of each group in a message: 1 + place of its tags, 0: not there */
+};
+
+static void set_state(struct group_scan *g, enum state next)
+{
+    CHECK((allowed[g->state] & 1U << next) != 0);
+    g->state = next;
+}
+
+struct group_scan *group_scan_open(const struct tsdb_view *v, const struct scan_request *r)
+{
+    struct group_scan *g = mem_zalloc(sizeof *g);
+    g->view = v;
+    g->request = r;
+    buckets_init(&g->buckets, r->aggregates, r->aggregate_count, &r->scale);
+    return g;
+}
+
+void group_scan_close(struct group_scan *g)
+{
+    if (g == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < g->share_count; i++) {
+        group_share_close(g->shares[i]);
+    }
+    series_groups_deinit(&g->groups);
+    buckets_deinit(&g->buckets);
+    mem_free(g->words);
+    mem_free(g->nulls);
+    mem_free(g->places);
+    mem_free(g->group_places);
+    mem_free(g);
+}
+
+size_t group_scan_size(const struct group_scan *g)
+{
+    size_t size = sizeof *g + series_groups_size(&g->groups) + buckets_size(&g->buckets);
+    for (size_t i = 0; i < g->share_count; i++) {
+        size += group_share_size(g->shares[i]);
+    }
+    return size;
+}
+
+/* --- what to read at a time --- */
+
+/* As many buckets at a time as half of what a share may hold, if all groups have all of them;
+ * with a limit first only as many as will do, if they have. */
+static void set_windows(struct group_scan *g)
+{
+    const struct scan_request *r = g->request;
+    struct series_span x = {0};
+    (void)series_span_add(&x, g->view, r, g->groups.series, g->groups.series_count);
+    uint64_t groups = g->groups.count > 0 ? g->groups.count : 1;
+    uint64_t most = LIMIT_BUCKETS_SIZE_MAX / 4 / buckets_item_size(r->aggregate_count) / groups;
+    uint64_t few = r->limit / groups;
+    uint64_t width = (uint64_t)r->scale.width;
+    uint64_t room = UINT64_MAX / width;
+    most = most == 0 ? 1 : most < room ? most : room;
+    g->windows = (struct time_windows){
+        .down = r->order == SCAN_TIME_DESCENDING,
+        .ended = x.row_count == 0,
+        .from = x.first > r->from ? x.first : r->from,
+        .until = x.last < r->until ? x.last : r->until,
+        .scale = r->scale,
+        .width = width * (few < most ? few + 1 : most),
+        .width_max = width * most,
+    };
+}
+
+/* About, and at least one. Adds to *work, as of a series_reader. */
+static uint64_t count_buckets(const struct group_scan *g, size_t group, uint64_t *work)
+{
+    const struct scan_request *r = g->request;
+    struct series_span x = {0};
+    if (r->scale.width == 0) {
+        return 1;
+    }
+    size_t first = group == 0 ? 0 : g->groups.ends[group - 1];
+    *work +=
+        series_span_add(&x, g->view, r, g->groups.series + first, g->groups.ends[group] - first);
+    bool filled =
+        r->fill != BUCKET_FILL_NONE; /* as buckets_fill() does: also before the first row */
+    int64_t from = x.first > r->from && !(filled && r->from > INT64_MIN) ? x.first : r->from;
+    int64_t until = x.last < r->until && !(filled && r->until < INT64_MAX) ? x.last : r->until;
+    if (x.row_count == 0 || from > until) {
+        return 1;
+    }
+    uint64_t widths = ((uint64_t)until - (uint64_t)from) / (uint64_t)r->scale.width;
+    return 1 + (widths < x.row_count || filled ? widths : x.row_count - 1);
+}
+
+/* Buckets worth reading before any is given: no more than are wanted, in little memory. */
+static uint64_t count_enough(const struct group_scan *g)
+{
+    uint64_t left = g->request->limit - g->total;
+    uint64_t most = RANGE_SIZE / buckets_item_size(g->request->aggregate_count);
+    return left < most ? left : most;
+}
+
+/* Where the last range was empty. */
+static void skip_gap(struct group_scan *g)
+{
+    struct time_windows *w = &g->windows;
+    int64_t at = 0;
+    if (w->ended || g->gave) {
+        return;
+    }
+    w->ended = !series_span_nearest(g->view, g->request->table, &g->groups, w->down,
+                                    w->down ? w->until : w->from, &at);
+    time_windows_skip(w, at);
+}
+
+/* False: all is read. */
+static bool next_range(struct group_scan *g)
+{
+    struct group_range *range = &g->range;
+    if (g->request->order != SCAN_BY_SERIES) {
+        skip_gap(g);
+        range->end = g->groups.count;
+        if (!time_windows_next(&g->windows, &range->from, &range->until)) {
+            return false;
+        }
+    } else {
+        uint64_t enough = count_enough(g);
+        uint64_t work = 0;
+        range->first = range->end;
+        for (uint64_t count = 0;
+             range->end < g->groups.count && count < enough && work < SERIES_READER_STEP;
+             range->end++) {
+            count += count_buckets(g, range->end, &work);
+        }
+        if (range->first == range->end) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < g->share_count; i++) {
+        group_share_begin(g->shares[i], range);
+    }
+    return true;
+}
+
+/* Not when it is opened: a large table has many series. */
+static void prepare(struct group_scan *g)
+{
+    const struct scan_request *r = g->request;
+    bool has[VGROUP_COUNT] = {false};
+    series_groups_init(&g->groups, g->view, r);
+    g->group_places = mem_array(g->groups.count + 1, sizeof *g->group_places);
+    for (size_t i = 0; i < g->groups.series_count; i++) {
+        has[g->groups.series[i]->vgroup] = true;
+    }
+    for (size_t i = 0; i < VGROUP_COUNT; i++) {
+        if (has[i]) {
+            g->shares[g->share_count++] = group_share_new(g->view, r, &g->groups, i);
+        }
+    }
+    g->range = (struct group_range){.from = r->from, .until = r->until};
+    if (r->order != SCAN_BY_SERIES) {
+        set_windows(g);
+    }
+    (void)next_range(g); /* if there is nothing to read, it is read */
+    g->prepared = true;
+}
+
+/* --- reading --- */
+
+/* In the order of the VGroups, so that the answer does not depend on who was first. */
+static enum err_code gather(struct group_scan *g, struct err *e)
+{
+    const struct scan_request *r = g->request;
+    size_t at[VGROUP_COUNT] = {0};
+    bool one = r->group_tag_count == 0 && r->scale.width == 0;
+    enum err_code code = one ? buckets_add_empty(&g->buckets, 0, 0, e) : ERR_OK;
+    for (size_t group = g->range.first; group < g->range.end && code == ERR_OK; group++) {
+        size_t first = g->buckets.count;
+        for (size_t i = 0; i < g->share_count && code == ERR_OK; i++) {
+            const struct buckets *share = group_share_buckets(g->shares[i]);
+            code = buckets_merge(&g->buckets, group, share, &at[i], e);
+        }
+        if (r->fill != BUCKET_FILL_NONE && code == ERR_OK) {
+            code = buckets_fill(&g->buckets, first, r->from, r->until, e);
+        }
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    set_state(g, GIVING);
+    buckets_sort(&g->buckets, r->order);
+    return r->fill > BUCKET_FILL_NULL ? buckets_bridge(&g->buckets, r->fill, e) : ERR_OK;
+}
+
+size_t group_scan_share_count(const struct group_scan *g)
+{
+    return g->state == READING ? g->share_count : 0;
+}
+
+enum err_code group_scan_read_share(struct group_scan *g, size_t share, struct err *e)
+{
+    CHECK(share < group_scan_share_count(g));
+    return group_share_read(g->shares[share], SERIES_READER_STEP, e);
+}
+
+/* Only a little of each where others may help. */
+static enum err_code read_on(struct group_scan *g, struct err *e)
+{
+    uint64_t work = g->share_count > 1 ? SERIES_READER_STEP / 32 : SERIES_READER_STEP;
+    bool done = true;
+    for (size_t i = 0; i < g->share_count; i++) {
+        enum err_code code = group_share_read(g->shares[i], work, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        done = done && group_share_is_done(g->shares[i]);
+    }
+    return done ? gather(g, e) : ERR_OK;
+}
+
+/* --- giving --- */
+
+static void reserve(struct group_scan *g, size_t count)
+{
+    if (count > g->capacity) {
+        g->words = mem_resize(g->words, count * sizeof *g->words);
+        g->nulls = mem_resize(g->nulls, count * sizeof *g->nulls);
+        g->places = mem_resize(g->places, count * sizeof *g->places);
+        g->capacity = count;
+    }
+}
+
+/* The group's tags are those of its first series. */
+static struct bytes tags_of(const struct group_scan *g, size_t group)
+{
+    size_t first = group == 0 ? 0 : g->groups.ends[group - 1];
+    return group < g->groups.count ? series_tags(g->groups.series[first], g->view->index)
+                                   : (struct bytes){0};
+}
+
+/* Those of the next 'count' buckets; of fewer, but at least one, if tags take more than
+ * size_max bytes. Gives how many buckets. */
+static size_t put_groups(struct group_scan *g, const struct tag_choice *tags, size_t count,
+                         size_t size_max, struct buf *answer)
+{
+    const struct bucket *items = g->buckets.items + g->given;
+    uint32_t groups = 0;
+    size_t before = answer->size;
+    size_t fit = 0;
+    while (fit < count && (fit == 0 || answer->size - before < size_max)) {
+        uint32_t *place = &g->group_places[items[fit].group];
+        if (*place == 0) {
+            scan_response_put_series(answer, tags, tags_of(g, items[fit].group));
+            *place = ++groups;
+        }
+        g->places[fit++] = *place - 1;
+    }
+    for (size_t i = 0; i < fit; i++) {
+        g->group_places[items[i].group] = 0;
+    }
+    if (groups > 1) {
+        scan_response_put_places(answer, g->places, fit);
+    }
+    return fit;
+}
+
+static void put_starts(struct group_scan *g, size_t count, struct buf *answer)
+{
+    for (size_t i = 0; i < count; i++) {
+        g->words[i] = (uint64_t)g->buckets.items[g->given + i].start;
+    }
+    struct answer_column times = {
+        .name = g->request->table->columns[0].name, .type = VALUE_TIMESTAMP, .words = g->words};
+    scan_response_put_column(answer, &times, count);
+}
+
+static enum err_code put_results(struct group_scan *g, size_t at, size_t count, struct buf *answer,
+                                 struct err *e)
+{
+    const struct aggregate *a = &g->request->aggregates[at];
+    bool any_null = false;
+    for (size_t i = 0; i < count; i++) {
+        bool null = false;
+        enum err_code code = buckets_result(&g->buckets, g->given + i, at, &g->words[i], &null, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        g->nulls[i] = null ? 1 : 0;
+        any_null = any_null || null;
+    }
+    struct answer_column c = {.name = a->name,
+                              .type = a->type_result,
+                              .words = g->words,
+                              .nulls = any_null ? g->nulls : NULL};
+    scan_response_put_column(answer, &c, count);
+    return ERR_OK;
+}
+
+static enum err_code give(struct group_scan *g, const struct tag_choice *tags, size_t max,
+                          size_t size_max, struct buf *answer, struct err *e)
+{
+    uint64_t left = g->request->limit - g->total;
+    size_t count = g->buckets.count - g->given;
+    count = count < max ? count : max;
+    count = count < left ? count : (size_t)left;
+    reserve(g, count);
+    enum err_code code = ERR_OK;
+    if (count > 0) {
+        count = put_groups(g, tags, count, size_max, answer);
+        if (g->request->scale.width > 0) {
+            put_starts(g, count, answer);
+        }
+        for (size_t i = 0; i < g->request->aggregate_count && code == ERR_OK; i++) {
+            code = put_results(g, i, count, answer, e);
+        }
+        scan_response_put_row_count(answer, count);
+    }
+    g->given += count;
+    g->total += count;
+    if (g->given == g->buckets.count || g->total == g->request->limit) {
+        g->gave = g->given > 0;
+        buckets_clear(&g->buckets);
+        g->given = 0;
+        set_state(g, g->total < g->request->limit && next_range(g) ? READING : ENDED);
+    }
+    return code;
+}
+
+enum err_code group_scan_next(struct group_scan *g, size_t row_count_max, size_t size_max,
+                              struct buf *answer, bool *done, struct err *e)
+{
+    CHECK(row_count_max > 0);
+    const struct scan_request *r = g->request;
+    struct tag_choice tags = {r->table, r->group_tags, r->group_tag_count};
+    if (!g->prepared) {
+        prepare(g);
+    }
+    enum err_code code = g->state == READING ? read_on(g, e) : ERR_OK;
+    if (!g->started) {
+        scan_response_put_head(answer, &tags, g->view->index);
+        g->started = true;
+    }
+    if (code == ERR_OK && g->state == GIVING) {
+        code = give(g, &tags, row_count_max, size_max, answer, e);
+    }
+    *done = g->state == ENDED;
+    if (*done) {
+        scan_response_put_end(answer, g->total);
+    }
+    return code;
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A scan that answers with aggregates: it reads group after group of series, and gives
+ * the buckets of some groups as soon as they are complete.
+ *
+ *   READING ── a few groups are read ──► GIVING ── all is given ──► READING ...
+ *                                          └────── no group is left ──► ENDED
+ *
+ * In the order of time it reads all groups, window after window of time
+ * (time_windows.h), and gives the buckets of a window.
+ *
+ * Between two messages several threads may read on, each for one share of it
+ * (group_share.h); all else is for one thread at a time. View and request must outlive it. */
+#ifndef TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
+#define TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
+
+#include "tsdb/query/scan_request.h"
+#include "tsdb/view.h"
+
+struct group_scan;
+
+struct group_scan *group_scan_open(const struct tsdb_view *v, const struct scan_request *r);
+void group_scan_close(struct group_scan *g);        /* NULL is fine */
+size_t group_scan_size(const struct group_scan *g); /* bytes of memory, about */
+/* Appends the next message, of at most row_count_max rows and about size_max bytes of tags.
+ * It has none while the buckets take longer than a step. *done after the last. ERR_FULL: there
+ * are too many buckets. ERR_RANGE: a sum does not fit. ERR_CORRUPT, ERR_IO: a block can't be read. */
+MUST_CHECK enum err_code group_scan_next(struct group_scan *g, size_t row_count_max,
+                                         size_t size_max, struct buf *answer, bool *done,
+                                         struct err *e);
+
+/* How many shares there are to read, after a message; 0: the next one needs no more. */
+size_t group_scan_share_count(const struct group_scan *g);
+/* Reads on in one of them, for a step. Errors as above. */
+MUST_CHECK enum err_code group_scan_read_share(struct group_scan *g, size_t share, struct err *e);
+
+#endif

@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/group_share.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/query/series_reader.h"
+
+struct group_share {
+    const struct scan_request *request;
+    const struct series_groups *groups;
+    size_t vgroup;
+    bool may_take_blocks; /* statistics may do for all aggregates */
+    struct series_reader *reader;
+    struct rows rows; /* a batch */
+    struct buckets buckets;
+    /* Being read. */
+    struct group_range range;
+    size_t group;
+    size_t series; /* being read, or the next to look at */
+    size_t series_end;
+    bool begun; /* the series is */
+};
+
+struct group_share *group_share_new(const struct tsdb_view *v, const struct scan_request *r,
+                                    const struct series_groups *groups, size_t vgroup)
+{
+    struct group_share *s = mem_zalloc(sizeof *s);
+    s->request = r;
+    s->groups = groups;
+    s->vgroup = vgroup;
+    s->reader = series_reader_new(v, r);
+    s->may_take_blocks = true;
+    for (size_t i = 0; i < r->aggregate_count; i++) {
+        s->may_take_blocks = s->may_take_blocks && aggregate_may_know_blocks(&r->aggregates[i]);
+    }
+    rows_init(&s->rows, r->table, r->places, r->read_count);
+    buckets_init(&s->buckets, r->aggregates, r->aggregate_count, &r->scale);
+    s->buckets.size_max /= 2;
+    return s;
+}
+
+void group_share_close(struct group_share *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    series_reader_close(s->reader);
+    rows_deinit(&s->rows);
+    buckets_deinit(&s->buckets);
+    mem_free(s);
+}
+
+size_t group_share_size(const struct group_share *s)
+{
+    return sizeof *s + rows_size(&s->rows) + buckets_size(&s->buckets);
+}
+
+/* To the next series of the VGroup. */
+static void find_series(struct group_share *s)
+{
+    const struct series_groups *g = s->groups;
+    while (s->series < s->series_end && g->series[s->series]->vgroup != s->vgroup) {
+        s->series++;
+    }
+    while (s->series < s->series_end && s->series >= g->ends[s->group]) {
+        s->group++;
+    }
+}
+
+void group_share_begin(struct group_share *s, const struct group_range *range)
+{
+    const size_t *ends = s->groups->ends;
+    CHECK(range->first <= range->end);
+    CHECK(range->end <= s->groups->count);
+    buckets_clear(&s->buckets);
+    s->range = *range;
+    s->group = range->first;
+    s->series = range->first == 0 ? 0 : ends[range->first - 1];
+    s->series_end = range->end == 0 ? 0 : ends[range->end - 1];
+    s->begun = false;
+    find_series(s);
+}
+
+/* Without its rows, where the statistics will do. */
+static enum err_code take_block(struct group_share *s, bool *taken, struct err *e)
+{
+    struct part_source *source = series_reader_whole_block(s->reader);
+    const struct part_block *b = source == NULL ? NULL : part_source_peek(source);
+    int64_t first = 0;
+    int64_t last = 0;
+    *taken = false;
+    if (b != NULL) {
+        bucket_range(&s->request->scale, b->time_first, &first, &last);
+    }
+    if (b == NULL || b->time_last > last) {
+        return ERR_OK;
+    }
+    struct block_header h;
+    struct block_column *columns = NULL;
+    enum err_code code = part_source_columns(source, &h, &columns, e);
+    if (code == ERR_OK) {
+        code = buckets_add_block(&s->buckets, s->group, &h, columns, taken, e);
+    }
+    if (*taken) {
+        series_reader_skip_block(s->reader, source);
+    }
+    mem_free(columns);
+    return code;
+}
+
+/* *done: the series has no more. */
+static enum err_code read_batch(struct group_share *s, bool *done, struct err *e)
+{
+    const struct series *series = s->groups->series[s->series];
+    if (!s->begun) {
+        series_reader_begin_within(s->reader, series, s->range.from, s->range.until);
+        s->begun = true;
+    }
+    if (s->may_take_blocks) {
+        bool taken = false;
+        enum err_code code = take_block(s, &taken, e);
+        if (code != ERR_OK || taken) {
+            return code;
+        }
+    }
+    rows_clear(&s->rows);
+    enum err_code code = series_reader_next(s->reader, &s->rows, LIMIT_BLOCK_ROWS_MAX, done, e);
+    s->rows.series_id = series->id;
+    return code == ERR_OK ? buckets_add(&s->buckets, s->group, &s->rows, e) : code;
+}
+
+enum err_code group_share_read(struct group_share *s, uint64_t work, struct err *e)
+{
+    uint64_t end = series_reader_work(s->reader) + work;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && !group_share_is_done(s) && series_reader_work(s->reader) < end) {
+        bool done = false;
+        code = read_batch(s, &done, e);
+        if (done) {
+            s->begun = false;
+            s->series++;
+            find_series(s);
+        }
+    }
+    return code;
+}
+
+bool group_share_is_done(const struct group_share *s)
+{
+    return s->series == s->series_end;
+}
+
+const struct buckets *group_share_buckets(const struct group_share *s)
+{
+    CHECK(group_share_is_done(s));
+    return &s->buckets;
+}

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/predicate.h"
+
+#include <math.h>
+
+#include "base/check.h"
+#include "proto/wire.h"
+#include "tsdb/codec/decimal.h"
+
+/* Fields of tidemark.v1.ColumnFilter. */
+enum { FIELD_COLUMN = 1, FIELD_COMPARISON = 2, FIELD_VALUE = 3 };
+
+static bool is_real(enum value_type type)
+{
+    return type == VALUE_DOUBLE || type == VALUE_FLOAT;
+}
+
+static bool has_value(enum comparison c)
+{
+    return c != COMPARISON_IS_NULL && c != COMPARISON_IS_NOT_NULL;
+}
+
+/* --- reading --- */
+
+/* Whether the range begins or ends with the value, and whether the value is in it. */
+static const struct bounds {
+    bool low, high, included;
+} bounds_of[] = {
+    [COMPARISON_EQUAL] = {true, true, true},
+    [COMPARISON_NOT_EQUAL] = {true, true, true},
+    [COMPARISON_LESS] = {false, true, false},
+    [COMPARISON_LESS_OR_EQUAL] = {false, true, true},
+    [COMPARISON_GREATER] = {true, false, false},
+    [COMPARISON_GREATER_OR_EQUAL] = {true, false, true},
+};
+
+static void set_whole(struct predicate *p, int64_t v)
+{
+    const struct bounds *b = &bounds_of[p->comparison];
+    p->low = b->low ? v : INT64_MIN;
+    p->high = b->high ? v : INT64_MAX;
+    if (b->included) {
+        return;
+    }
+    if (v == (b->low ? INT64_MAX : INT64_MIN)) { /* nothing lies beyond it */
+        p->low = 0;
+        p->high = -1;
+    } else if (b->low) {
+        p->low++;
+    } else {
+        p->high--;
+    }
+}
+
+/* The double next to a finite one. */
+static double next_to(double v, bool above)
+{
+    uint64_t word = 0;
+    if (v == 0) {
+        word = 1 | (uint64_t)(above ? 0 : 1) << 63;
+    } else {
+        memcpy(&word, &v, sizeof word);
+        word = above == (v > 0) ? word + 1 : word - 1;
+    }
+    memcpy(&v, &word, sizeof v);
+    return v;
+}
+
+static void set_real(struct predicate *p, double v)
+{
+    const struct bounds *b = &bounds_of[p->comparison];
+    double edge = b->included ? v : next_to(v, b->low);
+    p->real_low = b->low ? edge : -HUGE_VAL;
+    p->real_high = b->high ? edge : HUGE_VAL;
+}
+
+static enum err_code read_value(struct predicate *p, const struct column *column,
+                                struct bytes value, struct arena *arena, struct err *e)
+{
+    struct buf stored = {0};
+    enum err_code code = value_parse_tag(p->type, column->size_max, value, &stored, e);
+    if (code != ERR_OK) {
+        (void)err_wrap(e, "filter of column \"%s\"", column->name);
+    } else if (value_is_long(p->type)) {
+        p->text = arena_copy(arena, buf_bytes(&stored));
+    } else if (p->type == VALUE_BOOL) {
+        set_whole(p, stored.data[0]);
+    } else if (is_real(p->type)) {
+        set_real(p, decimal_value(DECIMAL_DOUBLE, bytes_get_u64(stored.data)));
+    } else {
+        set_whole(p, (int64_t)bytes_get_u64(stored.data));
+    }
+    buf_deinit(&stored);
+    return code;
+}
+
+enum err_code predicate_read(struct predicate *p, const struct table *table, struct bytes message,
+                             struct arena *arena, struct err *e)
+{
+    struct bytes name = {0};
+    struct bytes value = {0};
+    uint64_t comparison = 0;
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == FIELD_COLUMN) {
+            name = wire_bytes(&c, &f);
+        } else if (f.number == FIELD_COMPARISON) {
+            comparison = wire_uint(&c, &f);
+        } else if (f.number == FIELD_VALUE) {
+            value = wire_bytes(&c, &f);
+        }
+    }
+    if (c.bad || comparison < COMPARISON_EQUAL || comparison > COMPARISON_IS_NOT_NULL) {
+        return err_set(e, ERR_INVALID, "a column filter of the scan request is malformed");
+    }
+    size_t place = 0;
+    enum err_code code = table_need_column(table, name, &place, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct column *column = &table->columns[place];
+    if (place == 0) {
+        return err_set(e, ERR_INVALID, "the time is chosen by its range, not by a filter of \"%s\"",
+                       column->name);
+    }
+    *p = (struct predicate){.column_id = column->id,
+                            .place = place,
+                            .type = column->type,
+                            .comparison = (enum comparison)comparison};
+    return has_value(p->comparison) ? read_value(p, column, value, arena, e) : ERR_OK;
+}
+
+/* --- judging --- */
+
+bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
+                        const struct block_column *c)
+{
+    if (!has_value(p->comparison)) {
+        bool null = p->comparison == COMPARISON_IS_NULL;
+        return null ? c == NULL || c->value_count < h->row_count : c != NULL;
+    }
+    if (c == NULL) {
+        return false;
+    }
+    if (value_is_long(p->type) || p->comparison == COMPARISON_NOT_EQUAL ||
+        !value_can_widen(c->type, p->type)) {
+        return true;
+    }
+    const struct block_statistics *s = &c->statistics;
+    if (is_real(c->type)) { /* of NaN alone both are NaN: it is in no range */
+        enum decimal_kind kind = c->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+        return decimal_value(kind, s->greatest) >= p->real_low &&
+               decimal_value(kind, s->least) <= p->real_high;
+    }
+    return (int64_t)s->greatest >= p->low && (int64_t)s->least <= p->high;
+}
+
+static void judge_whole(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
+{
+    uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
+    for (size_t i = 0; i < n; i++) {
+        int64_t v = (int64_t)words[i];
+        uint8_t inside = v >= p->low && v <= p->high ? 1 : 0;
+        keep[i] &= inside ^ outside;
+    }
+}
+
+static void judge_reals(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
+{
+    enum decimal_kind kind = p->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+    uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
+    for (size_t i = 0; i < n; i++) {
+        double v = decimal_value(kind, words[i]);
+        uint8_t inside = v >= p->real_low && v <= p->real_high ? 1 : 0;
+        keep[i] &= inside ^ outside;
+    }
+}
+
+static bool text_matches(const struct predicate *p, struct bytes text)
+{
+    const struct bounds *b = &bounds_of[p->comparison];
+    int order = bytes_compare(text, p->text);
+    if (order == 0) {
+        return b->included && p->comparison != COMPARISON_NOT_EQUAL;
+    }
+    return p->comparison == COMPARISON_NOT_EQUAL || (order < 0 ? !b->low : !b->high);
+}
+
+void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
+                     uint8_t *keep)
+{
+    CHECK(to <= rows->count);
+    const struct rows_column *c = &rows->columns[p->column];
+    CHECK(c->place == p->place);
+    uint8_t null = p->comparison == COMPARISON_IS_NULL ? 1 : 0;
+    for (size_t i = from; i < to && (c->any_null || null == 1); i++) {
+        keep[i - from] &= c->nulls[i] == null ? 1 : 0;
+    }
+    if (!has_value(p->comparison)) {
+        return;
+    }
+    if (value_is_long(p->type)) {
+        for (size_t i = from; i < to; i++) {
+            keep[i - from] &=
+                c->nulls[i] == 0 && text_matches(p, rows_string(rows, c->words[i])) ? 1 : 0;
+        }
+    } else if (is_real(p->type)) {
+        judge_reals(p, c->words + from, to - from, keep);
+    } else {
+        judge_whole(p, c->words + from, to - from, keep);
+    }
+}

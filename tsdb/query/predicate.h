@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A condition on one column of a row: a tidemark.v1.ColumnFilter.
+ *
+ * A comparison of numbers is kept as the range of those that fulfil it (of
+ * NOT_EQUAL: that do not), so that rows and the least and greatest value of a block
+ * are judged alike. A null fulfils only IS_NULL, a NaN lies in no range. Immutable;
+ * any thread. */
+#ifndef TIDEMARK_TSDB_QUERY_PREDICATE_H
+#define TIDEMARK_TSDB_QUERY_PREDICATE_H
+
+#include "tsdb/codec/block.h"
+#include "tsdb/core/arena.h"
+
+/* tidemark.v1.Comparison */
+enum comparison {
+    COMPARISON_EQUAL = 1,
+    COMPARISON_NOT_EQUAL = 2,
+    COMPARISON_LESS = 3,
+    COMPARISON_LESS_OR_EQUAL = 4,
+    COMPARISON_GREATER = 5,
+    COMPARISON_GREATER_OR_EQUAL = 6,
+    COMPARISON_IS_NULL = 7,
+    COMPARISON_IS_NOT_NULL = 8,
+};
+
+struct predicate {
+    uint32_t column_id;
+    size_t place;  /* of the column in the table */
+    size_t column; /* the same among those of the rows that are judged; set by the caller */
+    enum value_type type;
+    enum comparison comparison;
+    /* Both ends included; low > high: nothing is. */
+    int64_t low, high;          /* whole numbers, BOOL, TIMESTAMP */
+    double real_low, real_high; /* DOUBLE, FLOAT */
+    struct bytes text;          /* STRING, BYTES: the value itself; in the arena */
+};
+
+/* ERR_INVALID, ERR_NOT_FOUND, ERR_RANGE: what is wrong with the message. */
+MUST_CHECK enum err_code predicate_read(struct predicate *p, const struct table *table,
+                                        struct bytes message, struct arena *arena, struct err *e);
+/* Whether a row of a block may fulfil it, as far as the statistics of the column say; NULL: it
+ * has no value there. */
+bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
+                        const struct block_column *c);
+/* Clears keep[i] of each row from + i, up to 'to', that does not fulfil it. */
+void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
+                     uint8_t *keep);
+
+#endif

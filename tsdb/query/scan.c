@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Scans: a request is read against a view, and answered with rows or aggregates. */
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/query/group_scan.h"
+#include "tsdb/query/row_scan.h"
+#include "tsdb/query/time_scan.h"
+
+struct tsdb_scan {
+    struct scan_request request;
+    size_t batch_rows;     /* ts.scan.batch_size */
+    bool has_deletes;      /* any number of rows may be passed over before one is given */
+    struct row_scan *rows; /* one of these */
+    struct time_scan *times;
+    struct group_scan *groups;
+};
+
+enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request, struct tsdb_scan **out,
+                             struct err *e)
+{
+    *out = NULL;
+    struct tsdb_scan *s = mem_zalloc(sizeof *s);
+    enum err_code code = scan_request_read(&s->request, v->version->catalog, request, e);
+    if (code != ERR_OK) {
+        mem_free(s);
+        return code;
+    }
+    s->request.index = v->index;
+    s->has_deletes = tombstones_count(v->version->tombstones) > 0;
+    s->batch_rows = (size_t)settings_value(v->version->settings, "ts.scan.batch_size");
+    if (s->request.aggregate_count > 0) {
+        s->groups = group_scan_open(v, &s->request);
+    } else if (s->request.order != SCAN_BY_SERIES) {
+        s->times = time_scan_open(v, &s->request);
+    } else {
+        s->rows = row_scan_open(v, &s->request);
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void tsdb_scan_close(struct tsdb_scan *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    group_scan_close(s->groups);
+    row_scan_close(s->rows);
+    time_scan_close(s->times);
+    scan_request_deinit(&s->request);
+    mem_free(s);
+}
+
+bool tsdb_scan_is_long(const struct tsdb_scan *s)
+{
+    const struct scan_request *r = &s->request;
+    return s->rows == NULL || r->predicate_count > 0 || r->count_only || r->newest ||
+           s->has_deletes || row_scan_is_long(s->rows);
+}
+
+bool tsdb_scan_reads_parts(const struct tsdb_scan *s)
+{
+    CHECK(s->rows != NULL);
+    return row_scan_reads_parts(s->rows);
+}
+
+size_t tsdb_scan_size(const struct tsdb_scan *s)
+{
+    if (s->rows != NULL) {
+        return 0;
+    }
+    return s->times != NULL ? time_scan_size(s->times) : group_scan_size(s->groups);
+}
+
+size_t tsdb_scan_share_count(const struct tsdb_scan *s)
+{
+    return s->groups == NULL ? 0 : group_scan_share_count(s->groups);
+}
+
+enum err_code tsdb_scan_read_share(struct tsdb_scan *s, size_t share, struct err *e)
+{
+    return group_scan_read_share(s->groups, share, e);
+}
+
+enum err_code tsdb_scan_next(struct tsdb_scan *s, size_t size_max, struct buf *answer, bool *done,
+                             struct err *e)
+{
+    const struct scan_request *r = &s->request;
+    size_t row_size = 8 + 9 * (r->aggregate_count > 0 ? r->aggregate_count : r->place_count);
+    size_t max = size_max / row_size < s->batch_rows ? size_max / row_size : s->batch_rows;
+    max = max > 0 ? max : 1;
+    *done = false;
+    if (s->groups != NULL) {
+        return group_scan_next(s->groups, max, size_max, answer, done, e);
+    }
+    return s->times != NULL ? time_scan_next(s->times, max, size_max, answer, done, e)
+                            : row_scan_next(s->rows, max, size_max, answer, done, e);
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a scan asks for: a tidemark.v1.ScanRequest read against the catalog of a
+ * view. Borrows from the request's bytes only while it is read. One thread. */
+#ifndef TIDEMARK_TSDB_QUERY_SCAN_REQUEST_H
+#define TIDEMARK_TSDB_QUERY_SCAN_REQUEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/core/arena.h"
+#include "tsdb/query/aggregate.h"
+#include "tsdb/query/buckets.h"
+#include "tsdb/query/predicate.h"
+
+struct scan_filter {
+    size_t place;         /* of the tag in the table */
+    struct bytes *any_of; /* stored form, sorted; none: only null matches */
+    size_t count;
+};
+
+struct scan_request {
+    struct table *table; /* borrowed from the catalog */
+    uint32_t *places;    /* columns that are read, without the timestamp */
+    size_t read_count;
+    size_t place_count; /* the first ones: those of the answer */
+    bool empty;         /* the time range holds nothing */
+    int64_t from;
+    int64_t until; /* both included */
+    struct scan_filter *filters;
+    size_t filter_count;
+    struct predicate *predicates; /* all must hold */
+    size_t predicate_count;
+    struct aggregate *aggregates; /* none: the answer is rows as they are */
+    size_t aggregate_count;
+    uint32_t *group_tags; /* places of tags in the table */
+    size_t group_tag_count;
+    struct bucket_scale scale; /* of time buckets */
+    enum bucket_fill fill;
+    enum scan_order order;
+    bool newest;    /* only the last row of each series */
+    uint64_t limit; /* UINT64_MAX: all */
+    uint64_t index; /* whose tags count; UINT64_MAX: those of now */
+    bool count_only;
+    struct arena arena;
+};
+
+void scan_request_deinit(struct scan_request *r); /* one of zeros is fine */
+/* ERR_NOT_FOUND (database, table, column, tag), ERR_STATE (as of table_need_id()), ERR_INVALID,
+ * ERR_RANGE. */
+MUST_CHECK enum err_code scan_request_read(struct scan_request *r, const struct catalog *catalog,
+                                           struct bytes request, struct err *e);
+/* The rows that a tidemark.v1.DeleteRequest names: database, table, times and tags. */
+MUST_CHECK enum err_code scan_request_read_delete(struct scan_request *r,
+                                                  const struct catalog *catalog,
+                                                  struct bytes request, bool after_gaps,
+                                                  struct err *e);
+bool scan_request_matches(const struct scan_request *r, const struct series *s);
+/* The key of the only series that can match; false: several can. */
+bool scan_request_key(const struct scan_request *r, struct buf *key);
+
+#endif

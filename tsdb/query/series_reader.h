@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rows of a view that a scan request wants, one series after the other: those
+ * in its time range that fulfil its column filters, with the columns that it reads. If it
+ * asks for the newest row of each series, that one alone is given, looked for from the end.
+ *
+ * Memory is that of a row_merge. Any one thread; view and request must outlive it. */
+#ifndef TIDEMARK_TSDB_QUERY_SERIES_READER_H
+#define TIDEMARK_TSDB_QUERY_SERIES_READER_H
+
+#include "tsdb/query/scan_request.h"
+#include "tsdb/view.h"
+
+struct series_reader;
+
+enum { SERIES_READER_STEP = 1024 * 1024 }; /* work that one call of a scan does at most, about */
+
+struct series_reader *series_reader_new(const struct tsdb_view *v, const struct scan_request *r);
+void series_reader_close(struct series_reader *r); /* NULL is fine */
+void series_reader_begin(struct series_reader *r, const struct series *s);
+/* Of the request's time range only this part, both ends included. */
+void series_reader_begin_within(struct series_reader *r, const struct series *s, int64_t from,
+                                int64_t until);
+/* Appends the next rows to 'out', which has the columns of the request, at most until it
+ * holds 'max'; there may be none although more follow. *done: these were the last.
+ * ERR_CORRUPT, ERR_IO: a block can't be read. */
+MUST_CHECK enum err_code series_reader_next(struct series_reader *r, struct rows *out, size_t max,
+                                            bool *done, struct err *e);
+/* Where the next rows are those of one block, all of them are wanted, and nothing else has rows
+ * in its time: its source, to ask for the block's statistics instead. NULL: it is not so. */
+struct part_source *series_reader_whole_block(struct series_reader *r);
+/* Passes over that block. */
+void series_reader_skip_block(struct series_reader *r, struct part_source *s);
+/* What was done since it was made, in rows that were looked at, whether they were given
+ * or not: a long scan is done in steps of so much. */
+uint64_t series_reader_work(const struct series_reader *r);
+
+#endif

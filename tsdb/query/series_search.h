@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The series of a view that match a scan request, from the oldest to the newest.
+ *
+ * Where the request names values of a tag that few series have, only these are looked at
+ * (tag_index.h), else all of the table. Any one thread; view and request must
+ * outlive it. */
+#ifndef TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
+#define TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
+
+#include "tsdb/query/scan_request.h"
+#include "tsdb/view.h"
+
+struct series_search {
+    const struct scan_request *request;
+    const struct series **found; /* by a tag; NULL: all are looked at */
+    size_t at;
+    size_t end; /* of 'found', or of the table's series */
+};
+
+void series_search_init(struct series_search *x, const struct tsdb_view *v,
+                        const struct scan_request *r);
+void series_search_deinit(struct series_search *x); /* one of zeros is fine */
+/* The one at a place before 'end', whether it matches or not. */
+const struct series *series_search_at(const struct series_search *x, size_t at);
+const struct series *series_search_next(struct series_search *x); /* NULL: that was all */
+
+#endif

@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/series_span.h"
+
+enum { MANY_SERIES = 1000 };
+
+static void add_times(struct series_span *x, int64_t first, int64_t last, uint64_t row_count)
+{
+    if (row_count == 0) {
+        return;
+    }
+    x->first = x->row_count == 0 || first < x->first ? first : x->first;
+    x->last = x->row_count == 0 || last > x->last ? last : x->last;
+    x->row_count += row_count;
+}
+
+/* The memory tables of a view that have rows of a series, at most two. */
+static size_t find_memory(const struct tsdb_view *v, const struct series *s,
+                          const struct memory_series *out[2])
+{
+    const struct memory *places[] = {v->version->active, v->version->frozen};
+    size_t count = 0;
+    for (size_t i = 0; i < 2; i++) {
+        const struct memory_series *rows =
+            places[i] == NULL ? NULL : memtable_find(places[i]->tables[s->vgroup], s);
+        if (rows != NULL) {
+            out[count++] = rows;
+        }
+    }
+    return count;
+}
+
+/* A part whose index is lost may have rows of any series, but only of the tables and times
+ * that the manifest names. NULL: the index is there, or it has nothing of the table. */
+static const struct extent *lost_extent(const struct part *p, const struct table *t)
+{
+    return part_block_count(p) > 0 ? NULL : extents_find(part_extents(p), t->id);
+}
+
+bool series_span_is_ordered(const struct tsdb_view *v, const struct series *s)
+{
+    const struct memory_series *memory[2];
+    size_t count = find_memory(v, s, memory);
+    bool ordered = true;
+    for (size_t i = 0; i < count; i++) {
+        ordered = ordered && memory_series_is_ordered(memory[i], v->index) &&
+                  !memory_series_repeats(memory[i], v->index);
+    }
+    return ordered;
+}
+
+/* --- all rows --- */
+
+void series_span_add_memory(struct series_span *x, const struct memory_series *s, uint64_t index)
+{
+    bool ordered = memory_series_is_ordered(s, index);
+    const struct memory_chunk *c = memory_series_first(s);
+    for (; c != NULL; c = memory_chunk_next(c)) {
+        const int64_t *times = memory_chunk_times(c);
+        size_t count = memory_chunk_rows(c, index);
+        if (ordered && count > 0) {
+            add_times(x, times[0], times[count - 1], count);
+        }
+        for (size_t i = 0; i < count && !ordered; i++) {
+            add_times(x, times[i], times[i], 1);
+        }
+    }
+}
+
+/* What a part has of the request's table; NULL: nothing, or not in the request's times. */
+static const struct extent *find_extent(const struct part *p, const struct scan_request *r)
+{
+    const struct extent *x = extents_find(part_extents(p), r->table->id);
+    return x == NULL || x->time_last < r->from || x->time_first > r->until ? NULL : x;
+}
+
+bool series_span_is_in_parts(const struct tsdb_view *v, const struct scan_request *r,
+                             const struct series *s)
+{
+    const struct part_set *parts = v->version->parts;
+    for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
+        if (find_extent(parts->items[s->vgroup][i], r) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_blocks(struct series_span *x, const struct part *p, const struct table *t,
+                       uint64_t series_id)
+{
+    size_t first = 0;
+    size_t end = 0;
+    const struct extent *lost = lost_extent(p, t); /* first: it may be refilled meanwhile */
+    part_find(p, series_id, &first, &end);
+    for (size_t block = first; block < end; block++) {
+        const struct part_block *b = part_block(p, block);
+        add_times(x, b->time_first, b->time_last, b->row_count);
+    }
+    if (lost != NULL) {
+        add_times(x, lost->time_first, lost->time_last, 1);
+    }
+}
+
+uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
+                         const struct scan_request *r, const struct series *const *series,
+                         size_t count)
+{
+    const struct part_set *parts = v->version->parts;
+    uint64_t looked = count;
+    for (size_t i = 0; i < count; i++) {
+        const struct series *s = series[i];
+        const struct memory_series *memory[2];
+        size_t memory_count = find_memory(v, s, memory);
+        for (size_t j = 0; j < memory_count; j++) {
+            series_span_add_memory(x, memory[j], v->index);
+        }
+        size_t part_count = count > MANY_SERIES ? 0 : parts->counts[s->vgroup];
+        for (size_t j = 0; j < part_count; j++) {
+            const struct part *p = parts->items[s->vgroup][j];
+            if (find_extent(p, r) != NULL) {
+                add_blocks(x, p, r->table, s->id);
+            }
+        }
+        looked += part_count;
+    }
+    for (unsigned i = 0; i < VGROUP_COUNT && count > MANY_SERIES; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            const struct extent *e = find_extent(parts->items[i][j], r);
+            if (e != NULL) {
+                add_times(x, e->time_first, e->time_last, e->row_count);
+            }
+        }
+    }
+    return looked;
+}
+
+/* --- the newest --- */
+
+/* The greatest of some times that is not above 'until'. */
+struct newest {
+    bool found;
+    int64_t until;
+    int64_t time;
+};
+
+static void offer(struct newest *n, int64_t time)
+{
+    if (time <= n->until && (!n->found || time > n->time)) {
+        n->found = true;
+        n->time = time;
+    }
+}
+
+static void offer_memory(struct newest *n, const struct memory_series *s, uint64_t index)
+{
+    bool ordered = memory_series_is_ordered(s, index);
+    const struct memory_chunk *c = memory_series_first(s);
+    for (; c != NULL; c = memory_chunk_next(c)) {
+        const int64_t *times = memory_chunk_times(c);
+        size_t count = memory_chunk_rows(c, index);
+        if (ordered && count > 0 && times[count - 1] <= n->until) {
+            offer(n, times[count - 1]);
+            continue;
+        }
+        for (size_t i = 0; i < count; i++) {
+            offer(n, times[i]);
+        }
+    }
+}
+
+static void offer_part(struct newest *n, const struct part *p, uint64_t series_id)
+{
+    size_t first = 0;
+    size_t end = 0;
+    part_find(p, series_id, &first, &end);
+    while (first < end) {
+        size_t middle = first + (end - first) / 2;
+        const struct part_block *b = part_block(p, middle);
+        offer(n, b->time_first);
+        offer(n, b->time_last);
+        if (b->time_first <= n->until) {
+            first = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+}
+
+bool series_span_newest(const struct tsdb_view *v, const struct table *t, const struct series *s,
+                        int64_t until, int64_t *from)
+{
+    struct newest n = {.until = until};
+    const struct memory_series *memory[2];
+    size_t memory_count = find_memory(v, s, memory);
+    for (size_t i = 0; i < memory_count; i++) {
+        offer_memory(&n, memory[i], v->index);
+    }
+    const struct part_set *parts = v->version->parts;
+    for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
+        const struct part *p = parts->items[s->vgroup][i];
+        const struct extent *lost = lost_extent(p, t);
+        offer_part(&n, p, s->id);
+        if (lost != NULL && lost->time_first <= until) {
+            offer(&n, lost->time_last < until ? lost->time_last : until);
+        }
+    }
+    *from = n.time;
+    return n.found;
+}
+
+/* --- the nearest --- */
+
+struct nearest {
+    bool down;
+    bool found;
+    int64_t time;  /* where the way begins */
+    int64_t first; /* on it, of those that were offered */
+};
+
+/* Rows of [first, last]. */
+static void offer_times(struct nearest *n, int64_t first, int64_t last)
+{
+    if (n->down ? first > n->time : last < n->time) {
+        return; /* behind us */
+    }
+    int64_t at = n->down ? last : first;
+    at = (n->down ? at > n->time : at < n->time) ? n->time : at;
+    if (!n->found || (n->down ? at > n->first : at < n->first)) {
+        n->found = true;
+        n->first = at;
+    }
+}
+
+static void offer_rows(struct nearest *n, const struct memory_series *s, uint64_t index)
+{
+    const struct memory_chunk *c = memory_series_first(s);
+    for (; c != NULL; c = memory_chunk_next(c)) {
+        const int64_t *times = memory_chunk_times(c);
+        size_t count = memory_chunk_rows(c, index);
+        for (size_t i = 0; i < count; i++) {
+            offer_times(n, times[i], times[i]);
+        }
+    }
+}
+
+static void offer_blocks(struct nearest *n, const struct part *p, uint64_t series_id)
+{
+    size_t first = 0;
+    size_t end = 0;
+    part_find(p, series_id, &first, &end);
+    while (first < end) { /* they stand by time */
+        size_t middle = first + (end - first) / 2;
+        const struct part_block *b = part_block(p, middle);
+        offer_times(n, b->time_first, b->time_last);
+        if (n->down ? b->time_first <= n->time : b->time_last < n->time) {
+            first = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+}
+
+/* Whether a part with such times can have any that are nearer than what was found. */
+static bool may_be_nearer(const struct nearest *n, const struct extent *x)
+{
+    struct nearest with = *n;
+    offer_times(&with, x->time_first, x->time_last);
+    return with.found && (!n->found || with.first != n->first);
+}
+
+static void offer_part_of_all(struct nearest *n, const struct part *p, const struct table *t,
+                              const struct series_groups *groups, unsigned vgroup)
+{
+    const struct extent *x = extents_find(part_extents(p), t->id);
+    const struct extent *lost = lost_extent(p, t);
+    for (size_t i = 0; x != NULL && i < groups->series_count && may_be_nearer(n, x); i++) {
+        if (groups->series[i]->vgroup != vgroup) {
+            continue;
+        }
+        offer_blocks(n, p, groups->series[i]->id);
+        if (lost != NULL) {
+            offer_times(n, lost->time_first, lost->time_last);
+        }
+    }
+}
+
+/* Parts in the order in which they come on the way, as a rule: then the series are looked up in
+ * the first of them alone. */
+bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
+                         const struct series_groups *groups, bool down, int64_t time, int64_t *out)
+{
+    struct nearest n = {.down = down, .time = time};
+    const struct part_set *parts = v->version->parts;
+    for (size_t i = 0; i < groups->series_count; i++) {
+        const struct memory_series *memory[2];
+        size_t memory_count = find_memory(v, groups->series[i], memory);
+        for (size_t j = 0; j < memory_count; j++) {
+            offer_rows(&n, memory[j], v->index);
+        }
+    }
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        size_t count = parts->counts[i]; /* the newest first */
+        for (size_t j = 0; j < count; j++) {
+            offer_part_of_all(&n, parts->items[i][down ? j : count - 1 - j], t, groups, i);
+        }
+    }
+    *out = n.first;
+    return n.found;
+}

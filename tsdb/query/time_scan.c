@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/time_scan.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/query/scan_response.h"
+#include "tsdb/query/series_groups.h"
+#include "tsdb/query/series_reader.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/query/time_windows.h"
+
+enum { FEW_ROWS = 1024 }; /* a first window for fewer would cost as much */
+
+enum state { READING, GIVING, ENDED };
+
+static const unsigned allowed[] = {
+    [READING] = 1U << GIVING,
+    [GIVING] = 1U << READING | 1U << ENDED,
+    [ENDED] = 0,
+};
+
+/* A row of the window, in the order of series, then of time. */
+struct place {
+    int64_t time;
+    uint32_t row;
+    uint32_t series;
+};
+
+struct time_scan {
+    enum state state;
+    const struct tsdb_view *view;
+    const struct scan_request *request;
+    bool started; /* the first message is out */
+    uint64_t total;
+    /* Reading. */
+    struct series_groups groups; /* one of all series */
+    struct series_reader *reader;
+    struct time_windows windows;
+    struct time_windows before; /* as they were when this one was taken */
+    int64_t from, until;        /* the window */
+    size_t series;              /* being read, or to be begun */
+    bool begun;
+    struct rows batch;
+    struct rows rows;
+    struct place *places; /* of the rows; sorted when all are there */
+    size_t capacity;
+    /* Giving. */
+    size_t given;
+    uint32_t *series_places; /* of each series in a message: 1 + its place, 0: not there */
+};
+
+static void set_state(struct time_scan *s, enum state next)
+{
+    CHECK((allowed[s->state] & 1U << next) != 0);
+    s->state = next;
+}
+
+struct time_scan *time_scan_open(const struct tsdb_view *v, const struct scan_request *r)
+{
+    struct time_scan *s = mem_zalloc(sizeof *s);
+    s->view = v;
+    s->request = r;
+    rows_init(&s->batch, r->table, r->places, r->read_count);
+    rows_init(&s->rows, r->table, r->places, r->read_count);
+    return s;
+}
+
+void time_scan_close(struct time_scan *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    series_reader_close(s->reader);
+    series_groups_deinit(&s->groups);
+    rows_deinit(&s->batch);
+    rows_deinit(&s->rows);
+    mem_free(s->places);
+    mem_free(s->series_places);
+    mem_free(s);
+}
+
+size_t time_scan_size(const struct time_scan *s)
+{
+    return sizeof *s + rows_size(&s->rows) + rows_size(&s->batch) +
+           s->capacity * sizeof *s->places + series_groups_size(&s->groups);
+}
+
+/* --- reading --- */
+
+static size_t row_size(const struct time_scan *s)
+{
+    return sizeof(struct place) + 8 + 9 * s->request->read_count;
+}
+
+/* Wide enough for the rows that are wanted, if those that there are lie evenly. */
+static void set_windows(struct time_scan *s)
+{
+    const struct scan_request *r = s->request;
+    struct series_span x = {0};
+    (void)series_span_add(&x, s->view, r, s->groups.series, s->groups.series_count);
+    double wanted = (double)LIMIT_SORTED_SIZE_MAX / 2 / (double)row_size(s);
+    if (r->limit < UINT64_MAX) {
+        double few = (double)(r->limit > FEW_ROWS ? r->limit : FEW_ROWS);
+        wanted = few < wanted ? few : wanted;
+    }
+    uint64_t span = (uint64_t)x.last - (uint64_t)x.first;
+    double width = (double)span * (wanted / (double)(x.row_count + 1)) + 1;
+    s->windows = (struct time_windows){
+        .down = r->order == SCAN_TIME_DESCENDING,
+        .ended = x.row_count == 0,
+        .from = x.first > r->from ? x.first : r->from,
+        .until = x.last < r->until ? x.last : r->until,
+        .width = width < (double)span ? (uint64_t)width : span + (span < UINT64_MAX ? 1 : 0),
+        .width_max = UINT64_MAX,
+    };
+}
+
+/* One row with a wrong clock may be decades away from all others. */
+static void skip_gap(struct time_scan *s)
+{
+    struct time_windows *w = &s->windows;
+    int64_t at = 0;
+    if (w->ended || s->rows.count > 0) {
+        return;
+    }
+    w->ended = !series_span_nearest(s->view, s->request->table, &s->groups, w->down,
+                                    w->down ? w->until : w->from, &at);
+    time_windows_skip(w, at);
+}
+
+static size_t size_of_rows(const struct time_scan *s)
+{
+    return s->rows.count * row_size(s) + s->rows.heap.size;
+}
+
+static bool next_window(struct time_scan *s)
+{
+    skip_gap(s);
+    if (size_of_rows(s) < LIMIT_SORTED_SIZE_MAX / 8) {
+        time_windows_widen(&s->windows); /* they were narrow for a time with more rows */
+    }
+    s->before = s->windows;
+    s->series = 0;
+    s->given = 0;
+    rows_clear(&s->rows);
+    return time_windows_next(&s->windows, &s->from, &s->until);
+}
+
+/* The same time once more, a quarter at a time. */
+static enum err_code narrow(struct time_scan *s, struct err *e)
+{
+    uint64_t width = (uint64_t)s->until - (uint64_t)s->from;
+    if (width == 0) {
+        return err_set(e, ERR_FULL,
+                       "the rows of one time take more than %d MiB: ask for fewer "
+                       "series or columns at once",
+                       LIMIT_SORTED_SIZE_MAX / LIMIT_MIB);
+    }
+    s->windows = s->before;
+    s->windows.width = width / 4 + 1;
+    s->windows.width_max = s->windows.width;
+    s->begun = false;
+    bool more = next_window(s);
+    CHECK(more);
+    return ERR_OK;
+}
+
+static void add_places(struct time_scan *s, size_t from)
+{
+    s->places = mem_grow(s->places, &s->capacity, s->rows.count, sizeof *s->places);
+    for (size_t row = from; row < s->rows.count; row++) {
+        s->places[row] = (struct place){s->rows.times[row], (uint32_t)row, (uint32_t)s->series};
+    }
+}
+
+static enum err_code read_batch(struct time_scan *s, struct err *e)
+{
+    if (!s->begun) {
+        series_reader_begin_within(s->reader, s->groups.series[s->series], s->from, s->until);
+        s->begun = true;
+    }
+    bool done = false;
+    size_t before = s->rows.count;
+    rows_clear(&s->batch);
+    enum err_code code = series_reader_next(s->reader, &s->batch, LIMIT_BLOCK_ROWS_MAX, &done, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    rows_append(&s->rows, &s->batch, 0, s->batch.count);
+    if (size_of_rows(s) > LIMIT_SORTED_SIZE_MAX) {
+        return narrow(s, e);
+    }
+    if (s->rows.count > before) {
+        add_places(s, before);
+    }
+    if (done) {
+        s->begun = false;
+        s->series++;
+    }
+    return ERR_OK;
+}
+
+static int compare_up(const void *a, const void *b)
+{
+    const struct place *x = a;
+    const struct place *y = b;
+    if (x->time != y->time) {
+        return x->time < y->time ? -1 : 1;
+    }
+    return x->row < y->row ? -1 : x->row > y->row;
+}
+
+static int compare_down(const void *a, const void *b)
+{
+    const struct place *x = a;
+    const struct place *y = b;
+    return x->time != y->time ? -compare_up(a, b) : compare_up(a, b);
+}
+
+static void sort(struct time_scan *s)
+{
+    int (*compare)(const void *, const void *) = s->windows.down ? compare_down : compare_up;
+    bool sorted = true;
+    for (size_t i = 1; i < s->rows.count && sorted; i++) {
+        sorted = compare(&s->places[i - 1], &s->places[i]) < 0;
+    }
+    if (!sorted) {
+        qsort(s->places, s->rows.count, sizeof *s->places, compare);
+    }
+}
+
+static enum err_code read_window(struct time_scan *s, struct err *e)
+{
+    uint64_t end = series_reader_work(s->reader) + SERIES_READER_STEP;
+    while (s->series < s->groups.series_count) {
+        enum err_code code = read_batch(s, e);
+        if (code != ERR_OK || series_reader_work(s->reader) >= end) {
+            return code;
+        }
+    }
+    sort(s);
+    set_state(s, GIVING);
+    return ERR_OK;
+}
+
+/* --- giving --- */
+
+/* Those of the next 'count' rows; of fewer, but at least one, if tags and strings take more
+ * than size_max bytes. Gives how many rows. */
+static size_t put_series(struct time_scan *s, const struct tag_choice *tags, size_t count,
+                         size_t size_max, struct buf *answer)
+{
+    const struct place *places = s->places + s->given;
+    uint32_t *of_rows = mem_array(count, sizeof *of_rows);
+    uint32_t series = 0;
+    size_t before = answer->size;
+    size_t strings = 0;
+    size_t fit = 0;
+    while (fit < count && (fit == 0 || answer->size - before + strings < size_max)) {
+        const struct place *p = &places[fit];
+        uint32_t *place = &s->series_places[p->series];
+        if (*place == 0) {
+            scan_response_put_series(answer, tags,
+                                     series_tags(s->groups.series[p->series], s->view->index));
+            *place = ++series;
+        }
+        of_rows[fit++] = *place - 1;
+        strings += s->rows.heap.size > 0 ? rows_string_size(&s->rows, p->row) : 0;
+    }
+    for (size_t i = 0; i < fit; i++) {
+        s->series_places[places[i].series] = 0;
+    }
+    if (series > 1) {
+        scan_response_put_places(answer, of_rows, fit);
+    }
+    mem_free(of_rows);
+    return fit;
+}
+
+static void put_columns(const struct time_scan *s, size_t count, struct buf *answer)
+{
+    const struct column *columns = s->request->table->columns;
+    const struct place *places = s->places + s->given;
+    uint64_t *words = mem_array(count, sizeof *words);
+    uint8_t *nulls = mem_array(count, sizeof *nulls);
+    for (size_t i = 0; i < count; i++) {
+        words[i] = (uint64_t)places[i].time;
+    }
+    struct answer_column times = {.name = columns[0].name, .type = VALUE_TIMESTAMP, .words = words};
+    scan_response_put_column(answer, &times, count);
+    for (size_t column = 0; column < s->request->place_count; column++) {
+        const struct rows_column *c = &s->rows.columns[column];
+        for (size_t i = 0; i < count; i++) {
+            words[i] = c->words[places[i].row];
+            nulls[i] = c->nulls[places[i].row];
+        }
+        struct answer_column values = {.name = columns[c->place].name,
+                                       .type = c->type,
+                                       .words = words,
+                                       .nulls = c->any_null ? nulls : NULL,
+                                       .rows = &s->rows};
+        scan_response_put_column(answer, &values, count);
+    }
+    mem_free(words);
+    mem_free(nulls);
+}
+
+static void give(struct time_scan *s, const struct tag_choice *tags, size_t max, size_t size_max,
+                 struct buf *answer)
+{
+    uint64_t left = s->request->limit - s->total;
+    size_t count = s->rows.count - s->given;
+    count = count < max ? count : max;
+    count = count < left ? count : (size_t)left;
+    if (count > 0) {
+        count = put_series(s, tags, count, size_max, answer);
+        put_columns(s, count, answer);
+        scan_response_put_row_count(answer, count);
+    }
+    s->given += count;
+    s->total += count;
+    if (s->total == s->request->limit) {
+        set_state(s, ENDED);
+    } else if (s->given == s->rows.count) {
+        set_state(s, next_window(s) ? READING : ENDED);
+    }
+}
+
+/* Not when it is opened: a large table has many series. */
+static void begin_reading(struct time_scan *s)
+{
+    s->reader = series_reader_new(s->view, s->request);
+    series_groups_init(&s->groups, s->view, s->request);
+    s->series_places = mem_array(s->groups.series_count + 1, sizeof *s->series_places);
+    set_windows(s);
+    if (!next_window(s)) {
+        s->series = s->groups.series_count;
+    }
+}
+
+enum err_code time_scan_next(struct time_scan *s, size_t row_count_max, size_t size_max,
+                             struct buf *answer, bool *done, struct err *e)
+{
+    CHECK(row_count_max > 0);
+    enum err_code code = ERR_OK;
+    uint32_t all[LIMIT_TAGS_MAX];
+    struct tag_choice tags = scan_response_all_tags(s->request->table, all);
+    if (s->reader == NULL) {
+        begin_reading(s);
+        scan_response_put_head(answer, &tags, s->view->index);
+    }
+    if (s->state == READING) {
+        code = read_window(s, e);
+    }
+    if (s->state == GIVING) {
+        give(s, &tags, row_count_max, size_max, answer);
+    }
+    *done = s->state == ENDED;
+    if (*done) {
+        scan_response_put_end(answer, s->total);
+    }
+    return code;
+}

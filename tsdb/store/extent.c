@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/extent.h"
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+
+void extents_deinit(struct extents *x)
+{
+    mem_free(x->items);
+    *x = (struct extents){0};
+}
+
+/* Where the table is, or belongs. */
+static size_t place_of(const struct extents *x, uint64_t table_id)
+{
+    size_t low = 0;
+    size_t high = x->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (x->items[middle].table_id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+void extents_add(struct extents *x, const struct extent *more)
+{
+    CHECK(more->row_count > 0);
+    CHECK(more->time_first <= more->time_last);
+    size_t place = place_of(x, more->table_id);
+    if (place == x->count || x->items[place].table_id != more->table_id) {
+        x->items = mem_grow(x->items, &x->capacity, x->count + 1, sizeof *x->items);
+        memmove(x->items + place + 1, x->items + place, (x->count - place) * sizeof *x->items);
+        x->items[place] = *more;
+        x->count++;
+        return;
+    }
+    struct extent *e = &x->items[place];
+    e->time_first = more->time_first < e->time_first ? more->time_first : e->time_first;
+    e->time_last = more->time_last > e->time_last ? more->time_last : e->time_last;
+    e->row_count += more->row_count;
+    e->size += more->size;
+}
+
+const struct extent *extents_find(const struct extents *x, uint64_t table_id)
+{
+    size_t place = place_of(x, table_id);
+    return place < x->count && x->items[place].table_id == table_id ? &x->items[place] : NULL;
+}
+
+void extents_encode(const struct extents *x, struct buf *out)
+{
+    buf_put_varint(out, x->count);
+    for (size_t i = 0; i < x->count; i++) {
+        const struct extent *e = &x->items[i];
+        buf_put_varint(out, e->table_id);
+        buf_put_u64(out, (uint64_t)e->time_first);
+        buf_put_u64(out, (uint64_t)e->time_last);
+        buf_put_varint(out, e->row_count);
+        buf_put_varint(out, e->size);
+    }
+}
+
+void extents_decode(struct cursor *in, uint64_t row_count, struct extents *out)
+{
+    *out = (struct extents){0};
+    uint64_t count = cursor_varint(in);
+    uint64_t id_min = 1;
+    uint64_t rows = 0;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        struct extent e = {.table_id = cursor_varint(in)};
+        e.time_first = (int64_t)cursor_u64(in);
+        e.time_last = (int64_t)cursor_u64(in);
+        e.row_count = cursor_varint(in);
+        e.size = cursor_varint(in);
+        in->bad = in->bad || e.table_id < id_min || e.table_id == UINT64_MAX ||
+                  e.time_first > e.time_last || e.row_count == 0 ||
+                  e.row_count > row_count - rows || e.size > INT64_MAX;
+        if (!in->bad) {
+            id_min = e.table_id + 1;
+            rows += e.row_count;
+            extents_add(out, &e);
+        }
+    }
+    in->bad = in->bad || rows != row_count;
+}

@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/part_writer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/mem.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/store/content_hash.h"
+
+struct part_writer {
+    struct io *io;
+    struct file *file; /* owned; NULL once finished */
+    struct part_info info;
+    struct content_hash hash;
+    struct buf pending; /* not yet written, at 'written' */
+    uint64_t written;
+    struct buf index;
+    struct part_block last; /* of the index; size 0: none yet */
+    uint64_t block_count;
+    struct extents extents;
+    char dir[IO_PATH_MAX];
+    char path[IO_PATH_MAX]; /* of the unfinished file */
+};
+
+static enum err_code write_pending(struct part_writer *w, struct err *e)
+{
+    struct bytes b = buf_bytes(&w->pending);
+    if (b.size == 0) {
+        return ERR_OK;
+    }
+    enum err_code code = file_write_at(w->file, w->written, &b, 1, e);
+    if (code == ERR_OK) {
+        content_hash_add(&w->hash, b);
+        w->written += b.size;
+        buf_reset(&w->pending);
+    }
+    return code;
+}
+
+static void put_header(struct part_writer *w)
+{
+    size_t at = w->pending.size;
+    buf_put_u32(&w->pending, PART_MAGIC);
+    buf_put_u16(&w->pending, PART_VERSION);
+    buf_put_u16(&w->pending, (uint16_t)w->info.vgroup);
+    buf_put_u64(&w->pending, w->info.index_from);
+    buf_put_u64(&w->pending, w->info.index_until);
+    buf_put_zeros(&w->pending, PART_CRC_AT - (w->pending.size - at));
+    buf_put_u32(&w->pending, crc32c(0, w->pending.data + at, PART_CRC_AT));
+}
+
+static void put_footer(struct part_writer *w, uint64_t index_offset)
+{
+    size_t at = w->pending.size;
+    buf_put_u64(&w->pending, index_offset);
+    buf_put_u64(&w->pending, w->block_count);
+    buf_put_u64(&w->pending, w->info.row_count);
+    buf_put_u32(&w->pending, crc32c_bytes(buf_bytes(&w->index)));
+    buf_put_zeros(&w->pending, 28);
+    buf_put_u32(&w->pending, PART_MAGIC);
+    buf_put_u32(&w->pending, crc32c(0, w->pending.data + at, PART_CRC_AT));
+}
+
+void part_writer_name(const struct part_info *info, char dst[PART_NAME_SIZE])
+{
+    (void)snprintf(dst, PART_NAME_SIZE, "writing-%u-%016" PRIx64 ".tmp", info->vgroup,
+                   info->index_until);
+}
+
+enum err_code part_writer_open(struct io *io, const char *dir, const struct part_info *info,
+                               struct part_writer **out, struct err *e)
+{
+    CHECK(info->vgroup < VGROUP_COUNT);
+    CHECK(info->index_from <= info->index_until);
+    *out = NULL;
+    struct part_writer *w = mem_zalloc(sizeof *w);
+    w->io = io;
+    w->info = *info;
+    w->info.row_count = 0;
+    char name[PART_NAME_SIZE];
+    part_writer_name(info, name);
+    (void)snprintf(w->dir, sizeof w->dir, "%s", dir);
+    enum err_code code = io_join(w->path, dir, name, e);
+    if (code == ERR_OK) {
+        code = io_open(io, w->path, IO_WRITE | IO_CREATE, &w->file, e);
+    }
+    if (code == ERR_OK) {
+        code = file_resize(w->file, 0, e); /* an earlier attempt may have left it */
+    }
+    if (code != ERR_OK) {
+        (void)err_wrap(e, "writing a part");
+        part_writer_close(w);
+        return code;
+    }
+    put_header(w);
+    *out = w;
+    return ERR_OK;
+}
+
+/* A block that now ends what is pending: into index and counts. */
+static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct part_block b,
+                               struct err *e)
+{
+    CHECK(b.size <= w->pending.size);
+    b.offset = w->written + w->pending.size - b.size;
+    CHECK(part_block_follows(&b, w->last.size == 0 ? NULL : &w->last));
+    w->last = b;
+    w->block_count++;
+    w->info.row_count += b.row_count;
+    const struct extent more = {.table_id = table_id,
+                                .time_first = b.time_first,
+                                .time_last = b.time_last,
+                                .row_count = b.row_count,
+                                .size = b.size};
+    extents_add(&w->extents, &more);
+    buf_put_u64(&w->index, b.series_id);
+    buf_put_u64(&w->index, (uint64_t)b.time_first);
+    buf_put_u64(&w->index, (uint64_t)b.time_last);
+    buf_put_u64(&w->index, b.offset);
+    buf_put_u32(&w->index, b.size);
+    buf_put_u32(&w->index, b.row_count);
+    enum err_code code = w->pending.size < CONTENT_PIECE_SIZE ? ERR_OK : write_pending(w, e);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
+}
+
+enum err_code part_writer_add(struct part_writer *w, uint64_t series_id, const struct rows *rows,
+                              size_t from, size_t to, struct err *e)
+{
+    size_t before = w->pending.size;
+    block_encode(series_id, rows, from, to, &w->pending);
+    const struct part_block b = {
+        .series_id = series_id,
+        .time_first = rows->times[from],
+        .time_last = rows->times[to - 1],
+        .size = (uint32_t)(w->pending.size - before),
+        .row_count = (uint32_t)(to - from),
+    };
+    return add_block(w, rows->table->id, b, e);
+}
+
+enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
+                                    const struct block_header *h, struct bytes block, struct err *e)
+{
+    CHECK(h->size == block.size);
+    buf_put_bytes(&w->pending, block);
+    const struct part_block b = {
+        .series_id = h->series_id,
+        .time_first = h->time_first,
+        .time_last = h->time_last,
+        .size = h->size,
+        .row_count = h->row_count,
+    };
+    return add_block(w, table_id, b, e);
+}
+
+uint64_t part_writer_size(const struct part_writer *w)
+{
+    return w->written + w->pending.size;
+}
+
+uint64_t part_writer_rows(const struct part_writer *w)
+{
+    return w->info.row_count;
+}
+
+struct extents part_writer_take_extents(struct part_writer *w)
+{
+    struct extents x = w->extents;
+    w->extents = (struct extents){0};
+    return x;
+}
+
+enum err_code part_writer_sync(struct part_writer *w, struct err *e)
+{
+    enum err_code code = write_pending(w, e);
+    if (code == ERR_OK) {
+        code = file_sync(w->file, e);
+    }
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
+}
+
+/* Index and footer, then durable under the name of its hash. */
+static enum err_code seal(struct part_writer *w, struct err *e)
+{
+    uint64_t index_offset = w->written + w->pending.size;
+    buf_put_bytes(&w->pending, buf_bytes(&w->index));
+    put_footer(w, index_offset);
+    enum err_code code = write_pending(w, e);
+    if (code == ERR_OK) {
+        code = file_sync(w->file, e);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    w->info.hash = content_hash_end(&w->hash);
+    w->info.size = w->written;
+    char name[PART_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    part_name(w->info.hash, name);
+    code = io_join(path, w->dir, name, e);
+    return code == ERR_OK ? io_rename(w->io, w->path, path, e) : code;
+}
+
+enum err_code part_writer_finish(struct part_writer *w, struct part_info *info, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    if (w->block_count > 0) {
+        code = seal(w, e);
+        if (code != ERR_OK) {
+            (void)err_wrap(e, "writing %s", w->path);
+            return code;
+        }
+        file_close(w->file);
+        w->file = NULL;
+    }
+    *info = w->info;
+    return ERR_OK;
+}
+
+void part_writer_close(struct part_writer *w)
+{
+    if (w == NULL) {
+        return;
+    }
+    if (w->file != NULL) {
+        file_close(w->file);
+        (void)!io_unlink(w->io, w->path, NULL); /* tsdb_clean() removes it otherwise */
+    }
+    content_hash_deinit(&w->hash);
+    buf_deinit(&w->pending);
+    buf_deinit(&w->index);
+    extents_deinit(&w->extents);
+    mem_free(w);
+}

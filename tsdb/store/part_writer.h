@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes one part (part.h) from its first block to its last.
+ *
+ *   part_writer_open ──► WRITING ── finish ──► (a durable file under its name)
+ *                           └── close ──► (removed)
+ *
+ * One thread at a time. */
+#ifndef TIDEMARK_TSDB_STORE_PART_WRITER_H
+#define TIDEMARK_TSDB_STORE_PART_WRITER_H
+
+#include "tsdb/store/part.h"
+
+struct part_writer;
+
+/* The file of a part that is being written. */
+void part_writer_name(const struct part_info *info, char dst[PART_NAME_SIZE]);
+/* 'info': vgroup, index_from and index_until are set. */
+MUST_CHECK enum err_code part_writer_open(struct io *io, const char *dir,
+                                          const struct part_info *info, struct part_writer **out,
+                                          struct err *e);
+/* Series by rising id, rows by rising time. */
+MUST_CHECK enum err_code part_writer_add(struct part_writer *w, uint64_t series_id,
+                                         const struct rows *rows, size_t from, size_t to,
+                                         struct err *e);
+/* A block of another part as it is, which is what part_writer_add() would make of its rows:
+ * 'block' is checked, 'h' is its header. */
+MUST_CHECK enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
+                                               const struct block_header *h, struct bytes block,
+                                               struct err *e);
+/* Bytes so far, those that are not written yet included. */
+uint64_t part_writer_size(const struct part_writer *w);
+uint64_t part_writer_rows(const struct part_writer *w);
+/* What it holds so far; the caller's from now on. */
+struct extents part_writer_take_extents(struct part_writer *w);
+/* Writes and syncs what is there so far, so that the last sync has little to do. */
+MUST_CHECK enum err_code part_writer_sync(struct part_writer *w, struct err *e);
+/* The file is synced and has its name; the directory is not yet synced. A part
+ * without rows leaves no file, and info->row_count is 0. */
+MUST_CHECK enum err_code part_writer_finish(struct part_writer *w, struct part_info *info,
+                                            struct err *e);
+void part_writer_close(struct part_writer *w); /* removes what is unfinished; NULL is fine */
+
+#endif

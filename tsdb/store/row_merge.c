@@ -1,0 +1,530 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/row_merge.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+
+/* One place that holds rows. */
+struct source {
+    bool is_part;
+    bool beneath; /* asked only for the times of those above */
+    enum dedup_rule rule;
+    struct memory_source memory;
+    struct part_source part;
+    struct rows head; /* the batch being used up */
+    size_t at;
+    bool ended;
+    bool waits;     /* a part whose next block is not read yet: */
+    int64_t begins; /* no row of it comes before */
+};
+
+struct row_merge {
+    struct row_range range;
+    bool narrowed;           /* by row_merge_set_times(), from: */
+    int64_t from, until;     /* the times that it was made for */
+    struct source **sources; /* newest first; those beyond 'count' are kept for use again */
+    size_t count;
+    size_t kept;
+    size_t capacity;
+    struct hidden *hidden; /* rows of this series that are deleted */
+    size_t hidden_count;
+    size_t hidden_capacity;
+    uint64_t rows_read;
+    struct last_rows *last_rows; /* NULL: none */
+    struct buf scratch;          /* to read a block into; lent to: */
+    struct part_source *reader;  /* NULL: nobody */
+};
+
+struct row_merge *row_merge_new(const struct row_range *range)
+{
+    struct row_merge *m = mem_zalloc(sizeof *m);
+    m->range = *range;
+    if (m->range.from < range->table->time_floor) {
+        m->range.from = range->table->time_floor;
+    }
+    return m;
+}
+
+void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until)
+{
+    if (!m->narrowed) {
+        m->narrowed = true;
+        m->from = m->range.from;
+        m->until = m->range.until;
+    }
+    m->range.from = from > m->from ? from : m->from;
+    m->range.until = until < m->until ? until : m->until;
+}
+
+void row_merge_keep_last(struct row_merge *m, struct last_rows *l)
+{
+    m->last_rows = l;
+}
+
+/* All parts read into the same buffer, one at a time. NULL: it is taken back. */
+static void lend_scratch(struct row_merge *m, struct part_source *reader)
+{
+    if (m->reader != NULL) {
+        m->scratch = m->reader->scratch;
+        m->reader->scratch = (struct buf){0};
+    }
+    if (reader != NULL) {
+        reader->scratch = m->scratch;
+        m->scratch = (struct buf){0};
+    }
+    m->reader = reader;
+}
+
+static void end_source(struct source *s)
+{
+    if (s->is_part) {
+        part_source_deinit(&s->part);
+    } else {
+        memory_source_deinit(&s->memory);
+    }
+    rows_clear(&s->head);
+    s->at = 0;
+}
+
+void row_merge_begin(struct row_merge *m)
+{
+    lend_scratch(m, NULL);
+    for (size_t i = 0; i < m->count; i++) {
+        end_source(m->sources[i]);
+    }
+    m->count = 0;
+    m->hidden_count = 0;
+}
+
+void row_merge_hide(struct row_merge *m, const struct tombstones *t, uint64_t series_id)
+{
+    CHECK(m->count == 0);
+    size_t count = tombstones_count(t);
+    if (count > 0) {
+        m->hidden = mem_grow(m->hidden, &m->hidden_capacity, count, sizeof *m->hidden);
+        m->hidden_count = tombstones_find(t, m->range.table->id, series_id, m->hidden);
+    }
+}
+
+void row_merge_close(struct row_merge *m)
+{
+    if (m == NULL) {
+        return;
+    }
+    row_merge_begin(m);
+    for (size_t i = 0; i < m->kept; i++) {
+        rows_deinit(&m->sources[i]->head);
+        mem_free(m->sources[i]);
+    }
+    buf_deinit(&m->scratch);
+    mem_free(m->sources);
+    mem_free(m->hidden);
+    mem_free(m);
+}
+
+static struct source *add_source(struct row_merge *m, bool is_part)
+{
+    if (m->count == m->kept) {
+        m->sources = mem_grow(m->sources, &m->capacity, m->kept + 1, sizeof(struct source *));
+        struct source *s = mem_zalloc(sizeof *s);
+        rows_init(&s->head, m->range.table, m->range.places, m->range.place_count);
+        m->sources[m->kept++] = s;
+    }
+    struct source *s = m->sources[m->count++];
+    s->is_part = is_part;
+    s->beneath = false;
+    s->rule = DEDUP_OVERRIDE;
+    s->ended = false;
+    s->waits = false;
+    s->at = 0;
+    return s;
+}
+
+void row_merge_add_memory(struct row_merge *m, const struct memory_series *series, uint64_t index)
+{
+    struct source *s = add_source(m, false);
+    struct memory_range range = {
+        .index = index,
+        .from = m->range.from,
+        .until = m->range.until,
+        .hidden = m->hidden,
+        .hidden_count = m->hidden_count,
+    };
+    s->rule = series->rule;
+    memory_source_init(&s->memory, series, &range);
+}
+
+/* NULL: it has no rows of the table and time. */
+static struct source *add_part(struct row_merge *m, struct part *part, uint64_t series_id)
+{
+    const struct extent *x = extents_find(part_extents(part), m->range.table->id);
+    if (x == NULL || x->time_last < m->range.from || x->time_first > m->range.until) {
+        return NULL;
+    }
+    struct source *s = add_source(m, true);
+    part_source_init(&s->part, part, series_id, m->range.from, m->range.until);
+    s->part.last_rows = m->last_rows;
+    return s;
+}
+
+void row_merge_add_part(struct row_merge *m, struct part *part, uint64_t series_id)
+{
+    (void)add_part(m, part, series_id);
+}
+
+void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t series_id)
+{
+    struct source *s = add_part(m, part, series_id);
+    if (s != NULL) {
+        s->beneath = true;
+    }
+}
+
+/* Rows that earlier deletes hide were left out when the part was written. */
+static void remove_hidden(const struct row_merge *m, struct source *s)
+{
+    struct rows *rows = &s->head;
+    for (size_t i = 0; i < m->hidden_count; i++) {
+        const struct hidden *h = &m->hidden[i];
+        if (h->index <= part_info(s->part.part)->index_deletes) {
+            continue;
+        }
+        size_t from = rows_find(rows, 0, h->from);
+        size_t to = h->until == INT64_MAX ? rows->count : rows_find(rows, from, h->until + 1);
+        rows_remove(rows, from, to);
+    }
+}
+
+/* The next batch; it may have no row left although more follow. */
+static enum err_code load_part(struct row_merge *m, struct source *s, struct err *e)
+{
+    lend_scratch(m, &s->part);
+    uint64_t before = s->part.rows_read;
+    enum err_code code = part_source_next(&s->part, &s->head, e);
+    m->rows_read += s->part.rows_read - before;
+    if (code == ERR_OK) {
+        remove_hidden(m, s);
+    }
+    return code;
+}
+
+/* The rows of a block may take megabytes. So a place without room for them gets that of one whose
+ * rows are used up: all have as much as those that are read at one time. The oldest come first,
+ * because their rows mostly do. */
+static void take_room(struct row_merge *m, struct source *s)
+{
+    for (size_t i = m->kept; i-- > 0 && s->head.capacity == 0;) {
+        struct source *other = m->sources[i];
+        if (other->head.capacity > 0 && other->at == other->head.count) {
+            rows_swap(&s->head, &other->head);
+            other->at = 0;
+        }
+    }
+}
+
+/* After it, the source has a row at 'at', or has ended; or it is a part and look_ahead() finds out
+ * whether more follow. */
+static enum err_code load(struct row_merge *m, struct source *s, struct err *e)
+{
+    if (s->ended || s->at < s->head.count) {
+        return ERR_OK;
+    }
+    s->at = 0;
+    s->waits = false;
+    take_room(m, s);
+    if (s->is_part) {
+        return load_part(m, s, e);
+    }
+    memory_source_next(&s->memory, &s->head, rows_batch_max(m->range.place_count + 1));
+    m->rows_read += s->head.count;
+    s->ended = s->head.count == 0;
+    return ERR_OK;
+}
+
+/* One that was read. */
+static bool has_row(const struct source *s)
+{
+    return s->at < s->head.count;
+}
+
+static int64_t head_time(const struct source *s)
+{
+    CHECK(has_row(s));
+    return s->head.times[s->at];
+}
+
+static bool has_time(const struct source *s, int64_t time)
+{
+    return has_row(s) && head_time(s) == time;
+}
+
+/* Whether one delete hides all rows of a block. */
+static bool hides_all(const struct row_merge *m, const struct part *p, const struct part_block *b)
+{
+    for (size_t i = 0; i < m->hidden_count; i++) {
+        const struct hidden *h = &m->hidden[i];
+        if (h->index > part_info(p)->index_deletes && h->from <= b->time_first &&
+            h->until >= b->time_last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Finds out when the next block begins. Those that are deleted are passed over unread: there may
+ * be a gigabyte of them, and a scan could not be given up before their end. */
+static void look_ahead(const struct row_merge *m, struct source *s)
+{
+    const struct part_block *b = part_source_peek(&s->part);
+    while (b != NULL && hides_all(m, s->part.part, b)) {
+        part_source_skip(&s->part);
+        b = part_source_peek(&s->part);
+    }
+    s->waits = s->part.lost || b != NULL;
+    s->ended = !s->waits;
+    if (s->part.lost) {
+        s->begins = INT64_MIN; /* which rows it has is not known */
+    } else if (b != NULL) {
+        s->begins = b->time_first > s->part.from ? b->time_first : s->part.from;
+    }
+}
+
+/* No row of the source comes before it; false: none comes at all. Parts are not read for it. */
+static bool find_bound(struct row_merge *m, struct source *s, int64_t *bound)
+{
+    if (!has_row(s) && !s->waits && !s->ended) {
+        if (s->is_part) {
+            look_ahead(m, s);
+        } else {
+            enum err_code code = load(m, s, NULL);
+            CHECK(code == ERR_OK); /* from memory */
+        }
+    }
+    *bound = has_row(s) ? head_time(s) : s->begins;
+    return !s->ended;
+}
+
+/* Where the next row may stand: of equal times a part that is not read yet, then the newest
+ * place, because it comes first. NULL: all have ended. */
+static struct source *find_first(struct row_merge *m)
+{
+    struct source *first = NULL;
+    int64_t least = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        struct source *s = m->sources[i];
+        int64_t bound = 0;
+        if (s->beneath || !find_bound(m, s, &bound)) {
+            continue;
+        }
+        if (first == NULL || bound < least || (bound == least && s->waits && !first->waits)) {
+            first = s;
+            least = bound;
+        }
+    }
+    return first;
+}
+
+/* The place of the next row; NULL: there is none. A part that begins later waits for its turn:
+ * else a scan would read a block of each part, and hold them all, before it gives a row. */
+static enum err_code load_first(struct row_merge *m, struct source **first, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    *first = find_first(m);
+    while (code == ERR_OK && *first != NULL && (*first)->waits) {
+        code = load(m, *first, e);
+        *first = find_first(m);
+    }
+    return code;
+}
+
+/* Whether a part whose index is lost has no row of 'time' or later, of any series: the
+ * manifest says so. A checkpoint of newer rows then writes what it would with the part, and
+ * does not wait for it. */
+static bool is_passed(const struct row_merge *m, const struct source *s, int64_t time)
+{
+    return s->part.lost &&
+           extents_find(part_extents(s->part.part), m->range.table->id)->time_last < time;
+}
+
+/* Moves the places beneath on to 'time'; blocks without it are not read. */
+static enum err_code follow_beneath(struct row_merge *m, int64_t time, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < m->count && code == ERR_OK; i++) {
+        struct source *s = m->sources[i];
+        s->ended = s->ended || (s->beneath && is_passed(m, s, time));
+        if (!s->beneath || s->ended) {
+            continue;
+        }
+        s->at = rows_find(&s->head, s->at, time);
+        s->part.from = time;
+        s->waits = s->waits && s->begins > time;
+        int64_t bound = 0;
+        if (find_bound(m, s, &bound) && bound <= time) {
+            code = load(m, s, e);
+        }
+    }
+    return code;
+}
+
+/* What to take next: rows of 'winner', up to before 'limit' (or only one, where
+ * an older place has a row of the same time). */
+struct choice {
+    struct source *winner;
+    bool has_limit;
+    int64_t limit;
+    bool tie;
+};
+
+static struct choice choose(struct row_merge *m, struct source *winner)
+{
+    struct choice c = {.winner = winner};
+    for (size_t i = 0; i < m->count; i++) {
+        struct source *s = m->sources[i];
+        int64_t bound = 0;
+        if (s == c.winner || !find_bound(m, s, &bound)) {
+            continue;
+        }
+        c.tie = c.tie || bound == head_time(c.winner); /* all that may have its time are read */
+        if (!c.has_limit || bound < c.limit) {
+            c.has_limit = true;
+            c.limit = bound;
+        }
+    }
+    return c;
+}
+
+/* Where the row of a time begins: what is older than a row that overrides does not count. */
+static size_t find_base(const struct row_merge *m, int64_t time)
+{
+    size_t base = m->count;
+    for (size_t i = 0; i < m->count; i++) {
+        if (has_time(m->sources[i], time)) {
+            base = i;
+            if (m->sources[i]->rule == DEDUP_OVERRIDE) {
+                break;
+            }
+        }
+    }
+    CHECK(base < m->count);
+    return base;
+}
+
+/* Makes one row of those of one time, unless all of it stands beneath already. */
+static void take_tied(struct row_merge *m, int64_t time, struct rows *out)
+{
+    size_t base = find_base(m, time);
+    bool put = !m->sources[base]->beneath;
+    for (size_t i = 0; i < base; i++) {
+        put = put || (has_time(m->sources[i], time) && m->sources[i]->rule == DEDUP_MERGE);
+    }
+    if (put) {
+        const struct source *s = m->sources[base];
+        rows_append(out, &s->head, s->at, s->at + 1);
+    }
+    for (size_t i = base; put && i-- > 0;) {
+        const struct source *s = m->sources[i];
+        if (has_time(s, time) && s->rule == DEDUP_MERGE) {
+            rows_overlay(out, &s->head, s->at);
+        }
+    }
+    for (size_t i = 0; i < m->count; i++) {
+        m->sources[i]->at += has_time(m->sources[i], time) ? 1 : 0;
+    }
+}
+
+static void take(struct row_merge *m, const struct choice *c, struct rows *out, size_t max)
+{
+    struct source *w = c->winner;
+    if (c->tie) {
+        take_tied(m, head_time(w), out);
+        return;
+    }
+    size_t end = c->has_limit ? rows_find(&w->head, w->at, c->limit) : w->head.count;
+    CHECK(end > w->at);
+    if (out->count == 0 && w->at == 0 && end == w->head.count && end <= max) {
+        rows_swap(out, &w->head); /* the usual case: no other place has rows in the batch's time */
+        return;
+    }
+    end = end - w->at < max - out->count ? end : w->at + (max - out->count);
+    rows_append(out, &w->head, w->at, end);
+    w->at = end;
+}
+
+enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max, bool *done,
+                             struct err *e)
+{
+    CHECK(max > 0);
+    *done = false;
+    while (out->count < max && out->heap.size <= ROWS_HEAP_SIZE) {
+        struct source *first = NULL;
+        enum err_code code = load_first(m, &first, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        if (first == NULL) {
+            *done = true;
+            return ERR_OK;
+        }
+        code = follow_beneath(m, head_time(first), e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        struct choice c = choose(m, first);
+        take(m, &c, out, max);
+    }
+    return ERR_OK;
+}
+
+uint64_t row_merge_rows_read(const struct row_merge *m)
+{
+    return m->rows_read;
+}
+
+static bool hides_some(const struct row_merge *m, const struct part *p, const struct part_block *b)
+{
+    for (size_t i = 0; i < m->hidden_count; i++) {
+        const struct hidden *h = &m->hidden[i];
+        if (h->index > part_info(p)->index_deletes && h->from <= b->time_last &&
+            h->until >= b->time_first) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct part_source *row_merge_whole_block(struct row_merge *m)
+{
+    struct source *first = NULL;
+    int64_t first_bound = 0;
+    int64_t next_bound = INT64_MAX;
+    for (size_t i = 0; i < m->count; i++) {
+        struct source *s = m->sources[i];
+        int64_t bound = 0;
+        if (s->beneath || (s->is_part && s->part.lost)) {
+            return NULL;
+        }
+        s->waits = false; /* the block may have been passed over */
+        if (!find_bound(m, s, &bound)) {
+            continue;
+        }
+        if (first == NULL || bound < first_bound) {
+            next_bound = first == NULL ? INT64_MAX : first_bound;
+            first = s;
+            first_bound = bound;
+        } else {
+            next_bound = bound < next_bound ? bound : next_bound;
+        }
+    }
+    if (first == NULL || !first->is_part || first->at < first->head.count) {
+        return NULL;
+    }
+    const struct part_block *b = part_source_peek(&first->part);
+    bool whole = b->time_first >= m->range.from && b->time_last <= m->range.until;
+    bool alone = b->time_last < next_bound && !hides_some(m, first->part.part, b);
+    if (!whole || !alone) {
+        return NULL;
+    }
+    lend_scratch(m, &first->part);
+    return &first->part;
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rows of one series from all places that hold some, by rising time, each
+ * time once. Where several places have a row of one time, the rule of each memory table
+ * says what its row does to older ones (rows.h); a row of a part takes the place of those
+ * in older parts, because checkpoints have carried out the rule.
+ *
+ * For that, a checkpoint adds the parts that it leaves alone as places beneath: their
+ * rows are seen only where a place above has one of the same time, and only if
+ * the two make a new row.
+ *
+ * Rows before the table's floor (table.h) have expired: all who read or write rows come
+ * through here, and nobody gets them.
+ *
+ * Rows that a delete hides are left out before places are compared; a block of which it leaves
+ * nothing is not read.
+ *
+ * A part is read when its rows are next. Memory is bounded by one batch for each place that has
+ * been read and still has rows to give. Any one thread; the places must outlive the merge. */
+#ifndef TIDEMARK_TSDB_STORE_ROW_MERGE_H
+#define TIDEMARK_TSDB_STORE_ROW_MERGE_H
+
+#include "tsdb/codec/rows.h"
+#include "tsdb/store/memory_source.h"
+#include "tsdb/store/part.h"
+#include "tsdb/store/tombstones.h"
+
+/* Which rows and columns are wanted. */
+struct row_range {
+    const struct table *table;
+    const uint32_t *places; /* of columns, without the timestamp */
+    size_t place_count;
+    int64_t from; /* both included */
+    int64_t until;
+};
+
+struct row_merge;
+
+struct row_merge *row_merge_new(const struct row_range *range); /* 'places' is borrowed */
+void row_merge_close(struct row_merge *m);                      /* NULL is fine */
+/* Only these of the times that it was made for; for places that are added later. */
+void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until);
+/* Last rows of blocks are looked for there before they are read, and kept there. */
+void row_merge_keep_last(struct row_merge *m, struct last_rows *l);
+/* Places of rows, newest first. A merge can be used for one series after the other. */
+void row_merge_begin(struct row_merge *m);
+/* Before the places are added: the deletes in force. */
+void row_merge_hide(struct row_merge *m, const struct tombstones *t, uint64_t series_id);
+void row_merge_add_memory(struct row_merge *m, const struct memory_series *series, uint64_t index);
+/* One that has no rows of the table and time is passed over, even where it is damaged. */
+void row_merge_add_part(struct row_merge *m, struct part *part, uint64_t series_id);
+/* After all others: a part beneath them. */
+void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t series_id);
+/* Whether the next rows are all those of one block of a part, and all of them wanted: no
+ * other place has rows within its time, no delete hides one. The block is the next one of
+ * that source; who does not need its rows passes over it with part_source_skip(). NULL: it
+ * is not so. */
+struct part_source *row_merge_whole_block(struct row_merge *m);
+/* Appends the next rows to 'out', until it holds 'max', or more than ROWS_HEAP_SIZE of
+ * strings, or there are no more.
+ * *done: there are no more. ERR_CORRUPT, ERR_IO: a block can't be read. */
+MUST_CHECK enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max,
+                                        bool *done, struct err *e);
+/* Rows that were taken from the places so far, given or not. */
+uint64_t row_merge_rows_read(const struct row_merge *m);
+
+#endif

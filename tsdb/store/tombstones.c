@@ -1,0 +1,363 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/tombstones.h"
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/query/scan_request.h"
+
+/* All series of the table with ids in [first, last]. */
+struct run {
+    uint64_t first;
+    uint64_t last;
+};
+
+struct tombstone {
+    unsigned references;
+    uint64_t table_id;
+    struct hidden hidden;
+    struct run *runs;
+    size_t run_count;
+    size_t capacity;
+};
+
+struct tombstones {
+    unsigned references;
+    size_t run_count; /* of all */
+    size_t count;
+    struct tombstone *items[]; /* by index; one reference each */
+};
+
+/* --- life --- */
+
+static void unref_item(struct tombstone *x)
+{
+    CHECK(x->references > 0);
+    if (--x->references == 0) {
+        mem_free(x->runs);
+        mem_free(x);
+    }
+}
+
+static struct tombstone *new_item(uint64_t table_id, struct hidden hidden)
+{
+    struct tombstone *x = mem_zalloc(sizeof *x);
+    x->references = 1;
+    x->table_id = table_id;
+    x->hidden = hidden;
+    return x;
+}
+
+/* Empty, with room for 'count'. */
+static struct tombstones *make_set(size_t count)
+{
+    struct tombstones *t = mem_zalloc(sizeof *t + count * sizeof(struct tombstone *));
+    t->references = 1;
+    return t;
+}
+
+/* Takes the reference. */
+static void put_item(struct tombstones *t, struct tombstone *x)
+{
+    t->items[t->count++] = x;
+    t->run_count += x->run_count;
+}
+
+static void put_shared(struct tombstones *t, struct tombstone *x)
+{
+    x->references++;
+    put_item(t, x);
+}
+
+struct tombstones *tombstones_ref(struct tombstones *t)
+{
+    if (t != NULL) {
+        CHECK(t->references > 0);
+        t->references++;
+    }
+    return t;
+}
+
+void tombstones_unref(struct tombstones *t)
+{
+    if (t == NULL) {
+        return;
+    }
+    CHECK(t->references > 0);
+    if (--t->references == 0) {
+        for (size_t i = 0; i < t->count; i++) {
+            unref_item(t->items[i]);
+        }
+        mem_free(t);
+    }
+}
+
+/* --- looking --- */
+
+size_t tombstones_count(const struct tombstones *t)
+{
+    return t == NULL ? 0 : t->count;
+}
+
+static size_t runs_of(const struct tombstones *t)
+{
+    return t == NULL ? 0 : t->run_count;
+}
+
+bool tombstones_are_many(const struct tombstones *t)
+{
+    return tombstones_count(t) > LIMIT_TOMBSTONES / 2 || runs_of(t) > LIMIT_TOMBSTONE_RUNS / 2;
+}
+
+static bool concerns(const struct tombstone *x, uint64_t series_id)
+{
+    size_t low = 0;
+    size_t high = x->run_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (x->runs[middle].last < series_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < x->run_count && x->runs[low].first <= series_id;
+}
+
+size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
+                       struct hidden *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        const struct tombstone *x = t->items[i];
+        if (x->table_id == table_id && concerns(x, series_id)) {
+            out[count++] = x->hidden;
+        }
+    }
+    return count;
+}
+
+/* --- a delete --- */
+
+static enum err_code check_room(const struct tombstones *t, struct err *e)
+{
+    if (tombstones_count(t) < LIMIT_TOMBSTONES && runs_of(t) < LIMIT_TOMBSTONE_RUNS) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_FULL,
+                   "%zu deletes wait for the next checkpoints to remove their rows, no more may "
+                   "come now: try again later, or delete more with each request",
+                   tombstones_count(t));
+}
+
+static void add_series(struct tombstone *x, const struct series *s, bool follows)
+{
+    if (follows) {
+        x->runs[x->run_count - 1].last = s->id;
+        return;
+    }
+    x->runs = mem_grow(x->runs, &x->capacity, x->run_count + 1, sizeof *x->runs);
+    x->runs[x->run_count++] = (struct run){s->id, s->id};
+}
+
+/* The series that match now: how many. */
+static uint64_t find_series(struct tombstone *x, const struct scan_request *r)
+{
+    const struct series_set *set = r->table->series;
+    struct buf key = {0};
+    uint64_t found = 0;
+    if (scan_request_key(r, &key)) {
+        struct bytes k = buf_bytes(&key);
+        const struct series *s = series_set_find(set, series_key_hash(k), k); /* may be empty */
+        if (s != NULL && scan_request_matches(r, s)) {
+            add_series(x, s, false);
+            found = 1;
+        }
+        buf_deinit(&key);
+        return found;
+    }
+    buf_deinit(&key);
+    bool follows = false;
+    for (size_t i = 0; i < series_set_count(set); i++) {
+        const struct series *s = series_set_at(set, i);
+        bool matches = scan_request_matches(r, s);
+        if (matches) {
+            add_series(x, s, follows);
+            found++;
+        }
+        follows = matches;
+    }
+    return found;
+}
+
+enum err_code tombstones_check(const struct tombstones *t, const struct catalog *catalog,
+                               struct bytes request, struct err *e)
+{
+    struct scan_request r;
+    enum err_code code = scan_request_read_delete(&r, catalog, request, false, e);
+    if (code == ERR_OK) {
+        scan_request_deinit(&r);
+        code = check_room(t, e);
+    }
+    return code;
+}
+
+/* The set with one more; takes the reference. */
+static struct tombstones *set_with(struct tombstones *t, struct tombstone *x)
+{
+    struct tombstones *with = make_set(tombstones_count(t) + 1);
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        put_shared(with, t->items[i]);
+    }
+    put_item(with, x);
+    return with;
+}
+
+enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
+                             struct bytes request, struct deletion *d, struct err *e)
+{
+    struct scan_request r;
+    enum err_code code = scan_request_read_delete(&r, catalog, request, d->after_gaps, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = check_room(t, e);
+    if (code != ERR_OK) {
+        scan_request_deinit(&r);
+        return code;
+    }
+    struct tombstone *x = new_item(r.table->id, (struct hidden){d->index, r.from, r.until});
+    d->series = r.empty ? 0 : find_series(x, &r);
+    scan_request_deinit(&r);
+    if (d->series > 0) {
+        d->after = set_with(t, x);
+    } else {
+        unref_item(x);
+        d->after = tombstones_ref(t);
+    }
+    return ERR_OK;
+}
+
+enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e)
+{
+    enum err_code code = check_room(t, e);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "a longer retention counts as one more delete");
+}
+
+enum err_code tombstones_add_expired(struct tombstones *t, const struct table *table,
+                                     uint64_t index, struct tombstones **after, struct err *e)
+{
+    size_t count = series_set_count(table->series);
+    CHECK(count > 0);
+    CHECK(table->time_floor > INT64_MIN);
+    *after = NULL;
+    enum err_code code = tombstones_check_expired(t, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct tombstone *x =
+        new_item(table->id, (struct hidden){index, INT64_MIN, table->time_floor - 1});
+    add_series(x, series_set_at(table->series, 0), false);
+    add_series(x, series_set_at(table->series, count - 1), true);
+    *after = set_with(t, x);
+    return ERR_OK;
+}
+
+bool tombstones_any(const struct tombstones *t, tombstone_judge *judge, const void *context)
+{
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        if (judge(context, t->items[i]->table_id, &t->items[i]->hidden)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombstone_judge *judge,
+                                   const void *context)
+{
+    struct tombstones *kept = make_set(tombstones_count(t));
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        struct tombstone *x = t->items[i];
+        if (x->hidden.index > index || judge(context, x->table_id, &x->hidden)) {
+            put_shared(kept, x);
+        }
+    }
+    return kept;
+}
+
+/* --- as bytes --- */
+
+static void encode_item(const struct tombstone *x, struct buf *out)
+{
+    buf_put_varint(out, x->hidden.index);
+    buf_put_varint(out, x->table_id);
+    buf_put_u64(out, (uint64_t)x->hidden.from);
+    buf_put_u64(out, (uint64_t)x->hidden.until);
+    buf_put_varint(out, x->run_count);
+    for (size_t i = 0; i < x->run_count; i++) {
+        buf_put_varint(out, x->runs[i].first);
+        buf_put_varint(out, x->runs[i].last);
+    }
+}
+
+void tombstones_encode(const struct tombstones *t, struct buf *out)
+{
+    buf_put_varint(out, tombstones_count(t));
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        encode_item(t->items[i], out);
+    }
+}
+
+static void decode_runs(struct cursor *in, struct tombstone *x)
+{
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || count == 0 || count > in->size; /* each has two bytes at least */
+    uint64_t before = 0;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        struct run run = {.first = cursor_varint(in), .last = cursor_varint(in)};
+        in->bad = in->bad || run.first <= before || run.last < run.first;
+        x->runs = mem_grow(x->runs, &x->capacity, x->run_count + 1, sizeof *x->runs);
+        x->runs[x->run_count++] = run;
+        before = run.last;
+    }
+}
+
+static struct tombstone *decode_item(struct cursor *in, uint64_t index_min, uint64_t index_max)
+{
+    struct tombstone *x = mem_zalloc(sizeof *x);
+    x->references = 1;
+    x->hidden.index = cursor_varint(in);
+    x->table_id = cursor_varint(in);
+    x->hidden.from = (int64_t)cursor_u64(in);
+    x->hidden.until = (int64_t)cursor_u64(in);
+    in->bad = in->bad || x->hidden.index < index_min || x->hidden.index > index_max ||
+              x->table_id == 0 || x->hidden.from > x->hidden.until;
+    decode_runs(in, x);
+    return x;
+}
+
+enum err_code tombstones_decode(struct cursor *in, uint64_t index, struct tombstones **out,
+                                struct err *e)
+{
+    *out = NULL;
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || count > LIMIT_TOMBSTONES;
+    if (in->bad || count == 0) {
+        return in->bad ? err_set(e, ERR_CORRUPT, "its deletes are malformed") : ERR_OK;
+    }
+    struct tombstones *t = make_set((size_t)count);
+    uint64_t index_min = 1;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        struct tombstone *x = decode_item(in, index_min, index);
+        index_min = x->hidden.index;
+        put_item(t, x);
+    }
+    if (in->bad) {
+        tombstones_unref(t);
+        return err_set(e, ERR_CORRUPT, "its deletes are malformed");
+    }
+    *out = t;
+    return ERR_OK;
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Deletes whose rows may still be stored: what a reader must not see.
+ *
+ * A delete reads no row. It leaves a tombstone, which hides the rows that log entries
+ * before its own left of some series, in a range of times; rows of its own entry and
+ * of later ones are seen. Which series these are is decided once, by the tags that they
+ * have when the delete is applied. Checkpoints leave hidden rows out of the parts that
+ * they write, so a tombstone concerns memory and older parts; when none of those is
+ * left, it goes.
+ *
+ * What has expired of a table is hidden in the same way once the table has no floor any more.
+ *
+ *   encoded:    count varint | tombstone ...                        by index
+ *   tombstone:  index varint | table id varint | from i64 | until i64
+ *               | runs varint | (first series id varint, last varint) ...   by rising id
+ *
+ * A set is immutable. References are counted by one thread; any thread reads. */
+#ifndef TIDEMARK_TSDB_STORE_TOMBSTONES_H
+#define TIDEMARK_TSDB_STORE_TOMBSTONES_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "tsdb/catalog/catalog.h"
+
+/* Rows of one series that are not to be seen: of entries before 'index', with a
+ * time in [from, until]. */
+struct hidden {
+    uint64_t index;
+    int64_t from;
+    int64_t until;
+};
+
+struct tombstones; /* NULL: an empty set */
+
+struct tombstones *tombstones_ref(struct tombstones *t);
+void tombstones_unref(struct tombstones *t);
+size_t tombstones_count(const struct tombstones *t);
+/* Whether so many are kept that the parts they concern should be written anew. */
+bool tombstones_are_many(const struct tombstones *t);
+
+/* What the tombstones hide of one series, into out[tombstones_count(t)]: how many. */
+size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
+                       struct hidden *out);
+
+/* --- changes. 'request' is an encoded tidemark.v1.DeleteRequest. --- */
+
+/* Refuses what tombstones_add() would refuse for certain. Any thread. */
+MUST_CHECK enum err_code tombstones_check(const struct tombstones *t, const struct catalog *catalog,
+                                          struct bytes request, struct err *e);
+struct deletion {
+    uint64_t index;           /* of its entry */
+    bool after_gaps;          /* as of table_need_id() */
+    struct tombstones *after; /* the set with this delete, the caller's */
+    uint64_t series;          /* that it concerns */
+};
+
+/* Sets 'after' and 'series'. ERR_FULL: too many deletes wait for a checkpoint. */
+MUST_CHECK enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
+                                        struct bytes request, struct deletion *d, struct err *e);
+/* ERR_FULL, as above. Any thread. */
+MUST_CHECK enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e);
+/* For a table that has series, and loses its floor with entry 'index': *after hides the rows
+ * before the floor, but for those that come from that entry on. The caller's. */
+MUST_CHECK enum err_code tombstones_add_expired(struct tombstones *t, const struct table *table,
+                                                uint64_t index, struct tombstones **after,
+                                                struct err *e);
+/* Whether some part still has rows that a tombstone hides. */
+typedef bool tombstone_judge(const void *context, uint64_t table_id, const struct hidden *h);
+
+bool tombstones_any(const struct tombstones *t, tombstone_judge *judge, const void *context);
+/* The set of those that are above 'index', or that the judge says yes to; the caller's. */
+struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombstone_judge *judge,
+                                   const void *context);
+
+void tombstones_encode(const struct tombstones *t, struct buf *out);
+/* ERR_CORRUPT; 'index': no delete can be above it. */
+MUST_CHECK enum err_code tombstones_decode(struct cursor *in, uint64_t index,
+                                           struct tombstones **out, struct err *e);
+
+#endif
