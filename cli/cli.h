@@ -17,10 +17,10 @@
 #include <stdio.h>
 
 #include "base/err.h"
-#include "cli/cluster_client.h"
+#include "cli/client/cluster_client.h"
 #include "cli/flag_set.h"
-#include "cli/record_writer.h"
-#include "cli/text_sink.h"
+#include "cli/text/record_writer.h"
+#include "cli/text/text_sink.h"
 
 enum cli_exit {
     CLI_OK = 0,

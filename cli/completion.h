@@ -5,7 +5,7 @@
 #define TIDEMARK_CLI_COMPLETION_H
 
 #include "cli/cli.h"
-#include "cli/text_sink.h"
+#include "cli/text/text_sink.h"
 
 void completion_bash(const struct cli_command *commands, size_t count, struct text_sink *out);
 

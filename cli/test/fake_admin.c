@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cluster_client.h"
+#include "cli/client/cluster_client.h"
 #include "cli/test/fake_parts.h"
-#include "cli/value_text.h"
+#include "cli/text/value_text.h"
 
 static void change_done(struct grpc_call *call)
 {

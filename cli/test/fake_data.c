@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cli/cluster_client.h"
+#include "cli/client/cluster_client.h"
 #include "cli/test/fake_parts.h"
-#include "cli/value_text.h"
+#include "cli/text/value_text.h"
 #include "proto/line_protocol.h"
 #include "proto/wire.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
-#include "cli/table_definition.h"
+#include "cli/client/table_definition.h"
 #include "cli/test/fake_parts.h"
 #include "testkit/test.h"
 

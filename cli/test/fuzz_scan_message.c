@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a message of a scan: refused, or every value of it can be asked for. */
 #include "base/check.h"
-#include "cli/scan_message.h"
+#include "cli/client/scan_message.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

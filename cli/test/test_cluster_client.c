@@ -2,7 +2,7 @@
 #include <pthread.h>
 #include <stdio.h>
 
-#include "cli/cluster_client.h"
+#include "cli/client/cluster_client.h"
 #include "cli/test/fake_server.h"
 #include "testkit/test.h"
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "cli/endpoint_list.h"
+#include "cli/client/endpoint_list.h"
 #include "testkit/test.h"
 
 static struct endpoint_list list;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/entry_content.h"
+#include "cli/logtool/entry_content.h"
 
 #include <string.h>
 

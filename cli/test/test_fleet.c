@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/fleet.h"
+#include "cli/bench/fleet.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "testkit/test.h"
 

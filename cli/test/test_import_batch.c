@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
-#include "cli/import_batch.h"
+#include "cli/import/import_batch.h"
 #include "testkit/test.h"
 
 /* Fields: 0 time, 1 double, 2 int64, 3 bool, 4 string, 5 tag host, 6 tag rack (nullable). */

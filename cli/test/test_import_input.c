@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/import_input.h"
+#include "cli/import/import_input.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <string.h>
 
-#include "cli/cluster_client.h"
-#include "cli/import_plan.h"
-#include "cli/table_definition.h"
-#include "cli/value_text.h"
+#include "cli/client/cluster_client.h"
+#include "cli/client/table_definition.h"
+#include "cli/import/import_plan.h"
+#include "cli/text/value_text.h"
 #include "testkit/test.h"
 
 static struct import_request request; /* of the current test */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cli/import_report.h"
+#include "cli/import/import_report.h"
 #include "testkit/test.h"
 
 static char text[8192];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 
-#include "cli/import_sender.h"
+#include "cli/import/import_sender.h"
 #include "cli/test/fake_server.h"
 #include "testkit/test.h"
 

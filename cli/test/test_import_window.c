@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/random.h"
-#include "cli/import_window.h"
+#include "cli/import/import_window.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "testkit/test.h"
 

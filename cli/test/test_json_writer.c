@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <math.h>
 
-#include "cli/json_writer.h"
+#include "cli/text/json_writer.h"
 #include "testkit/test.h"
 
 TEST(json_writer, lays_out_two_levels_in_lines)

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "base/random.h"
-#include "cli/latency_histogram.h"
+#include "cli/bench/latency_histogram.h"
 #include "testkit/test.h"
 
 TEST(latency_histogram, an_empty_one_says_zero)

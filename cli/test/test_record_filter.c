@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/record_filter.h"
+#include "cli/logtool/record_filter.h"
 
 #include "testkit/test.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/mem.h"
-#include "cli/record_writer.h"
+#include "cli/text/record_writer.h"
 #include "testkit/test.h"
 
 static const char *const columns[] = {"name", "count", "note"};

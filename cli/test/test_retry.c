@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/retry.h"
+#include "cli/client/retry.h"
 #include "testkit/test.h"
 
 TEST(retry, tells_refusals_from_lost_answers)

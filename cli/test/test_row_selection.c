@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/row_selection.h"
+#include "cli/client/row_selection.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/random.h"
-#include "cli/row_set.h"
+#include "cli/import/row_set.h"
 #include "testkit/test.h"
 
 TEST(row_set, counts_each_row_once)

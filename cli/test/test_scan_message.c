@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/scan_message.h"
+#include "cli/client/scan_message.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
 

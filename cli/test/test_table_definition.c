@@ -2,9 +2,9 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
+#include "cli/client/table_definition.h"
 #include "cli/flag_set.h"
-#include "cli/table_definition.h"
-#include "cli/value_text.h"
+#include "cli/text/value_text.h"
 #include "testkit/test.h"
 
 static Tidemark__V1__TableDefinition *unpack(struct buf *b)

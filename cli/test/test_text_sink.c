@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <stdio.h>
 
-#include "cli/text_sink.h"
+#include "cli/text/text_sink.h"
 #include "testkit/test.h"
 
 TEST(text_sink, gathers_when_it_has_no_file)

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/bench/fleet.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/random.h"
+#include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/wire.h"
+
+/* Fields of the messages of tidemark.v1. */
+enum { TABLE_DATABASE = 1, TABLE_NAME, TABLE_COLUMNS, TABLE_TAGS, TABLE_PRECISION };
+enum { DEFINITION_NAME = 1, DEFINITION_TYPE, COLUMN_NOT_NULL, TAG_PRIMARY = 3, TAG_NOT_NULL };
+enum {
+    WRITE_DATABASE = 2,
+    WRITE_TABLE,
+    WRITE_TAG_NAMES,
+    WRITE_SERIES,
+    WRITE_SERIES_OF_ROW,
+    WRITE_COLUMNS,
+};
+enum { COLUMN_NAME = 1, COLUMN_INT64, COLUMN_DOUBLE };
+
+/* Figures are kept in hundredths. A step is the difference of two numbers of 8
+ * bits: mostly less than 1.00, never more than 2.55. */
+enum { PRECISION = 3, WORD_SIZE = 8, FIGURE_MAX = 10000, STEP_BITS = 8, STEP_MASK = 255 };
+enum { STEPS_PER_WORD = 64 / (2 * STEP_BITS) };
+
+static const char *const figure_names[FLEET_FIGURES] = {
+    "usage_user", "usage_system",  "usage_idle",  "usage_nice",  "usage_iowait",
+    "usage_irq",  "usage_softirq", "usage_steal", "usage_guest", "usage_guest_nice",
+};
+
+static const char *const regions[] = {"eu-north", "eu-south", "eu-west", "us-east", "us-west",
+                                      "ap-north", "ap-south", "sa-east", "af-south"};
+static const char *const systems[] = {"debian-12", "debian-13", "ubuntu-24.04"};
+static const char *const architectures[] = {"x86_64", "aarch64"};
+static const char *const teams[] = {"amber", "birch", "cedar", "dune"};
+static const char *const environments[] = {"production", "staging", "test"};
+
+/* Each host has one of 'count' values: from the list, else the prefix with a number. */
+struct fleet_tag {
+    const char *name;
+    const char *prefix;
+    const char *const *values;
+    uint64_t count; /* 0: the host's own number */
+};
+
+static const struct fleet_tag tags[FLEET_TAGS] = {
+    {"hostname", "host-", NULL, 0},
+    {"region", "", regions, sizeof regions / sizeof regions[0]},
+    {"datacenter", "dc-", NULL, 27},
+    {"rack", "", NULL, 100},
+    {"os", "", systems, sizeof systems / sizeof systems[0]},
+    {"arch", "", architectures, sizeof architectures / sizeof architectures[0]},
+    {"team", "", teams, sizeof teams / sizeof teams[0]},
+    {"service", "", NULL, 20},
+    {"service_version", "", NULL, 2},
+    {"service_environment", "", environments, sizeof environments / sizeof environments[0]},
+};
+
+struct host {
+    struct random random;
+    int32_t figures[FLEET_FIGURES]; /* hundredths, of its last row */
+};
+
+struct fleet {
+    uint64_t seed;
+    uint64_t host_count;
+    uint64_t row_next;
+    struct host *hosts;                    /* owned */
+    struct buf columns[1 + FLEET_FIGURES]; /* scratch: the time, then the figures */
+};
+
+static struct random random_of_host(const struct fleet *f, uint64_t host)
+{
+    struct random of_fleet = random_seeded(f->seed);
+    return random_seeded(random_u64(&of_fleet) + host * UINT64_C(0x9e3779b97f4a7c15));
+}
+
+struct fleet *fleet_open(uint64_t seed, uint64_t hosts)
+{
+    CHECK(hosts > 0);
+    struct fleet *f = mem_zalloc(sizeof *f);
+    f->seed = seed;
+    f->host_count = hosts;
+    f->hosts = mem_array(hosts, sizeof *f->hosts);
+    for (uint64_t i = 0; i < hosts; i++) {
+        struct random choice = random_of_host(f, i);
+        f->hosts[i].random = random_seeded(random_u64(&choice));
+        for (size_t j = 0; j < FLEET_FIGURES; j++) {
+            f->hosts[i].figures[j] = (int32_t)random_below(&f->hosts[i].random, FIGURE_MAX + 1);
+        }
+    }
+    return f;
+}
+
+void fleet_close(struct fleet *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
+        buf_deinit(&f->columns[i]);
+    }
+    mem_free(f->hosts);
+    mem_free(f);
+}
+
+uint64_t fleet_row_next(const struct fleet *f)
+{
+    return f->row_next;
+}
+
+/* --- one row --- */
+
+static void walk(struct host *h)
+{
+    uint64_t bits = 0;
+    for (size_t i = 0; i < FLEET_FIGURES; i++) {
+        if (i % STEPS_PER_WORD == 0) {
+            bits = random_u64(&h->random);
+        }
+        int32_t figure =
+            h->figures[i] + (int32_t)(bits & STEP_MASK) - (int32_t)(bits >> STEP_BITS & STEP_MASK);
+        bits >>= 2 * STEP_BITS;
+        figure = figure < 0 ? 0 : figure;
+        h->figures[i] = figure > FIGURE_MAX ? FIGURE_MAX : figure;
+    }
+}
+
+static int64_t time_of_row(const struct fleet *f, uint64_t row)
+{
+    return FLEET_START_MS + (int64_t)(row / f->host_count) * FLEET_STEP_MS;
+}
+
+static void put_number(struct buf *out, uint64_t v)
+{
+    char digits[20];
+    size_t size = 0;
+    do {
+        digits[sizeof digits - ++size] = (char)('0' + v % 10);
+        v /= 10;
+    } while (v > 0);
+    buf_put(out, digits + sizeof digits - size, size);
+}
+
+static void put_tag_value(const struct fleet *f, uint64_t host, size_t i, struct buf *out)
+{
+    const struct fleet_tag *tag = &tags[i];
+    uint64_t value = host;
+    if (tag->count > 0) {
+        struct random choice = random_of_host(f, host);
+        choice.state ^= i;
+        value = random_below(&choice, tag->count);
+    }
+    if (tag->values != NULL) {
+        buf_put_bytes(out, bytes_str(tag->values[value]));
+    } else {
+        buf_put_bytes(out, bytes_str(tag->prefix));
+        put_number(out, value);
+    }
+}
+
+/* --- as messages --- */
+
+void fleet_put_definition(const char *database, const char *table, struct buf *out)
+{
+    wire_put_str(out, TABLE_DATABASE, database);
+    wire_put_str(out, TABLE_NAME, table);
+    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
+        size_t mark = wire_begin(out, TABLE_COLUMNS);
+        wire_put_str(out, DEFINITION_NAME, i == 0 ? "ts" : figure_names[i - 1]);
+        wire_put_uint(out, DEFINITION_TYPE,
+                      i == 0 ? TIDEMARK__V1__TYPE__TIMESTAMP : TIDEMARK__V1__TYPE__DOUBLE);
+        wire_put_uint(out, COLUMN_NOT_NULL, i == 0);
+        wire_end(out, mark);
+    }
+    for (size_t i = 0; i < FLEET_TAGS; i++) {
+        size_t mark = wire_begin(out, TABLE_TAGS);
+        wire_put_str(out, DEFINITION_NAME, tags[i].name);
+        wire_put_uint(out, DEFINITION_TYPE, TIDEMARK__V1__TYPE__STRING);
+        wire_put_uint(out, TAG_PRIMARY, i == 0);
+        wire_put_uint(out, TAG_NOT_NULL, i == 0);
+        wire_end(out, mark);
+    }
+    wire_put_uint(out, TABLE_PRECISION, PRECISION);
+}
+
+/* The hosts of the next rows: 'count' of them one after the other, round and round. */
+static void put_series(const struct fleet *f, uint64_t count, struct buf *out)
+{
+    size_t tag_count = f->row_next < f->host_count ? FLEET_TAGS : 1;
+    for (size_t i = 0; i < tag_count; i++) {
+        wire_put_str(out, WRITE_TAG_NAMES, tags[i].name);
+    }
+    struct buf value = {0};
+    for (uint64_t k = 0; k < count; k++) {
+        size_t mark = wire_begin(out, WRITE_SERIES);
+        for (size_t i = 0; i < tag_count; i++) {
+            buf_reset(&value);
+            put_tag_value(f, (f->row_next + k) % f->host_count, i, &value);
+            wire_put_item(out, 1, buf_bytes(&value));
+        }
+        wire_end(out, mark);
+    }
+    buf_deinit(&value);
+}
+
+/* Fills the columns with the rows row, row + hosts ... below 'end': all of one host. */
+static uint64_t make_rows(struct fleet *f, uint64_t row, uint64_t end)
+{
+    struct host *h = &f->hosts[row % f->host_count];
+    uint64_t count = 0;
+    for (; row < end; row += f->host_count) {
+        walk(h);
+        bytes_put_u64(buf_extend(&f->columns[0], WORD_SIZE), (uint64_t)time_of_row(f, row));
+        for (size_t i = 0; i < FLEET_FIGURES; i++) {
+            double v = (double)h->figures[i] / 100;
+            uint64_t word = 0;
+            memcpy(&word, &v, sizeof word);
+            bytes_put_u64(buf_extend(&f->columns[1 + i], WORD_SIZE), word);
+        }
+        count++;
+    }
+    return count;
+}
+
+void fleet_put_request(struct fleet *f, const char *database, const char *table, size_t count,
+                       struct buf *out)
+{
+    CHECK(count > 0);
+    uint64_t series_count = count < f->host_count ? count : f->host_count;
+    wire_put_str(out, WRITE_DATABASE, database);
+    wire_put_str(out, WRITE_TABLE, table);
+    put_series(f, series_count, out);
+    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
+        buf_reset(&f->columns[i]);
+    }
+    size_t mark = wire_begin(out, WRITE_SERIES_OF_ROW);
+    for (uint64_t k = 0; k < series_count; k++) {
+        uint64_t rows = make_rows(f, f->row_next + k, f->row_next + count);
+        for (uint64_t i = 0; i < rows; i++) {
+            buf_put_varint(out, k);
+        }
+    }
+    wire_end(out, mark);
+    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
+        mark = wire_begin(out, WRITE_COLUMNS);
+        wire_put_str(out, COLUMN_NAME, i == 0 ? "ts" : figure_names[i - 1]);
+        wire_put_bytes(out, i == 0 ? COLUMN_INT64 : COLUMN_DOUBLE, buf_bytes(&f->columns[i]));
+        wire_end(out, mark);
+    }
+    f->row_next += count;
+}
+
+/* --- as text --- */
+
+static void put_hundredths(struct buf *out, uint64_t v)
+{
+    put_number(out, v / 100);
+    char fraction[] = {'.', (char)('0' + v / 10 % 10), (char)('0' + v % 10)};
+    buf_put(out, fraction, sizeof fraction);
+}
+
+static void put_line(struct fleet *f, const char *measurement, uint64_t row, struct buf *out)
+{
+    uint64_t host = row % f->host_count;
+    struct host *h = &f->hosts[host];
+    walk(h);
+    buf_put_bytes(out, bytes_str(measurement));
+    for (size_t i = 0; i < FLEET_TAGS; i++) {
+        buf_put_u8(out, ',');
+        buf_put_bytes(out, bytes_str(tags[i].name));
+        buf_put_u8(out, '=');
+        put_tag_value(f, host, i, out);
+    }
+    for (size_t i = 0; i < FLEET_FIGURES; i++) {
+        buf_put_u8(out, i == 0 ? ' ' : ',');
+        buf_put_bytes(out, bytes_str(figure_names[i]));
+        buf_put_u8(out, '=');
+        put_hundredths(out, (uint64_t)h->figures[i]);
+    }
+    buf_put_u8(out, ' ');
+    put_number(out, (uint64_t)time_of_row(f, row) * 1000000);
+    buf_put_u8(out, '\n');
+}
+
+void fleet_put_lines(struct fleet *f, const char *measurement, size_t count, struct buf *out)
+{
+    for (size_t i = 0; i < count; i++) {
+        put_line(f, measurement, f->row_next++, out);
+    }
+}

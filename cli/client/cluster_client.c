@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/client/cluster_client.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "cli/client/retry.h"
+#include "proto/wire.h"
+
+enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000 };
+
+struct cluster {
+    struct endpoint_list endpoints;
+    struct grpc_channel *channels[ENDPOINTS_MAX]; /* owned; NULL: not needed yet */
+    struct grpc_blocking *blocking;
+    uint64_t timeout_ms;
+};
+
+/* What all attempts of one call share. */
+struct trial {
+    struct cluster *cluster;
+    uint64_t deadline_ms;
+    unsigned failures;  /* in a row */
+    size_t unreachable; /* of the user's endpoints, in a row, that could not be connected to */
+    bool ambiguous;
+};
+
+enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
+                           struct err *e)
+{
+    struct cluster *c = mem_zalloc(sizeof *c);
+    c->timeout_ms = options->timeout_ms;
+    enum err_code code = endpoint_list_parse(&c->endpoints, options->endpoints, e);
+    if (code == ERR_OK) {
+        code = grpc_blocking_open(&c->blocking, e);
+    }
+    if (code != ERR_OK) {
+        mem_free(c);
+        return code;
+    }
+    *out = c;
+    return ERR_OK;
+}
+
+void cluster_close(struct cluster *c)
+{
+    if (c == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < ENDPOINTS_MAX; i++) {
+        grpc_channel_close(c->channels[i]);
+    }
+    grpc_blocking_close(c->blocking);
+    mem_free(c);
+}
+
+struct endpoint_list *cluster_endpoints(struct cluster *c)
+{
+    return &c->endpoints;
+}
+
+struct grpc_blocking *cluster_loop(struct cluster *c)
+{
+    return c->blocking;
+}
+
+uint64_t cluster_now_ms(struct cluster *c)
+{
+    return grpc_blocking_now_ms(c->blocking);
+}
+
+struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct err *e)
+{
+    CHECK(endpoint < c->endpoints.count);
+    if (c->channels[endpoint] == NULL) {
+        struct grpc_channel_options options = {
+            .loop = grpc_blocking_loop(c->blocking),
+            .address = c->endpoints.addresses[endpoint],
+            .connect_ms = CONNECT_MS,
+        };
+        if (grpc_channel_open(&options, &c->channels[endpoint], e) != ERR_OK) {
+            return NULL;
+        }
+    }
+    return c->channels[endpoint];
+}
+
+void cluster_wait(struct cluster *c, uint64_t ms)
+{
+    uint64_t end = cluster_now_ms(c) + ms;
+    for (;;) {
+        uint64_t now = cluster_now_ms(c);
+        if (now >= end) {
+            return;
+        }
+        grpc_blocking_step(c->blocking, (unsigned)(end - now));
+    }
+}
+
+/* --- attempts --- */
+
+static struct trial begin_trial(struct cluster *c)
+{
+    return (struct trial){.cluster = c, .deadline_ms = cluster_now_ms(c) + c->timeout_ms};
+}
+
+/* On the loop's clock. */
+static uint64_t attempt_deadline_ms(const struct trial *t, enum cluster_manner manner)
+{
+    uint64_t soon = cluster_now_ms(t->cluster) + QUICK_ATTEMPT_MS;
+    return manner == CLUSTER_QUICK && soon < t->deadline_ms ? soon : t->deadline_ms;
+}
+
+/* Whether to try again, after having waited; if not, 'e' tells the whole story. */
+static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcome *outcome,
+                      struct err *e)
+{
+    struct cluster *c = t->cluster;
+    enum retry_verdict verdict = retry_judge(outcome->status);
+    if (verdict == RETRY_NEVER) {
+        return false;
+    }
+    t->ambiguous = t->ambiguous || retry_may_have_happened(outcome->status, outcome->no_effect);
+    /* A leader that an answer named may be dead while the one that named it is not. */
+    size_t given = endpoint < c->endpoints.given ? 1 : 0;
+    t->unreachable = outcome->unprocessed ? t->unreachable + given : 0;
+    t->failures++;
+    if (t->unreachable >= c->endpoints.given) {
+        (void)err_set(e, ERR_UNAVAILABLE, "no server can be reached: %s", outcome->message);
+        return false;
+    }
+    bool named = outcome->leader[0] != '\0' && t->failures == 1;
+    if (verdict == RETRY_ELSEWHERE) {
+        endpoint_list_failed(&c->endpoints, endpoint, outcome->leader);
+    }
+    uint64_t delay = named || outcome->unprocessed ? 0 : retry_delay_ms(t->failures);
+    if (cluster_now_ms(c) + delay >= t->deadline_ms) {
+        (void)err_wrap(e, "gave up after %" PRIu64 " ms", c->timeout_ms);
+        e->code = ERR_DEADLINE;
+        return false;
+    }
+    cluster_wait(c, delay);
+    return true;
+}
+
+enum err_code cluster_call(struct cluster *c, const struct cluster_request *request,
+                           struct buf *answer, bool *ambiguous, struct err *e)
+{
+    struct trial trial = begin_trial(c);
+    struct grpc_call_request call = {.path = request->path, .message = request->message};
+    for (;;) {
+        size_t endpoint = c->endpoints.current;
+        struct grpc_outcome outcome = {0};
+        struct grpc_channel *channel = cluster_channel(c, endpoint, e);
+        if (channel == NULL) {
+            return e->code;
+        }
+        call.deadline_ms = attempt_deadline_ms(&trial, request->manner);
+        enum err_code code =
+            grpc_client_call_sync(c->blocking, channel, &call, answer, &outcome, e);
+        if (code == ERR_OK || !try_again(&trial, endpoint, &outcome, e)) {
+            if (ambiguous != NULL) {
+                *ambiguous = trial.ambiguous;
+            }
+            return code == ERR_OK ? ERR_OK : e->code;
+        }
+    }
+}
+
+/* One attempt at a stream. */
+struct stream {
+    struct cluster *cluster;
+    struct grpc_client_call *call; /* NULL: it has ended */
+    cluster_take *take;
+    void *context;
+    struct buf taken;       /* the message that it has */
+    bool working;           /* it has one; the call is paused meanwhile */
+    enum cluster_wish wish; /* what it said */
+    bool started;           /* a message came */
+    bool answered;          /* one that says more than that the server is at work */
+    bool used;              /* one that can't be taken back */
+    bool stopped;           /* by the owner */
+    uint64_t begun_ms;
+    uint64_t heard_ms;
+    struct grpc_outcome outcome;
+    enum err_code code;
+    struct err *e;
+};
+
+static void end_stream(struct stream *s, enum grpc_status status, const char *message)
+{
+    s->call = NULL;
+    s->outcome.status = status;
+    (void)snprintf(s->outcome.message, sizeof s->outcome.message, "%s", message);
+    s->code =
+        err_set(s->e, grpc_status_to_err(status), "%s: %s", grpc_status_name(status), message);
+}
+
+static void work_message(void *context)
+{
+    struct stream *s = context;
+    s->wish = s->take(s->context, buf_bytes(&s->taken));
+}
+
+static void done_message(void *context)
+{
+    struct stream *s = context;
+    s->working = false;
+    s->heard_ms = cluster_now_ms(s->cluster);
+    s->used = s->used || s->wish != CLUSTER_UNUSED;
+    if (s->wish == CLUSTER_STOP) {
+        s->stopped = true; /* cancelled when the loop is back with us */
+    } else {
+        grpc_client_call_resume(s->call);
+    }
+}
+
+/* The owner may write into a pipe that nobody reads for an hour (a pager): in a thread, so
+ * that the loop turns, and the server hears from us. */
+static void on_message(void *context, struct bytes message)
+{
+    struct stream *s = context;
+    s->started = true;
+    s->answered = s->answered || message.size > 0;
+    buf_reset(&s->taken);
+    buf_put_bytes(&s->taken, message);
+    grpc_client_call_pause(s->call);
+    s->working = true;
+    grpc_blocking_submit(s->cluster->blocking, work_message, done_message, s);
+}
+
+static void on_done(void *context, const struct grpc_result *result)
+{
+    struct stream *s = context;
+    if (result->status == GRPC_OK) {
+        s->call = NULL;
+        s->code = ERR_OK;
+        return;
+    }
+    end_stream(s, result->status, result->message);
+    s->outcome.unprocessed = result->unprocessed;
+    (void)snprintf(s->outcome.leader, sizeof s->outcome.leader, "%s",
+                   result->leader == NULL ? "" : result->leader);
+}
+
+/* Until the stream ends, or nothing has come for 'patience_ms'. */
+static void run_stream(struct stream *s, uint64_t patience_ms)
+{
+    struct cluster *c = s->cluster;
+    s->begun_ms = cluster_now_ms(c);
+    s->heard_ms = s->begun_ms;
+    while (s->call != NULL && !s->stopped) {
+        uint64_t quiet = s->working ? 0 : cluster_now_ms(c) - s->heard_ms;
+        if (quiet >= (s->started ? c->timeout_ms : patience_ms)) {
+            grpc_client_call_cancel(s->call);
+            end_stream(s, GRPC_DEADLINE_EXCEEDED, "nothing came in time");
+            return;
+        }
+        uint64_t left = (s->started ? c->timeout_ms : patience_ms) - quiet;
+        grpc_blocking_step(c->blocking, (unsigned)(left < 1000 ? left : 1000));
+    }
+    if (s->stopped && s->call != NULL) {
+        grpc_client_call_cancel(s->call);
+        s->call = NULL;
+    }
+    if (s->stopped) {
+        s->code = err_set(s->e, ERR_CANCELLED, "stopped");
+    }
+}
+
+/* Whether a stream that has failed may begin anew; 'begun' ones had before it. */
+static bool may_begin_anew(struct trial *t, const struct stream *s, size_t *begun)
+{
+    /* Who asks for too much at once does so again, for as long as it takes each time. */
+    if (s->stopped || s->used || s->outcome.status == GRPC_RESOURCE_EXHAUSTED) {
+        return false;
+    }
+    if (s->answered) {
+        t->deadline_ms = cluster_now_ms(t->cluster) + t->cluster->timeout_ms;
+        return ++*begun < t->cluster->endpoints.given;
+    }
+    t->deadline_ms += s->heard_ms - s->begun_ms; /* for so long it said that it was at work */
+    return true;
+}
+
+enum err_code cluster_stream(struct cluster *c, const struct cluster_request *request,
+                             cluster_take *take, void *context, struct err *e)
+{
+    static const struct grpc_client_events events = {on_message, on_done};
+    struct trial trial = begin_trial(c);
+    size_t begun = 0;
+    struct grpc_call_request call = {
+        .path = request->path, .message = request->message, .streams = true};
+    for (;;) {
+        size_t endpoint = c->endpoints.current;
+        struct stream s = {.cluster = c, .take = take, .context = context, .e = e};
+        struct grpc_channel *channel = cluster_channel(c, endpoint, e);
+        if (channel == NULL) {
+            return e->code;
+        }
+        s.call = grpc_channel_call(channel, &call, &events, &s);
+        CHECK(s.call != NULL); /* it is the only one */
+        run_stream(&s, c->timeout_ms / 2 + 1);
+        buf_deinit(&s.taken);
+        if (s.code == ERR_OK || !may_begin_anew(&trial, &s, &begun)) {
+            return s.code;
+        }
+        if (!try_again(&trial, endpoint, &s.outcome, e)) {
+            return e->code;
+        }
+    }
+}
+
+/* Of a scan's last message. */
+struct row_count {
+    bool done;
+    uint64_t rows;
+};
+
+static enum cluster_wish take_count(void *context, struct bytes message)
+{
+    enum { DONE = 8, ROWS_TOTAL = 9 }; /* fields of tidemark.v1.ScanResponse */
+    struct row_count count = {0};
+    struct cursor in = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&in, &f)) {
+        if (f.number == DONE) {
+            count.done = wire_bool(&in, &f);
+        } else if (f.number == ROWS_TOTAL) {
+            count.rows = wire_uint(&in, &f);
+        }
+    }
+    if (in.bad || !count.done) {
+        return CLUSTER_UNUSED;
+    }
+    *(struct row_count *)context = count;
+    return CLUSTER_GO_ON;
+}
+
+enum err_code cluster_count_rows(struct cluster *c, struct bytes scan, uint64_t *rows,
+                                 struct err *e)
+{
+    struct cluster_request request = {.path = "/tidemark.v1.Data/Scan", .message = scan};
+    struct row_count count = {0};
+    enum err_code code = cluster_stream(c, &request, take_count, &count, e);
+    if (code == ERR_OK && !count.done) {
+        code = err_set(e, ERR_CORRUPT, "the answer ended before its last message");
+    }
+    *rows = count.rows;
+    return code;
+}
+
+/* --- messages --- */
+
+void cluster_pack(const ProtobufCMessage *message, struct buf *out)
+{
+    size_t size = protobuf_c_message_get_packed_size(message);
+    if (size > 0) {
+        (void)protobuf_c_message_pack(message, buf_extend(out, size));
+    }
+}
+
+enum err_code cluster_unpack(const ProtobufCMessageDescriptor *type, struct bytes packed,
+                             ProtobufCMessage **out, struct err *e)
+{
+    static const uint8_t nothing[1] = {0};
+    *out = protobuf_c_message_unpack(type, NULL, packed.size,
+                                     packed.size == 0 ? nothing : packed.data);
+    if (*out == NULL) {
+        return err_set(e, ERR_CORRUPT, "the server's answer is no valid %s", type->name);
+    }
+    return ERR_OK;
+}
+
+enum err_code cluster_ask(struct cluster *c, const char *path, const ProtobufCMessage *request,
+                          const ProtobufCMessageDescriptor *answer_type, ProtobufCMessage **answer,
+                          struct err *e)
+{
+    struct buf packed = {0};
+    struct buf reply = {0};
+    cluster_pack(request, &packed);
+    struct cluster_request call = {.path = path, .message = buf_bytes(&packed)};
+    enum err_code code = cluster_call(c, &call, &reply, NULL, e);
+    if (code == ERR_OK) {
+        code = cluster_unpack(answer_type, buf_bytes(&reply), answer, e);
+    }
+    buf_deinit(&packed);
+    buf_deinit(&reply);
+    return code;
+}
+
+static enum err_code open_session(struct cluster *c, uint64_t *session, struct err *e)
+{
+    struct buf reply = {0};
+    struct cluster_request call = {.path = "/tidemark.v1.Data/OpenSession"};
+    enum err_code code = cluster_call(c, &call, &reply, NULL, e);
+    struct cursor in = cursor_of(buf_bytes(&reply));
+    struct wire_field f;
+    *session = 0;
+    while (code == ERR_OK && wire_next(&in, &f)) {
+        *session = f.number == 1 ? wire_uint(&in, &f) : *session;
+    }
+    buf_deinit(&reply);
+    if (code == ERR_OK && *session == 0) {
+        code = err_set(e, ERR_CORRUPT, "the answer names no session");
+    }
+    return code;
+}
+
+enum err_code cluster_ask_once(struct cluster *c, const struct cluster_request *request,
+                               const ProtobufCMessageDescriptor *answer_type,
+                               ProtobufCMessage **answer, bool *ambiguous, struct err *e)
+{
+    *ambiguous = false;
+    uint64_t session = 0;
+    enum err_code code = open_session(c, &session, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct buf message = {0};
+    struct buf reply = {0};
+    size_t id = wire_begin(&message, 1);
+    wire_put_uint(&message, 1, session);
+    wire_put_uint(&message, 2, 1);
+    wire_put_uint(&message, 3, 1);
+    wire_end(&message, id);
+    buf_put_bytes(&message, request->message);
+    struct cluster_request call = *request;
+    call.message = buf_bytes(&message);
+    code = cluster_call(c, &call, &reply, ambiguous, e);
+    if (code == ERR_OK) {
+        code = cluster_unpack(answer_type, buf_bytes(&reply), answer, e);
+    }
+    buf_deinit(&message);
+    buf_deinit(&reply);
+    return code;
+}
+
+enum err_code cluster_ask_one(struct cluster *c, size_t endpoint,
+                              const struct cluster_request *request,
+                              const ProtobufCMessageDescriptor *answer_type,
+                              ProtobufCMessage **answer, struct err *e)
+{
+    struct trial trial = begin_trial(c);
+    struct grpc_call_request call = {
+        .path = request->path,
+        .message = request->message,
+        .deadline_ms = attempt_deadline_ms(&trial, request->manner),
+    };
+    struct grpc_channel *channel = cluster_channel(c, endpoint, e);
+    if (channel == NULL) {
+        return ERR_IO;
+    }
+    struct buf reply = {0};
+    enum err_code code = grpc_client_call_sync(c->blocking, channel, &call, &reply, NULL, e);
+    if (code == ERR_OK) {
+        code = cluster_unpack(answer_type, buf_bytes(&reply), answer, e);
+    }
+    buf_deinit(&reply);
+    return code;
+}
+
+enum err_code cluster_ask_at(struct cluster *c, size_t endpoint, const char *path,
+                             const ProtobufCMessageDescriptor *answer_type,
+                             ProtobufCMessage **answer, struct err *e)
+{
+    struct cluster_request request = {.path = path};
+    return cluster_ask_one(c, endpoint, &request, answer_type, answer, e);
+}

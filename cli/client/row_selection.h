@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which rows a command means: --from, --until and --tags, as fields of a ScanRequest
+ * or DeleteRequest, which have the same numbers for them; and of which table, as the times
+ * are in its unit. */
+#ifndef TIDEMARK_CLI_CLIENT_ROW_SELECTION_H
+#define TIDEMARK_CLI_CLIENT_ROW_SELECTION_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "cli/flag_set.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
+
+/* Of --tags alone. */
+#define ROW_SELECTION_TAGS_FLAG                                                                    \
+    {.name = "tags",                                                                               \
+     .type = FLAG_LIST,                                                                            \
+     .value_name = "TAG=VALUE,...",                                                                \
+     .help = "only series with one of these values (a comma in one: \\,); all given must "         \
+             "hold; TAG= where it has none"}
+
+#define ROW_SELECTION_FLAGS                                                                        \
+    {.name = "from",                                                                               \
+     .type = FLAG_TEXT,                                                                            \
+     .value_name = "TIME",                                                                         \
+     .help = "first time, included: 2014-02-14T14:30:00Z, 2014-02-14, or a number since 1970"},    \
+        {.name = "until", .type = FLAG_TEXT, .value_name = "TIME", .help = "last time, excluded"}, \
+        ROW_SELECTION_TAGS_FLAG
+
+/* What can be seen without the table. ERR_INVALID names the flag. */
+MUST_CHECK enum err_code row_selection_check(const struct flag_set *flags, struct err *e);
+/* Appends the fields. */
+MUST_CHECK enum err_code row_selection_put(const struct flag_set *flags,
+                                           const Tidemark__V1__TableDefinition *table,
+                                           struct buf *request, struct err *e);
+
+/* --tags alone. */
+MUST_CHECK enum err_code row_selection_put_tags(const struct flag_set *flags, struct buf *request,
+                                                struct err *e);
+
+#endif

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/client/scan_query.h"
+
+#include <stdio.h>
+#include <strings.h>
+
+#include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/wire.h"
+
+enum { REQUEST_WHERE = 13, REQUEST_AGGREGATES = 14 };
+enum { WHERE_COLUMN = 1, WHERE_COMPARISON, WHERE_VALUE };
+enum { AGGREGATE_FUNCTION = 1, AGGREGATE_COLUMN };
+
+static struct bytes trim(struct bytes b)
+{
+    while (b.size > 0 && b.data[0] == ' ') {
+        b = bytes_of(b.data + 1, b.size - 1);
+    }
+    while (b.size > 0 && b.data[b.size - 1] == ' ') {
+        b.size--;
+    }
+    return b;
+}
+
+/* --- conditions --- */
+
+static const struct operator_name {
+    const char *text; /* longer ones before those that they begin with */
+    Tidemark__V1__Comparison comparison;
+} operators[] = {
+    {"==", TIDEMARK__V1__COMPARISON__EQUAL},
+    {"=", TIDEMARK__V1__COMPARISON__EQUAL},
+    {"!=", TIDEMARK__V1__COMPARISON__NOT_EQUAL},
+    {"<>", TIDEMARK__V1__COMPARISON__NOT_EQUAL},
+    {"<=", TIDEMARK__V1__COMPARISON__LESS_OR_EQUAL},
+    {"<", TIDEMARK__V1__COMPARISON__LESS},
+    {">=", TIDEMARK__V1__COMPARISON__GREATER_OR_EQUAL},
+    {">", TIDEMARK__V1__COMPARISON__GREATER},
+};
+
+static const struct operator_name *find_operator(const char *at)
+{
+    for (size_t i = 0; i < sizeof operators / sizeof operators[0]; i++) {
+        if (strncmp(at, operators[i].text, strlen(operators[i].text)) == 0) {
+            return &operators[i];
+        }
+    }
+    return NULL;
+}
+
+/* Takes "... is null" off the end of a text. */
+static bool take_end(struct bytes *b, const char *end)
+{
+    size_t size = strlen(end);
+    if (b->size <= size || strncasecmp((const char *)b->data + b->size - size, end, size) != 0) {
+        return false;
+    }
+    b->size -= size;
+    return true;
+}
+
+static struct bytes unquote(struct bytes b)
+{
+    bool quoted =
+        b.size >= 2 && (b.data[0] == '\'' || b.data[0] == '"') && b.data[b.size - 1] == b.data[0];
+    return quoted ? bytes_of(b.data + 1, b.size - 2) : b;
+}
+
+static void put_condition(struct buf *request, struct bytes column,
+                          Tidemark__V1__Comparison comparison, struct bytes value)
+{
+    size_t mark = wire_begin(request, REQUEST_WHERE);
+    wire_put_bytes(request, WHERE_COLUMN, trim(column));
+    wire_put_uint(request, WHERE_COMPARISON, (uint64_t)comparison);
+    wire_put_bytes(request, WHERE_VALUE, value);
+    wire_end(request, mark);
+}
+
+enum err_code scan_put_condition(struct buf *request, const char *text, struct err *e)
+{
+    size_t at = strcspn(text, "=!<>");
+    const struct operator_name *o = find_operator(text + at);
+    struct bytes column = trim(bytes_of(text, o == NULL ? strlen(text) : at));
+    if (o != NULL && column.size > 0) {
+        struct bytes value = trim(bytes_str(text + at + strlen(o->text)));
+        put_condition(request, column, o->comparison, unquote(value));
+        return ERR_OK;
+    }
+    if (o == NULL && take_end(&column, " is not null")) {
+        put_condition(request, column, TIDEMARK__V1__COMPARISON__IS_NOT_NULL, (struct bytes){0});
+        return ERR_OK;
+    }
+    if (o == NULL && take_end(&column, " is null")) {
+        put_condition(request, column, TIDEMARK__V1__COMPARISON__IS_NULL, (struct bytes){0});
+        return ERR_OK;
+    }
+    return err_set(e, ERR_INVALID, "'%.80s' is not like 'load > 90' or 'load is null'", text);
+}
+
+/* --- aggregates --- */
+
+static const char *const functions[] = {
+    [TIDEMARK__V1__FUNCTION__COUNT] = "count", [TIDEMARK__V1__FUNCTION__SUM] = "sum",
+    [TIDEMARK__V1__FUNCTION__AVG] = "avg",     [TIDEMARK__V1__FUNCTION__MIN] = "min",
+    [TIDEMARK__V1__FUNCTION__MAX] = "max",     [TIDEMARK__V1__FUNCTION__FIRST] = "first",
+    [TIDEMARK__V1__FUNCTION__LAST] = "last",   [TIDEMARK__V1__FUNCTION__STDDEV] = "stddev",
+};
+
+/* 0: there is none of that name. */
+static size_t find_function(struct bytes name)
+{
+    for (size_t i = 1; i < sizeof functions / sizeof functions[0]; i++) {
+        if (name.size == strlen(functions[i]) &&
+            strncasecmp((const char *)name.data, functions[i], name.size) == 0) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+/* Up to the ")" before a comma or the end: a column's name may have both within. */
+static size_t find_end(const char *text)
+{
+    const char *p = text;
+    while (*p != '\0' && !(*p == ')' && (p[1 + strspn(p + 1, " ")] == ',' ||
+                                         p[1 + strspn(p + 1, " ")] == '\0'))) {
+        p++;
+    }
+    return (size_t)(p - text);
+}
+
+enum err_code scan_put_aggregate(struct buf *request, const char **text,
+                                 struct scan_aggregate_name *name, struct err *e)
+{
+    const char *p = *text;
+    size_t size = strcspn(p, "(,");
+    size_t function = find_function(trim(bytes_of(p, size)));
+    struct bytes column = {0};
+    bool whole = function > 0;
+    if (p[size] == '(') {
+        size_t column_size = find_end(p + size + 1);
+        column = trim(bytes_of(p + size + 1, column_size));
+        size += 1 + column_size;
+        whole = whole && p[size] == ')';
+        size += p[size] == ')' ? 1 : 0;
+        size += strspn(p + size, " ");
+    }
+    bool rows = column.size == 0 || bytes_equal(column, bytes_str("*"));
+    if (!whole || (rows && function != TIDEMARK__V1__FUNCTION__COUNT) ||
+        column.size > LIMIT_NAME_SIZE_MAX) {
+        return err_set(e, ERR_INVALID, "'%.80s' does not begin with an aggregate like avg(load)",
+                       p);
+    }
+    (void)snprintf(name->text, sizeof name->text, "%s(%.*s)", functions[function],
+                   rows ? 1 : (int)column.size, rows ? "*" : (const char *)column.data);
+    size_t mark = wire_begin(request, REQUEST_AGGREGATES);
+    wire_put_uint(request, AGGREGATE_FUNCTION, function);
+    wire_put_bytes(request, AGGREGATE_COLUMN, rows ? (struct bytes){0} : column);
+    wire_end(request, mark);
+    *text = p + size + (p[size] == ',' ? 1 : 0);
+    return ERR_OK;
+}

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a person asks of a scan, in text, as fields of a tidemark.v1.ScanRequest.
+ *
+ *   condition:   COLUMN OPERATOR VALUE | COLUMN is null | COLUMN is not null
+ *   operator:    = == != <> < <= > >=; blanks around it don't count
+ *   value:       as of tags; in '...' or "..." also with blanks at its ends
+ *   aggregates:  FUNCTION(COLUMN),...   count, sum, avg, min, max, first, last, stddev
+ *                count, count() and count(*) are all rows */
+#ifndef TIDEMARK_CLI_CLIENT_SCAN_QUERY_H
+#define TIDEMARK_CLI_CLIENT_SCAN_QUERY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/limits.h"
+
+enum { SCAN_COLUMN_NAME_SIZE = LIMIT_NAME_SIZE_MAX + 17 }; /* "stddev(...)" included */
+
+/* As the answer names its column. */
+struct scan_aggregate_name {
+    char text[SCAN_COLUMN_NAME_SIZE];
+};
+
+/* Appends the field 'where'. ERR_INVALID: it is no condition. */
+MUST_CHECK enum err_code scan_put_condition(struct buf *request, const char *text, struct err *e);
+/* Takes the next aggregate off *text and appends the field 'aggregates'; *text is "" after the
+ * last. ERR_INVALID: it is none. */
+MUST_CHECK enum err_code scan_put_aggregate(struct buf *request, const char **text,
+                                            struct scan_aggregate_name *name, struct err *e);
+
+#endif

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemark delete */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cli/client/row_selection.h"
+#include "cli/client/table_definition.h"
+#include "cli/commands.h"
+#include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/wire.h"
+
+/* Fields of tidemark.v1.ScanRequest and DeleteRequest. */
+enum { SCAN_DATABASE = 1, SCAN_TABLE = 2, SCAN_COUNT_ONLY = 12 };
+enum { DELETE_DATABASE = 2, DELETE_TABLE = 3 };
+
+struct deletion {
+    struct cli *cli;
+    struct cli_table name;
+    struct buf selection; /* the fields that both requests share */
+    bool counted;
+    uint64_t rows;  /* when they were counted */
+    bool ambiguous; /* as cluster_call() says it */
+};
+
+/* Of the table as it is now: what is counted and confirmed is never another one's. */
+static enum err_code read_selection(struct deletion *d, struct err *e)
+{
+    struct table_lookup lookup = {0};
+    enum err_code code = table_lookup(d->cli, &d->name, false, &lookup, e);
+    if (code == ERR_OK) {
+        code = row_selection_put(d->cli->flags, lookup.table, &d->selection, e);
+    }
+    table_lookup_deinit(&lookup);
+    return code;
+}
+
+static enum err_code count_rows(struct deletion *d, struct err *e)
+{
+    struct buf message = {0};
+    wire_put_str(&message, SCAN_DATABASE, d->name.database);
+    wire_put_str(&message, SCAN_TABLE, d->name.table);
+    buf_put_bytes(&message, buf_bytes(&d->selection));
+    wire_put_uint(&message, SCAN_COUNT_ONLY, 1);
+    enum err_code code = cluster_count_rows(d->cli->cluster, buf_bytes(&message), &d->rows, e);
+    d->counted = code == ERR_OK;
+    buf_deinit(&message);
+    return code;
+}
+
+static enum err_code carry_out(struct deletion *d, struct err *e)
+{
+    static const char *const columns[] = {"done", "rows", "series", "index"};
+    struct buf fields = {0};
+    ProtobufCMessage *message = NULL;
+    wire_put_str(&fields, DELETE_DATABASE, d->name.database);
+    wire_put_str(&fields, DELETE_TABLE, d->name.table);
+    buf_put_bytes(&fields, buf_bytes(&d->selection));
+    struct cluster_request request = {.path = "/tidemark.v1.Data/Delete",
+                                      .message = buf_bytes(&fields)};
+    enum err_code code =
+        cluster_ask_once(d->cli->cluster, &request, &tidemark__v1__delete_response__descriptor,
+                         &message, &d->ambiguous, e);
+    buf_deinit(&fields);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const Tidemark__V1__DeleteResponse *answer = (const Tidemark__V1__DeleteResponse *)message;
+    struct record_writer *w = cli_single(d->cli, columns, 4);
+    record_str(w, "deleted");
+    if (d->counted) {
+        record_uint(w, d->rows);
+    } else {
+        record_null(w);
+    }
+    record_uint(w, answer->series);
+    record_uint(w, answer->index);
+    record_close(w);
+    protobuf_c_message_free_unpacked(message, NULL);
+    return ERR_OK;
+}
+
+/* False: the person said no. */
+static bool confirm(struct deletion *d)
+{
+    char question[300];
+    (void)snprintf(question, sizeof question, "Delete %" PRIu64 " rows of '%s.%s'?", d->rows,
+                   d->name.database, d->name.table);
+    return cli_confirm(d->cli, question);
+}
+
+static enum cli_exit run(struct deletion *d)
+{
+    struct err e = {0};
+    enum err_code code = read_selection(d, &e);
+    if (code == ERR_OK && !flag_switch(d->cli->flags, "yes")) {
+        code = count_rows(d, &e);
+        if (code == ERR_OK && !confirm(d)) {
+            cli_note(d->cli, "nothing was deleted");
+            return CLI_FAILED;
+        }
+    }
+    if (code == ERR_OK) {
+        code = carry_out(d, &e);
+    }
+    return code == ERR_OK ? cli_done(d->cli) : cli_fail_change(d->cli, &e, d->ambiguous);
+}
+
+static enum cli_exit run_delete(struct cli *cli)
+{
+    struct deletion d = {.cli = cli};
+    struct err e = {0};
+    enum cli_exit exit = CLI_OK;
+    if (cli_table_name(cli_argument(cli, 0), &d.name, &e) != ERR_OK ||
+        row_selection_check(cli->flags, &e) != ERR_OK) {
+        return cli_usage(cli, "%s", e.text);
+    }
+    if (cli_cluster(cli, &exit) == NULL) {
+        return exit;
+    }
+    exit = run(&d);
+    buf_deinit(&d.selection);
+    return exit;
+}
+
+static const struct flag_definition flags[] = {
+    ROW_SELECTION_FLAGS,
+    {.name = "yes",
+     .type = FLAG_SWITCH,
+     .help = "do not count the rows first, and do not ask (only a terminal is asked)"},
+};
+
+static const struct cli_command commands[] = {
+    {.path = "delete",
+     .arguments = "DB.TABLE",
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .summary = "delete rows of a table",
+     .details =
+         "  Those of a time range and of series with given tags, as scan prints them. What is\n"
+         "  written after the delete stays.\n\n"
+         "  Example:\n"
+         "    tidemark delete metrics.cpu --tags host=web1 --until 2026-01-01",
+     .flags = flags,
+     .flag_count = sizeof flags / sizeof flags[0],
+     .run = run_delete},
+};
+
+struct cli_commands commands_of_delete(void)
+{
+    return (struct cli_commands){commands, sizeof commands / sizeof commands[0]};
+}

@@ -1,0 +1,581 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemark scan */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "cli/client/row_selection.h"
+#include "cli/client/scan_message.h"
+#include "cli/client/scan_query.h"
+#include "cli/client/table_definition.h"
+#include "cli/commands.h"
+#include "cli/text/time_text.h"
+#include "cli/text/value_text.h"
+#include "proto/wire.h"
+
+/* Fields of tidemark.v1.ScanRequest and TagFilter. */
+enum {
+    REQUEST_DATABASE = 1,
+    REQUEST_TABLE,
+    REQUEST_COLUMNS,
+    REQUEST_HAS_FROM,
+    REQUEST_FROM,
+    REQUEST_HAS_UNTIL,
+    REQUEST_UNTIL,
+    REQUEST_TAGS,
+    REQUEST_LIMIT,
+    REQUEST_STALE,
+    REQUEST_INDEX_MIN,
+    REQUEST_COUNT_ONLY,
+    REQUEST_GROUP_BY = 15,
+    REQUEST_BUCKET,
+    REQUEST_ORDER,
+    REQUEST_NEWEST,
+    REQUEST_FILL,
+};
+enum { BUCKET_WIDTH = 1 };
+
+#define BUCKET_MS_MAX UINT64_C(3155760000000) /* a century: fits also in nanoseconds */
+
+struct scan {
+    struct cli *cli;
+    struct cli_table name;
+    struct table_lookup lookup;
+    unsigned precision;
+    bool epoch; /* times as numbers */
+    bool count_only;
+    struct buf question; /* conditions and aggregates, as fields of the request */
+    struct scan_aggregate_name *aggregates; /* owned; none: rows as they are */
+    size_t aggregate_count, aggregate_capacity;
+    bool timeless;        /* the answer has no times: aggregates without buckets */
+    const char **columns; /* of the output: time, columns, tags; owned array */
+    size_t value_count;   /* columns without time and tags */
+    size_t tag_count;
+    struct record_writer *writer;
+    struct scan_message message;
+    size_t *places;     /* owned: where each of the columns is in the message */
+    size_t *tag_places; /* owned: where each of the tags is among its tags */
+    bool started;
+    bool done;
+    uint64_t index;
+    uint64_t rows_total;
+    uint64_t age_ms;
+    struct err failure; /* of an answer that can't be read, or output that can't be written */
+};
+
+/* --- the request --- */
+
+/* The words of a list with commas. */
+static void put_words(struct buf *out, uint32_t field, const char *list)
+{
+    for (const char *p = list; p != NULL && *p != '\0';) {
+        size_t size = strcspn(p, ",");
+        wire_put_item(out, field, bytes_of(p, size));
+        p += size + (p[size] == ',' ? 1 : 0);
+    }
+}
+
+static void put_groups(const struct scan *s, struct buf *out)
+{
+    const struct flag_set *flags = s->cli->flags;
+    const char *order = flag_text(flags, "order");
+    const char *fill = flag_text(flags, "fill");
+    uint64_t width = flag_uint(flags, "bucket");
+    for (unsigned digits = 3; digits < s->precision; digits++) {
+        width *= 10;
+    }
+    put_words(out, REQUEST_GROUP_BY, flag_text(flags, "group-by"));
+    if (width > 0) {
+        size_t mark = wire_begin(out, REQUEST_BUCKET);
+        wire_put_uint(out, BUCKET_WIDTH, width);
+        wire_end(out, mark);
+    }
+    if (order != NULL) {
+        wire_put_uint(out, REQUEST_ORDER,
+                      (uint64_t)(order[0] == '-' ? TIDEMARK__V1__ORDER__TIME_DESCENDING
+                                                 : TIDEMARK__V1__ORDER__TIME_ASCENDING));
+    }
+    wire_put_uint(out, REQUEST_NEWEST, flag_switch(flags, "last") ? 1 : 0);
+    if (fill != NULL) {
+        wire_put_uint(out, REQUEST_FILL,
+                      (uint64_t)(fill[0] == 'n'   ? TIDEMARK__V1__FILL__NULL_VALUE
+                                 : fill[0] == 'p' ? TIDEMARK__V1__FILL__PREVIOUS_VALUE
+                                                  : TIDEMARK__V1__FILL__LINEAR_VALUE));
+    }
+}
+
+static enum err_code make_request(const struct scan *s, struct buf *out, struct err *e)
+{
+    const struct flag_set *flags = s->cli->flags;
+    wire_put_str(out, REQUEST_DATABASE, s->name.database);
+    wire_put_str(out, REQUEST_TABLE, s->name.table);
+    /* The time as well: no name would mean all columns. */
+    for (size_t i = 0; flag_text(flags, "columns") != NULL && i <= s->value_count; i++) {
+        wire_put_str(out, REQUEST_COLUMNS, s->columns[i]);
+    }
+    enum err_code code = row_selection_put(flags, s->lookup.table, out, e);
+    wire_put_uint(out, REQUEST_LIMIT, flag_uint(flags, "limit"));
+    wire_put_uint(out, REQUEST_STALE, flag_switch(flags, "stale") ? 1 : 0);
+    wire_put_uint(out, REQUEST_COUNT_ONLY, s->count_only ? 1 : 0);
+    buf_put_bytes(out, buf_bytes(&s->question));
+    put_groups(s, out);
+    return code;
+}
+
+/* --- the columns of the output --- */
+
+static size_t find_column(const Tidemark__V1__TableDefinition *t, struct bytes name)
+{
+    size_t i = 0;
+    while (i < t->n_columns && !bytes_equal(name, bytes_str(t->columns[i]->name))) {
+        i++;
+    }
+    return i;
+}
+
+static size_t find_tag(const Tidemark__V1__TableDefinition *t, struct bytes name)
+{
+    size_t i = 0;
+    while (i < t->n_tags && !bytes_equal(name, bytes_str(t->tags[i]->name))) {
+        i++;
+    }
+    return i;
+}
+
+/* Those of aggregates: their names, then the tags of --group-by. */
+static enum err_code choose_aggregates(struct scan *s, struct err *e)
+{
+    const Tidemark__V1__TableDefinition *t = s->lookup.table;
+    s->columns = mem_array(1 + s->aggregate_count + t->n_tags, sizeof *s->columns);
+    s->columns[0] = t->columns[0]->name;
+    for (size_t i = 0; i < s->aggregate_count; i++) {
+        s->columns[1 + s->value_count++] = s->aggregates[i].text;
+    }
+    const char *p = flag_text(s->cli->flags, "group-by");
+    while (p != NULL && *p != '\0') {
+        size_t size = strcspn(p, ",");
+        size_t tag = find_tag(t, bytes_of(p, size));
+        if (tag == t->n_tags || s->tag_count == t->n_tags) {
+            return err_set(e, ERR_NOT_FOUND, "--group-by: the table has no %stag '%.*s'",
+                           tag == t->n_tags ? "" : "other ", size > 80 ? 80 : (int)size, p);
+        }
+        s->columns[1 + s->value_count + s->tag_count++] = t->tags[tag]->name;
+        p += size + (p[size] == ',' ? 1 : 0);
+    }
+    return ERR_OK;
+}
+
+static enum err_code choose_columns(struct scan *s, struct err *e)
+{
+    const Tidemark__V1__TableDefinition *t = s->lookup.table;
+    const char *wanted = flag_text(s->cli->flags, "columns");
+    size_t most = t->n_columns + t->n_tags + 1;
+    s->columns = mem_array(most, sizeof *s->columns);
+    s->columns[0] = t->columns[0]->name;
+    for (const char *p = wanted; p != NULL && *p != '\0';) {
+        size_t size = strcspn(p, ",");
+        size_t i = find_column(t, bytes_of(p, size));
+        if (i == t->n_columns || (i > 0 && s->value_count + 1 >= t->n_columns)) {
+            return err_set(e, ERR_NOT_FOUND, "--columns: the table has no %scolumn '%.*s'",
+                           i == t->n_columns ? "" : "other ", size > 80 ? 80 : (int)size, p);
+        }
+        if (i > 0) { /* the time is there already */
+            s->columns[1 + s->value_count++] = t->columns[i]->name;
+        }
+        p += size + (p[size] == ',' ? 1 : 0);
+    }
+    for (size_t i = 1; wanted == NULL && i < t->n_columns; i++) {
+        s->columns[1 + s->value_count++] = t->columns[i]->name;
+    }
+    for (size_t i = 0; i < t->n_tags; i++) {
+        s->columns[1 + s->value_count + s->tag_count++] = t->tags[i]->name;
+    }
+    return ERR_OK;
+}
+
+/* --- the answer --- */
+
+static void write_time(struct scan *s, int64_t time)
+{
+    if (s->epoch) {
+        record_int(s->writer, time);
+    } else {
+        char text[TIME_TEXT_SIZE];
+        record_str(s->writer, time_text_print(time, s->precision, text));
+    }
+}
+
+static void put_bytes(struct scan *s, struct bytes v)
+{
+    struct buf text = {0};
+    value_text_print_bytes(v, &text);
+    record_text(s->writer, buf_bytes(&text));
+    buf_deinit(&text);
+}
+
+static void put_value(struct scan *s, size_t column, size_t row)
+{
+    struct record_writer *w = s->writer;
+    const struct scan_message *m = &s->message;
+    if (scan_is_null(m, column, row)) {
+        record_null(w);
+        return;
+    }
+    switch (m->columns[column].type) {
+    case TIDEMARK__V1__TYPE__DOUBLE:
+        record_double(w, scan_double(m, column, row));
+        break;
+    case TIDEMARK__V1__TYPE__FLOAT:
+        record_float(w, scan_float(m, column, row));
+        break;
+    case TIDEMARK__V1__TYPE__TIMESTAMP:
+        write_time(s, scan_int64(m, column, row));
+        break;
+    case TIDEMARK__V1__TYPE__BYTES:
+        put_bytes(s, scan_string(m, column, row));
+        break;
+    case TIDEMARK__V1__TYPE__BOOL:
+        record_bool(w, scan_bool(m, column, row));
+        break;
+    case TIDEMARK__V1__TYPE__STRING:
+        record_text(w, scan_string(m, column, row));
+        break;
+    default:
+        record_int(w, scan_int64(m, column, row));
+        break;
+    }
+}
+
+static void put_row(struct scan *s, size_t row)
+{
+    const struct scan_message *m = &s->message;
+    if (!s->timeless) {
+        write_time(s, scan_int64(m, 0, row));
+    }
+    for (size_t i = 0; i < s->value_count; i++) {
+        put_value(s, s->places[i], row);
+    }
+    for (size_t i = 0; i < s->tag_count; i++) {
+        struct bytes text = {0};
+        if (scan_tag(m, row, s->tag_places[i], &text)) {
+            record_text(s->writer, text);
+        } else {
+            record_null(s->writer);
+        }
+    }
+}
+
+/* False: a column or tag has gone, or another name, since the table was looked up. */
+static bool find_places(struct scan *s)
+{
+    const struct scan_message *m = &s->message;
+    bool all = true;
+    for (size_t i = 0; i < s->value_count; i++) {
+        s->places[i] = s->timeless ? 0 : 1;
+        while (s->places[i] < m->column_count &&
+               strcmp(m->columns[s->places[i]].name, s->columns[1 + i]) != 0) {
+            s->places[i]++;
+        }
+        all = all && s->places[i] < m->column_count;
+    }
+    for (size_t i = 0; i < s->tag_count; i++) {
+        all = all && s->tag_places[i] != SIZE_MAX;
+    }
+    return all;
+}
+
+static void find_tag_places(struct scan *s)
+{
+    const struct scan_message *m = &s->message;
+    for (size_t i = 0; i < s->tag_count; i++) {
+        const char *name = s->columns[1 + s->value_count + i];
+        s->tag_places[i] = 0;
+        while (s->tag_places[i] < m->tag_count &&
+               strcmp(m->tag_names[s->tag_places[i]], name) != 0) {
+            s->tag_places[i]++;
+        }
+        if (s->tag_places[i] == m->tag_count) {
+            s->tag_places[i] = SIZE_MAX;
+        }
+    }
+}
+
+static void begin_output(struct scan *s)
+{
+    s->started = true;
+    if (s->count_only) {
+        return;
+    }
+    size_t first = s->timeless ? 1 : 0;
+    s->writer =
+        cli_list(s->cli, "rows", s->columns + first, 1 - first + s->value_count + s->tag_count);
+    struct json_writer *json = record_json(s->writer);
+    if (json != NULL) {
+        json_put_str(json, "database", s->name.database);
+        json_put_str(json, "table", s->name.table);
+        json_put_uint(json, "index", s->index);
+    }
+}
+
+static enum cluster_wish on_message(void *context, struct bytes message)
+{
+    struct scan *s = context;
+    if (scan_message_read(&s->message, message, &s->failure) != ERR_OK) {
+        return CLUSTER_STOP;
+    }
+    if (s->message.rows > 0 && !s->timeless &&
+        s->message.columns[0].type != TIDEMARK__V1__TYPE__TIMESTAMP) {
+        (void)err_set(&s->failure, ERR_CORRUPT, "the server's answer has rows without a time");
+        return CLUSTER_STOP;
+    }
+    if (!s->started && s->message.index > 0) { /* the first one, of each server that is asked */
+        s->index = s->message.index;
+        find_tag_places(s);
+    }
+    if (s->message.rows > 0 && !find_places(s)) {
+        (void)err_set(&s->failure, ERR_STATE, "the table has changed meanwhile, ask again");
+        return CLUSTER_STOP;
+    }
+    if (!s->started && (s->message.rows > 0 || s->message.done)) {
+        begin_output(s);
+    }
+    for (size_t row = 0; !s->count_only && row < s->message.rows; row++) {
+        put_row(s, row);
+    }
+    if (s->message.done) {
+        s->done = true;
+        s->rows_total = s->message.rows_total;
+        s->age_ms = s->message.age_ms;
+    }
+    if (s->cli->out.failed) {
+        (void)err_set(&s->failure, ERR_IO, "standard output: cannot be written");
+        return CLUSTER_STOP;
+    }
+    return s->started ? CLUSTER_GO_ON : CLUSTER_UNUSED;
+}
+
+/* 0: it is the state of now, or nobody can tell. */
+static bool is_age_known(const struct scan *s)
+{
+    return s->age_ms > 0 || !flag_switch(s->cli->flags, "stale");
+}
+
+static void end_output(struct scan *s)
+{
+    if (s->writer == NULL) {
+        return;
+    }
+    struct json_writer *json = record_json(s->writer);
+    if (json != NULL) {
+        json_put_uint(json, "rows_total", s->done ? s->rows_total : record_count(s->writer));
+        json_key(json, "age_ms");
+        if (is_age_known(s)) {
+            json_uint(json, s->age_ms);
+        } else {
+            json_null(json);
+        }
+        json_put_bool(json, "complete", s->done);
+    }
+    record_close(s->writer);
+    s->writer = NULL;
+}
+
+static void put_count(struct scan *s)
+{
+    static const char *const columns[] = {"rows", "index", "age_ms"};
+    struct record_writer *w = cli_single(s->cli, columns, 3);
+    record_uint(w, s->rows_total);
+    record_uint(w, s->index);
+    if (is_age_known(s)) {
+        record_uint(w, s->age_ms);
+    } else {
+        record_null(w);
+    }
+    record_close(w);
+}
+
+static enum err_code run_request(struct scan *s, struct bytes message, struct err *e)
+{
+    struct cluster_request request = {
+        .path = "/tidemark.v1.Data/Scan",
+        .message = message,
+        .manner = CLUSTER_SLOW,
+    };
+    enum err_code code = cluster_stream(s->cli->cluster, &request, on_message, s, e);
+    if (code == ERR_CANCELLED && s->failure.code != ERR_OK) {
+        code = err_set(e, s->failure.code, "%s", s->failure.text);
+    }
+    if (code == ERR_OK && !s->done) {
+        code = err_set(e, ERR_CORRUPT, "the answer ended before its last message");
+    }
+    end_output(s);
+    if (code == ERR_OK && s->count_only) {
+        put_count(s);
+    }
+    if (code != ERR_OK && s->started && !s->count_only) {
+        return err_wrap(e, "the rows above are not all");
+    }
+    return code;
+}
+
+static enum err_code scan_table(struct scan *s, struct err *e)
+{
+    enum err_code code =
+        table_lookup(s->cli, &s->name, flag_switch(s->cli->flags, "stale"), &s->lookup, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const Tidemark__V1__TableDefinition *t = s->lookup.table;
+    s->precision = t->precision == 0 ? 3 : t->precision;
+    if (t->n_columns == 0 || s->precision > 9) {
+        return err_set(e, ERR_CORRUPT, "the server's definition of the table makes no sense");
+    }
+    struct buf request = {0};
+    code = s->aggregate_count > 0 ? choose_aggregates(s, e) : choose_columns(s, e);
+    if (code == ERR_OK) {
+        s->places = mem_array(s->value_count + 1, sizeof *s->places);
+        s->tag_places = mem_array(s->tag_count + 1, sizeof *s->tag_places);
+        find_tag_places(s); /* none, until a message names them */
+        code = make_request(s, &request, e);
+    }
+    if (code == ERR_OK) {
+        code = run_request(s, buf_bytes(&request), e);
+    }
+    buf_deinit(&request);
+    return code;
+}
+
+/* Conditions and aggregates, which need no table. */
+static enum err_code read_question(struct scan *s, struct err *e)
+{
+    const struct flag_set *flags = s->cli->flags;
+    for (size_t i = 0; i < flag_list_count(flags, "where"); i++) {
+        if (scan_put_condition(&s->question, flag_list_item(flags, "where", i), e) != ERR_OK) {
+            return err_wrap(e, "--where");
+        }
+    }
+    for (size_t i = 0; i < flag_list_count(flags, "aggregate"); i++) {
+        const char *text = flag_list_item(flags, "aggregate", i);
+        do {
+            s->aggregates = mem_grow(s->aggregates, &s->aggregate_capacity, s->aggregate_count + 1,
+                                     sizeof *s->aggregates);
+            if (scan_put_aggregate(&s->question, &text, &s->aggregates[s->aggregate_count++], e) !=
+                ERR_OK) {
+                return err_wrap(e, "--aggregate");
+            }
+        } while (*text != '\0');
+    }
+    s->timeless = s->aggregate_count > 0 && flag_uint(flags, "bucket") == 0;
+    if (s->aggregate_count > 0 && flag_text(flags, "columns") != NULL) {
+        return err_set(e, ERR_INVALID, "--columns: the answer has those of --aggregate");
+    }
+    return ERR_OK;
+}
+
+static void deinit_scan(struct scan *s)
+{
+    scan_message_deinit(&s->message);
+    table_lookup_deinit(&s->lookup);
+    buf_deinit(&s->question);
+    mem_free(s->aggregates);
+    mem_free(s->columns);
+    mem_free(s->places);
+    mem_free(s->tag_places);
+}
+
+static enum cli_exit run_scan(struct cli *cli)
+{
+    struct scan s = {
+        .cli = cli,
+        .epoch = strcmp(flag_text(cli->flags, "time-format"), "epoch") == 0,
+        .count_only = flag_switch(cli->flags, "count"),
+    };
+    struct err e = {0};
+    enum cli_exit exit = CLI_OK;
+    if (cli_table_name(cli_argument(cli, 0), &s.name, &e) != ERR_OK ||
+        row_selection_check(cli->flags, &e) != ERR_OK || read_question(&s, &e) != ERR_OK) {
+        exit = cli_usage(cli, "%s", e.text);
+    } else if (cli_cluster(cli, &exit) != NULL) {
+        enum err_code code = scan_table(&s, &e);
+        (void)text_sink_flush(&cli->out);
+        exit = code == ERR_OK ? cli_done(cli) : cli_fail(cli, &e);
+    }
+    deinit_scan(&s);
+    return exit;
+}
+
+static const struct flag_definition flags[] = {
+    ROW_SELECTION_FLAGS,
+    {.name = "columns",
+     .type = FLAG_TEXT,
+     .value_name = "NAME,...",
+     .help = "only these columns, besides time and tags"},
+    {.name = "where",
+     .type = FLAG_LIST,
+     .value_name = "CONDITION",
+     .help = "only rows with 'load > 90', 'state = ok', 'load is not null'; all given must hold"},
+    {.name = "aggregate",
+     .type = FLAG_LIST,
+     .value_name = "FUNCTION(COLUMN),...",
+     .help = "instead of rows their count, sum, avg, min, max, first, last or stddev"},
+    {.name = "group-by",
+     .type = FLAG_TEXT,
+     .value_name = "TAG,...",
+     .help = "aggregates for each value of these tags"},
+    {.name = "bucket",
+     .type = FLAG_DURATION,
+     .value_name = "TIME",
+     .default_value = "0ms",
+     .max = BUCKET_MS_MAX,
+     .help = "aggregates for each stretch of time: 10s, 1m, 1h"},
+    {.name = "fill",
+     .type = FLAG_CHOICE,
+     .choices = "null|previous|linear",
+     .help = "also buckets without rows: with no values, those of the bucket before, or between "
+             "those on both sides"},
+    {.name = "order",
+     .type = FLAG_CHOICE,
+     .choices = "time|-time",
+     .help = "over all series by rising or (-time) falling time"},
+    {.name = "last", .type = FLAG_SWITCH, .help = "only the newest row of each series"},
+    {.name = "limit",
+     .type = FLAG_UINT,
+     .value_name = "N",
+     .default_value = "0",
+     .max = UINT64_MAX,
+     .help = "rows at most; 0: all"},
+    {.name = "stale",
+     .type = FLAG_SWITCH,
+     .help = "what the asked node has now, without making sure that nothing newer was stored"},
+    {.name = "count", .type = FLAG_SWITCH, .help = "only how many rows there are"},
+    {.name = "time-format",
+     .type = FLAG_CHOICE,
+     .choices = "rfc3339|epoch",
+     .default_value = "rfc3339",
+     .help = "times as text, or as a number in the table's unit (import: epoch_ms, epoch_us, "
+             "epoch_ns)"},
+};
+
+static const struct cli_command commands[] = {
+    {.path = "scan",
+     .arguments = "DB.TABLE",
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .summary = "print the rows of a table",
+     .details =
+         "  Series by series, by rising time within a series. --timeout is the longest silence.\n\n"
+         "  Examples:\n"
+         "    tidemark scan metrics.cpu --tags host=web1,web2 --from 2026-01-01 --format csv\n"
+         "    tidemark scan metrics.cpu --aggregate 'avg(load),max(load)' --group-by host --bucket "
+         "1h\n"
+         "    tidemark scan metrics.cpu --where 'load > 90' --order -time --limit 10",
+     .flags = flags,
+     .flag_count = sizeof flags / sizeof flags[0],
+     .run = run_scan},
+};
+
+struct cli_commands commands_of_scan(void)
+{
+    return (struct cli_commands){commands, sizeof commands / sizeof commands[0]};
+}
