@@ -115,7 +115,7 @@ TEST(bootstrap_wire, an_answer_is_what_the_generated_code_reads_and_comes_back)
     EXPECT_UINT(m->question, 78);
     EXPECT(!m->empty && !m->peers_differ && m->holds_entries);
     EXPECT_UINT(m->cluster_id, 9);
-    EXPECT_UINT(m->bootstrap.len, 8);
+    EXPECT_UINT(m->founding.len, 8);
     EXPECT_STR(m->answerer->name, "n6");
     EXPECT_UINT(m->n_peers, 2);
     tidemark__peer__v1__found_answer__free_unpacked(m, NULL);
