@@ -16,6 +16,7 @@
 #include "proto/wire.h"
 #include "tsdb/query/aggregate.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_checkpoint.h"
 
 enum {
     BATCH = 10000,

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
+#include "tsdb/tsdb_install.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_segment.h"
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "proto/wire.h"
 #include "sim/world.h"
+#include "tsdb/tsdb_install.h"
 
 static uint64_t *slot_of(uint64_t **items, uint64_t *count, uint64_t i)
 {

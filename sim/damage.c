@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "testkit/fake_disk_damage.h"
+#include "tsdb/tsdb_install.h"
 #include "wal/wal_inspect.h"
 
 #define LOG_DIR "/data/raft"

@@ -11,6 +11,8 @@
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
 #include "tsdb/tag_change.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 /* What a manifest says of a series besides its tags, about. */
 enum { MANIFEST_SERIES_SIZE = 16 };

@@ -11,6 +11,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
 #include "tsdb/store/last_rows.h"
+#include "tsdb/tsdb_install.h"
 
 void tsdb_manifest_name(uint64_t index, char dst[TSDB_NAME_SIZE])
 {

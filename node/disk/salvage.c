@@ -12,6 +12,8 @@
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "tsdb/settings/settings.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_rescue.h"
 #include "wal/wal_inspect.h"
 #include "wal/wal_promise.h"
 

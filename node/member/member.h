@@ -30,6 +30,7 @@
 #include "proto/command.h"
 #include "raft/repair.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_install.h"
 
 struct member;
 struct request_list;

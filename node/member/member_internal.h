@@ -1,32 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the parts of the member share. Only node/member*.c may include this.
- *
- *   member.c           life: opening, choosing a way, ticking
- *   member_stop.c      the ways to an end
- *   member_status.c      what others may see
- *   member_propose.c   commands: gathering into entries, answers, deadlines
- *   member_apply.c     committed entries through the apply lane; local copies
- *   member_standalone.c     commit without Raft: the local WAL alone
- *   member_recover.c   how far the recovery of this start is
- *   member_level.c     changing ts.wal.wal_level, between the two as well
- *   member_raft.c      replica events and actions; reads; the log lane's jobs
- *   member_peer.c      links to other nodes: who they are and what they say
- *   member_forward.c   what one node hands to another
- *   member_bootstrap.c     founding a cluster, adopting one, joining one
- *   member_repair.c    repair before joining; answering other nodes' repairs
- *   member_checkpoint.c checkpoints and cutting the log
- *   member_compaction.c     merging parts in the background
- *   member_memory.c    writes that wait while rows in memory are at their limit
- *   member_snapshot.c  taking a checkpoint from other nodes
- *   member_snapshot_send.c      giving them files of ours
- *   member_part_repair.c    parts that are damaged, refilled from another node
- *   member_divergence.c     whether all nodes made the same checkpoint
- *   member_retention.c what time it is, said in the log so that old rows expire
- *   member_scrub.c     reading logs and parts in the background, to find damage
- *   member_manage.c    membership changes
- *   member_leadership.c      handing over the lead
- *   member_log.c       how the logs write, syncs in the background, marks
- *   member_disk_space.c      a disk that is full */
+/* What the parts of the member share. Only node/member*.c may include this. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 
@@ -47,6 +20,9 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "raft/repair.h"
 #include "tsdb/nodes.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 enum {
     MEMBER_PEERS_MAX = 2 * LIMIT_NODES_MAX,

@@ -8,6 +8,7 @@
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
 
 enum { OLD = 7, NEW = 8, CLUSTER = 99, STEP_MS = 5, LONG_MS = 1000 };
 

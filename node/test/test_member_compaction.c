@@ -10,6 +10,7 @@
 #include "testkit/test.h"
 #include "tsdb/store/part.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_checkpoint.h"
 
 enum { INTERVAL_MS = 10000, INTERVALS = 12 };
 

@@ -8,6 +8,7 @@
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
 
 enum {
     ROWS_MAX = 200000,

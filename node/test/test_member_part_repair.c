@@ -16,6 +16,7 @@
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 #include "tsdb/store/part.h"
+#include "tsdb/tsdb_repair.h"
 
 enum { ROWS = 5 };
 

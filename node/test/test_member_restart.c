@@ -10,6 +10,7 @@
 #include "raft/repair_wire.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
 #include "wal/wal_record.h"
 
 enum { PEER = 77 };

@@ -9,6 +9,7 @@
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 #include "tsdb/store/part.h"
+#include "tsdb/tsdb_install.h"
 #include "wal/wal_inspect.h"
 
 enum { ROWS = 40, ROUND_MS = 11000, KIB = 1024 };

@@ -11,6 +11,8 @@
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 enum { LEADER = 77, OTHER = 78, CHECKPOINTS = 3, ROWS = 400, STEP_MS = 5, LIMIT_MS = 60000 };
 

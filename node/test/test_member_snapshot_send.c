@@ -9,6 +9,7 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
 
 enum { PEER = 77, QUESTIONS = 100, CHUNKS_MAX = 8 };
 

@@ -11,6 +11,8 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/checkpoint/part_build.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
 
 /* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member/checkpoint/member_compaction.c). */
 enum { PARTS_BESIDE_MAX = 256 };

@@ -16,6 +16,7 @@
 
 #include "tsdb/checkpoint/compaction_task.h"
 #include "tsdb/db.h"
+#include "tsdb/tsdb_checkpoint.h"
 
 struct part_build;
 

@@ -9,6 +9,9 @@
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/store/part_writer.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 /* Hashes of the parts that stay. */
 struct needed {

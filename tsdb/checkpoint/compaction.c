@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "tsdb/checkpoint/part_build.h"
 #include "tsdb/db.h"
+#include "tsdb/tsdb_checkpoint.h"
 
 struct merge {
     struct io *io;

@@ -20,6 +20,7 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_repair.h"
 
 /* A table as it was. */
 struct merge_table {

@@ -17,6 +17,8 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
 #include "tsdb/store/content_hash.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 enum { SYNC_STEP = LIMIT_MIB };
 

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/tsdb_install.h"
 
 enum { HEADER_SIZE = 20, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
 

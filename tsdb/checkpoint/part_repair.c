@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parts that are damaged, and putting a refilled one to use. */
 #include "tsdb/db.h"
+#include "tsdb/tsdb_repair.h"
 
 static void add_damage(struct tsdb_damage *d, const struct part *p)
 {

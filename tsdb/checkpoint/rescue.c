@@ -9,6 +9,8 @@
 #include "base/mem.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_rescue.h"
 
 enum { COPY_SIZE = 256 * 1024 };
 

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "tsdb/db.h"
 #include "tsdb/store/content_hash.h"
+#include "tsdb/tsdb_repair.h"
 
 struct tsdb_scrub {
     unsigned vgroup;

@@ -24,6 +24,10 @@
 #include "testkit/test.h"
 #include "tsdb/core/value.h"
 #include "tsdb/tsdb.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
+#include "tsdb/tsdb_rescue.h"
 
 #define UNUSED_OK __attribute__((unused))
 

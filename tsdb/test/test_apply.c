@@ -3,6 +3,8 @@
 #include "testkit/test.h"
 #include "tsdb/db.h"
 #include "tsdb/test/random_commands.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
 
 /* One node playing a history; 'at' entries are applied, so its index is 'at'. */
 static void apply_next(struct fixture *f, const struct history *h)

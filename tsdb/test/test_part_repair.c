@@ -5,6 +5,9 @@
 #include "testkit/test.h"
 #include "tsdb/store/part.h"
 #include "tsdb/test/block_repair.h"
+#include "tsdb/tsdb_checkpoint.h"
+#include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_repair.h"
 
 enum { SERIES = 12, CHUNK = 100 };
 

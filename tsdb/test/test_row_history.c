@@ -7,6 +7,7 @@
 #include "tsdb/codec/rows.h"
 #include "tsdb/query/predicate.h"
 #include "tsdb/test/scan_table.h"
+#include "tsdb/tsdb_checkpoint.h"
 
 enum { SERIES = 5, TIMES = 40, STEPS = 300, ENTRIES_MAX = STEPS * 2, RETENTION_MS = 1000 };
 

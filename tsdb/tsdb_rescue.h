@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Copying what is intact from a corrupt checkpoint directory, for salvage.
+ *
+ * These functions work on files only and need no open tsdb. */
+#ifndef TIDEMARK_TSDB_TSDB_RESCUE_H
+#define TIDEMARK_TSDB_TSDB_RESCUE_H
+
+#include <stdint.h>
+
+#include "base/err.h"
+#include "io/io.h"
+
+/* What tsdb_rescue() could take from a damaged directory. */
+struct tsdb_rescued {
+    uint64_t index; /* of the checkpoint, 0: none could be read */
+    uint64_t term;
+    unsigned manifests_bad; /* newer ones, up to 'index_max' */
+    unsigned parts_kept;
+    unsigned parts_dropped; /* damaged or missing */
+    uint64_t rows_kept;
+    uint64_t rows_dropped;      /* a dropped row may uncover an older one of its series and time */
+    char reason[ERR_TEXT_SIZE]; /* of the last manifest or part that was left out */
+};
+
+/* Copies the newest checkpoint of 'from' whose manifest checks and that holds no entry
+ * above 'index_max' to 'to' (which has none), with those of its parts that check, and
+ * without members: as the state of a new cluster. Nothing in 'from' is changed. An error
+ * is one of 'to'. */
+MUST_CHECK enum err_code tsdb_rescue(struct io *io, const char *from, const char *to,
+                                     uint64_t index_max, struct tsdb_rescued *out, struct err *e);
+/* Index of the oldest checkpoint in 'dir', whether it checks or not; 0: there is none, or the
+ * directory can't be read. */
+uint64_t tsdb_rescue_oldest(struct io *io, const char *dir);
+
+#endif
