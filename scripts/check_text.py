@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 
+from check_cache import Passed, text_of
+
 # In pieces, so that this file does not break the rules it enforces.
 FIX_MARK = re.compile(r"\bFIX" r"ME\b")
 TODO_MARK = re.compile(r"\bTO" r"DO\b(?!\(#\d+\))")
@@ -79,8 +81,12 @@ def check_script(tree, file):
 
 def check_spelling(tree):
     tool = shutil.which("codespell")
-    paths = [f.path for f in tree.text_files() if f.name != "LICENSE" and f.suffix != ".csv"]
-    if tool is None or not paths:
+    if tool is None:
+        return
+    passed = Passed("codespell", text_of(tree, "scripts/words.txt"))
+    files = passed.missing(f for f in tree.text_files() if f.name != "LICENSE" and f.suffix != ".csv")
+    paths = [f.path for f in files]
+    if not paths:
         return
     words = tree.root / "scripts" / "words.txt"
     command = [tool, "--quiet-level=7"]
@@ -88,5 +94,9 @@ def check_spelling(tree):
         command += ["--ignore-words", str(words)]
     run = subprocess.run([*command, *paths], cwd=tree.root, capture_output=True, text=True,
                          check=False)
+    failed = set()
     for found in re.finditer(r"^(?:\./)?(\S+?):(\d+): (.*)$", run.stdout, re.MULTILINE):
+        failed.add(found[1])
         tree.report(found[1], int(found[2]), "spelling", found[3])
+    if run.returncode == 0 or (failed and not run.stderr):
+        passed.add_files(files, failed)

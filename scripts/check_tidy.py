@@ -2,24 +2,26 @@
 """clang-tidy, on what changed or on everything.
 
 A file that passed is not read again until it, a header it sees, or the
-configuration differs: build/dev/tidy-passed keeps the hash of each preprocessed
-source that had no finding."""
+configuration differs: check_cache.py keeps the hash of each preprocessed source
+that had no finding."""
 
 import concurrent.futures
-import hashlib
 import json
 import os
 import re
 import shlex
 import shutil
 import subprocess
+import time
+
+from check_cache import Passed, text_of
 
 TOOL = "clang-tidy-19"
-DEFAULT_DEPTH = 10  # commits looked back over when no base is known
+DAY_SECONDS = 86400
 FOUND = re.compile(r"^(\S+?):(\d+):\d+: (?:error|warning): (.*)$", re.MULTILINE)
 
 
-def check(tree, everything):
+def check(tree, everything, seconds=None):
     """Reports findings; returns in words what was looked at."""
     if shutil.which(TOOL) is None:
         tree.report("scripts/check", 0, "tidy", f"{TOOL} is missing: run scripts/setup")
@@ -32,13 +34,26 @@ def check(tree, everything):
         for file in tree.files:
             if file.suffix == ".c" and file.path not in commands:
                 tree.report(file.path, 1, "tidy", "no target compiles this file")
-    passed_dir = tree.root / "build" / "dev" / "tidy-passed"
-    passed_dir.mkdir(parents=True, exist_ok=True)
+    passed = Passed(TOOL, text_of(tree, ".clang-tidy"))
+    deadline = None if seconds is None else time.monotonic() + seconds
     with concurrent.futures.ThreadPoolExecutor(min(4, os.cpu_count() or 1)) as pool:
-        jobs = [pool.submit(tidy_one, tree, commands[path], path, passed_dir) for path in chosen]
-    for finding in sorted({f for job in jobs for f in job.result()}):
+        jobs = [pool.submit(tidy_one, tree, commands[path], path, passed, deadline)
+                for path in newest_first(tree, chosen)]
+    results = [job.result() for job in jobs if job.result() is not None]
+    for finding in sorted({f for result in results for f in result}):
         tree.report(*finding)
-    return f"{len(chosen)} of {len(commands)} sources"
+    left = len(chosen) - len(results)
+    return (f"{len(results)} of {len(commands)} sources"
+            + (f" ({left} more changed, but were not read within {seconds} s)" if left else ""))
+
+
+def newest_first(tree, paths):
+    """Uncommitted files, then the others by the last commit that changed more than the path."""
+    names = (tree.git("diff", "--name-only", "HEAD") or "").split("\n")
+    names += (tree.git("log", "-1000", "--format=", "--name-only", "-M100%",
+                       "--diff-filter=AM") or "").split("\n")
+    rank = {name: at for at, name in reversed(list(enumerate(names)))}
+    return sorted(paths, key=lambda path: rank.get(path, len(names)))
 
 
 def compile_commands(tree):
@@ -64,7 +79,7 @@ def changed_sources(tree, commands):
         return sorted(commands)
     names = set((tree.git("diff", "--name-only", base) or "").split("\n"))
     names |= set((tree.git("ls-files", "--others", "--exclude-standard") or "").split("\n"))
-    if names & {".clang-tidy", "scripts/check_tidy.py"}:
+    if ".clang-tidy" in names:
         return sorted(commands)
     stems = {os.path.splitext(name)[0] for name in names if name.endswith(".h")}
     return sorted(path for path in commands
@@ -72,19 +87,27 @@ def changed_sources(tree, commands):
 
 
 def default_base(tree):
-    head = (tree.git("rev-parse", "HEAD") or "").strip()
-    left = (tree.git("merge-base", "origin/main", "HEAD") or "").strip()
-    if left and left != head:
+    """Where the work left main. A clean checkout of main has no such point, and any number of
+    commits may have been merged at once: it takes the last day's, because the nightly run has
+    read the rest. Returns "" if the history does not go back that far."""
+    def git(*arguments):
+        return (tree.git(*arguments) or "").strip()
+
+    left = git("merge-base", "origin/main", "HEAD") or git("merge-base", "main", "HEAD")
+    if left and (left != git("rev-parse", "HEAD") or git("status", "--porcelain", "*.[ch]")):
         return left
-    return (tree.git("rev-parse", "--verify", "--quiet", f"HEAD~{DEFAULT_DEPTH}") or "").strip()
+    committed = git("log", "-1", "--format=%ct")
+    return committed and git("rev-list", "-1", "--first-parent",
+                             f"--min-age={int(committed) - DAY_SECONDS}", "HEAD")
 
 
-def tidy_one(tree, command, path, passed_dir):
-    directory, arguments = command
-    stamp = passed_dir / path.replace("/", "-")
-    digest = digest_of(tree, directory, arguments)
-    if digest and stamp.exists() and stamp.read_text() == digest:
+def tidy_one(tree, command, path, passed, deadline):
+    """The findings, or None if there is no time left to read the file."""
+    source = preprocessed(tree, *command)
+    if source and passed.has(source):
         return []
+    if deadline is not None and time.monotonic() >= deadline:
+        return None
     run = subprocess.run([TOOL, "--quiet", "-p", str(tree.root / "build" / "dev"),
                           "--extra-arg=-Wno-unknown-warning-option", path],
                          cwd=tree.root, capture_output=True, text=True, check=False)
@@ -92,25 +115,22 @@ def tidy_one(tree, command, path, passed_dir):
                 for f in FOUND.finditer(run.stdout)]
     if run.returncode != 0 and not findings:
         findings = [(path, 0, "tidy", (run.stdout + run.stderr).strip()[-500:])]
-    if not findings and digest:
-        stamp.write_text(digest)
+    if not findings and source and source == preprocessed(tree, *command):  # not edited meanwhile
+        passed.add(source)
     return findings
 
 
-def digest_of(tree, directory, arguments):
-    """Of all that decides the outcome; comments too, as they may hold NOLINT."""
-    source = arguments[-1]
+def preprocessed(tree, directory, arguments):
+    """All that decides the outcome, without the path of the checkout. That includes macro
+    definitions, and comments, as they may hold NOLINT."""
     preprocess = [a for a in arguments if not a.endswith("ccache")]
     for option in ("-o", "-MF", "-MT"):
         if option in preprocess:
             at = preprocess.index(option)
             del preprocess[at:at + 2]
     preprocess = [a for a in preprocess if a not in ("-c", "-MD")]
-    run = subprocess.run([*preprocess, "-E", "-CC"], cwd=directory, capture_output=True,
+    run = subprocess.run([*preprocess, "-E", "-CC", "-dD"], cwd=directory, capture_output=True,
                          check=False)
     if run.returncode != 0:
         return None
-    digest = hashlib.sha256(run.stdout)
-    digest.update(source.encode())
-    digest.update((tree.root / ".clang-tidy").read_bytes())
-    return digest.hexdigest()
+    return (shlex.join(preprocess).encode() + run.stdout).replace(os.fsencode(tree.root), b"")
