@@ -46,7 +46,7 @@ CALL = re.compile(r"(?<![\w.>])(" + "|".join(list(BANNED) + list(RESTRICTED)) + 
 # log_warn(log, "room", "event", ...) in the code; `event` or `event key=` where operators look it up.
 WARNING = re.compile(r'\blog_(?:warn|error)\([^()"]*"\w+",\s*"([^"]+)"')
 EXPLAINED = re.compile(r"`([\w-]+)[ `]")
-EXPLAINED_IN = ("docs/recovery.md", "docs/operations.md")
+EXPLAINED_IN = ("docs/reference/log-messages.md",)
 
 
 def check(tree):

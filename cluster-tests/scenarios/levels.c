@@ -158,7 +158,7 @@ static void expect_refused(enum err_code code, const struct err *e)
     EXPECT_CONTAINS(e->text, "ts.wal.wal_level = 3");
 }
 
-/* The way that docs/operations.md names: 1 -> 3 nodes and back, nothing stops. */
+/* The way that docs/membership.md names: 1 -> 3 nodes and back, nothing stops. */
 TEST(levels, one_node_grows_into_three_and_shrinks_again_under_load)
 {
     struct cluster_options options = {.name = "grow", .founders = 1, .nodes = 3};

@@ -142,7 +142,7 @@ static void make_checkpoint(struct cluster *c)
     buf_deinit(&output);
 }
 
-/* As docs/operations.md says it: second names for the files of a checkpoint. */
+/* As docs/backup.md says it: second names for the files of a checkpoint. */
 static void back_up(struct cluster *c, char copy[IO_PATH_MAX])
 {
     char from[IO_PATH_MAX];
@@ -186,7 +186,7 @@ TEST(salvage, a_copy_of_a_running_nodes_checkpoint_is_a_backup)
     cluster_close(c);
 }
 
-/* The commands of docs/operations.md, "Going back to before a mistake", but for rsync, which is
+/* The commands of docs/backup.md, "Going back to before a mistake", but for rsync, which is
  * not everywhere: $1 client address, $2 DIR, $3 COPY, $4 NEWDIR. */
 static const char go_back[] =
     "PATH=" TEST_PROGRAM_DIR ":$PATH; here=$(dirname $3); cd $here; mkdir ARCHIVE SRC\n"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rules that a member can be told to break, one bit each, so that tests can show
  * that the rule is needed: a run that holds with it must fail without it. 0 in
- * production; only tests and the simulator set it. docs/safety.md names
+ * production; only tests and the simulator set it. docs/internals/safety-tests.md names
  * the test of each. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_WEAKEN_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_WEAKEN_H

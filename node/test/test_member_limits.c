@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node accepts it can read again when it starts: the largest change is played
  * back from the log, one byte more is refused before it gets there (F12 of
- * docs/safety.md). And what waits in memory has a limit. */
+ * docs/internals/safety-tests.md). And what waits in memory has a limit. */
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/random.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What going back to a consistent point must mean (obligations (c) to (g) of
- * docs/safety.md; (a) and (b) are played in sim/): stories of three nodes of
+ * docs/internals/safety-tests.md; (a) and (b) are played in sim/): stories of three nodes of
  * plain Raft whose messages all arrive, told with repair.h between them. The observer
  * of repair_cluster.h sees what is committed, voted and applied. */
 #include "raft/test/repair_weakened.h"

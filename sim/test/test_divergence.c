@@ -128,7 +128,7 @@ TEST(divergence, a_third_node_decides_between_two)
     }
 }
 
-/* What docs/operations.md tells the operator: B's manifests are removed, so it takes the
+/* What docs/corruption.md tells the operator: B's manifests are removed, so it takes the
  * checkpoint of A; so does C. */
 static void decide_for(struct node *a, struct node *b)
 {

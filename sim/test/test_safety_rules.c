@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Each rule of safety.md that a simulated cluster can show to be needed: with
  * the rule a run holds, without it the same run, or one of the next few, fails.
- * docs/safety.md lists them all. */
+ * docs/internals/safety-tests.md lists them all. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints docs/settings.md. */
+/* Prints docs/reference/settings.md. */
 #include <stdio.h>
 
 #include "tsdb/settings/settings_doc.h"

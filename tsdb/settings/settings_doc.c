@@ -8,7 +8,7 @@ static const char head[] =
     "\n"
     "Generated from the table in `tsdb/settings/setting_table.c` (a test compares them): change it "
     "there, then run\n"
-    "`build/dev/bin/settings_doc > docs/settings.md`.\n"
+    "`build/dev/bin/settings_doc > docs/reference/settings.md`.\n"
     "\n"
     "Settings are part of the replicated state: one value for all nodes, changed while they run\n"
     "(`tidemark settings set NAME VALUE`, `tidemark settings reset NAME`), and seen by every node "

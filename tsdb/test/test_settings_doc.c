@@ -10,8 +10,8 @@ TEST(settings_doc, the_manual_page_equals_the_table)
     settings_doc(&want);
     struct buf have = {0};
     struct err e = {0};
-    EXPECT_OK(
-        io_read_file(io_posix(), TEST_DATA_DIR "/../../docs/settings.md", 1 << 20, &have, &e));
+    EXPECT_OK(io_read_file(io_posix(), TEST_DATA_DIR "/../../docs/reference/settings.md", 1 << 20,
+                           &have, &e));
     EXPECT(bytes_equal(buf_bytes(&have), buf_bytes(&want)));
     EXPECT(want.size > 1000);
     buf_deinit(&want);

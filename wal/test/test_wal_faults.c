@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What disks and file systems may do to a log, case by case: F7, F8, F9, F11 and F14 of
- * docs/safety.md. */
+ * docs/internals/safety-tests.md. */
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "wal/test/wal_fixture.h"

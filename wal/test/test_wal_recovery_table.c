@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Damage x recovery mode of the local WAL. The rows are those that were measured
- * on RocksDB, in its order, and then our own; the answers are ours (docs/recovery.md
+ * on RocksDB, in its order, and then our own; the answers are ours (docs/recovery-modes.md
  * says why they differ). Each open is repeated, written on, killed and opened
  * again in every mode. */
 #include "base/log.h"
