@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "io/time_zone.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/calendar.h"
+#include "io/io_posix.h"
+#include "testkit/test.h"
+
+static struct time_zone *zone_of(const char *name)
+{
+    struct time_zone *zone = NULL;
+    struct err e = {0};
+    REQUIRE_OK(time_zone_open(io_posix(), name, &zone, &e));
+    return zone;
+}
+
+static int64_t at(int64_t year, unsigned month, unsigned day, int64_t hour, int64_t minute)
+{
+    return calendar_days((struct calendar_date){year, month, day}) * CALENDAR_DAY_S + hour * 3600 +
+           minute * 60;
+}
+
+TEST(time_zone, a_name_is_found_in_any_letter_case)
+{
+    struct time_zone *zone = zone_of("aMERICA/argentina/buenos_aires");
+    EXPECT_STR(time_zone_name(zone), "America/Argentina/Buenos_Aires");
+    EXPECT_INT(time_zone_offset(zone, at(2020, 1, 1, 0, 0)), -10800);
+    time_zone_close(zone);
+    zone = zone_of("utc");
+    EXPECT_STR(time_zone_name(zone), "UTC");
+    time_zone_close(zone);
+}
+
+TEST(time_zone, other_names_and_paths_are_not_found)
+{
+    static const char *const names[] = {
+        "",         "Europe",      "Europe/",   "/Europe/Berlin", "../zoneinfo/Europe/Berlin",
+        "zone.tab", "leapseconds", "LocalTime", "Mars/Olympus",   "Europe/Berlin/x",
+    };
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        struct time_zone *zone = NULL;
+        struct err e = {0};
+        test_context("%s", names[i]);
+        EXPECT_ERR(time_zone_open(io_posix(), names[i], &zone, &e), ERR_NOT_FOUND);
+        EXPECT_CONTAINS(e.text, "not recognized");
+    }
+}
+
+TEST(time_zone, skipped_and_repeated_hours_are_reported)
+{
+    static const struct {
+        int64_t year;
+        unsigned spring, autumn;
+    } years[] = {{2024, 31, 27}, {2100, 28, 31}}; /* from the table, and from the rule */
+    struct time_zone *zone = zone_of("Europe/Berlin");
+    for (size_t i = 0; i < 2; i++) {
+        int64_t y = years[i].year;
+        struct time_zone_utc utc = time_zone_to_utc(zone, at(y, 3, years[i].spring, 2, 0));
+        EXPECT(utc.match == TIME_ZONE_SKIPPED);
+        EXPECT_INT(utc.before_s, at(y, 3, years[i].spring, 1, 0));
+        EXPECT_INT(utc.after_s, at(y, 3, years[i].spring, 0, 0));
+        utc = time_zone_to_utc(zone, at(y, 10, years[i].autumn, 2, 30));
+        EXPECT(utc.match == TIME_ZONE_REPEATED);
+        EXPECT_INT(utc.before_s, at(y, 10, years[i].autumn, 0, 30));
+        EXPECT_INT(utc.after_s, at(y, 10, years[i].autumn, 1, 30));
+        utc = time_zone_to_utc(zone, at(y, 10, years[i].autumn, 3, 0));
+        EXPECT(utc.match == TIME_ZONE_UNIQUE);
+        EXPECT_INT(utc.before_s, at(y, 10, years[i].autumn, 2, 0));
+    }
+    time_zone_close(zone);
+}
+
+TEST(time_zone, offsets_equal_those_of_the_c_library)
+{
+    static const char *const names[] = {
+        "America/Chicago", "Australia/Lord_Howe", "Europe/Dublin",  "Africa/Casablanca",
+        "America/Nuuk",    "Pacific/Apia",        "Asia/Kathmandu", "Asia/Jerusalem",
+    };
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        struct time_zone *zone = zone_of(names[i]);
+        REQUIRE(setenv("TZ", names[i], 1) == 0);
+        tzset();
+        unsigned wrong = 0;
+        for (time_t t = at(1880, 1, 1, 0, 0); t < at(2120, 1, 1, 0, 0); t += 400003) {
+            struct tm local;
+            REQUIRE(localtime_r(&t, &local) != NULL);
+            struct time_zone_utc back = time_zone_to_utc(zone, t + local.tm_gmtoff);
+            wrong += time_zone_offset(zone, t) != local.tm_gmtoff;
+            wrong += back.before_s != t && back.after_s != t;
+        }
+        test_context("%s", names[i]);
+        EXPECT_UINT(wrong, 0);
+        time_zone_close(zone);
+    }
+}
+
+TEST(time_zone, every_truncated_file_is_corrupt)
+{
+    struct buf file = {0};
+    struct err e = {0};
+    struct time_zone *zone = NULL;
+    REQUIRE_OK(io_read_file(io_posix(), TEST_DATA_DIR "/corpus/time_zone/days", 4096, &file, &e));
+    for (size_t size = 0; size < file.size; size++) {
+        EXPECT_ERR(time_zone_parse("x", bytes_of(file.data, size), &zone, &e), ERR_CORRUPT);
+    }
+    /* Its summer time starts at 23:00 on the day before March 21, also in a leap year. */
+    REQUIRE_OK(time_zone_parse("x", buf_bytes(&file), &zone, &e));
+    EXPECT_INT(time_zone_offset(zone, at(2024, 3, 20, 19, 29)), 12600);
+    EXPECT_INT(time_zone_offset(zone, at(2024, 3, 20, 19, 30)), 14400);
+    time_zone_close(zone);
+    buf_deinit(&file);
+}

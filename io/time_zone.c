@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "io/time_zone.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/calendar.h"
+#include "base/check.h"
+#include "base/mem.h"
+
+enum {
+    FILE_SIZE_MAX = 256 * 1024,
+    HOUR_S = 3600,
+    OFFSET_MAX_S = 26 * HOUR_S,
+    TYPE_SIZE = 6, /* offset i32 | is_dst u8 | abbreviation u8 */
+};
+
+/* The day of the year on which a POSIX rule changes the clocks. */
+struct rule_day {
+    char form; /* 'M': weekday of a month; 'J': day without February 29; 'n': day from 0 */
+    int32_t month, week, day;
+    int32_t time_s; /* local time of the change */
+};
+
+struct rule {
+    bool present;
+    bool has_summer;
+    int32_t standard_s, summer_s; /* offsets */
+    struct rule_day start, end;   /* of summer time */
+};
+
+/* The offset that holds from 'start_s' on. */
+struct change {
+    int64_t start_s;
+    int32_t offset_s;
+};
+
+struct time_zone {
+    char name[TIME_ZONE_NAME_SIZE_MAX + 1];
+    struct change *changes; /* owned; ascending; the first starts at INT64_MIN */
+    size_t count;           /* at least 1 */
+    struct rule rule;       /* holds from the last change on */
+};
+
+/* An offset, and the time at which it may change next. */
+struct period {
+    int32_t offset_s;
+    int64_t end_s;
+};
+
+/* --- the POSIX TZ rule: CET-1CEST,M3.5.0,M10.5.0/3 --- */
+
+static uint8_t peek(const struct cursor *c)
+{
+    return c->size == 0 ? 0 : c->data[0];
+}
+
+static bool take(struct cursor *c, char wanted)
+{
+    return peek(c) == (uint8_t)wanted && cursor_u8(c) != 0;
+}
+
+static bool is_letter(uint8_t c)
+{
+    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+}
+
+static bool is_digit(uint8_t c)
+{
+    return c >= '0' && c <= '9';
+}
+
+static int32_t take_number(struct cursor *c, int32_t low, int32_t high)
+{
+    int32_t number = 0;
+    bool some = false;
+    while (is_digit(peek(c)) && number <= high) {
+        number = number * 10 + (cursor_u8(c) - '0');
+        some = true;
+    }
+    if (!some || number < low || number > high) {
+        c->bad = true;
+        c->size = 0;
+        return low;
+    }
+    return number;
+}
+
+static int32_t take_clock(struct cursor *c, int32_t hours_max)
+{
+    bool negative = !take(c, '+') && take(c, '-');
+    int32_t seconds = take_number(c, 0, hours_max) * HOUR_S;
+    for (int32_t unit = 60; unit > 0 && take(c, ':'); unit /= 60) {
+        seconds += take_number(c, 0, 59) * unit;
+    }
+    return negative ? -seconds : seconds;
+}
+
+static bool take_abbreviation(struct cursor *c)
+{
+    size_t size = c->size;
+    bool quoted = take(c, '<');
+    while (!c->bad && (quoted ? peek(c) != '>' : is_letter(peek(c)))) {
+        (void)cursor_u8(c);
+    }
+    return (!quoted || take(c, '>')) && c->size < size;
+}
+
+static struct rule_day take_rule_day(struct cursor *c)
+{
+    struct rule_day d = {.form = 'n'};
+    bool good = take(c, ',');
+    if (take(c, 'M')) {
+        d.form = 'M';
+        d.month = take_number(c, 1, 12);
+        good = take(c, '.') && good;
+        d.week = take_number(c, 1, 5);
+        good = take(c, '.') && good;
+        d.day = take_number(c, 0, 6);
+    } else if (take(c, 'J')) {
+        d.form = 'J';
+        d.day = take_number(c, 1, 365);
+    } else {
+        d.day = take_number(c, 0, 365);
+    }
+    d.time_s = take(c, '/') ? take_clock(c, 167) : 2 * HOUR_S;
+    c->bad = c->bad || !good;
+    return d;
+}
+
+/* The rule stands between two line ends, and may be empty. Its offsets count westwards. */
+static bool take_rule(struct cursor *c, struct rule *rule)
+{
+    if (!take(c, '\n')) {
+        return false;
+    }
+    rule->present = take_abbreviation(c);
+    if (rule->present) {
+        rule->standard_s = -take_clock(c, 24);
+        rule->has_summer = take_abbreviation(c);
+    }
+    if (rule->has_summer) {
+        rule->summer_s = peek(c) == ',' ? rule->standard_s + HOUR_S : -take_clock(c, 24);
+        rule->start = take_rule_day(c);
+        rule->end = take_rule_day(c);
+    }
+    return !c->bad && take(c, '\n');
+}
+
+static int64_t rule_local_s(const struct rule_day *d, int64_t year)
+{
+    unsigned month = d->form == 'M' ? (unsigned)d->month : 1;
+    int64_t first = calendar_days((struct calendar_date){year, month, 1});
+    int64_t days = d->day;
+    if (d->form == 'M') {
+        days = (d->day + 7 - (int64_t)calendar_weekday(first)) % 7 + 7 * ((int64_t)d->week - 1);
+        days -= days >= calendar_month_days(year, month) ? 7 : 0; /* week 5 is the last */
+    } else if (d->form == 'J') {
+        days -= d->day >= 60 && calendar_month_days(year, 2) == 29 ? 0 : 1;
+    }
+    return (first + days) * CALENDAR_DAY_S + d->time_s;
+}
+
+static struct period rule_period(const struct rule *rule, int64_t utc_s)
+{
+    struct period period = {rule->standard_s, INT64_MAX};
+    if (!rule->has_summer) {
+        return period;
+    }
+    int64_t year = calendar_date_of(calendar_floor_div(utc_s, CALENDAR_DAY_S)).year;
+    int64_t start_s = INT64_MIN;
+    for (int64_t y = year - 1; y <= year + 1; y++) {
+        struct change changes[] = {
+            {rule_local_s(&rule->start, y) - rule->standard_s, rule->summer_s},
+            {rule_local_s(&rule->end, y) - rule->summer_s, rule->standard_s},
+        };
+        for (size_t i = 0; i < 2; i++) {
+            /* On a tie the later year wins: that is how a rule says "summer time all year". */
+            if (changes[i].start_s <= utc_s && changes[i].start_s >= start_s) {
+                start_s = changes[i].start_s;
+                period.offset_s = changes[i].offset_s;
+            } else if (changes[i].start_s > utc_s && changes[i].start_s < period.end_s) {
+                period.end_s = changes[i].start_s;
+            }
+        }
+    }
+    return period;
+}
+
+/* --- the TZif file --- */
+
+struct block {
+    uint8_t version; /* 0 for the first */
+    size_t time_size;
+    uint32_t leap_count;
+    struct bytes times, type_of_time, types;
+};
+
+static int64_t big_endian(const uint8_t *p, size_t size)
+{
+    uint64_t v = p[0] >= 0x80 ? UINT64_MAX : 0;
+    for (size_t i = 0; i < size; i++) {
+        v = v << 8 | p[i];
+    }
+    return (int64_t)v;
+}
+
+static bool take_block(struct cursor *c, size_t time_size, struct block *b)
+{
+    enum { UT_FLAGS, STANDARD_FLAGS, LEAPS, TIMES, TYPES, CHARACTERS, COUNTS };
+    struct bytes header = cursor_take(c, 20 + 4 * COUNTS);
+    if (c->bad || memcmp(header.data, "TZif", 4) != 0) {
+        return false;
+    }
+    size_t counts[COUNTS];
+    for (size_t i = 0; i < COUNTS; i++) {
+        counts[i] = (uint32_t)big_endian(header.data + 20 + 4 * i, 4);
+        if (counts[i] > c->size) {
+            return false;
+        }
+    }
+    b->version = header.data[4];
+    b->time_size = time_size;
+    b->leap_count = (uint32_t)counts[LEAPS];
+    b->times = cursor_take(c, counts[TIMES] * time_size);
+    b->type_of_time = cursor_take(c, counts[TIMES]);
+    b->types = cursor_take(c, counts[TYPES] * TYPE_SIZE);
+    (void)cursor_take(c, counts[CHARACTERS] + counts[LEAPS] * (time_size + 4) +
+                             counts[STANDARD_FLAGS] + counts[UT_FLAGS]);
+    return !c->bad;
+}
+
+static bool read_changes(const struct block *b, struct time_zone *z)
+{
+    for (size_t i = 0; i < z->count; i++) {
+        size_t type = i == 0 ? 0 : b->type_of_time.data[i - 1];
+        if (type >= b->types.size / TYPE_SIZE) {
+            return false;
+        }
+        struct change *change = &z->changes[i];
+        change->offset_s = (int32_t)big_endian(b->types.data + type * TYPE_SIZE, 4);
+        change->start_s =
+            i == 0 ? INT64_MIN : big_endian(b->times.data + (i - 1) * b->time_size, b->time_size);
+        if (change->offset_s < -OFFSET_MAX_S || change->offset_s > OFFSET_MAX_S ||
+            (i > 1 && change->start_s <= z->changes[i - 1].start_s)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct time_zone *make_zone(const char *name, size_t count)
+{
+    struct time_zone *z = mem_zalloc(sizeof *z);
+    (void)snprintf(z->name, sizeof z->name, "%s", name);
+    z->changes = mem_array(count, sizeof *z->changes);
+    z->count = count;
+    return z;
+}
+
+/* --- names --- */
+
+/* Without a dot, no name leads out of the directory. "localtime" is a link that does. */
+static bool name_is_safe(const char *name)
+{
+    size_t size = 0;
+    for (; name[size] != '\0'; size++) {
+        uint8_t c = (uint8_t)name[size];
+        if (!is_letter(c) && !is_digit(c) && strchr("/_+-", c) == NULL) {
+            return false;
+        }
+    }
+    return size > 0 && size <= TIME_ZONE_NAME_SIZE_MAX && strcasecmp(name, "localtime") != 0;
+}
+
+/* Appends to 'path' its entry that is called 'word' in any letter case. */
+static bool enter(struct io *io, char path[IO_PATH_MAX], struct bytes word)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    struct err ignored = {0};
+    if (io_list(io, path, &names, &count, &ignored) != ERR_OK) {
+        return false;
+    }
+    bool found = false;
+    for (size_t i = 0; i < count && !found; i++) {
+        found = strlen(names[i].name) == word.size &&
+                strncasecmp(names[i].name, (const char *)word.data, word.size) == 0;
+        if (found) {
+            size_t size = strlen(path);
+            (void)snprintf(path + size, IO_PATH_MAX - size, "/%s", names[i].name);
+        }
+    }
+    mem_free(names);
+    return found;
+}
+
+static bool find_file(struct io *io, const char *name, char path[IO_PATH_MAX])
+{
+    for (;;) {
+        size_t size = strcspn(name, "/");
+        if (!enter(io, path, bytes_of(name, size))) {
+            return false;
+        }
+        if (name[size] == '\0') {
+            return true;
+        }
+        name += size + 1;
+    }
+}
+
+static enum err_code no_such_zone(struct io *io, const char *name, struct err *e)
+{
+    bool installed = false;
+    struct err ignored = {0};
+    if (io_exists(io, TIME_ZONE_DIRECTORY, &installed, &ignored) == ERR_OK && !installed) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "time zone \"%.130s\" not recognized: " TIME_ZONE_DIRECTORY
+                       " is missing; install the package tzdata",
+                       name);
+    }
+    return err_set(e, ERR_NOT_FOUND,
+                   "time zone \"%.130s\" not recognized: use an IANA name such as Europe/Berlin",
+                   name);
+}
+
+/* --- the interface --- */
+
+enum err_code time_zone_open(struct io *io, const char *name, struct time_zone **out, struct err *e)
+{
+    *out = NULL;
+    bool gmt = strcasecmp(name, "GMT") == 0;
+    if (gmt || strcasecmp(name, "UTC") == 0 || strcasecmp(name, "Z") == 0) {
+        *out = time_zone_fixed(gmt ? "GMT" : "UTC", 0);
+        return ERR_OK;
+    }
+    char path[IO_PATH_MAX] = TIME_ZONE_DIRECTORY;
+    struct buf file = {0};
+    struct err ignored = {0};
+    /* The directory also holds subdirectories and text files, which are no zones. */
+    bool found = name_is_safe(name) && find_file(io, name, path) &&
+                 io_read_file(io, path, FILE_SIZE_MAX, &file, &ignored) == ERR_OK &&
+                 file.size >= 4 && memcmp(file.data, "TZif", 4) == 0;
+    enum err_code code =
+        found ? time_zone_parse(path + sizeof TIME_ZONE_DIRECTORY, buf_bytes(&file), out, e)
+              : no_such_zone(io, name, e);
+    buf_deinit(&file);
+    return code;
+}
+
+enum err_code time_zone_parse(const char *name, struct bytes file, struct time_zone **out,
+                              struct err *e)
+{
+    *out = NULL;
+    struct cursor c = cursor_of(file);
+    struct block block = {0};
+    struct rule rule = {0};
+    bool good = take_block(&c, 4, &block);
+    if (good && block.version != 0) { /* the same again with 64-bit times, then the rule */
+        good = take_block(&c, 8, &block) && take_rule(&c, &rule);
+    }
+    if (good && block.leap_count > 0) {
+        return err_set(e, ERR_UNSUPPORTED,
+                       "time zone \"%s\" counts leap seconds: use its name without \"right/\"",
+                       name);
+    }
+    struct time_zone *z = good ? make_zone(name, block.type_of_time.size + 1) : NULL;
+    if (z == NULL || !read_changes(&block, z)) {
+        time_zone_close(z);
+        return err_set(e, ERR_CORRUPT, "the file of time zone \"%s\" is corrupt: reinstall tzdata",
+                       name);
+    }
+    z->rule = rule;
+    *out = z;
+    return ERR_OK;
+}
+
+struct time_zone *time_zone_fixed(const char *name, int32_t offset_s)
+{
+    CHECK(offset_s >= -OFFSET_MAX_S);
+    CHECK(offset_s <= OFFSET_MAX_S);
+    struct time_zone *z = make_zone(name, 1);
+    z->changes[0] = (struct change){INT64_MIN, offset_s};
+    return z;
+}
+
+void time_zone_close(struct time_zone *z)
+{
+    if (z != NULL) {
+        mem_free(z->changes);
+        mem_free(z);
+    }
+}
+
+const char *time_zone_name(const struct time_zone *z)
+{
+    return z->name;
+}
+
+static struct period period_at(const struct time_zone *z, int64_t utc_s)
+{
+    size_t low = 0; /* the last change that is known to be no later than utc_s */
+    size_t high = z->count;
+    while (high - low > 1) {
+        size_t middle = low + (high - low) / 2;
+        *(z->changes[middle].start_s <= utc_s ? &low : &high) = middle;
+    }
+    if (high < z->count) {
+        return (struct period){z->changes[low].offset_s, z->changes[high].start_s};
+    }
+    return z->rule.present ? rule_period(&z->rule, utc_s)
+                           : (struct period){z->changes[low].offset_s, INT64_MAX};
+}
+
+int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s)
+{
+    CHECK(utc_s >= -TIME_ZONE_SECONDS_MAX);
+    CHECK(utc_s <= TIME_ZONE_SECONDS_MAX);
+    return period_at(z, utc_s).offset_s;
+}
+
+/* Visits each period that could hold the answer, in order of time. */
+struct time_zone_utc time_zone_to_utc(const struct time_zone *z, int64_t local_s)
+{
+    CHECK(local_s >= -TIME_ZONE_SECONDS_MAX);
+    CHECK(local_s <= TIME_ZONE_SECONDS_MAX);
+    struct time_zone_utc found = {TIME_ZONE_SKIPPED, local_s, local_s};
+    int64_t previous_s = INT64_MIN; /* the reading by the previous period's offset */
+    for (int64_t start_s = local_s - OFFSET_MAX_S; start_s <= local_s + OFFSET_MAX_S;) {
+        struct period period = period_at(z, start_s);
+        int64_t utc_s = local_s - period.offset_s;
+        bool inside = utc_s >= start_s && utc_s < period.end_s;
+        if (inside && found.match == TIME_ZONE_SKIPPED) {
+            found = (struct time_zone_utc){TIME_ZONE_UNIQUE, utc_s, utc_s};
+        } else if (inside) {
+            found = (struct time_zone_utc){TIME_ZONE_REPEATED, found.before_s, utc_s};
+        } else if (found.match == TIME_ZONE_SKIPPED && previous_s >= start_s && utc_s < start_s) {
+            found = (struct time_zone_utc){TIME_ZONE_SKIPPED, previous_s, utc_s};
+        }
+        previous_s = utc_s;
+        start_s = period.end_s;
+    }
+    return found;
+}

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Time zones of the IANA database, read from the system's tzdata package.
+ *
+ * A zone is one TZif file (RFC 8536): a table of past clock changes, and a POSIX
+ * TZ rule for all times after the table.
+ *
+ * Times are seconds since 1970. A local time is the wall-clock reading counted in
+ * the same way, so local = UTC + offset. Leap seconds are not counted.
+ *
+ * A zone never changes after it is opened, so any number of threads may use it at
+ * once. The module keeps no global state and ignores the variable TZ. */
+#ifndef TIDEMARK_IO_TIME_ZONE_H
+#define TIDEMARK_IO_TIME_ZONE_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "io/io.h"
+
+#define TIME_ZONE_DIRECTORY "/usr/share/zoneinfo"
+/* The conversions accept times between minus and plus this many seconds. */
+#define TIME_ZONE_SECONDS_MAX (INT64_C(1) << 60)
+
+enum { TIME_ZONE_NAME_SIZE_MAX = 127 };
+
+struct time_zone;
+
+/* Opens a zone by its IANA name in any letter case ("europe/berlin"). "UTC", "GMT" and
+ * "Z" need no file. A name cannot reach a file outside TIME_ZONE_DIRECTORY. The caller
+ * owns *out. ERR_NOT_FOUND: there is no such zone, or tzdata is not installed. */
+MUST_CHECK enum err_code time_zone_open(struct io *io, const char *name, struct time_zone **out,
+                                        struct err *e);
+/* The same from the bytes of a TZif file. ERR_CORRUPT; ERR_UNSUPPORTED: the file
+ * counts leap seconds. */
+MUST_CHECK enum err_code time_zone_parse(const char *name, struct bytes file,
+                                         struct time_zone **out, struct err *e);
+/* A zone that is always 'offset_s' east of Greenwich, by at most 26 hours. */
+struct time_zone *time_zone_fixed(const char *name, int32_t offset_s);
+void time_zone_close(struct time_zone *z); /* NULL is fine */
+
+const char *time_zone_name(const struct time_zone *z); /* as tzdata spells it */
+
+/* UTC to local: the seconds to add to 'utc_s'. */
+int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s);
+
+enum time_zone_match {
+    TIME_ZONE_UNIQUE,
+    TIME_ZONE_SKIPPED,  /* the clocks jumped forward over this local time */
+    TIME_ZONE_REPEATED, /* the clocks went back and showed it twice */
+};
+
+/* 'before_s' is the UTC time by the offset in force before the clock change, and
+ * 'after_s' by the offset after it. They are equal for a unique time. For a repeated
+ * time 'before_s' is the first occurrence. PostgreSQL takes 'before_s' for a skipped
+ * time and 'after_s' for a repeated one. */
+struct time_zone_utc {
+    enum time_zone_match match;
+    int64_t before_s;
+    int64_t after_s;
+};
+
+/* Local to UTC. */
+struct time_zone_utc time_zone_to_utc(const struct time_zone *z, int64_t local_s);
+
+#endif
