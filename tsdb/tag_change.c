@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/query/scan_request.h"
+#include "tsdb/query/scan_protobuf.h"
 
 /* Fields of tidemark.v1.SetTagsRequest that a DeleteRequest hasn't, and of TagValue. */
 enum { FIELD_VALUES = 9 };
@@ -92,7 +92,7 @@ static enum err_code open_change(struct change *c, const struct catalog *catalog
                                  struct bytes request, struct err *e)
 {
     *c = (struct change){0};
-    enum err_code code = scan_request_read_delete(&c->request, catalog, request, false, e);
+    enum err_code code = scan_protobuf_read_delete(&c->request, catalog, request, false, e);
     if (code != ERR_OK) {
         return code;
     }

@@ -76,12 +76,17 @@ uint64_t rows_put_string(struct rows *r, struct bytes b)
     return word;
 }
 
-struct bytes rows_string(const struct rows *r, uint64_t word)
+struct bytes rows_heap_string(struct bytes heap, uint64_t word)
 {
     size_t offset = (size_t)(word >> STRING_SIZE_BITS);
     size_t size = (size_t)(word & STRING_SIZE_MASK);
-    CHECK(offset + size <= r->heap.size);
-    return size == 0 ? bytes_of("", 0) : bytes_of(r->heap.data + offset, size);
+    CHECK(offset + size <= heap.size);
+    return size == 0 ? bytes_of("", 0) : bytes_of(heap.data + offset, size);
+}
+
+struct bytes rows_string(const struct rows *r, uint64_t word)
+{
+    return rows_heap_string(buf_bytes(&r->heap), word);
 }
 
 static void append_column(struct rows *dst, const struct rows *src, size_t column, size_t from,

@@ -79,5 +79,7 @@ size_t rows_batch_max(size_t column_count);
 uint64_t rows_put_string(struct rows *r, struct bytes b);
 /* Borrowed until the next string is put or the rows are cleared. */
 struct bytes rows_string(const struct rows *r, uint64_t word);
+/* The same, given only the bytes of the heap. */
+struct bytes rows_heap_string(struct bytes heap, uint64_t word);
 
 #endif

@@ -5,11 +5,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "proto/wire.h"
 #include "tsdb/codec/decimal.h"
-
-/* Fields of tidemark.v1.Aggregate. */
-enum { FIELD_FUNCTION = 1, FIELD_COLUMN = 2 };
 
 enum { NAME_SIZE = LIMIT_NAME_SIZE_MAX + 16, PIECE = 1024 };
 
@@ -76,24 +72,16 @@ static enum value_type result_of(enum aggregate_function function, enum value_ty
     return value_is_long(type) ? VALUE_TYPE_END : type;
 }
 
-enum err_code aggregate_read(struct aggregate *a, const struct table *table, struct bytes message,
-                             struct arena *arena, struct err *e)
+enum err_code aggregate_init(struct aggregate *a, const struct table *table,
+                             const struct query_aggregate *wanted, struct arena *arena,
+                             struct err *e)
 {
-    struct bytes column = {0};
-    uint64_t function = 0;
-    struct cursor c = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == FIELD_FUNCTION) {
-            function = wire_uint(&c, &f);
-        } else if (f.number == FIELD_COLUMN) {
-            column = wire_bytes(&c, &f);
-        }
-    }
-    if (c.bad || function < AGGREGATE_COUNT || function > AGGREGATE_STDDEV) {
+    struct bytes column = wanted->column;
+    enum aggregate_function function = wanted->function;
+    if (function < AGGREGATE_COUNT || function > AGGREGATE_STDDEV) {
         return err_set(e, ERR_INVALID, "an aggregate of the scan request is malformed");
     }
-    *a = (struct aggregate){.function = (enum aggregate_function)function};
+    *a = (struct aggregate){.function = function};
     bool rows = column.size == 0 && a->function == AGGREGATE_COUNT;
     enum err_code code = rows ? ERR_OK : table_need_column(table, column, &a->place, e);
     if (code != ERR_OK) {

@@ -15,18 +15,7 @@
 
 #include "tsdb/codec/block.h"
 #include "tsdb/core/arena.h"
-
-/* tidemark.v1.Function */
-enum aggregate_function {
-    AGGREGATE_COUNT = 1,
-    AGGREGATE_SUM = 2,
-    AGGREGATE_AVG = 3,
-    AGGREGATE_MIN = 4,
-    AGGREGATE_MAX = 5,
-    AGGREGATE_FIRST = 6,
-    AGGREGATE_LAST = 7,
-    AGGREGATE_STDDEV = 8,
-};
+#include "tsdb/query/query.h"
 
 struct aggregate {
     enum aggregate_function function;
@@ -48,9 +37,10 @@ struct aggregate_state {
     int64_t time;   /* FIRST, LAST: of the value */
 };
 
-/* ERR_INVALID, ERR_NOT_FOUND: what is wrong with the message. */
-MUST_CHECK enum err_code aggregate_read(struct aggregate *a, const struct table *table,
-                                        struct bytes message, struct arena *arena, struct err *e);
+/* Resolves the aggregate against the table. ERR_INVALID, ERR_NOT_FOUND. */
+MUST_CHECK enum err_code aggregate_init(struct aggregate *a, const struct table *table,
+                                        const struct query_aggregate *wanted, struct arena *arena,
+                                        struct err *e);
 /* Takes in rows [from, to) of one series. */
 void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
                    size_t from, size_t to);

@@ -11,29 +11,8 @@
 
 #include "tsdb/query/aggregate.h"
 
-/* tidemark.v1.Order */
-enum scan_order {
-    SCAN_BY_SERIES = 0,
-    SCAN_TIME_ASCENDING = 1,
-    SCAN_TIME_DESCENDING = 2,
-};
-
-/* Which buckets there are: of a width from an origin on, to both ends of time. */
-struct bucket_scale {
-    int64_t width; /* 0: one for all time */
-    int64_t origin;
-};
-
 /* The first and last time of the bucket that 'time' is in. */
 void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first, int64_t *last);
-
-/* tidemark.v1.Fill */
-enum bucket_fill {
-    BUCKET_FILL_NONE = 0,
-    BUCKET_FILL_NULL = 1,
-    BUCKET_FILL_PREVIOUS = 2,
-    BUCKET_FILL_LINEAR = 3,
-};
 
 struct bucket {
     size_t group;

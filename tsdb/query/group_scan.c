@@ -5,7 +5,6 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tsdb/query/group_share.h"
-#include "tsdb/query/scan_response.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/query/time_windows.h"
@@ -24,7 +23,6 @@ struct group_scan {
     enum state state;
     const struct tsdb_view *view;
     const struct scan_request *request;
-    bool started; /* the first message is out */
     uint64_t total;
     /* Reading. */
     bool prepared;
@@ -36,11 +34,7 @@ struct group_scan {
     struct group_range range;
     struct buckets buckets; /* of all shares */
     /* Giving. */
-    size_t given;    /* of the buckets */
-    uint64_t *words; /* of one column of a message */
-    uint8_t *nulls;
-    uint32_t *places;
-    size_t capacity;        /* rows of these three */
+    size_t given;           /* of the buckets */
     uint32_t *group_places; /* of each group in a message: 1 + place of its tags, 0: not there */
 };
 
@@ -69,9 +63,6 @@ void group_scan_close(struct group_scan *g)
     }
     series_groups_deinit(&g->groups);
     buckets_deinit(&g->buckets);
-    mem_free(g->words);
-    mem_free(g->nulls);
-    mem_free(g->places);
     mem_free(g->group_places);
     mem_free(g);
 }
@@ -261,16 +252,6 @@ static enum err_code read_on(struct group_scan *g, struct err *e)
 
 /* --- giving --- */
 
-static void reserve(struct group_scan *g, size_t count)
-{
-    if (count > g->capacity) {
-        g->words = mem_resize(g->words, count * sizeof *g->words);
-        g->nulls = mem_resize(g->nulls, count * sizeof *g->nulls);
-        g->places = mem_resize(g->places, count * sizeof *g->places);
-        g->capacity = count;
-    }
-}
-
 /* The group's tags are those of its first series. */
 static struct bytes tags_of(const struct group_scan *g, size_t group)
 {
@@ -279,82 +260,77 @@ static struct bytes tags_of(const struct group_scan *g, size_t group)
                                    : (struct bytes){0};
 }
 
-/* Those of the next 'count' buckets; of fewer, but at least one, if tags take more than
- * size_max bytes. Gives how many buckets. */
-static size_t put_groups(struct group_scan *g, const struct tag_choice *tags, size_t count,
-                         size_t size_max, struct buf *answer)
+/* Adds the groups of the next 'count' buckets. Stops early, after at least one bucket, when
+ * the tags reach size_max bytes. Returns the number of buckets. */
+static size_t add_groups(struct group_scan *g, size_t count, size_t size_max,
+                         struct batch_builder *out)
 {
     const struct bucket *items = g->buckets.items + g->given;
-    uint32_t groups = 0;
-    size_t before = answer->size;
+    uint32_t *group_of_row = batch_builder_series_of_row(out, count);
+    size_t size = 0;
     size_t fit = 0;
-    while (fit < count && (fit == 0 || answer->size - before < size_max)) {
-        uint32_t *place = &g->group_places[items[fit].group];
+    while (fit < count && (fit == 0 || size < size_max)) {
+        size_t group = items[fit].group;
+        uint32_t *place = &g->group_places[group];
         if (*place == 0) {
-            scan_response_put_series(answer, tags, tags_of(g, items[fit].group));
-            *place = ++groups;
+            size +=
+                batch_builder_add_series(out, (struct batch_series){group, tags_of(g, group), fit});
+            *place = (uint32_t)out->batch.series_count;
         }
-        g->places[fit++] = *place - 1;
+        group_of_row[fit++] = *place - 1;
     }
     for (size_t i = 0; i < fit; i++) {
         g->group_places[items[i].group] = 0;
     }
-    if (groups > 1) {
-        scan_response_put_places(answer, g->places, fit);
-    }
     return fit;
 }
 
-static void put_starts(struct group_scan *g, size_t count, struct buf *answer)
+static void set_starts(const struct group_scan *g, struct batch_builder *out)
 {
-    for (size_t i = 0; i < count; i++) {
-        g->words[i] = (uint64_t)g->buckets.items[g->given + i].start;
+    uint64_t *starts = batch_builder_column(out, 0).words;
+    for (size_t i = 0; i < out->batch.row_count; i++) {
+        starts[i] = (uint64_t)g->buckets.items[g->given + i].start;
     }
-    struct answer_column times = {
-        .name = g->request->table->columns[0].name, .type = VALUE_TIMESTAMP, .words = g->words};
-    scan_response_put_column(answer, &times, count);
 }
 
-static enum err_code put_results(struct group_scan *g, size_t at, size_t count, struct buf *answer,
+static enum err_code set_results(const struct group_scan *g, size_t at, struct batch_builder *out,
                                  struct err *e)
 {
-    const struct aggregate *a = &g->request->aggregates[at];
+    size_t count = out->batch.row_count;
+    size_t column = out->batch.column_count - g->request->aggregate_count + at;
+    struct column_buffer results = batch_builder_column(out, column);
     bool any_null = false;
     for (size_t i = 0; i < count; i++) {
         bool null = false;
-        enum err_code code = buckets_result(&g->buckets, g->given + i, at, &g->words[i], &null, e);
+        enum err_code code =
+            buckets_result(&g->buckets, g->given + i, at, &results.words[i], &null, e);
         if (code != ERR_OK) {
             return code;
         }
-        g->nulls[i] = null ? 1 : 0;
+        results.nulls[i] = null ? 1 : 0;
         any_null = any_null || null;
     }
-    struct answer_column c = {.name = a->name,
-                              .type = a->type_result,
-                              .words = g->words,
-                              .nulls = any_null ? g->nulls : NULL};
-    scan_response_put_column(answer, &c, count);
+    out->batch.columns[column].nulls = any_null ? results.nulls : NULL;
     return ERR_OK;
 }
 
-static enum err_code give(struct group_scan *g, const struct tag_choice *tags, size_t max,
-                          size_t size_max, struct buf *answer, struct err *e)
+static enum err_code give(struct group_scan *g, size_t max, size_t size_max,
+                          struct batch_builder *out, struct err *e)
 {
     uint64_t left = g->request->limit - g->total;
     size_t count = g->buckets.count - g->given;
     count = count < max ? count : max;
     count = count < left ? count : (size_t)left;
-    reserve(g, count);
     enum err_code code = ERR_OK;
     if (count > 0) {
-        count = put_groups(g, tags, count, size_max, answer);
+        count = add_groups(g, count, size_max, out);
+        batch_builder_set_row_count(out, count);
         if (g->request->scale.width > 0) {
-            put_starts(g, count, answer);
+            set_starts(g, out);
         }
         for (size_t i = 0; i < g->request->aggregate_count && code == ERR_OK; i++) {
-            code = put_results(g, i, count, answer, e);
+            code = set_results(g, i, out, e);
         }
-        scan_response_put_row_count(answer, count);
     }
     g->given += count;
     g->total += count;
@@ -368,25 +344,17 @@ static enum err_code give(struct group_scan *g, const struct tag_choice *tags, s
 }
 
 enum err_code group_scan_next(struct group_scan *g, size_t row_count_max, size_t size_max,
-                              struct buf *answer, bool *done, struct err *e)
+                              struct batch_builder *out, struct err *e)
 {
     CHECK(row_count_max > 0);
-    const struct scan_request *r = g->request;
-    struct tag_choice tags = {r->table, r->group_tags, r->group_tag_count};
     if (!g->prepared) {
         prepare(g);
     }
     enum err_code code = g->state == READING ? read_on(g, e) : ERR_OK;
-    if (!g->started) {
-        scan_response_put_head(answer, &tags, g->view->index);
-        g->started = true;
-    }
     if (code == ERR_OK && g->state == GIVING) {
-        code = give(g, &tags, row_count_max, size_max, answer, e);
+        code = give(g, row_count_max, size_max, out, e);
     }
-    *done = g->state == ENDED;
-    if (*done) {
-        scan_response_put_end(answer, g->total);
-    }
+    out->batch.done = g->state == ENDED;
+    out->batch.rows_total = g->total;
     return code;
 }

@@ -13,7 +13,7 @@
 #ifndef TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
 #define TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
 
-#include "tsdb/query/scan_request.h"
+#include "tsdb/query/batch_builder.h"
 #include "tsdb/view.h"
 
 struct group_scan;
@@ -21,12 +21,11 @@ struct group_scan;
 struct group_scan *group_scan_open(const struct tsdb_view *v, const struct scan_request *r);
 void group_scan_close(struct group_scan *g);        /* NULL is fine */
 size_t group_scan_size(const struct group_scan *g); /* bytes of memory, about */
-/* Appends the next message, of at most row_count_max rows and about size_max bytes of tags.
- * It has none while the buckets take longer than a step. *done after the last. ERR_FULL: there
+/* Fills the next batch, of at most row_count_max rows and about size_max bytes of tags.
+ * It has none while the buckets take longer than a step. ERR_FULL: there
  * are too many buckets. ERR_RANGE: a sum does not fit. ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code group_scan_next(struct group_scan *g, size_t row_count_max,
-                                         size_t size_max, struct buf *answer, bool *done,
-                                         struct err *e);
+                                         size_t size_max, struct batch_builder *out, struct err *e);
 
 /* How many shares there are to read, after a message; 0: the next one needs no more. */
 size_t group_scan_share_count(const struct group_scan *g);

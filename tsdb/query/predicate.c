@@ -4,11 +4,7 @@
 #include <math.h>
 
 #include "base/check.h"
-#include "proto/wire.h"
 #include "tsdb/codec/decimal.h"
-
-/* Fields of tidemark.v1.ColumnFilter. */
-enum { FIELD_COLUMN = 1, FIELD_COMPARISON = 2, FIELD_VALUE = 3 };
 
 static bool is_real(enum value_type type)
 {
@@ -94,28 +90,15 @@ static enum err_code read_value(struct predicate *p, const struct column *column
     return code;
 }
 
-enum err_code predicate_read(struct predicate *p, const struct table *table, struct bytes message,
-                             struct arena *arena, struct err *e)
+enum err_code predicate_init(struct predicate *p, const struct table *table,
+                             const struct query_column_filter *filter, struct arena *arena,
+                             struct err *e)
 {
-    struct bytes name = {0};
-    struct bytes value = {0};
-    uint64_t comparison = 0;
-    struct cursor c = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == FIELD_COLUMN) {
-            name = wire_bytes(&c, &f);
-        } else if (f.number == FIELD_COMPARISON) {
-            comparison = wire_uint(&c, &f);
-        } else if (f.number == FIELD_VALUE) {
-            value = wire_bytes(&c, &f);
-        }
-    }
-    if (c.bad || comparison < COMPARISON_EQUAL || comparison > COMPARISON_IS_NOT_NULL) {
+    if (filter->comparison < COMPARISON_EQUAL || filter->comparison > COMPARISON_IS_NOT_NULL) {
         return err_set(e, ERR_INVALID, "a column filter of the scan request is malformed");
     }
     size_t place = 0;
-    enum err_code code = table_need_column(table, name, &place, e);
+    enum err_code code = table_need_column(table, filter->column, &place, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -127,8 +110,8 @@ enum err_code predicate_read(struct predicate *p, const struct table *table, str
     *p = (struct predicate){.column_id = column->id,
                             .place = place,
                             .type = column->type,
-                            .comparison = (enum comparison)comparison};
-    return has_value(p->comparison) ? read_value(p, column, value, arena, e) : ERR_OK;
+                            .comparison = filter->comparison};
+    return has_value(p->comparison) ? read_value(p, column, filter->value, arena, e) : ERR_OK;
 }
 
 /* --- judging --- */

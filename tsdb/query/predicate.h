@@ -10,18 +10,7 @@
 
 #include "tsdb/codec/block.h"
 #include "tsdb/core/arena.h"
-
-/* tidemark.v1.Comparison */
-enum comparison {
-    COMPARISON_EQUAL = 1,
-    COMPARISON_NOT_EQUAL = 2,
-    COMPARISON_LESS = 3,
-    COMPARISON_LESS_OR_EQUAL = 4,
-    COMPARISON_GREATER = 5,
-    COMPARISON_GREATER_OR_EQUAL = 6,
-    COMPARISON_IS_NULL = 7,
-    COMPARISON_IS_NOT_NULL = 8,
-};
+#include "tsdb/query/query.h"
 
 struct predicate {
     uint32_t column_id;
@@ -35,9 +24,10 @@ struct predicate {
     struct bytes text;          /* STRING, BYTES: the value itself; in the arena */
 };
 
-/* ERR_INVALID, ERR_NOT_FOUND, ERR_RANGE: what is wrong with the message. */
-MUST_CHECK enum err_code predicate_read(struct predicate *p, const struct table *table,
-                                        struct bytes message, struct arena *arena, struct err *e);
+/* Resolves the filter against the table. ERR_INVALID, ERR_NOT_FOUND, ERR_RANGE. */
+MUST_CHECK enum err_code predicate_init(struct predicate *p, const struct table *table,
+                                        const struct query_column_filter *filter,
+                                        struct arena *arena, struct err *e);
 /* Whether a row of a block may fulfil it, as far as the statistics of the column say; NULL: it
  * has no value there. */
 bool predicate_may_hold(const struct predicate *p, const struct block_header *h,

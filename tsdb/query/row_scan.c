@@ -4,18 +4,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "tsdb/query/scan_response.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/query/series_span.h"
 
 enum { FEW_SERIES = 8 }; /* each may take the reading of a block */
-
-/* Rows of the message being made that are of one series, from 'row' on. */
-struct segment {
-    const struct series *series;
-    size_t row;
-};
 
 struct row_scan {
     const struct tsdb_view *view;
@@ -25,13 +18,8 @@ struct row_scan {
     struct series_search search;
     const struct series *series; /* being read; NULL: none */
     bool ended;
-    bool started; /* the first message is out */
     uint64_t total;
-    /* The message being made. */
-    struct rows rows;
-    struct segment *segments;
-    size_t segment_count;
-    size_t segment_capacity;
+    struct rows rows; /* of the current batch */
 };
 
 struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_request *r)
@@ -53,7 +41,6 @@ void row_scan_close(struct row_scan *s)
     series_reader_close(s->reader);
     series_search_deinit(&s->search);
     rows_deinit(&s->rows);
-    mem_free(s->segments);
     mem_free(s);
 }
 
@@ -89,19 +76,12 @@ static bool next_series(struct row_scan *s)
     return s->series != NULL;
 }
 
-static void add_segment(struct row_scan *s, size_t row)
-{
-    s->segments =
-        mem_grow(s->segments, &s->segment_capacity, s->segment_count + 1, sizeof *s->segments);
-    s->segments[s->segment_count++] = (struct segment){s->series, row};
-}
-
 /* Up to 'max' rows, or as many as 'size_max' bytes of strings and tags allow, or a step of
  * work gives. */
-static enum err_code collect(struct row_scan *s, size_t max, size_t size_max, struct err *e)
+static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
+                             struct batch_builder *out, struct err *e)
 {
     rows_clear(&s->rows);
-    s->segment_count = 0;
     uint64_t left = s->request->limit - s->total;
     uint64_t work_end = series_reader_work(s->reader) + SERIES_READER_STEP;
     size_t tags_size = 0;
@@ -119,8 +99,9 @@ static enum err_code collect(struct row_scan *s, size_t max, size_t size_max, st
             return code;
         }
         if (s->rows.count > before) {
-            add_segment(s, before);
-            tags_size += series_tags(s->series, s->view->index).size;
+            struct bytes tags = series_tags(s->series, s->view->index);
+            tags_size +=
+                batch_builder_add_series(out, (struct batch_series){s->series->id, tags, before});
         }
         if (done) {
             s->series = NULL;
@@ -172,73 +153,53 @@ static enum err_code count_rows(struct row_scan *s, struct err *e)
     return code;
 }
 
-/* --- the answer --- */
+/* --- the batch --- */
 
-static void put_series(const struct row_scan *s, const struct tag_choice *tags, struct buf *b)
+static void set_series_of_row(struct batch_builder *out, size_t row_count)
 {
-    for (size_t i = 0; i < s->segment_count; i++) {
-        scan_response_put_series(b, tags, series_tags(s->segments[i].series, s->view->index));
-    }
-    if (s->segment_count < 2) {
-        return;
-    }
-    uint32_t *places = mem_array(s->rows.count, sizeof *places);
-    for (size_t i = 0; i < s->segment_count; i++) {
-        size_t end = i + 1 < s->segment_count ? s->segments[i + 1].row : s->rows.count;
-        for (size_t row = s->segments[i].row; row < end; row++) {
-            places[row] = (uint32_t)i;
+    const struct scan_batch *batch = &out->batch;
+    uint32_t *series_of_row = batch_builder_series_of_row(out, row_count);
+    for (size_t i = 0; i < batch->series_count; i++) {
+        size_t end = i + 1 < batch->series_count ? batch->series[i + 1].first_row : row_count;
+        for (size_t row = batch->series[i].first_row; row < end; row++) {
+            series_of_row[row] = (uint32_t)i;
         }
     }
-    scan_response_put_places(b, places, s->rows.count);
-    mem_free(places);
 }
 
-static void put_rows(const struct row_scan *s, const struct tag_choice *tags, struct buf *b)
+/* The batch borrows the rows. */
+static void set_rows(const struct rows *rows, struct batch_builder *out)
 {
-    const struct column *columns = s->request->table->columns;
-    const struct rows *rows = &s->rows;
-    if (rows->count == 0) {
-        return;
+    struct scan_batch *batch = &out->batch;
+    if (batch->series_count > 1) {
+        set_series_of_row(out, rows->count);
     }
-    put_series(s, tags, b);
-    const void *times = rows->times;
-    struct answer_column time = {
-        .name = columns[0].name, .type = VALUE_TIMESTAMP, .words = times, .rows = rows};
-    scan_response_put_column(b, &time, rows->count);
-    for (size_t i = 0; i < s->request->place_count; i++) {
-        const struct rows_column *c = &rows->columns[i];
-        struct answer_column column = {.name = columns[c->place].name,
-                                       .type = c->type,
-                                       .words = c->words,
-                                       .nulls = c->any_null ? c->nulls : NULL,
-                                       .rows = rows};
-        scan_response_put_column(b, &column, rows->count);
+    batch_builder_set_row_count(out, rows->count);
+    batch->strings = buf_bytes(&rows->heap);
+    batch->columns[0].words = (const uint64_t *)rows->times;
+    for (size_t i = 1; i < batch->column_count; i++) {
+        const struct rows_column *c = &rows->columns[i - 1];
+        batch->columns[i].words = c->words;
+        batch->columns[i].nulls = c->any_null ? c->nulls : NULL;
     }
-    scan_response_put_row_count(b, rows->count);
 }
 
 enum err_code row_scan_next(struct row_scan *s, size_t row_count_max, size_t size_max,
-                            struct buf *answer, bool *done, struct err *e)
+                            struct batch_builder *out, struct err *e)
 {
     enum err_code code = ERR_OK;
     if (s->request->count_only) {
         code = count_rows(s, e);
     } else if (!s->ended) {
-        code = collect(s, row_count_max, size_max > 0 ? size_max : 1, e);
+        code = collect(s, row_count_max, size_max > 0 ? size_max : 1, out, e);
     }
     if (code != ERR_OK) {
         return code;
     }
-    uint32_t all[LIMIT_TAGS_MAX];
-    struct tag_choice tags = scan_response_all_tags(s->request->table, all);
-    if (!s->started) {
-        scan_response_put_head(answer, &tags, s->view->index);
-        s->started = true;
+    if (out->batch.series_count > 0) {
+        set_rows(&s->rows, out);
     }
-    put_rows(s, &tags, answer);
-    if (s->ended) {
-        scan_response_put_end(answer, s->total);
-        *done = true;
-    }
+    out->batch.done = s->ended;
+    out->batch.rows_total = s->total;
     return ERR_OK;
 }

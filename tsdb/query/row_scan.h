@@ -4,7 +4,7 @@
 #ifndef TIDEMARK_TSDB_QUERY_ROW_SCAN_H
 #define TIDEMARK_TSDB_QUERY_ROW_SCAN_H
 
-#include "tsdb/query/scan_request.h"
+#include "tsdb/query/batch_builder.h"
 #include "tsdb/view.h"
 
 struct row_scan;
@@ -15,10 +15,9 @@ void row_scan_close(struct row_scan *s); /* NULL is fine */
 bool row_scan_is_long(const struct row_scan *s);
 /* Whether rows that it wants may be in parts. Looks at each series: for one that is not long. */
 bool row_scan_reads_parts(const struct row_scan *s);
-/* Appends the next message, of at most row_count_max rows and about size_max bytes of
- * strings and tags. It has none while a step finds none that fulfil the column filters. *done after
- * the last. ERR_CORRUPT, ERR_IO: a block can't be read. */
+/* Fills the next batch, of at most row_count_max rows and about size_max bytes of
+ * strings and tags. It has none while a step finds none that fulfil the column filters. ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code row_scan_next(struct row_scan *s, size_t row_count_max, size_t size_max,
-                                       struct buf *answer, bool *done, struct err *e);
+                                       struct batch_builder *out, struct err *e);
 
 #endif

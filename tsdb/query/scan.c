@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scans: a request is read against a view, and answered with rows or aggregates. */
+#include "tsdb/query/scan.h"
+
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/query/group_scan.h"
@@ -8,24 +9,27 @@
 
 struct tsdb_scan {
     struct scan_request request;
-    size_t batch_rows;     /* ts.scan.batch_size */
-    bool has_deletes;      /* any number of rows may be passed over before one is given */
+    size_t batch_rows; /* ts.scan.batch_size */
+    bool has_deletes;  /* any number of rows may be passed over before one is given */
+    bool started;      /* the first batch was returned */
+    struct batch_builder builder;
     struct row_scan *rows; /* one of these */
     struct time_scan *times;
     struct group_scan *groups;
 };
 
-enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request, struct tsdb_scan **out,
-                             struct err *e)
+enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query *query,
+                                   struct tsdb_scan **out, struct err *e)
 {
     *out = NULL;
     struct tsdb_scan *s = mem_zalloc(sizeof *s);
-    enum err_code code = scan_request_read(&s->request, v->version->catalog, request, e);
+    enum err_code code = scan_request_init(&s->request, v->version->catalog, query, e);
     if (code != ERR_OK) {
         mem_free(s);
         return code;
     }
     s->request.index = v->index;
+    batch_builder_init(&s->builder, &s->request);
     s->has_deletes = tombstones_count(v->version->tombstones) > 0;
     s->batch_rows = (size_t)settings_value(v->version->settings, "ts.scan.batch_size");
     if (s->request.aggregate_count > 0) {
@@ -39,6 +43,11 @@ enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request, struct t
     return ERR_OK;
 }
 
+const struct scan_batch *tsdb_scan_batch(const struct tsdb_scan *s)
+{
+    return &s->builder.batch;
+}
+
 void tsdb_scan_close(struct tsdb_scan *s)
 {
     if (s == NULL) {
@@ -47,6 +56,7 @@ void tsdb_scan_close(struct tsdb_scan *s)
     group_scan_close(s->groups);
     row_scan_close(s->rows);
     time_scan_close(s->times);
+    batch_builder_deinit(&s->builder);
     scan_request_deinit(&s->request);
     mem_free(s);
 }
@@ -82,17 +92,20 @@ enum err_code tsdb_scan_read_share(struct tsdb_scan *s, size_t share, struct err
     return group_scan_read_share(s->groups, share, e);
 }
 
-enum err_code tsdb_scan_next(struct tsdb_scan *s, size_t size_max, struct buf *answer, bool *done,
-                             struct err *e)
+enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
+                                   const struct scan_batch **out, struct err *e)
 {
     const struct scan_request *r = &s->request;
     size_t row_size = 8 + 9 * (r->aggregate_count > 0 ? r->aggregate_count : r->place_count);
     size_t max = size_max / row_size < s->batch_rows ? size_max / row_size : s->batch_rows;
     max = max > 0 ? max : 1;
-    *done = false;
+    batch_builder_clear(&s->builder);
+    s->builder.batch.first = !s->started;
+    s->started = true;
+    *out = &s->builder.batch;
     if (s->groups != NULL) {
-        return group_scan_next(s->groups, max, size_max, answer, done, e);
+        return group_scan_next(s->groups, max, size_max, &s->builder, e);
     }
-    return s->times != NULL ? time_scan_next(s->times, max, size_max, answer, done, e)
-                            : row_scan_next(s->rows, max, size_max, answer, done, e);
+    return s->times != NULL ? time_scan_next(s->times, max, size_max, &s->builder, e)
+                            : row_scan_next(s->rows, max, size_max, &s->builder, e);
 }

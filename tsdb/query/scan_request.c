@@ -4,53 +4,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/wire.h"
-
-/* Fields of tidemark.v1.ScanRequest. */
-enum {
-    FIELD_DATABASE = 1,
-    FIELD_TABLE = 2,
-    FIELD_COLUMNS = 3,
-    FIELD_HAS_FROM = 4,
-    FIELD_FROM = 5,
-    FIELD_HAS_UNTIL = 6,
-    FIELD_UNTIL = 7,
-    FIELD_TAGS = 8,
-    FIELD_LIMIT = 9,
-    FIELD_COUNT_ONLY = 12,
-    FIELD_WHERE = 13,
-    FIELD_AGGREGATES = 14,
-    FIELD_GROUP_BY = 15,
-    FIELD_BUCKET = 16,
-    FIELD_ORDER = 17,
-    FIELD_NEWEST = 18,
-    FIELD_FILL = 19,
-    FIELD_TABLE_ID = 20,
-};
-
-/* Of tidemark.v1.DeleteRequest; times, tags and the table's id are as above. */
-enum { DELETE_DATABASE = 2, DELETE_TABLE = 3 };
-
-/* Fields of tidemark.v1.TimeBucket. */
-enum { BUCKET_WIDTH = 1, BUCKET_ORIGIN = 2 };
-
-/* The scalars of a request, and how many of the rest there are. */
-struct outline {
-    struct bytes database;
-    struct bytes table;
-    uint64_t table_id; /* 0: any */
-    struct bytes bucket;
-    size_t column_count;
-    size_t filter_count;
-    size_t predicate_count;
-    size_t aggregate_count;
-    size_t group_tag_count;
-    bool has_bucket;
-    bool newest;
-    uint64_t order, fill;
-    bool has_from, has_until, count_only;
-    uint64_t from, until, limit;
-};
 
 void scan_request_deinit(struct scan_request *r)
 {
@@ -58,123 +11,32 @@ void scan_request_deinit(struct scan_request *r)
     *r = (struct scan_request){0};
 }
 
-static void read_group_field(struct cursor *c, const struct wire_field *f, struct outline *o)
+enum err_code scan_request_check_counts(const struct tsdb_query *query, const char *kind,
+                                        struct err *e)
 {
-    switch (f->number) {
-    case FIELD_WHERE:
-        (void)wire_bytes(c, f);
-        o->predicate_count++;
-        return;
-    case FIELD_AGGREGATES:
-        (void)wire_bytes(c, f);
-        o->aggregate_count++;
-        return;
-    case FIELD_GROUP_BY:
-        (void)wire_bytes(c, f);
-        o->group_tag_count++;
-        return;
-    case FIELD_BUCKET:
-        o->bucket = wire_bytes(c, f);
-        o->has_bucket = true;
-        return;
-    case FIELD_ORDER:
-        o->order = wire_uint(c, f);
-        return;
-    case FIELD_FILL:
-        o->fill = wire_uint(c, f);
-        return;
-    case FIELD_NEWEST:
-        o->newest = wire_bool(c, f);
-        return;
-    default:
-        return;
-    }
-}
-
-static void read_field(struct cursor *c, const struct wire_field *f, struct outline *o)
-{
-    switch (f->number) {
-    case FIELD_DATABASE:
-        o->database = wire_bytes(c, f);
-        return;
-    case FIELD_TABLE:
-        o->table = wire_bytes(c, f);
-        return;
-    case FIELD_COLUMNS:
-        (void)wire_bytes(c, f);
-        o->column_count++;
-        return;
-    case FIELD_HAS_FROM:
-        o->has_from = wire_bool(c, f);
-        return;
-    case FIELD_FROM:
-        o->from = wire_fixed64(c, f);
-        return;
-    case FIELD_HAS_UNTIL:
-        o->has_until = wire_bool(c, f);
-        return;
-    case FIELD_UNTIL:
-        o->until = wire_fixed64(c, f);
-        return;
-    case FIELD_TAGS:
-        (void)wire_bytes(c, f);
-        o->filter_count++;
-        return;
-    case FIELD_LIMIT:
-        o->limit = wire_uint(c, f);
-        return;
-    case FIELD_COUNT_ONLY:
-        o->count_only = wire_bool(c, f);
-        return;
-    case FIELD_TABLE_ID:
-        o->table_id = wire_fixed64(c, f);
-        return;
-    default:
-        read_group_field(c, f, o);
-        return;
-    }
-}
-
-static void read_delete_field(struct cursor *c, const struct wire_field *f, struct outline *o)
-{
-    if (f->number == DELETE_DATABASE) {
-        o->database = wire_bytes(c, f);
-    } else if (f->number == DELETE_TABLE) {
-        o->table = wire_bytes(c, f);
-    } else if ((f->number >= FIELD_HAS_FROM && f->number <= FIELD_TAGS) ||
-               f->number == FIELD_TABLE_ID) {
-        read_field(c, f, o);
-    }
-}
-
-typedef void field_reader(struct cursor *c, const struct wire_field *f, struct outline *o);
-
-/* 'kind' of request is for messages. */
-static enum err_code read_outline(struct bytes request, field_reader *read, const char *kind,
-                                  struct outline *o, struct err *e)
-{
-    *o = (struct outline){0};
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        read(&c, &f, o);
-    }
-    if (c.bad) {
-        return err_set(e, ERR_INVALID, "the %s request is malformed", kind);
-    }
-    if (o->column_count > LIMIT_COLUMNS_MAX || o->filter_count > LIMIT_TAGS_MAX) {
+    if (query->column_count > LIMIT_COLUMNS_MAX || query->tag_filter_count > LIMIT_TAGS_MAX) {
         return err_set(e, ERR_RANGE,
                        "the %s request names %zu columns and %zu tag filters, at most %d and %d "
                        "are allowed",
-                       kind, o->column_count, o->filter_count, LIMIT_COLUMNS_MAX, LIMIT_TAGS_MAX);
+                       kind, query->column_count, query->tag_filter_count, LIMIT_COLUMNS_MAX,
+                       LIMIT_TAGS_MAX);
     }
-    if (o->predicate_count > LIMIT_COLUMNS_MAX || o->aggregate_count > LIMIT_COLUMNS_MAX ||
-        o->group_tag_count > LIMIT_TAGS_MAX) {
+    if (query->column_filter_count > LIMIT_COLUMNS_MAX ||
+        query->aggregate_count > LIMIT_COLUMNS_MAX || query->group_by_count > LIMIT_TAGS_MAX) {
         return err_set(e, ERR_RANGE,
                        "the scan request has %zu column filters, %zu aggregates and %zu tags to "
                        "group by, at most %d, %d and %d are allowed",
-                       o->predicate_count, o->aggregate_count, o->group_tag_count,
+                       query->column_filter_count, query->aggregate_count, query->group_by_count,
                        LIMIT_COLUMNS_MAX, LIMIT_COLUMNS_MAX, LIMIT_TAGS_MAX);
+    }
+    return ERR_OK;
+}
+
+enum err_code scan_request_check_value_count(size_t count, struct err *e)
+{
+    if (count > LIMIT_FILTER_VALUES_MAX) {
+        return err_set(e, ERR_RANGE, "a tag filter has %zu values, at most %zu are allowed", count,
+                       (size_t)LIMIT_FILTER_VALUES_MAX);
     }
     return ERR_OK;
 }
@@ -199,27 +61,20 @@ static enum err_code add_column(struct scan_request *r, struct bytes name, struc
     return ERR_OK;
 }
 
-static enum err_code read_columns(struct scan_request *r, struct bytes request,
-                                  const struct outline *o, struct err *e)
+static enum err_code add_columns(struct scan_request *r, const struct tsdb_query *q, struct err *e)
 {
-    r->places = arena_array(&r->arena, r->table->column_count + o->column_count, sizeof *r->places);
-    if (o->count_only || o->aggregate_count > 0) {
+    r->places = arena_array(&r->arena, r->table->column_count + q->column_count, sizeof *r->places);
+    if (q->count_only || q->aggregate_count > 0) {
         return ERR_OK;
     }
-    for (size_t place = 1; place < r->table->column_count && o->column_count == 0; place++) {
+    for (size_t place = 1; place < r->table->column_count && q->column_count == 0; place++) {
         r->places[r->place_count++] = (uint32_t)place;
     }
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == FIELD_COLUMNS) {
-            enum err_code code = add_column(r, f.bytes, e);
-            if (code != ERR_OK) {
-                return code;
-            }
-        }
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < q->column_count && code == ERR_OK; i++) {
+        code = add_column(r, q->columns[i], e);
     }
-    return ERR_OK;
+    return code;
 }
 
 /* --- filters --- */
@@ -244,37 +99,17 @@ static enum err_code add_value(struct scan_request *r, struct scan_filter *filte
     return code;
 }
 
-static enum err_code read_filter(struct scan_request *r, struct bytes message, size_t values_max,
-                                 struct err *e)
+enum err_code scan_request_add_tag_filter(struct scan_request *r,
+                                          const struct query_tag_filter *wanted, struct err *e)
 {
-    struct bytes name = {0};
-    size_t count = 0;
-    struct cursor c = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == 1) {
-            name = wire_bytes(&c, &f);
-        } else if (f.number == 2) {
-            (void)wire_bytes(&c, &f);
-            count++;
-        }
-    }
-    if (c.bad) {
-        return err_set(e, ERR_INVALID, "a tag filter of the request is malformed");
-    }
-    if (count > values_max) {
-        return err_set(e, ERR_RANGE, "a tag filter has %zu values, at most %zu are allowed", count,
-                       values_max);
-    }
     struct scan_filter *filter = &r->filters[r->filter_count++];
-    enum err_code code = table_need_tag(r->table, name, &filter->place, e);
+    enum err_code code = table_need_tag(r->table, wanted->tag, &filter->place, e);
     if (code != ERR_OK) {
         return code;
     }
-    filter->any_of = arena_array(&r->arena, count + 1, sizeof *filter->any_of);
-    c = cursor_of(message);
-    while (code == ERR_OK && wire_next(&c, &f)) {
-        code = f.number == 2 ? add_value(r, filter, f.bytes, e) : ERR_OK;
+    filter->any_of = arena_array(&r->arena, wanted->count + 1, sizeof *filter->any_of);
+    for (size_t i = 0; i < wanted->count && code == ERR_OK; i++) {
+        code = add_value(r, filter, wanted->any_of[i], e);
     }
     if (code == ERR_OK) {
         qsort(filter->any_of, filter->count, sizeof *filter->any_of, compare_values);
@@ -282,16 +117,14 @@ static enum err_code read_filter(struct scan_request *r, struct bytes message, s
     return code;
 }
 
-static enum err_code read_filters(struct scan_request *r, struct bytes request,
-                                  const struct outline *o, size_t values_max, struct err *e)
+static enum err_code add_tag_filters(struct scan_request *r, const struct tsdb_query *q,
+                                     struct err *e)
 {
-    r->filters = arena_array(&r->arena, o->filter_count + 1, sizeof *r->filters);
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
     enum err_code code = ERR_OK;
-    while (code == ERR_OK && wire_next(&c, &f)) {
-        if (f.number == FIELD_TAGS) {
-            code = read_filter(r, f.bytes, values_max, e);
+    for (size_t i = 0; i < q->tag_filter_count && code == ERR_OK; i++) {
+        code = scan_request_check_value_count(q->tag_filters[i].count, e);
+        if (code == ERR_OK) {
+            code = scan_request_add_tag_filter(r, &q->tag_filters[i], e);
         }
     }
     return code;
@@ -313,10 +146,11 @@ static size_t read_too(struct scan_request *r, size_t place)
     return i;
 }
 
-static enum err_code add_predicate(struct scan_request *r, struct bytes message, struct err *e)
+static enum err_code add_predicate(struct scan_request *r, const struct query_column_filter *filter,
+                                   struct err *e)
 {
     struct predicate *p = &r->predicates[r->predicate_count];
-    enum err_code code = predicate_read(p, r->table, message, &r->arena, e);
+    enum err_code code = predicate_init(p, r->table, filter, &r->arena, e);
     if (code == ERR_OK) {
         p->column = read_too(r, p->place);
         r->predicate_count++;
@@ -324,10 +158,11 @@ static enum err_code add_predicate(struct scan_request *r, struct bytes message,
     return code;
 }
 
-static enum err_code add_aggregate(struct scan_request *r, struct bytes message, struct err *e)
+static enum err_code add_aggregate(struct scan_request *r, const struct query_aggregate *wanted,
+                                   struct err *e)
 {
     struct aggregate *a = &r->aggregates[r->aggregate_count];
-    enum err_code code = aggregate_read(a, r->table, message, &r->arena, e);
+    enum err_code code = aggregate_init(a, r->table, wanted, &r->arena, e);
     if (code == ERR_OK) {
         a->column = a->place == 0 ? 0 : read_too(r, a->place);
         r->aggregate_count++;
@@ -351,145 +186,122 @@ static enum err_code add_group_tag(struct scan_request *r, struct bytes name, st
     return code;
 }
 
-static enum err_code read_bucket(struct scan_request *r, struct bytes message, struct err *e)
+static enum err_code set_bucket(struct scan_request *r, struct bucket_scale scale, struct err *e)
 {
-    struct cursor c = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == BUCKET_WIDTH) {
-            r->scale.width = (int64_t)wire_uint(&c, &f);
-        } else if (f.number == BUCKET_ORIGIN) {
-            r->scale.origin = (int64_t)wire_fixed64(&c, &f);
-        }
-    }
-    if (c.bad || r->scale.width <= 0) {
+    if (scale.width <= 0) {
         return err_set(e, ERR_INVALID, "a time bucket must be at least one unit wide");
     }
+    r->scale = scale;
     return ERR_OK;
 }
 
-static enum err_code check_groups(const struct outline *o, struct err *e)
+static enum err_code check_groups(const struct tsdb_query *q, struct err *e)
 {
-    if (o->aggregate_count == 0 && (o->group_tag_count > 0 || o->has_bucket)) {
+    if (q->aggregate_count == 0 && (q->group_by_count > 0 || q->has_bucket)) {
         return err_set(e, ERR_INVALID, "groups without an aggregate of their rows");
     }
-    if (o->aggregate_count > 0 && (o->column_count > 0 || o->count_only)) {
+    if (q->aggregate_count > 0 && (q->column_count > 0 || q->count_only)) {
         return err_set(e, ERR_INVALID, "aggregates beside %s",
-                       o->count_only ? "a mere count of rows" : "columns of rows");
+                       q->count_only ? "a mere count of rows" : "columns of rows");
     }
     return ERR_OK;
 }
 
-static enum err_code set_order(struct scan_request *r, const struct outline *o, struct err *e)
+static enum err_code set_order(struct scan_request *r, const struct tsdb_query *q, struct err *e)
 {
-    if (o->order > SCAN_TIME_DESCENDING || o->fill > BUCKET_FILL_LINEAR) {
+    if (q->order > SCAN_TIME_DESCENDING || q->fill > BUCKET_FILL_LINEAR) {
         return err_set(e, ERR_INVALID, "an order or a way to fill gaps that is not known");
     }
-    if (o->fill != BUCKET_FILL_NONE && (!o->has_bucket || o->order != SCAN_BY_SERIES)) {
+    if (q->fill != BUCKET_FILL_NONE && (!q->has_bucket || q->order != SCAN_BY_SERIES)) {
         return err_set(e, ERR_INVALID, "gaps to fill %s",
-                       o->has_bucket ? "in the order of time" : "without a time bucket");
+                       q->has_bucket ? "in the order of time" : "without a time bucket");
     }
-    if (o->order != SCAN_BY_SERIES &&
-        (o->newest || o->count_only || (o->aggregate_count > 0 && !o->has_bucket))) {
+    if (q->order != SCAN_BY_SERIES &&
+        (q->newest || q->count_only || (q->aggregate_count > 0 && !q->has_bucket))) {
         return err_set(e, ERR_INVALID, "an order by time of %s",
-                       o->newest       ? "the newest row of each series"
-                       : o->count_only ? "a mere count of rows"
+                       q->newest       ? "the newest row of each series"
+                       : q->count_only ? "a mere count of rows"
                                        : "aggregates without a time bucket");
     }
-    if (o->newest && (o->count_only || o->aggregate_count > 0)) {
+    if (q->newest && (q->count_only || q->aggregate_count > 0)) {
         return err_set(e, ERR_INVALID, "the newest row of each series beside %s",
-                       o->count_only ? "a mere count of rows" : "aggregates");
+                       q->count_only ? "a mere count of rows" : "aggregates");
     }
-    r->order = (enum scan_order)o->order;
-    r->newest = o->newest;
-    r->fill = (enum bucket_fill)o->fill;
+    r->order = q->order;
+    r->newest = q->newest;
+    r->fill = q->fill;
     return ERR_OK;
 }
 
-static enum err_code read_groups(struct scan_request *r, struct bytes request,
-                                 const struct outline *o, struct err *e)
+static enum err_code add_groups(struct scan_request *r, const struct tsdb_query *q, struct err *e)
 {
-    enum err_code code = check_groups(o, e);
+    enum err_code code = check_groups(q, e);
     if (code == ERR_OK) {
-        code = set_order(r, o, e);
+        code = set_order(r, q, e);
     }
-    r->predicates = arena_array(&r->arena, o->predicate_count + 1, sizeof *r->predicates);
-    r->aggregates = arena_array(&r->arena, o->aggregate_count + 1, sizeof *r->aggregates);
-    r->group_tags = arena_array(&r->arena, o->group_tag_count + 1, sizeof *r->group_tags);
+    r->predicates = arena_array(&r->arena, q->column_filter_count + 1, sizeof *r->predicates);
+    r->aggregates = arena_array(&r->arena, q->aggregate_count + 1, sizeof *r->aggregates);
+    r->group_tags = arena_array(&r->arena, q->group_by_count + 1, sizeof *r->group_tags);
     r->read_count = r->place_count;
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
-    while (code == ERR_OK && wire_next(&c, &f)) {
-        if (f.number == FIELD_WHERE) {
-            code = add_predicate(r, f.bytes, e);
-        } else if (f.number == FIELD_AGGREGATES) {
-            code = add_aggregate(r, f.bytes, e);
-        } else if (f.number == FIELD_GROUP_BY) {
-            code = add_group_tag(r, f.bytes, e);
-        }
+    for (size_t i = 0; i < q->column_filter_count && code == ERR_OK; i++) {
+        code = add_predicate(r, &q->column_filters[i], e);
     }
-    return code == ERR_OK && o->has_bucket ? read_bucket(r, o->bucket, e) : code;
+    for (size_t i = 0; i < q->aggregate_count && code == ERR_OK; i++) {
+        code = add_aggregate(r, &q->aggregates[i], e);
+    }
+    for (size_t i = 0; i < q->group_by_count && code == ERR_OK; i++) {
+        code = add_group_tag(r, q->group_by[i], e);
+    }
+    return code == ERR_OK && q->has_bucket ? set_bucket(r, q->bucket, e) : code;
 }
 
-static void set_range(struct scan_request *r, const struct outline *o)
+static void set_range(struct scan_request *r, const struct tsdb_query *q)
 {
-    r->from = o->has_from ? (int64_t)o->from : INT64_MIN;
+    r->from = q->has_from ? q->from : INT64_MIN;
     r->until = INT64_MAX;
-    if (o->has_until && (int64_t)o->until == INT64_MIN) {
+    if (q->has_until && q->until == INT64_MIN) {
         r->empty = true; /* nothing lies before it */
-    } else if (o->has_until) {
-        r->until = (int64_t)o->until - 1;
+    } else if (q->has_until) {
+        r->until = q->until - 1;
     }
     r->empty = r->empty || r->from > r->until;
-    r->limit = o->limit == 0 ? UINT64_MAX : o->limit;
+    r->limit = q->limit == 0 ? UINT64_MAX : q->limit;
     r->index = UINT64_MAX;
-    r->count_only = o->count_only;
+    r->count_only = q->count_only;
 }
 
-enum err_code scan_request_read(struct scan_request *r, const struct catalog *catalog,
-                                struct bytes request, struct err *e)
+enum err_code scan_request_init_range(struct scan_request *r, const struct catalog *catalog,
+                                      const struct tsdb_query *query, bool after_gaps,
+                                      struct err *e)
 {
     *r = (struct scan_request){0};
-    struct outline o;
-    enum err_code code = read_outline(request, read_field, "scan", &o, e);
+    enum err_code code = catalog_find(catalog, query->database, query->table, &r->table, e);
     if (code == ERR_OK) {
-        code = catalog_find(catalog, o.database, o.table, &r->table, e);
+        code = table_need_id(r->table, query->table_id, after_gaps, e);
     }
     if (code == ERR_OK) {
-        code = table_need_id(r->table, o.table_id, false, e);
-    }
-    if (code == ERR_OK) {
-        set_range(r, &o);
-        code = read_columns(r, request, &o, e);
-    }
-    if (code == ERR_OK) {
-        code = read_filters(r, request, &o, LIMIT_FILTER_VALUES_MAX, e);
-    }
-    if (code == ERR_OK) {
-        code = read_groups(r, request, &o, e);
-    }
-    if (code != ERR_OK) {
-        scan_request_deinit(r);
+        set_range(r, query);
+        r->filters = arena_array(&r->arena, query->tag_filter_count + 1, sizeof *r->filters);
     }
     return code;
 }
 
-enum err_code scan_request_read_delete(struct scan_request *r, const struct catalog *catalog,
-                                       struct bytes request, bool after_gaps, struct err *e)
+enum err_code scan_request_init(struct scan_request *r, const struct catalog *catalog,
+                                const struct tsdb_query *query, struct err *e)
 {
     *r = (struct scan_request){0};
-    struct outline o;
-    enum err_code code = read_outline(request, read_delete_field, "delete", &o, e);
+    enum err_code code = scan_request_check_counts(query, "scan", e);
     if (code == ERR_OK) {
-        code = catalog_find(catalog, o.database, o.table, &r->table, e);
+        code = scan_request_init_range(r, catalog, query, false, e);
     }
     if (code == ERR_OK) {
-        code = table_need_id(r->table, o.table_id, after_gaps, e);
+        code = add_columns(r, query, e);
     }
     if (code == ERR_OK) {
-        set_range(r, &o);
-        code =
-            read_filters(r, request, &o, SIZE_MAX, e); /* an entry of the log has its own limit */
+        code = add_tag_filters(r, query, e);
+    }
+    if (code == ERR_OK) {
+        code = add_groups(r, query, e);
     }
     if (code != ERR_OK) {
         scan_request_deinit(r);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a scan asks for: a tidemark.v1.ScanRequest read against the catalog of a
- * view. Borrows from the request's bytes only while it is read. One thread. */
+/* A scan query (query.h) resolved against the catalog of a view: names have
+ * become positions and values are in their stored form. Deletes and tag changes select
+ * their series in the same way. Keeps no pointer into the query. One thread. */
 #ifndef TIDEMARK_TSDB_QUERY_SCAN_REQUEST_H
 #define TIDEMARK_TSDB_QUERY_SCAN_REQUEST_H
 
@@ -50,15 +51,26 @@ struct scan_request {
 };
 
 void scan_request_deinit(struct scan_request *r); /* one of zeros is fine */
-/* ERR_NOT_FOUND (database, table, column, tag), ERR_STATE (as of table_need_id()), ERR_INVALID,
- * ERR_RANGE. */
-MUST_CHECK enum err_code scan_request_read(struct scan_request *r, const struct catalog *catalog,
-                                           struct bytes request, struct err *e);
-/* The rows that a tidemark.v1.DeleteRequest names: database, table, times and tags. */
-MUST_CHECK enum err_code scan_request_read_delete(struct scan_request *r,
-                                                  const struct catalog *catalog,
-                                                  struct bytes request, bool after_gaps,
-                                                  struct err *e);
+/* ERR_NOT_FOUND (database, table, column, tag), ERR_STATE (as for table_need_id()),
+ * ERR_INVALID, ERR_RANGE. After an error there is nothing to free. */
+MUST_CHECK enum err_code scan_request_init(struct scan_request *r, const struct catalog *catalog,
+                                           const struct tsdb_query *query, struct err *e);
+
+/* The steps of scan_request_init() that a decoder needs. The two checks return ERR_RANGE.
+ * 'kind' names the request in the message. */
+MUST_CHECK enum err_code scan_request_check_counts(const struct tsdb_query *query, const char *kind,
+                                                   struct err *e);
+MUST_CHECK enum err_code scan_request_check_value_count(size_t count, struct err *e);
+/* Resolves only the table and the time range. The caller may then add up to
+ * query->tag_filter_count filters. */
+MUST_CHECK enum err_code scan_request_init_range(struct scan_request *r,
+                                                 const struct catalog *catalog,
+                                                 const struct tsdb_query *query, bool after_gaps,
+                                                 struct err *e);
+MUST_CHECK enum err_code scan_request_add_tag_filter(struct scan_request *r,
+                                                     const struct query_tag_filter *wanted,
+                                                     struct err *e);
+
 bool scan_request_matches(const struct scan_request *r, const struct series *s);
 /* The key of the only series that can match; false: several can. */
 bool scan_request_key(const struct scan_request *r, struct buf *key);

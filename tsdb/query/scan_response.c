@@ -5,76 +5,70 @@
 #include "proto/wire.h"
 #include "tsdb/catalog/series.h"
 
-/* Fields of tidemark.v1.ScanResponse. */
 enum {
-    FIELD_TAG_NAMES = 1,
-    FIELD_TAG_TYPES = 2,
-    FIELD_INDEX = 3,
-    FIELD_SERIES = 4,
-    FIELD_SERIES_OF_ROW = 5,
-    FIELD_COLUMNS = 6,
-    FIELD_ROWS = 7,
-    FIELD_DONE = 8,
-    FIELD_ROWS_TOTAL = 9,
+    PB_SCAN_RESPONSE_TAG_NAMES = 1,
+    PB_SCAN_RESPONSE_TAG_TYPES = 2,
+    PB_SCAN_RESPONSE_INDEX = 3,
+    PB_SCAN_RESPONSE_SERIES = 4,
+    PB_SCAN_RESPONSE_SERIES_OF_ROW = 5,
+    PB_SCAN_RESPONSE_COLUMNS = 6,
+    PB_SCAN_RESPONSE_ROWS = 7,
+    PB_SCAN_RESPONSE_DONE = 8,
+    PB_SCAN_RESPONSE_ROWS_TOTAL = 9,
+    PB_SERIES_TAGS_VALUES = 1,
+    PB_SERIES_TAGS_NULLS = 2,
+    PB_COLUMN_NAME = 1,
+    PB_COLUMN_INT64_VALUES = 2,
+    PB_COLUMN_DOUBLE_VALUES = 3,
+    PB_COLUMN_BOOL_VALUES = 4,
+    PB_COLUMN_STRING_VALUES = 5,
+    PB_COLUMN_NULLS = 6,
+    PB_COLUMN_TYPE = 7,
+    PB_COLUMN_FLOAT_VALUES = 8,
 };
 
-/* Fields of tidemark.v1.Column. */
-enum {
-    COLUMN_NAME = 1,
-    COLUMN_INT64 = 2,
-    COLUMN_DOUBLE = 3,
-    COLUMN_BOOL = 4,
-    COLUMN_STRING = 5,
-    COLUMN_NULLS = 6,
-    COLUMN_TYPE = 7,
-    COLUMN_FLOAT = 8,
-};
-
-struct tag_choice scan_response_all_tags(const struct table *t, uint32_t places[LIMIT_TAGS_MAX])
+static const struct tag *tag_at(const struct scan_batch *batch, size_t i)
 {
-    for (size_t i = 0; i < t->tag_count; i++) {
-        places[i] = (uint32_t)i;
-    }
-    return (struct tag_choice){t, places, t->tag_count};
+    return &batch->table->tags[batch->tag_positions[i]];
 }
 
-void scan_response_put_head(struct buf *b, const struct tag_choice *tags, uint64_t index)
+static void put_head(struct buf *b, const struct scan_batch *batch)
 {
-    for (size_t i = 0; i < tags->count; i++) {
-        wire_put_item(b, FIELD_TAG_NAMES, bytes_str(tags->table->tags[tags->places[i]].name));
+    for (size_t i = 0; i < batch->tag_count; i++) {
+        wire_put_item(b, PB_SCAN_RESPONSE_TAG_NAMES, bytes_str(tag_at(batch, i)->name));
     }
-    size_t types = wire_begin(b, FIELD_TAG_TYPES);
-    for (size_t i = 0; i < tags->count; i++) {
-        buf_put_varint(b, (uint64_t)tags->table->tags[tags->places[i]].type);
+    size_t types = wire_begin(b, PB_SCAN_RESPONSE_TAG_TYPES);
+    for (size_t i = 0; i < batch->tag_count; i++) {
+        buf_put_varint(b, (uint64_t)tag_at(batch, i)->type);
     }
     wire_end(b, types);
-    wire_put_uint(b, FIELD_INDEX, index);
+    wire_put_uint(b, PB_SCAN_RESPONSE_INDEX, batch->index);
 }
 
-void scan_response_put_series(struct buf *b, const struct tag_choice *tags, struct bytes encoded)
+/* 'text' is scratch memory. */
+static void put_series(struct buf *b, const struct scan_batch *batch, struct bytes tags,
+                       struct buf *text)
 {
     uint8_t nulls[(LIMIT_TAGS_MAX + 7) / 8] = {0};
     bool any_null = false;
-    struct buf text = {0};
-    size_t mark = wire_begin(b, FIELD_SERIES);
-    for (size_t i = 0; i < tags->count; i++) {
-        const struct tag *tag = &tags->table->tags[tags->places[i]];
+    size_t mark = wire_begin(b, PB_SCAN_RESPONSE_SERIES);
+    for (size_t i = 0; i < batch->tag_count; i++) {
+        const struct tag *tag = tag_at(batch, i);
         struct bytes value;
-        buf_reset(&text);
-        if (tags_find(encoded, tag->id, &value)) {
-            bool good = value_print_tag(tag->type, value, &text);
+        buf_reset(text);
+        if (tags_find(tags, tag->id, &value)) {
+            bool good = value_print_tag(tag->type, value, text);
             CHECK(good);
         } else {
             nulls[i / 8] |= (uint8_t)(1U << (i % 8));
             any_null = true;
         }
-        wire_put_item(b, 1, buf_bytes(&text));
+        wire_put_item(b, PB_SERIES_TAGS_VALUES, buf_bytes(text));
     }
     if (any_null) {
-        wire_put_item(b, 2, bytes_of(nulls, (tags->count + 7) / 8));
+        wire_put_item(b, PB_SERIES_TAGS_NULLS, bytes_of(nulls, (batch->tag_count + 7) / 8));
     }
     wire_end(b, mark);
-    buf_deinit(&text);
 }
 
 static size_t varint_size(uint64_t v)
@@ -86,17 +80,17 @@ static size_t varint_size(uint64_t v)
     return size;
 }
 
-void scan_response_put_places(struct buf *b, const uint32_t *places, size_t row_count)
+static void put_series_of_row(struct buf *b, const uint32_t *positions, size_t row_count)
 {
     size_t size = 0;
     for (size_t i = 0; i < row_count; i++) {
-        size += varint_size(places[i]);
+        size += varint_size(positions[i]);
     }
-    wire_put_tag(b, FIELD_SERIES_OF_ROW, WIRE_BYTES);
+    wire_put_tag(b, PB_SCAN_RESPONSE_SERIES_OF_ROW, WIRE_BYTES);
     buf_put_varint(b, size);
     buf_reserve(b, size);
     for (size_t i = 0; i < row_count; i++) {
-        buf_put_varint(b, places[i]);
+        buf_put_varint(b, positions[i]);
     }
 }
 
@@ -116,7 +110,7 @@ static void put_words(struct buf *b, uint32_t field, const uint64_t *words, size
 
 static void put_floats(struct buf *b, const uint64_t *words, size_t count)
 {
-    wire_put_tag(b, COLUMN_FLOAT, WIRE_BYTES);
+    wire_put_tag(b, PB_COLUMN_FLOAT_VALUES, WIRE_BYTES);
     buf_put_varint(b, count * 4);
     uint8_t *p = buf_extend(b, count * 4);
     for (size_t i = 0; i < count; i++) {
@@ -126,7 +120,7 @@ static void put_floats(struct buf *b, const uint64_t *words, size_t count)
 
 static void put_bools(struct buf *b, const uint64_t *words, size_t count)
 {
-    wire_put_tag(b, COLUMN_BOOL, WIRE_BYTES);
+    wire_put_tag(b, PB_COLUMN_BOOL_VALUES, WIRE_BYTES);
     buf_put_varint(b, count);
     uint8_t *p = buf_extend(b, count);
     for (size_t i = 0; i < count; i++) {
@@ -137,7 +131,7 @@ static void put_bools(struct buf *b, const uint64_t *words, size_t count)
 static void put_nulls(struct buf *b, const uint8_t *nulls, size_t count)
 {
     size_t size = (count + 7) / 8;
-    wire_put_tag(b, COLUMN_NULLS, WIRE_BYTES);
+    wire_put_tag(b, PB_COLUMN_NULLS, WIRE_BYTES);
     buf_put_varint(b, size);
     uint8_t *p = buf_extend(b, size);
     memset(p, 0, size);
@@ -146,28 +140,30 @@ static void put_nulls(struct buf *b, const uint8_t *nulls, size_t count)
     }
 }
 
-static void put_strings(struct buf *b, const struct answer_column *c, size_t count)
+static void put_strings(struct buf *b, const struct scan_batch *batch, const struct batch_column *c)
 {
+    size_t count = batch->row_count;
     for (size_t i = 0; i < count; i++) {
         bool null = c->nulls != NULL && c->nulls[i] != 0;
-        wire_put_item(b, COLUMN_STRING,
-                      null ? (struct bytes){0} : rows_string(c->rows, c->words[i]));
+        wire_put_item(b, PB_COLUMN_STRING_VALUES,
+                      null ? (struct bytes){0} : scan_batch_string(batch, c->words[i]));
     }
 }
 
-void scan_response_put_column(struct buf *b, const struct answer_column *c, size_t row_count)
+static void put_column(struct buf *b, const struct scan_batch *batch, const struct batch_column *c)
 {
-    size_t mark = wire_begin(b, FIELD_COLUMNS);
-    wire_put_str(b, COLUMN_NAME, c->name);
+    size_t row_count = batch->row_count;
+    size_t mark = wire_begin(b, PB_SCAN_RESPONSE_COLUMNS);
+    wire_put_str(b, PB_COLUMN_NAME, c->name);
     switch (c->type) {
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
     case VALUE_INT32:
     case VALUE_INT16:
-        put_words(b, COLUMN_INT64, c->words, row_count);
+        put_words(b, PB_COLUMN_INT64_VALUES, c->words, row_count);
         break;
     case VALUE_DOUBLE:
-        put_words(b, COLUMN_DOUBLE, c->words, row_count);
+        put_words(b, PB_COLUMN_DOUBLE_VALUES, c->words, row_count);
         break;
     case VALUE_FLOAT:
         put_floats(b, c->words, row_count);
@@ -177,7 +173,7 @@ void scan_response_put_column(struct buf *b, const struct answer_column *c, size
         break;
     case VALUE_STRING:
     case VALUE_BYTES:
-        put_strings(b, c, row_count);
+        put_strings(b, batch, c);
         break;
     case VALUE_TYPE_END:
         break;
@@ -185,17 +181,36 @@ void scan_response_put_column(struct buf *b, const struct answer_column *c, size
     if (c->nulls != NULL) {
         put_nulls(b, c->nulls, row_count);
     }
-    wire_put_uint(b, COLUMN_TYPE, (uint64_t)c->type);
+    wire_put_uint(b, PB_COLUMN_TYPE, (uint64_t)c->type);
     wire_end(b, mark);
 }
 
-void scan_response_put_row_count(struct buf *b, size_t row_count)
+static void put_rows(struct buf *b, const struct scan_batch *batch)
 {
-    wire_put_uint(b, FIELD_ROWS, row_count);
+    struct buf text = {0};
+    for (size_t i = 0; i < batch->series_count; i++) {
+        put_series(b, batch, batch->series[i].tags, &text);
+    }
+    buf_deinit(&text);
+    if (batch->series_of_row != NULL) {
+        put_series_of_row(b, batch->series_of_row, batch->row_count);
+    }
+    for (size_t i = 0; i < batch->column_count; i++) {
+        put_column(b, batch, &batch->columns[i]);
+    }
+    wire_put_uint(b, PB_SCAN_RESPONSE_ROWS, batch->row_count);
 }
 
-void scan_response_put_end(struct buf *b, uint64_t rows_total)
+void scan_response_encode(const struct scan_batch *batch, struct buf *out)
 {
-    wire_put_uint(b, FIELD_DONE, 1);
-    wire_put_uint(b, FIELD_ROWS_TOTAL, rows_total);
+    if (batch->first) {
+        put_head(out, batch);
+    }
+    if (batch->row_count > 0) {
+        put_rows(out, batch);
+    }
+    if (batch->done) {
+        wire_put_uint(out, PB_SCAN_RESPONSE_DONE, 1);
+        wire_put_uint(out, PB_SCAN_RESPONSE_ROWS_TOTAL, batch->rows_total);
+    }
 }

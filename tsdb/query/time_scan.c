@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "tsdb/query/scan_response.h"
 #include "tsdb/query/series_groups.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
@@ -33,7 +32,6 @@ struct time_scan {
     enum state state;
     const struct tsdb_view *view;
     const struct scan_request *request;
-    bool started; /* the first message is out */
     uint64_t total;
     /* Reading. */
     struct series_groups groups; /* one of all series */
@@ -248,77 +246,63 @@ static enum err_code read_window(struct time_scan *s, struct err *e)
 
 /* --- giving --- */
 
-/* Those of the next 'count' rows; of fewer, but at least one, if tags and strings take more
- * than size_max bytes. Gives how many rows. */
-static size_t put_series(struct time_scan *s, const struct tag_choice *tags, size_t count,
-                         size_t size_max, struct buf *answer)
+/* Adds the series of the next 'count' rows. Stops early, after at least one row, when tags
+ * and strings reach size_max bytes. Returns the number of rows. */
+static size_t add_series(struct time_scan *s, size_t count, size_t size_max,
+                         struct batch_builder *out)
 {
     const struct place *places = s->places + s->given;
-    uint32_t *of_rows = mem_array(count, sizeof *of_rows);
-    uint32_t series = 0;
-    size_t before = answer->size;
-    size_t strings = 0;
+    uint32_t *series_of_row = batch_builder_series_of_row(out, count);
+    size_t size = 0;
     size_t fit = 0;
-    while (fit < count && (fit == 0 || answer->size - before + strings < size_max)) {
+    while (fit < count && (fit == 0 || size < size_max)) {
         const struct place *p = &places[fit];
         uint32_t *place = &s->series_places[p->series];
         if (*place == 0) {
-            scan_response_put_series(answer, tags,
-                                     series_tags(s->groups.series[p->series], s->view->index));
-            *place = ++series;
+            const struct series *series = s->groups.series[p->series];
+            struct bytes tags = series_tags(series, s->view->index);
+            size += batch_builder_add_series(out, (struct batch_series){series->id, tags, fit});
+            *place = (uint32_t)out->batch.series_count;
         }
-        of_rows[fit++] = *place - 1;
-        strings += s->rows.heap.size > 0 ? rows_string_size(&s->rows, p->row) : 0;
+        series_of_row[fit++] = *place - 1;
+        size += s->rows.heap.size > 0 ? rows_string_size(&s->rows, p->row) : 0;
     }
     for (size_t i = 0; i < fit; i++) {
         s->series_places[places[i].series] = 0;
     }
-    if (series > 1) {
-        scan_response_put_places(answer, of_rows, fit);
-    }
-    mem_free(of_rows);
     return fit;
 }
 
-static void put_columns(const struct time_scan *s, size_t count, struct buf *answer)
+/* The batch borrows the strings. They stay intact until the next window is read. */
+static void set_columns(const struct time_scan *s, size_t count, struct batch_builder *out)
 {
-    const struct column *columns = s->request->table->columns;
     const struct place *places = s->places + s->given;
-    uint64_t *words = mem_array(count, sizeof *words);
-    uint8_t *nulls = mem_array(count, sizeof *nulls);
+    batch_builder_set_row_count(out, count);
+    out->batch.strings = buf_bytes(&s->rows.heap);
+    uint64_t *times = batch_builder_column(out, 0).words;
     for (size_t i = 0; i < count; i++) {
-        words[i] = (uint64_t)places[i].time;
+        times[i] = (uint64_t)places[i].time;
     }
-    struct answer_column times = {.name = columns[0].name, .type = VALUE_TIMESTAMP, .words = words};
-    scan_response_put_column(answer, &times, count);
-    for (size_t column = 0; column < s->request->place_count; column++) {
-        const struct rows_column *c = &s->rows.columns[column];
+    for (size_t column = 1; column < out->batch.column_count; column++) {
+        const struct rows_column *c = &s->rows.columns[column - 1];
+        struct column_buffer sorted = batch_builder_column(out, column);
         for (size_t i = 0; i < count; i++) {
-            words[i] = c->words[places[i].row];
-            nulls[i] = c->nulls[places[i].row];
+            sorted.words[i] = c->words[places[i].row];
+            sorted.nulls[i] = c->nulls[places[i].row];
         }
-        struct answer_column values = {.name = columns[c->place].name,
-                                       .type = c->type,
-                                       .words = words,
-                                       .nulls = c->any_null ? nulls : NULL,
-                                       .rows = &s->rows};
-        scan_response_put_column(answer, &values, count);
+        out->batch.columns[column].nulls = c->any_null ? sorted.nulls : NULL;
     }
-    mem_free(words);
-    mem_free(nulls);
 }
 
-static void give(struct time_scan *s, const struct tag_choice *tags, size_t max, size_t size_max,
-                 struct buf *answer)
+static void give(struct time_scan *s, size_t max, size_t size_max, struct batch_builder *out)
 {
     uint64_t left = s->request->limit - s->total;
     size_t count = s->rows.count - s->given;
     count = count < max ? count : max;
     count = count < left ? count : (size_t)left;
     if (count > 0) {
-        count = put_series(s, tags, count, size_max, answer);
-        put_columns(s, count, answer);
-        scan_response_put_row_count(answer, count);
+        count = add_series(s, count, size_max, out);
+        set_columns(s, count, out);
     }
     s->given += count;
     s->total += count;
@@ -342,25 +326,20 @@ static void begin_reading(struct time_scan *s)
 }
 
 enum err_code time_scan_next(struct time_scan *s, size_t row_count_max, size_t size_max,
-                             struct buf *answer, bool *done, struct err *e)
+                             struct batch_builder *out, struct err *e)
 {
     CHECK(row_count_max > 0);
     enum err_code code = ERR_OK;
-    uint32_t all[LIMIT_TAGS_MAX];
-    struct tag_choice tags = scan_response_all_tags(s->request->table, all);
     if (s->reader == NULL) {
         begin_reading(s);
-        scan_response_put_head(answer, &tags, s->view->index);
     }
     if (s->state == READING) {
         code = read_window(s, e);
     }
     if (s->state == GIVING) {
-        give(s, &tags, row_count_max, size_max, answer);
+        give(s, row_count_max, size_max, out);
     }
-    *done = s->state == ENDED;
-    if (*done) {
-        scan_response_put_end(answer, s->total);
-    }
+    out->batch.done = s->state == ENDED;
+    out->batch.rows_total = s->total;
     return code;
 }

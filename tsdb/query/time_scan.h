@@ -10,7 +10,7 @@
 #ifndef TIDEMARK_TSDB_QUERY_TIME_SCAN_H
 #define TIDEMARK_TSDB_QUERY_TIME_SCAN_H
 
-#include "tsdb/query/scan_request.h"
+#include "tsdb/query/batch_builder.h"
 #include "tsdb/view.h"
 
 struct time_scan;
@@ -18,10 +18,10 @@ struct time_scan;
 struct time_scan *time_scan_open(const struct tsdb_view *v, const struct scan_request *r);
 void time_scan_close(struct time_scan *s);        /* NULL is fine */
 size_t time_scan_size(const struct time_scan *s); /* bytes of memory, about */
-/* Appends the next message, of at most row_count_max rows and about size_max bytes of
- * strings; it has none while a window takes longer than a step. *done after the last. ERR_FULL: too many rows have one time.
+/* Fills the next batch, of at most row_count_max rows and about size_max bytes of
+ * strings; it has none while a window takes longer than a step. ERR_FULL: too many rows have one time.
  * ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code time_scan_next(struct time_scan *s, size_t row_count_max, size_t size_max,
-                                        struct buf *answer, bool *done, struct err *e);
+                                        struct batch_builder *out, struct err *e);
 
 #endif

@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/query/scan_request.h"
+#include "tsdb/query/scan_protobuf.h"
 
 /* All series of the table with ids in [first, last]. */
 struct run {
@@ -195,7 +195,7 @@ enum err_code tombstones_check(const struct tombstones *t, const struct catalog 
                                struct bytes request, struct err *e)
 {
     struct scan_request r;
-    enum err_code code = scan_request_read_delete(&r, catalog, request, false, e);
+    enum err_code code = scan_protobuf_read_delete(&r, catalog, request, false, e);
     if (code == ERR_OK) {
         scan_request_deinit(&r);
         code = check_room(t, e);
@@ -218,7 +218,7 @@ enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog
                              struct bytes request, struct deletion *d, struct err *e)
 {
     struct scan_request r;
-    enum err_code code = scan_request_read_delete(&r, catalog, request, d->after_gaps, e);
+    enum err_code code = scan_protobuf_read_delete(&r, catalog, request, d->after_gaps, e);
     if (code != ERR_OK) {
         return code;
     }

@@ -10,12 +10,8 @@ static struct err err;
 static enum err_code read_aggregate(struct aggregate *a, const struct table *t, struct arena *arena,
                                     int function, const char *column)
 {
-    struct buf b = {0};
-    wire_put_uint(&b, 1, (uint64_t)function);
-    wire_put_str(&b, 2, column);
-    enum err_code code = aggregate_read(a, t, buf_bytes(&b), arena, &err);
-    buf_deinit(&b);
-    return code;
+    struct query_aggregate wanted = {(enum aggregate_function)function, bytes_str(column)};
+    return aggregate_init(a, t, &wanted, arena, &err);
 }
 
 struct outcome {
@@ -192,7 +188,6 @@ TEST(aggregate, each_function_says_which_columns_it_takes)
     EXPECT_ERR(read_aggregate(&a, t, &arena, AGGREGATE_LAST, "s"), ERR_INVALID);
     EXPECT_ERR(read_aggregate(&a, t, &arena, AGGREGATE_SUM, ""), ERR_NOT_FOUND);
     EXPECT_ERR(read_aggregate(&a, t, &arena, 9, "i"), ERR_INVALID);
-    EXPECT_ERR(aggregate_read(&a, t, bytes_str("\xff"), &arena, &err), ERR_INVALID);
     arena_deinit(&arena);
     table_unref(t);
 }

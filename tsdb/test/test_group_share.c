@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/group_share.h"
 
+#include "tsdb/test/request_reader.h"
 #include "tsdb/test/scan_table.h"
 
 /* "GROUP=COUNT " of one VGroup's share, each group read on its own. */

@@ -10,13 +10,9 @@ static struct err err;
 static enum err_code read_condition(struct predicate *p, const struct table *t, struct arena *arena,
                                     const char *column, int comparison, const char *value)
 {
-    struct buf b = {0};
-    wire_put_str(&b, 1, column);
-    wire_put_uint(&b, 2, (uint64_t)comparison);
-    wire_put_str(&b, 3, value);
-    enum err_code code = predicate_read(p, t, buf_bytes(&b), arena, &err);
-    buf_deinit(&b);
-    return code;
+    struct query_column_filter filter = {bytes_str(column), (enum comparison)comparison,
+                                         bytes_str(value)};
+    return predicate_init(p, t, &filter, arena, &err);
 }
 
 /* For each comparison from EQUAL to IS_NOT_NULL the rows that fulfil it, as "01.." */
@@ -126,7 +122,6 @@ TEST(predicate, what_can_not_be_a_condition_is_said)
     EXPECT_ERR(read_condition(&p, t, &arena, "i", 0, "1"), ERR_INVALID);
     EXPECT_ERR(read_condition(&p, t, &arena, "i", 9, "1"), ERR_INVALID);
     EXPECT_STR(err.text, "a column filter of the scan request is malformed");
-    EXPECT_ERR(predicate_read(&p, t, bytes_str("\xff"), &arena, &err), ERR_INVALID);
     arena_deinit(&arena);
     table_unref(t);
 }

@@ -3,6 +3,7 @@
 
 #include "base/random.h"
 #include "testkit/test.h"
+#include "tsdb/test/request_reader.h"
 #include "tsdb/test/scan_table.h"
 
 static struct catalog *catalog;

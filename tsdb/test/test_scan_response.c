@@ -10,20 +10,27 @@ TEST(scan_response, its_fields_are_a_message)
     struct buf tags = {0};
     struct buf b = {0};
     const uint32_t host[] = {0};
-    struct tag_choice choice = {t, host, 1};
     const uint64_t words[] = {1, 0, 300};
     const uint8_t nulls[] = {0, 1, 0};
     const uint32_t places[] = {0, 0, 1};
-    struct answer_column column = {
+    struct batch_column column = {
         .name = "sum(i)", .type = VALUE_INT64, .words = words, .nulls = nulls};
     tags_put(&tags, 0, bytes_str("web1"));
-    scan_response_put_head(&b, &choice, 7);
-    scan_response_put_series(&b, &choice, buf_bytes(&tags));
-    scan_response_put_series(&b, &choice, (struct bytes){0});
-    scan_response_put_places(&b, places, 3);
-    scan_response_put_column(&b, &column, 3);
-    scan_response_put_row_count(&b, 3);
-    scan_response_put_end(&b, 30);
+    const struct batch_series series[] = {{.tags = buf_bytes(&tags)}, {.id = 1, .first_row = 2}};
+    struct scan_batch batch = {.table = t,
+                               .index = 7,
+                               .tag_positions = host,
+                               .tag_count = 1,
+                               .columns = &column,
+                               .column_count = 1,
+                               .row_count = 3,
+                               .series = series,
+                               .series_count = 2,
+                               .series_of_row = places,
+                               .first = true,
+                               .done = true,
+                               .rows_total = 30};
+    scan_response_encode(&batch, &b);
     Tidemark__V1__ScanResponse *r = tidemark__v1__scan_response__unpack(NULL, b.size, b.data);
     REQUIRE(r != NULL);
     REQUIRE_UINT(r->n_tag_names, 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_groups.h"
 
+#include "tsdb/test/request_reader.h"
 #include "tsdb/test/scan_table.h"
 
 /* "host/rack host/rack | ..." of the groups by a tag; NULL: all are one. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_reader.h"
 
+#include "tsdb/test/request_reader.h"
 #include "tsdb/test/scan_table.h"
 
 /* The values of i in the first series that fulfil a condition, read 'max' rows at a time. */

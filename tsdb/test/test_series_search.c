@@ -6,6 +6,7 @@
 #include "base/random.h"
 #include "tsdb/catalog/tag_index.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/request_reader.h"
 
 enum { HOSTS = 40 };
 

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The input of a scan (scan.h): which rows of which table to read, and what to
+ * compute from them. The fields mean what those of tidemark.v1.ScanRequest mean.
+ *
+ * A query that is zero except for 'database' and 'table' reads the whole table.
+ * Values are in the text form of value_parse_tag(). All memory is borrowed. */
+#ifndef TIDEMARK_TSDB_QUERY_QUERY_H
+#define TIDEMARK_TSDB_QUERY_QUERY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+/* tidemark.v1.Comparison */
+enum comparison {
+    COMPARISON_EQUAL = 1,
+    COMPARISON_NOT_EQUAL = 2,
+    COMPARISON_LESS = 3,
+    COMPARISON_LESS_OR_EQUAL = 4,
+    COMPARISON_GREATER = 5,
+    COMPARISON_GREATER_OR_EQUAL = 6,
+    COMPARISON_IS_NULL = 7,
+    COMPARISON_IS_NOT_NULL = 8,
+};
+
+/* tidemark.v1.Function */
+enum aggregate_function {
+    AGGREGATE_COUNT = 1,
+    AGGREGATE_SUM = 2,
+    AGGREGATE_AVG = 3,
+    AGGREGATE_MIN = 4,
+    AGGREGATE_MAX = 5,
+    AGGREGATE_FIRST = 6,
+    AGGREGATE_LAST = 7,
+    AGGREGATE_STDDEV = 8,
+};
+
+/* tidemark.v1.Order */
+enum scan_order {
+    SCAN_BY_SERIES = 0, /* series by series or group by group, each in ascending time */
+    SCAN_TIME_ASCENDING = 1,
+    SCAN_TIME_DESCENDING = 2,
+};
+
+/* tidemark.v1.Fill */
+enum bucket_fill {
+    BUCKET_FILL_NONE = 0,
+    BUCKET_FILL_NULL = 1,
+    BUCKET_FILL_PREVIOUS = 2,
+    BUCKET_FILL_LINEAR = 3,
+};
+
+/* Bucket n covers the times [origin + n * width, origin + (n + 1) * width). */
+struct bucket_scale {
+    int64_t width; /* 0: one bucket for all time */
+    int64_t origin;
+};
+
+/* Selects the series whose tag has one of the values. */
+struct query_tag_filter {
+    struct bytes tag;
+    const struct bytes *any_of;
+    size_t count; /* 0: the tag is null */
+};
+
+/* Selects the rows whose value satisfies the comparison. A null satisfies only
+ * IS_NULL. A NaN satisfies only NOT_EQUAL and IS_NOT_NULL. */
+struct query_column_filter {
+    struct bytes column; /* not the timestamp column */
+    enum comparison comparison;
+    struct bytes value;
+};
+
+struct query_aggregate {
+    enum aggregate_function function;
+    struct bytes column; /* empty with COUNT: count the rows */
+};
+
+struct tsdb_query {
+    struct bytes database;
+    struct bytes table;
+    uint64_t table_id; /* the id that the table must have; 0: any */
+
+    /* The columns to return after the timestamp, each at most once. None: all.
+     * To get no value column, name only the timestamp column. */
+    const struct bytes *columns;
+    size_t column_count;
+
+    /* A row must pass all filters. Times are in the table's precision. */
+    bool has_from;
+    bool has_until;
+    int64_t from;  /* inclusive */
+    int64_t until; /* exclusive */
+    const struct query_tag_filter *tag_filters;
+    size_t tag_filter_count;
+    const struct query_column_filter *column_filters;
+    size_t column_filter_count;
+
+    /* With aggregates, the result has one row for each group and bucket. */
+    const struct query_aggregate *aggregates;
+    size_t aggregate_count;
+    const struct bytes *group_by; /* names of tags */
+    size_t group_by_count;
+    bool has_bucket;
+    struct bucket_scale bucket;
+    enum bucket_fill fill;
+
+    enum scan_order order;
+    bool newest;     /* only the last row of each series that passes the filters */
+    bool count_only; /* no rows, only their number */
+    uint64_t limit;  /* result rows; 0: no limit */
+};
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The typed scan interface: a query (query.h) goes in, and batches of
+ * columns (scan_batch.h) come out. scan_protobuf.h wraps it for gRPC.
+ *
+ *   tsdb_scan_open_query() ── tsdb_scan_next_batch() until done ── tsdb_scan_close()
+ *
+ *   query                    columns of a batch            tags of its series
+ *   rows (any order, newest) timestamp, selected columns   all
+ *   aggregates               bucket start (with buckets),  those of group_by
+ *                            one for each aggregate
+ *   count_only               no rows; see rows_total
+ *
+ * One thread at a time may use a scan, except in tsdb_scan_read_share(). */
+#ifndef TIDEMARK_TSDB_QUERY_SCAN_H
+#define TIDEMARK_TSDB_QUERY_SCAN_H
+
+#include "base/err.h"
+#include "tsdb/query/query.h"
+#include "tsdb/query/scan_batch.h"
+
+struct tsdb_view;
+struct tsdb_scan;
+
+/* Borrows the query for the call. The view must outlive the scan. Reads no file.
+ * ERR_NOT_FOUND: database, table, column or tag. ERR_STATE: the table has another
+ * id. ERR_INVALID, ERR_RANGE: the query makes no sense or exceeds a limit. */
+MUST_CHECK enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query *query,
+                                              struct tsdb_scan **out, struct err *e);
+
+/* The scan's batch. Before the first tsdb_scan_next_batch() it has no rows, but
+ * describes the table, the tags, and the names and types of the columns. */
+const struct scan_batch *tsdb_scan_batch(const struct tsdb_scan *s);
+
+/* Produces the next batch, of about size_max bytes at most. *out and all that it
+ * points to are valid until the next call or the close. A call examines about a
+ * million rows at most and may then return a batch without rows, so that the
+ * caller can cancel a long scan. After an error the scan can only be closed.
+ * ERR_CORRUPT, ERR_IO: a block cannot be read. ERR_RANGE: a sum overflows.
+ * ERR_FULL: sorting or grouping needs too much memory. */
+MUST_CHECK enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
+                                              const struct scan_batch **out, struct err *e);
+
+void tsdb_scan_close(struct tsdb_scan *s); /* NULL is fine */
+
+/* --- scheduling --- */
+
+/* Whether a batch may take much longer to produce than to send, as with aggregates,
+ * column filters and counts. Such a scan must not run on the apply lane. */
+bool tsdb_scan_is_long(const struct tsdb_scan *s);
+/* Whether a scan that is not long may read files. Such a scan must not run on the
+ * apply lane either, because a hung disk would stall all writes. */
+bool tsdb_scan_reads_parts(const struct tsdb_scan *s);
+/* The approximate bytes held between two batches. 0 for rows in series order, which
+ * are streamed. */
+size_t tsdb_scan_size(const struct tsdb_scan *s);
+
+/* Between two batches of aggregates, several threads may read ahead, each in its
+ * own share of the series. This is optional and makes the next batch quicker. The
+ * count is 0 when there is nothing to read ahead, and otherwise constant. */
+size_t tsdb_scan_share_count(const struct tsdb_scan *s);
+/* Reads about a million rows. Errors as for tsdb_scan_next_batch(). */
+MUST_CHECK enum err_code tsdb_scan_read_share(struct tsdb_scan *s, size_t share, struct err *e);
+
+#endif

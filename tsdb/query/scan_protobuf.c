@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/scan_protobuf.h"
+
+#include "proto/wire.h"
+#include "tsdb/query/scan_response.h"
+
+enum {
+    PB_SCAN_REQUEST_DATABASE = 1,
+    PB_SCAN_REQUEST_TABLE = 2,
+    PB_SCAN_REQUEST_COLUMNS = 3,
+    PB_SCAN_REQUEST_HAS_FROM = 4,
+    PB_SCAN_REQUEST_FROM = 5,
+    PB_SCAN_REQUEST_HAS_UNTIL = 6,
+    PB_SCAN_REQUEST_UNTIL = 7,
+    PB_SCAN_REQUEST_TAGS = 8,
+    PB_SCAN_REQUEST_LIMIT = 9,
+    PB_SCAN_REQUEST_COUNT_ONLY = 12,
+    PB_SCAN_REQUEST_WHERE = 13,
+    PB_SCAN_REQUEST_AGGREGATES = 14,
+    PB_SCAN_REQUEST_GROUP_BY = 15,
+    PB_SCAN_REQUEST_BUCKET = 16,
+    PB_SCAN_REQUEST_ORDER = 17,
+    PB_SCAN_REQUEST_NEWEST = 18,
+    PB_SCAN_REQUEST_FILL = 19,
+    PB_SCAN_REQUEST_TABLE_ID = 20,
+    PB_DELETE_REQUEST_DATABASE = 2,
+    PB_DELETE_REQUEST_TABLE = 3,
+    PB_DELETE_REQUEST_HAS_FROM = 4,
+    PB_DELETE_REQUEST_FROM = 5,
+    PB_DELETE_REQUEST_HAS_UNTIL = 6,
+    PB_DELETE_REQUEST_UNTIL = 7,
+    PB_DELETE_REQUEST_TAGS = 8,
+    PB_DELETE_REQUEST_TABLE_ID = 20,
+    PB_TIME_BUCKET_WIDTH = 1,
+    PB_TIME_BUCKET_ORIGIN = 2,
+    PB_TAG_FILTER_TAG = 1,
+    PB_TAG_FILTER_ANY_OF = 2,
+    PB_COLUMN_FILTER_COLUMN = 1,
+    PB_COLUMN_FILTER_COMPARISON = 2,
+    PB_COLUMN_FILTER_VALUE = 3,
+    PB_AGGREGATE_FUNCTION = 1,
+    PB_AGGREGATE_COLUMN = 2,
+};
+
+/* An enum field. A number too large for a C enum becomes one that no enum here defines. */
+static unsigned read_enum(struct cursor *c, const struct wire_field *f)
+{
+    uint64_t number = wire_uint(c, f);
+    return number < INT8_MAX ? (unsigned)number : INT8_MAX;
+}
+
+/* --- nested messages --- */
+
+/* A malformed bucket gets the width 0, which the scan refuses. */
+static struct bucket_scale read_bucket(struct bytes message)
+{
+    struct bucket_scale scale = {0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_TIME_BUCKET_WIDTH) {
+            scale.width = (int64_t)wire_uint(&c, &f);
+        } else if (f.number == PB_TIME_BUCKET_ORIGIN) {
+            scale.origin = (int64_t)wire_fixed64(&c, &f);
+        }
+    }
+    return c.bad ? (struct bucket_scale){0} : scale;
+}
+
+/* A malformed filter gets no comparison, which the scan refuses. */
+static struct query_column_filter read_column_filter(struct bytes message)
+{
+    struct query_column_filter filter = {0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_COLUMN_FILTER_COLUMN) {
+            filter.column = wire_bytes(&c, &f);
+        } else if (f.number == PB_COLUMN_FILTER_COMPARISON) {
+            filter.comparison = (enum comparison)read_enum(&c, &f);
+        } else if (f.number == PB_COLUMN_FILTER_VALUE) {
+            filter.value = wire_bytes(&c, &f);
+        }
+    }
+    return c.bad ? (struct query_column_filter){0} : filter;
+}
+
+/* A malformed aggregate gets no function, which the scan refuses. */
+static struct query_aggregate read_aggregate(struct bytes message)
+{
+    struct query_aggregate aggregate = {0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_AGGREGATE_FUNCTION) {
+            aggregate.function = (enum aggregate_function)read_enum(&c, &f);
+        } else if (f.number == PB_AGGREGATE_COLUMN) {
+            aggregate.column = wire_bytes(&c, &f);
+        }
+    }
+    return c.bad ? (struct query_aggregate){0} : aggregate;
+}
+
+/* A delete has no limit on the values, because its log entry has a size limit. */
+static enum err_code read_tag_filter(struct bytes message, bool limited, struct arena *arena,
+                                     struct query_tag_filter *filter, struct err *e)
+{
+    *filter = (struct query_tag_filter){0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_TAG_FILTER_TAG) {
+            filter->tag = wire_bytes(&c, &f);
+        } else if (f.number == PB_TAG_FILTER_ANY_OF) {
+            (void)wire_bytes(&c, &f);
+            filter->count++;
+        }
+    }
+    if (c.bad) {
+        return err_set(e, ERR_INVALID, "a tag filter of the request is malformed");
+    }
+    enum err_code code = limited ? scan_request_check_value_count(filter->count, e) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct bytes *value = arena_array(arena, filter->count, sizeof *value);
+    filter->any_of = value;
+    c = cursor_of(message);
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_TAG_FILTER_ANY_OF) {
+            *value++ = f.bytes;
+        }
+    }
+    return ERR_OK;
+}
+
+/* --- ScanRequest --- */
+
+static void count_item(struct cursor *c, const struct wire_field *f, size_t *count)
+{
+    (void)wire_bytes(c, f);
+    ++*count;
+}
+
+/* The first pass reads the single fields and counts the repeated ones. */
+static void read_scan_field(struct cursor *c, const struct wire_field *f, struct tsdb_query *q)
+{
+    switch (f->number) {
+    case PB_SCAN_REQUEST_DATABASE:
+        q->database = wire_bytes(c, f);
+        return;
+    case PB_SCAN_REQUEST_TABLE:
+        q->table = wire_bytes(c, f);
+        return;
+    case PB_SCAN_REQUEST_TABLE_ID:
+        q->table_id = wire_fixed64(c, f);
+        return;
+    case PB_SCAN_REQUEST_COLUMNS:
+        count_item(c, f, &q->column_count);
+        return;
+    case PB_SCAN_REQUEST_HAS_FROM:
+        q->has_from = wire_bool(c, f);
+        return;
+    case PB_SCAN_REQUEST_FROM:
+        q->from = (int64_t)wire_fixed64(c, f);
+        return;
+    case PB_SCAN_REQUEST_HAS_UNTIL:
+        q->has_until = wire_bool(c, f);
+        return;
+    case PB_SCAN_REQUEST_UNTIL:
+        q->until = (int64_t)wire_fixed64(c, f);
+        return;
+    case PB_SCAN_REQUEST_TAGS:
+        count_item(c, f, &q->tag_filter_count);
+        return;
+    case PB_SCAN_REQUEST_WHERE:
+        count_item(c, f, &q->column_filter_count);
+        return;
+    case PB_SCAN_REQUEST_AGGREGATES:
+        count_item(c, f, &q->aggregate_count);
+        return;
+    case PB_SCAN_REQUEST_GROUP_BY:
+        count_item(c, f, &q->group_by_count);
+        return;
+    case PB_SCAN_REQUEST_BUCKET:
+        q->bucket = read_bucket(wire_bytes(c, f));
+        q->has_bucket = true;
+        return;
+    case PB_SCAN_REQUEST_FILL:
+        q->fill = (enum bucket_fill)read_enum(c, f);
+        return;
+    case PB_SCAN_REQUEST_ORDER:
+        q->order = (enum scan_order)read_enum(c, f);
+        return;
+    case PB_SCAN_REQUEST_NEWEST:
+        q->newest = wire_bool(c, f);
+        return;
+    case PB_SCAN_REQUEST_COUNT_ONLY:
+        q->count_only = wire_bool(c, f);
+        return;
+    case PB_SCAN_REQUEST_LIMIT:
+        q->limit = wire_uint(c, f);
+        return;
+    default:
+        return;
+    }
+}
+
+static enum err_code read_lists(struct bytes message, struct arena *arena, struct tsdb_query *q,
+                                struct err *e)
+{
+    struct bytes *column = arena_array(arena, q->column_count, sizeof *column);
+    struct query_tag_filter *tag = arena_array(arena, q->tag_filter_count, sizeof *tag);
+    struct query_column_filter *where = arena_array(arena, q->column_filter_count, sizeof *where);
+    struct query_aggregate *aggregate = arena_array(arena, q->aggregate_count, sizeof *aggregate);
+    struct bytes *group_by = arena_array(arena, q->group_by_count, sizeof *group_by);
+    q->columns = column;
+    q->tag_filters = tag;
+    q->column_filters = where;
+    q->aggregates = aggregate;
+    q->group_by = group_by;
+    enum err_code code = ERR_OK;
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        if (f.number == PB_SCAN_REQUEST_COLUMNS) {
+            *column++ = f.bytes;
+        } else if (f.number == PB_SCAN_REQUEST_TAGS) {
+            code = read_tag_filter(f.bytes, true, arena, tag++, e);
+        } else if (f.number == PB_SCAN_REQUEST_WHERE) {
+            *where++ = read_column_filter(f.bytes);
+        } else if (f.number == PB_SCAN_REQUEST_AGGREGATES) {
+            *aggregate++ = read_aggregate(f.bytes);
+        } else if (f.number == PB_SCAN_REQUEST_GROUP_BY) {
+            *group_by++ = f.bytes;
+        }
+    }
+    return code;
+}
+
+enum err_code scan_protobuf_decode(struct bytes message, struct arena *arena,
+                                   struct tsdb_query *query, struct err *e)
+{
+    *query = (struct tsdb_query){0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        read_scan_field(&c, &f, query);
+    }
+    if (c.bad) {
+        return err_set(e, ERR_INVALID, "the scan request is malformed");
+    }
+    enum err_code code = scan_request_check_counts(query, "scan", e);
+    return code == ERR_OK ? read_lists(message, arena, query, e) : code;
+}
+
+/* --- DeleteRequest --- */
+
+static void read_delete_field(struct cursor *c, const struct wire_field *f, struct tsdb_query *q)
+{
+    if (f->number == PB_DELETE_REQUEST_DATABASE) {
+        q->database = wire_bytes(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_TABLE) {
+        q->table = wire_bytes(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_TABLE_ID) {
+        q->table_id = wire_fixed64(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_HAS_FROM) {
+        q->has_from = wire_bool(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_FROM) {
+        q->from = (int64_t)wire_fixed64(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_HAS_UNTIL) {
+        q->has_until = wire_bool(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_UNTIL) {
+        q->until = (int64_t)wire_fixed64(c, f);
+    } else if (f->number == PB_DELETE_REQUEST_TAGS) {
+        count_item(c, f, &q->tag_filter_count);
+    }
+}
+
+/* The error of a refused delete is replicated state: a client session keeps it. So the
+ * order of these checks and their texts must not change. */
+enum err_code scan_protobuf_read_delete(struct scan_request *r, const struct catalog *catalog,
+                                        struct bytes message, bool after_gaps, struct err *e)
+{
+    *r = (struct scan_request){0};
+    struct tsdb_query query = {0};
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        read_delete_field(&c, &f, &query);
+    }
+    if (c.bad) {
+        return err_set(e, ERR_INVALID, "the delete request is malformed");
+    }
+    enum err_code code = scan_request_check_counts(&query, "delete", e);
+    if (code == ERR_OK) {
+        code = scan_request_init_range(r, catalog, &query, after_gaps, e);
+    }
+    c = cursor_of(message);
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        if (f.number == PB_DELETE_REQUEST_TAGS) {
+            struct query_tag_filter filter;
+            code = read_tag_filter(f.bytes, false, &r->arena, &filter, e);
+            code = code == ERR_OK ? scan_request_add_tag_filter(r, &filter, e) : code;
+        }
+    }
+    if (code != ERR_OK) {
+        scan_request_deinit(r);
+    }
+    return code;
+}
+
+/* --- scans --- */
+
+enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request, struct tsdb_scan **out,
+                             struct err *e)
+{
+    struct arena arena = {0};
+    struct tsdb_query query;
+    *out = NULL;
+    enum err_code code = scan_protobuf_decode(request, &arena, &query, e);
+    if (code == ERR_OK) {
+        code = tsdb_scan_open_query(v, &query, out, e);
+    }
+    arena_deinit(&arena);
+    return code;
+}
+
+enum err_code tsdb_scan_next(struct tsdb_scan *s, size_t size_max, struct buf *response, bool *done,
+                             struct err *e)
+{
+    const struct scan_batch *batch = NULL;
+    enum err_code code = tsdb_scan_next_batch(s, size_max, &batch, e);
+    *done = code == ERR_OK && batch->done;
+    if (code == ERR_OK) {
+        scan_response_encode(batch, response);
+    }
+    return code;
+}
