@@ -2,6 +2,7 @@
 #include "proto/command.h"
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 
 void command_put(struct buf *entry, const struct command *command)
 {
@@ -66,4 +67,9 @@ bool command_is_metadata(enum command_kind kind)
            kind != COMMAND_OPEN_SESSION && kind != COMMAND_CHECKPOINT &&
            kind != COMMAND_PART && /* only writes are large */
            kind != COMMAND_PACKED; /* and metadata is not packed */
+}
+
+uint32_t command_cluster_version(enum command_kind kind)
+{
+    return kind <= COMMAND_CLUSTER_VERSION ? CLUSTER_VERSION_1 : CLUSTER_VERSION_2;
 }

@@ -31,16 +31,18 @@ enum command_kind {
     COMMAND_DROP_DATABASE = 5,
     COMMAND_CREATE_TABLE = 6,
     COMMAND_DROP_TABLE = 7,
-    COMMAND_CHECKPOINT = 8,      /* log.v1.Checkpoint; alone in its entry */
-    COMMAND_NODE_START = 9,      /* log.v1.NodeStart */
-    COMMAND_CLUSTER_FORMED = 10, /* log.v1.ClusterFormed */
-    COMMAND_NODE_REMOVED = 11,   /* log.v1.NodeRemoved */
-    COMMAND_PART = 12,           /* a piece of a large one */
-    COMMAND_PACKED = 13,         /* others, compressed */
-    COMMAND_ALTER_TABLE = 14,    /* tidemark.v1.AlterTableRequest */
-    COMMAND_DELETE = 15,         /* tidemark.v1.DeleteRequest */
-    COMMAND_SET_TAGS = 16,       /* tidemark.v1.SetTagsRequest */
-    COMMAND_EXPIRE = 17,         /* log.v1.Expire */
+    COMMAND_CHECKPOINT = 8,       /* log.v1.Checkpoint; alone in its entry */
+    COMMAND_NODE_START = 9,       /* log.v1.NodeStart */
+    COMMAND_CLUSTER_FORMED = 10,  /* log.v1.ClusterFormed */
+    COMMAND_NODE_REMOVED = 11,    /* log.v1.NodeRemoved */
+    COMMAND_PART = 12,            /* a piece of a large one */
+    COMMAND_PACKED = 13,          /* others, compressed */
+    COMMAND_ALTER_TABLE = 14,     /* tidemark.v1.AlterTableRequest */
+    COMMAND_DELETE = 15,          /* tidemark.v1.DeleteRequest */
+    COMMAND_SET_TAGS = 16,        /* tidemark.v1.SetTagsRequest */
+    COMMAND_EXPIRE = 17,          /* log.v1.Expire */
+    COMMAND_CLUSTER_VERSION = 18, /* log.v1.ClusterVersion; alone in its entry */
+    /* Kinds from here on need cluster version 2. */
     COMMAND_KIND_COUNT
 };
 
@@ -76,5 +78,7 @@ MUST_CHECK enum err_code command_read_part(struct bytes body, struct command_par
                                            struct err *e);
 
 bool command_is_metadata(enum command_kind kind); /* kept in the local WAL at every level */
+/* The lowest cluster version (cluster_version.h) at which a command of this kind may be proposed. */
+uint32_t command_cluster_version(enum command_kind kind);
 
 #endif

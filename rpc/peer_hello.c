@@ -20,6 +20,8 @@ void peer_hello_encode(const struct peer_hello *h, struct buf *out)
     wire_put_fixed64(out, 9, h->known_nonce);
     wire_put_str(out, 10, h->version);
     wire_put_uint(out, 11, h->known_counter);
+    wire_put_uint(out, 12, h->cluster_version_min);
+    wire_put_uint(out, 13, h->cluster_version_max);
 }
 
 static void read_hello_field(struct cursor *c, const struct wire_field *f, struct peer_hello *h)
@@ -57,6 +59,12 @@ static void read_hello_field(struct cursor *c, const struct wire_field *f, struc
         break;
     case 11:
         h->known_counter = wire_uint(c, f);
+        break;
+    case 12:
+        h->cluster_version_min = wire_uint32(c, f);
+        break;
+    case 13:
+        h->cluster_version_max = wire_uint32(c, f);
         break;
     default:
         break; /* of a later version */

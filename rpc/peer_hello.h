@@ -27,6 +27,9 @@ struct peer_hello {
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];   /* where it listens for peers */
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* where it serves gRPC */
     char version[PEER_VERSION_SIZE_MAX + 1];         /* of the program */
+    /* The cluster versions that the program supports. 0: not sent, as by release 0.1.0. */
+    uint32_t cluster_version_min;
+    uint32_t cluster_version_max;
 };
 
 /* Why a hello was not accepted. */

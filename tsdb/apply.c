@@ -6,10 +6,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/packed.h"
 #include "proto/wire.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
+#include "tsdb/sections.h"
 #include "tsdb/tag_change.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
@@ -302,10 +304,33 @@ static enum err_code apply_nodes(struct run *r, struct err *e)
     return code;
 }
 
+static enum err_code apply_cluster_version(struct run *r, struct err *e)
+{
+    struct tsdb *db = r->db;
+    uint32_t version = 0;
+    enum err_code code = cluster_version_read(r->command->body, &version, e);
+    if (code != ERR_OK || version <= tsdb_cluster_version(db)) {
+        return code;
+    }
+    struct version v = versions_copy(&db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = catalog_with_cluster_version(db->versions.current->catalog, version);
+    versions_put(&db->versions, v);
+    atomic_store(&db->cluster_version_index, r->result->index);
+    atomic_store(&db->cluster_version, version);
+    sections_update(db);
+    return ERR_OK;
+}
+
 /* --- commands --- */
 
 static enum err_code apply_by_kind(struct run *r, struct err *e)
 {
+    /* Only a replay that has skipped corrupt records can lack the entry that raised it. */
+    uint32_t needed = command_cluster_version(r->command->kind);
+    if (needed > tsdb_cluster_version(r->db)) {
+        return cluster_version_refuse(e, ERR_STATE, needed, "this command");
+    }
     switch (r->command->kind) {
     case COMMAND_WRITE:
         return apply_write(r, e);
@@ -329,6 +354,8 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
         return apply_nodes(r, e);
     case COMMAND_EXPIRE:
         return apply_expire(r, e);
+    case COMMAND_CLUSTER_VERSION:
+        return apply_cluster_version(r, e);
     case COMMAND_CHECKPOINT: /* see tsdb_apply() */
     case COMMAND_PART:       /* see apply_part() */
     case COMMAND_PACKED:     /* see apply_packed() */
@@ -443,6 +470,21 @@ static enum err_code apply_part(struct tsdb *db, uint64_t index, uint64_t term, 
     return ERR_OK;
 }
 
+/* A node that cannot follow the cluster to a version stops, instead of refusing the command. */
+static enum err_code check_supported(const struct command *command, struct err *e)
+{
+    uint32_t version = 0;
+    if (command->kind == COMMAND_CLUSTER_VERSION &&
+        cluster_version_read(command->body, &version, NULL) == ERR_OK &&
+        version > CLUSTER_VERSION_MAX) {
+        return err_set(e, ERR_UNSUPPORTED,
+                       "the cluster version is %" PRIu32 ", this program supports up to %d: "
+                       "run a newer tidemarkd",
+                       version, CLUSTER_VERSION_MAX);
+    }
+    return ERR_OK;
+}
+
 /* 'packed': the entry was, and can't hold what others look for in its first byte. */
 static enum err_code apply_commands(struct tsdb *db, uint64_t index, struct bytes entry,
                                     bool packed, struct tsdb_results *results, struct err *e)
@@ -456,6 +498,9 @@ static enum err_code apply_commands(struct tsdb *db, uint64_t index, struct byte
         }
         if (code == ERR_OK && packed && command_is_metadata(command.kind)) {
             code = err_set(e, ERR_CORRUPT, "metadata is packed");
+        }
+        if (code == ERR_OK) {
+            code = check_supported(&command, e);
         }
         if (code != ERR_OK) {
             return code;
@@ -616,6 +661,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
     case COMMAND_CLUSTER_FORMED:
     case COMMAND_NODE_REMOVED:
     case COMMAND_EXPIRE:
+    case COMMAND_CLUSTER_VERSION:
     case COMMAND_KIND_COUNT:
         break;
     case COMMAND_PART:

@@ -29,6 +29,10 @@ struct tsdb {
     struct hash128 nodes_hash; /* of its encoding */
     struct buf configuration;
     uint64_t configuration_index; /* 0: none */
+    struct buf sections;          /* encoded (sections.h) */
+    struct hash128 sections_hash;
+    _Atomic uint32_t cluster_version; /* that of the current catalog */
+    _Atomic uint64_t cluster_version_index;
 
     _Atomic uint64_t applied_index;
     _Atomic uint64_t applied_term;

@@ -6,10 +6,12 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
+#include "tsdb/sections.h"
 #include "tsdb/store/last_rows.h"
 #include "tsdb/tsdb_install.h"
 
@@ -79,6 +81,7 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts)
     db->configuration = m->configuration;
     db->configuration_index = m->configuration_index;
     db->series_id_next = m->series_id_next;
+    atomic_store(&db->cluster_version, catalog_cluster_version(m->catalog));
     atomic_store(&db->applied_index, m->index);
     atomic_store(&db->applied_term, m->term);
     atomic_store(&db->checkpoint_index, m->index);
@@ -115,6 +118,7 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
     code = open_parts(db, &m, parts, e);
     if (code == ERR_OK) {
         adopt(db, &m, parts);
+        code = sections_load(db, buf_bytes(&m.sections), e);
     } else {
         part_set_unref(parts);
     }
@@ -125,6 +129,7 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
 static void open_empty(struct tsdb *db)
 {
     db->series_id_next = 1;
+    atomic_store(&db->cluster_version, CLUSTER_VERSION_1);
     versions_put(&db->versions,
                  (struct version){.catalog = catalog_new(),
                                   .settings = settings_new(),
@@ -193,6 +198,7 @@ void tsdb_close(struct tsdb *db)
     sessions_close(db->sessions);
     nodes_deinit(&db->nodes);
     buf_deinit(&db->configuration);
+    buf_deinit(&db->sections);
     write_batch_deinit(&db->batch);
     large_change_drop(&db->large);
     buf_deinit(&db->unpacked);
@@ -214,6 +220,16 @@ uint64_t tsdb_applied_term(const struct tsdb *db)
 uint64_t tsdb_checkpoint_index(const struct tsdb *db)
 {
     return atomic_load_explicit(&db->checkpoint_index, memory_order_acquire);
+}
+
+uint32_t tsdb_cluster_version(const struct tsdb *db)
+{
+    return atomic_load(&db->cluster_version);
+}
+
+uint64_t tsdb_cluster_version_index(const struct tsdb *db)
+{
+    return atomic_load(&db->cluster_version_index);
 }
 
 bool tsdb_has_open_change(const struct tsdb *db)

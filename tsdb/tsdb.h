@@ -57,6 +57,10 @@ uint64_t tsdb_applied_index(const struct tsdb *db);
 uint64_t tsdb_applied_term(const struct tsdb *db);
 uint64_t tsdb_checkpoint_index(const struct tsdb *db); /* last finished one */
 bool tsdb_frozen(const struct tsdb *db);
+/* Any thread. The cluster version (proto/cluster_version.h), and the index of the entry that last
+ * raised it, which is 0 at version 1. */
+uint32_t tsdb_cluster_version(const struct tsdb *db);
+uint64_t tsdb_cluster_version_index(const struct tsdb *db);
 /* Owner, or while it is idle: parts of a large change wait for its other parts. */
 bool tsdb_has_open_change(const struct tsdb *db);
 size_t tsdb_memory_size(const struct tsdb *db); /* bytes in memory tables */

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/db.h"
 
 struct tsdb_view *tsdb_view_pin(struct tsdb *db)
@@ -14,6 +15,7 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     v->series_id_next = db->series_id_next;
     v->sessions_hash = sessions_hash(db->sessions);
     v->nodes_hash = db->nodes_hash;
+    v->sections_hash = db->sections_hash;
     v->configuration_hash = hash128(buf_bytes(&db->configuration));
     return v;
 }
@@ -176,6 +178,9 @@ enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *hash, struct e
     add_hash(&h, v->sessions_hash);
     add_hash(&h, v->nodes_hash);
     add_hash(&h, v->configuration_hash);
+    if (catalog_cluster_version(v->version->catalog) >= CLUSTER_VERSION_2) {
+        add_hash(&h, v->sections_hash);
+    }
     buf_put_u64(&h.piece, v->series_id_next);
     end_piece(&h);
     enum err_code code = ERR_OK;

@@ -17,6 +17,7 @@ struct tsdb_view {
     struct hash128 sessions_hash;
     struct hash128 nodes_hash;
     struct hash128 configuration_hash;
+    struct hash128 sections_hash;
     atomic_bool stopped; /* nobody waits for its hash any more */
 };
 

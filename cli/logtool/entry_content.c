@@ -31,6 +31,7 @@ static const char *const kind_names[COMMAND_KIND_COUNT] = {
     [COMMAND_DELETE] = "delete",
     [COMMAND_SET_TAGS] = "set_tags",
     [COMMAND_EXPIRE] = "expire",
+    [COMMAND_CLUSTER_VERSION] = "cluster_version",
 };
 
 static const char SEPARATOR[] = ", ";

@@ -2,6 +2,7 @@
 /* Any bytes as a message and as a log entry: fields and commands lie inside
  * what was given, and what was read can be written and read again. */
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/wire.h"
 
@@ -56,6 +57,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_inside(whole, command.body);
         CHECK(command.kind > 0);
         CHECK(command.kind < COMMAND_KIND_COUNT);
+        uint32_t version = 0;
+        if (cluster_version_read(command.body, &version, NULL) == ERR_OK) {
+            CHECK(version >= CLUSTER_VERSION_MIN);
+        }
     }
     return 0;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/catalog/catalog.h"
 
+#include <inttypes.h>
 #include <stdatomic.h>
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/alteration.h"
 
@@ -14,6 +16,7 @@ struct name {
 
 struct catalog {
     atomic_uint references;
+    uint32_t cluster_version;
     uint64_t table_id_next;
     size_t database_count;
     struct name *databases; /* sorted */
@@ -46,6 +49,7 @@ static struct catalog *catalog_with_room(size_t databases, size_t tables)
 {
     struct catalog *c = mem_zalloc(sizeof *c);
     atomic_init(&c->references, 1);
+    c->cluster_version = CLUSTER_VERSION_1;
     c->table_id_next = 1;
     c->databases = mem_array(databases + 1, sizeof *c->databases);
     c->tables = mem_array(tables + 1, sizeof *c->tables);
@@ -80,6 +84,11 @@ void catalog_unref(struct catalog *c)
     mem_free(c->databases);
     mem_free(c->tables);
     mem_free(c);
+}
+
+uint32_t catalog_cluster_version(const struct catalog *c)
+{
+    return c->cluster_version;
 }
 
 size_t catalog_database_count(const struct catalog *c)
@@ -209,6 +218,7 @@ static enum err_code read_request(struct bytes message, bool has_table, struct r
 static struct catalog *copy(const struct catalog *c)
 {
     struct catalog *n = catalog_with_room(c->database_count + 1, c->table_count + 1);
+    n->cluster_version = c->cluster_version;
     n->table_id_next = c->table_id_next;
     n->database_count = c->database_count;
     memcpy(n->databases, c->databases, c->database_count * sizeof *c->databases);
@@ -216,6 +226,15 @@ static struct catalog *copy(const struct catalog *c)
     for (size_t i = 0; i < c->table_count; i++) {
         n->tables[i] = table_ref(c->tables[i]);
     }
+    return n;
+}
+
+struct catalog *catalog_with_cluster_version(const struct catalog *c, uint32_t version)
+{
+    CHECK(version >= c->cluster_version);
+    CHECK(version <= CLUSTER_VERSION_MAX);
+    struct catalog *n = copy(c);
+    n->cluster_version = version;
     return n;
 }
 
@@ -539,6 +558,10 @@ enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
 
 void catalog_encode(const struct catalog *c, struct buf *out)
 {
+    if (c->cluster_version > CLUSTER_VERSION_1) {
+        buf_put_varint(out, 0);
+        buf_put_varint(out, c->cluster_version);
+    }
     buf_put_varint(out, c->table_id_next);
     buf_put_varint(out, c->database_count);
     for (size_t i = 0; i < c->database_count; i++) {
@@ -591,8 +614,21 @@ static enum err_code decode_tables(struct cursor *in, struct catalog *c, uint64_
 enum err_code catalog_decode(struct cursor *in, struct catalog **out, struct err *e)
 {
     *out = NULL;
+    uint64_t version = CLUSTER_VERSION_1;
+    uint64_t table_id_next = cursor_varint(in);
+    if (table_id_next == 0) {
+        version = cursor_varint(in);
+        table_id_next = cursor_varint(in);
+        in->bad = in->bad || version <= CLUSTER_VERSION_1 || table_id_next == 0;
+    }
+    if (!in->bad && version > CLUSTER_VERSION_MAX) {
+        return err_set(e, ERR_UNSUPPORTED,
+                       "it has cluster version %" PRIu64 ", this program supports up to %d",
+                       version, CLUSTER_VERSION_MAX);
+    }
     struct catalog *c = catalog_with_room(LIMIT_DATABASES_MAX, LIMIT_TABLES_MAX);
-    c->table_id_next = cursor_varint(in);
+    c->cluster_version = (uint32_t)version;
+    c->table_id_next = table_id_next;
     uint64_t databases = cursor_varint(in);
     in->bad = in->bad || databases > LIMIT_DATABASES_MAX;
     decode_databases(in, c, databases);

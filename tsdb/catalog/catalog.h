@@ -8,7 +8,11 @@
  *   encoded:  table_id_next varint | databases varint | name str ...
  *             | tables varint | table ...
  *
- * Table ids are never used again. */
+ * Table ids start at 1 and are never used again.
+ *
+ * The catalog also holds the cluster version (proto/cluster_version.h), because the version
+ * decides which definitions and writes are valid. From version 2 on, the encoding begins with
+ * zero varint | cluster version varint. */
 #ifndef TIDEMARK_TSDB_CATALOG_CATALOG_H
 #define TIDEMARK_TSDB_CATALOG_CATALOG_H
 
@@ -25,6 +29,10 @@ struct catalog;
 struct catalog *catalog_new(void); /* empty; one reference, the caller's */
 struct catalog *catalog_ref(struct catalog *c);
 void catalog_unref(struct catalog *c); /* NULL is fine */
+
+uint32_t catalog_cluster_version(const struct catalog *c); /* 1 in a new catalog */
+/* The same databases and tables at a version that is not lower. One reference, the caller's. */
+struct catalog *catalog_with_cluster_version(const struct catalog *c, uint32_t version);
 
 size_t catalog_database_count(const struct catalog *c);
 const char *catalog_database(const struct catalog *c, size_t i); /* sorted */
@@ -72,7 +80,7 @@ void catalog_list_databases(const struct catalog *c, struct buf *answer);
 MUST_CHECK enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
                                              size_t *first, size_t *end, struct err *e);
 void catalog_encode(const struct catalog *c, struct buf *out);
-/* ERR_CORRUPT. */
+/* ERR_CORRUPT. ERR_UNSUPPORTED: of a newer cluster version. */
 MUST_CHECK enum err_code catalog_decode(struct cursor *in, struct catalog **out, struct err *e);
 
 #endif

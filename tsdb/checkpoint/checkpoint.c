@@ -207,6 +207,7 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     manifest_put_members(&f->members, &db->nodes, buf_bytes(&db->configuration),
                          db->configuration_index);
     manifest_put_sessions(&f->sessions, db->sessions, db->series_id_next);
+    buf_put_bytes(&f->sections, buf_bytes(&db->sections));
     f->manifest_size_then = tsdb_manifest_size(db);
     f->fate = fate_of_merge(db, order);
     f->lost = order->lost;
@@ -233,6 +234,7 @@ void checkpoint_drop(struct tsdb *db)
     version_unpin(f->version);
     buf_deinit(&f->members);
     buf_deinit(&f->sessions);
+    buf_deinit(&f->sections);
     mem_free(f);
     db->freeze = NULL;
     atomic_store_explicit(&db->frozen, false, memory_order_release);
@@ -385,7 +387,7 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
     buf_put_bytes(b, buf_bytes(&f->members));
     buf_put_bytes(b, buf_bytes(&f->sessions));
     manifest_put_series(b, f->version->catalog, f->index);
-    manifest_end(b);
+    manifest_end(b, f->version->catalog, buf_bytes(&f->sections));
 }
 
 static enum err_code write_manifest(struct tsdb *db, struct freeze *f, struct err *e)

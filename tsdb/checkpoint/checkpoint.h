@@ -41,6 +41,7 @@ struct freeze {
     struct version *version; /* pinned: catalog, settings, parts, and the frozen memory */
     struct buf members;      /* encoded pieces of the manifest that change with every entry */
     struct buf sessions;
+    struct buf sections;
     uint64_t manifest_size_then; /* what was expected of it when the state was frozen */
     bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
     enum merge_fate fate;

@@ -7,10 +7,12 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/sections.h"
 #include "tsdb/tsdb_install.h"
 
-enum { HEADER_SIZE = 20, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
+enum { HEADER_SIZE = 20, FORMAT_AT = 4, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
 
 #define MANIFEST_MAGIC UINT32_C(0x4b434d54) /* "TMCK" */
 
@@ -28,7 +30,17 @@ void manifest_deinit(struct manifest *m)
     nodes_deinit(&m->nodes);
     sessions_close(m->sessions);
     buf_deinit(&m->configuration);
+    buf_deinit(&m->sections);
     *m = (struct manifest){0};
+}
+
+static uint16_t format_of(const struct catalog *c)
+{
+    static const uint16_t formats[CLUSTER_VERSION_MAX + 1] = {
+        [CLUSTER_VERSION_1] = MANIFEST_FORMAT_MIN,
+        [CLUSTER_VERSION_2] = MANIFEST_FORMAT_MAX,
+    };
+    return formats[catalog_cluster_version(c)];
 }
 
 /* --- writing --- */
@@ -38,9 +50,9 @@ void manifest_begin(struct buf *out, uint64_t index, uint64_t term, size_t part_
     CHECK(out->size == 0);
     CHECK(part_count <= PARTS_MAX);
     buf_put_u32(out, MANIFEST_MAGIC);
-    buf_put_u16(out, MANIFEST_VERSION);
+    buf_put_u16(out, 0); /* format, size and crc: manifest_end() */
     buf_put_u16(out, 0);
-    buf_put_u64(out, 0); /* size and crc: manifest_end() */
+    buf_put_u64(out, 0);
     buf_put_u32(out, 0);
     CHECK(out->size == HEADER_SIZE);
     buf_put_u64(out, index);
@@ -118,9 +130,12 @@ static uint32_t checksum(struct bytes file)
     return crc32c(crc, file.data + HEADER_SIZE, file.size - HEADER_SIZE);
 }
 
-void manifest_end(struct buf *out)
+void manifest_end(struct buf *out, const struct catalog *c, struct bytes sections)
 {
     CHECK(out->size >= HEADER_SIZE);
+    CHECK(sections.size == 0 || catalog_cluster_version(c) >= CLUSTER_VERSION_2);
+    buf_put_bytes(out, sections);
+    bytes_put_u16(out->data + FORMAT_AT, format_of(c));
     bytes_put_u64(out->data + SIZE_AT, out->size);
     bytes_put_u32(out->data + CRC_AT, checksum(buf_bytes(out)));
 }
@@ -141,10 +156,10 @@ static enum err_code check_file(struct bytes file, struct err *e)
     if (want != have) {
         return err_set(e, ERR_CORRUPT, "its checksum is %08x, its bytes give %08x", want, have);
     }
-    unsigned version = bytes_get_u16(file.data + 4);
-    if (version != MANIFEST_VERSION) {
-        return err_set(e, ERR_UNSUPPORTED, "it has format version %u, this program knows %d",
-                       version, MANIFEST_VERSION);
+    unsigned format = bytes_get_u16(file.data + FORMAT_AT);
+    if (format < MANIFEST_FORMAT_MIN || format > MANIFEST_FORMAT_MAX) {
+        return err_set(e, ERR_UNSUPPORTED, "it has format version %u, this program knows %d to %d",
+                       format, MANIFEST_FORMAT_MIN, MANIFEST_FORMAT_MAX);
     }
     return ERR_OK;
 }
@@ -251,10 +266,23 @@ static enum err_code decode_series(struct cursor *in, struct manifest *m, struct
         }
     }
     buf_deinit(&key);
-    if (!cursor_done(in)) {
-        return err_set(e, ERR_CORRUPT, "its series are malformed");
+    return in->bad ? err_set(e, ERR_CORRUPT, "its series are malformed") : ERR_OK;
+}
+
+static enum err_code decode_sections(struct cursor *in, unsigned format, struct manifest *m,
+                                     struct err *e)
+{
+    struct bytes sections = cursor_take(in, in->size);
+    uint32_t version = catalog_cluster_version(m->catalog);
+    if (format != format_of(m->catalog)) {
+        return err_set(e, ERR_CORRUPT, "it has format version %u at cluster version %" PRIu32,
+                       format, version);
     }
-    return ERR_OK;
+    if (version == CLUSTER_VERSION_1 && sections.size > 0) {
+        return err_set(e, ERR_CORRUPT, "it has %zu bytes after its series", sections.size);
+    }
+    buf_put_bytes(&m->sections, sections);
+    return sections_check(sections, e);
 }
 
 static enum err_code decode_configuration(struct cursor *in, struct manifest *m, struct err *e)
@@ -321,6 +349,9 @@ static enum err_code decode(struct bytes file, bool only_parts, struct manifest 
     code = decode_parts(&in, out, e);
     if (code == ERR_OK && !only_parts) {
         code = decode_rest(&in, out, e);
+    }
+    if (code == ERR_OK && !only_parts) {
+        code = decode_sections(&in, bytes_get_u16(file.data + FORMAT_AT), out, e);
     }
     if (code != ERR_OK) {
         manifest_deinit(out);

@@ -13,7 +13,9 @@
  *            | sessions (sessions.h) | next series id varint
  *            | series of each table of the catalog, in its order:
  *                count varint | (id varint, index_created varint, tags blob) ...    by rising id
+ *            | sections (sections.h), up to the end of the file            format 7 only
  *
+ * The version in the header is the format: 6 at cluster version 1, and 7 at cluster version 2.
  * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
@@ -29,7 +31,7 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-enum { MANIFEST_VERSION = 6 };
+enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 7 };
 
 /* A manifest read. Owns what it holds; a reader that keeps a piece sets it to NULL. */
 struct manifest {
@@ -48,6 +50,7 @@ struct manifest {
     struct buf configuration;
     uint64_t configuration_index;
     uint64_t series_id_next;
+    struct buf sections; /* encoded */
 };
 
 void manifest_deinit(struct manifest *m); /* one of zeros is fine */
@@ -72,6 +75,7 @@ void manifest_put_members(struct buf *out, const struct nodes *n, struct bytes c
 void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t series_id_next);
 /* Series made up to 'index'; may run beside the apply lane. */
 void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index);
-void manifest_end(struct buf *out);
+/* The catalog's cluster version selects the format. 'sections' is empty at version 1. */
+void manifest_end(struct buf *out, const struct catalog *c, struct bytes sections);
 
 #endif

@@ -207,7 +207,7 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
     manifest_put_members(&b, &nobody, (struct bytes){0}, 0);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);
     manifest_put_series(&b, m->catalog, m->index);
-    manifest_end(&b);
+    manifest_end(&b, m->catalog, buf_bytes(&m->sections));
     tsdb_manifest_name(m->index, name);
     enum err_code code = io_sync_dir(r->io, r->to, e); /* the parts' names, before it */
     if (code == ERR_OK) {

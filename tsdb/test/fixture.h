@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.pb-c.h"
@@ -401,6 +402,16 @@ UNUSED_OK static void expire(struct fixture *f, uint64_t now_ms)
     wire_put_uint(&body, 1, now_ms);
     EXPECT_OK(apply_body(f, COMMAND_EXPIRE, buf_bytes(&body)));
     buf_deinit(&body);
+}
+
+/* A fixture starts at cluster version 1. */
+UNUSED_OK static enum err_code raise_cluster_version(struct fixture *f, uint32_t version)
+{
+    struct buf body = {0};
+    cluster_version_put(&body, version);
+    enum err_code code = apply_body(f, COMMAND_CLUSTER_VERSION, buf_bytes(&body));
+    buf_deinit(&body);
+    return code;
 }
 
 UNUSED_OK static enum err_code set_setting(struct fixture *f, const char *name, const char *value)

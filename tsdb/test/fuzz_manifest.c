@@ -22,7 +22,7 @@ static void check_again(const struct manifest *m)
     manifest_put_members(&b, &m->nodes, buf_bytes(&m->configuration), m->configuration_index);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);
     manifest_put_series(&b, m->catalog, m->index);
-    manifest_end(&b);
+    manifest_end(&b, m->catalog, buf_bytes(&m->sections));
     enum err_code code = manifest_decode(buf_bytes(&b), &again, NULL);
     CHECK(code == ERR_OK);
     CHECK(again.index == m->index);

@@ -140,6 +140,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_PART:
     case COMMAND_PACKED:
     case COMMAND_EXPIRE:
+    case COMMAND_CLUSTER_VERSION:
     case COMMAND_KIND_COUNT:
         break;
     }

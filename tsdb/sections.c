@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/sections.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "proto/cluster_version.h"
+#include "tsdb/db.h"
+
+struct codec {
+    const char *name;
+    void (*encode)(const struct tsdb *db, struct buf *out);
+    /* Reads all of 'in', and sets in->bad if it is malformed. */
+    void (*decode)(struct tsdb *db, struct cursor *in);
+};
+
+static void encode_upgrade(const struct tsdb *db, struct buf *out)
+{
+    uint64_t index = tsdb_cluster_version_index(db);
+    if (index != 0) {
+        buf_put_varint(out, index);
+    }
+}
+
+static void decode_upgrade(struct tsdb *db, struct cursor *in)
+{
+    atomic_store(&db->cluster_version_index, cursor_varint(in));
+}
+
+static const struct codec codecs[SECTION_END] = {
+    [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
+};
+
+void sections_update(struct tsdb *db)
+{
+    struct buf body = {0};
+    buf_reset(&db->sections);
+    for (unsigned section = 1; section < SECTION_END; section++) {
+        buf_reset(&body);
+        codecs[section].encode(db, &body);
+        if (body.size > 0) {
+            buf_put_varint(&db->sections, section);
+            buf_put_blob(&db->sections, buf_bytes(&body));
+        }
+    }
+    buf_deinit(&body);
+    CHECK(db->sections.size == 0 || tsdb_cluster_version(db) >= CLUSTER_VERSION_2);
+    db->sections_hash = hash128(buf_bytes(&db->sections));
+}
+
+/* 'bodies' starts empty, and stays so for a section that is absent. */
+static enum err_code split(struct bytes encoded, struct bytes bodies[SECTION_END], struct err *e)
+{
+    struct cursor in = cursor_of(encoded);
+    uint64_t before = 0;
+    while (in.size > 0) {
+        uint64_t section = cursor_varint(&in);
+        struct bytes body = cursor_blob(&in);
+        if (in.bad || section <= before || body.size == 0) {
+            return err_set(e, ERR_CORRUPT, "its sections are malformed");
+        }
+        if (section >= SECTION_END) {
+            return err_set(e, ERR_UNSUPPORTED, "a newer program wrote its section %" PRIu64,
+                           section);
+        }
+        bodies[section] = body;
+        before = section;
+    }
+    return ERR_OK;
+}
+
+enum err_code sections_check(struct bytes encoded, struct err *e)
+{
+    struct bytes bodies[SECTION_END] = {0};
+    return split(encoded, bodies, e);
+}
+
+enum err_code sections_load(struct tsdb *db, struct bytes encoded, struct err *e)
+{
+    struct bytes bodies[SECTION_END] = {0};
+    enum err_code code = split(encoded, bodies, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (unsigned section = 1; section < SECTION_END; section++) {
+        if (bodies[section].size == 0) {
+            continue;
+        }
+        struct cursor in = cursor_of(bodies[section]);
+        codecs[section].decode(db, &in);
+        if (!cursor_done(&in)) {
+            return err_set(e, ERR_CORRUPT, "section \"%s\" of the manifest is malformed",
+                           codecs[section].name);
+        }
+    }
+    sections_update(db);
+    return ERR_OK;
+}

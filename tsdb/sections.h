@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sections: the pieces of replicated state that cluster version 2 adds to the manifest.
+ *
+ *   encoded:  (section varint | body blob) ...       by rising section; no body is empty
+ *
+ * To add a piece of state:
+ *
+ * 1. Add a number to enum section, and a row with its encoder and decoder to sections.c.
+ * 2. Call sections_update() whenever a command has changed the piece.
+ *
+ * Checkpoints, snapshots, salvage and the state hash then include it. A piece in its initial
+ * state encodes to nothing, and its decoder is not called. Every piece is in its initial state at
+ * cluster version 1.
+ *
+ * The apply lane calls the functions that take a struct tsdb. */
+#ifndef TIDEMARK_TSDB_SECTIONS_H
+#define TIDEMARK_TSDB_SECTIONS_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct tsdb;
+
+enum section {
+    SECTION_UPGRADE = 1, /* index varint: the entry that last raised the cluster version */
+    SECTION_END
+};
+
+/* Encodes all sections into db->sections and hashes them. */
+void sections_update(struct tsdb *db);
+/* Checks the framing. ERR_CORRUPT. ERR_UNSUPPORTED: a section that this program does not know. */
+MUST_CHECK enum err_code sections_check(struct bytes encoded, struct err *e);
+/* Gives each section to its decoder, after the rest of the manifest was loaded into 'db'. The
+ * errors of sections_check(). */
+MUST_CHECK enum err_code sections_load(struct tsdb *db, struct bytes encoded, struct err *e);
+
+#endif
