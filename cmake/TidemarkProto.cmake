@@ -3,7 +3,8 @@
 # the build tree and sets 'variable' to the generated sources. The root of the
 # .proto files is proto/, so that proto/tidemark/v1/data.proto gives
 #
-#   #include "proto/tidemark/v1/data.pb-c.h"
+#   #include "proto/tidemark/v1/data.pb-c.h"     the messages as structs
+#   #include "proto/tidemark/v1/data.fields.h"   their field numbers, as PB_MESSAGE_FIELD
 #
 # and embeds the set of all descriptors for gRPC reflection:
 #
@@ -37,6 +38,16 @@ function(tidemark_proto_sources variable)
             "--c_out=${TIDEMARK_GENERATED_PROTO}" "--proto_path=${root}" ${files}
         DEPENDS ${inputs}
         COMMENT "Compiling the .proto files" VERBATIM)
+
+    foreach(file ${files})
+        string(REGEX REPLACE "\\.proto$" "" base "${TIDEMARK_GENERATED_PROTO}/${file}")
+        add_custom_command(OUTPUT "${base}.fields.h"
+            COMMAND "${CMAKE_COMMAND}" -D "INPUT=${base}.pb-c.c" -D "HEADER=${base}.fields.h"
+                -P "${CMAKE_SOURCE_DIR}/cmake/write_fields.cmake"
+            DEPENDS "${base}.pb-c.c" "${CMAKE_SOURCE_DIR}/cmake/write_fields.cmake"
+            COMMENT "Naming the fields of ${file}" VERBATIM)
+        list(APPEND generated "${base}.fields.h")
+    endforeach()
 
     set(set_file "${CMAKE_BINARY_DIR}/descriptors.bin")
     set(set_source "${TIDEMARK_GENERATED_PROTO}/descriptors.c")

@@ -1,46 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/scan_protobuf.h"
 
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/query/scan_response.h"
-
-enum {
-    PB_SCAN_REQUEST_DATABASE = 1,
-    PB_SCAN_REQUEST_TABLE = 2,
-    PB_SCAN_REQUEST_COLUMNS = 3,
-    PB_SCAN_REQUEST_HAS_FROM = 4,
-    PB_SCAN_REQUEST_FROM = 5,
-    PB_SCAN_REQUEST_HAS_UNTIL = 6,
-    PB_SCAN_REQUEST_UNTIL = 7,
-    PB_SCAN_REQUEST_TAGS = 8,
-    PB_SCAN_REQUEST_LIMIT = 9,
-    PB_SCAN_REQUEST_COUNT_ONLY = 12,
-    PB_SCAN_REQUEST_WHERE = 13,
-    PB_SCAN_REQUEST_AGGREGATES = 14,
-    PB_SCAN_REQUEST_GROUP_BY = 15,
-    PB_SCAN_REQUEST_BUCKET = 16,
-    PB_SCAN_REQUEST_ORDER = 17,
-    PB_SCAN_REQUEST_NEWEST = 18,
-    PB_SCAN_REQUEST_FILL = 19,
-    PB_SCAN_REQUEST_TABLE_ID = 20,
-    PB_DELETE_REQUEST_DATABASE = 2,
-    PB_DELETE_REQUEST_TABLE = 3,
-    PB_DELETE_REQUEST_HAS_FROM = 4,
-    PB_DELETE_REQUEST_FROM = 5,
-    PB_DELETE_REQUEST_HAS_UNTIL = 6,
-    PB_DELETE_REQUEST_UNTIL = 7,
-    PB_DELETE_REQUEST_TAGS = 8,
-    PB_DELETE_REQUEST_TABLE_ID = 20,
-    PB_TIME_BUCKET_WIDTH = 1,
-    PB_TIME_BUCKET_ORIGIN = 2,
-    PB_TAG_FILTER_TAG = 1,
-    PB_TAG_FILTER_ANY_OF = 2,
-    PB_COLUMN_FILTER_COLUMN = 1,
-    PB_COLUMN_FILTER_COMPARISON = 2,
-    PB_COLUMN_FILTER_VALUE = 3,
-    PB_AGGREGATE_FUNCTION = 1,
-    PB_AGGREGATE_COLUMN = 2,
-};
 
 /* An enum field. A number too large for a C enum becomes one that no enum here defines. */
 static unsigned read_enum(struct cursor *c, const struct wire_field *f)

@@ -2,30 +2,9 @@
 #include "tsdb/query/scan_response.h"
 
 #include "base/check.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/series.h"
-
-enum {
-    PB_SCAN_RESPONSE_TAG_NAMES = 1,
-    PB_SCAN_RESPONSE_TAG_TYPES = 2,
-    PB_SCAN_RESPONSE_INDEX = 3,
-    PB_SCAN_RESPONSE_SERIES = 4,
-    PB_SCAN_RESPONSE_SERIES_OF_ROW = 5,
-    PB_SCAN_RESPONSE_COLUMNS = 6,
-    PB_SCAN_RESPONSE_ROWS = 7,
-    PB_SCAN_RESPONSE_DONE = 8,
-    PB_SCAN_RESPONSE_ROWS_TOTAL = 9,
-    PB_SERIES_TAGS_VALUES = 1,
-    PB_SERIES_TAGS_NULLS = 2,
-    PB_COLUMN_NAME = 1,
-    PB_COLUMN_INT64_VALUES = 2,
-    PB_COLUMN_DOUBLE_VALUES = 3,
-    PB_COLUMN_BOOL_VALUES = 4,
-    PB_COLUMN_STRING_VALUES = 5,
-    PB_COLUMN_NULLS = 6,
-    PB_COLUMN_TYPE = 7,
-    PB_COLUMN_FLOAT_VALUES = 8,
-};
 
 static const struct tag *tag_at(const struct scan_batch *batch, size_t i)
 {
