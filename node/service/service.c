@@ -5,6 +5,7 @@
 
 #include "node/service/service_internal.h"
 #include "proto/descriptors.h"
+#include "proto/message.h"
 #include "proto/message_json.h"
 
 /* --- one call --- */
@@ -79,17 +80,27 @@ void call_answer(struct call *c, enum http_status status, const char *type, stru
     try_release(c);
 }
 
-/* 'message' was encoded here. */
+void call_reply_message(struct call *c, const ProtobufCMessage *message)
+{
+    struct buf out = {0};
+    if (c->http != NULL) {
+        message_json_put(&out, message);
+        buf_put_u8(&out, '\n');
+        call_answer(c, HTTP_OK, "application/json", buf_bytes(&out));
+    } else {
+        message_encode(message, &out);
+        call_reply(c, buf_bytes(&out));
+    }
+    buf_deinit(&out);
+}
+
+/* 'message' was encoded by this process. */
 static void answer_json(struct call *c, struct bytes message)
 {
-    struct buf text = {0};
     ProtobufCMessage *m = protobuf_c_message_unpack(c->json, NULL, message.size, message.data);
     CHECK(m != NULL);
-    message_json_put(&text, m);
-    buf_put_u8(&text, '\n');
+    call_reply_message(c, m);
     protobuf_c_message_free_unpacked(m, NULL);
-    call_answer(c, HTTP_OK, "application/json", buf_bytes(&text));
-    buf_deinit(&text);
 }
 
 void call_reply(struct call *c, struct bytes message)

@@ -22,11 +22,13 @@
 #include "node/disk/storage.h"
 #include "node/service/process_stats.h"
 #include "node/service/service.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
 #include "rpc/grpc_health.h"
 #include "rpc/grpc_reflection.h"
 #include "rpc/grpc_server.h"
 #include "rpc/http_server.h"
+#include "tsdb/core/arena.h"
 #include "tsdb/tsdb.h"
 
 struct scan_call;
@@ -120,6 +122,8 @@ void call_begin_http(struct call *c, struct service *s, struct http_request *htt
                      void (*release)(struct call *c));
 /* Each ends the call and releases it. */
 void call_reply(struct call *c, struct bytes message);
+/* Over HTTP, the message is sent as JSON. */
+void call_reply_message(struct call *c, const ProtobufCMessage *message);
 void call_fail(struct call *c, enum err_code code, const char *text, const char *leader);
 void call_answer(struct call *c, enum http_status status, const char *type, struct bytes body);
 void call_end_stream(struct call *c);
@@ -153,6 +157,16 @@ void service_end_watches(struct service *s);
 /* 'done' gets them on the loop, and frees them. */
 void service_read_figures(struct service *s, struct figures *f, void (*done)(struct figures *f));
 enum service_role service_role_of(const struct member *m, const struct member_status *s);
+
+/* Status messages, allocated in the arena. */
+Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a);
+Tidemark__V1__NodeStatusResponse *service_opening_status(const struct service *s, struct arena *a);
+Tidemark__V1__NodeStatusResponse *service_unreachable_status(const struct member *m, uint64_t id,
+                                                             struct arena *a);
+/* Sets the name and kind of node 'id' from this node's configuration. Admin commands take
+ * that name, and a spare has no log from which it could learn its kind. */
+void service_name_status(const struct member *m, uint64_t id,
+                         Tidemark__V1__NodeStatusResponse *status, struct arena *a);
 
 size_t service_lines_add(struct service *s, struct http_route *routes);
 size_t service_lines_add_method(struct service *s, struct grpc_method *methods);

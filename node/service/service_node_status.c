@@ -1,0 +1,348 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the tidemark.v1.NodeStatusResponse of a node. The message, its nested messages
+ * and its strings all live in the caller's arena. To add a field, define it in
+ * admin.proto and set it here. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/version.h"
+#include "node/service/readiness.h"
+#include "node/service/service_internal.h"
+
+static char *copy_text(struct arena *a, const char *text)
+{
+    size_t size = strlen(text) + 1;
+    return memcpy(arena_take(a, size), text, size);
+}
+
+static char *lsn_text(struct arena *a, uint64_t lsn)
+{
+    char text[WAL_LSN_TEXT_SIZE];
+    return copy_text(a, wal_lsn_text(lsn, text));
+}
+
+/* --- identity --- */
+
+enum service_role service_role_of(const struct member *m, const struct member_status *s)
+{
+    switch (s->state) {
+    case MEMBER_STANDALONE:
+        return ROLE_STANDALONE;
+    case MEMBER_REPAIRING:
+        return ROLE_REPAIRING;
+    case MEMBER_RUNNING:
+        break;
+    case MEMBER_OPENING:
+    case MEMBER_FORMING:
+    case MEMBER_STARTING:
+    case MEMBER_STOPPING:
+    case MEMBER_STOPPED:
+        return ROLE_FORMING;
+    }
+    const struct server *self = configuration_find(member_configuration(m), s->directory_id);
+    if (self == NULL || self->role == SERVER_SPARE) {
+        return ROLE_SPARE;
+    }
+    return s->replica.role == REPLICA_LEADER      ? ROLE_LEADER
+           : s->replica.role == REPLICA_CANDIDATE ? ROLE_CANDIDATE
+                                                  : ROLE_FOLLOWER;
+}
+
+static const char *kind_of(const struct configuration *c, uint64_t id)
+{
+    static const char *const names[] = {"spare", "standby", "voter"};
+    const struct server *s = configuration_find(c, id);
+    return s == NULL ? "" : names[s->role];
+}
+
+/* The name is empty if the node is not a member. */
+static void member_name(const struct configuration *c, uint64_t id,
+                        char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
+{
+    const struct server *s = configuration_find(c, id);
+    (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", s == NULL ? "" : s->address);
+    dst[strcspn(dst, "@")] = '\0';
+}
+
+void service_leader_name(const struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
+{
+    member_name(member_configuration(m), member_status(m).replica.leader, dst);
+}
+
+static Tidemark__V1__NodeStatusResponse *new_status(struct arena *a, uint64_t id, const char *name,
+                                                    struct member_addresses addresses,
+                                                    enum service_role role)
+{
+    Tidemark__V1__Member *self = arena_take(a, sizeof *self);
+    tidemark__v1__member__init(self);
+    self->id = id;
+    self->name = copy_text(a, name);
+    self->peer_address = copy_text(a, addresses.peer);
+    self->client_address = copy_text(a, addresses.client);
+    Tidemark__V1__NodeStatusResponse *r = arena_take(a, sizeof *r);
+    tidemark__v1__node_status_response__init(r);
+    r->self = self;
+    r->role = (Tidemark__V1__Role)role;
+    return r;
+}
+
+Tidemark__V1__NodeStatusResponse *service_unreachable_status(const struct member *m, uint64_t id,
+                                                             struct arena *a)
+{
+    return new_status(a, id, "", member_addresses_of(m, id), ROLE_UNREACHABLE);
+}
+
+void service_name_status(const struct member *m, uint64_t id,
+                         Tidemark__V1__NodeStatusResponse *status, struct arena *a)
+{
+    if (status->self == NULL) {
+        return;
+    }
+    char name[LIMIT_ADDRESS_SIZE_MAX + 1];
+    member_name(member_configuration(m), id, name);
+    if (name[0] != '\0') {
+        status->self->name = copy_text(a, name);
+    }
+    status->self->kind = copy_text(a, kind_of(member_configuration(m), id));
+}
+
+/* --- nested messages --- */
+
+static Tidemark__V1__LogLatency *latency_status(struct arena *a, const struct wal_latency *l)
+{
+    Tidemark__V1__LogLatency *r = arena_take(a, sizeof *r);
+    tidemark__v1__log_latency__init(r);
+    r->count = l->count;
+    r->us = l->us;
+    r->us_max = l->us_max;
+    r->buckets = arena_array(a, WAL_LATENCY_BUCKETS, sizeof *r->buckets);
+    for (size_t i = 0; i < WAL_LATENCY_BUCKETS; i++) {
+        r->buckets[i] = l->buckets[i];
+        r->n_buckets = l->buckets[i] > 0 ? i + 1 : r->n_buckets;
+    }
+    return r;
+}
+
+static Tidemark__V1__LogStatus *log_status(struct arena *a, bool raft, const struct log_figures *f,
+                                           const struct member_status *s,
+                                           const struct wal_report *report)
+{
+    Tidemark__V1__LogStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__log_status__init(r);
+    r->name = copy_text(a, raft ? "raft" : "local");
+    r->lsn_end = lsn_text(a, f->lsn_end);
+    r->lsn_durable = lsn_text(a, f->lsn_durable);
+    r->index_first = f->index_first;
+    r->index_last = f->index_last;
+    r->index_durable = f->index_durable;
+    r->segments = (uint32_t)f->stats.segments;
+    r->holes = f->holes;
+    r->holes_found = f->stats.holes_found;
+    r->holes_filled = f->stats.holes_filled;
+    r->holes_dropped = f->stats.holes_dropped;
+    r->records_torn = report->records_torn;
+    r->syncs = f->stats.syncs.count;
+    r->sync_us_max = f->stats.syncs.us_max;
+    r->lsn_checkpoint = lsn_text(a, f->position.lsn);
+    r->index_checkpoint = s->checkpoint_index;
+    r->segments_current = (uint32_t)f->position.segments_current;
+    r->segments_checkpoint = (uint32_t)f->position.segments_checkpoint;
+    r->segments_recycled = (uint32_t)f->position.segments_recycled;
+    r->segment_size = f->segment_size;
+    r->records = f->stats.records;
+    r->bytes = f->stats.bytes;
+    r->buffers_full = f->stats.buffers_full;
+    r->write = latency_status(a, &f->stats.writes);
+    r->sync = latency_status(a, &f->stats.syncs);
+    r->labels_found = f->stats.labels_found;
+    r->labels_repaired = f->stats.labels_repaired;
+    if (raft && s->state == MEMBER_REPAIRING) {
+        r->waiting = copy_text(a, s->message);
+    }
+    if (raft && f->index_first <= s->checkpoint_index) {
+        r->retained_by = copy_text(a, s->raft_retained_by);
+    }
+    return r;
+}
+
+static Tidemark__V1__CheckpointStatus *checkpoint_status(struct arena *a,
+                                                         const struct member_status *s)
+{
+    if (s->checkpoint_index == 0) {
+        return NULL;
+    }
+    Tidemark__V1__CheckpointStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__checkpoint_status__init(r);
+    r->index = s->checkpoint_index;
+    r->time_ms = (int64_t)s->checkpoint_time_ms;
+    r->duration_ms = s->checkpoint_ms;
+    r->bytes = s->checkpoint_bytes;
+    return r;
+}
+
+static Tidemark__V1__DamageStatus *damage_status(struct arena *a, const struct member_damage *d)
+{
+    Tidemark__V1__DamageStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__damage_status__init(r);
+    r->parts_found = d->parts_found;
+    r->parts_refilled = d->parts_refilled;
+    r->parts_waiting = d->parts_waiting;
+    r->parts_dropped = d->parts_dropped;
+    r->scrubbed_bytes = d->scrubbed;
+    r->scrub_rounds_parts = d->rounds_parts;
+    r->scrub_rounds_logs = d->rounds_logs;
+    return r;
+}
+
+static Tidemark__V1__RecoveryStatus *new_recovery(struct arena *a, enum recovery_phase phase,
+                                                  uint64_t lsn, const struct recovery_view *v)
+{
+    Tidemark__V1__RecoveryStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__recovery_status__init(r);
+    r->phase = copy_text(a, recovery_phase_name(phase));
+    r->lsn = lsn_text(a, lsn);
+    r->bytes_done = v->bytes_done;
+    r->bytes_left = v->bytes_left;
+    r->bytes_per_second = v->bytes_per_second;
+    r->remaining_ms = v->remaining_ms;
+    return r;
+}
+
+static Tidemark__V1__RecoveryStatus *recovery_status(struct arena *a, const struct member_status *s,
+                                                     const struct wal_report *report)
+{
+    const struct recovery *recovery = &s->recovery;
+    if (recovery->phase == RECOVERY_ANALYSIS) {
+        return NULL;
+    }
+    Tidemark__V1__RecoveryStatus *r =
+        new_recovery(a, recovery->phase, recovery->lsn, &s->recovery_view);
+    r->analysis_ms = recovery->analysis_ms;
+    r->load_ms = recovery->load_ms;
+    r->redo_ms = recovery->redo_ms;
+    r->index = recovery->index;
+    r->entries = recovery->entries;
+    r->changes_undone = recovery->undone;
+    if (report->loss_found) {
+        r->lsn_lost = lsn_text(a, report->lsn_lost);
+        r->index_kept = report->index_kept;
+        r->records_dropped = report->records_dropped;
+    }
+    return r;
+}
+
+static Tidemark__V1__SnapshotStatus *snapshot_status(struct arena *a,
+                                                     const struct member_snapshot *s)
+{
+    if (s->index == 0) {
+        return NULL;
+    }
+    Tidemark__V1__SnapshotStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__snapshot_status__init(r);
+    r->index = s->index;
+    r->from = copy_text(a, s->from);
+    r->files = s->progress.files;
+    r->files_done = s->progress.files_done;
+    r->bytes_done = s->progress.size_done;
+    r->bytes_left = s->progress.size - s->progress.size_done;
+    r->bytes_fetched = s->size_fetched;
+    r->elapsed_ms = s->ms;
+    return r;
+}
+
+static Tidemark__V1__StorageStatus *storage_status(struct arena *a, struct tsdb *db)
+{
+    if (db == NULL) {
+        return NULL; /* it is not open yet, or a snapshot is replacing it */
+    }
+    struct tsdb_storage s = tsdb_storage(db);
+    Tidemark__V1__StorageStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__storage_status__init(r);
+    r->parts = s.parts;
+    r->rows = s.rows;
+    r->bytes = s.size;
+    r->bytes_written = s.written;
+    r->bytes_written_first = s.written_first;
+    return r;
+}
+
+/* --- the whole status --- */
+
+static void add_logs(struct arena *a, const struct figures *f, const struct member_status *s,
+                     Tidemark__V1__NodeStatusResponse *r)
+{
+    static const enum storage_log logs[] = {STORAGE_RAFT, STORAGE_LOCAL};
+    enum { LOG_COUNT = sizeof logs / sizeof logs[0] };
+    const struct storage *storage = member_storage(f->service->member);
+    r->logs = arena_array(a, LOG_COUNT, sizeof(Tidemark__V1__LogStatus *));
+    for (size_t i = 0; i < LOG_COUNT; i++) {
+        if (f->logs[logs[i]].has) {
+            r->logs[r->n_logs++] = log_status(a, logs[i] == STORAGE_RAFT, &f->logs[logs[i]], s,
+                                              storage_report(storage, logs[i]));
+        }
+    }
+}
+
+Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a)
+{
+    const struct service *service = f->service;
+    const struct member *m = service->member;
+    struct member_status s = member_status(m);
+    char leader[LIMIT_ADDRESS_SIZE_MAX + 1];
+    service_leader_name(m, leader);
+    struct member_addresses own = {s.peer_address, s.client_address};
+    Tidemark__V1__NodeStatusResponse *r =
+        new_status(a, s.directory_id, s.name, own, service_role_of(m, &s));
+    r->self->kind = copy_text(a, kind_of(member_configuration(m), s.directory_id));
+    r->cluster_id = s.cluster_id;
+    r->term = s.replica.term;
+    r->leader_id = s.replica.leader;
+    r->leader_name = copy_text(a, leader);
+    r->commit_index = s.replica.commit_heard;
+    r->applied_index = s.applied_index;
+    r->last_index = s.replica.last_index;
+    r->checkpoint_index = s.checkpoint_index;
+    r->wal_level = s.wal_level;
+    r->memory_bytes = f->process.resident_size;
+    r->uptime_ms = (io_monotonic_us(service->io) - service->started_us) / 1000;
+    r->version = copy_text(a, TIDEMARK_VERSION);
+    r->message = copy_text(a, s.message);
+    r->healthy = readiness_is_healthy(&s, service->draining);
+    r->start_counter = s.start_counter;
+    r->writes = s.writes;
+    r->rows_written = s.rows_written;
+    r->reads = s.reads;
+    r->last_checkpoint = checkpoint_status(a, &s);
+    r->damage = damage_status(a, &s.damage);
+    r->recovery = recovery_status(a, &s, storage_report(member_storage(m), STORAGE_LOCAL));
+    r->snapshot = snapshot_status(a, &s.snapshot);
+    r->storage = storage_status(a, member_tsdb(m));
+    add_logs(a, f, &s, r);
+    return r;
+}
+
+Tidemark__V1__NodeStatusResponse *service_opening_status(const struct service *s, struct arena *a)
+{
+    const struct storage_progress *p = s->opening;
+    char text[ERR_TEXT_SIZE] = "opening the data directory";
+    uint64_t now_us = io_monotonic_us(s->io);
+    uint64_t began_us = p->began_us;
+    uint64_t ms = began_us == 0 ? 0 : (now_us - began_us) / 1000;
+    struct recovery_view v = recovery_rate(p->bytes_done, p->bytes_left, ms);
+    Tidemark__V1__NodeStatusResponse *r =
+        new_status(a, 0, s->name, (struct member_addresses){"", s->client_address}, ROLE_FORMING);
+    r->recovery = new_recovery(a, RECOVERY_ANALYSIS, p->lsn, &v);
+    r->recovery->analysis_ms = ms;
+    if (began_us != 0) {
+        (void)snprintf(text, sizeof text,
+                       "analysis of the %s: at %s, %" PRIu64 " bytes left, %" PRIu64
+                       " a second, about %" PRIu64 " ms",
+                       p->raft ? "Raft log" : "local WAL", r->recovery->lsn, v.bytes_left,
+                       v.bytes_per_second, v.remaining_ms);
+    }
+    r->uptime_ms = (now_us - s->started_us) / 1000;
+    r->version = copy_text(a, TIDEMARK_VERSION);
+    r->message = copy_text(a, text);
+    return r;
+}
