@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark.v1.Admin: settings, catalog, members, checkpoints. Questions are
- * answered from the state after a linearizable read; changes are commands. */
+/* tidemark.v1.Admin: settings, catalog, members and checkpoints. A read is answered from
+ * the applied state after a linearizable read. A change is proposed as a command.
+ *
+ * Requests are decoded with proto/wire.h, because protobuf-c would silently cut a name at a
+ * zero byte. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "node/service/service_internal.h"
-#include "proto/tidemark/v1/admin.pb-c.h"
+#include "proto/message.h"
+#include "proto/tidemark/log/v1/log.pb-c.h"
+#include "proto/tidemark/v1/admin.fields.h"
 
 enum { SETTING_NOTE_SIZE = 200 };
 
@@ -73,14 +78,13 @@ static void done_read(struct member_request *r, const struct member_reply *reply
     }
 }
 
-/* ListTablesRequest.stale */
 static bool is_stale(struct bytes message)
 {
     bool stale = false;
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 2) {
+        if (f.number == PB_LIST_TABLES_REQUEST_STALE) {
             stale = wire_bool(&c, &f);
         }
     }
@@ -115,8 +119,7 @@ static void on_api_settings(struct http_request *r, struct bytes body, void *con
     a->call.asked = true;
     a->question = TSDB_LIST_SETTINGS;
     if (http_request_parameter(r, "changed") != NULL) {
-        enum { FIELD_CHANGED_ONLY = 2 };
-        wire_put_uint(&a->request, FIELD_CHANGED_ONLY, 1);
+        wire_put_uint(&a->request, PB_LIST_SETTINGS_REQUEST_CHANGED_ONLY, 1);
     }
     member_read(s->member, false, 0, &a->call.request);
 }
@@ -157,8 +160,9 @@ static void done_change(struct member_request *r, const struct member_reply *rep
         call_fail(&a->call, reply->code, reply->text, reply->leader);
         return;
     }
-    wire_put_uint(&a->answer, 1, reply->index);
-    call_reply(&a->call, buf_bytes(&a->answer));
+    Tidemark__V1__ChangeResponse response = TIDEMARK__V1__CHANGE_RESPONSE__INIT;
+    response.index = reply->index;
+    call_reply_message(&a->call, &response.base);
 }
 
 static void change(struct grpc_call *grpc, struct bytes message, struct service *s,
@@ -197,7 +201,7 @@ static void on_alter_table(struct grpc_call *grpc, struct bytes message, void *c
     change(grpc, message, context, COMMAND_ALTER_TABLE);
 }
 
-/* name = 1, id = 2, peer_address = 3 in all of the membership requests */
+/* All membership requests number their fields as AddNodeRequest does. */
 struct member_fields {
     char name[LIMIT_NAME_SIZE_MAX + 1];
     uint64_t id;
@@ -210,11 +214,11 @@ static bool read_member(struct bytes message, struct member_fields *out)
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_ADD_NODE_REQUEST_NAME) {
             wire_str(&c, &f, out->name, sizeof out->name);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_ADD_NODE_REQUEST_ID) {
             out->id = wire_fixed64(&c, &f);
-        } else if (f.number == 3) {
+        } else if (f.number == PB_ADD_NODE_REQUEST_PEER_ADDRESS) {
             wire_str(&c, &f, out->peer_address, sizeof out->peer_address);
         }
     }
@@ -273,9 +277,11 @@ static void done_transfer(struct member_request *r, const struct member_reply *r
     const struct member *m = a->call.service->member;
     char leader[LIMIT_ADDRESS_SIZE_MAX + 1];
     service_leader_name(m, leader);
-    wire_put_str(&a->answer, 1, leader);
-    wire_put_uint(&a->answer, 2, member_status(m).replica.term);
-    call_reply(&a->call, buf_bytes(&a->answer));
+    Tidemark__V1__TransferLeadershipResponse response =
+        TIDEMARK__V1__TRANSFER_LEADERSHIP_RESPONSE__INIT;
+    response.leader = leader;
+    response.term = member_status(m).replica.term;
+    call_reply_message(&a->call, &response.base);
 }
 
 static void on_transfer(struct grpc_call *grpc, struct bytes message, void *context)
@@ -302,10 +308,11 @@ static void done_checkpoint(struct member_request *r, const struct member_reply 
         return;
     }
     struct member_status status = member_status(a->call.service->member);
-    wire_put_uint(&a->answer, 1, reply->index);
-    wire_put_uint(&a->answer, 2, status.checkpoint_ms);
-    wire_put_uint(&a->answer, 3, status.checkpoint_bytes);
-    call_reply(&a->call, buf_bytes(&a->answer));
+    Tidemark__V1__CheckpointResponse response = TIDEMARK__V1__CHECKPOINT_RESPONSE__INIT;
+    response.index = reply->index;
+    response.duration_ms = status.checkpoint_ms;
+    response.bytes = status.checkpoint_bytes;
+    call_reply_message(&a->call, &response.base);
 }
 
 static void on_checkpoint(struct grpc_call *grpc, struct bytes message, void *context)
@@ -329,10 +336,10 @@ static void work_setting(struct job *job)
                   ? err_set(&a->err, ERR_UNKNOWN_OUTCOME,
                             "the setting is changed, but can't be shown: a checkpoint is installed")
                   : tsdb_ask(db, TSDB_GET_SETTING, buf_bytes(&a->request), &setting, &a->err);
-    wire_put_uint(&a->answer, 1, a->index);
-    wire_put_item(&a->answer, 2, buf_bytes(&setting));
-    wire_put_uint(&a->answer, 3, a->blocked_ms);
-    wire_put_str(&a->answer, 4, a->note);
+    wire_put_uint(&a->answer, PB_SET_SETTING_RESPONSE_INDEX, a->index);
+    wire_put_item(&a->answer, PB_SET_SETTING_RESPONSE_SETTING, buf_bytes(&setting));
+    wire_put_uint(&a->answer, PB_SET_SETTING_RESPONSE_WRITES_BLOCKED_MS, a->blocked_ms);
+    wire_put_str(&a->answer, PB_SET_SETTING_RESPONSE_NOTE, a->note);
     buf_deinit(&setting);
 }
 
@@ -392,9 +399,9 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_SET_SETTING_REQUEST_NAME) {
             wire_str(&c, &f, name, sizeof name);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_SET_SETTING_REQUEST_VALUE) {
             wire_str(&c, &f, value, sizeof value);
         }
     }
@@ -406,15 +413,17 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
         return;
     }
     struct admin_call *a = begin(s, grpc, done_set);
-    wire_put_str(&a->request, 1, name);
+    wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
     if (strcmp(name, "ts.dedup.rule") == 0) {
         (void)snprintf(a->note, sizeof a->note, "%s",
                        "it holds for rows that come after the next checkpoint, which begins now");
     }
     struct buf body = {0};
-    wire_put_str(&body, 1, name);
-    wire_put_str(&body, 2, value);
-    wire_put_uint(&body, 3, reset ? 1 : 0);
+    Tidemark__Log__V1__SetSetting setting = TIDEMARK__LOG__V1__SET_SETTING__INIT;
+    setting.name = name;
+    setting.value = value;
+    setting.reset = reset;
+    message_encode(&setting.base, &body);
     struct command command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)};
     member_propose(s->member, &command, &a->call.request);
     buf_deinit(&body);
@@ -475,12 +484,11 @@ static void work_watch(struct job *job)
 
 static uint64_t changed_index(struct bytes setting)
 {
-    enum { FIELD_CHANGED_INDEX = 10 };
     uint64_t index = 0;
     struct cursor c = cursor_of(setting);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == FIELD_CHANGED_INDEX) {
+        if (f.number == PB_SETTING_CHANGED_INDEX) {
             index = wire_uint(&c, &f);
         }
     }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark.v1.Data: OpenSession, and what changes rows: Write, Delete, SetTags. The
- * bytes of those requests go into the log as they came. */
+/* tidemark.v1.Data: OpenSession, and the requests that change rows (Write, Delete and
+ * SetTags). The bytes of those requests go into the log unchanged. */
 #include "node/service/service_internal.h"
-
-enum { DURABILITY_MEMORY = 1, DURABILITY_FILE_SYSTEM, DURABILITY_DISK, DURABILITY_MAJORITY };
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/tidemark/v1/data.fields.h"
 
 static void release(struct call *c)
 {
@@ -14,18 +14,18 @@ static unsigned durability_of(unsigned wal_level)
 {
     switch (wal_level) {
     case WAL_LEVEL_OFF:
-        return DURABILITY_MEMORY;
+        return TIDEMARK__V1__DURABILITY__MEMORY;
     case WAL_LEVEL_SYNC:
-        return DURABILITY_DISK;
+        return TIDEMARK__V1__DURABILITY__DISK;
     default:
-        return DURABILITY_FILE_SYSTEM;
+        return TIDEMARK__V1__DURABILITY__FILE_SYSTEM;
     }
 }
 
 void service_put_durability(const struct service *s, uint32_t field, struct buf *out)
 {
     if (member_state(s->member) != MEMBER_STANDALONE) { /* Raft may start anew while it answers */
-        wire_put_uint(out, field, DURABILITY_MAJORITY);
+        wire_put_uint(out, field, TIDEMARK__V1__DURABILITY__MAJORITY);
         return;
     }
     wire_put_uint(out, field, durability_of(member_status(s->member).wal_level));
@@ -45,9 +45,9 @@ static void done_change(struct member_request *r, const struct member_reply *rep
         return;
     }
     struct buf answer = {0};
-    wire_put_uint(&answer, 1, reply->result.index);
-    wire_put_uint(&answer, 2, reply->result.rows);
-    service_put_durability(c->service, 3, &answer);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_INDEX, reply->result.index);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_ROWS, reply->result.rows);
+    service_put_durability(c->service, PB_WRITE_RESPONSE_DURABILITY, &answer);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }
@@ -58,17 +58,17 @@ static bool read_id(struct bytes request, struct command *command)
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number != 1) {
+        if (f.number != PB_WRITE_REQUEST_ID) {
             continue;
         }
         struct cursor id = cursor_of(wire_bytes(&c, &f));
         struct wire_field g;
         while (wire_next(&id, &g)) {
-            if (g.number == 1) {
+            if (g.number == PB_REQUEST_ID_SESSION) {
                 command->session = wire_uint(&id, &g);
-            } else if (g.number == 2) {
+            } else if (g.number == PB_REQUEST_ID_SEQUENCE) {
                 command->sequence = wire_uint(&id, &g);
-            } else if (g.number == 3) {
+            } else if (g.number == PB_REQUEST_ID_SEQUENCE_OPEN) {
                 command->sequence_open = wire_uint(&id, &g);
             }
         }
@@ -123,7 +123,7 @@ static void done_open(struct member_request *r, const struct member_reply *reply
         return;
     }
     struct buf answer = {0};
-    wire_put_uint(&answer, 1, reply->result.session);
+    wire_put_uint(&answer, PB_OPEN_SESSION_RESPONSE_SESSION, reply->result.session);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }
@@ -139,7 +139,8 @@ static void on_open(struct grpc_call *grpc, struct bytes message, void *context)
      * client sent, decides. */
     struct buf body = {0};
     buf_put_bytes(&body, message);
-    wire_put_fixed64(&body, 2, io_entropy_u64(storage_io(member_storage(s->member))));
+    wire_put_fixed64(&body, PB_OPEN_SESSION_NONCE,
+                     io_entropy_u64(storage_io(member_storage(s->member))));
     struct command command = {.kind = COMMAND_OPEN_SESSION, .body = buf_bytes(&body)};
     struct call *c = begin(s, grpc, done_open);
     member_propose(s->member, &command, &c->request);
