@@ -22,3 +22,15 @@ TEST(message, generated_structs_and_generated_numbers_give_the_same_bytes)
     buf_deinit(&encoded);
     buf_deinit(&expected);
 }
+
+TEST(message, encoding_appends_to_the_buffer)
+{
+    Tidemark__V1__ChangeResponse response = TIDEMARK__V1__CHANGE_RESPONSE__INIT;
+    struct buf encoded = {0};
+    buf_put_u8(&encoded, 'x');
+    response.index = 5;
+    message_encode(&response.base, &encoded);
+    REQUIRE_UINT(encoded.size, 3);
+    EXPECT_MEM(encoded.data, "x\x08\x05", 3);
+    buf_deinit(&encoded);
+}
