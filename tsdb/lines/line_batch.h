@@ -1,27 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lines of the line protocol (proto/line_protocol.h) as commands for the log: the
- * changes that the catalog needs first, then the write requests, each of one table.
+/* Turns lines of the line protocol (proto/line_protocol.h) into commands for the log: first the
+ * changes that the catalog needs, then write requests, each for one table.
  *
- *   measurement  table; all tags of one that is made here are primary, strings, and may
- *                be missing; its precision is 9
- *   tag          tag in its text form; one that the table lacks is added as a primary one
- *   field        column: float is DOUBLE, integer and unsigned INT64, boolean BOOL, text
- *                STRING. One that is there also takes integers as INT32, INT16 or TIMESTAMP, floats as
- *                FLOAT, texts as BYTES; nothing else is converted
- *   time         in the table's precision, exactly, or the line is refused
+ *   measurement  a table (line_table.h). A table created here has nanosecond precision.
+ *   tag          a tag (line_series.h). A new tag is a primary string tag that may be null.
+ *   field        a column (line_fields.h), with the types of line_value.h
+ *   time         converted exactly to the table's precision, or the line is refused
  *
- * Lines of one series and time that follow each other are one row. A line that can't be
- * stored is left out, alone, and counted; the first one is told with its number and the
- * reason. A reason always lies in the line and the catalog: no line is refused for what
- * may be otherwise tomorrow, but that there are as many series, columns or tables as there
- * may be (tsdb/lines/line_limits.h).
+ * Consecutive lines of one series and time become one row. A line that cannot be stored is
+ * skipped and counted, and the first such line is reported with its number and the reason.
+ * The reason depends only on the line and the catalog, so sending the line again does not help.
  *
- * A few lines for a wide table, or a new series in each, are far larger as write requests:
- * a batch ends when it holds LINE_BATCH_SIZE, and another one reads on.
+ * Write requests can be far larger than their lines, for example for a wide table. A batch
+ * therefore ends at LINE_BATCH_SIZE, and the next batch continues in the same text.
  *
  *   read ──► changes; read again, until there are none ──► writes ──► .before = counts; read ...
  *
- * A batch borrows from lines and catalog while it reads. One thread. */
+ * A batch borrows from the text and the catalog while it reads. One thread. */
 #ifndef TIDEMARK_TSDB_LINES_LINE_BATCH_H
 #define TIDEMARK_TSDB_LINES_LINE_BATCH_H
 
@@ -41,17 +36,18 @@ enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
 struct line_batch;
 
 struct line_counts {
-    uint64_t lines;    /* that hold something */
-    uint64_t refused;  /* of them */
-    struct err reason; /* of the first one: "line 17: ..." */
-    size_t size;       /* of the text that was read; less than all: another batch is needed */
-    uint64_t number;   /* of the first line behind it */
+    uint64_t lines;     /* that hold something */
+    uint64_t refused;   /* of them */
+    struct err reason;  /* of the first one: "line 17: ..." */
+    bool type_conflict; /* that reason is a value of another type than its column */
+    size_t size;        /* of the text that was read; less than all: another batch is needed */
+    uint64_t number;    /* of the first line behind it */
 };
 
 struct line_options {
     struct bytes database;
     int64_t unit_ns; /* of the times in the lines */
-    int64_t now_ns;  /* since 1970 UTC; for lines without one */
+    int64_t now_ns;  /* since 1970 UTC; for lines without a time, truncated to the unit */
     bool create;     /* what lines name and the catalog lacks is made */
     size_t size_max; /* of a write request, about; 0: as large as one log entry */
     /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */

@@ -58,8 +58,7 @@ static enum err_code check_text(enum value_type type, uint32_t size_max, struct 
                                                       : err_set(e, ERR_INVALID, "it is not UTF-8");
 }
 
-/* Whether a column of that type takes values of that kind. */
-static bool matches(enum value_type type, const struct line_field *f)
+bool line_value_matches(enum value_type type, const struct line_field *f)
 {
     switch (type) {
     case VALUE_DOUBLE:
@@ -84,7 +83,7 @@ static bool matches(enum value_type type, const struct line_field *f)
 enum err_code line_value_convert(enum value_type type, uint32_t size_max, struct line_field *f,
                                  struct err *e)
 {
-    if (!matches(type, f)) {
+    if (!line_value_matches(type, f)) {
         return err_set(e, ERR_INVALID, "it is %s %s, but the column's type is %s",
                        is_whole(f) ? "an" : "a", line_type_name(f->type), value_type_name(type));
     }

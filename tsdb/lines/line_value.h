@@ -18,6 +18,9 @@
 /* Of a column that is made for such values. */
 enum value_type line_value_type(enum line_type type);
 
+/* Whether a column of that type takes this kind of value. */
+bool line_value_matches(enum value_type type, const struct line_field *f);
+
 /* Changes the field's word to one of the column's type; its text is unescaped already.
  * ERR_INVALID, ERR_RANGE: the column does not hold it. */
 MUST_CHECK enum err_code line_value_convert(enum value_type type, uint32_t size_max,

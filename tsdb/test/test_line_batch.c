@@ -8,114 +8,7 @@
 #include "base/random.h"
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"
-#include "tsdb/test/line_catalog.h"
-
-struct lines {
-    struct catalog *catalog;
-    struct line_batch *batch;
-    struct line_options options;
-    struct buf text; /* of the last description */
-    struct err err;
-};
-
-static struct lines begin(void)
-{
-    struct lines l = {.catalog = line_catalog(), .batch = line_batch_open()};
-    l.options = (struct line_options){
-        .database = bytes_str("plant"), .unit_ns = 1, .now_ns = 1234567890, .create = true};
-    return l;
-}
-
-static void end(struct lines *l)
-{
-    line_batch_close(l->batch);
-    catalog_unref(l->catalog);
-    buf_deinit(&l->text);
-}
-
-/* Reads, and carries out what the catalog needs. Why the first line was refused. */
-static const char *read_lines(struct lines *l, const char *text)
-{
-    struct catalog *before = catalog_ref(l->catalog);
-    REQUIRE_OK(line_batch_read(l->batch, before, &l->options, bytes_str(text), &l->err));
-    line_change_all(l->batch, &l->catalog);
-    catalog_unref(before); /* names in the batch may be its own */
-    return line_batch_counts(l->batch)->reason.text;
-}
-
-static void put_value(struct buf *out, const struct write_column *c, size_t row)
-{
-    if (write_column_is_null(c, row)) {
-        buf_printf(out, "-");
-    } else if (value_is_long(c->type)) {
-        buf_printf(out, "'%.*s'", (int)c->strings[row].size, (const char *)c->strings[row].data);
-    } else if (c->type == VALUE_BOOL) {
-        buf_printf(out, c->values.data[row] == 1 ? "t" : "f");
-    } else if (c->type == VALUE_DOUBLE) {
-        uint64_t word = bytes_get_u64(c->values.data + row * 8);
-        double v = 0;
-        memcpy(&v, &word, sizeof v);
-        buf_printf(out, "%g", v);
-    } else {
-        buf_printf(out, "%" PRId64, (int64_t)bytes_get_u64(c->values.data + row * 8));
-    }
-}
-
-static void put_tags(struct buf *out, const struct table *t, struct bytes tags)
-{
-    struct cursor c = cursor_of(tags);
-    uint32_t id = 0;
-    struct bytes value;
-    struct buf text = {0};
-    while (tags_next(&c, &id, &value)) {
-        for (size_t i = 0; i < t->tag_count; i++) {
-            if (t->tags[i].id == id) {
-                buf_reset(&text);
-                EXPECT(value_print_tag(t->tags[i].type, value, &text));
-                buf_printf(out, " %s=%.*s", t->tags[i].name, (int)text.size,
-                           (const char *)text.data);
-            }
-        }
-    }
-    buf_deinit(&text);
-}
-
-/* All rows that would be written: "TABLE TAG=VALUE... TIME COLUMN=VALUE...;" */
-static const char *rows(struct lines *l)
-{
-    struct write_batch w = {0};
-    size_t count = 0;
-    const struct line_command *writes = line_batch_writes(l->batch, &count);
-    buf_reset(&l->text);
-    for (size_t i = 0; i < count; i++) {
-        REQUIRE_OK(write_batch_read(&w, l->catalog, buf_bytes(&writes[i].body), &l->err));
-        for (size_t row = 0; row < w.row_count; row++) {
-            size_t place = w.series_of_row == NULL ? 0 : w.series_of_row[row];
-            buf_printf(&l->text, "%s", w.table->name);
-            put_tags(&l->text, w.table, w.series[place].tags);
-            for (size_t j = 0; j < w.column_count; j++) {
-                buf_printf(&l->text, " %s=", w.table->columns[w.columns[j].place].name);
-                put_value(&l->text, &w.columns[j], row);
-            }
-            buf_printf(&l->text, ";");
-        }
-    }
-    write_batch_deinit(&w);
-    buf_put_u8(&l->text, 0);
-    return (const char *)l->text.data;
-}
-
-static const char *changes(struct lines *l)
-{
-    size_t count = 0;
-    const struct line_command *all = line_batch_changes(l->batch, &count);
-    buf_reset(&l->text);
-    for (size_t i = 0; i < count; i++) {
-        buf_printf(&l->text, "%d ", (int)all[i].kind);
-    }
-    buf_put_u8(&l->text, 0);
-    return (const char *)l->text.data;
-}
+#include "tsdb/test/line_fixture.h"
 
 TEST(line_batch, a_table_is_made_at_first_sight)
 {
@@ -258,14 +151,12 @@ TEST(line_batch, a_refused_line_makes_nothing)
     end(&l);
 }
 
-TEST(line_batch, a_column_of_the_lines_before_is_no_tag)
+TEST(line_batch, the_clock_is_truncated_to_the_precision_of_the_request)
 {
     struct lines l = begin();
-    EXPECT_STR(
-        read_lines(&l, "m b\\ c=1,v=1 1\nm,b\\ c=x v=2 2\nm,v=x v=3 3\nm x=1,v=x\nm,x=1 v=4 4"),
-        "line 2: \"b c\" is a column of table \"m\", not a tag");
-    EXPECT_UINT(line_batch_counts(l.batch)->refused, 3);
-    EXPECT_STR(rows(&l), "m time=1 b c=1 v=1;m x=1 time=4 b c=- v=4;");
+    l.options.unit_ns = 1000000000;
+    (void)read_lines(&l, "m v=1\nstrict,host=a must=1i");
+    EXPECT_STR(rows(&l), "m time=1000000000 v=1;strict host=a at=1000 must=1;");
     end(&l);
 }
 
@@ -284,9 +175,6 @@ TEST(line_batch, a_table_with_rules_of_its_own_is_obeyed)
         {"strict,host=a must=1i,s=\"abcd\"", "field \"s\": it has 4 bytes, at most 3"},
         {"strict,host=a must=1i,s=\"\xff\"", "field \"s\": it is not UTF-8"},
         {"strict,host=a must=18446744073709551615u", "field \"must\": it is outside the range"},
-        {"strict,host=a must=1i,at=5i", "\"at\" is the table's timestamp, not a field"},
-        {"strict,host=a must=1i,rack=5i", "\"rack\" is a tag of table \"strict\", not a column"},
-        {"strict,host=a,i16=5 must=1i", "\"i16\" is a column of table \"strict\", not a tag"},
         {"strict,host=a must=1i 1700000000000000001", "more exact than the table's precision"},
     };
     struct lines l = begin();
@@ -310,7 +198,7 @@ TEST(line_batch, times_are_converted_exactly_or_refused)
     EXPECT_STR(rows(&l), "m time=7200000000000 v=1;m time=-3600000000000 v=1;");
     EXPECT_CONTAINS(read_lines(&l, "m v=1 9223372036854775807"), "the time is out of range");
     (void)read_lines(&l, "strict,host=a must=1i 2\nstrict,host=a must=1i");
-    EXPECT_STR(rows(&l), "strict host=a at=7200000 must=1;strict host=a at=1234 must=1;");
+    EXPECT_STR(rows(&l), "strict host=a at=7200000 must=1;strict host=a at=0 must=1;");
     end(&l);
 }
 

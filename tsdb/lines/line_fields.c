@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_fields.h"
+
+#include "base/mem.h"
+#include "tsdb/lines/line_value.h"
+
+/* The line that is being read. */
+struct reading {
+    struct line_fields *fields;
+    struct line_tables *set;
+    struct line_table *table;
+    uint64_t line;
+};
+
+void line_fields_deinit(struct line_fields *fields)
+{
+    mem_free(fields->cells);
+}
+
+/* The entry for the name of the line's next field. */
+static struct line_column *find_column(const struct reading *in, struct bytes written)
+{
+    struct line_table *t = in->table;
+    size_t i = in->fields->count;
+    if (i < t->order_count && t->order[i]->written.data == written.data) { /* as expected */
+        return t->order[i];
+    }
+    struct line_column *k = line_table_column(in->set, t, written);
+    if (i <= t->order_count) {
+        t->order = mem_grow(t->order, &t->order_capacity, i + 1, sizeof(struct line_column *));
+        t->order[i] = k;
+        t->order_count = i == t->order_count ? i + 1 : t->order_count;
+    }
+    return k;
+}
+
+static bool is_new(const struct draft_column *c)
+{
+    return c->fresh && !c->used;
+}
+
+/* Skips names that the timestamp or a tag has. The answer is not cached, because the tags of a
+ * refused line are taken back. */
+static struct line_column *avoid_taken_names(const struct reading *in, struct line_column *k)
+{
+    struct line_table *t = in->table;
+    while (is_new(k->column) && (bytes_equal(k->column->name, t->draft.time_name) ||
+                                 line_table_has_tag(t, k->column->name))) {
+        if (k->renamed == NULL) {
+            struct bytes written = line_tables_suffixed(in->set, k->written, "_field");
+            k->renamed = line_table_column(in->set, t, written);
+        }
+        k = k->renamed;
+    }
+    return k;
+}
+
+/* A new column takes the type of this field. */
+static enum err_code begin_column(const struct reading *in, struct draft_column *c,
+                                  enum line_type type, struct err *e)
+{
+    const struct row_draft *d = &in->table->draft;
+    if (!in->set->create) {
+        return err_set(e, ERR_NOT_FOUND, "no column \"%.*s\" in table \"%.*s\"",
+                       line_table_shown(c->name), (const char *)c->name.data,
+                       line_table_shown(d->name), (const char *)d->name.data);
+    }
+    if (row_draft_column_count(d) + in->fields->fresh_count >= LIMIT_COLUMNS_MAX) {
+        return err_set(e, ERR_RANGE, "column \"%.*s\": a table can have at most %d columns",
+                       line_table_shown(c->name), (const char *)c->name.data, LIMIT_COLUMNS_MAX);
+    }
+    in->fields->fresh_count++;
+    c->type = line_value_type(type);
+    enum err_code code = line_tables_check_name(in->set, "field", c->name, e);
+    return code == ERR_OK ? line_limits_take_column(&in->set->limits, e) : code;
+}
+
+static enum err_code convert(const struct reading *in, const struct draft_column *c,
+                             struct line_field *f, struct err *e)
+{
+    if (f->type == LINE_STRING) {
+        f->text = line_tables_unescape(in->set, LINE_TEXT, f->text);
+    }
+    if (line_value_convert(c->type, c->size_max, f, e) == ERR_OK) {
+        return ERR_OK;
+    }
+    in->fields->type_conflict = !line_value_matches(c->type, f);
+    return err_wrap(e, "field \"%.*s\"", line_table_shown(c->name), (const char *)c->name.data);
+}
+
+static enum err_code read_field(const struct reading *in, struct line_field *f, struct err *e)
+{
+    struct line_fields *fields = in->fields;
+    struct line_column *k = find_column(in, f->name);
+    const uint8_t *source = k->written.data;
+    enum err_code code = ERR_OK;
+    if (is_new(k->column)) {
+        k = avoid_taken_names(in, k);
+        bool first = is_new(k->column) && k->line != in->line;
+        code = first ? begin_column(in, k->column, f->type, e) : ERR_OK;
+    }
+    struct draft_column *c = k->column;
+    code = code == ERR_OK ? convert(in, c, f, e) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (fields->count == fields->capacity) {
+        fields->cells =
+            mem_grow(fields->cells, &fields->capacity, fields->count + 1, sizeof *fields->cells);
+    }
+    if (k->line != in->line) {
+        k->line = in->line;
+        k->place = fields->count++;
+        k->source = source;
+        fields->width += row_draft_width(&in->table->draft, c);
+        fields->not_null_count += c->not_null ? 1 : 0;
+    } else if (k->source != source) {
+        return err_set(e, ERR_INVALID, "two fields would be stored as \"%.*s\": rename one of them",
+                       line_table_shown(c->name), (const char *)c->name.data);
+    }
+    fields->text_size += f->text.size;
+    fields->cells[k->place] = (struct line_cell){c, f->word, f->text};
+    return ERR_OK;
+}
+
+static enum line_step next_field(const struct reading *in, struct line_reader *r,
+                                 struct line_field *f)
+{
+    const struct line_table *t = in->table;
+    size_t i = in->fields->count;
+    r->expected = i < t->order_count ? t->order[i]->written : (struct bytes){0};
+    f->text = (struct bytes){0};
+    return line_step(r, f);
+}
+
+enum err_code line_fields_read(struct line_fields *fields, struct line_tables *set,
+                               struct line_table *t, struct line_reader *r, struct err *e)
+{
+    *fields = (struct line_fields){.cells = fields->cells, .capacity = fields->capacity};
+    const struct reading in = {fields, set, t, r->number};
+    struct line_field f = {.type = LINE_FLOAT};
+    enum line_step step = next_field(&in, r, &f);
+    for (; step == LINE_FIELD; step = next_field(&in, r, &f)) {
+        enum err_code code = read_field(&in, &f, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
+    if (step == LINE_BAD) {
+        return err_set(e, ERR_INVALID, "%s", r->why);
+    }
+    return fields->not_null_count == t->not_null_count
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "a column that must not be null is missing");
+}

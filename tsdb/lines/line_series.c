@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_series.h"
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/utf8.h"
+
+enum { TAG_OVERHEAD_SIZE = 16 }; /* of a tag in the key of its series, at most */
+
+/* --- tags --- */
+
+static enum err_code check_new_tag(struct line_tables *set, const struct line_table *t,
+                                   struct bytes name, struct err *e)
+{
+    const struct row_draft *d = &t->draft;
+    if (!set->create) {
+        return err_set(e, ERR_NOT_FOUND, "no tag \"%.*s\" in table \"%.*s\"",
+                       line_table_shown(name), (const char *)name.data, line_table_shown(d->name),
+                       (const char *)d->name.data);
+    }
+    size_t primary = 0;
+    for (size_t i = 0; i < d->tag_count; i++) {
+        primary += d->tags[i].primary ? 1 : 0;
+    }
+    size_t others = d->table == NULL ? 0 : d->table->tag_count - d->table->primary_count;
+    if (primary >= LIMIT_PRIMARY_TAGS_MAX || primary + others >= LIMIT_TAGS_MAX) {
+        return err_set(e, ERR_RANGE, "tag \"%.*s\": the table has as many tags as it may have",
+                       line_table_shown(name), (const char *)name.data);
+    }
+    enum err_code code = line_tables_check_name(set, "tag", name, e);
+    return code == ERR_OK ? line_limits_take_column(&set->limits, e) : code;
+}
+
+/* Adds a tag to the draft: a tag of the table that no line has used yet, or a new tag. */
+static enum err_code add_tag(struct line_tables *set, struct line_table *t, struct bytes name,
+                             size_t *place, struct err *e)
+{
+    const struct table *table = t->draft.table;
+    size_t known = table == NULL ? SIZE_MAX : table_find_tag(table, name, 0);
+    struct draft_tag tag = {.name = name, .type = VALUE_STRING, .primary = true, .fresh = true};
+    tag.size_max = LIMIT_STRING_SIZE_MAX;
+    if (known != SIZE_MAX) {
+        tag = (struct draft_tag){
+            .name = name, .type = table->tags[known].type, .size_max = table->tags[known].size_max};
+    } else if (check_new_tag(set, t, name, e) != ERR_OK) {
+        return e->code;
+    }
+    *place = row_draft_add_tag(&t->draft, &tag);
+    return ERR_OK;
+}
+
+static enum err_code check_tag(struct line_tables *set, const struct draft_tag *tag,
+                               struct bytes value, struct err *e)
+{
+    if (tag->type == VALUE_STRING && value.size <= tag->size_max && utf8_is_valid(value)) {
+        return ERR_OK;
+    }
+    buf_reset(&set->scratch);
+    return value_parse_tag(tag->type, tag->size_max, value, &set->scratch, e) == ERR_OK
+               ? ERR_OK
+               : err_wrap(e, "tag \"%.*s\"", line_table_shown(tag->name),
+                          (const char *)tag->name.data);
+}
+
+/* Takes one tag off the front of 'left'. */
+static enum err_code read_tag(struct line_tables *set, struct line_table *t, struct bytes *left,
+                              size_t i, struct line_tag_list *tags, struct err *e)
+{
+    struct bytes name;
+    struct bytes value;
+    enum err_code code = line_take_tag(left, &name, &value, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    name = line_tables_unescape(set, LINE_NAME, name);
+    value = line_tables_unescape(set, LINE_NAME, value);
+    size_t place = row_draft_find_tag(&t->draft, name, i);
+    while (place == SIZE_MAX && line_table_has_column(t, name)) {
+        name = line_tables_suffixed(set, name, "_tag");
+        place = row_draft_find_tag(&t->draft, name, i);
+    }
+    if (place == SIZE_MAX) {
+        code = add_tag(set, t, name, &place, e);
+    }
+    if (code == ERR_OK && tags->values[place].data != NULL) {
+        code = err_set(e, ERR_INVALID, "tag \"%.*s\" is given twice", line_table_shown(name),
+                       (const char *)name.data);
+    }
+    if (code == ERR_OK) {
+        code = check_tag(set, &t->draft.tags[place], value, e);
+    }
+    if (code == ERR_OK) {
+        tags->values[place] = value;
+        bool text = t->draft.tags[place].type == VALUE_STRING;
+        tags->stored[place] = text ? value : arena_copy(&set->arena, buf_bytes(&set->scratch));
+        tags->end = place < tags->end ? tags->end : place + 1;
+        tags->count++;
+        tags->size += value.size + TAG_OVERHEAD_SIZE;
+    }
+    return code;
+}
+
+/* Reads all tags of a series from the text after its measurement. */
+static enum err_code read_tags(struct line_tables *set, struct line_table *t, struct bytes left,
+                               struct line_tag_list *tags, struct err *e)
+{
+    memset(tags->values, 0, tags->end * sizeof *tags->values);
+    memset(tags->stored, 0, tags->end * sizeof *tags->stored);
+    tags->end = 0;
+    tags->count = 0;
+    tags->size = 0;
+    for (size_t i = 0; left.size > 0; i++) {
+        enum err_code code = read_tag(set, t, &left, i, tags, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
+    for (size_t i = 0; i < t->draft.tag_count; i++) {
+        const struct draft_tag *tag = &t->draft.tags[i];
+        if (tag->not_null && tags->values[i].data == NULL) {
+            return err_set(e, ERR_INVALID, "tag \"%.*s\" is missing", line_table_shown(tag->name),
+                           (const char *)tag->name.data);
+        }
+    }
+    return tags->size <= LIMIT_SERIES_KEY_SIZE_MAX
+               ? ERR_OK
+               : err_set(e, ERR_RANGE, "its tags take more than %d bytes",
+                         LIMIT_SERIES_KEY_SIZE_MAX);
+}
+
+/* --- series --- */
+
+static bool is_series(const void *item, const void *key)
+{
+    return bytes_equal(((const struct line_series *)item)->written, *(const struct bytes *)key);
+}
+
+/* The identity of a series however its tags are written: the stored values of its primary tags.
+ * Keys share the map with the texts of series. The leading zero keeps the two apart. */
+static struct bytes key_tags(struct line_tables *set, const struct row_draft *d,
+                             const struct line_tag_list *tags)
+{
+    buf_reset(&set->scratch);
+    buf_put_u8(&set->scratch, 0);
+    buf_put_blob(&set->scratch, d->name);
+    for (size_t i = 0; i < d->tag_count; i++) {
+        if (d->tags[i].primary && tags->values[i].data != NULL) {
+            buf_put_u16(&set->scratch, (uint16_t)i);
+            buf_put_blob(&set->scratch, tags->stored[i]);
+        }
+    }
+    return buf_bytes(&set->scratch);
+}
+
+/* Takes memory only for the tags that the series has: the table may have hundreds. */
+static struct draft_series *make_draft(struct line_tables *set, const struct line_tag_list *tags,
+                                       size_t tag_count)
+{
+    struct draft_series *s = arena_array(&set->arena, 1, sizeof *s);
+    s->values = arena_array(&set->arena, tags->count, sizeof *s->values);
+    for (size_t i = 0; i < tag_count; i++) {
+        if (tags->values[i].data != NULL) {
+            s->values[s->count++] = (struct draft_value){i, tags->values[i]};
+        }
+    }
+    CHECK(s->count == tags->count);
+    return s;
+}
+
+static void put_series(struct line_series_map *m, struct line_tables *set, struct bytes written,
+                       const struct line_series *like)
+{
+    struct line_series *s = arena_take(&set->arena, sizeof *s);
+    *s = *like;
+    s->written = written;
+    index_map_put(&m->items, hash64(written), s);
+}
+
+void line_series_clear(struct line_series_map *m)
+{
+    index_map_deinit(&m->items);
+}
+
+const struct line_series *line_series_find(const struct line_series_map *m, struct bytes written)
+{
+    return index_map_find(&m->items, hash64(written), is_series, &written);
+}
+
+enum err_code line_series_read(struct line_series_map *m, struct line_tables *set,
+                               struct bytes written, struct line_series *out, struct err *e)
+{
+    struct bytes left = written;
+    struct bytes name = line_tables_unescape(set, LINE_MEASUREMENT, line_take_measurement(&left));
+    struct line_table *t = NULL;
+    enum err_code code = line_tables_find(set, name, &t, e);
+    *out = (struct line_series){.table = t};
+    if (code != ERR_OK) {
+        return code;
+    }
+    m->tag_mark = t->draft.tag_count;
+    code = read_tags(set, t, left, &m->tags, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct bytes key = key_tags(set, &t->draft, &m->tags);
+    const struct line_series *same = line_series_find(m, key);
+    if (same != NULL) {
+        *out = *same;
+        return ERR_OK;
+    }
+    code = line_limits_take_series(&set->limits, &t->draft, m->tags.stored, e);
+    if (code == ERR_OK) {
+        out->written = arena_copy(&set->arena, key);
+        out->draft = make_draft(set, &m->tags, m->tags.end);
+    }
+    return code;
+}
+
+void line_series_keep(struct line_series_map *m, struct line_tables *set, struct bytes written,
+                      const struct line_series *s)
+{
+    if (line_series_find(m, s->written) == NULL) {
+        put_series(m, set, s->written, s);
+    }
+    if (!bytes_equal(s->written, written)) {
+        put_series(m, set, written, s);
+    }
+}
+
+void line_series_forget(const struct line_series_map *m, const struct line_series *s)
+{
+    if (s->table != NULL) {
+        row_draft_forget_tags(&s->table->draft, m->tag_mark);
+    }
+}

@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_table.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "tsdb/lines/line_value.h"
+
+enum { SHOWN_SIZE_MAX = 100 }; /* a message has room for two names and its reason */
+
+void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
+                       struct bytes database, bool create, size_t text_size)
+{
+    set->catalog = catalog;
+    set->database = database;
+    set->create = create;
+    line_limits_init(&set->limits, catalog, text_size);
+}
+
+void line_tables_end(struct line_tables *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        struct line_table *t = set->items[i];
+        row_draft_deinit(&t->draft);
+        index_map_deinit(&t->columns);
+        mem_free(t->order);
+    }
+    set->count = 0;
+    index_map_deinit(&set->by_name);
+    arena_deinit(&set->arena);
+}
+
+void line_tables_deinit(struct line_tables *set)
+{
+    line_tables_end(set);
+    line_limits_deinit(&set->limits);
+    buf_deinit(&set->scratch);
+    mem_free(set->items);
+}
+
+/* --- names --- */
+
+int line_table_shown(struct bytes name)
+{
+    return (int)(name.size < SHOWN_SIZE_MAX ? name.size : SHOWN_SIZE_MAX);
+}
+
+struct bytes line_tables_unescape(struct line_tables *set, enum line_part part,
+                                  struct bytes written)
+{
+    struct bytes text = line_unescape(part, written, &set->scratch);
+    return text.data == written.data ? text : arena_copy(&set->arena, text);
+}
+
+struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, const char *suffix)
+{
+    buf_reset(&set->scratch);
+    buf_put_bytes(&set->scratch, name);
+    buf_put_bytes(&set->scratch, bytes_str(suffix));
+    return arena_copy(&set->arena, buf_bytes(&set->scratch));
+}
+
+enum err_code line_tables_check_name(const struct line_tables *set, const char *what,
+                                     struct bytes name, struct err *e)
+{
+    (void)set;
+    return value_check_name(what, name, e);
+}
+
+/* --- tables --- */
+
+static bool is_table(const void *item, const void *key)
+{
+    return bytes_equal(((const struct line_table *)item)->draft.name, *(const struct bytes *)key);
+}
+
+/* The entry stays even if its line is refused: a table without rows is never created. */
+static enum err_code add_table(struct line_tables *set, struct bytes name, struct line_table **out,
+                               struct err *e)
+{
+    struct table *table = NULL;
+    enum err_code code = catalog_find(set->catalog, set->database, name, &table, e);
+    if (code != ERR_OK && set->create) {
+        code = line_tables_check_name(set, "measurement", name, e);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct line_table *t = arena_array(&set->arena, 1, sizeof *t);
+    t->unit_ns = line_value_unit(table == NULL ? ROW_DRAFT_PRECISION : table->precision);
+    row_draft_init(&t->draft, &set->arena, set->database, name, table);
+    for (size_t i = 1; table != NULL && i < table->column_count; i++) {
+        t->not_null_count += table->columns[i].not_null ? 1 : 0;
+    }
+    set->items = mem_grow(set->items, &set->capacity, set->count + 1, sizeof(struct line_table *));
+    set->items[set->count++] = t;
+    index_map_put(&set->by_name, hash64(name), t);
+    *out = t;
+    return ERR_OK;
+}
+
+enum err_code line_tables_find(struct line_tables *set, struct bytes name, struct line_table **out,
+                               struct err *e)
+{
+    *out = index_map_find(&set->by_name, hash64(name), is_table, &name);
+    return *out != NULL ? ERR_OK : add_table(set, name, out, e);
+}
+
+/* --- columns and tags --- */
+
+static bool is_column_named(const void *item, const void *key)
+{
+    const struct line_column *k = item;
+    return bytes_equal(k->column->name, *(const struct bytes *)key);
+}
+
+static bool is_column_written(const void *item, const void *key)
+{
+    return bytes_equal(((const struct line_column *)item)->written, *(const struct bytes *)key);
+}
+
+struct line_column *line_table_column(struct line_tables *set, struct line_table *t,
+                                      struct bytes written)
+{
+    struct line_column *k =
+        index_map_find(&t->columns, hash64(written), is_column_written, &written);
+    if (k != NULL) {
+        return k;
+    }
+    const struct table *table = t->draft.table;
+    struct bytes name = line_tables_unescape(set, LINE_NAME, written);
+    struct draft_column column = {.name = name, .fresh = true, .size_max = LIMIT_STRING_SIZE_MAX};
+    size_t place = table == NULL ? SIZE_MAX : table_find_column(table, name, 0);
+    if (place != SIZE_MAX && place > 0) { /* no field is stored in the timestamp column */
+        column.type = table->columns[place].type;
+        column.size_max = table->columns[place].size_max;
+        column.not_null = table->columns[place].not_null;
+        column.fresh = false;
+    }
+    k = arena_array(&set->arena, 1, sizeof *k);
+    k->written = written;
+    k->column = row_draft_add_column(&t->draft, &column);
+    index_map_put(&t->columns, hash64(written), k);
+    if (name.data != written.data) {
+        index_map_put(&t->columns, hash64(name), k);
+    }
+    return k;
+}
+
+bool line_table_has_column(const struct line_table *t, struct bytes name)
+{
+    const struct row_draft *d = &t->draft;
+    const struct line_column *k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
+    return (k != NULL && k->column->used) || bytes_equal(d->time_name, name) ||
+           (d->table != NULL && table_find_column(d->table, name, 0) != SIZE_MAX);
+}
+
+bool line_table_has_tag(const struct line_table *t, struct bytes name)
+{
+    const struct row_draft *d = &t->draft;
+    return row_draft_find_tag(d, name, 0) != SIZE_MAX ||
+           (d->table != NULL && table_find_tag(d->table, name, 0) != SIZE_MAX);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/lines/line_table.h"
+
+#include "testkit/test.h"
+#include "tsdb/test/line_catalog.h"
+
+static struct err err;
+
+TEST(line_table, a_table_knows_the_names_of_its_definition)
+{
+    struct catalog *c = line_catalog();
+    struct line_tables set = {0};
+    struct line_table *t = NULL;
+    struct line_table *again = NULL;
+    line_tables_begin(&set, c, bytes_str("plant"), false, 100);
+    REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &t, &err));
+    REQUIRE_OK(line_tables_find(&set, bytes_str("strict"), &again, &err));
+    EXPECT(t == again);
+    EXPECT(line_table_has_column(t, bytes_str("at")));
+    EXPECT(line_table_has_tag(t, bytes_str("note")));
+    EXPECT(!line_table_has_tag(t, bytes_str("must")));
+    EXPECT_INT(line_table_column(&set, t, bytes_str("i16"))->column->type, VALUE_INT16);
+    EXPECT_ERR(line_tables_find(&set, bytes_str("other"), &t, &err), ERR_NOT_FOUND);
+    line_tables_deinit(&set);
+    catalog_unref(c);
+}
+
+TEST(line_table, a_field_name_is_no_column_before_a_row_uses_it)
+{
+    struct catalog *c = line_catalog();
+    struct line_tables set = {0};
+    struct line_table *t = NULL;
+    line_tables_begin(&set, c, bytes_str("plant"), true, 100);
+    REQUIRE_OK(line_tables_find(&set, bytes_str("fresh"), &t, &err));
+    struct line_column *k = line_table_column(&set, t, bytes_str("a\\ b"));
+    EXPECT(bytes_equal(k->column->name, bytes_str("a b")));
+    EXPECT(k == line_table_column(&set, t, bytes_str("a\\ b")));
+    EXPECT(!line_table_has_column(t, bytes_str("a b")));
+    line_tables_deinit(&set);
+    catalog_unref(c);
+}
