@@ -222,20 +222,20 @@ void http_request_answer(struct http_request *r, enum http_status status, const 
     http_request_free(r);
 }
 
-void http_error_put(struct buf *out, const char *text)
+void http_error_put(struct buf *out, enum http_status status, const char *text)
 {
-    static const char *const names[] = {"error", "message"}; /* InfluxDB 1 and 2 */
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        buf_printf(out, "%s\"%s\":", i == 0 ? "{" : ",", names[i]);
-        json_text_put(out, bytes_str(text));
-    }
+    /* Clients of InfluxDB 1 read "error". Those of InfluxDB 2 read "code" and "message". */
+    buf_printf(out, "{\"error\":");
+    json_text_put(out, bytes_str(text));
+    buf_printf(out, ",\"code\":\"%s\",\"message\":", http_status_error_code(status));
+    json_text_put(out, bytes_str(text));
     buf_printf(out, "}\n");
 }
 
 void http_request_refuse(struct http_request *r, enum http_status status, const char *text)
 {
     struct buf body = {0};
-    http_error_put(&body, text);
+    http_error_put(&body, status, text);
     if (status == HTTP_UNAVAILABLE) {
         http_request_put_header(r, "Retry-After", "1");
     }

@@ -72,7 +72,7 @@ static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
     if (r != NULL && refusal.status == HTTP_UNAVAILABLE) {
         http_request_put_header(r, "Retry-After", "1");
     }
-    http_error_put(&body, refusal.reason);
+    http_error_put(&body, refusal.status, refusal.reason);
     struct http_answer answer = {
         .status = refusal.status,
         .type = "application/json",

@@ -122,6 +122,6 @@ void http_request_hand_over(struct http_request *r);
 /* Its connection is gone: tells the handler, or frees it if none has it. */
 void http_request_lose(struct http_request *r);
 void http_request_free(struct http_request *r);
-void http_error_put(struct buf *out, const char *text);
+void http_error_put(struct buf *out, enum http_status status, const char *text);
 
 #endif

@@ -10,6 +10,7 @@ static const struct {
     const char *text;
 } texts[] = {
     {HTTP_OK, "OK"},
+    {HTTP_CREATED, "Created"},
     {HTTP_NO_CONTENT, "No Content"},
     {HTTP_BAD_REQUEST, "Bad Request"},
     {HTTP_FORBIDDEN, "Forbidden"},
@@ -37,6 +38,30 @@ const char *http_status_text(enum http_status status)
         }
     }
     PANIC("status %d has no text", (int)status);
+}
+
+const char *http_status_error_code(enum http_status status)
+{
+    static const struct {
+        enum http_status status;
+        const char *code;
+    } codes[] = {
+        {HTTP_FORBIDDEN, "forbidden"},
+        {HTTP_NOT_FOUND, "not found"},
+        {HTTP_METHOD_NOT_ALLOWED, "method not allowed"},
+        {HTTP_CONFLICT, "conflict"},
+        {HTTP_CONTENT_TOO_LARGE, "request too large"},
+        {HTTP_UNSUPPORTED_MEDIA_TYPE, "unsupported media type"},
+        {HTTP_NOT_IMPLEMENTED, "not implemented"},
+        {HTTP_UNAVAILABLE, "unavailable"},
+        {HTTP_DEADLINE, "unavailable"},
+    };
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        if (codes[i].status == status) {
+            return codes[i].code;
+        }
+    }
+    return status < HTTP_INTERNAL_ERROR ? "invalid" : "internal error";
 }
 
 enum http_status http_status_of_err(enum err_code code)

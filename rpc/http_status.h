@@ -9,6 +9,7 @@
 enum http_status {
     HTTP_NOT_REFUSED = 0,
     HTTP_OK = 200,
+    HTTP_CREATED = 201,
     HTTP_NO_CONTENT = 204,
     HTTP_BAD_REQUEST = 400,
     HTTP_FORBIDDEN = 403,
@@ -36,6 +37,9 @@ struct http_refusal {
 
 /* "Not Found". */
 const char *http_status_text(enum http_status status);
+
+/* The "code" of an error body in the API of InfluxDB 2: "not found". */
+const char *http_status_error_code(enum http_status status);
 
 /* 5xx only where the same request may succeed later: clients repeat those, and
  * give up at 4xx. */

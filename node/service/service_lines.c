@@ -99,10 +99,26 @@ static void drop(struct lines *l)
     release(l);
 }
 
+/* influxdb-java retries a refused request, and holds back all later ones, unless the error has
+ * certain words in it. Every 400 of a write therefore carries one of these two notes. */
+static const char conflict_note[] = "field type conflict";
+static const char invalid_note[] = "unable to parse or store";
+
+static void fail_http(struct http_request *r, const struct err *e)
+{
+    if (http_status_of_err(e->code) != HTTP_BAD_REQUEST) {
+        http_request_fail(r, e);
+        return;
+    }
+    char text[ERR_TEXT_SIZE + 64];
+    (void)snprintf(text, sizeof text, "%s (%s)", e->text, invalid_note);
+    http_request_refuse(r, HTTP_BAD_REQUEST, text);
+}
+
 static void fail(struct lines *l, const struct err *e)
 {
     if (l->http != NULL) {
-        http_request_fail(l->http, e);
+        fail_http(l->http, e);
     } else {
         grpc_call_fail(l->grpc, e);
     }
@@ -129,8 +145,9 @@ static void answer(struct lines *l)
     } else if (counts->refused == 0) {
         http_request_answer(l->http, HTTP_NO_CONTENT, NULL, (struct bytes){0});
     } else {
-        char text[ERR_TEXT_SIZE + 64];
-        (void)snprintf(text, sizeof text, "partial write: %s dropped=%" PRIu64, counts->reason.text,
+        char text[ERR_TEXT_SIZE + 128];
+        (void)snprintf(text, sizeof text, "partial write: %s (%s) dropped=%" PRIu64,
+                       counts->reason.text, counts->type_conflict ? conflict_note : invalid_note,
                        counts->refused);
         http_request_refuse(l->http, HTTP_BAD_REQUEST, text);
     }
@@ -491,7 +508,7 @@ static void on_write(struct http_request *r, struct bytes body, void *context)
     }
     if (make_options(s, database_of(r), bytes_str(parameter(r, "precision")), &options, &e) !=
         ERR_OK) {
-        http_request_fail(r, &e);
+        fail_http(r, &e);
         return;
     }
     struct lines *l = begin(s, body, &options);

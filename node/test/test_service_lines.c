@@ -249,3 +249,24 @@ TEST(service_lines, requests_that_make_the_same_table_at_once_all_succeed)
     EXPECT_UINT(count_rows(&f, telegraf, cpu), CLIENTS);
     close_fixture(&f);
 }
+
+TEST(service_lines, errors_carry_the_words_that_stop_the_retries_of_clients)
+{
+    static const char *const cases[][3] = {
+        {"POST /write?db=d", "pump v=1.5 1\npump v=2i 2", "(field type conflict) dropped=1"},
+        {"POST /api/v2/write?bucket=d", "pump v=t 3", "(field type conflict) dropped=1"},
+        {"POST /write?db=d", "pump v= 1\npump v=2i 2", "unable to parse"},
+        {"POST /write?db=d", "pump,a=1,a=2 v=1 1", "unable to parse"},
+        {"POST /write?db=d&precision=days", "pump v=1 1", "unable to parse"},
+        {"POST /write?db=a%0Ab", "pump v=1 1", "unable to parse"},
+    };
+    struct fixture f;
+    open_fixture(&f);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        test_context("%s: %s", cases[i][0], cases[i][1]);
+        EXPECT_INT(ask(&f, cases[i][0], cases[i][1]), 400);
+        EXPECT_CONTAINS(body(&f), cases[i][2]);
+        EXPECT_CONTAINS(body(&f), "\"code\":\"invalid\"");
+    }
+    close_fixture(&f);
+}

@@ -69,7 +69,7 @@ TEST(http_server, head_gets_the_headers_of_get)
                  "GET /nothing HTTP/1.1\r\n" HOST "\r\n");
     WAIT_FOR(&f->loop, strstr(got(f), "X-Version") != NULL);
     EXPECT_CONTAINS(got(f), "Content-Length: 15\r\n\r\nHTTP/1.1 404 Not Found\r\n");
-    EXPECT_CONTAINS(got(f), "Content-Length: 50\r\n\r\nHTTP/1.1 204 No Content\r\n");
+    EXPECT_CONTAINS(got(f), "Content-Length: 69\r\n\r\nHTTP/1.1 204 No Content\r\n");
     http_fixture_close(f);
 }
 
@@ -126,10 +126,11 @@ TEST(http_server, pipelined_requests_wait_for_the_one_before)
     EXPECT_STR(got(f), "");
     http_request_refuse(f->held[0], HTTP_UNAVAILABLE, "not \"now\"");
     WAIT_FOR(&f->loop, f->held_count == 2 && strstr(got(f), "x=2") != NULL);
-    EXPECT_CONTAINS(
-        got(f), "503 Service Unavailable\r\nContent-Type: application/json\r\n"
-                "Content-Length: 48\r\nRetry-After: 1\r\n\r\n"
-                "{\"error\":\"not \\\"now\\\"\",\"message\":\"not \\\"now\\\"\"}\nHTTP/1.1 200 OK");
+    EXPECT_CONTAINS(got(f),
+                    "503 Service Unavailable\r\nContent-Type: application/json\r\n"
+                    "Content-Length: 69\r\nRetry-After: 1\r\n\r\n"
+                    "{\"error\":\"not \\\"now\\\"\",\"code\":\"unavailable\",\"message\":\"not "
+                    "\\\"now\\\"\"}\nHTTP/1.1 200 OK");
     http_request_answer(f->held[1], HTTP_OK, "text/plain", bytes_str("last"));
     expect_answer(f, "last");
     http_fixture_close(f);

@@ -21,3 +21,12 @@ TEST(http_status, every_error_has_a_status_with_a_text)
     }
     EXPECT_STR(http_status_text(HTTP_NO_CONTENT), "No Content");
 }
+
+TEST(http_status, errors_have_the_codes_of_influxdb_2)
+{
+    EXPECT_STR(http_status_error_code(HTTP_BAD_REQUEST), "invalid");
+    EXPECT_STR(http_status_error_code(HTTP_NOT_FOUND), "not found");
+    EXPECT_STR(http_status_error_code(HTTP_CONTENT_TOO_LARGE), "request too large");
+    EXPECT_STR(http_status_error_code(HTTP_DEADLINE), "unavailable");
+    EXPECT_STR(http_status_error_code(HTTP_INTERNAL_ERROR), "internal error");
+}
