@@ -31,6 +31,11 @@ static const struct flag_definition global_flags[] = {
      .choices = "table|json|csv",
      .environment = "TIDEMARK_FORMAT",
      .help = "form of the output; table on a terminal, else csv"},
+    {.name = "database",
+     .type = FLAG_TEXT,
+     .value_name = "NAME",
+     .help = "database of the table; the table is then named without \"DB.\". Needed if the "
+             "database's name has a dot"},
     {.name = "quiet",
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_QUIET",
@@ -356,6 +361,26 @@ enum err_code cli_table_name(const char *text, struct cli_table *out, struct err
     out->copy[dot - text] = '\0';
     out->database = out->copy;
     out->table = out->copy + (dot - text) + 1;
+    return ERR_OK;
+}
+
+enum err_code cli_table_of(const struct cli *cli, const char *text, struct cli_table *out,
+                           struct err *e)
+{
+    const char *database = flag_text(cli->flags, "database");
+    if (database == NULL) {
+        return cli_table_name(text, out, e);
+    }
+    if (database[0] == '\0' || text[0] == '\0') {
+        return err_set(e, ERR_INVALID, "the name of the database or of the table is empty");
+    }
+    int size = snprintf(out->copy, sizeof out->copy, "%s.%s", database, text);
+    if (size < 0 || (size_t)size >= sizeof out->copy) {
+        return err_set(e, ERR_INVALID, "the name of the database or of the table is too long");
+    }
+    out->copy[strlen(database)] = '\0';
+    out->database = out->copy;
+    out->table = out->copy + strlen(database) + 1;
     return ERR_OK;
 }
 

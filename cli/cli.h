@@ -69,7 +69,7 @@ struct cli_world {
     bool out_is_terminal, err_is_terminal;
 };
 
-/* --endpoints, --timeout, --format, --quiet, --help. */
+/* --endpoints, --timeout, --format, --database, --quiet, --help. */
 const struct flag_definition *cli_global_flags(size_t *count);
 
 /* argv[0] is not looked at. Returns the exit code. */
@@ -101,6 +101,10 @@ struct cli_table {
     char copy[CLI_TABLE_NAME_SIZE];
 };
 MUST_CHECK enum err_code cli_table_name(const char *text, struct cli_table *out, struct err *e);
+/* The table that a command line names. With --database, all of 'text' is the table's name.
+ * Without it, as cli_table_name(), which splits at the first dot. */
+MUST_CHECK enum err_code cli_table_of(const struct cli *cli, const char *text,
+                                      struct cli_table *out, struct err *e);
 
 /* Asks the person at the terminal; true as well when standard input is none. */
 bool cli_confirm(struct cli *cli, const char *question);

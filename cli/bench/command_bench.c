@@ -506,7 +506,7 @@ static enum cli_exit run(struct cli *cli)
     b->as_lines = strcmp(flag_text(cli->flags, "protocol"), "lines") == 0;
     b->choice = random_seeded(flag_uint(cli->flags, "seed"));
     b->fleet = fleet_open(flag_uint(cli->flags, "seed"), b->hosts);
-    if (cli_table_name(flag_text(cli->flags, "table"), &b->name, &e) != ERR_OK) {
+    if (cli_table_of(cli, flag_text(cli->flags, "table"), &b->name, &e) != ERR_OK) {
         exit = cli_usage(cli, "--table: %s", e.text);
     } else if (flag_switch(cli->flags, "lines")) {
         exit = print_lines(b);

@@ -56,6 +56,11 @@ static enum err_code ask_for(struct cli *cli, const struct cli_table *name, bool
     *out = (struct table_lookup){0};
     enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ListTables", &request.base,
                                  &tidemark__v1__list_tables_response__descriptor, &message, e);
+    if (code == ERR_NOT_FOUND && strchr(name->table, '.') != NULL &&
+        !flag_is_set(cli->flags, "database")) {
+        struct err cause = *e;
+        return err_set(e, code, "%s; name a database that has a dot with --database", cause.text);
+    }
     if (code != ERR_OK) {
         return code;
     }

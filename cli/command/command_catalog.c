@@ -162,7 +162,7 @@ static enum cli_exit run_table_create(struct cli *cli)
     struct cli_table name;
     struct err e = {0};
     struct buf message = {0};
-    enum err_code code = cli_table_name(cli_argument(cli, 0), &name, &e);
+    enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, &e);
     if (code == ERR_OK) {
         size_t mark = wire_begin(&message, CREATE_DEFINITION);
         code = make_definition(cli, &name, &message, &e);
@@ -183,7 +183,7 @@ static enum cli_exit run_table_alter(struct cli *cli)
     struct err e = {0};
     struct buf message = {0};
     enum err_code echo = ERR_OK;
-    enum err_code code = cli_table_name(cli_argument(cli, 0), &name, &e);
+    enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, &e);
     if (code == ERR_OK) {
         wire_put_str(&message, ALTER_DATABASE, name.database);
         wire_put_str(&message, ALTER_TABLE, name.table);
@@ -202,7 +202,7 @@ static enum cli_exit run_table_drop(struct cli *cli)
 {
     struct cli_table name;
     struct err e = {0};
-    if (cli_table_name(cli_argument(cli, 0), &name, &e) != ERR_OK) {
+    if (cli_table_of(cli, cli_argument(cli, 0), &name, &e) != ERR_OK) {
         return cli_usage(cli, "%s", e.text);
     }
     char question[300];
@@ -255,8 +255,10 @@ static enum cli_exit run_table_list(struct cli *cli)
     };
     Tidemark__V1__ListTablesRequest request;
     tidemark__v1__list_tables_request__init(&request);
-    if (cli_argument(cli, 0) != NULL) {
-        request.database = (char *)(uintptr_t)cli_argument(cli, 0);
+    const char *database = cli_argument(cli, 0);
+    database = database != NULL ? database : flag_text(cli->flags, "database");
+    if (database != NULL) {
+        request.database = (char *)(uintptr_t)database;
     }
     ProtobufCMessage *message = NULL;
     struct err e = {0};
@@ -315,7 +317,7 @@ static enum cli_exit run_table_describe(struct cli *cli)
     struct cli_table name;
     struct table_lookup lookup;
     struct err e = {0};
-    if (cli_table_name(cli_argument(cli, 0), &name, &e) != ERR_OK) {
+    if (cli_table_of(cli, cli_argument(cli, 0), &name, &e) != ERR_OK) {
         return cli_usage(cli, "%s", e.text);
     }
     if (table_lookup(cli, &name, false, &lookup, &e) != ERR_OK) {

@@ -110,7 +110,7 @@ static enum cli_exit run_delete(struct cli *cli)
     struct deletion d = {.cli = cli};
     struct err e = {0};
     enum cli_exit exit = CLI_OK;
-    if (cli_table_name(cli_argument(cli, 0), &d.name, &e) != ERR_OK ||
+    if (cli_table_of(cli, cli_argument(cli, 0), &d.name, &e) != ERR_OK ||
         row_selection_check(cli->flags, &e) != ERR_OK) {
         return cli_usage(cli, "%s", e.text);
     }

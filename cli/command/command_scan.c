@@ -493,7 +493,7 @@ static enum cli_exit run_scan(struct cli *cli)
     };
     struct err e = {0};
     enum cli_exit exit = CLI_OK;
-    if (cli_table_name(cli_argument(cli, 0), &s.name, &e) != ERR_OK ||
+    if (cli_table_of(cli, cli_argument(cli, 0), &s.name, &e) != ERR_OK ||
         row_selection_check(cli->flags, &e) != ERR_OK || read_question(&s, &e) != ERR_OK) {
         exit = cli_usage(cli, "%s", e.text);
     } else if (cli_cluster(cli, &exit) != NULL) {

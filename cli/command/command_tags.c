@@ -30,7 +30,7 @@ static enum err_code put_value(const char *text, struct buf *out, struct err *e)
 static enum err_code make_request(const struct cli *cli, struct buf *out, struct err *e)
 {
     struct cli_table name;
-    enum err_code code = cli_table_name(cli_argument(cli, 0), &name, e);
+    enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, e);
     if (code == ERR_OK) {
         wire_put_str(out, SET_DATABASE, name.database);
         wire_put_str(out, SET_TABLE, name.table);

@@ -391,7 +391,7 @@ static enum err_code prepare(struct import *m, struct err *e)
     if (flag_text(flags, "table") == NULL) {
         return err_set(e, ERR_INVALID, "--table DATABASE.TABLE is needed");
     }
-    code = cli_table_name(flag_text(flags, "table"), &m->name, e);
+    code = cli_table_of(m->cli, flag_text(flags, "table"), &m->name, e);
     if (code != ERR_OK) {
         return err_wrap(e, "--table");
     }

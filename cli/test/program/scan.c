@@ -169,3 +169,18 @@ TEST(program_scan, a_name_that_is_gone_when_the_rows_come_is_no_null)
         fake_close(f);
     }
 }
+
+TEST(program_scan, a_database_with_a_dot_is_named_by_a_flag)
+{
+    struct fake *f = fake_open(1, false);
+    fake_table(f, "site.eu", "net.eth0", "value:double", "host:string:primary");
+    fake_row(f, "a", 0, "1.5");
+    fake_start(f);
+    const struct ran *r = RUN(fake_endpoints(f), "scan", "--database", "site.eu", "net.eth0");
+    EXPECT_INT(r->code, 0);
+    EXPECT_CONTAINS(r->out, ",1.5,a\n");
+    r = RUN(fake_endpoints(f), "--database", "site.eu", "table", "describe", "net.eth0");
+    EXPECT_CONTAINS(r->out, "value,column,double");
+    EXPECT_INT(RUN(fake_endpoints(f), "scan", "site.eu.net.eth0")->code, 1);
+    fake_close(f);
+}
