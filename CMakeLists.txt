@@ -19,7 +19,7 @@ include(TidemarkProto)
 enable_testing()
 
 # The order does not matter to the linker; it is that of the design's table.
-foreach(room base io proto wal raft tsdb rpc sql node cli testkit sim bench cluster-tests)
+foreach(room base io proto wal raft tsdb rpc csv sql node cli testkit sim bench cluster-tests)
     if(EXISTS "${CMAKE_SOURCE_DIR}/${room}/CMakeLists.txt")
         add_subdirectory(${room})
     endif()

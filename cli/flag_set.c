@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 struct flag {
     const struct flag_definition *definition;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/text/time_text.h"
+#include "csv/time_text.h"
 #include "proto/wire.h"
 
 /* Fields of both requests, and of TagFilter. */

@@ -5,7 +5,7 @@
 
 #include "base/mem.h"
 #include "base/suggestion.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/wire.h"
 
 /* Fields of tidemark.v1.TableDefinition, ColumnDefinition and TagDefinition. */

@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
 

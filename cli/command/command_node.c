@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cli/commands.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
 static enum cli_exit run_list(struct cli *cli)

@@ -10,8 +10,8 @@
 #include "cli/client/scan_query.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
-#include "cli/text/time_text.h"
-#include "cli/text/value_text.h"
+#include "csv/time_text.h"
+#include "csv/value_text.h"
 #include "proto/wire.h"
 
 /* Fields of tidemark.v1.ScanRequest and TagFilter. */

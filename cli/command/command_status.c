@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "cli/commands.h"
-#include "cli/text/time_text.h"
+#include "csv/time_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "wal/wal.h"
 

@@ -7,13 +7,13 @@
 #include "base/mem.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
-#include "cli/import/csv_reader.h"
 #include "cli/import/import_batch.h"
 #include "cli/import/import_input.h"
 #include "cli/import/import_plan.h"
 #include "cli/import/import_report.h"
 #include "cli/import/import_sender.h"
 #include "cli/import/import_window.h"
+#include "csv/csv_reader.h"
 
 enum {
     SAMPLE_SIZE = 1024 * 1024, /* of the file's beginning, from which a table is guessed */

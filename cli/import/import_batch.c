@@ -9,7 +9,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/utf8.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/wire.h"
 
 /* Fields of tidemark.v1.WriteRequest, RequestId, SeriesTags and Column. */

@@ -15,8 +15,8 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "cli/import/csv_reader.h"
 #include "cli/import/import_plan.h"
+#include "csv/csv_reader.h"
 
 enum { IMPORT_BATCH_SIZE_MAX = 512 * LIMIT_KIB }; /* a batch that large takes no more rows */
 

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/wire.h"
 
 /* Fields of tidemark.v1.TableDefinition, ColumnDefinition and TagDefinition. */

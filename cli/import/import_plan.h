@@ -17,8 +17,8 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
-#include "cli/import/csv_reader.h"
-#include "cli/text/time_text.h"
+#include "csv/csv_reader.h"
+#include "csv/time_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
 /* Not a field of the file: a constant, or always null. */

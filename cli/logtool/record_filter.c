@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 static const struct record_range everything = {0, UINT64_MAX};
 

@@ -4,7 +4,7 @@
 
 #include "cli/client/cluster_client.h"
 #include "cli/test/fake_parts.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 static void change_done(struct grpc_call *call)
 {

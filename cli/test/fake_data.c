@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "cli/client/cluster_client.h"
 #include "cli/test/fake_parts.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/line_protocol.h"
 #include "proto/wire.h"
 

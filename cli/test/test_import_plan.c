@@ -4,7 +4,7 @@
 #include "cli/client/cluster_client.h"
 #include "cli/client/table_definition.h"
 #include "cli/import/import_plan.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "testkit/test.h"
 
 static struct import_request request; /* of the current test */

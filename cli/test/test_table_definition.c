@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "cli/client/table_definition.h"
 #include "cli/flag_set.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "testkit/test.h"
 
 static Tidemark__V1__TableDefinition *unpack(struct buf *b)

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/json_text.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "proto/message_json.h"
 
 enum { LINES_DEPTH = 2 }; /* levels that are laid out in lines */

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 enum part { BEFORE, RECORDS, AFTER };
 

@@ -16,8 +16,8 @@
  * follow). A line too long to hold is skipped to its end.
  *
  * Memory is bounded by CSV_RECORD_SIZE_MAX and the size of one piece. */
-#ifndef TIDEMARK_CLI_IMPORT_CSV_READER_H
-#define TIDEMARK_CLI_IMPORT_CSV_READER_H
+#ifndef TIDEMARK_CSV_CSV_READER_H
+#define TIDEMARK_CSV_CSV_READER_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/import/csv_reader.h"
+#include "csv/csv_reader.h"
 
 #include "base/check.h"
 #include "base/mem.h"

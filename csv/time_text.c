@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/text/time_text.h"
+#include "csv/time_text.h"
 
 #include <inttypes.h>
 #include <stdbool.h>
@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 enum {
     PRECISION_MAX = 9,

@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "base/random.h"
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 #include "testkit/test.h"
 
 TEST(value_text, prints_a_duration_in_its_largest_whole_unit)

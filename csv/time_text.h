@@ -13,8 +13,8 @@
  * Years may have a sign and more than four digits, so that every time that can be
  * stored can be printed and read back. A time finer than the precision is
  * refused, never rounded: rounding could make two rows one. */
-#ifndef TIDEMARK_CLI_TEXT_TIME_TEXT_H
-#define TIDEMARK_CLI_TEXT_TIME_TEXT_H
+#ifndef TIDEMARK_CSV_TIME_TEXT_H
+#define TIDEMARK_CSV_TIME_TEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>

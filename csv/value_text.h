@@ -8,8 +8,8 @@
  *   duration  500ms, 90s, 1m30s, 2h, 1d; a bare number is seconds
  *
  * All parsers return false, with *out untouched, for anything else. */
-#ifndef TIDEMARK_CLI_TEXT_VALUE_TEXT_H
-#define TIDEMARK_CLI_TEXT_VALUE_TEXT_H
+#ifndef TIDEMARK_CSV_VALUE_TEXT_H
+#define TIDEMARK_CSV_VALUE_TEXT_H
 
 #include <stdbool.h>
 #include <stdint.h>

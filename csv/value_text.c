@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cli/text/value_text.h"
+#include "csv/value_text.h"
 
 #include <inttypes.h>
 #include <math.h>

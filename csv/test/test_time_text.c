@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/random.h"
-#include "cli/text/time_text.h"
+#include "csv/time_text.h"
 #include "testkit/test.h"
 
 static enum err_code parse(const char *format, const char *text, unsigned precision, int64_t *out)

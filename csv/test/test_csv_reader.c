@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/mem.h"
 #include "base/random.h"
-#include "cli/import/csv_reader.h"
+#include "csv/csv_reader.h"
 #include "testkit/test.h"
 
 /* Everything a reader says about 'text', as one line per result, fed in pieces of

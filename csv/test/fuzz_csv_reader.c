@@ -2,7 +2,7 @@
 /* Any bytes as a CSV file, cut into pieces: records within the limits, bad ones
  * with a reason, line numbers that rise, an end. The first byte says how large the pieces are. */
 #include "base/check.h"
-#include "cli/import/csv_reader.h"
+#include "csv/csv_reader.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -2,7 +2,7 @@
 /* Any text as a time, in every format: refused, or a time that prints and reads
  * back as itself. Up to the first line end the input is a pattern. */
 #include "base/check.h"
-#include "cli/text/time_text.h"
+#include "csv/time_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
