@@ -23,6 +23,8 @@ void tsdb_manifest_name(uint64_t index, char dst[TSDB_NAME_SIZE]);
 /* Whether a peer may be given a file of that name from 'dir' (no paths, no other files). */
 bool tsdb_name_is_valid(const char *name);
 
+#define TSDB_INCOMING_DIR "incoming"
+
 struct tsdb_install; /* a checkpoint being fetched into dir/incoming/ */
 
 struct tsdb_file {

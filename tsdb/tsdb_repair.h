@@ -28,6 +28,9 @@ struct tsdb_damage {
 
 enum { TSDB_DAMAGE_MAX = 64 };
 
+/* A part is repaired in dir/TSDB_INCOMING_DIR, under its name with this suffix. */
+#define TSDB_REPAIR_SUFFIX ".refill"
+
 /* Owner. Those found so far, at most TSDB_DAMAGE_MAX: how many. */
 size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX]);
 /* Any thread. Whether the state has a part of that name, damaged or not. */

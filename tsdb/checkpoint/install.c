@@ -22,7 +22,7 @@
 
 enum { SYNC_STEP = LIMIT_MIB };
 
-static const char incoming_name[] = "incoming";
+static const char incoming_name[] = TSDB_INCOMING_DIR;
 
 struct tsdb_install {
     struct io *io;
@@ -385,7 +385,7 @@ enum err_code tsdb_part_repair_begin(struct io *io, const char *dir, const struc
     struct tsdb_install *t = new_install(io, dir);
     t->stop = stop;
     t->refill = true;
-    t->suffix = ".refill"; /* a checkpoint may be on its way at the same time */
+    t->suffix = TSDB_REPAIR_SUFFIX; /* a checkpoint may be on its way at the same time */
     enum err_code code = list_one(t, file, e);
     if (code == ERR_OK) {
         code = prepare(t, NULL, e);

@@ -117,6 +117,16 @@ static void read_index_item(const uint8_t *b, struct part_block *out)
     out->row_count = bytes_get_u32(b + 36);
 }
 
+void part_block_encode(const struct part_block *b, struct buf *index)
+{
+    buf_put_u64(index, b->series_id);
+    buf_put_u64(index, (uint64_t)b->time_first);
+    buf_put_u64(index, (uint64_t)b->time_last);
+    buf_put_u64(index, b->offset);
+    buf_put_u32(index, b->size);
+    buf_put_u32(index, b->row_count);
+}
+
 bool part_block_follows(const struct part_block *b, const struct part_block *before)
 {
     uint64_t offset = before == NULL ? PART_HEADER_SIZE : before->offset + before->size;

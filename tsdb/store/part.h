@@ -71,6 +71,8 @@ struct part_block {
     uint32_t row_count;
 };
 
+/* Appends its item of the index. */
+void part_block_encode(const struct part_block *b, struct buf *index);
 /* Whether a block may follow the one before it (NULL: it is the first). */
 bool part_block_follows(const struct part_block *b, const struct part_block *before);
 

@@ -116,12 +116,7 @@ static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct 
                                 .row_count = b.row_count,
                                 .size = b.size};
     extents_add(&w->extents, &more);
-    buf_put_u64(&w->index, b.series_id);
-    buf_put_u64(&w->index, (uint64_t)b.time_first);
-    buf_put_u64(&w->index, (uint64_t)b.time_last);
-    buf_put_u64(&w->index, b.offset);
-    buf_put_u32(&w->index, b.size);
-    buf_put_u32(&w->index, b.row_count);
+    part_block_encode(&b, &w->index);
     enum err_code code = w->pending.size < CONTENT_PIECE_SIZE ? ERR_OK : write_pending(w, e);
     return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parts that are damaged, and putting a refilled one to use. */
+/* Lists the corrupt parts of the current state, and reopens a part after its repair. */
 #include "tsdb/db.h"
 #include "tsdb/tsdb_repair.h"
 

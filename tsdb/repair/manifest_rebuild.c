@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/repair/manifest_rebuild.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "tsdb/checkpoint/manifest.h"
+#include "tsdb/repair/copy_merge.h"
+#include "tsdb/repair/part_copy.h"
+#include "tsdb/tsdb_install.h"
+
+/* Fields of the header (manifest.h). */
+enum { SIZE_AT = 8, CRC_AT = 16, HEADER_SIZE = 20 };
+
+static uint64_t newest_index(struct io *io, const char *dir)
+{
+    static const char start[] = "checkpoint-";
+    struct io_name *names = NULL;
+    size_t count = 0;
+    uint64_t index = 0;
+    if (io_list(io, dir, &names, &count, NULL) != ERR_OK) {
+        return 0;
+    }
+    for (size_t i = 0; i < count; i++) { /* sorted, so the last one is the newest */
+        if (tsdb_name_is_valid(names[i].name) &&
+            strncmp(names[i].name, start, strlen(start)) == 0) {
+            index = strtoull(names[i].name + strlen(start), NULL, 16);
+        }
+    }
+    mem_free(names);
+    return index;
+}
+
+uint64_t manifest_rebuild_find(struct io *io, const char *dir, struct buf *content)
+{
+    uint64_t index = newest_index(io, dir);
+    struct manifest m;
+    enum err_code code = manifest_read(io, dir, index, true, &m, NULL);
+    manifest_deinit(&m);
+    if (code != ERR_CORRUPT && code != ERR_IO) {
+        return 0;
+    }
+    char name[TSDB_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    struct file *file = NULL;
+    uint64_t size = 0;
+    tsdb_manifest_name(index, name);
+    if (io_join(path, dir, name, NULL) == ERR_OK &&
+        io_open(io, path, IO_READ, &file, NULL) == ERR_OK &&
+        file_size(file, &size, NULL) == ERR_OK && size <= LIMIT_MANIFEST_SIZE_MAX) {
+        part_copy_read_file(file, 0, (size_t)size, content);
+    }
+    file_close(file);
+    return index;
+}
+
+static uint32_t mismatch_of(const void *context, struct bytes file)
+{
+    (void)context;
+    uint32_t crc = crc32c(0, file.data, CRC_AT);
+    return crc32c(crc, file.data + HEADER_SIZE, file.size - HEADER_SIZE) ^
+           bytes_get_u32(file.data + CRC_AT);
+}
+
+static bool is_manifest(uint64_t index, struct bytes file, uint64_t *term)
+{
+    struct manifest m;
+    bool valid = manifest_decode(file, &m, NULL) == ERR_OK && m.index == index;
+    *term = m.term;
+    manifest_deinit(&m);
+    return valid;
+}
+
+/* Adds a size that the manifest may have. */
+static void add_size(size_t *sizes, size_t *count, uint64_t size, size_t size_max)
+{
+    for (size_t i = 0; i < *count; i++) {
+        if (sizes[i] == size) {
+            return;
+        }
+    }
+    if (size > HEADER_SIZE && size <= size_max) {
+        sizes[(*count)++] = (size_t)size;
+    }
+}
+
+bool manifest_rebuild(uint64_t index, struct buf *copies, size_t count, struct buf *out,
+                      uint64_t *term)
+{
+    CHECK(count <= COPY_MERGE_COPIES_MAX);
+    size_t size_max = HEADER_SIZE;
+    for (size_t i = 0; i < count; i++) {
+        size_max = copies[i].size > size_max ? copies[i].size : size_max;
+    }
+    const uint8_t *contents[COPY_MERGE_COPIES_MAX];
+    size_t sizes[2 * COPY_MERGE_COPIES_MAX];
+    size_t size_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        add_size(sizes, &size_count, copies[i].size, size_max);
+        buf_put_zeros(&copies[i], size_max - copies[i].size);
+        add_size(sizes, &size_count, bytes_get_u64(copies[i].data + SIZE_AT), size_max);
+        contents[i] = copies[i].data;
+    }
+    for (size_t i = 0; i < size_count; i++) {
+        const struct checked_range range = {0, sizes[i], mismatch_of, NULL, true};
+        buf_reset(out);
+        if (copy_merge(&range, contents, count, buf_extend(out, range.size)) &&
+            is_manifest(index, buf_bytes(out), term)) {
+            return true;
+        }
+    }
+    return false;
+}
