@@ -13,6 +13,7 @@ target_link_libraries(tidemark_node_live PUBLIC tidemark_node tidemark_testkit)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.c")
     tidemark_program(NAME tidemarkd SOURCES main.c DEPS node)
 endif()
+tidemark_program(NAME options_doc SOURCES config/main_options_doc.c DEPS node)
 tidemark_test(NAME membership LABEL sim CUNIT TIMEOUT 1200 DEPS node
     SOURCES test/membership/test_membership.c test/membership/world.c test/membership/directory.c
         test/membership/raft.c test/membership/steps.c test/membership/oracle.c)

@@ -23,9 +23,9 @@ static const struct setting table[] = {
      .initial = "0.5",
      .unit = "",
      .scope = "cluster",
-     .description = "The share of ts.wal.checkpoint_interval over which a checkpoint spreads its "
-                    "writing, so that it does not stand in the way of writers. 0: as fast as the "
-                    "disk can. One that somebody waits for, or that is late, does not wait."},
+     .description = "The fraction of ts.wal.checkpoint_interval over which a checkpoint spreads "
+                    "its writes, to leave disk bandwidth for clients. 0 writes at full speed. So "
+                    "does a checkpoint that is late or that a request waits for."},
     {.name = "max_slot_wal_keep_size",
      .type = SETTING_BYTES,
      .min = 0,
@@ -33,9 +33,9 @@ static const struct setting table[] = {
      .initial = "256MiB",
      .unit = "bytes",
      .scope = "cluster",
-     .description = "How much of the Raft log is kept, at most, for replicas that are slow or "
-                    "away, in whole files, beside the last 1,024 entries. One that needs more than "
-                    "that gets a checkpoint instead. 0: nothing is kept for them."},
+     .description = "The most Raft log that is retained for slow or absent replicas, in complete "
+                    "segments and in addition to the last 1,024 entries. A replica that needs more "
+                    "installs a snapshot. 0 retains nothing for replicas."},
     {.name = "max_wal_size",
      .type = SETTING_BYTES,
      .min = 32 * MIB,
@@ -43,9 +43,10 @@ static const struct setting table[] = {
      .initial = "1GiB",
      .unit = "bytes",
      .scope = "cluster",
-     .description = "Log between two checkpoints: it asks for the next one before its time, so "
-                    "early that it is done, as checkpoint_completion_target spreads it, when the "
-                    "log has grown by this much."},
+     .description =
+         "How much the log may grow between two checkpoints. If the log grows quickly, a "
+         "checkpoint starts ahead of schedule. It starts early enough to finish, at the pace set "
+         "by checkpoint_completion_target, by the time the log has grown by this amount."},
     {.name = "min_wal_size",
      .type = SETTING_BYTES,
      .min = 8 * MIB,
@@ -53,17 +54,17 @@ static const struct setting table[] = {
      .initial = "80MiB",
      .unit = "bytes",
      .scope = "cluster",
-     .description = "Files that a checkpoint has made free are kept for use again while a log "
-                    "takes less than this; more are removed. At most max_wal_size."},
+     .description = "Segments that a checkpoint frees are kept for reuse while the log is smaller "
+                    "than this. The rest are deleted. It must not exceed max_wal_size."},
     {.name = "node.replace",
      .type = SETTING_ENUM,
      .choices = "auto|manual",
      .initial = "auto",
      .unit = "",
      .scope = "cluster",
-     .description = "Whether a new directory of a node's name takes the old one's seat by itself, "
-                    "once it holds everything and the old one is silent, or waits for "
-                    "\"tidemark node replace\"."},
+     .description = "What happens when a member comes back with an empty data directory. With "
+                    "auto, the new node takes over the vote once it has caught up and the old node "
+                    "is silent. With manual, it waits for \"tidemark node replace\"."},
     {.name = "raft.election_timeout",
      .type = SETTING_DURATION,
      .min = 50,
@@ -71,8 +72,9 @@ static const struct setting table[] = {
      .initial = "500ms",
      .unit = "ms",
      .scope = "cluster",
-     .description = "A follower that hears nothing from its leader for one to two times this long "
-                    "asks to be elected. At least three times raft.heartbeat_interval."},
+     .description =
+         "A follower starts an election when it has not heard from the leader for one to two times "
+         "this long. It must be at least three times raft.heartbeat_interval."},
     {.name = "raft.heartbeat_interval",
      .type = SETTING_DURATION,
      .min = 10,
@@ -80,26 +82,25 @@ static const struct setting table[] = {
      .initial = "100ms",
      .unit = "ms",
      .scope = "cluster",
-     .description = "How often an idle leader tells its followers that it is there."},
+     .description = "How often an idle leader sends a heartbeat to its followers."},
     {.name = "ts.dedup.rule",
      .type = SETTING_ENUM,
      .choices = "override|merge|discard",
      .initial = "override",
      .unit = "",
      .scope = "cluster",
-     .description = "What becomes of a row when one of the same series and time comes: override "
-                    "puts the whole new row in its place, merge only the values that the new "
-                    "row has, discard keeps the old row. In tables that lines of the line "
-                    "protocol made, override does as merge. A change holds for rows that come "
-                    "after the next checkpoint, which begins at once."},
+     .description =
+         "What happens when a row has the same series and timestamp as an existing row. override "
+         "replaces the old row, merge replaces only the values that the new row has, and discard "
+         "keeps the old row. In tables created by the line protocol, override acts like merge. A "
+         "change starts a checkpoint and applies to rows written after it."},
     {.name = "ts.line_protocol.auto_create",
      .type = SETTING_BOOL,
      .initial = "on",
      .unit = "",
      .scope = "cluster",
-     .description =
-         "What lines of the line protocol name and the catalog lacks is made: databases, "
-         "tables, columns and tags. off: such lines are refused."},
+     .description = "Whether the line protocol creates missing databases, tables, columns and "
+                    "tags. When it is off, lines that need them are rejected."},
     {.name = "ts.mem_segment_size.max_limit",
      .type = SETTING_BYTES,
      .min = 1 * MIB,
@@ -107,9 +108,9 @@ static const struct setting table[] = {
      .initial = "256MiB",
      .unit = "bytes",
      .scope = "cluster",
-     .description = "Rows in memory, not yet in a checkpoint. At half of it a checkpoint is asked "
-                    "for before its time; at all of it new writes wait until there is room, and "
-                    "are refused after 10 s."},
+     .description =
+         "The memory for rows that are not yet in a checkpoint. At half of it, a checkpoint starts "
+         "early. At the limit, new writes wait for free memory and are rejected after 10 s."},
     {.name = "ts.partition_interval",
      .type = SETTING_DURATION,
      .min = MINUTE,
@@ -117,9 +118,9 @@ static const struct setting table[] = {
      .initial = "10d",
      .unit = "ms",
      .scope = "cluster",
-     .description = "Rows of one such interval are kept in files of their own, once these are not "
-                    "small, so that what expires goes as whole files and a scan of a range of time "
-                    "reads few."},
+     .description =
+         "The time span of one partition. Large parts are not compacted across partitions, so "
+         "expiry can delete complete files and a scan of a time range reads few files."},
     {.name = "ts.scan.batch_size",
      .type = SETTING_INT,
      .min = 1,
@@ -127,7 +128,7 @@ static const struct setting table[] = {
      .initial = "4096",
      .unit = "rows",
      .scope = "cluster",
-     .description = "Rows in one message of a scan's answer, at most."},
+     .description = "The maximum number of rows in one message of a scan's response."},
     {.name = "ts.scrub.rate",
      .type = SETTING_BYTES,
      .min = 0,
@@ -135,9 +136,9 @@ static const struct setting table[] = {
      .initial = "4MiB",
      .unit = "bytes/s",
      .scope = "cluster",
-     .description = "How fast each node reads its logs and parts in the background to find "
-                    "damage before it is needed; what it finds is repaired from the other nodes. "
-                    "0: not at all."},
+     .description =
+         "How fast each node reads its logs and parts in the background to find corruption, which "
+         "it then repairs from the other nodes. 0 turns scrubbing off."},
     {.name = "ts.snapshot.rate",
      .type = SETTING_BYTES,
      .min = 0,
@@ -145,8 +146,8 @@ static const struct setting table[] = {
      .initial = "64MiB",
      .unit = "bytes/s",
      .scope = "cluster",
-     .description = "How fast a node takes a checkpoint from others, and how fast it gives files "
-                    "of its own, to all who ask together. 0: as fast as disks and network can."},
+     .description =
+         "How fast a node sends snapshot files, in total to all receivers. 0 means no limit."},
     {.name = "ts.wal.checkpoint_interval",
      .type = SETTING_DURATION,
      .min = 1,
@@ -154,8 +155,8 @@ static const struct setting table[] = {
      .initial = "1m",
      .unit = "ms",
      .scope = "cluster",
-     .description = "Time between checkpoints: how often rows move from memory to parts, which "
-                    "lets the log be cut."},
+     .description = "The time between checkpoints. A checkpoint moves rows from memory to parts, "
+                    "so that the log can be truncated."},
     {.name = "ts.wal.recovery_mode",
      .type = SETTING_ENUM,
      .choices = "tolerate_corrupted_tail_records|absolute_consistency|point_in_time_recovery|"
@@ -164,9 +165,9 @@ static const struct setting table[] = {
      .unit = "",
      .scope = "cluster",
      .restart = true,
-     .description = "What a start does about damage in the local write-ahead log: accept it at the "
-                    "very end only, refuse any, stop before the first, or leave out what is "
-                    "damaged."},
+     .description = "What a node does at startup if its local WAL is corrupt. In the order of the "
+                    "choices: accept corruption only at the end, refuse to start, keep only what "
+                    "precedes the corruption, or skip the corrupt records."},
     {.name = "ts.wal.wal_level",
      .type = SETTING_INT,
      .min = 0,
@@ -174,10 +175,11 @@ static const struct setting table[] = {
      .initial = "2",
      .unit = "",
      .scope = "cluster",
-     .description = "What a write waits for on a node alone. 0 off: nothing, it is not logged. "
-                    "1 sync: the local log, synced. 2 flush: the local log, handed to the file "
-                    "system. 3 byrl: the Raft log, synced. In a cluster every level waits for a "
-                    "synced majority, and 1 and 2 add a local copy; it is founded with 3."},
+     .description =
+         "When a standalone node acknowledges a write. 0 (off): immediately, without logging it. 1 "
+         "(sync): when the local WAL is synced. 2 (flush): when the file system has it. 3 (byrl): "
+         "when the Raft log is synced. A cluster starts at level 3 and waits for a synced majority "
+         "at every level. There, levels 1 and 2 add a local copy."},
     {.name = "wal_buffers",
      .type = SETTING_BYTES,
      .min = 64 * KIB,
@@ -185,17 +187,17 @@ static const struct setting table[] = {
      .initial = "1MiB",
      .unit = "bytes",
      .scope = "cluster",
-     .description = "Records gathered into one write of a log, at most; a larger record is a "
-                    "write of its own. How often it was full is in the status."},
+     .description = "The maximum size of the records that are batched into one log write. A larger "
+                    "record is written alone. The status counts how often the buffer was full."},
     {.name = "wal_compression",
      .type = SETTING_ENUM,
      .choices = "off|lz4|zstd",
      .initial = "off",
      .unit = "",
      .scope = "cluster",
-     .description = "Writes are compressed in their log entry, once, by the node that accepts "
-                    "them; every node stores and sends them so. Any node reads every choice. What "
-                    "gets less than an eighth smaller stays as it is."},
+     .description = "How the node that accepts writes compresses their log entry. All nodes store "
+                    "and send the compressed form, and can read every choice. An entry that "
+                    "shrinks by less than an eighth stays uncompressed."},
     {.name = "wal_keep_segments",
      .type = SETTING_INT,
      .min = 0,
@@ -203,17 +205,17 @@ static const struct setting table[] = {
      .initial = "0",
      .unit = "segments",
      .scope = "cluster",
-     .description = "Files of the Raft log that are kept behind the one that is written to, even "
-                    "when no replica is known to need them."},
+     .description =
+         "How many old segments of the Raft log are retained even if no replica needs them."},
     {.name = "wal_sync_method",
      .type = SETTING_ENUM,
      .choices = "fdatasync|fsync|open_datasync|open_sync",
      .initial = "fdatasync",
      .unit = "",
      .scope = "cluster",
-     .description = "How the records of a log become durable: by a call after a group of writes, "
-                    "or written through, as with O_DSYNC and O_SYNC. At level flush a local log "
-                    "is never written through."},
+     .description = "How log records are made durable. fdatasync and fsync make one call after a "
+                    "batch of writes. open_datasync and open_sync write through, as O_DSYNC and "
+                    "O_SYNC do. At level flush the local WAL is never written through."},
     {.name = "wal_writer_delay",
      .type = SETTING_DURATION,
      .min = 1,
@@ -221,8 +223,8 @@ static const struct setting table[] = {
      .initial = "200ms",
      .unit = "ms",
      .scope = "cluster",
-     .description = "At level flush the local log is synced in the background when something was "
-                    "written this long ago: how much a power failure can take."},
+     .description = "At level flush, how long after a write the local WAL is synced in the "
+                    "background. A power failure can lose the writes of this period."},
 };
 
 size_t settings_count(void)

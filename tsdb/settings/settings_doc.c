@@ -4,20 +4,17 @@
 #include "tsdb/settings/settings.h"
 
 static const char head[] =
-    "# Settings of a cluster\n"
+    "# Cluster settings\n"
     "\n"
-    "Generated from the table in `tsdb/settings/setting_table.c` (a test compares them): change it "
-    "there, then run\n"
-    "`build/dev/bin/settings_doc > docs/reference/settings.md`.\n"
+    "<!-- Generated from tsdb/settings/setting_table.c. Change the table there, then run\n"
+    "     build/dev/bin/settings_doc > docs/reference/settings.md -->\n"
     "\n"
-    "Settings are part of the replicated state: one value for all nodes, changed while they run\n"
-    "(`tidemark settings set NAME VALUE`, `tidemark settings reset NAME`), and seen by every node "
-    "at the same place in\n"
-    "the history. `tidemark settings list` shows the values in force.\n"
+    "A setting is replicated, so it has one value on all nodes. Change it while the cluster runs\n"
+    "with `tidemark settings set NAME VALUE` or `tidemark settings reset NAME`.\n"
+    "`tidemark settings list` shows the current values. Each node also has [options](options.md).\n"
     "\n"
-    "Times are written `500ms`, `90s`, `1m30s`, `2h`, `1d`; sizes `65536`, `64KiB`, `16MiB`, "
-    "`1GiB`;\n"
-    "fractions `0.5`, with at most three digits behind the point.\n";
+    "Write times as `500ms`, `90s`, `1m30s`, `2h` or `1d`, and sizes as `65536`, `64KiB`, `16MiB`\n"
+    "or `1GiB`. A fraction such as `0.5` has at most three decimal places.\n";
 
 void settings_doc(struct buf *out)
 {
