@@ -539,3 +539,27 @@ long solo_count(struct solo *s)
     buf_deinit(&answer);
     return count;
 }
+
+void solo_fill(struct solo *s, int64_t rows)
+{
+    enum err_code code = solo_make_table(s);
+    for (int64_t i = 1; i <= rows && code == ERR_OK; i++) {
+        code = solo_write(s, i);
+    }
+    CHECK(code == ERR_OK);
+}
+
+static void note_reply(struct member_request *r, const struct member_reply *reply)
+{
+    struct solo_ask *ask = (struct solo_ask *)r;
+    CHECK(!ask->answered);
+    ask->answered = true;
+    ask->reply = *reply;
+    (void)snprintf(ask->text, sizeof ask->text, "%s", reply->text);
+}
+
+struct member_request *solo_request(struct solo_ask *ask)
+{
+    *ask = (struct solo_ask){.request = {.done = note_reply}};
+    return &ask->request;
+}

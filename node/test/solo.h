@@ -78,6 +78,9 @@ void solo_ask_command(struct solo *s, const struct command *command, struct solo
 void solo_ask_write(struct solo *s, int64_t time, struct solo_ask *ask);
 void solo_ask_set(struct solo *s, const char *name, const char *value, struct solo_ask *ask);
 
+/* Prepares 'ask' for any call that takes a request. */
+struct member_request *solo_request(struct solo_ask *ask);
+
 /* Another node, a start of it that was never seen before: it has a link now. */
 void solo_connect(struct solo *s, uint64_t id, const char *name);
 /* What it says over that link. */
@@ -97,6 +100,8 @@ enum err_code solo_write_rows(struct solo *s, int64_t time, size_t count);
 enum err_code solo_write_key(struct solo *s, struct bytes key, int64_t time);
 /* 'count' rows, each of a series of its own. */
 enum err_code solo_write_series(struct solo *s, int64_t time, size_t count);
+/* Creates t.kv and writes the times 1 to 'rows', one write each. */
+void solo_fill(struct solo *s, int64_t rows);
 /* Rows of t.kv that can be read now; -1: it can't be read. */
 long solo_count(struct solo *s);
 

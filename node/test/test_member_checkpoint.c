@@ -300,38 +300,6 @@ TEST(member_checkpoint, none_is_proposed_while_the_last_one_is_not_applied)
     solo_close(&s);
 }
 
-TEST(member_checkpoint, a_shorter_interval_takes_effect_at_once)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2});
-    EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
-    EXPECT_OK(solo_write(&s, 1));
-    solo_run(&s, 5000);
-    EXPECT_UINT(checkpoint_index(&s), 0);
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1s"));
-    solo_run(&s, 1100);
-    EXPECT(checkpoint_index(&s) > 0);
-    EXPECT_ERR(solo_set(&s, "ts.wal.checkpoint_interval", "0s"), ERR_RANGE);
-    solo_close(&s);
-}
-
-/* It holds for the rows behind the next checkpoint, which therefore is made now. */
-TEST(member_checkpoint, a_change_of_the_dedup_rule_asks_for_one)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2});
-    EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
-    EXPECT_OK(solo_write(&s, 1));
-    solo_run(&s, 1000);
-    EXPECT_UINT(checkpoint_index(&s), 0);
-    EXPECT_OK(solo_set(&s, "ts.dedup.rule", "discard"));
-    solo_run(&s, 1000);
-    EXPECT(checkpoint_index(&s) > 0);
-    solo_close(&s);
-}
-
 TEST(member_checkpoint, a_change_of_the_dedup_rule_ends_the_one_that_is_written)
 {
     struct solo s;
@@ -341,22 +309,6 @@ TEST(member_checkpoint, a_change_of_the_dedup_rule_ends_the_one_that_is_written)
     uint64_t index = s.reply.index;
     solo_run(&s, 1000);
     EXPECT(checkpoint_index(&s) > index);
-    solo_close(&s);
-}
-
-TEST(member_checkpoint, a_longer_interval_takes_effect_at_once)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2});
-    EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
-    EXPECT_OK(solo_write(&s, 1));
-    solo_run(&s, 5000);
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "30s"));
-    solo_run(&s, 20000);
-    EXPECT_UINT(checkpoint_index(&s), 0);
-    solo_run(&s, 10000); /* 30 s after the start, not after the change */
-    EXPECT(checkpoint_index(&s) > 0);
     solo_close(&s);
 }
 
@@ -436,56 +388,6 @@ TEST(member_checkpoint, settings_that_depend_on_each_other_are_both_in_force_aft
     solo_start(&s);
     solo_run(&s, 100);
     EXPECT(write_until_checkpoint(&s, STORAGE_LOCAL, &row) < (uint64_t)32 * LIMIT_MIB);
-    solo_close(&s);
-}
-
-/* The log of rows before it is closed in whole files: the checkpoint of a node
- * that nobody writes to any more leaves one file, however full the last one was. */
-TEST(member_checkpoint, the_files_before_it_are_cut_with_it)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1});
-    EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
-    const struct wal *w = storage_wal(s.storage, STORAGE_LOCAL);
-    uint64_t half = storage_segment_size(s.storage) / 2;
-    int64_t row = 0;
-    while (wal_stats(w).segments < 3 || wal_lsn_end(w) % (2 * half) < half) {
-        REQUIRE_OK(solo_write_rows(&s, row, SOLO_ROWS_MAX));
-        row += SOLO_ROWS_MAX;
-    }
-    struct wait wait = {.request = {.done = on_done}};
-    member_checkpoint(s.member, &wait.request);
-    solo_run(&s, 0);
-    EXPECT(wait.done);
-    EXPECT_UINT(wal_stats(w).segments, 1);
-    EXPECT_UINT(wal_position(w, checkpoint_index(&s)).lsn, wal_lsn_end(w));
-    EXPECT_INT(solo_count(&s), row);
-    solo_close(&s);
-}
-
-/* wal_keep_segments may keep more of it than there is memory. */
-TEST(member_checkpoint, what_is_kept_of_the_log_behind_it_is_not_read_at_a_start)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 3});
-    solo_run(&s, 1500);
-    EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_set(&s, "wal_keep_segments", "1000"));
-    fill(&s, MANY_ROWS);
-    EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
-    solo_run(&s, 1000);
-    uint64_t last = member_status(s.member).replica.last_index;
-    EXPECT_UINT(checkpoint_index(&s), last);
-    solo_crash(&s, true);
-    solo_start(&s);
-    solo_run(&s, 1500);
-    struct replica_status status = member_status(s.member).replica;
-    EXPECT_UINT(status.first_index, 1);
-    EXPECT(status.last_index > last);
-    EXPECT_UINT(status.cache_entries, status.last_index - last);
-    EXPECT_INT(solo_count(&s), MANY_ROWS);
-    EXPECT_OK(solo_write(&s, MANY_ROWS));
     solo_close(&s);
 }
 
