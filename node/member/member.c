@@ -7,6 +7,8 @@
 
 #include "node/member/member_internal.h"
 
+enum { MEMBER_CACHE_SIZE = 32 << 20 }; /* bytes of applied entries cached for followers */
+
 static const char *const state_names[] = {
     [MEMBER_OPENING] = "opening",     [MEMBER_FORMING] = "forming",
     [MEMBER_REPAIRING] = "repairing", [MEMBER_STARTING] = "starting",
@@ -38,7 +40,7 @@ void member_set_state(struct member *m, enum member_state next)
 {
     CHECK((allowed[m->state] & BIT(next)) != 0);
     CHECK((next == MEMBER_RUNNING) == (m->replica != NULL));
-    CHECK(next != MEMBER_STOPPED || m->jobs_out == 0);
+    CHECK(next != MEMBER_STOPPED || m->jobs.count == 0);
     log_info(m->log, "node", "state", "from=%s to=%s", state_names[m->state], state_names[next]);
     m->state = next;
 }
@@ -72,9 +74,9 @@ static void submit(struct member *m, struct job *job, void (*work)(struct job *)
     CHECK(m->state != MEMBER_STOPPED);
     job->work = work;
     job->done = done;
-    m->jobs_out++;
-    if (job->lane == LANE_LOG && m->log_jobs_out++ == 0) {
-        m->log_progress_ms = m->now_ms;
+    m->jobs.count++;
+    if (job->lane == LANE_LOG && m->jobs.log_count++ == 0) {
+        m->jobs.log_progress_ms = m->now_ms;
     }
     m->host.submit(m->host.context, job);
 }
@@ -97,12 +99,12 @@ void member_submit_long(struct member *m, struct job *job, void (*work)(struct j
 
 bool member_job_ended(struct member *m, const struct job *job)
 {
-    CHECK(m->jobs_out > 0);
-    m->jobs_out--;
+    CHECK(m->jobs.count > 0);
+    m->jobs.count--;
     if (job->lane == LANE_LOG) {
-        CHECK(m->log_jobs_out > 0);
-        m->log_jobs_out--;
-        m->log_progress_ms = m->now_ms;
+        CHECK(m->jobs.log_count > 0);
+        m->jobs.log_count--;
+        m->jobs.log_progress_ms = m->now_ms;
         const char *failed = storage_failed(m->storage);
         if (failed != NULL) {
             member_fail(m, "%s", failed);
@@ -191,7 +193,7 @@ static void work_open(struct job *job)
         .log = m->log,
         .dir = storage_tsdb_dir(m->storage),
         .checkpoint_index = m->control.checkpoint_index,
-        .forget_sessions = is_weakened(m->weaken, WEAKEN_SESSIONS),
+        .forget_sessions = is_weakened(m->options.weaken, WEAKEN_SESSIONS),
     };
     o->code = tsdb_open(&options, &o->db, &o->err);
     o->hash = member_manifest_hash(m, options.checkpoint_index);
@@ -229,10 +231,10 @@ static void done_open(struct job *job)
         }
     } else {
         m->db = o->db;
-        m->agree.index = m->control.checkpoint_index;
-        m->agree.manifest = o->hash;
+        m->divergence.index = m->control.checkpoint_index;
+        m->divergence.manifest = o->hash;
         m->applied_index = tsdb_applied_index(m->db);
-        m->applied_term = tsdb_applied_term(m->db);
+        m->apply.term = tsdb_applied_term(m->db);
     }
     mem_free(o);
     if (go && m->db != NULL) {
@@ -261,17 +263,18 @@ void member_adopt_state(struct member *m)
             return;
         }
         m->configuration = m->committed;
-        m->named_configuration = m->committed;
+        m->checkpointer.durable_configuration = m->committed;
     }
-    m->merge.made = (struct tsdb_compaction){0}; /* was of the state before */
+    m->compaction.progress = (struct tsdb_compaction){0}; /* was of the state before */
     member_load_settings(m);
     size_t count = 0;
     const struct tsdb_node *nodes = tsdb_nodes(m->db, &count);
-    m->nodes.items = mem_grow(m->nodes.items, &m->nodes.capacity, count + 1, sizeof *nodes);
+    m->peers.nodes.items =
+        mem_grow(m->peers.nodes.items, &m->peers.nodes.capacity, count + 1, sizeof *nodes);
     if (count > 0) {
-        memcpy(m->nodes.items, nodes, count * sizeof *nodes);
+        memcpy(m->peers.nodes.items, nodes, count * sizeof *nodes);
     }
-    m->nodes.count = count;
+    m->peers.nodes.count = count;
     for (size_t i = 0; i < count; i++) {
         member_forget_gone(m, nodes[i].removed != 0 ? nodes[i].directory_id : 0);
     }
@@ -279,7 +282,7 @@ void member_adopt_state(struct member *m)
 
 static void found_or_resume(struct member *m)
 {
-    if (m->hard.cluster_id == 0 && m->peer_address_count > 1) {
+    if (m->hard.cluster_id == 0 && m->options.peer_count > 1) {
         member_set_state(m, MEMBER_FORMING);
         member_bootstrap_start(m);
     } else if (m->hard.cluster_id == 0) {
@@ -295,7 +298,7 @@ void member_begin(struct member *m)
     if (member_is_ending(m)) {
         return;
     }
-    if (m->peer_address_count > 1 || m->hard.cluster_id != 0) {
+    if (m->options.peer_count > 1 || m->hard.cluster_id != 0) {
         member_bootstrap_open(m); /* alone, it tells who asks that a cluster is here */
     }
     if (member_is_ending(m)) {
@@ -325,20 +328,22 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->host = *o->host;
     m->log = o->log;
     m->storage = o->storage;
-    (void)snprintf(m->peer_address, sizeof m->peer_address, "%s", o->peer_address);
-    (void)snprintf(m->client_address, sizeof m->client_address, "%s", o->client_address);
-    m->peer_address_count = o->peer_count;
-    m->peers = mem_array(o->peer_count + 1, sizeof *m->peers);
+    (void)snprintf(m->options.peer_address, sizeof m->options.peer_address, "%s", o->peer_address);
+    (void)snprintf(m->options.client_address, sizeof m->options.client_address, "%s",
+                   o->client_address);
+    m->options.peer_count = o->peer_count;
+    m->options.peers = mem_array(o->peer_count + 1, sizeof *m->options.peers);
     for (size_t i = 0; i < o->peer_count; i++) {
-        m->peers[i] = mem_strdup(o->peers[i]);
+        m->options.peers[i] = mem_strdup(o->peers[i]);
     }
-    m->wal_level_new = o->wal_level;
-    m->log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
-    m->part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
-    m->cache_size_max = o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
-    m->scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
-    m->checkpoint_step = o->checkpoint_step;
-    m->weaken = o->weaken;
+    m->options.wal_level = o->wal_level;
+    m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
+    m->options.part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
+    m->options.cache_size_max =
+        o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
+    m->options.scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
+    m->options.checkpoint_step = o->checkpoint_step;
+    m->options.weaken = o->weaken;
     m->random = random_seeded(o->seed);
 }
 
@@ -353,10 +358,10 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     copy_options(m, options);
     m->state = MEMBER_OPENING;
     m->now_ms = now_ms;
-    m->ticked_ms = now_ms;
-    m->log_settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
+    m->jobs.ticked_ms = now_ms;
+    m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
     /* An answer to the process before this one must not fit a question of ours. */
-    m->token_next = random_u64(&m->random) >> 1 | 1;
+    m->requests.token_next = random_u64(&m->random) >> 1 | 1;
     m->hard = *storage_hard(m->storage);
     m->term_durable = m->hard.term;
     m->control = *storage_control(m->storage);
@@ -379,15 +384,16 @@ void member_time(struct member *m, uint64_t now_ms)
 static void check_disk(struct member *m)
 {
     unsigned pulse = storage_pulse(m->storage);
-    if (pulse != m->log_pulse) {
-        m->log_pulse = pulse;
-        m->log_progress_ms = m->now_ms;
+    if (pulse != m->jobs.log_pulse) {
+        m->jobs.log_pulse = pulse;
+        m->jobs.log_progress_ms = m->now_ms;
     }
-    bool serves = m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
+    bool serves =
+        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
     bool takes_part = serves && !member_level_reads_here(m);
     unsigned limit_ms = member_install_swaps(m) ? MEMBER_SWAP_HANG_MS : MEMBER_DISK_HANG_MS;
-    if (takes_part && !is_weakened(m->weaken, WEAKEN_HANGS) && m->log_jobs_out > 0 &&
-        m->now_ms >= m->log_progress_ms + limit_ms) {
+    if (takes_part && !is_weakened(m->options.weaken, WEAKEN_HANGS) && m->jobs.log_count > 0 &&
+        m->now_ms >= m->jobs.log_progress_ms + limit_ms) {
         member_fail(m,
                     "the disk of %s has not finished a write for %u ms: the node can't tell "
                     "what is durable",
@@ -398,10 +404,10 @@ static void check_disk(struct member *m)
 void member_tick(struct member *m, uint64_t now_ms)
 {
     member_time(m, now_ms);
-    if (now_ms > m->ticked_ms + MEMBER_STOPPED_MS) {
-        m->log_progress_ms = now_ms; /* we were stopped, not the disk: its time begins now */
+    if (now_ms > m->jobs.ticked_ms + MEMBER_STOPPED_MS) {
+        m->jobs.log_progress_ms = now_ms; /* we were stopped, not the disk: its time begins now */
     }
-    m->ticked_ms = now_ms;
+    m->jobs.ticked_ms = now_ms;
     if (!member_is_ending(m)) {
         check_disk(m);
     }
@@ -437,28 +443,30 @@ static uint64_t earliest(uint64_t a, uint64_t b)
 
 uint64_t member_deadline_ms(const struct member *m)
 {
-    uint64_t at = m->ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
-    if (m->state == MEMBER_STOPPING || m->stop_asked) {
+    uint64_t at =
+        m->jobs.ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
+    if (m->state == MEMBER_STOPPING || m->stop.requested) {
         return m->now_ms + 10;
     }
     if (m->replica != NULL) {
         at = earliest(at, replica_deadline_ms(m->replica));
     }
     at = earliest(at, member_disk_space_deadline_ms(m));
-    if (m->leader_gone_ms != 0) {
-        at = earliest(at, m->leader_gone_ms);
+    if (m->raft.leader_gone_ms != 0) {
+        at = earliest(at, m->raft.leader_gone_ms);
     }
     if (m->state == MEMBER_STARTING) {
-        at = earliest(at, m->gate_open_ms);
+        at = earliest(at, m->loader.gate_open_ms);
     }
-    if (m->mark_due) {
-        at = earliest(at, m->appended_ms + MEMBER_MARK_IDLE_MS);
+    if (m->logs.mark_due) {
+        at = earliest(at, m->logs.appended_ms + MEMBER_MARK_IDLE_MS);
     }
-    if (m->log_sync_ms != 0) {
-        at = earliest(at, m->log_sync_ms);
+    if (m->logs.sync_ms != 0) {
+        at = earliest(at, m->logs.sync_ms);
     }
-    if (m->level != NULL || m->manage != NULL || m->install != NULL || m->deadlines_ms != 0) {
-        at = earliest(at, m->ticked_ms + (m->level != NULL ? 1 : 20));
+    if (m->level != NULL || m->membership.change != NULL || m->snapshot.install != NULL ||
+        m->requests.deadline_ms != 0) {
+        at = earliest(at, m->jobs.ticked_ms + (m->level != NULL ? 1 : 20));
     }
     at = earliest(at, member_bootstrap_deadline_ms(m));
     at = earliest(at, member_repair_deadline_ms(m));

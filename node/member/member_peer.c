@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Links to peers: who they are and what they say. */
+#include "node/member/member_peer.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,24 +25,24 @@ struct peer *member_peer_add(struct member *m, uint64_t id)
     if (p != NULL) {
         return p;
     }
-    if (m->known_count == MEMBER_PEERS_MAX) {
-        for (size_t i = 0; i < m->known_count; i++) { /* a stranger that left gives way */
-            bool member = configuration_find(&m->configuration, m->known[i].id) != NULL;
-            if (!m->known[i].connected && !member) {
-                m->known[i] = (struct peer){.id = id, .met_ms = m->now_ms};
-                return &m->known[i];
+    if (m->peers.count == MEMBER_PEERS_MAX) {
+        for (size_t i = 0; i < m->peers.count; i++) { /* a stranger that left gives way */
+            bool member = configuration_find(&m->configuration, m->peers.items[i].id) != NULL;
+            if (!m->peers.items[i].connected && !member) {
+                m->peers.items[i] = (struct peer){.id = id, .met_ms = m->now_ms};
+                return &m->peers.items[i];
             }
         }
         return NULL;
     }
-    m->known[m->known_count] = (struct peer){.id = id, .met_ms = m->now_ms};
-    return &m->known[m->known_count++];
+    m->peers.items[m->peers.count] = (struct peer){.id = id, .met_ms = m->now_ms};
+    return &m->peers.items[m->peers.count++];
 }
 
 uint64_t member_peer_at(const struct member *m, const char *address)
 {
-    for (size_t i = m->known_count; i-- > 0;) {
-        const struct peer *p = &m->known[i];
+    for (size_t i = m->peers.count; i-- > 0;) {
+        const struct peer *p = &m->peers.items[i];
         if (p->connected && strcmp(p->peer_address, address) == 0) {
             return p->id;
         }
@@ -55,7 +57,7 @@ struct addresses {
 
 static void add_address(const struct member *m, struct addresses *a, const char *address)
 {
-    bool known = address[0] == '\0' || strcmp(address, m->peer_address) == 0;
+    bool known = address[0] == '\0' || strcmp(address, m->options.peer_address) == 0;
     for (size_t i = 0; i < a->count; i++) {
         known |= strcmp(a->items[i], address) == 0;
     }
@@ -72,8 +74,8 @@ void member_dial(struct member *m)
         uint64_t id = m->configuration.servers[i].id;
         add_address(m, &a, id == m->hard.directory_id ? "" : member_addresses_of(m, id).peer);
     }
-    for (size_t i = 0; i < m->peer_address_count; i++) {
-        add_address(m, &a, m->peers[i]);
+    for (size_t i = 0; i < m->options.peer_count; i++) {
+        add_address(m, &a, m->options.peers[i]);
     }
     m->host.dial(m->host.context, a.items, a.count);
 }
@@ -91,8 +93,8 @@ void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct pee
 {
     struct identity_self self = {
         .state = &m->hard,
-        .peer_address = m->peer_address,
-        .client_address = m->client_address,
+        .peer_address = m->options.peer_address,
+        .client_address = m->options.client_address,
         .version = TIDEMARK_VERSION,
     };
     identity_hello_make(&self, ask_nonce_of, out);
@@ -110,7 +112,7 @@ static void note_peer(struct peer *p, const struct peer_hello *hello)
 
 static struct identity_view view_of(const struct member *m)
 {
-    return (struct identity_view){&m->hard, m->nodes.items, m->nodes.count};
+    return (struct identity_view){&m->hard, m->peers.nodes.items, m->peers.nodes.count};
 }
 
 /* Of members alone: who never becomes one would keep a place among the known nodes for good. */
@@ -191,7 +193,7 @@ static void done_store(struct job *job)
 {
     struct store_job *s = (struct store_job *)job;
     struct member *m = s->member;
-    m->stores_out--;
+    m->peers.stores_out--;
     if (member_job_ended(m, job)) {
         accept_hello(m, s->offer, &s->hello);
     }
@@ -214,7 +216,7 @@ static void accept_when_durable(struct member *m, uint64_t offer, const struct p
     s->offer = offer;
     s->hard = m->hard;
     s->hello = *hello;
-    m->stores_out++;
+    m->peers.stores_out++;
     member_submit(m, &s->job, LANE_LOG, work_store, done_store);
 }
 
@@ -240,16 +242,16 @@ static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hel
                  hello->directory_id, hello->name, judgement->text);
     }
     if (judgement->verdict == IDENTITY_FOREIGN) {
-        (void)snprintf(m->refused, sizeof m->refused,
+        (void)snprintf(m->peers.refused, sizeof m->peers.refused,
                        "%s; if this node lost its disk, start it with --peers and an empty "
                        "directory, else remove it from the other cluster ('tidemark node remove') "
                        "and its address from the --peers of that cluster's nodes",
                        judgement->text);
-        m->claimed_ms = m->now_ms;
-        m->refused_ms = m->now_ms;
+        m->peers.claimed_ms = m->now_ms;
+        m->peers.refused_ms = m->now_ms;
     }
-    if (judgement->verdict == IDENTITY_ROLLED_BACK && m->gate_ready) {
-        identity_gate_answered(&m->gate, hello->directory_id); /* it can't witness for us */
+    if (judgement->verdict == IDENTITY_ROLLED_BACK && m->loader.gate_ready) {
+        identity_gate_answered(&m->loader.gate, hello->directory_id); /* it can't witness for us */
     }
     if (offer == 0) {
         m->host.disconnect(m->host.context, hello->directory_id, judgement->text);
@@ -268,7 +270,7 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
     switch (judgement.verdict) {
     case IDENTITY_ACCEPT:
     case IDENTITY_BOOTSTRAP:
-        if (m->stores_out > 0) {
+        if (m->peers.stores_out > 0) {
             accept_when_durable(m, offer, hello); /* its start may be the one on its way */
         } else {
             accept_hello(m, offer, hello);
@@ -308,8 +310,8 @@ void member_hello(struct member *m, uint64_t offer, const struct peer_hello *hel
 static void let_another_vouch(struct member *m, uint64_t peer_id)
 {
     bool member = configuration_find(&m->configuration, peer_id) != NULL;
-    if (member && member_is_leader(m) && m->now_ms >= m->unproven_ms) {
-        m->unproven_ms = m->now_ms + HAND_OVER_MS; /* that one may be refused, too */
+    if (member && member_is_leader(m) && m->now_ms >= m->peers.unproven_ms) {
+        m->peers.unproven_ms = m->now_ms + HAND_OVER_MS; /* that one may be refused, too */
         member_leadership_give(m);
     }
 }
@@ -338,9 +340,9 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
             log_warn(m->log, "node", "refused", "peer=%016" PRIx64 " reason=\"%s\"", peer_id,
                      refusal->reason);
         }
-        (void)snprintf(m->refused, sizeof m->refused, "refused by another node: %s",
+        (void)snprintf(m->peers.refused, sizeof m->peers.refused, "refused by another node: %s",
                        refusal->reason);
-        m->refused_ms = m->now_ms;
+        m->peers.refused_ms = m->now_ms;
         if (refusal->unproven) {
             let_another_vouch(m, peer_id);
         }
@@ -354,8 +356,8 @@ static void say_hello(struct member *m)
 {
     struct peer_hello hello;
     struct buf bytes = {0};
-    for (size_t i = 0; i < m->known_count; i++) {
-        struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        struct peer *p = &m->peers.items[i];
         if (!p->connected || p->told || m->now_ms < p->hello_ms) {
             continue;
         }
@@ -386,9 +388,9 @@ static void take_stored(struct member *m, uint64_t peer_id,
 void member_hello_changed(struct member *m)
 {
     m->host.hello_changed(m->host.context);
-    for (size_t i = 0; i < m->known_count; i++) {
-        m->known[i].told = false;
-        m->known[i].hello_ms = 0;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        m->peers.items[i].told = false;
+        m->peers.items[i].hello_ms = 0;
     }
     say_hello(m);
 }
@@ -414,10 +416,10 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     log_info(m->log, "node", "peer-up", "peer=%016" PRIx64 " name=%s", p->id, p->name);
     member_bootstrap_peer(m, p->peer_address, true);
     member_repair_peers(m);
-    m->progress_ms = m->now_ms;
+    m->peers.progress_ms = m->now_ms;
     tell_state_of_start(m, hello);
-    if (m->gate_ready) {
-        identity_gate_answered(&m->gate, p->id);
+    if (m->loader.gate_ready) {
+        identity_gate_answered(&m->loader.gate, p->id);
     }
     member_raft_try_start(m);
 }
@@ -436,8 +438,8 @@ void member_peer_down(struct member *m, uint64_t peer_id)
         member_bootstrap_peer(m, p->peer_address, false);
     }
     member_repair_peers(m);
-    if (m->gate_ready) {
-        identity_gate_out_of_reach(&m->gate, peer_id);
+    if (m->loader.gate_ready) {
+        identity_gate_out_of_reach(&m->loader.gate, peer_id);
         member_raft_try_start(m);
     }
 }
@@ -447,43 +449,43 @@ void member_peer_down(struct member *m, uint64_t peer_id)
 void member_send_bytes(struct member *m, uint64_t peer_id, uint32_t field, struct bytes body)
 {
     enum { WIRE_LENGTH_DELIMITED = 2 };
-    buf_reset(&m->send_buf);
-    buf_put_varint(&m->send_buf, (uint64_t)field << 3 | WIRE_LENGTH_DELIMITED);
-    buf_put_blob(&m->send_buf, body);
-    (void)m->host.send(m->host.context, peer_id, buf_bytes(&m->send_buf));
+    buf_reset(&m->peers.send_buf);
+    buf_put_varint(&m->peers.send_buf, (uint64_t)field << 3 | WIRE_LENGTH_DELIMITED);
+    buf_put_blob(&m->peers.send_buf, body);
+    (void)m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
 }
 
 bool member_send_message(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__PeerMessage *message)
 {
     size_t size = tidemark__peer__v1__peer_message__get_packed_size(message);
-    buf_reset(&m->send_buf);
-    tidemark__peer__v1__peer_message__pack(message, buf_extend(&m->send_buf, size));
-    return m->host.send(m->host.context, peer_id, buf_bytes(&m->send_buf));
+    buf_reset(&m->peers.send_buf);
+    tidemark__peer__v1__peer_message__pack(message, buf_extend(&m->peers.send_buf, size));
+    return m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
 }
 
 void member_tell_progress(struct member *m)
 {
     Tidemark__Peer__V1__Progress progress;
     tidemark__peer__v1__progress__init(&progress);
-    progress.checkpoint_index = m->agree.index;
+    progress.checkpoint_index = m->divergence.index;
     progress.applied_index = m->applied_index;
-    progress.manifest_low = m->agree.manifest.low;
-    progress.manifest_high = m->agree.manifest.high;
-    progress.read_index = m->agree.read_index;
-    progress.reading_index = m->agree.reading_index;
-    progress.content_low = m->agree.content.low;
-    progress.content_high = m->agree.content.high;
-    progress.no_room = m->room.low;
+    progress.manifest_low = m->divergence.manifest.low;
+    progress.manifest_high = m->divergence.manifest.high;
+    progress.read_index = m->divergence.read_index;
+    progress.reading_index = m->divergence.reading_index;
+    progress.content_low = m->divergence.content.low;
+    progress.content_high = m->divergence.content.high;
+    progress.no_room = m->disk_space.low;
     progress.no_merge_room = member_compaction_lacks_room(m);
     progress.clock_ms = member_wall_ms(m);
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
     message.progress = &progress;
-    for (size_t i = 0; i < m->known_count; i++) {
-        if (m->known[i].connected) {
-            member_send_message(m, m->known[i].id, &message);
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected) {
+            member_send_message(m, m->peers.items[i].id, &message);
         }
     }
 }
@@ -499,8 +501,8 @@ void member_answer_lost(struct member *m, uint64_t peer_id)
 /* Not when it happens: that is in the middle of a step. */
 static void end_links_without_answers(struct member *m)
 {
-    for (size_t i = 0; i < m->known_count; i++) {
-        struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        struct peer *p = &m->peers.items[i];
         if (p->answer_lost) {
             p->answer_lost = false;
             m->host.disconnect(m->host.context, p->id, "no room for an answer");
@@ -512,8 +514,8 @@ void member_peer_tick(struct member *m)
 {
     end_links_without_answers(m);
     say_hello(m);
-    if (m->now_ms >= m->progress_ms) {
-        m->progress_ms = m->now_ms + MEMBER_PROGRESS_MS;
+    if (m->now_ms >= m->peers.progress_ms) {
+        m->peers.progress_ms = m->now_ms + MEMBER_PROGRESS_MS;
         member_tell_progress(m);
     }
 }
@@ -559,13 +561,13 @@ static void take_progress(struct member *m, uint64_t peer_id,
 /* Said again with each request: logged when it changes. */
 static void take_join_refused(struct member *m, const Tidemark__Peer__V1__JoinRefused *refused)
 {
-    char text[sizeof m->refused];
+    char text[sizeof m->peers.refused];
     (void)snprintf(text, sizeof text, "the leader says: %s", refused->reason);
-    if (strcmp(text, m->refused) != 0) {
+    if (strcmp(text, m->peers.refused) != 0) {
         log_warn(m->log, "node", "join-waits", "reason=\"%s\"", refused->reason);
-        memcpy(m->refused, text, sizeof text);
+        memcpy(m->peers.refused, text, sizeof text);
     }
-    m->refused_ms = m->now_ms;
+    m->peers.refused_ms = m->now_ms;
 }
 
 /* What nodes of different clusters, or of none yet, may say to each other. */

@@ -2,6 +2,8 @@
 /* How far the recovery of this start is (recovery.h). In a cluster the Raft log was read
  * before the first of its entries is known to be committed: where they stand was noted
  * then, step by step, and a step counts once its last entry is applied. */
+#include "node/member/member_recover.h"
+
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
@@ -13,7 +15,7 @@ static const char *log_name(const struct member *m)
 
 void member_recovery_step(struct member *m, const struct recovery_step *step)
 {
-    struct recovery *r = &m->recovery;
+    struct recovery *r = &m->recovery.progress;
     char lsn[WAL_LSN_TEXT_SIZE];
     if (r->phase != RECOVERY_LOAD && r->phase != RECOVERY_REDO) {
         return; /* that of this start is over: the way to commit was changed, or a repair ended */
@@ -33,7 +35,7 @@ void member_recovery_step(struct member *m, const struct recovery_step *step)
 
 void member_recovery_end(struct member *m)
 {
-    struct recovery *r = &m->recovery;
+    struct recovery *r = &m->recovery.progress;
     /* Of an open change the other parts never came: it never took effect (safety.md G2). */
     recovery_end(r, m->now_ms, m->state == MEMBER_STANDALONE && tsdb_has_open_change(m->db));
     log_info(m->log, "node", "recovered",
@@ -46,8 +48,9 @@ void member_recovery_end(struct member *m)
 
 void member_recovery_load(struct member *m)
 {
-    if (m->recovery.phase != RECOVERY_DONE) {
-        recovery_begin(&m->recovery, RECOVERY_LOAD, m->now_ms, storage_analysis_ms(m->storage));
+    if (m->recovery.progress.phase != RECOVERY_DONE) {
+        recovery_begin(&m->recovery.progress, RECOVERY_LOAD, m->now_ms,
+                       storage_analysis_ms(m->storage));
     }
 }
 
@@ -61,13 +64,13 @@ void member_recovery_read(struct member *m, struct recovery_steps *steps)
 /* Redo begins behind the checkpoint. */
 void member_recovery_loaded(struct member *m, struct recovery_steps *steps)
 {
-    recovery_steps_deinit(&m->redo);
-    if (m->recovery.phase == RECOVERY_DONE) {
+    recovery_steps_deinit(&m->recovery.redo);
+    if (m->recovery.progress.phase == RECOVERY_DONE) {
         return;
     }
-    m->redo = *steps;
+    m->recovery.redo = *steps;
     *steps = (struct recovery_steps){0};
-    struct recovery_steps *redo = &m->redo;
+    struct recovery_steps *redo = &m->recovery.redo;
     redo->next = 0;
     while (redo->next < redo->count && redo->items[redo->next].index <= m->applied_index) {
         redo->next++;
@@ -81,12 +84,12 @@ void member_recovery_loaded(struct member *m, struct recovery_steps *steps)
 
 void member_recovery_applied(struct member *m)
 {
-    struct recovery_steps *redo = &m->redo;
-    if (m->state != MEMBER_RUNNING || m->recovery.phase == RECOVERY_DONE) {
+    struct recovery_steps *redo = &m->recovery.redo;
+    if (m->state != MEMBER_RUNNING || m->recovery.progress.phase == RECOVERY_DONE) {
         return;
     }
-    if (m->recovery.phase == RECOVERY_LOAD) {
-        recovery_redo(&m->recovery, m->now_ms);
+    if (m->recovery.progress.phase == RECOVERY_LOAD) {
+        recovery_redo(&m->recovery.progress, m->now_ms);
     }
     while (redo->next < redo->count && redo->items[redo->next].index <= m->applied_index) {
         member_recovery_step(m, &redo->items[redo->next++]);
@@ -97,7 +100,7 @@ void member_recovery_applied(struct member *m)
     if (all) {
         member_recovery_end(m);
         recovery_steps_deinit(redo);
-        if (m->recovery.said) {
+        if (m->recovery.progress.said) {
             member_set_message(m, "%s", m->formed ? "" : "cluster is forming");
         }
     }

@@ -12,7 +12,7 @@ enum member_state member_state(const struct member *m)
 
 bool member_has_failed(const struct member *m)
 {
-    return m->exit_code == 1;
+    return m->stop.exit_code == 1;
 }
 
 const struct configuration *member_configuration(const struct member *m)
@@ -22,7 +22,7 @@ const struct configuration *member_configuration(const struct member *m)
 
 struct member_addresses member_addresses_of(const struct member *m, uint64_t id)
 {
-    const struct tsdb_node *n = nodes_find(&m->nodes, id);
+    const struct tsdb_node *n = nodes_find(&m->peers.nodes, id);
     if (n != NULL && n->peer_address[0] != '\0') {
         return (struct member_addresses){n->peer_address, n->client_address};
     }
@@ -54,7 +54,7 @@ const struct member_host *member_host(const struct member *m)
 static size_t place_of(const struct member *m, uint64_t id)
 {
     size_t i = 0;
-    while (i < m->known_count && m->known[i].id != id) {
+    while (i < m->peers.count && m->peers.items[i].id != id) {
         i++;
     }
     return i;
@@ -63,13 +63,13 @@ static size_t place_of(const struct member *m, uint64_t id)
 struct peer *member_peer(struct member *m, uint64_t id)
 {
     size_t i = place_of(m, id);
-    return i < m->known_count ? &m->known[i] : NULL;
+    return i < m->peers.count ? &m->peers.items[i] : NULL;
 }
 
 const struct peer *member_peer_look(const struct member *m, uint64_t id)
 {
     size_t i = place_of(m, id);
-    return i < m->known_count ? &m->known[i] : NULL;
+    return i < m->peers.count ? &m->peers.items[i] : NULL;
 }
 
 uint64_t member_answer_time_ms(const struct member *m, uint64_t id, uint64_t token)
@@ -87,7 +87,7 @@ bool member_peer_connected(const struct member *m, uint64_t id)
 bool member_is_claimed(const struct member *m)
 {
     bool alone = m->state == MEMBER_STANDALONE || configuration_voters(&m->configuration) == 1;
-    return alone && m->claimed_ms != 0 && m->now_ms < m->claimed_ms + MEMBER_REFUSED_MS;
+    return alone && m->peers.claimed_ms != 0 && m->now_ms < m->peers.claimed_ms + MEMBER_REFUSED_MS;
 }
 
 static bool is_healthy(const struct member *m)
@@ -96,7 +96,7 @@ static bool is_healthy(const struct member *m)
         return false;
     }
     if (m->state == MEMBER_STANDALONE) {
-        return m->local_ready; /* the local WAL is replayed */
+        return m->standalone.ready; /* the local WAL is replayed */
     }
     if (member_level_reads_here(m)) {
         return true;
@@ -110,7 +110,8 @@ static bool is_healthy(const struct member *m)
 
 bool member_is_refused(const struct member *m)
 {
-    return m->refused[0] != '\0' && m->now_ms < m->refused_ms + MEMBER_REFUSED_MS && !is_healthy(m);
+    return m->peers.refused[0] != '\0' && m->now_ms < m->peers.refused_ms + MEMBER_REFUSED_MS &&
+           !is_healthy(m);
 }
 
 /* With fewer voters than are needed, someone has to start one, or mend the network. */
@@ -134,8 +135,8 @@ static void put_message(const struct member *m, char *dst, size_t size)
 {
     bool refused = member_is_refused(m);
     (void)snprintf(dst, size, "%s%s%s", m->message, m->message[0] != '\0' && refused ? "; " : "",
-                   refused ? m->refused : "");
-    if (m->install != NULL && !refused) {
+                   refused ? m->peers.refused : "");
+    if (m->snapshot.install != NULL && !refused) {
         member_snapshot_message(m, dst, size);
     }
     if (dst[0] == '\0') {
@@ -145,7 +146,7 @@ static void put_message(const struct member *m, char *dst, size_t size)
         member_disk_space_message(m, dst, size);
     }
     if (dst[0] == '\0') {
-        (void)snprintf(dst, size, "%s", m->agree.text);
+        (void)snprintf(dst, size, "%s", m->divergence.text);
     }
     if (dst[0] == '\0') {
         member_part_repair_message(m, dst, size);
@@ -169,15 +170,16 @@ void member_look(const struct member *m, struct member_status *s)
     s->wal_level = m->settings.wal_level;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
-    s->disk_full = m->room.low || member_checkpoint_lacks_room(m);
-    s->writes = m->writes;
-    s->rows_written = m->rows_written;
-    s->reads = m->reads;
+    s->disk_full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    s->writes = m->proposer.writes;
+    s->rows_written = m->proposer.rows_written;
+    s->reads = m->reads.served;
     s->damage = m->damage;
-    s->recovery = m->recovery;
-    s->recovery_view = recovery_look(&m->recovery, m->now_ms);
-    s->repaired = m->repair_total;
-    s->repair = m->repair != NULL ? repair_status(m->repair) : (struct repair_status){0};
+    s->recovery = m->recovery.progress;
+    s->recovery_view = recovery_look(&m->recovery.progress, m->now_ms);
+    s->repaired = m->repair.total;
+    s->repair =
+        m->repair.protocol != NULL ? repair_status(m->repair.protocol) : (struct repair_status){0};
     if (m->replica != NULL) {
         s->replica = replica_status(m->replica);
     } else {
@@ -196,9 +198,9 @@ struct member_status member_status(const struct member *m)
     member_look(m, &s);
     s.snapshot = member_snapshot(m);
     (void)snprintf(s.name, sizeof s.name, "%s", m->hard.name);
-    (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->peer_address);
-    (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->client_address);
-    memcpy(s.raft_retained_by, m->retained_by, sizeof s.raft_retained_by);
+    (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->options.peer_address);
+    (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->options.client_address);
+    memcpy(s.raft_retained_by, m->truncation.retained_by, sizeof s.raft_retained_by);
     put_message(m, s.message, sizeof s.message);
     return s;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The ways to an end: asked for, failed, or to begin again without the checkpoint or the
  * identity. */
+#include "node/member/member_stop.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -9,10 +11,10 @@
 
 static void close_parts(struct member *m)
 {
-    if (m->stop_closed) {
+    if (m->stop.closed) {
         return;
     }
-    m->stop_closed = true;
+    m->stop.closed = true;
     member_raft_close(m);
     member_repair_close(m);
     member_disk_space_retry(m);
@@ -26,23 +28,23 @@ static void close_parts(struct member *m)
 
 void member_end_if_idle(struct member *m)
 {
-    if (m->state == MEMBER_STOPPING && m->stop_closed && m->jobs_out == 0) {
+    if (m->state == MEMBER_STOPPING && m->stop.closed && m->jobs.count == 0) {
         member_set_state(m, MEMBER_STOPPED);
-        m->host.stopped(m->host.context, m->exit_code, m->reason);
+        m->host.stopped(m->host.context, m->stop.exit_code, m->stop.reason);
     }
 }
 
 void member_fail(struct member *m, const char *format, ...)
 {
-    if (member_is_ending(m) && m->exit_code != 0) {
+    if (member_is_ending(m) && m->stop.exit_code != 0) {
         return; /* the first reason is the one that helps */
     }
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(m->reason, sizeof m->reason, format, args);
+    (void)vsnprintf(m->stop.reason, sizeof m->stop.reason, format, args);
     va_end(args);
-    log_error(m->log, "node", "fail-stop", "reason=\"%s\"", m->reason);
-    m->exit_code = 1;
+    log_error(m->log, "node", "fail-stop", "reason=\"%s\"", m->stop.reason);
+    m->stop.exit_code = 1;
     if (!member_is_ending(m)) {
         member_raft_close(m); /* RUNNING has a replica, STOPPING has none */
         member_set_state(m, MEMBER_STOPPING);
@@ -78,8 +80,8 @@ void member_checkpoint_lost(struct member *m, const char *why)
     }
     log_error(m->log, "node", "checkpoint-lost", "index=%" PRIu64 " reason=\"%s\"",
               m->control.checkpoint_index, why);
-    (void)snprintf(m->reason, sizeof m->reason, "%s", why);
-    m->exit_code = MEMBER_EXIT_AGAIN;
+    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
+    m->stop.exit_code = MEMBER_EXIT_AGAIN;
     m->control.checkpoint_index = 0;
     m->control.checkpoint_term = 0;
     member_put_control(m);
@@ -94,8 +96,8 @@ void member_give_up_identity(struct member *m, const char *why)
         return;
     }
     log_error(m->log, "node", "identity-lost", "reason=\"%s\"", why);
-    (void)snprintf(m->reason, sizeof m->reason, "%s", why);
-    m->exit_code = MEMBER_EXIT_AGAIN;
+    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
+    m->stop.exit_code = MEMBER_EXIT_AGAIN;
     member_raft_close(m);
     member_set_state(m, MEMBER_STOPPING);
     close_parts(m);
@@ -108,35 +110,36 @@ void member_give_up_identity(struct member *m, const char *why)
  * checkpoint brings with it is worth no second one, but for somebody who waits for that. */
 static bool is_checkpoint_due(const struct member *m)
 {
-    uint64_t index = m->stop_checkpoint == 0 ? m->applied_index : m->changed_index;
+    uint64_t index = m->stop.checkpoint_index == 0 ? m->applied_index : m->schedule.index_changed;
     bool alone = m->state == MEMBER_STANDALONE ||
                  (member_is_leader(m) && configuration_voters(&m->configuration) == 1);
-    return !is_weakened(m->weaken, WEAKEN_CLEAN_STOP) && alone && member_may_propose(m) &&
-           (index > m->control.checkpoint_index || m->checkpoint_requests.first != NULL);
+    return !is_weakened(m->options.weaken, WEAKEN_CLEAN_STOP) && alone && member_may_propose(m) &&
+           (index > m->control.checkpoint_index || m->schedule.requests.first != NULL);
 }
 
 static bool must_hand_over(const struct member *m)
 {
-    return member_leadership_successor(m) != 0 && !is_weakened(m->weaken, WEAKEN_CLEAN_STOP);
+    return member_leadership_successor(m) != 0 &&
+           !is_weakened(m->options.weaken, WEAKEN_CLEAN_STOP);
 }
 
 /* Again if it was refused, as too much was open: then what is awaited is the last of that. */
 static void propose_last_checkpoint(struct member *m)
 {
-    if (m->level == NULL && !m->checkpoint_running && !member_is_open(m, m->stop_checkpoint) &&
-        is_checkpoint_due(m)) {
+    if (m->level == NULL && !m->checkpointer.running &&
+        !member_is_open(m, m->stop.checkpoint_index) && is_checkpoint_due(m)) {
         member_checkpoint_propose(m);
-        m->stop_checkpoint = member_last_proposed(m);
+        m->stop.checkpoint_index = member_last_proposed(m);
     }
 }
 
 void member_stop(struct member *m, uint64_t deadline_ms)
 {
-    if (member_is_ending(m) || m->stop_asked) {
+    if (member_is_ending(m) || m->stop.requested) {
         return;
     }
-    m->stop_asked = true;
-    m->stop_by_ms = deadline_ms;
+    m->stop.requested = true;
+    m->stop.deadline_ms = deadline_ms;
     member_set_message(m, "stopping");
     member_level_stop(m);
     if (must_hand_over(m)) {
@@ -147,43 +150,44 @@ void member_stop(struct member *m, uint64_t deadline_ms)
 
 static bool somebody_waits(const struct member *m)
 {
-    for (const struct proposal *p = m->proposals_first; p != NULL; p = p->next) {
+    for (const struct proposal *p = m->proposer.first; p != NULL; p = p->next) {
         for (size_t i = 0; i < p->count; i++) {
             if (p->requests[i] != NULL) {
                 return true;
             }
         }
     }
-    return m->gathered_count > 0 ||
+    return m->proposer.batch_count > 0 ||
            (m->host.has_calls != NULL && m->host.has_calls(m->host.context));
 }
 
 /* Nothing is open that a clean stop should wait for. */
 static bool is_drained(const struct member *m)
 {
-    return !must_hand_over(m) && !somebody_waits(m) && m->applying == NULL && m->level == NULL &&
-           !m->checkpoint_running && !is_checkpoint_due(m);
+    return !must_hand_over(m) && !somebody_waits(m) && m->apply.batch == NULL && m->level == NULL &&
+           !m->checkpointer.running && !is_checkpoint_due(m);
 }
 
 void member_stop_tick(struct member *m)
 {
-    if (!m->stop_asked || member_is_ending(m)) {
+    if (!m->stop.requested || member_is_ending(m)) {
         return;
     }
     if (must_hand_over(m)) {
         member_leadership_give(m);
     }
     propose_last_checkpoint(m);
-    bool forced = m->now_ms >= m->stop_by_ms;
+    bool forced = m->now_ms >= m->stop.deadline_ms;
     if (!forced && !is_drained(m)) {
         return;
     }
-    (void)snprintf(m->reason, sizeof m->reason, "stopped%s", forced ? " at the drain limit" : "");
+    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "stopped%s",
+                   forced ? " at the drain limit" : "");
     if (forced && m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_OFF &&
         m->applied_index > m->control.checkpoint_index) {
         log_error(m->log, "node", "rows-lost",
                   "reason=\"the drain limit came before a checkpoint, and ts.wal.wal_level is 0\"");
-        m->exit_code = 1;
+        m->stop.exit_code = 1;
     }
     member_raft_close(m);
     member_set_state(m, MEMBER_STOPPING);
@@ -196,7 +200,7 @@ void member_abort(struct member *m)
         member_raft_close(m);
         member_set_state(m, MEMBER_STOPPING);
     }
-    m->exit_code = 1;
+    m->stop.exit_code = 1;
     close_parts(m);
 }
 
@@ -205,7 +209,7 @@ void member_close(struct member *m)
     if (m == NULL) {
         return;
     }
-    CHECK(m->jobs_out == 0);
+    CHECK(m->jobs.count == 0);
     CHECK(member_is_ending(m));
     close_parts(m);
     member_install_close(m);
@@ -213,25 +217,25 @@ void member_close(struct member *m)
     member_scrub_close(m);
     member_checkpoint_close(m);
     tsdb_close(m->db);
-    while (m->free_batches != NULL) {
-        struct apply_batch *b = m->free_batches;
-        m->free_batches = b->next_free;
+    while (m->apply.free_batches != NULL) {
+        struct apply_batch *b = m->apply.free_batches;
+        m->apply.free_batches = b->next_free;
         for (size_t i = 0; i < MEMBER_APPLY_ENTRIES_MAX; i++) {
             tsdb_results_deinit(&b->results[i]);
         }
         mem_free(b);
     }
-    for (size_t i = 0; i < m->peer_address_count; i++) {
-        mem_free(m->peers[i]);
+    for (size_t i = 0; i < m->options.peer_count; i++) {
+        mem_free(m->options.peers[i]);
     }
-    mem_free(m->peers);
-    mem_free(m->apply_queue.items);
-    buf_deinit(&m->gather);
-    buf_deinit(&m->send_buf);
-    settings_unref(m->values);
-    nodes_deinit(&m->nodes);
-    actions_deinit(&m->actions);
-    repair_actions_deinit(&m->repair_actions);
-    log_map_deinit(&m->map);
+    mem_free(m->options.peers);
+    mem_free(m->apply.queue.items);
+    buf_deinit(&m->proposer.batch);
+    buf_deinit(&m->peers.send_buf);
+    settings_unref(m->settings.values);
+    nodes_deinit(&m->peers.nodes);
+    actions_deinit(&m->raft.actions);
+    repair_actions_deinit(&m->repair.actions);
+    log_map_deinit(&m->loader.map);
     mem_free(m);
 }

@@ -65,12 +65,12 @@ static void *ask_for_nodes(void *arg)
 /* Answers the question that the member has out, if there is one. */
 static void say_status(struct solo *s, struct bytes status)
 {
-    if (s->member->status_asked.first == NULL) {
+    if (s->member->forwarder.status_requests.first == NULL) {
         return;
     }
     Tidemark__Peer__V1__StatusAnswer answer;
     tidemark__peer__v1__status_answer__init(&answer);
-    answer.token = s->member->status_asked.first->token;
+    answer.token = s->member->forwarder.status_requests.first->token;
     answer.status.data = (uint8_t *)(uintptr_t)status.data;
     answer.status.len = status.size;
     Tidemark__Peer__V1__PeerMessage message;

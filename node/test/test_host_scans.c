@@ -360,13 +360,14 @@ TEST(host_scans, those_behind_a_read_that_hangs_keep_nothing_once_their_clients_
         scan(&f, &f.scans[i], 0);
     }
     settle(&f);
-    EXPECT_UINT(f.solo.member->views, f.count);
+    EXPECT_UINT(f.solo.member->snapshot.views, f.count);
     struct scan *last = &f.scans[f.count - 1];
     for (struct scan *s = f.scans; s != last; s++) {
         grpc_client_call_cancel(s->call);
     }
     settle(&f);
-    EXPECT_UINT(f.solo.member->views, 2); /* the one that is being read, and the last one */
+    EXPECT_UINT(f.solo.member->snapshot.views,
+                2); /* the one that is being read, and the last one */
     f.solo.hold[LANE_READ] = false;
     run_until(&f, last);
     EXPECT_INT(last->status, GRPC_OK);

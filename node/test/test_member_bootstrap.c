@@ -2,6 +2,7 @@
 /* The first of three founders, and what it asks the others; founding itself: test_bootstrap.c. */
 #include <stdio.h>
 
+#include "node/cluster/bootstrap_wire.h"
 #include "node/disk/salvage.h"
 #include "node/member/member_internal.h"
 #include "node/test/solo.h"

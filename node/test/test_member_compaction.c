@@ -189,8 +189,8 @@ TEST(member_compaction, is_not_demanded_while_parts_are_damaged)
     make_checkpoint(&s);
     solo_run(&s, INTERVAL_MS);
     EXPECT_UINT(member_status(s.member).damage.parts_waiting, 1);
-    s.member->merge.passed = MANY;
-    s.member->merge.stuck = false; /* it begins anew, in case that the part is whole again */
+    s.member->compaction.passed = MANY;
+    s.member->compaction.stuck = false; /* it begins anew, in case that the part is whole again */
     EXPECT_UINT(member_compaction_that_joins(s.member), 0);
     solo_close(&s);
 }
@@ -221,7 +221,7 @@ TEST(member_compaction, waits_for_a_node_that_has_no_room_for_it_but_not_for_eve
     EXPECT_UINT(member_compaction_that_joins(s.member), index);
     p->no_merge_room = true;
     EXPECT_UINT(member_compaction_that_joins(s.member), 0);
-    s.member->merge.passed = LEFT_OUT_MAX;
+    s.member->compaction.passed = LEFT_OUT_MAX;
     EXPECT_UINT(member_compaction_that_joins(s.member), index);
     solo_close(&s);
 }
@@ -292,13 +292,13 @@ TEST(member_compaction, that_waits_for_room_is_told_to_the_operator)
     struct member *m = s.member;
     EXPECT_STR(member_status(m).message, "");
     m->log = &log;
-    m->room.found.free = 0;
+    m->disk_space.measured.free = 0;
     while (!member_disk_space_beside(m, 0)) { /* writes have just enough */
-        m->room.found.free += STEP_SIZE;
+        m->disk_space.measured.free += STEP_SIZE;
     }
-    m->merge.retry = (struct space_backoff){0};
+    m->compaction.retry = (struct space_backoff){0};
     for (int i = 0; i < LOOKS; i++) {
-        m->merge.retry_ms = 0;
+        m->compaction.retry_ms = 0;
         member_compaction_tick(m);
     }
     EXPECT_INT(lines, 1);

@@ -83,8 +83,8 @@ static uint64_t compare_once(struct solo *s, struct said *peer)
     solo_run(s, READ_MS);
     s->hold[LANE_POOL] = false;
     solo_run(s, 0);
-    EXPECT_UINT(s->member->agree.read_index, peer->index);
-    peer->content = s->member->agree.content;
+    EXPECT_UINT(s->member->divergence.read_index, peer->index);
+    peer->content = s->member->divergence.content;
     return READ_MS;
 }
 
@@ -104,12 +104,12 @@ TEST(member_divergence, who_reads_fast_waits_as_long_as_who_reads_slowly)
     uint64_t read_index = peer.index;
     uint64_t slow_ms = s.now_ms - begun_ms;
     peer.index = make_checkpoint(&s);
-    while (s.member->agree.read_index == read_index && s.now_ms < begun_ms + 10 * slow_ms) {
+    while (s.member->divergence.read_index == read_index && s.now_ms < begun_ms + 10 * slow_ms) {
         say(&s, PEER, &peer);
         solo_run(&s, ASK_MS);
     }
     EXPECT(s.now_ms - begun_ms > 5 * slow_ms);
-    EXPECT_UINT(s.member->agree.read_index, peer.index);
+    EXPECT_UINT(s.member->divergence.read_index, peer.index);
     solo_close(&s);
 }
 
@@ -129,13 +129,13 @@ TEST(member_divergence, nothing_is_read_again_on_a_full_disk)
     say(&s, PEER, &peer);
     EXPECT(solo_turn(&s)); /* it is opened */
     s.hold[LANE_POOL] = true;
-    EXPECT(s.member->agree.view != NULL);
+    EXPECT(s.member->divergence.view != NULL);
     fake_disk_set_capacity(s.disk, fake_disk_used(s.disk));
     solo_run(&s, ASK_MS);
     say(&s, PEER, &peer);
     s.hold[LANE_POOL] = false;
     solo_run(&s, 0);
-    EXPECT(s.member->agree.view == NULL);
-    EXPECT_UINT(s.member->agree.read_index, read_index);
+    EXPECT(s.member->divergence.view == NULL);
+    EXPECT_UINT(s.member->divergence.read_index, read_index);
     solo_close(&s);
 }

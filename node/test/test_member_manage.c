@@ -130,7 +130,7 @@ TEST(member_manage, any_number_of_nodes_can_be_removed)
     expect_joins(&s, FIRST, "n2");
     EXPECT_OK(change(&s, MEMBER_REMOVE, "n2", 0));
     expect_refused(&s, FIRST, "n2", "was removed from the cluster");
-    EXPECT_UINT(s.member->nodes.count, LIMIT_REMOVED_NODES_MAX);
+    EXPECT_UINT(s.member->peers.nodes.count, LIMIT_REMOVED_NODES_MAX);
     buf_deinit(&body);
     solo_close(&s);
 }
@@ -380,11 +380,11 @@ TEST(member_manage, a_voter_that_is_back_is_not_replaced_when_it_restarts_again)
     }
     EXPECT_OK(solo_set(&s, "node.replace", "auto"));
     solo_run(&s, LONG_MS);
-    EXPECT(s.member->manage != NULL); /* it is to be replaced */
+    EXPECT(s.member->membership.change != NULL); /* it is to be replaced */
     solo_connect(&s, FIRST, "n2");
     say_progress(&s, FIRST);
     solo_run(&s, LONG_MS);
-    EXPECT(s.member->manage == NULL);
+    EXPECT(s.member->membership.change == NULL);
     member_peer_down(s.member, FIRST);
     solo_run(&s, LONG_MS);
     EXPECT_INT(s.member->configuration.servers[2].role, SERVER_SPARE);

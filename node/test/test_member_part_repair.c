@@ -133,8 +133,8 @@ TEST(member_part_repair, a_look_keeps_to_the_state_that_it_was_asked_of)
 static void run_beside_others(struct solo *s, uint64_t ms)
 {
     for (uint64_t passed = 0; passed < ms; passed += MEMBER_PROGRESS_MS) {
-        for (size_t i = 0; i < s->member->known_count; i++) {
-            s->member->known[i].clock_at_ms = s->now_ms;
+        for (size_t i = 0; i < s->member->peers.count; i++) {
+            s->member->peers.items[i].clock_at_ms = s->now_ms;
         }
         solo_run(s, MEMBER_PROGRESS_MS);
     }
@@ -419,16 +419,16 @@ TEST(member_part_repair, a_merge_goes_on_when_one_of_two_damaged_parts_is_refill
     EXPECT_UINT(member_status(s.member).damage.parts_waiting, 2);
     struct configuration *c = &s.member->configuration; /* another node, that is away */
     c->servers[c->count++] = (struct server){.id = 78, .role = SERVER_VOTER};
-    s.member->merge.stuck = true;
+    s.member->compaction.stuck = true;
     solo_run(&s, 5000);
-    EXPECT(s.member->merge.stuck);
+    EXPECT(s.member->compaction.stuck);
     flip_some(&s, IN_FOOTER, 1);
     solo_run(&s, 10000);
     EXPECT_UINT(member_status(s.member).damage.parts_waiting, 1);
-    EXPECT(!s.member->merge.stuck);
-    s.member->merge.stuck = true; /* by a read of that part before it was refilled */
+    EXPECT(!s.member->compaction.stuck);
+    s.member->compaction.stuck = true; /* by a read of that part before it was refilled */
     solo_run(&s, 130000);
-    EXPECT(!s.member->merge.stuck);
+    EXPECT(!s.member->compaction.stuck);
     solo_close(&s);
 }
 

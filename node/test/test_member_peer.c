@@ -95,7 +95,7 @@ TEST(member_peer, directories_that_never_were_members_take_no_place)
         solo_run(&s, 0);
         member_peer_down(s.member, id);
     }
-    EXPECT_UINT(s.member->nodes.count, 0);
+    EXPECT_UINT(s.member->peers.nodes.count, 0);
     solo_close(&s);
 }
 
@@ -271,9 +271,9 @@ TEST(member_peer, a_full_follower_still_takes_what_is_on_its_way)
     struct solo s;
     solo_open(&s, (struct solo_options){.wal_level = 3});
     solo_run(&s, 1500);
-    struct storage_room *found = &s.member->room.found;
+    struct storage_room *found = &s.member->disk_space.measured;
     found->taken = found->unit;
-    s.member->room.appended = 0;
+    s.member->disk_space.appended = 0;
     struct replica_room room = member_disk_space_for_appends(s.member);
     EXPECT(room.all > found->unit / 4 * 3);
     EXPECT(room.reserved > 0);

@@ -187,7 +187,7 @@ static void repair_beside_a_checkpoint(bool answered)
     struct solo s;
     test_context("%s", answered ? "a peer has it too" : "nobody answers");
     open_with_peer(&s);
-    s.member->checkpoint_step = 1; /* it takes minutes unless somebody waits for it */
+    s.member->options.checkpoint_step = 1; /* it takes minutes unless somebody waits for it */
     EXPECT_OK(solo_write_series(&s, 1, SOLO_ROWS_MAX));
     uint64_t damaged = damage_last(&s);
     s.hold[LANE_POOL] = true;

@@ -149,8 +149,8 @@ static void step(struct scene *s, bool busy)
 {
     struct member *m = s->taker.member;
     s->taker.now_ms += STEP_MS;
-    for (size_t i = 0; i < m->known_count && !busy; i++) {
-        m->known[i].clock_at_ms = s->taker.now_ms;
+    for (size_t i = 0; i < m->peers.count && !busy; i++) {
+        m->peers.items[i].clock_at_ms = s->taker.now_ms;
     }
     solo_run(&s->taker, 0);
 }
@@ -471,7 +471,7 @@ TEST(member_snapshot, the_clean_of_our_own_checkpoint_leaves_what_comes_in)
     s.taker.hold[LANE_APPLY] = true;
     s.taker.hold[LANE_POOL] = false;
     solo_run(&s.taker, 0);
-    EXPECT(s.taker.member->checkpoint_cleans);
+    EXPECT(s.taker.member->checkpointer.cleaning);
     start(&s);
     run_for(&s, 5000);
     s.taker.hold[LANE_APPLY] = false;

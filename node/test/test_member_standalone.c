@@ -85,6 +85,6 @@ TEST(member_standalone, a_replay_does_not_read_on_while_nothing_is_applied)
     solo_run(&s, 1500);
     EXPECT(member_status(s.member).recovery.phase == RECOVERY_DONE);
     EXPECT_INT(solo_count(&s), MANY);
-    EXPECT(s.member->apply_queue.capacity < MANY); /* it was never empty meanwhile */
+    EXPECT(s.member->apply.queue.capacity < MANY); /* it was never empty meanwhile */
     solo_close(&s);
 }

@@ -7,6 +7,8 @@
  *   log:    the control file names the checkpoint; the start counter is raised
  *   apply:  the frozen memory goes, files that nobody needs are removed
  *   log:    entries that a majority no longer needs are cut away (safety.md E3) */
+#include "node/member/checkpoint/member_checkpoint.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -99,7 +101,7 @@ static void fail_checkpoint(struct member *m, struct checkpoint_job *c)
 {
     /* Memory is frozen and the next checkpoint waits for this one: a node that
      * can't write its parts can't go on (D4). */
-    if (is_weakened(m->weaken, WEAKEN_FAIL_STOP)) {
+    if (is_weakened(m->options.weaken, WEAKEN_FAIL_STOP)) {
         mem_free(c);
         return;
     }
@@ -123,18 +125,18 @@ static void wait_for_room(struct member *m, struct checkpoint_job *c)
     if (c->retry.pause_ms == 0) {
         log_warn(m->log, "node", "checkpoint-waits", "reason=\"%s\"", c->err.text);
     }
-    CHECK(m->checkpoint_waits == NULL);
-    m->checkpoint_waits = c;
+    CHECK(m->checkpointer.blocked == NULL);
+    m->checkpointer.blocked = c;
     space_backoff_failed(&c->retry, m->now_ms);
 }
 
 static void reply_checkpoints(struct member *m, uint64_t index)
 {
-    struct member_request *r = m->checkpoint_requests.first;
+    struct member_request *r = m->schedule.requests.first;
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index <= index) {
-            list_remove(&m->checkpoint_requests, r);
+            list_remove(&m->schedule.requests, r);
             member_reply_ok(r, index);
         }
         r = next;
@@ -179,55 +181,56 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
 {
     uint64_t applied = 0;
     const struct server *slow = find_slowest(m, &applied);
-    bool exact = m->log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
+    bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
     /* How far that goes is known once this process has named a checkpoint. It cuts nothing before. */
-    bool known = m->slot_index > 0;
+    bool known = m->truncation.slot_index > 0;
     if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
         return;
     }
     int name_size = (int)strcspn(slow->address, "@");
-    bool bounded = applied + 1 < m->slot_index;
-    if (lower(reach, bounded ? m->slot_index - 1 : applied)) {
-        (void)snprintf(m->retained_by, sizeof m->retained_by, "slow replica %.*s, at %" PRIu64 "%s",
-                       name_size, slow->address, applied,
+    bool bounded = applied + 1 < m->truncation.slot_index;
+    if (lower(reach, bounded ? m->truncation.slot_index - 1 : applied)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
                        bounded ? ", as far as max_slot_wal_keep_size" : "");
     }
 }
 
-/* How far the Raft log may be cut; m->retained_by says who keeps the rest. */
+/* How far the Raft log may be cut; m->truncation.retained_by says who keeps the rest. */
 static uint64_t find_reach(struct member *m)
 {
     uint64_t index = m->control.checkpoint_index;
     uint64_t reach = index;
-    m->retained_by[0] = '\0';
+    m->truncation.retained_by[0] = '\0';
     uint64_t majority = member_checkpoint_majority(m);
-    if (!is_weakened(m->weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
-        (void)snprintf(m->retained_by, sizeof m->retained_by,
+    if (!is_weakened(m->options.weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
                        "checkpoint of a majority, at %" PRIu64, majority);
     }
     bool alone = m->configuration.count <= 1;
-    if (!alone && lower(&reach, index > m->log_keep ? index - m->log_keep : 0)) {
-        (void)snprintf(m->retained_by, sizeof m->retained_by,
-                       "the last %" PRIu64 " entries, for slow replicas", m->log_keep);
+    if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "the last %" PRIu64 " entries, for slow replicas", m->options.log_keep);
     }
     hold_for_slow(m, &reach);
-    if (m->settings.segments_kept > 0 && m->kept_index > 0 && lower(&reach, m->kept_index - 1)) {
-        (void)snprintf(m->retained_by, sizeof m->retained_by, "wal_keep_segments, %" PRIu64,
-                       m->settings.segments_kept);
+    if (m->settings.segments_kept > 0 && m->truncation.kept_index > 0 &&
+        lower(&reach, m->truncation.kept_index - 1)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "wal_keep_segments, %" PRIu64, m->settings.segments_kept);
     }
-    bool damaged = m->cut_index_min > reach && m->cut_index_min <= majority;
-    return damaged ? m->cut_index_min : reach; /* nobody can be fed from there */
+    bool damaged = m->truncation.index_min > reach && m->truncation.index_min <= majority;
+    return damaged ? m->truncation.index_min : reach; /* nobody can be fed from there */
 }
 
 static void tell_replica(struct member *m)
 {
-    m->cut_waits = false;
+    m->truncation.pending = false;
     struct event ev = {
         .type = EVENT_CHECKPOINT,
         .index = m->control.checkpoint_index,
         .term = m->control.checkpoint_term,
         .cut = find_reach(m),
-        .configuration = &m->checkpoint_configuration,
+        .configuration = &m->checkpointer.frozen_configuration,
     };
     struct err e;
     if (m->replica != NULL && member_raft_step(m, &ev, &e) != ERR_OK) {
@@ -239,11 +242,11 @@ static void tell_replica(struct member *m)
  * majority holds it, or the log would keep all of it until the next one. */
 static bool tell_when_held(struct member *m)
 {
-    if (!m->cut_waits || member_is_ending(m)) {
+    if (!m->truncation.pending || member_is_ending(m)) {
         return false;
     }
     bool held = member_checkpoint_majority(m) >= m->control.checkpoint_index;
-    if (!held && !is_weakened(m->weaken, WEAKEN_CUTS)) {
+    if (!held && !is_weakened(m->options.weaken, WEAKEN_CUTS)) {
         (void)find_reach(m); /* says who keeps it */
         return false;
     }
@@ -255,7 +258,7 @@ static void done_finish(struct job *job)
 {
     struct checkpoint_job *c = (struct checkpoint_job *)job;
     struct member *m = c->member;
-    m->checkpoint_cleans = false;
+    m->checkpointer.cleaning = false;
     if (!member_job_ended(m, job)) {
         mem_free(c);
         return;
@@ -264,17 +267,17 @@ static void done_finish(struct job *job)
         fail_checkpoint(m, c);
         return;
     }
-    m->checkpoint_running = false;
+    m->checkpointer.running = false;
     log_info(m->log, "node", "checkpoint", "index=%" PRIu64 " ms=%" PRIu64 " bytes=%" PRIu64,
-             c->made.index, m->now_ms - m->checkpoint_started_ms, c->made.bytes_written);
+             c->made.index, m->now_ms - m->checkpointer.started_ms, c->made.bytes_written);
     struct hash128 hash = c->hash;
-    m->checkpoint_leaves = c->made.parts_dropped > 0;
+    m->checkpointer.files_left = c->made.parts_dropped > 0;
     mem_free(c);
     member_divergence_own(m, hash);
     if (member_is_ending(m)) {
         return; /* ours is not that of the others */
     }
-    m->cut_waits = true;
+    m->truncation.pending = true;
     (void)tell_when_held(m);
     if (member_is_ending(m)) {
         return;
@@ -290,8 +293,8 @@ static void done_finish(struct job *job)
 /* It is what some peer asked for last, and has not got yet. */
 static bool is_fetched(const struct member *m, uint64_t index)
 {
-    for (size_t i = 0; i < m->known_count; i++) {
-        const struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
         if (p->connected && p->fetch_index == index && p->checkpoint_index < index) {
             return true;
         }
@@ -307,14 +310,15 @@ static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
 {
     uint64_t index = m->control.checkpoint_index;
     bool given = m->replica != NULL && member_checkpoint_majority(m) < index;
-    bool full = m->room.low || member_checkpoint_lacks_room(m);
-    if (m->checkpoint_before == index || (full && !given)) {
-        m->checkpoint_before = 0;
+    bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    if (m->checkpointer.index_previous == index || (full && !given)) {
+        m->checkpointer.index_previous = 0;
     }
-    if (full || !is_fetched(m, m->checkpoint_fetched)) {
-        m->checkpoint_fetched = 0;
+    if (full || !is_fetched(m, m->checkpointer.index_fetched)) {
+        m->checkpointer.index_fetched = 0;
     }
-    const uint64_t kept[KEEP_CHECKPOINTS] = {index, m->checkpoint_before, m->checkpoint_fetched};
+    const uint64_t kept[KEEP_CHECKPOINTS] = {index, m->checkpointer.index_previous,
+                                             m->checkpointer.index_fetched};
     size_t count = 0;
     for (size_t i = 0; i < KEEP_CHECKPOINTS; i++) {
         if (kept[i] != 0) {
@@ -333,28 +337,29 @@ static void done_name(struct job *job)
         return;
     }
     take_start(m, &c->hard);
-    m->slot_index = c->slot_index;
-    m->kept_index = c->kept_index;
+    m->truncation.slot_index = c->slot_index;
+    m->truncation.kept_index = c->kept_index;
     /* Parts that come in belong to no checkpoint yet. */
-    c->keep_count = m->install == NULL ? choose_kept(m, c->keep) : 0;
+    c->keep_count = m->snapshot.install == NULL ? choose_kept(m, c->keep) : 0;
     /* Who gets as far as another checkpoint by the log needs none of a peer. */
-    c->forget = m->install == NULL && m->checkpoint_started_ms > m->install_ended_ms &&
+    c->forget = m->snapshot.install == NULL &&
+                m->checkpointer.started_ms > m->snapshot.install_ended_ms &&
                 !member_part_repair_is_due(m);
-    m->checkpoint_cleans = c->keep_count > 0;
+    m->checkpointer.cleaning = c->keep_count > 0;
     member_submit(m, job, LANE_APPLY, work_finish, done_finish);
 }
 
 static void name(struct member *m, struct checkpoint_job *c)
 {
-    if (!is_fetched(m, m->checkpoint_fetched)) {
-        m->checkpoint_fetched = m->checkpoint_before;
+    if (!is_fetched(m, m->checkpointer.index_fetched)) {
+        m->checkpointer.index_fetched = m->checkpointer.index_previous;
     }
-    m->checkpoint_before = m->control.checkpoint_index;
+    m->checkpointer.index_previous = m->control.checkpoint_index;
     m->control.checkpoint_index = c->made.index;
     m->control.checkpoint_term = c->made.term;
-    m->named_configuration = m->checkpoint_configuration;
+    m->checkpointer.durable_configuration = m->checkpointer.frozen_configuration;
     m->control.checkpoint_time_ms = c->time_ms;
-    m->control.checkpoint_duration_ms = m->now_ms - m->checkpoint_started_ms;
+    m->control.checkpoint_duration_ms = m->now_ms - m->checkpointer.started_ms;
     m->control.checkpoint_bytes = c->made.bytes_written;
     if (m->state == MEMBER_STANDALONE) {
         m->control.local_applied = c->made.index;
@@ -372,12 +377,13 @@ static void name(struct member *m, struct checkpoint_job *c)
  * may find there what it lacks, a start that would miss what only memory has. */
 static bool is_awaited(const struct member *m)
 {
-    const struct entry_queue *q = &m->apply_queue;
-    bool next = m->now_ms >= m->checkpoint_next_ms ||
+    const struct entry_queue *q = &m->apply.queue;
+    bool next = m->now_ms >= m->schedule.next_ms ||
                 (q->head < q->count && member_is_checkpoint(q->items[q->head]));
-    return next || m->checkpoint_requests.first != NULL || m->stop_asked || m->install != NULL ||
-           m->level != NULL || m->room.low || member_disk_space_of_peer_is_low(m) ||
-           m->repair != NULL || m->checkpoint_needed > m->control.checkpoint_index;
+    return next || m->schedule.requests.first != NULL || m->stop.requested ||
+           m->snapshot.install != NULL || m->level != NULL || m->disk_space.low ||
+           member_disk_space_of_peer_is_low(m) || m->repair.protocol != NULL ||
+           m->schedule.index_needed > m->control.checkpoint_index;
 }
 
 static uint64_t share(uint64_t part, uint64_t whole)
@@ -392,13 +398,15 @@ static uint64_t work_due(const struct member *m)
     const struct member_settings *s = &m->settings;
     uint64_t target = s->completion_target;
     size_t memory = tsdb_memory_size(m->db);
-    uint64_t grown = memory > m->checkpoint_memory ? memory - m->checkpoint_memory : 0;
-    uint64_t room =
-        s->memory_size_max > m->checkpoint_memory ? s->memory_size_max - m->checkpoint_memory : 0;
+    uint64_t grown =
+        memory > m->checkpointer.frozen_size ? memory - m->checkpointer.frozen_size : 0;
+    uint64_t room = s->memory_size_max > m->checkpointer.frozen_size
+                        ? s->memory_size_max - m->checkpointer.frozen_size
+                        : 0;
     uint64_t due =
-        share(m->now_ms - m->checkpoint_started_ms, s->checkpoint_interval_ms * target / ALL);
+        share(m->now_ms - m->checkpointer.started_ms, s->checkpoint_interval_ms * target / ALL);
     uint64_t by_memory = share(grown, room * target / ALL);
-    uint64_t by_log = share(m->log_size, s->wal_size_max * target / ALL);
+    uint64_t by_log = share(m->schedule.log_size, s->wal_size_max * target / ALL);
     due = by_memory > due ? by_memory : due;
     return by_log > due ? by_log : due;
 }
@@ -407,9 +415,9 @@ static void done_write(struct job *job);
 
 void member_checkpoint_resume(struct member *m)
 {
-    struct checkpoint_job *c = m->checkpoint_paused;
+    struct checkpoint_job *c = m->checkpointer.paused;
     /* Beside the cleaning no part may get its name: it would not be known as needed. */
-    if (c == NULL || m->checkpoint_cleans || member_compaction_is_in_the_way(m)) {
+    if (c == NULL || m->checkpointer.cleaning || member_compaction_is_in_the_way(m)) {
         return;
     }
     bool at_once = m->settings.completion_target == 0 || is_awaited(m);
@@ -417,8 +425,8 @@ void member_checkpoint_resume(struct member *m)
     if (begun && !at_once && share(c->made.rows_done, c->made.rows_total) > work_due(m)) {
         return;
     }
-    m->checkpoint_paused = NULL;
-    size_t step = m->checkpoint_step != 0 ? m->checkpoint_step : MEMBER_WRITE_STEP;
+    m->checkpointer.paused = NULL;
+    size_t step = m->options.checkpoint_step != 0 ? m->options.checkpoint_step : MEMBER_WRITE_STEP;
     c->size_max = at_once ? AWAITED * step : step;
     member_submit(m, &c->job, LANE_POOL, work_write, done_write);
 }
@@ -431,16 +439,16 @@ static void done_write(struct job *job)
         mem_free(c);
     } else if (c->code != ERR_OK && c->made.unreadable && c->tries++ < TRIES_MAX) {
         log_warn(m->log, "node", "checkpoint-waits", "reason=\"%s\"", c->err.text);
-        m->checkpoint_waits = c; /* for the part to be refilled, or for a newer checkpoint */
+        m->checkpointer.blocked = c; /* for the part to be refilled, or for a newer checkpoint */
         member_damage_seen(m);
-    } else if (c->code == ERR_NO_SPACE && !is_weakened(m->weaken, WEAKEN_ROOM)) {
+    } else if (c->code == ERR_NO_SPACE && !is_weakened(m->options.weaken, WEAKEN_ROOM)) {
         wait_for_room(m, c);
     } else if (c->code != ERR_OK) {
         fail_checkpoint(m, c);
     } else if (c->whole) {
         name(m, c);
     } else {
-        m->checkpoint_paused = c;
+        m->checkpointer.paused = c;
         member_checkpoint_resume(m);
     }
 }
@@ -448,12 +456,12 @@ static void done_write(struct job *job)
 void member_checkpoint_again(struct member *m)
 {
     member_compaction_again(m);
-    struct checkpoint_job *c = m->checkpoint_waits;
+    struct checkpoint_job *c = m->checkpointer.blocked;
     if (c == NULL) {
         return;
     }
-    m->checkpoint_waits = NULL;
-    m->checkpoint_paused = c;
+    m->checkpointer.blocked = NULL;
+    m->checkpointer.paused = c;
     c->spare = c->code != ERR_NO_SPACE && !member_has_others(m);
     c->tries = c->spare ? c->tries : 0; /* others may come back at any time */
     member_checkpoint_resume(m);
@@ -461,38 +469,40 @@ void member_checkpoint_again(struct member *m)
 
 bool member_checkpoint_lacks_room(const struct member *m)
 {
-    return m->checkpoint_waits != NULL && m->checkpoint_waits->code == ERR_NO_SPACE;
+    return m->checkpointer.blocked != NULL && m->checkpointer.blocked->code == ERR_NO_SPACE;
 }
 
 void member_checkpoint_close(struct member *m)
 {
-    m->checkpoint_before = 0; /* where a checkpoint of a peer is put in place, all of ours go */
-    m->checkpoint_fetched = 0;
-    if (m->checkpoint_waits != NULL || m->checkpoint_paused != NULL) {
-        mem_free(m->checkpoint_waits);
-        mem_free(m->checkpoint_paused);
-        m->checkpoint_waits = NULL;
-        m->checkpoint_paused = NULL;
-        m->checkpoint_running = false;
+    m->checkpointer.index_previous =
+        0; /* where a checkpoint of a peer is put in place, all of ours go */
+    m->checkpointer.index_fetched = 0;
+    if (m->checkpointer.blocked != NULL || m->checkpointer.paused != NULL) {
+        mem_free(m->checkpointer.blocked);
+        mem_free(m->checkpointer.paused);
+        m->checkpointer.blocked = NULL;
+        m->checkpointer.paused = NULL;
+        m->checkpointer.running = false;
     }
 }
 
 void member_checkpoint_frozen(struct member *m)
 {
-    CHECK(!m->checkpoint_running);
-    m->checkpoint_running = true;
-    if (m->cut_waits) { /* no majority has the last one yet: as far as it has an older one */
+    CHECK(!m->checkpointer.running);
+    m->checkpointer.running = true;
+    if (m->truncation
+            .pending) { /* no majority has the last one yet: as far as it has an older one */
         tell_replica(m);
         member_checkpoint_cut(m);
     }
-    m->checkpoint_started_ms = m->now_ms;
-    m->checkpoint_next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
-    m->checkpoint_retry_ms = 0;
-    m->checkpoint_memory = tsdb_memory_size(m->db);
-    m->checkpoint_configuration = m->committed;
+    m->checkpointer.started_ms = m->now_ms;
+    m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+    m->schedule.retry_ms = 0;
+    m->checkpointer.frozen_size = tsdb_memory_size(m->db);
+    m->checkpointer.frozen_configuration = m->committed;
     struct checkpoint_job *c = mem_zalloc(sizeof *c);
     c->member = m;
-    m->checkpoint_paused = c;
+    m->checkpointer.paused = c;
     member_checkpoint_resume(m);
 }
 
@@ -620,12 +630,12 @@ static void done_clean(struct job *job)
 {
     struct checkpoint_job *c = (struct checkpoint_job *)job;
     struct member *m = c->member;
-    m->checkpoint_cleans = false;
+    m->checkpointer.cleaning = false;
     bool go = member_job_ended(m, job);
     if (go && c->code == ERR_CORRUPT) {
         log_warn(m->log, "node", "nothing-removed", "checkpoint=%" PRIu64 " reason=\"%s\"",
                  c->keep[0], c->err.text);
-        m->checkpoint_leaves = true; /* the next checkpoint has a manifest of its own */
+        m->checkpointer.files_left = true; /* the next checkpoint has a manifest of its own */
     } else if (go && c->code != ERR_OK) {
         fail_checkpoint(m, c);
         return;
@@ -640,17 +650,17 @@ static void done_clean(struct job *job)
  * no other checkpoint may come that removes it: nothing changes, or that one waits for room. */
 static void clean_for_room(struct member *m)
 {
-    bool full = m->room.low || member_checkpoint_lacks_room(m);
-    bool writing = m->checkpoint_running && m->checkpoint_waits == NULL;
-    if (!full || writing || m->checkpoint_cleans || m->install != NULL || m->db == NULL ||
-        m->control.checkpoint_index == 0 || m->now_ms < m->room.clean_ms) {
+    bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
+    if (!full || writing || m->checkpointer.cleaning || m->snapshot.install != NULL ||
+        m->db == NULL || m->control.checkpoint_index == 0 || m->now_ms < m->checkpointer.clean_ms) {
         return;
     }
-    m->room.clean_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
+    m->checkpointer.clean_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
     struct checkpoint_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->keep_count = choose_kept(m, c->keep);
-    m->checkpoint_cleans = true;
+    m->checkpointer.cleaning = true;
     member_submit(m, &c->job, LANE_APPLY, work_clean, done_clean);
 }
 
@@ -659,7 +669,7 @@ static void clean_for_room(struct member *m)
 bool member_may_propose(const struct member *m)
 {
     if (m->state == MEMBER_STANDALONE) {
-        return m->local_ready;
+        return m->standalone.ready;
     }
     return m->replica != NULL && m->formed && replica_status(m->replica).leader_ready;
 }
@@ -682,13 +692,13 @@ void member_checkpoint_propose(struct member *m)
     member_checkpoint_body(m, &body);
     member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(&body));
     buf_deinit(&body);
-    m->checkpoint_proposed = member_last_proposed(m);
+    m->schedule.index_proposed = member_last_proposed(m);
 }
 
 /* The disk has lost what memory still has: that is to be in a checkpoint of at least 'index'. */
 void member_checkpoint_need(struct member *m, uint64_t index)
 {
-    m->checkpoint_needed = index > m->checkpoint_needed ? index : m->checkpoint_needed;
+    m->schedule.index_needed = index > m->schedule.index_needed ? index : m->schedule.index_needed;
 }
 
 /* Log that was kept for a slow replica, or that the process before this one had no time to cut:
@@ -701,39 +711,40 @@ static bool may_cut_more(struct member *m)
 /* Files are there that the next one removes. */
 static bool leaves_files(const struct member *m)
 {
-    return m->checkpoint_leaves ||
-           (m->checkpoint_fetched != 0 && !is_fetched(m, m->checkpoint_fetched));
+    return m->checkpointer.files_left ||
+           (m->checkpointer.index_fetched != 0 && !is_fetched(m, m->checkpointer.index_fetched));
 }
 
 /* Looked at anew each time: a proposal that was lost takes no wish with it. */
 static bool is_due(struct member *m)
 {
-    if (m->checkpoint_requests.first != NULL) {
+    if (m->schedule.requests.first != NULL) {
         return true; /* nothing was proposed for it yet, or that was refused */
     }
-    if (m->checkpoint_needed > m->control.checkpoint_index &&
-        m->checkpoint_needed <= m->applied_index + 1) {
+    if (m->schedule.index_needed > m->control.checkpoint_index &&
+        m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* only memory has it: a start would miss it */
     }
     bool merged = member_compaction_is_whole(m) && member_compaction_that_joins(m) != 0;
-    bool changed = m->changed_index > m->control.checkpoint_index || merged || leaves_files(m);
+    bool changed =
+        m->schedule.index_changed > m->control.checkpoint_index || merged || leaves_files(m);
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
     changed = changed || (full && may_cut_more(m));
-    if (changed && (grown || m->now_ms >= m->checkpoint_next_ms)) {
+    if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
         return true;
     }
     /* It is to be cut, whatever is in it, and still grows while that is written. */
     uint64_t size_due = m->settings.wal_size_max / (ALL + m->settings.completion_target) * ALL;
-    return m->log_size > size_due && m->applied_index > m->control.checkpoint_index + 1;
+    return m->schedule.log_size > size_due && m->applied_index > m->control.checkpoint_index + 1;
 }
 
 /* Whether to try again what waits for room. A stop waits for it, and not for long. */
 static bool is_time_again(struct member *m)
 {
-    struct space_backoff *retry = &m->checkpoint_waits->retry;
-    return space_backoff_look(retry, m->now_ms, m->room.found.free) ||
-           (m->stop_asked && m->now_ms >= retry->failed_ms + RETRY_MS);
+    struct space_backoff *retry = &m->checkpointer.blocked->retry;
+    return space_backoff_look(retry, m->now_ms, m->disk_space.measured.free) ||
+           (m->stop.requested && m->now_ms >= retry->failed_ms + RETRY_MS);
 }
 
 void member_checkpoint_tick(struct member *m)
@@ -746,25 +757,25 @@ void member_checkpoint_tick(struct member *m)
         member_checkpoint_again(m);
     }
     member_checkpoint_resume(m);
-    if (m->db == NULL || m->checkpoint_running || m->level != NULL) {
+    if (m->db == NULL || m->checkpointer.running || m->level != NULL) {
         return;
     }
     if (!member_may_propose(m)) {
         member_checkpoints_lost(m);
         return;
     }
-    if (m->stop_asked || m->gone_count > 0) {
+    if (m->stop.requested || m->membership.removed_count > 0) {
         return;
     }
-    if (m->checkpoint_next_ms == 0) {
-        m->checkpoint_next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+    if (m->schedule.next_ms == 0) {
+        m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
     }
-    if (!is_due(m) || m->now_ms < m->checkpoint_retry_ms ||
-        member_is_open(m, m->checkpoint_proposed)) {
+    if (!is_due(m) || m->now_ms < m->schedule.retry_ms ||
+        member_is_open(m, m->schedule.index_proposed)) {
         return;
     }
-    m->checkpoint_retry_ms = m->now_ms + RETRY_MS;
-    m->room.checkpoint_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
+    m->schedule.retry_ms = m->now_ms + RETRY_MS;
+    m->schedule.disk_full_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
     member_checkpoint_propose(m);
 }
 
@@ -777,14 +788,15 @@ void member_checkpoint(struct member *m, struct member_request *r)
         return;
     }
     r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
-    list_push(&m->checkpoint_requests, r);
+    list_push(&m->schedule.requests, r);
     if (member_checkpoint_lacks_room(m)) {
         member_checkpoint_again(m); /* whoever asks may just have made some */
     }
     member_checkpoint_resume(m);
     /* One that is open has all that is applied now. What is asked for during a change of the level,
      * or while one is written, is proposed after it: changes behind it would wait for both. */
-    if (m->level == NULL && !m->checkpoint_running && !member_is_open(m, m->checkpoint_proposed)) {
+    if (m->level == NULL && !m->checkpointer.running &&
+        !member_is_open(m, m->schedule.index_proposed)) {
         member_checkpoint_propose(m);
     }
 }

@@ -9,6 +9,8 @@
  * It takes as much of the time between two checkpoints as they do (checkpoint_completion_target):
  * under load that is less than their interval. It makes no more pauses when another one has
  * come and gone meanwhile. */
+#include "node/member/checkpoint/member_compaction.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,13 +35,13 @@ struct merge_job {
 static void follow(struct member *m)
 {
     uint64_t index = tsdb_compaction_index(m->db);
-    if (index != m->merge.made.index) {
-        m->merge.made = (struct tsdb_compaction){.index = index};
-        m->merge.started_ms = m->now_ms;
-        m->merge.passed = 0;
-        m->merge.stuck = false;
-        m->merge.short_of_room = false;
-        m->merge.retry = (struct space_backoff){0};
+    if (index != m->compaction.progress.index) {
+        m->compaction.progress = (struct tsdb_compaction){.index = index};
+        m->compaction.started_ms = m->now_ms;
+        m->compaction.passed = 0;
+        m->compaction.stuck = false;
+        m->compaction.lacks_space = false;
+        m->compaction.retry = (struct space_backoff){0};
     }
 }
 
@@ -51,16 +53,16 @@ static void work_merge(struct job *job)
 
 static void take_step(struct member *m, const struct merge_job *j)
 {
-    m->merge.made = j->made;
+    m->compaction.progress = j->made;
     if (j->code == ERR_OK) {
         return;
     }
     log_warn(m->log, "node", "merge-waits", "reason=\"%s\"", j->err.text);
     if (j->made.unreadable) {
-        m->merge.stuck = true; /* until the part is refilled */
+        m->compaction.stuck = true; /* until the part is refilled */
         member_damage_seen(m);
     } else if (j->code == ERR_NO_SPACE) {
-        space_backoff_failed(&m->merge.retry,
+        space_backoff_failed(&m->compaction.retry,
                              m->now_ms); /* a quota, say: there seemed to be room */
     } else {
         member_fail(m, "merging parts: %s", j->err.text); /* as a checkpoint that fails (D4) */
@@ -72,7 +74,7 @@ static void done_merge(struct job *job)
     struct merge_job *j = (struct merge_job *)job;
     struct member *m = j->member;
     bool go = member_job_ended(m, job);
-    m->merge.out = false;
+    m->compaction.step_running = false;
     member_view_closed(m);
     if (go) {
         take_step(m, j);
@@ -89,7 +91,7 @@ static void submit(struct member *m, uint64_t size_max)
     struct merge_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->size_max = size_max;
-    m->merge.out = true;
+    m->compaction.step_running = true;
     member_view_opened(m); /* the tsdb stays */
     member_submit(m, &j->job, LANE_POOL, work_merge, done_merge);
 }
@@ -102,33 +104,33 @@ static uint64_t share_done(const struct tsdb_compaction *t)
 static bool is_due(const struct member *m)
 {
     uint64_t between_ms = m->settings.checkpoint_interval_ms;
-    if (m->merge.between_ms != 0 && m->merge.between_ms < between_ms) {
-        between_ms = m->merge.between_ms;
+    if (m->compaction.interval_ms != 0 && m->compaction.interval_ms < between_ms) {
+        between_ms = m->compaction.interval_ms;
     }
     uint64_t time_ms = between_ms * m->settings.completion_target / ALL;
-    uint64_t passed_ms = m->now_ms - m->merge.started_ms;
-    return m->merge.passed > 0 || passed_ms >= time_ms ||
-           share_done(&m->merge.made) <= passed_ms * ALL / time_ms;
+    uint64_t passed_ms = m->now_ms - m->compaction.started_ms;
+    return m->compaction.passed > 0 || passed_ms >= time_ms ||
+           share_done(&m->compaction.progress) <= passed_ms * ALL / time_ms;
 }
 
 /* A merge must not be why writes are refused: it leaves the disk to them. */
 static bool has_room(const struct member *m)
 {
-    const struct tsdb_compaction *t = &m->merge.made;
+    const struct tsdb_compaction *t = &m->compaction.progress;
     return member_disk_space_beside(m, t->size_max / ALL * (ALL - share_done(t)));
 }
 
 /* It is looked at each second, and told once. */
 static void wait_for_room(struct member *m)
 {
-    m->merge.retry_ms = m->now_ms + RETRY_MS;
-    if (!m->merge.short_of_room) {
-        m->merge.short_of_room = true;
+    m->compaction.retry_ms = m->now_ms + RETRY_MS;
+    if (!m->compaction.lacks_space) {
+        m->compaction.lacks_space = true;
         char text[ERR_TEXT_SIZE];
         member_compaction_message(m, text, sizeof text);
         log_warn(m->log, "node", "merge-waits", "reason=\"%s\"", text);
     }
-    if (m->merge.made.rows_done > 0) {
+    if (m->compaction.progress.rows_done > 0) {
         submit(m, 0);
     }
 }
@@ -136,45 +138,48 @@ static void wait_for_room(struct member *m)
 void member_compaction_tick(struct member *m)
 {
     bool takes_part =
-        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
-    if (!takes_part || !member_may_view(m) || m->merge.out || m->stop_asked || m->level != NULL) {
+        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+    if (!takes_part || !member_may_view(m) || m->compaction.step_running || m->stop.requested ||
+        m->level != NULL) {
         return;
     }
     follow(m);
-    const struct tsdb_compaction *t = &m->merge.made;
-    if (t->index == 0 || t->whole || m->merge.stuck || m->now_ms < m->merge.retry_ms ||
-        !space_backoff_look(&m->merge.retry, m->now_ms, m->room.found.free)) {
+    const struct tsdb_compaction *t = &m->compaction.progress;
+    if (t->index == 0 || t->whole || m->compaction.stuck || m->now_ms < m->compaction.retry_ms ||
+        !space_backoff_look(&m->compaction.retry, m->now_ms, m->disk_space.measured.free)) {
         return;
     }
     if (!has_room(m)) {
         wait_for_room(m);
     } else if (is_due(m)) {
-        submit(m, m->checkpoint_step != 0 ? m->checkpoint_step : MEMBER_WRITE_STEP);
+        submit(m, m->options.checkpoint_step != 0 ? m->options.checkpoint_step : MEMBER_WRITE_STEP);
     }
 }
 
 void member_compaction_checkpointed(struct member *m)
 {
     follow(m);
-    m->merge.passed += m->merge.made.index != m->control.checkpoint_index ? 1 : 0;
-    m->merge.between_ms = m->merge.checkpoint_ms == 0 ? 0 : m->now_ms - m->merge.checkpoint_ms;
-    m->merge.checkpoint_ms = m->now_ms;
+    m->compaction.passed += m->compaction.progress.index != m->control.checkpoint_index ? 1 : 0;
+    m->compaction.interval_ms =
+        m->compaction.checkpoint_ms == 0 ? 0 : m->now_ms - m->compaction.checkpoint_ms;
+    m->compaction.checkpoint_ms = m->now_ms;
     member_compaction_tick(m);
 }
 
 void member_compaction_again(struct member *m)
 {
-    m->merge.stuck = m->merge.stuck && !member_has_others(m);
+    m->compaction.stuck = m->compaction.stuck && !member_has_others(m);
 }
 
 bool member_compaction_is_whole(const struct member *m)
 {
-    return m->merge.made.whole && m->merge.made.index == tsdb_compaction_index(m->db);
+    return m->compaction.progress.whole &&
+           m->compaction.progress.index == tsdb_compaction_index(m->db);
 }
 
 bool member_compaction_lacks_room(const struct member *m)
 {
-    const struct tsdb_compaction *t = &m->merge.made;
+    const struct tsdb_compaction *t = &m->compaction.progress;
     bool begun = m->db != NULL && t->index != 0 && t->index == tsdb_compaction_index(m->db);
     return begun && !t->whole && !has_room(m);
 }
@@ -186,7 +191,7 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
         (void)snprintf(dst, size,
                        "disk nearly full: files of rows can't be merged before %s has room for "
                        "%" PRIu64 " bytes more",
-                       storage_dir(m->storage), m->merge.made.size_max);
+                       storage_dir(m->storage), m->compaction.progress.size_max);
     }
 }
 
@@ -194,31 +199,32 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
 static bool others_have_room(const struct member *m)
 {
     bool have = true;
-    for (size_t i = 0; i < m->known_count; i++) {
-        have = have && !(m->known[i].connected && m->known[i].no_merge_room);
+    for (size_t i = 0; i < m->peers.count; i++) {
+        have = have && !(m->peers.items[i].connected && m->peers.items[i].no_merge_room);
     }
     return have;
 }
 
 bool member_compaction_is_in_the_way(const struct member *m)
 {
-    return m->merge.out && tsdb_compaction_index(m->db) == 0;
+    return m->compaction.step_running && tsdb_compaction_index(m->db) == 0;
 }
 
 uint64_t member_compaction_that_joins(const struct member *m)
 {
-    uint64_t index = m->merge.made.index;
+    uint64_t index = m->compaction.progress.index;
     if (m->db == NULL || index != tsdb_compaction_index(m->db)) {
         return 0; /* nobody has begun what there is now */
     }
-    if (m->merge.made.whole) {
-        return m->merge.passed >= CHECKPOINTS_MAX || others_have_room(m) ? index : 0;
+    if (m->compaction.progress.whole) {
+        return m->compaction.passed >= CHECKPOINTS_MAX || others_have_room(m) ? index : 0;
     }
     /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
      * part as lost: it must not be demanded then, also before the merge has met the part again.
      * Where the disk has no room for it, the checkpoint would wait for room, too. */
-    if (member_has_others(m) && (m->merge.stuck || m->damage.parts_waiting > 0)) {
+    if (member_has_others(m) && (m->compaction.stuck || m->damage.parts_waiting > 0)) {
         return 0;
     }
-    return !m->merge.stuck && (m->merge.passed < CHECKPOINTS_MAX || !has_room(m)) ? 0 : index;
+    return !m->compaction.stuck && (m->compaction.passed < CHECKPOINTS_MAX || !has_room(m)) ? 0
+                                                                                            : index;
 }

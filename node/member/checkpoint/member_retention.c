@@ -6,6 +6,8 @@
  *
  * The leader says it only when rows are in the way: a cluster without retention, or
  * whose old rows are gone, writes nothing. */
+#include "node/member/checkpoint/member_retention.h"
+
 #include <stdlib.h>
 
 #include "node/member/member_internal.h"
@@ -40,8 +42,8 @@ static uint64_t clock_of(const struct member *m, uint64_t id, uint64_t now_ms)
     if (id == m->hard.directory_id) {
         return now_ms;
     }
-    for (size_t i = 0; i < m->known_count; i++) {
-        const struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
         if (p->id == id && p->connected && p->clock_ms != 0) {
             return p->clock_ms + (m->now_ms - p->clock_at_ms);
         }
@@ -65,11 +67,11 @@ static uint64_t time_of_voters(const struct member *m)
 
 void member_retention_tick(struct member *m)
 {
-    if (m->now_ms < m->retention_ms || m->db == NULL || m->stop_asked || m->level != NULL ||
-        !member_may_propose(m)) {
+    if (m->now_ms < m->retention.next_ms || m->db == NULL || m->stop.requested ||
+        m->level != NULL || !member_may_propose(m)) {
         return;
     }
-    m->retention_ms = m->now_ms + LOOK_MS;
+    m->retention.next_ms = m->now_ms + LOOK_MS;
     Tidemark__Log__V1__Expire expire;
     tidemark__log__v1__expire__init(&expire);
     expire.time_ms = time_of_voters(m);

@@ -8,11 +8,14 @@
  *   MANIFEST ──► FILES ──► SWAP (waits for open scans and a checkpoint of ours)
  *      │            │         └─► control file ─► log ─► state opened ─► done
  *      └────────────┴── nobody has it any more ─► abandoned */
+#include "node/member/checkpoint/member_snapshot.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
@@ -85,32 +88,32 @@ void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, ui
     t->for_repair = for_repair;
     t->started_ms = m->now_ms;
     t->heard_ms = m->now_ms;
-    m->install = t;
+    m->snapshot.install = t;
     member_apply_clear(m);
     member_set_message(m, "takes a checkpoint at %" PRIu64 " from a peer", index);
 }
 
 void member_install_close(struct member *m)
 {
-    struct install *t = m->install;
+    struct install *t = m->snapshot.install;
     if (t == NULL) {
         return;
     }
-    m->install_ended_ms = m->now_ms;
+    m->snapshot.install_ended_ms = m->now_ms;
     if (t->job_out) {
         t->abandoned = true; /* its job still uses it: freed when that ends */
-        m->install = NULL;
+        m->snapshot.install = NULL;
         return;
     }
     tsdb_install_close(t->files);
     buf_deinit(&t->manifest);
     mem_free(t);
-    m->install = NULL;
+    m->snapshot.install = NULL;
 }
 
 bool member_install_swaps(const struct member *m)
 {
-    return m->install != NULL && m->install->state == INSTALL_SWAPPING;
+    return m->snapshot.install != NULL && m->snapshot.install->state == INSTALL_SWAPPING;
 }
 
 bool member_install_drop(struct member *m)
@@ -136,7 +139,7 @@ static void ask(struct member *m, struct install *t)
 {
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
-    t->token = t->token != 0 ? t->token : m->token_next++;
+    t->token = t->token != 0 ? t->token : m->requests.token_next++;
     t->ask_ms = m->now_ms + ASK_AGAIN_MS;
     question.token = t->token;
     question.index = t->index;
@@ -168,9 +171,9 @@ static void tell_peer(struct member *m, struct install *t)
  * its leader anew; a repair looks for another way. */
 static void abandon(struct member *m, const char *why)
 {
-    bool for_repair = m->install->for_repair;
+    bool for_repair = m->snapshot.install->for_repair;
     log_warn(m->log, "node", "install-abandoned", "index=%" PRIu64 " reason=\"%s\"",
-             m->install->index, why);
+             m->snapshot.install->index, why);
     member_install_close(m);
     if (for_repair) {
         member_repair_installed(m, 0, 0);
@@ -208,8 +211,8 @@ static bool is_refused(const struct install *t, uint64_t id)
 static uint64_t find_giver(const struct member *m, const struct install *t)
 {
     uint64_t last = 0;
-    for (size_t i = 0; i < m->known_count; i++) {
-        const struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
         if (!p->connected || p->cluster_id != m->hard.cluster_id || is_refused(t, p->id)) {
             continue;
         }
@@ -249,8 +252,8 @@ static struct install_job *new_job(struct member *m)
 {
     struct install_job *j = mem_zalloc(sizeof *j);
     j->member = m;
-    j->install = m->install;
-    m->install->job_out = true;
+    j->install = m->snapshot.install;
+    m->snapshot.install->job_out = true;
     return j;
 }
 
@@ -287,7 +290,7 @@ static void work_files(struct job *job)
             .index = t->index,
             .manifest = buf_bytes(&t->manifest),
             .db = j->in_use,
-            .stop = &j->member->stop_closed,
+            .stop = &j->member->stop.closed,
         };
         j->code = tsdb_install_begin(&options, &t->files, &j->err);
     } else if (j->data.size == 0) {
@@ -340,7 +343,7 @@ static void done_files(struct job *job)
         member_view_closed(m);
     }
     if (install_job_ended(j)) {
-        struct install *t = m->install;
+        struct install *t = m->snapshot.install;
         t->heard_ms = m->now_ms; /* nobody was asked meanwhile */
         if (j->code == ERR_CORRUPT || j->code == ERR_NOT_FOUND) {
             abandon(m, j->err.text);
@@ -395,7 +398,7 @@ static bool is_answer(struct member *m, struct install *t,
 void member_fetch_answer(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__FetchAnswer *answer)
 {
-    struct install *t = m->install;
+    struct install *t = m->snapshot.install;
     if (member_part_repair_answer(m, peer_id, answer)) {
         return;
     }
@@ -418,7 +421,7 @@ void member_fetch_answer(struct member *m, uint64_t peer_id,
             return;
         }
     }
-    if (t->state == INSTALL_MANIFEST && m->checkpoint_cleans) {
+    if (t->state == INSTALL_MANIFEST && m->checkpointer.cleaning) {
         t->waits = true; /* for the tick */
         return;
     }
@@ -497,8 +500,8 @@ static void installed(struct member *m, const struct install *t)
     member_set_message(m, "%s", "");
     member_settings_applied(m);
     member_resolve_installed(m, index);
-    if (m->bootstrap != NULL) {
-        bootstrap_set_holds_entries(m->bootstrap);
+    if (m->bootstrap.protocol != NULL) {
+        bootstrap_set_holds_entries(m->bootstrap.protocol);
     }
     if (for_repair) {
         member_repair_installed(m, index, term);
@@ -516,7 +519,7 @@ static void done_swap_state(struct job *job)
     if (j->code == ERR_OK) {
         m->db = j->db;
         m->applied_index = tsdb_applied_index(m->db);
-        m->applied_term = tsdb_applied_term(m->db);
+        m->apply.term = tsdb_applied_term(m->db);
         if (go) {
             member_adopt_state(m);
             member_divergence_forget(m);
@@ -526,7 +529,7 @@ static void done_swap_state(struct job *job)
     if (go && j->code != ERR_OK) {
         member_fail(m, "checkpoint from a peer: %s", j->err.text);
     } else if (go && !member_is_ending(m)) {
-        installed(m, m->install);
+        installed(m, m->snapshot.install);
         member_damage_seen(m); /* if a part could not be opened: those in use were not read */
         member_tell_progress(m);
     }
@@ -542,7 +545,7 @@ static void done_swap_log(struct job *job)
         free_job(j);
         return;
     }
-    m->install->job_out = true;
+    m->snapshot.install->job_out = true;
     if (j->code == ERR_NO_SPACE) {
         member_set_message(m, "disk full: a checkpoint from a peer waits for room: %s",
                            j->err.text);
@@ -550,8 +553,8 @@ static void done_swap_log(struct job *job)
         return;
     }
     member_disk_space_forget(m);
-    log_map_deinit(&m->map);
-    m->map = j->map;
+    log_map_deinit(&m->loader.map);
+    m->loader.map = j->map;
     j->map = (struct log_map){0};
     j->before = m->db;
     m->db = NULL; /* the loop must not look at it while the lane closes it */
@@ -560,8 +563,8 @@ static void done_swap_log(struct job *job)
 
 static void try_swap(struct member *m, struct install *t)
 {
-    bool writing = m->checkpoint_running && m->checkpoint_waits == NULL;
-    if (m->views > 0 || writing || m->applying != NULL) {
+    bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
+    if (m->snapshot.views > 0 || writing || m->apply.batch != NULL) {
         return;
     }
     if (t->index <= m->control.checkpoint_index) {
@@ -585,14 +588,14 @@ static void try_swap(struct member *m, struct install *t)
 
 void member_install_tick(struct member *m)
 {
-    struct install *t = m->install;
+    struct install *t = m->snapshot.install;
     if (t == NULL) {
         return;
     }
     if (t->state <= INSTALL_FILES) {
         tell_peer(m, t);
     }
-    if (t->job_out || (t->waits && (m->now_ms < t->ask_ms || m->checkpoint_cleans))) {
+    if (t->job_out || (t->waits && (m->now_ms < t->ask_ms || m->checkpointer.cleaning))) {
         return;
     }
     if (t->waits) {
@@ -627,7 +630,7 @@ void member_install_tick(struct member *m)
 
 struct member_snapshot member_snapshot(const struct member *m)
 {
-    const struct install *t = m->install;
+    const struct install *t = m->snapshot.install;
     struct member_snapshot out = {0};
     if (t == NULL) {
         return out;
@@ -657,18 +660,18 @@ void member_snapshot_message(const struct member *m, char *dst, size_t size)
 
 bool member_may_view(const struct member *m)
 {
-    bool swapping = m->install != NULL && m->install->state >= INSTALL_SWAP;
+    bool swapping = m->snapshot.install != NULL && m->snapshot.install->state >= INSTALL_SWAP;
     return m->db != NULL && !swapping && !member_is_ending(m);
 }
 
 void member_view_opened(struct member *m)
 {
     CHECK(member_may_view(m));
-    m->views++;
+    m->snapshot.views++;
 }
 
 void member_view_closed(struct member *m)
 {
-    CHECK(m->views > 0);
-    m->views--;
+    CHECK(m->snapshot.views > 0);
+    m->snapshot.views--;
 }

@@ -3,6 +3,8 @@
  * Nothing is kept between two questions, so that a transfer costs no more memory than
  * the chunks that are being read: at most CHUNKS_MAX, whoever asks. Who asks while
  * there are so many, or faster than ts.snapshot.rate, is told to ask again. */
+#include "node/member/checkpoint/member_snapshot_send.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -75,9 +77,9 @@ static void done_give(struct job *job)
 {
     struct give_job *g = (struct give_job *)job;
     struct member *m = g->member;
-    m->chunks_out--;
+    m->sender.chunks_out--;
     if (member_job_ended(m, job)) {
-        rate_limiter_take(&m->send_limiter, m->now_ms, g->size, m->settings.snapshot_rate);
+        rate_limiter_take(&m->sender.limiter, m->now_ms, g->size, m->settings.snapshot_rate);
         Tidemark__Peer__V1__FetchAnswer a;
         tidemark__peer__v1__fetch_answer__init(&a);
         a.token = g->token;
@@ -113,7 +115,7 @@ static void give(struct member *m, uint64_t peer_id,
     g->peer = peer_id;
     g->token = question->token;
     g->index = question->index;
-    if (!named && m->agree.disputed) { /* E4: nobody is refilled from it */
+    if (!named && m->divergence.disputed) { /* E4: nobody is refilled from it */
         g->index = 0;
     } else if (!named && question->for_repair) {
         g->index = m->control.checkpoint_index; /* that one or any later */
@@ -122,7 +124,7 @@ static void give(struct member *m, uint64_t peer_id,
     g->offset = question->offset;
     g->size_max =
         question->size_max < LIMIT_CHUNK_SIZE_MAX ? question->size_max : LIMIT_CHUNK_SIZE_MAX;
-    m->chunks_out++;
+    m->sender.chunks_out++;
     member_submit(m, &g->job, LANE_POOL, work_give, done_give);
 }
 
@@ -148,8 +150,9 @@ void member_fetch_question(struct member *m, uint64_t peer_id,
     if (question->size_max == 0) {
         return; /* it takes our checkpoint, from others */
     }
-    uint64_t wait_ms = rate_limiter_wait_ms(&m->send_limiter, m->now_ms, m->settings.snapshot_rate);
-    wait_ms = wait_ms == 0 && m->chunks_out >= CHUNKS_MAX ? BUSY_MS : wait_ms;
+    uint64_t wait_ms =
+        rate_limiter_wait_ms(&m->sender.limiter, m->now_ms, m->settings.snapshot_rate);
+    wait_ms = wait_ms == 0 && m->sender.chunks_out >= CHUNKS_MAX ? BUSY_MS : wait_ms;
     if (wait_ms > 0) {
         put_off(m, peer_id, question->token, wait_ms);
     } else {
@@ -159,8 +162,8 @@ void member_fetch_question(struct member *m, uint64_t peer_id,
 
 void member_snapshot_send_tick(struct member *m)
 {
-    for (size_t i = 0; i < m->known_count; i++) {
-        struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        struct peer *p = &m->peers.items[i];
         if (p->fetch_ms == 0 || m->now_ms < p->fetch_ms + TRANSFER_IDLE_MS) {
             continue;
         }

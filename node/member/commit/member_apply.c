@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Committed entries on their way through the apply lane: one batch at a time,
  * in order. Then the local copies that the level asks for, then the answers. */
+#include "node/member/commit/member_apply.h"
+
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
 
@@ -12,7 +14,7 @@
 
 void member_apply_push(struct member *m, struct entry *entry)
 {
-    struct entry_queue *q = &m->apply_queue;
+    struct entry_queue *q = &m->apply.queue;
     size_t left = q->count - q->head;
     if (q->head > 0 && q->head >= left) { /* no entry is moved more than once, on average */
         memmove(q->items, q->items + q->head, left * sizeof *q->items);
@@ -25,7 +27,7 @@ void member_apply_push(struct member *m, struct entry *entry)
 
 void member_apply_clear(struct member *m)
 {
-    struct entry_queue *q = &m->apply_queue;
+    struct entry_queue *q = &m->apply.queue;
     for (size_t i = q->head; i < q->count; i++) {
         entry_unref(q->items[i]);
     }
@@ -53,7 +55,8 @@ static void work_apply(struct job *job)
         case ENTRY_COMMAND:
             b->code = tsdb_apply(db, entry->index, entry->term, entry_payload(entry),
                                  &b->results[i], &b->err);
-            if (b->code == ERR_STATE && is_weakened(b->member->weaken, WEAKEN_CHECKPOINTS)) {
+            if (b->code == ERR_STATE &&
+                is_weakened(b->member->options.weaken, WEAKEN_CHECKPOINTS)) {
                 tsdb_apply_barrier(db, entry->index, entry->term);
                 b->code = ERR_OK;
             }
@@ -113,7 +116,7 @@ static bool choose_copy(struct member *m, struct apply_batch *b)
     bool metadata = false;
     unsigned level = m->settings.wal_level;
     b->copy_metadata_only = level == WAL_LEVEL_OFF || level == WAL_LEVEL_BYRL || !m->formed;
-    b->copy_metadata_only &= !is_weakened(m->weaken, WEAKEN_COPIES);
+    b->copy_metadata_only &= !is_weakened(m->options.weaken, WEAKEN_COPIES);
     for (size_t i = 0; i < b->count; i++) {
         any |= wants_copy(b, b->entries[i]);
         metadata |= is_metadata(b->entries[i]);
@@ -130,20 +133,23 @@ static void follow_settings(struct member *m)
     unsigned heartbeat_ms = s->heartbeat_ms;
     unsigned election_ms = s->election_ms;
     uint64_t interval_ms = s->checkpoint_interval_ms;
-    s->wal_level = (unsigned)settings_value(m->values, "ts.wal.wal_level");
-    s->heartbeat_ms = (unsigned)settings_value(m->values, "raft.heartbeat_interval");
-    s->election_ms = (unsigned)settings_value(m->values, "raft.election_timeout");
-    s->checkpoint_interval_ms = (uint64_t)settings_value(m->values, "ts.wal.checkpoint_interval");
-    s->completion_target = (unsigned)settings_value(m->values, "checkpoint_completion_target");
-    s->wal_size_max = (uint64_t)settings_value(m->values, "max_wal_size");
-    s->scrub_rate = (uint64_t)settings_value(m->values, "ts.scrub.rate");
-    s->snapshot_rate = (uint64_t)settings_value(m->values, "ts.snapshot.rate");
-    s->slot_size_max = (uint64_t)settings_value(m->values, "max_slot_wal_keep_size");
-    s->segments_kept = (uint64_t)settings_value(m->values, "wal_keep_segments");
-    s->memory_size_max = (uint64_t)settings_value(m->values, "ts.mem_segment_size.max_limit");
-    if (m->checkpoint_next_ms > m->now_ms) { /* as if it had been so since the last one */
-        uint64_t next_ms = m->checkpoint_next_ms + s->checkpoint_interval_ms;
-        m->checkpoint_next_ms = next_ms > interval_ms ? next_ms - interval_ms : m->now_ms;
+    s->wal_level = (unsigned)settings_value(m->settings.values, "ts.wal.wal_level");
+    s->heartbeat_ms = (unsigned)settings_value(m->settings.values, "raft.heartbeat_interval");
+    s->election_ms = (unsigned)settings_value(m->settings.values, "raft.election_timeout");
+    s->checkpoint_interval_ms =
+        (uint64_t)settings_value(m->settings.values, "ts.wal.checkpoint_interval");
+    s->completion_target =
+        (unsigned)settings_value(m->settings.values, "checkpoint_completion_target");
+    s->wal_size_max = (uint64_t)settings_value(m->settings.values, "max_wal_size");
+    s->scrub_rate = (uint64_t)settings_value(m->settings.values, "ts.scrub.rate");
+    s->snapshot_rate = (uint64_t)settings_value(m->settings.values, "ts.snapshot.rate");
+    s->slot_size_max = (uint64_t)settings_value(m->settings.values, "max_slot_wal_keep_size");
+    s->segments_kept = (uint64_t)settings_value(m->settings.values, "wal_keep_segments");
+    s->memory_size_max =
+        (uint64_t)settings_value(m->settings.values, "ts.mem_segment_size.max_limit");
+    if (m->schedule.next_ms > m->now_ms) { /* as if it had been so since the last one */
+        uint64_t next_ms = m->schedule.next_ms + s->checkpoint_interval_ms;
+        m->schedule.next_ms = next_ms > interval_ms ? next_ms - interval_ms : m->now_ms;
     }
     if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
         struct event ev = {
@@ -157,21 +163,21 @@ static void change_setting(struct member *m, const struct setting_change *c, uin
 {
     struct settings *next = NULL;
     struct err e;
-    if (settings_change(m->values, c->name, c->reset ? NULL : &c->value, index, &next, &e) !=
-        ERR_OK) {
+    if (settings_change(m->settings.values, c->name, c->reset ? NULL : &c->value, index, &next,
+                        &e) != ERR_OK) {
         log_warn(m->log, "node", "setting-ignored", "name=%.*s reason=\"%s\"", (int)c->name.size,
                  (const char *)c->name.data, e.text);
         return;
     }
-    settings_unref(m->values);
-    m->values = next;
+    settings_unref(m->settings.values);
+    m->settings.values = next;
 }
 
 /* As a whole: one by one they would be judged beside defaults that are not in force. */
 void member_load_settings(struct member *m)
 {
-    settings_unref(m->values);
-    m->values = tsdb_settings(m->db);
+    settings_unref(m->settings.values);
+    m->settings.values = tsdb_settings(m->db);
     follow_settings(m);
 }
 
@@ -182,7 +188,7 @@ static void mirror_settings(struct member *m)
     enum wal_level level =
         unfinished ? m->control.wal_level : (enum wal_level)m->settings.wal_level;
     enum wal_recovery_mode mode =
-        (enum wal_recovery_mode)settings_value(m->values, "ts.wal.recovery_mode");
+        (enum wal_recovery_mode)settings_value(m->settings.values, "ts.wal.recovery_mode");
     if (m->control.wal_level != level || m->control.recovery_mode != mode) {
         m->control.wal_level = level;
         m->control.recovery_mode = mode;
@@ -204,7 +210,7 @@ static void take_setting(struct member *m, const struct command *command, uint64
     change_setting(m, &change, index);
     follow_settings(m);
     if (bytes_equal(change.name, bytes_str("ts.dedup.rule"))) {
-        m->checkpoint_next_ms = m->now_ms; /* it takes effect with the next one */
+        m->schedule.next_ms = m->now_ms; /* it takes effect with the next one */
     }
     member_settings_applied(m);
 }
@@ -214,9 +220,9 @@ static void take_node_start(struct member *m, const struct command *command)
     struct tsdb_node start;
     enum err_code code = nodes_read_start(command->body, &start, NULL);
     CHECK(code == ERR_OK); /* the state has applied it */
-    const struct tsdb_node *known = nodes_find(&m->nodes, start.directory_id);
+    const struct tsdb_node *known = nodes_find(&m->peers.nodes, start.directory_id);
     bool moved = known == NULL || strcmp(known->peer_address, start.peer_address) != 0;
-    code = nodes_start(&m->nodes, command->body, NULL);
+    code = nodes_start(&m->peers.nodes, command->body, NULL);
     CHECK(code == ERR_OK);
     if (moved) {
         member_dial(m);
@@ -226,12 +232,12 @@ static void take_node_start(struct member *m, const struct command *command)
 void member_forget_gone(struct member *m, uint64_t id)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < m->gone_count; i++) {
-        if (m->gone[i] != id) {
-            m->gone[kept++] = m->gone[i];
+    for (size_t i = 0; i < m->membership.removed_count; i++) {
+        if (m->membership.removed[i] != id) {
+            m->membership.removed[kept++] = m->membership.removed[i];
         }
     }
-    m->gone_count = kept;
+    m->membership.removed_count = kept;
 }
 
 static void take_node_removed(struct member *m, const struct command *command)
@@ -239,11 +245,11 @@ static void take_node_removed(struct member *m, const struct command *command)
     uint64_t id = 0;
     enum err_code code = nodes_read_removal(command->body, &id, NULL);
     CHECK(code == ERR_OK); /* the state has applied it */
-    code = nodes_remove(&m->nodes, command->body, NULL);
+    code = nodes_remove(&m->peers.nodes, command->body, NULL);
     CHECK(code == ERR_OK);
     member_forget_gone(m, id);
     /* It may have been welcomed before this start knew: told so by its next hello, it joins again. */
-    if (m->recovery.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
+    if (m->recovery.progress.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
         m->host.disconnect(m->host.context, id, "was removed from the cluster");
     }
 }
@@ -314,9 +320,10 @@ static void note_gone(struct member *m, const struct configuration *before)
 {
     for (size_t i = 0; i < before->count; i++) {
         uint64_t id = before->servers[i].id;
-        if (configuration_find(&m->committed, id) == NULL && m->gone_count < LIMIT_NODES_MAX) {
+        if (configuration_find(&m->committed, id) == NULL &&
+            m->membership.removed_count < LIMIT_NODES_MAX) {
             member_forget_gone(m, id);
-            m->gone[m->gone_count++] = id;
+            m->membership.removed[m->membership.removed_count++] = id;
         }
     }
 }
@@ -356,8 +363,8 @@ static void free_batch(struct member *m, struct apply_batch *b)
         b->entries[i] = NULL;
     }
     b->count = 0;
-    b->next_free = m->free_batches;
-    m->free_batches = b;
+    b->next_free = m->apply.free_batches;
+    m->apply.free_batches = b;
 }
 
 static void answer_batch(struct member *m, struct apply_batch *b)
@@ -372,10 +379,10 @@ static void done_copy(struct job *job)
     struct apply_batch *b = (struct apply_batch *)job;
     struct member *m = b->member;
     bool left_out = b->code == ERR_NO_SPACE; /* the Raft log holds it */
-    if (left_out && !m->room.copy_left_out) {
+    if (left_out && !m->apply.copy_skipped) {
         log_warn(m->log, "node", "copy-left-out", "reason=\"%s\"", b->err.text);
     }
-    m->room.copy_left_out = left_out;
+    m->apply.copy_skipped = left_out;
     if (member_job_ended(m, job) && b->wait_copy) {
         answer_batch(m, b);
     }
@@ -386,31 +393,33 @@ static void take_batch(struct member *m, struct apply_batch *b)
 {
     const struct entry *last = b->entries[b->count - 1];
     m->applied_index = last->index;
-    m->applied_term = last->term;
-    if (m->bootstrap != NULL && bootstrap_is_settled(m->bootstrap)) {
-        bootstrap_set_holds_entries(m->bootstrap); /* a node that joined had none until now */
+    m->apply.term = last->term;
+    if (m->bootstrap.protocol != NULL && bootstrap_is_settled(m->bootstrap.protocol)) {
+        bootstrap_set_holds_entries(
+            m->bootstrap.protocol); /* a node that joined had none until now */
     }
     for (size_t i = 0; i < b->count && !member_is_ending(m); i++) {
         learn(m, b->entries[i], &b->results[i]);
-        if (is_weakened(m->weaken, WEAKEN_REFUSALS)) {
+        if (is_weakened(m->options.weaken, WEAKEN_REFUSALS)) {
             trust_validation(m, b->entries[i]->index, &b->results[i]);
         }
         if (b->entries[i]->type == ENTRY_CHANGE) {
             learn_configuration(m, b->entries[i]);
         }
         if (is_change(b->entries[i], &b->results[i])) {
-            m->changed_index = b->entries[i]->index;
+            m->schedule.index_changed = b->entries[i]->index;
         }
-        m->log_size += b->entries[i]->size;
+        m->schedule.log_size += b->entries[i]->size;
         if (member_is_checkpoint(b->entries[i]) && b->results[i].count > 0) {
-            m->log_size = 0;
+            m->schedule.log_size = 0;
             member_checkpoint_frozen(m);
         }
     }
     if (m->replica != NULL) {
         struct event ev = {.type = EVENT_APPLIED, .index = m->applied_index};
         struct err e;
-        if (member_raft_step(m, &ev, &e) != ERR_OK && !is_weakened(m->weaken, WEAKEN_APPLY)) {
+        if (member_raft_step(m, &ev, &e) != ERR_OK &&
+            !is_weakened(m->options.weaken, WEAKEN_APPLY)) {
             member_fail(m, "applied %" PRIu64 ": %s", m->applied_index, e.text);
         }
     }
@@ -420,8 +429,8 @@ static void done_apply(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
     struct member *m = b->member;
-    CHECK(m->applying == b);
-    m->applying = NULL;
+    CHECK(m->apply.batch == b);
+    m->apply.batch = NULL;
     bool go = member_job_ended(m, job);
     if (go && b->code != ERR_OK) {
         member_fail(m, "the state machine stopped behind entry %" PRIu64 ": %s", m->applied_index,
@@ -448,7 +457,7 @@ static void done_apply(struct job *job)
     } else {
         free_batch(m, b);
     }
-    if (m->memory_full) {
+    if (m->memory.full) {
         member_memory_look(m);
     }
     member_serve_reads(m);
@@ -459,12 +468,12 @@ static void done_apply(struct job *job)
 
 static struct apply_batch *new_batch(struct member *m)
 {
-    struct apply_batch *b = m->free_batches;
+    struct apply_batch *b = m->apply.free_batches;
     if (b == NULL) {
         b = mem_zalloc(sizeof *b);
         b->member = m;
     } else {
-        m->free_batches = b->next_free;
+        m->apply.free_batches = b->next_free;
     }
     b->next_free = NULL;
     b->wait_copy = false;
@@ -474,12 +483,12 @@ static struct apply_batch *new_batch(struct member *m)
 
 void member_apply_pump(struct member *m)
 {
-    struct entry_queue *q = &m->apply_queue;
-    if (m->applying != NULL || q->head == q->count || member_is_ending(m)) {
+    struct entry_queue *q = &m->apply.queue;
+    if (m->apply.batch != NULL || q->head == q->count || member_is_ending(m)) {
         return;
     }
-    if (member_is_checkpoint(q->items[q->head]) && m->checkpoint_running &&
-        !is_weakened(m->weaken, WEAKEN_CHECKPOINTS)) {
+    if (member_is_checkpoint(q->items[q->head]) && m->checkpointer.running &&
+        !is_weakened(m->options.weaken, WEAKEN_CHECKPOINTS)) {
         member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
         return;
     }
@@ -496,7 +505,7 @@ void member_apply_pump(struct member *m)
             break;
         }
     }
-    m->applying = b;
+    m->apply.batch = b;
     member_submit(m, &b->job, LANE_APPLY, work_apply, done_apply);
 }
 
@@ -504,18 +513,18 @@ void member_apply_pump(struct member *m)
 
 static void serve_read(struct member *m, struct member_request *r)
 {
-    m->reads++;
+    m->reads.served++;
     member_reply_ok(r, m->applied_index);
 }
 
 static void note_awaited(struct member *m, uint64_t index)
 {
-    m->reads_index_min = index < m->reads_index_min ? index : m->reads_index_min;
+    m->reads.index_min = index < m->reads.index_min ? index : m->reads.index_min;
 }
 
 void member_hold_read(struct member *m, struct member_request *r)
 {
-    list_push(&m->reads_waiting, r);
+    list_push(&m->reads.waiting, r);
     note_awaited(m, r->index);
 }
 
@@ -531,15 +540,15 @@ void member_serve_read(struct member *m, struct member_request *r)
 /* After every event, while many may wait: they are looked at only when one is due. */
 void member_serve_reads(struct member *m)
 {
-    if (m->applied_index < m->reads_index_min) {
+    if (m->applied_index < m->reads.index_min) {
         return;
     }
-    m->reads_index_min = UINT64_MAX;
-    struct member_request *r = m->reads_waiting.first;
+    m->reads.index_min = UINT64_MAX;
+    struct member_request *r = m->reads.waiting.first;
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index <= m->applied_index) {
-            list_remove(&m->reads_waiting, r);
+            list_remove(&m->reads.waiting, r);
             serve_read(m, r);
         } else {
             note_awaited(m, r->index);

@@ -12,6 +12,8 @@
  * The log lane is asked how much room there is, and prepares the next segments on that
  * occasion: each second, and when an eighth of a segment was appended. What was given to the
  * lane since then is counted here. */
+#include "node/member/commit/member_disk_space.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -39,16 +41,16 @@ static void work_room(struct job *job)
 
 static void note_low(struct member *m, bool low)
 {
-    if (low && !m->room.low) {
+    if (low && !m->disk_space.low) {
         log_warn(m->log, "node", "disk-full", "dir=%s free=%" PRIu64 " needed=%" PRIu64,
-                 storage_dir(m->storage), m->room.found.free, m->room.needed);
-        m->room.hand_over_ms = m->now_ms;
-    } else if (!low && m->room.low) {
+                 storage_dir(m->storage), m->disk_space.measured.free, m->disk_space.needed);
+        m->disk_space.transfer_ms = m->now_ms;
+    } else if (!low && m->disk_space.low) {
         log_info(m->log, "node", "disk-has-room", "dir=%s free=%" PRIu64, storage_dir(m->storage),
-                 m->room.found.free);
+                 m->disk_space.measured.free);
     }
-    if (low != m->room.low) {
-        m->room.low = low;
+    if (low != m->disk_space.low) {
+        m->disk_space.low = low;
         member_tell_progress(m);
     }
 }
@@ -56,13 +58,13 @@ static void note_low(struct member *m, bool low)
 /* What was dropped will not be applied soon: another node can tell. */
 static void refuse_reads(struct member *m)
 {
-    struct member_request *r = m->reads_waiting.first;
-    bool stuck = m->room.low && m->room.applied == m->applied_index;
-    m->room.applied = m->applied_index;
+    struct member_request *r = m->reads.waiting.first;
+    bool stuck = m->disk_space.low && m->disk_space.applied == m->applied_index;
+    m->disk_space.applied = m->applied_index;
     while (r != NULL && stuck) {
         struct member_request *next = r->next;
         if (r->index > m->applied_index) {
-            list_remove(&m->reads_waiting, r);
+            list_remove(&m->reads.waiting, r);
             member_reply_error(r, ERR_UNAVAILABLE,
                                "this node is behind the others: the disk of %s is full",
                                storage_dir(m->storage));
@@ -75,11 +77,11 @@ static void done_room(struct job *job)
 {
     struct room_job *r = (struct room_job *)job;
     struct member *m = r->member;
-    m->room.asked = false;
+    m->disk_space.measuring = false;
     if (member_job_ended(m, job)) {
-        m->room.found = r->found;
-        m->room.appended -= m->room.appended_before;
-        m->room.next_ms = r->found.done ? m->now_ms + ASK_MS : m->now_ms;
+        m->disk_space.measured = r->found;
+        m->disk_space.appended -= m->disk_space.appended_before;
+        m->disk_space.next_ms = r->found.done ? m->now_ms + ASK_MS : m->now_ms;
         struct err e;
         /* A follower must have room for what is on its way when its leader hears that it has none. */
         bool decides = m->state == MEMBER_STANDALONE || member_is_leader(m);
@@ -91,14 +93,15 @@ static void done_room(struct job *job)
 
 static bool room_is_watched(const struct member *m)
 {
-    bool serves = m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready);
-    return serves && !is_weakened(m->weaken, WEAKEN_ROOM);
+    bool serves =
+        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+    return serves && !is_weakened(m->options.weaken, WEAKEN_ROOM);
 }
 
 static bool is_time(const struct member *m)
 {
-    bool much = m->room.appended > m->room.found.segment / SEGMENT_SHARE;
-    return !m->room.asked && (m->now_ms >= m->room.next_ms || much);
+    bool much = m->disk_space.appended > m->disk_space.measured.segment / SEGMENT_SHARE;
+    return !m->disk_space.measuring && (m->now_ms >= m->disk_space.next_ms || much);
 }
 
 /* --- who leads --- */
@@ -106,11 +109,13 @@ static bool is_time(const struct member *m)
 /* Others may have room: they can't tell that we have none. */
 static void hand_over(struct member *m)
 {
-    bool looked = m->now_ms > m->led_ms + 2 * ASK_MS; /* as a leader: a follower needs more */
-    if (!m->room.low || !looked || m->now_ms < m->room.hand_over_ms || !member_is_leader(m)) {
+    bool looked =
+        m->now_ms > m->leadership.role_ms + 2 * ASK_MS; /* as a leader: a follower needs more */
+    if (!m->disk_space.low || !looked || m->now_ms < m->disk_space.transfer_ms ||
+        !member_is_leader(m)) {
         return;
     }
-    m->room.hand_over_ms = m->now_ms + HAND_OVER_MS;
+    m->disk_space.transfer_ms = m->now_ms + HAND_OVER_MS;
     const struct peer *next = member_peer_look(m, member_leadership_successor(m));
     if (next != NULL && !next->no_room) {
         member_leadership_give(m);
@@ -122,14 +127,14 @@ static void hand_over(struct member *m)
 void member_disk_space_wait(struct member *m, struct job *job)
 {
     CHECK(job->lane == LANE_LOG);
-    job_queue_push(&m->room.waits, job);
-    m->room.retry_ms = m->now_ms + RETRY_MS;
+    job_queue_push(&m->disk_space.blocked, job);
+    m->disk_space.retry_ms = m->now_ms + RETRY_MS;
 }
 
 void member_disk_space_retry(struct member *m)
 {
-    struct job_queue waits = m->room.waits;
-    m->room.waits = (struct job_queue){0};
+    struct job_queue waits = m->disk_space.blocked;
+    m->disk_space.blocked = (struct job_queue){0};
     for (struct job *job = job_queue_pop(&waits); job != NULL; job = job_queue_pop(&waits)) {
         member_submit(m, job, job->lane, job->work, job->done);
     }
@@ -137,7 +142,7 @@ void member_disk_space_retry(struct member *m)
 
 void member_disk_space_tick(struct member *m)
 {
-    if (m->now_ms >= m->room.retry_ms) {
+    if (m->now_ms >= m->disk_space.retry_ms) {
         member_disk_space_retry(m);
     }
     if (!room_is_watched(m)) {
@@ -147,10 +152,11 @@ void member_disk_space_tick(struct member *m)
         struct room_job *r = mem_zalloc(sizeof *r);
         r->member = m;
         /* One of each log; what they have taken is not given back at once. */
-        m->room.ahead = member_disk_space_beside(m, m->room.ahead ? 0 : 2 * m->room.found.segment);
-        r->ahead = m->room.ahead;
-        m->room.asked = true;
-        m->room.appended_before = m->room.appended;
+        m->disk_space.ahead = member_disk_space_beside(
+            m, m->disk_space.ahead ? 0 : 2 * m->disk_space.measured.segment);
+        r->ahead = m->disk_space.ahead;
+        m->disk_space.measuring = true;
+        m->disk_space.appended_before = m->disk_space.appended;
         member_submit(m, &r->job, LANE_LOG, work_room, done_room);
     }
     hand_over(m);
@@ -158,38 +164,42 @@ void member_disk_space_tick(struct member *m)
 
 void member_disk_space_forget(struct member *m)
 {
-    m->room.found = (struct storage_room){0};
-    m->room.next_ms = m->now_ms;
+    m->disk_space.measured = (struct storage_room){0};
+    m->disk_space.next_ms = m->now_ms;
 }
 
 uint64_t member_disk_space_deadline_ms(const struct member *m)
 {
-    uint64_t at = room_is_watched(m) && !m->room.asked ? m->room.next_ms : UINT64_MAX;
-    return m->room.waits.first != NULL && m->room.retry_ms < at ? m->room.retry_ms : at;
+    uint64_t at =
+        room_is_watched(m) && !m->disk_space.measuring ? m->disk_space.next_ms : UINT64_MAX;
+    return m->disk_space.blocked.first != NULL && m->disk_space.retry_ms < at
+               ? m->disk_space.retry_ms
+               : at;
 }
 
 /* --- counting --- */
 
 void member_disk_space_appended(struct member *m, size_t payload_size)
 {
-    m->room.appended += wal_record_room(payload_size);
+    m->disk_space.appended += wal_record_room(payload_size);
 }
 
 /* A large change stands in parts. */
 static uint64_t log_size(const struct member *m, uint64_t size)
 {
-    uint64_t parts = size / m->part_size + 1;
+    uint64_t parts = size / m->options.part_size + 1;
     return parts * wal_record_room((size_t)(size / parts));
 }
 
 /* Bytes of the file system that a change of that size needs, with all that must go on. */
 static uint64_t wanted(const struct member *m, uint64_t size)
 {
-    const struct storage_room *found = &m->room.found;
+    const struct storage_room *found = &m->disk_space.measured;
     uint64_t memory = m->db == NULL ? 0 : tsdb_memory_size(m->db);
-    uint64_t log = m->room.appended + log_size(m, size) + found->unit;
+    uint64_t log = m->disk_space.appended + log_size(m, size) + found->unit;
     uint64_t manifests = m->db == NULL ? 0 : MANIFESTS * tsdb_manifest_size(m->db);
-    uint64_t checkpoint = memory + m->room.appended + size + manifests + LIMIT_ROOM_MARGIN_SIZE;
+    uint64_t checkpoint =
+        memory + m->disk_space.appended + size + manifests + LIMIT_ROOM_MARGIN_SIZE;
     uint64_t lacks = log > found->taken ? log - found->taken : 0;
     uint64_t segments = (lacks + found->unit - 1) / found->unit;
     uint64_t needs = checkpoint + segments * found->segment;
@@ -200,19 +210,19 @@ static uint64_t wanted(const struct member *m, uint64_t size)
 
 static bool is_unlimited(const struct member *m)
 {
-    return m->room.found.unit == 0 || is_weakened(m->weaken, WEAKEN_ROOM);
+    return m->disk_space.measured.unit == 0 || is_weakened(m->options.weaken, WEAKEN_ROOM);
 }
 
 /* Bytes that are missing for a change of that size; 0: there is room. */
 static uint64_t missing(const struct member *m, uint64_t size)
 {
     uint64_t needs = is_unlimited(m) ? 0 : wanted(m, size);
-    return needs > m->room.found.free ? needs - m->room.found.free : 0;
+    return needs > m->disk_space.measured.free ? needs - m->disk_space.measured.free : 0;
 }
 
 bool member_disk_space_beside(const struct member *m, uint64_t size)
 {
-    return is_unlimited(m) || wanted(m, 0) + size <= m->room.found.free;
+    return is_unlimited(m) || wanted(m, 0) + size <= m->disk_space.measured.free;
 }
 
 enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e)
@@ -221,10 +231,10 @@ enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e
     if (more == 0) {
         return ERR_OK;
     }
-    m->room.needed = m->room.found.free + more;
+    m->disk_space.needed = m->disk_space.measured.free + more;
     note_low(m, true);
     return err_set(e, ERR_NO_SPACE, "disk full: %s needs %" PRIu64 " bytes free, has %" PRIu64,
-                   storage_dir(m->storage), m->room.needed, m->room.found.free);
+                   storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
 }
 
 enum err_code member_disk_space_of_majority(const struct member *m, struct err *e)
@@ -240,19 +250,20 @@ enum err_code member_disk_space_of_majority(const struct member *m, struct err *
         }
     }
     bool few = others < configuration_voters(&m->configuration) / 2;
-    return few && full != NULL && !is_weakened(m->weaken, WEAKEN_ROOM)
+    return few && full != NULL && !is_weakened(m->options.weaken, WEAKEN_ROOM)
                ? err_set(e, ERR_NO_SPACE, "disk full: no majority has room, %s has none", full)
                : ERR_OK;
 }
 
 struct replica_room member_disk_space_for_appends(const struct member *m)
 {
-    const struct storage_room *found = &m->room.found;
+    const struct storage_room *found = &m->disk_space.measured;
     struct replica_room room = {.all = UINT64_MAX, .per_entry = wal_record_room(0)};
-    if (is_weakened(m->weaken, WEAKEN_ROOM)) {
+    if (is_weakened(m->options.weaken, WEAKEN_ROOM)) {
         return room;
     }
-    uint64_t left = found->taken > m->room.appended ? found->taken - m->room.appended : 0;
+    uint64_t left =
+        found->taken > m->disk_space.appended ? found->taken - m->disk_space.appended : 0;
     uint64_t reserve = found->unit / SEGMENT_SHARE;
     room.reserved = left < reserve ? left : reserve;
     room.all = left - room.reserved;
@@ -261,8 +272,8 @@ struct replica_room member_disk_space_for_appends(const struct member *m)
 
 bool member_disk_space_of_peer_is_low(const struct member *m)
 {
-    for (size_t i = 0; i < m->known_count; i++) {
-        if (m->known[i].connected && m->known[i].no_room) {
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected && m->peers.items[i].no_room) {
             return true;
         }
     }
@@ -272,17 +283,18 @@ bool member_disk_space_of_peer_is_low(const struct member *m)
 bool member_disk_space_wants_checkpoint(const struct member *m)
 {
     /* It frees the file that it ends, for which the next one must be ready. */
-    bool wants = (m->room.low && m->room.found.done) || member_disk_space_of_peer_is_low(m);
-    return wants && m->now_ms >= m->room.checkpoint_ms;
+    bool wants =
+        (m->disk_space.low && m->disk_space.measured.done) || member_disk_space_of_peer_is_low(m);
+    return wants && m->now_ms >= m->schedule.disk_full_ms;
 }
 
 void member_disk_space_message(const struct member *m, char *dst, size_t size)
 {
-    if (m->room.low) {
+    if (m->disk_space.low) {
         (void)snprintf(dst, size,
                        "disk full: writes are refused; %s needs %" PRIu64
                        " bytes free, has %" PRIu64,
-                       storage_dir(m->storage), m->room.needed, m->room.found.free);
+                       storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
     } else if (member_checkpoint_lacks_room(m)) {
         (void)snprintf(dst, size,
                        "disk full: a checkpoint waits for room, and so will all changes behind "

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests that one node hands to another: commands and reads to the leader,
  * questions for a status; and answering those that were handed to us. */
+#include "node/member/commit/member_forward.h"
+
 #include "node/member/member_internal.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
@@ -16,7 +18,7 @@ static uint64_t leader_connected(const struct member *m)
 static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struct bytes request,
                          struct request_list *list, struct member_request *r)
 {
-    r->token = m->token_next++;
+    r->token = m->requests.token_next++;
     r->peer = leader;
     Tidemark__Peer__V1__Forward forward;
     tidemark__peer__v1__forward__init(&forward);
@@ -44,7 +46,8 @@ void member_forward(struct member *m, const struct command *command, struct memb
     }
     struct buf request = {0};
     command_put(&request, command);
-    send_forward(m, leader, (uint32_t)command->kind, buf_bytes(&request), &m->forwards, r);
+    send_forward(m, leader, (uint32_t)command->kind, buf_bytes(&request), &m->forwarder.commands,
+                 r);
     buf_deinit(&request);
 }
 
@@ -55,7 +58,7 @@ void member_forward_read(struct member *m, struct member_request *r)
         member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
         return;
     }
-    send_forward(m, leader, 0, (struct bytes){0}, &m->reads_remote, r);
+    send_forward(m, leader, 0, (struct bytes){0}, &m->reads.forwarded, r);
 }
 
 /* --- serving what a follower handed over --- */
@@ -179,7 +182,7 @@ void member_take_forward(struct member *m, uint64_t peer_id,
 static void take_read_answer(struct member *m, struct member_request *r,
                              const Tidemark__Peer__V1__ForwardAnswer *a)
 {
-    list_remove(&m->reads_remote, r);
+    list_remove(&m->reads.forwarded, r);
     if (a->code != ERR_OK) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", a->text);
         return;
@@ -192,16 +195,16 @@ static void take_read_answer(struct member *m, struct member_request *r,
 
 void member_take_forward_answer(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a)
 {
-    struct member_request *r = list_find(&m->reads_remote, a->token);
+    struct member_request *r = list_find(&m->reads.forwarded, a->token);
     if (r != NULL) {
         take_read_answer(m, r, a);
         return;
     }
-    r = list_find(&m->forwards, a->token);
+    r = list_find(&m->forwarder.commands, a->token);
     if (r == NULL || a->code >= ERR_CODE_COUNT) {
         return; /* cancelled or late */
     }
-    list_remove(&m->forwards, r);
+    list_remove(&m->forwarder.commands, r);
     struct member_reply reply = {
         .code = (enum err_code)a->code,
         .text = a->text,
@@ -223,7 +226,7 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
         member_reply_error(r, ERR_UNAVAILABLE, "not connected");
         return;
     }
-    r->token = m->token_next++;
+    r->token = m->requests.token_next++;
     r->peer = peer_id;
     Tidemark__Peer__V1__StatusQuestion question;
     tidemark__peer__v1__status_question__init(&question);
@@ -233,7 +236,7 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION;
     message.status_question = &question;
     if (member_send_message(m, peer_id, &message)) {
-        list_push(&m->status_asked, r);
+        list_push(&m->forwarder.status_requests, r);
     } else {
         member_reply_error(r, ERR_UNAVAILABLE, "too much waits for that node");
     }
@@ -258,9 +261,9 @@ void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, st
 
 void member_take_status_answer(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a)
 {
-    struct member_request *r = list_find(&m->status_asked, a->token);
+    struct member_request *r = list_find(&m->forwarder.status_requests, a->token);
     if (r != NULL) {
-        list_remove(&m->status_asked, r);
+        list_remove(&m->forwarder.status_requests, r);
         struct member_reply reply = {
             .text = "", .leader = "", .data = bytes_of(a->status.data, a->status.len)};
         r->done(r, &reply);
@@ -288,9 +291,9 @@ static void handed_over_lost(struct member *m, uint64_t peer_id, bool other, con
 {
     struct err e;
     (void)err_set(&e, ERR_UNKNOWN_OUTCOME, "%s: retry with the same request id", what);
-    list_lost(&m->forwards, peer_id, other, &e);
+    list_lost(&m->forwarder.commands, peer_id, other, &e);
     (void)err_set(&e, ERR_UNAVAILABLE, "%s: retry", what);
-    list_lost(&m->reads_remote, peer_id, other, &e);
+    list_lost(&m->reads.forwarded, peer_id, other, &e);
 }
 
 /* Those that nothing but another node can make servable. */
@@ -298,11 +301,11 @@ static void reads_lost(struct member *m)
 {
     uint64_t committed =
         m->replica != NULL ? replica_status(m->replica).commit_index : m->applied_index;
-    struct member_request *r = m->reads_waiting.first;
+    struct member_request *r = m->reads.waiting.first;
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index > committed) {
-            list_remove(&m->reads_waiting, r);
+            list_remove(&m->reads.waiting, r);
             member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
         }
         r = next;
@@ -314,8 +317,8 @@ void member_leader_tick(struct member *m)
     enum { PATIENCE_MS = 10000 }; /* the next leader mostly commits what the last one left */
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;
     if (known || m->state == MEMBER_STANDALONE) {
-        m->leader_seen_ms = m->now_ms;
-    } else if (m->now_ms >= m->leader_seen_ms + PATIENCE_MS) {
+        m->forwarder.leader_seen_ms = m->now_ms;
+    } else if (m->now_ms >= m->forwarder.leader_seen_ms + PATIENCE_MS) {
         member_lost_from(m, 1,
                          "no majority has confirmed this, and no leader is known: it may still "
                          "take effect, retry with the same request id");
@@ -334,5 +337,5 @@ void member_forwards_lost(struct member *m, uint64_t peer_id)
     handed_over_lost(m, peer_id, false, "the link to the leader was lost");
     struct err e;
     (void)err_set(&e, ERR_UNAVAILABLE, "the link was lost");
-    list_lost(&m->status_asked, peer_id, false, &e);
+    list_lost(&m->forwarder.status_requests, peer_id, false, &e);
 }

@@ -18,6 +18,8 @@
  *
  * No write is lost or doubled by waiting: what waits was not proposed yet, and
  * is proposed in the order in which it came, or refused. */
+#include "node/member/commit/member_level.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -73,7 +75,7 @@ static void set_phase(struct member *m, enum phase next)
 
 static bool is_alone(const struct member *m)
 {
-    return m->state == MEMBER_STANDALONE || is_weakened(m->weaken, WEAKEN_ALONE) ||
+    return m->state == MEMBER_STANDALONE || is_weakened(m->options.weaken, WEAKEN_ALONE) ||
            (m->configuration.count == 1 && m->committed.count == 1 &&
             m->configuration.servers[0].id == m->hard.directory_id);
 }
@@ -181,7 +183,7 @@ void member_level_close(struct member *m)
     if (l == NULL) {
         return;
     }
-    const char *why = m->reason[0] != '\0' ? m->reason : "the node is stopping";
+    const char *why = m->stop.reason[0] != '\0' ? m->stop.reason : "the node is stopping";
     fail(m, is_past_return(l) ? ERR_UNKNOWN_OUTCOME : ERR_UNAVAILABLE, why);
 }
 
@@ -239,14 +241,15 @@ static void propose_setting(struct member *m)
 /* Nothing that was begun before is open: not in the log, the state or a local copy. */
 static bool is_quiet(const struct member *m)
 {
-    const struct entry_queue *q = &m->apply_queue;
-    bool idle = m->proposals_first == NULL && m->gathered_count == 0 && m->applying == NULL &&
-                q->head == q->count && m->log_jobs_out == 0 && !m->checkpoint_running;
+    const struct entry_queue *q = &m->apply.queue;
+    bool idle = m->proposer.first == NULL && m->proposer.batch_count == 0 &&
+                m->apply.batch == NULL && q->head == q->count && m->jobs.log_count == 0 &&
+                !m->checkpointer.running;
     if (!idle || m->replica == NULL) {
         return idle;
     }
     /* Only who leaves Raft ends its reads; they come without a pause where it goes on. */
-    bool reads = m->level->plan.step == LEVEL_LOCAL && m->reads_asked.first != NULL;
+    bool reads = m->level->plan.step == LEVEL_LOCAL && m->reads.confirming.first != NULL;
     struct replica_status s = replica_status(m->replica);
     return s.applied_index == s.last_index && s.durable_index == s.last_index && !reads;
 }
@@ -386,16 +389,16 @@ static void enter_local(struct member *m, const struct era_job *j)
 {
     member_raft_close(m);
     member_set_state(m, MEMBER_STANDALONE);
-    m->local_index = j->index;
-    m->local_term = j->term_first;
-    m->local_ready = true;
+    m->standalone.index = j->index;
+    m->standalone.term = j->term_first;
+    m->standalone.ready = true;
     propose_setting(m);
 }
 
 static void enter_raft(struct member *m, const struct era_job *j)
 {
     m->term_durable = j->hard.term;
-    m->local_ready = false;
+    m->standalone.ready = false;
     set_phase(m, STARTING);
     member_raft_load(m);
 }
@@ -444,7 +447,8 @@ static void begin_era(struct member *m)
     j->control.wal_level = l->to;
     control_forget_eras(&j->control, j->index);
     struct err e;
-    if (!is_weakened(m->weaken, WEAKEN_ERAS) && control_add_era(&j->control, &era, &e) != ERR_OK) {
+    if (!is_weakened(m->options.weaken, WEAKEN_ERAS) &&
+        control_add_era(&j->control, &era, &e) != ERR_OK) {
         mem_free(j);
         fail(m, e.code, e.text);
         return;
@@ -538,7 +542,7 @@ static bool is_unfinished(const struct member *m)
 static bool may_finish(const struct member *m)
 {
     return m->state == MEMBER_STANDALONE
-               ? m->local_ready
+               ? m->standalone.ready
                : m->replica != NULL && replica_status(m->replica).leader_ready;
 }
 
@@ -555,7 +559,7 @@ static void finish_unfinished(struct member *m)
 
 void member_level_tick(struct member *m)
 {
-    if (m->level == NULL && !m->stop_asked && is_unfinished(m) && may_finish(m)) {
+    if (m->level == NULL && !m->stop.requested && is_unfinished(m) && may_finish(m)) {
         finish_unfinished(m);
     }
     while (m->level != NULL && !member_is_ending(m) && tick_once(m)) {
@@ -572,7 +576,8 @@ static bool read_target(const struct member *m, const struct command *command, e
     if (command->kind != COMMAND_SET_SETTING ||
         settings_read_change(command->body, &c, NULL) != ERR_OK ||
         !bytes_equal(c.name, bytes_str(setting_name)) ||
-        settings_change(m->values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) != ERR_OK) {
+        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
+            ERR_OK) {
         return false;
     }
     *to = (enum wal_level)settings_value(next, setting_name);
@@ -585,13 +590,14 @@ static const char *why_not_now(const struct member *m)
     if (m->level != NULL || is_unfinished(m)) {
         return "another change of it is under way: retry";
     }
-    if (m->manage != NULL || m->gone_count > 0 || m->configuration.index != m->committed.index) {
+    if (m->membership.change != NULL || m->membership.removed_count > 0 ||
+        m->configuration.index != m->committed.index) {
         return "a change of members is under way: retry";
     }
-    if (m->install != NULL) {
+    if (m->snapshot.install != NULL) {
         return "a checkpoint of another node is being installed: retry";
     }
-    if (m->state != MEMBER_STANDALONE && m->applied_index < m->led_index) {
+    if (m->state != MEMBER_STANDALONE && m->applied_index < m->leadership.role_index) {
         return "this leader is new, and applies what was there before it: retry";
     }
     return NULL;

@@ -2,6 +2,8 @@
 /* What settings say about how the logs write (wal_sync_method, wal_buffers,
  * wal_compression), the sync in the background of what was answered without one
  * (wal_writer_delay), and marks. */
+#include "node/member/commit/member_log.h"
+
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
 
@@ -46,23 +48,23 @@ static enum wal_sync_method by_call(enum wal_sync_method method)
 void member_log_follow(struct member *m)
 {
     enum wal_sync_method method =
-        (enum wal_sync_method)settings_value(m->values, "wal_sync_method");
+        (enum wal_sync_method)settings_value(m->settings.values, "wal_sync_method");
     bool synced = m->settings.wal_level == WAL_LEVEL_SYNC;
     const struct storage_log_settings next = {
         .sync_method =
             {[STORAGE_RAFT] = method, [STORAGE_LOCAL] = synced ? method : by_call(method)},
-        .buffer_size = (size_t)settings_value(m->values, "wal_buffers"),
-        .size_min = (uint64_t)settings_value(m->values, "min_wal_size"),
+        .buffer_size = (size_t)settings_value(m->settings.values, "wal_buffers"),
+        .size_min = (uint64_t)settings_value(m->settings.values, "min_wal_size"),
     };
-    m->settings.wal_compression = (unsigned)settings_value(m->values, "wal_compression");
-    m->settings.writer_delay_ms = (uint64_t)settings_value(m->values, "wal_writer_delay");
-    const struct storage_log_settings *now = &m->log_settings;
+    m->settings.wal_compression = (unsigned)settings_value(m->settings.values, "wal_compression");
+    m->settings.writer_delay_ms = (uint64_t)settings_value(m->settings.values, "wal_writer_delay");
+    const struct storage_log_settings *now = &m->logs.settings;
     if (now->sync_method[STORAGE_RAFT] == next.sync_method[STORAGE_RAFT] &&
         now->sync_method[STORAGE_LOCAL] == next.sync_method[STORAGE_LOCAL] &&
         now->buffer_size == next.buffer_size && now->size_min == next.size_min) {
         return;
     }
-    m->log_settings = next;
+    m->logs.settings = next;
     struct log_settings_job *l = mem_zalloc(sizeof *l);
     l->member = m;
     l->settings = next;
@@ -93,17 +95,17 @@ static void done_sync(struct job *job)
 
 void member_log_unsynced(struct member *m)
 {
-    if (m->log_sync_ms == 0) {
-        m->log_sync_ms = m->now_ms + m->settings.writer_delay_ms;
+    if (m->logs.sync_ms == 0) {
+        m->logs.sync_ms = m->now_ms + m->settings.writer_delay_ms;
     }
 }
 
 void member_log_tick(struct member *m)
 {
-    if (m->log_sync_ms == 0 || m->now_ms < m->log_sync_ms) {
+    if (m->logs.sync_ms == 0 || m->now_ms < m->logs.sync_ms) {
         return;
     }
-    m->log_sync_ms = 0;
+    m->logs.sync_ms = 0;
     struct background_job *b = mem_zalloc(sizeof *b);
     b->member = m;
     member_submit(m, &b->job, LANE_LOG, work_sync, done_sync);
@@ -140,10 +142,11 @@ static void done_mark(struct job *job)
 
 void member_mark(struct member *m)
 {
-    if (!m->mark_due || m->now_ms < m->appended_ms + MEMBER_MARK_IDLE_MS || m->log_jobs_out > 0) {
+    if (!m->logs.mark_due || m->now_ms < m->logs.appended_ms + MEMBER_MARK_IDLE_MS ||
+        m->jobs.log_count > 0) {
         return;
     }
-    m->mark_due = false;
+    m->logs.mark_due = false;
     struct mark_job *k = mem_zalloc(sizeof *k);
     k->member = m;
     k->commit = m->applied_index;

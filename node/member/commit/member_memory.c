@@ -3,6 +3,8 @@
  * for the checkpoint that makes room, and are proposed then in the order in which they came.
  * Who comes later stands behind them, so that nobody waits for ever; who has
  * waited for MEMBER_MEMORY_WAIT_MS is told why. */
+#include "node/member/commit/member_memory.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -11,7 +13,8 @@
 /* With what is on its way: rows of a very wide table take much more than their request. */
 static bool is_full(const struct member *m)
 {
-    return m->db != NULL && tsdb_memory_size(m->db) + m->load_size >= m->settings.memory_size_max;
+    return m->db != NULL &&
+           tsdb_memory_size(m->db) + m->proposer.load_size >= m->settings.memory_size_max;
 }
 
 static void refuse(struct member *m, struct member_request *r)
@@ -24,18 +27,18 @@ static void refuse(struct member *m, struct member_request *r)
 
 bool member_memory_holds(struct member *m)
 {
-    if (!m->memory_full && is_full(m)) {
-        m->memory_full = true;
+    if (!m->memory.full && is_full(m)) {
+        m->memory.full = true;
         log_warn(m->log, "node", "memory-full", "bytes=%zu limit=%" PRIu64, tsdb_memory_size(m->db),
                  m->settings.memory_size_max);
     }
-    return m->memory_full;
+    return m->memory.full;
 }
 
 void member_memory_hold(struct member *m, const struct command *command, struct member_request *r)
 {
     r->held_ms = r->held_ms == 0 ? m->now_ms : r->held_ms;
-    if (!member_hold(&m->memory_waiting, command, r)) {
+    if (!member_hold(&m->memory.waiting, command, r)) {
         refuse(m, r);
     }
 }
@@ -43,26 +46,26 @@ void member_memory_hold(struct member *m, const struct command *command, struct 
 /* Memory may be full again before all are proposed: the rest goes on waiting, in its order. */
 static void propose_waiting(struct member *m)
 {
-    for (size_t left = m->memory_waiting.count; left > 0; left--) {
-        member_propose_held(m, &m->memory_waiting);
+    for (size_t left = m->memory.waiting.count; left > 0; left--) {
+        member_propose_held(m, &m->memory.waiting);
     }
 }
 
 void member_memory_look(struct member *m)
 {
     if (member_memory_holds(m) && !is_full(m)) {
-        m->memory_full = false;
+        m->memory.full = false;
         log_info(m->log, "node", "memory-has-room", NULL);
     }
     bool leads = m->state == MEMBER_STANDALONE || member_is_leader(m);
-    if (!m->memory_full || !leads || m->stop_asked) {
+    if (!m->memory.full || !leads || m->stop.requested) {
         propose_waiting(m);
     }
-    struct member_request *r = m->memory_waiting.first;
+    struct member_request *r = m->memory.waiting.first;
     while (r != NULL && m->now_ms >= r->held_ms + MEMBER_MEMORY_WAIT_MS) {
-        list_remove(&m->memory_waiting, r);
+        list_remove(&m->memory.waiting, r);
         refuse(m, r);
-        r = m->memory_waiting.first;
+        r = m->memory.waiting.first;
     }
 }
 
@@ -78,9 +81,9 @@ void member_memory_message(const struct member *m, char *dst, size_t size)
         return;
     }
     char doing[64] = "waits for the next checkpoint";
-    if (m->checkpoint_running) {
+    if (m->checkpointer.running) {
         (void)snprintf(doing, sizeof doing, "a checkpoint is written, since %" PRIu64 " s",
-                       (m->now_ms - m->checkpoint_started_ms) / 1000);
+                       (m->now_ms - m->checkpointer.started_ms) / 1000);
     }
     (void)snprintf(dst, size,
                    "writes wait while %zu bytes of rows are in memory, "

@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Commands on their way into the log, and the requests that wait for them. */
+#include "node/member/commit/member_propose.h"
+
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
-
-/* Where a request waits; kept in member_request.phase. */
-enum phase { IDLE, GATHERED, PROPOSED, LISTED };
 
 /* What commands may hold in one entry: each adds a few bytes of its own. */
 enum {
@@ -32,13 +30,13 @@ void list_push(struct request_list *list, struct member_request *r)
     list->last = r;
     list->count++;
     list->held_size += r->held.size;
-    r->phase = LISTED;
+    r->phase = REQUEST_LISTED;
     r->list = list;
 }
 
 static void unlist(struct request_list *list, struct member_request *r)
 {
-    CHECK(r->phase == LISTED);
+    CHECK(r->phase == REQUEST_LISTED);
     CHECK(r->list == list);
     if (r->prev != NULL) {
         r->prev->next = r->next;
@@ -52,7 +50,7 @@ static void unlist(struct request_list *list, struct member_request *r)
     }
     list->count--;
     list->held_size -= r->held.size;
-    r->phase = IDLE;
+    r->phase = REQUEST_IDLE;
     r->list = NULL;
 }
 
@@ -75,7 +73,7 @@ struct member_request *list_find(const struct request_list *list, uint64_t token
 
 static void answer(struct member_request *r, const struct member_reply *reply)
 {
-    CHECK(r->phase == IDLE);
+    CHECK(r->phase == REQUEST_IDLE);
     r->done(r, reply);
 }
 
@@ -128,7 +126,7 @@ const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_
         return dst;
     }
     if (leader == m->hard.directory_id) {
-        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", m->client_address);
+        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", m->options.client_address);
         return dst;
     }
     const struct peer *peer = member_peer(m, leader);
@@ -143,24 +141,24 @@ const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_
 static void unslot(struct member_request *r)
 {
     r->slot = NULL;
-    r->phase = IDLE;
+    r->phase = REQUEST_IDLE;
 }
 
 static void forget_gathered(struct member *m)
 {
-    m->gathered_count = 0;
-    m->gathered_load = (struct tsdb_load){0};
-    buf_reset(&m->gather);
+    m->proposer.batch_count = 0;
+    m->proposer.batch_load = (struct tsdb_load){0};
+    buf_reset(&m->proposer.batch);
 }
 
 static void refuse_gathered(struct member *m, enum err_code code, const char *text)
 {
-    size_t count = m->gathered_count;
-    m->load_size -= m->gathered_load.memory_size;
+    size_t count = m->proposer.batch_count;
+    m->proposer.load_size -= m->proposer.batch_load.memory_size;
     forget_gathered(m);
     for (size_t i = 0; i < count; i++) {
-        struct member_request *r = m->gathered[i];
-        m->gathered[i] = NULL;
+        struct member_request *r = m->proposer.batch_requests[i];
+        m->proposer.batch_requests[i] = NULL;
         if (r != NULL) {
             unslot(r);
             member_reply_error(r, code, "%s", text);
@@ -176,12 +174,12 @@ static struct proposal *add_proposal(struct member *m, const struct entry *entry
     p->index = entry->index;
     p->term = entry->term;
     p->count = count;
-    if (m->proposals_last != NULL) {
-        m->proposals_last->next = p;
+    if (m->proposer.last != NULL) {
+        m->proposer.last->next = p;
     } else {
-        m->proposals_first = p;
+        m->proposer.first = p;
     }
-    m->proposals_last = p;
+    m->proposer.last = p;
     return p;
 }
 
@@ -191,14 +189,14 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
     for (size_t i = 0; i + 1 < count; i++) {
         (void)add_proposal(m, entries[i], 0);
     }
-    struct proposal *p = add_proposal(m, entries[count - 1], m->gathered_count);
-    p->memory_size = m->gathered_load.memory_size;
-    for (size_t i = 0; i < m->gathered_count; i++) {
-        struct member_request *r = m->gathered[i];
+    struct proposal *p = add_proposal(m, entries[count - 1], m->proposer.batch_count);
+    p->memory_size = m->proposer.batch_load.memory_size;
+    for (size_t i = 0; i < m->proposer.batch_count; i++) {
+        struct member_request *r = m->proposer.batch_requests[i];
         p->requests[i] = r;
         if (r != NULL) {
             r->slot = &p->requests[i];
-            r->phase = PROPOSED;
+            r->phase = REQUEST_PROPOSED;
         }
     }
     forget_gathered(m);
@@ -206,13 +204,13 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
 
 static bool is_large(const struct member *m, const struct command *command)
 {
-    return command->kind == COMMAND_WRITE && command->body.size > m->part_size;
+    return command->kind == COMMAND_WRITE && command->body.size > m->options.part_size;
 }
 
 /* The gathered commands as one compressed entry; NULL: they stay as they are. */
 static struct entry *pack_entry(const struct member *m)
 {
-    struct bytes all = buf_bytes(&m->gather);
+    struct bytes all = buf_bytes(&m->proposer.batch);
     CHECK(all.size > 0);
     enum command_kind kind = (enum command_kind)all.data[0];
     if (command_is_metadata(kind) || kind == COMMAND_CHECKPOINT) {
@@ -231,22 +229,22 @@ static struct entry *pack_entry(const struct member *m)
 /* One, or the parts of a large write (safety.md G2). */
 static size_t make_entries(const struct member *m, struct entry *entries[COMMAND_PARTS_MAX])
 {
-    struct bytes all = buf_bytes(&m->gather);
+    struct bytes all = buf_bytes(&m->proposer.batch);
     entries[0] = pack_entry(m);
     if (entries[0] != NULL) {
         return 1;
     }
-    if (!m->gathered_large) {
+    if (!m->proposer.batch_is_large) {
         entries[0] = entry_new(ENTRY_COMMAND, 0, 0, all);
         return 1;
     }
-    struct command_part part = {.count = (all.size - 1) / m->part_size + 1};
-    CHECK(m->gathered_count == 1);
+    struct command_part part = {.count = (all.size - 1) / m->options.part_size + 1};
+    CHECK(m->proposer.batch_count == 1);
     CHECK(part.count <= COMMAND_PARTS_MAX);
     for (; part.place < part.count; part.place++) {
         struct buf payload = {0};
         part.piece.data = all.data;
-        part.piece.size = all.size < m->part_size ? all.size : m->part_size;
+        part.piece.size = all.size < m->options.part_size ? all.size : m->options.part_size;
         all.data += part.piece.size;
         all.size -= part.piece.size;
         command_put_part(&payload, &part);
@@ -259,8 +257,8 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
 static void propose_local(struct member *m, struct entry **entries, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        entries[i]->index = m->local_index + 1 + i;
-        entries[i]->term = m->local_term;
+        entries[i]->index = m->standalone.index + 1 + i;
+        entries[i]->term = m->standalone.term;
     }
     keep_proposals(m, entries, count);
     for (size_t i = 0; i < count; i++) {
@@ -286,7 +284,7 @@ static void propose_raft(struct member *m, struct entry **entries, size_t count)
 void member_flush(struct member *m, uint64_t now_ms)
 {
     member_time(m, now_ms);
-    if (m->gathered_count == 0) {
+    if (m->proposer.batch_count == 0) {
         return;
     }
     if (member_is_ending(m)) {
@@ -296,7 +294,7 @@ void member_flush(struct member *m, uint64_t now_ms)
     struct entry *entries[COMMAND_PARTS_MAX] = {0};
     size_t count = make_entries(m, entries);
     for (size_t i = 0; i < count; i++) {
-        entries[i]->vgroups = m->gathered_load.vgroups;
+        entries[i]->vgroups = m->proposer.batch_load.vgroups;
     }
     if (m->state == MEMBER_STANDALONE) {
         propose_local(m, entries, count);
@@ -316,22 +314,22 @@ static void gather(struct member *m, const struct command *command, struct tsdb_
     /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
                  is_large(m, command);
-    bool full = m->gathered_count == MEMBER_BATCH_COMMANDS_MAX ||
-                m->gather.size + command->body.size > COMMANDS_SIZE_MAX;
-    if (m->gathered_count > 0 && (alone || full)) {
+    bool full = m->proposer.batch_count == MEMBER_BATCH_COMMANDS_MAX ||
+                m->proposer.batch.size + command->body.size > COMMANDS_SIZE_MAX;
+    if (m->proposer.batch_count > 0 && (alone || full)) {
         member_flush(m, m->now_ms);
     }
-    command_put(&m->gather, command);
-    m->gathered_large = is_large(m, command);
-    m->gathered_load.vgroups |= load.vgroups;
-    m->gathered_load.memory_size += load.memory_size;
-    m->load_size += load.memory_size;
-    m->gathered[m->gathered_count] = r;
+    command_put(&m->proposer.batch, command);
+    m->proposer.batch_is_large = is_large(m, command);
+    m->proposer.batch_load.vgroups |= load.vgroups;
+    m->proposer.batch_load.memory_size += load.memory_size;
+    m->proposer.load_size += load.memory_size;
+    m->proposer.batch_requests[m->proposer.batch_count] = r;
     if (r != NULL) {
-        r->slot = &m->gathered[m->gathered_count];
-        r->phase = GATHERED;
+        r->slot = &m->proposer.batch_requests[m->proposer.batch_count];
+        r->phase = REQUEST_BATCHED;
     }
-    m->gathered_count++;
+    m->proposer.batch_count++;
     if (alone) {
         member_flush(m, m->now_ms);
     }
@@ -341,7 +339,7 @@ static void gather(struct member *m, const struct command *command, struct tsdb_
 
 const char *member_why_no_leader(const struct member *m)
 {
-    return member_is_refused(m) ? m->refused : "no leader is known now: retry";
+    return member_is_refused(m) ? m->peers.refused : "no leader is known now: retry";
 }
 
 const char *member_why_not_here(const struct member *m, const char *text)
@@ -366,10 +364,10 @@ void member_start_request(struct member *m, struct member_request *r)
 {
     CHECK(r->done != NULL);
     r->member = m;
-    r->phase = IDLE;
+    r->phase = REQUEST_IDLE;
     r->slot = NULL;
     r->list = NULL;
-    note_deadline(&m->deadlines_ms, r);
+    note_deadline(&m->requests.deadline_ms, r);
 }
 
 /* What apply would refuse for certain costs no log; apply validates again (D4).
@@ -379,7 +377,7 @@ static bool is_refused(struct member *m, const struct command *command, struct t
                        struct err *e)
 {
     enum err_code code = tsdb_validate(m->db, command, load, e);
-    bool is_certain = command->session == 0 && m->applied_index >= m->led_index;
+    bool is_certain = command->session == 0 && m->applied_index >= m->leadership.role_index;
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
 
@@ -436,14 +434,14 @@ void member_propose(struct member *m, const struct command *command, struct memb
     } else if (command->body.size > limit) {
         member_reply_error(r, ERR_RANGE, "a change of %zu bytes is larger than the limit of %zu",
                            command->body.size, limit);
-    } else if (member_is_ending(m) || m->stop_asked) {
+    } else if (member_is_ending(m) || m->stop.requested) {
         member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
     } else if (member_is_claimed(m)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", m->refused);
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", m->peers.refused);
     } else if (member_level_holds(m)) {
         member_level_hold(m, command, r);
     } else if (!member_serves_clients(m) || (m->state != MEMBER_STANDALONE && m->replica == NULL) ||
-               (m->state == MEMBER_STANDALONE && !m->local_ready)) {
+               (m->state == MEMBER_STANDALONE && !m->standalone.ready)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {
         propose_here(m, command, r);
@@ -499,12 +497,12 @@ void member_propose_now(struct member *m, const struct command *command, struct 
 
 uint64_t member_last_proposed(const struct member *m)
 {
-    return m->proposals_last == NULL ? 0 : m->proposals_last->index;
+    return m->proposer.last == NULL ? 0 : m->proposer.last->index;
 }
 
 bool member_is_open(const struct member *m, uint64_t index)
 {
-    const struct proposal *p = m->proposals_first;
+    const struct proposal *p = m->proposer.first;
     while (p != NULL && p->index < index) {
         p = p->next;
     }
@@ -518,7 +516,7 @@ void member_propose_configuration(struct member *m, const struct configuration *
     configuration_encode(c, &bytes);
     member_flush(m, m->now_ms);
     struct entry *entry =
-        entry_new(ENTRY_CHANGE, m->local_index + 1, m->local_term, buf_bytes(&bytes));
+        entry_new(ENTRY_CHANGE, m->standalone.index + 1, m->standalone.term, buf_bytes(&bytes));
     (void)add_proposal(m, entry, 0);
     member_standalone_submit(m, entry);
     entry_unref(entry);
@@ -529,17 +527,17 @@ void member_propose_configuration(struct member *m, const struct configuration *
 
 static void free_proposal(struct member *m, struct proposal *p)
 {
-    CHECK(m->load_size >= p->memory_size);
-    m->load_size -= p->memory_size;
+    CHECK(m->proposer.load_size >= p->memory_size);
+    m->proposer.load_size -= p->memory_size;
     mem_free(p);
 }
 
 static struct proposal *pop_proposal(struct member *m)
 {
-    struct proposal *p = m->proposals_first;
-    m->proposals_first = p->next;
-    if (m->proposals_first == NULL) {
-        m->proposals_last = NULL;
+    struct proposal *p = m->proposer.first;
+    m->proposer.first = p->next;
+    if (m->proposer.first == NULL) {
+        m->proposer.last = NULL;
     }
     return p;
 }
@@ -554,8 +552,8 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
         }
         unslot(r);
         if (results->items[i].code == ERR_OK && results->items[i].kind == COMMAND_WRITE) {
-            m->writes++;
-            m->rows_written += results->items[i].rows;
+            m->proposer.writes++;
+            m->proposer.rows_written += results->items[i].rows;
         }
         reply_result(r, &results->items[i]);
     }
@@ -575,7 +573,7 @@ static void refuse_one(struct proposal *p, enum err_code code, const char *text)
 /* Out of the list, or NULL. */
 static struct proposal *take_proposal(struct member *m, uint64_t index)
 {
-    struct proposal **link = &m->proposals_first;
+    struct proposal **link = &m->proposer.first;
     struct proposal *before = NULL;
     while (*link != NULL && (*link)->index < index) {
         before = *link;
@@ -586,8 +584,8 @@ static struct proposal *take_proposal(struct member *m, uint64_t index)
         return NULL;
     }
     *link = p->next;
-    if (m->proposals_last == p) {
-        m->proposals_last = before;
+    if (m->proposer.last == p) {
+        m->proposer.last = before;
     }
     return p;
 }
@@ -618,7 +616,7 @@ void member_resolve(struct member *m, uint64_t index, uint64_t term,
 
 void member_resolve_installed(struct member *m, uint64_t index)
 {
-    while (m->proposals_first != NULL && m->proposals_first->index <= index) {
+    while (m->proposer.first != NULL && m->proposer.first->index <= index) {
         refuse_unknown(m, pop_proposal(m));
     }
 }
@@ -626,16 +624,16 @@ void member_resolve_installed(struct member *m, uint64_t index)
 void member_lost_from(struct member *m, uint64_t index, const char *why)
 {
     struct proposal *keep = NULL;
-    struct proposal *p = m->proposals_first;
+    struct proposal *p = m->proposer.first;
     while (p != NULL && p->index < index) {
         keep = p;
         p = p->next;
     }
-    m->proposals_last = keep;
+    m->proposer.last = keep;
     if (keep != NULL) {
         keep->next = NULL;
     } else {
-        m->proposals_first = NULL;
+        m->proposer.first = NULL;
     }
     while (p != NULL) {
         struct proposal *next = p->next;
@@ -664,44 +662,44 @@ static void reply_list(struct request_list *list, enum err_code code, const char
 
 void member_reads_lost(struct member *m)
 {
-    reply_list(&m->reads_asked, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    reply_list(&m->reads.confirming, ERR_UNAVAILABLE, "this node no longer leads: retry");
 }
 
 void member_checkpoints_lost(struct member *m)
 {
-    reply_list(&m->checkpoint_requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
 }
 
 void member_reply_all(struct member *m, enum err_code code, const char *text)
 {
     refuse_gathered(m, code, text);
-    while (m->proposals_first != NULL) {
+    while (m->proposer.first != NULL) {
         struct proposal *p = pop_proposal(m);
         refuse_one(p, ERR_UNKNOWN_OUTCOME, text);
         free_proposal(m, p);
     }
-    reply_list(&m->forwards, ERR_UNKNOWN_OUTCOME, text);
-    reply_list(&m->reads_asked, code, text);
-    reply_list(&m->reads_remote, code, text);
-    reply_list(&m->reads_waiting, code, text);
-    reply_list(&m->checkpoint_requests, code, text);
-    reply_list(&m->memory_waiting, code, text);
-    reply_list(&m->status_asked, code, text);
-    reply_list(&m->transfers, ERR_UNKNOWN_OUTCOME, text);
+    reply_list(&m->forwarder.commands, ERR_UNKNOWN_OUTCOME, text);
+    reply_list(&m->reads.confirming, code, text);
+    reply_list(&m->reads.forwarded, code, text);
+    reply_list(&m->reads.waiting, code, text);
+    reply_list(&m->schedule.requests, code, text);
+    reply_list(&m->memory.waiting, code, text);
+    reply_list(&m->forwarder.status_requests, code, text);
+    reply_list(&m->leadership.transfers, ERR_UNKNOWN_OUTCOME, text);
 }
 
 void member_cancel(struct member *m, struct member_request *r)
 {
     CHECK(r->member == m);
-    switch ((enum phase)r->phase) {
-    case IDLE:
+    switch ((enum request_phase)r->phase) {
+    case REQUEST_IDLE:
         break;
-    case GATHERED:
-    case PROPOSED:
+    case REQUEST_BATCHED:
+    case REQUEST_PROPOSED:
         *r->slot = NULL;
         unslot(r);
         break;
-    case LISTED:
+    case REQUEST_LISTED:
         list_remove(r->list, r);
         break;
     }
@@ -731,7 +729,7 @@ void member_expire_list(struct member *m, struct request_list *list, uint64_t *n
 
 static void expire_proposals(struct member *m, uint64_t *next)
 {
-    for (struct proposal *p = m->proposals_first; p != NULL; p = p->next) {
+    for (struct proposal *p = m->proposer.first; p != NULL; p = p->next) {
         for (size_t i = 0; i < p->count; i++) {
             struct member_request *r = p->requests[i];
             if (r == NULL) {
@@ -751,19 +749,19 @@ static void expire_proposals(struct member *m, uint64_t *next)
 
 void member_expire(struct member *m)
 {
-    if (m->deadlines_ms == 0 || m->now_ms < m->deadlines_ms) {
+    if (m->requests.deadline_ms == 0 || m->now_ms < m->requests.deadline_ms) {
         return;
     }
     uint64_t next = 0;
     expire_proposals(m, &next);
     member_level_expire(m, &next);
-    member_expire_list(m, &m->forwards, &next);
-    member_expire_list(m, &m->reads_asked, &next);
-    member_expire_list(m, &m->reads_remote, &next);
-    member_expire_list(m, &m->reads_waiting, &next);
-    member_expire_list(m, &m->checkpoint_requests, &next);
-    member_expire_list(m, &m->memory_waiting, &next);
-    member_expire_list(m, &m->status_asked, &next);
-    member_expire_list(m, &m->transfers, &next);
-    m->deadlines_ms = next;
+    member_expire_list(m, &m->forwarder.commands, &next);
+    member_expire_list(m, &m->reads.confirming, &next);
+    member_expire_list(m, &m->reads.forwarded, &next);
+    member_expire_list(m, &m->reads.waiting, &next);
+    member_expire_list(m, &m->schedule.requests, &next);
+    member_expire_list(m, &m->memory.waiting, &next);
+    member_expire_list(m, &m->forwarder.status_requests, &next);
+    member_expire_list(m, &m->leadership.transfers, &next);
+    m->requests.deadline_ms = next;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The replica's side of the member: loading the log, starting, running its
  * actions on the lanes, reads, and the leader that is gone. */
+#include "node/member/commit/member_raft.h"
+
 #include <inttypes.h>
-#include <string.h>
 
 #include "node/member/member_internal.h"
 
@@ -166,7 +167,7 @@ static bool load_again(struct member *m, const struct load_job *l)
     }
     /* Reading stopped at a hole that our checkpoint covers: that is newer than the load. What
      * stands behind the hole may be acknowledged. */
-    bool cut_short = l->next <= m->map.last;
+    bool cut_short = l->next <= m->loader.map.last;
     if (stale || cut_short) {
         member_raft_load(m);
     }
@@ -176,10 +177,10 @@ static bool load_again(struct member *m, const struct load_job *l)
 static void take_load(struct member *m, struct load_job *l)
 {
     member_disk_space_forget(m);
-    log_map_deinit(&m->map);
-    m->map = l->map;
+    log_map_deinit(&m->loader.map);
+    m->loader.map = l->map;
     l->map = (struct log_map){0};
-    struct log_view view = log_map_view(&m->map);
+    struct log_view view = log_map_view(&m->loader.map);
     if (repair_is_needed(&view, m->control.checkpoint_index)) {
         member_set_state(m, MEMBER_REPAIRING);
         member_repair_start(m);
@@ -189,13 +190,13 @@ static void take_load(struct member *m, struct load_job *l)
         return;
     }
     member_recovery_loaded(m, &l->steps);
-    m->loaded = l->entries;
-    m->loaded_count = l->count;
-    m->loaded_first = l->first;
+    m->loader.entries = l->entries;
+    m->loader.count = l->count;
+    m->loader.index_first = l->first;
     l->entries = NULL;
     l->count = 0;
-    for (size_t i = m->loaded_count; i-- > 0;) {
-        const struct entry *entry = m->loaded[i];
+    for (size_t i = m->loader.count; i-- > 0;) {
+        const struct entry *entry = m->loader.entries[i];
         struct err e;
         if (entry->type == ENTRY_CHANGE && entry->index > m->configuration.index) {
             if (configuration_decode(entry_payload(entry), entry->index, &m->configuration, &e) !=
@@ -207,7 +208,7 @@ static void take_load(struct member *m, struct load_job *l)
         }
     }
     member_dial(m);
-    m->loaded_ready = true;
+    m->loader.ready = true;
     member_raft_try_start(m);
 }
 
@@ -238,11 +239,11 @@ static void done_load(struct job *job)
 void member_raft_load(struct member *m)
 {
     CHECK(m->replica == NULL);
-    CHECK(!m->loaded_ready);
+    CHECK(!m->loader.ready);
     if (m->state != MEMBER_STARTING) {
         member_set_state(m, MEMBER_STARTING);
     }
-    m->gate_open_ms = m->now_ms + MEMBER_GATE_MS;
+    m->loader.gate_open_ms = m->now_ms + MEMBER_GATE_MS;
     struct load_job *l = mem_zalloc(sizeof *l);
     l->member = m;
     l->snapshot_index = m->control.checkpoint_index;
@@ -256,7 +257,7 @@ void member_raft_load(struct member *m)
 
 static bool gate_is_open(struct member *m)
 {
-    if (!m->gate_ready) {
+    if (!m->loader.gate_ready) {
         uint64_t voters[LIMIT_NODES_MAX];
         size_t count = 0;
         for (size_t i = 0; i < m->configuration.count; i++) {
@@ -265,86 +266,88 @@ static bool gate_is_open(struct member *m)
                 voters[count++] = s->id;
             }
         }
-        identity_gate_init(&m->gate, m->hard.directory_id, voters, count, m->gate_open_ms);
-        m->gate_ready = true;
-        for (size_t i = 0; i < m->known_count; i++) {
-            if (m->known[i].connected) {
-                identity_gate_answered(&m->gate, m->known[i].id);
-            } else if (m->known[i].unreachable) {
-                identity_gate_out_of_reach(&m->gate, m->known[i].id);
+        identity_gate_init(&m->loader.gate, m->hard.directory_id, voters, count,
+                           m->loader.gate_open_ms);
+        m->loader.gate_ready = true;
+        for (size_t i = 0; i < m->peers.count; i++) {
+            if (m->peers.items[i].connected) {
+                identity_gate_answered(&m->loader.gate, m->peers.items[i].id);
+            } else if (m->peers.items[i].unreachable) {
+                identity_gate_out_of_reach(&m->loader.gate, m->peers.items[i].id);
             }
         }
     }
-    return identity_gate_is_open(&m->gate, m->now_ms);
+    return identity_gate_is_open(&m->loader.gate, m->now_ms);
 }
 
 static void free_loaded(struct member *m)
 {
-    free_entries(m->loaded, m->loaded_count);
-    m->loaded = NULL;
-    m->loaded_count = 0;
-    m->loaded_ready = false;
+    free_entries(m->loader.entries, m->loader.count);
+    m->loader.entries = NULL;
+    m->loader.count = 0;
+    m->loader.ready = false;
 }
 
 /* What a node does that trusts its own log (safety.md D1). */
 static void apply_loaded(struct member *m)
 {
-    for (size_t i = 0; i < m->loaded_count; i++) {
-        member_apply_push(m, m->loaded[i]);
+    for (size_t i = 0; i < m->loader.count; i++) {
+        member_apply_push(m, m->loader.entries[i]);
     }
-    m->loaded_count = 0;
+    m->loader.count = 0;
 }
 
 void member_raft_try_start(struct member *m)
 {
     /* What the core before this one gave out is still being applied: it would be news to it. */
-    if (m->state != MEMBER_STARTING || !m->loaded_ready || m->applying != NULL ||
+    if (m->state != MEMBER_STARTING || !m->loader.ready || m->apply.batch != NULL ||
         !gate_is_open(m)) {
         return;
     }
-    m->leader_seen_ms = m->now_ms; /* somebody will lead soon */
+    m->forwarder.leader_seen_ms = m->now_ms; /* somebody will lead soon */
     struct replica_options options = {
         .id = m->hard.directory_id,
         .seed = random_u64(&m->random),
         .heartbeat_ms = m->settings.heartbeat_ms,
         .election_ms = m->settings.election_ms,
-        .cache_size_max = m->cache_size_max,
-        .append_size = m->part_size,
+        .cache_size_max = m->options.cache_size_max,
+        .append_size = m->options.part_size,
     };
-    uint64_t older_first = above_holes(&m->map, m->loaded_first - 1);
+    uint64_t older_first = above_holes(&m->loader.map, m->loader.index_first - 1);
     size_t older_count = 0;
     struct raft_log_run *older =
-        log_map_terms(&m->map, older_first, m->loaded_first - 1, &older_count);
+        log_map_terms(&m->loader.map, older_first, m->loader.index_first - 1, &older_count);
     struct replica_state state = {
         .term = m->hard.term,
         .voted_for = m->hard.voted_for,
         .snapshot_index = m->control.checkpoint_index,
         .snapshot_term = m->control.checkpoint_term,
-        .log_first = m->loaded_first,
-        .count = m->loaded_count,
-        .entries = m->loaded,
+        .log_first = m->loader.index_first,
+        .count = m->loader.count,
+        .entries = m->loader.entries,
         .older = older,
         .older_count = older_count,
     };
     if (m->control.checkpoint_index > 0) {
-        state.snapshot_configuration = m->named_configuration;
+        state.snapshot_configuration = m->checkpointer.durable_configuration;
     }
     struct err e;
-    enum err_code code = replica_start(&options, &state, m->now_ms, &m->replica, &m->actions, &e);
+    enum err_code code =
+        replica_start(&options, &state, m->now_ms, &m->replica, &m->raft.actions, &e);
     mem_free(older);
-    if (code == ERR_OK && is_weakened(m->weaken, WEAKEN_APPLY)) {
+    if (code == ERR_OK && is_weakened(m->options.weaken, WEAKEN_APPLY)) {
         apply_loaded(m);
     }
     free_loaded(m);
-    m->gate_ready = false;
+    m->loader.gate_ready = false;
     if (code != ERR_OK) {
         member_fail(m, "the Raft log can't be started from: %s", e.text);
         return;
     }
-    m->generation++;
+    m->raft.generation++;
     member_set_state(m, MEMBER_RUNNING);
     member_set_message(m, "%s", m->formed ? "" : "cluster is forming");
-    m->checkpoint_next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+    m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
     member_run_actions(m);
     member_recovery_applied(m);
 }
@@ -353,12 +356,12 @@ void member_raft_close(struct member *m)
 {
     replica_close(m->replica);
     m->replica = NULL;
-    m->generation++;
-    actions_reset(&m->actions);
+    m->raft.generation++;
+    actions_reset(&m->raft.actions);
     free_loaded(m);
-    recovery_steps_deinit(&m->redo);
-    m->gate_ready = false;
-    m->leader_gone_ms = 0;
+    recovery_steps_deinit(&m->recovery.redo);
+    m->loader.gate_ready = false;
+    m->raft.leader_gone_ms = 0;
     member_leadership_settle(m);
     member_reads_lost(m);
 }
@@ -388,7 +391,7 @@ static void work_vote(struct job *job)
 {
     struct vote_job *v = (struct vote_job *)job;
     struct err e;
-    if (is_weakened(v->member->weaken, WEAKEN_VOTES)) {
+    if (is_weakened(v->member->options.weaken, WEAKEN_VOTES)) {
         return;
     }
     if (storage_failed(v->member->storage) == NULL &&
@@ -403,7 +406,7 @@ static void done_vote(struct job *job)
     struct member *m = v->member;
     bool go = member_job_ended(m, job);
     m->term_durable = go ? v->hard.term : m->term_durable;
-    if (go && v->generation == m->generation) {
+    if (go && v->generation == m->raft.generation) {
         struct event ev = {.type = EVENT_HARD_STATE_DURABLE};
         (void)member_raft_step(m, &ev, NULL);
     }
@@ -416,7 +419,7 @@ static void run_hard_state(struct member *m, const struct action *a)
     m->hard.voted_for = a->id;
     struct vote_job *v = mem_zalloc(sizeof *v);
     v->member = m;
-    v->generation = m->generation;
+    v->generation = m->raft.generation;
     v->hard = m->hard;
     member_submit(m, &v->job, LANE_LOG, work_vote, done_vote);
 }
@@ -445,7 +448,7 @@ static void work_append(struct job *job)
     struct err e;
     if (wal_append(storage_wal(s, STORAGE_RAFT), records, a->count, a->commit, &e) != ERR_OK) {
         (void)storage_fail(s, &e);
-    } else if (!is_weakened(a->member->weaken, WEAKEN_APPENDS)) {
+    } else if (!is_weakened(a->member->options.weaken, WEAKEN_APPENDS)) {
         storage_want_sync(s, STORAGE_RAFT);
     }
     if (storage_failed(s) == NULL && member_is_checkpoint(a->entries[a->count - 1])) {
@@ -458,7 +461,7 @@ static void done_append(struct job *job)
 {
     struct append_job *a = (struct append_job *)job;
     struct member *m = a->member;
-    if (member_job_ended(m, job) && a->generation == m->generation) {
+    if (member_job_ended(m, job) && a->generation == m->raft.generation) {
         const struct entry *last = a->entries[a->count - 1];
         struct event ev = {.type = EVENT_APPEND_DURABLE,
                            .index = last->index,
@@ -474,14 +477,14 @@ static void run_append(struct member *m, struct action *a)
 {
     CHECK(a->count > 0);
     uint64_t index = a->entries[0]->index;
-    if (m->proposals_last != NULL && index <= m->proposals_last->index) {
+    if (m->proposer.last != NULL && index <= m->proposer.last->index) {
         member_lost_from(m, index,
                          "another leader took over before this was committed: retry with the same "
                          "request id");
     }
     struct append_job *job = mem_zalloc(sizeof *job);
     job->member = m;
-    job->generation = m->generation;
+    job->generation = m->raft.generation;
     job->token = a->token;
     job->commit = replica_status(m->replica).commit_index;
     job->entries = a->entries;
@@ -491,8 +494,8 @@ static void run_append(struct member *m, struct action *a)
     for (size_t i = 0; i < job->count; i++) {
         member_disk_space_appended(m, job->entries[i]->size);
     }
-    m->mark_due = true;
-    m->appended_ms = m->now_ms;
+    m->logs.mark_due = true;
+    m->logs.appended_ms = m->now_ms;
     member_submit(m, &job->job, LANE_LOG, work_append, done_append);
 }
 
@@ -519,7 +522,7 @@ static void done_read(struct job *job)
 {
     struct read_job *r = (struct read_job *)job;
     struct member *m = r->load.member;
-    bool go = member_job_ended(m, job) && r->generation == m->generation;
+    bool go = member_job_ended(m, job) && r->generation == m->raft.generation;
     bool damaged = go && r->code != ERR_OK;
     /* Perhaps nobody else has it: a core whose log begins above it gives the checkpoint. */
     bool held = go && r->hole && r->index <= m->control.checkpoint_index;
@@ -542,7 +545,7 @@ static void run_read_log(struct member *m, const struct action *a)
 {
     struct read_job *r = mem_zalloc(sizeof *r);
     r->load.member = m;
-    r->generation = m->generation;
+    r->generation = m->raft.generation;
     r->token = a->token;
     r->index = a->index;
     r->last = a->index + a->count - 1;
@@ -566,11 +569,11 @@ static void run_apply(struct member *m, struct action *a)
 
 static void run_read_ready(struct member *m, const struct action *a)
 {
-    struct member_request *r = list_find(&m->reads_asked, a->token);
+    struct member_request *r = list_find(&m->reads.confirming, a->token);
     if (r == NULL) {
         return; /* cancelled */
     }
-    list_remove(&m->reads_asked, r);
+    list_remove(&m->reads.confirming, r);
     if (r->only_index) {
         member_reply_ok(r, a->index);
         return;
@@ -583,9 +586,9 @@ static void run_read_ready(struct member *m, const struct action *a)
 
 static void run_read_failed(struct member *m, const struct action *a)
 {
-    struct member_request *r = list_find(&m->reads_asked, a->token);
+    struct member_request *r = list_find(&m->reads.confirming, a->token);
     if (r != NULL) {
-        list_remove(&m->reads_asked, r);
+        list_remove(&m->reads.confirming, r);
         member_reply_error(r, ERR_UNAVAILABLE, "this node no longer leads: retry");
     }
 }
@@ -596,7 +599,7 @@ static void run_role(struct member *m, const struct action *a)
     log_info(m->log, "raft", "role", "role=%s term=%" PRIu64 " leader=%016" PRIx64, names[a->role],
              a->term, a->id);
     if (a->id != 0) {
-        m->leader_gone_ms = 0;
+        m->raft.leader_gone_ms = 0;
         member_leader_changed(m, a->id);
     }
     member_manage_role(m);
@@ -664,13 +667,13 @@ static void run_action(struct member *m, struct action *a)
 void member_run_actions(struct member *m)
 {
     /* Running an action never steps the replica: all answers come later, as events. */
-    CHECK(!m->running_actions);
-    m->running_actions = true;
-    for (size_t i = 0; i < m->actions.count && !member_is_ending(m); i++) {
-        run_action(m, &m->actions.items[i]);
+    CHECK(!m->raft.running_actions);
+    m->raft.running_actions = true;
+    for (size_t i = 0; i < m->raft.actions.count && !member_is_ending(m); i++) {
+        run_action(m, &m->raft.actions.items[i]);
     }
-    actions_reset(&m->actions);
-    m->running_actions = false;
+    actions_reset(&m->raft.actions);
+    m->raft.running_actions = false;
     member_serve_reads(m);
     member_leadership_settle(m);
 }
@@ -680,7 +683,7 @@ enum err_code member_raft_step(struct member *m, struct event *event, struct err
     CHECK(m->replica != NULL);
     struct err own;
     event->now_ms = m->now_ms;
-    enum err_code code = replica_step(m->replica, event, &m->actions, e == NULL ? &own : e);
+    enum err_code code = replica_step(m->replica, event, &m->raft.actions, e == NULL ? &own : e);
     if (code != ERR_OK && e == NULL) {
         log_debug(m->log, "raft", "refused", "event=%d reason=\"%s\"", (int)event->type, own.text);
     }
@@ -692,12 +695,12 @@ enum err_code member_raft_step(struct member *m, struct event *event, struct err
 
 void member_raft_read(struct member *m, struct member_request *r)
 {
-    r->token = m->token_next++;
-    list_push(&m->reads_asked, r);
+    r->token = m->requests.token_next++;
+    list_push(&m->reads.confirming, r);
     struct event ev = {.type = EVENT_READ, .token = r->token, .id = r->only_index ? r->peer : 0};
     struct err e;
-    if (member_raft_step(m, &ev, &e) != ERR_OK && list_find(&m->reads_asked, r->token) == r) {
-        list_remove(&m->reads_asked, r);
+    if (member_raft_step(m, &ev, &e) != ERR_OK && list_find(&m->reads.confirming, r->token) == r) {
+        list_remove(&m->reads.confirming, r);
         member_reply_error(r, ERR_UNAVAILABLE, "%s", e.text);
     }
 }
@@ -711,7 +714,7 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
     bool readable =
         m->db != NULL && (here || m->state == MEMBER_STANDALONE || m->state == MEMBER_RUNNING);
     if (member_is_ending(m) || !readable ||
-        (m->state == MEMBER_STANDALONE && !m->local_ready && !here)) {
+        (m->state == MEMBER_STANDALONE && !m->standalone.ready && !here)) {
         member_reply_error(r, ERR_UNAVAILABLE, "this node serves no reads now: %s",
                            m->message[0] != '\0' ? m->message : member_state_name(m->state));
     } else if (stale || here || m->state == MEMBER_STANDALONE) {
@@ -737,34 +740,35 @@ uint64_t member_age_ms(const struct member *m)
 
 static void leader_gone_tick(struct member *m)
 {
-    if (m->leader_gone_ms == 0 || m->now_ms < m->leader_gone_ms) {
+    if (m->raft.leader_gone_ms == 0 || m->now_ms < m->raft.leader_gone_ms) {
         return;
     }
     struct replica_status status = replica_status(m->replica);
-    if (status.leader != m->leader_gone_id) {
-        m->leader_gone_ms = 0;
+    if (status.leader != m->raft.leader_gone_id) {
+        m->raft.leader_gone_ms = 0;
         return;
     }
     /* Ignored while own writes are not durable yet: given again until it takes. */
-    m->leader_gone_ms = m->now_ms + 1;
-    m->leader_gone_again_ms = m->now_ms + (uint64_t)GONE_AGAIN_TIMEOUTS * m->settings.election_ms;
-    struct event ev = {.type = EVENT_LEADER_GONE, .id = m->leader_gone_id};
+    m->raft.leader_gone_ms = m->now_ms + 1;
+    m->raft.leader_gone_again_ms =
+        m->now_ms + (uint64_t)GONE_AGAIN_TIMEOUTS * m->settings.election_ms;
+    struct event ev = {.type = EVENT_LEADER_GONE, .id = m->raft.leader_gone_id};
     if (member_raft_step(m, &ev, NULL) != ERR_OK) {
-        m->leader_gone_ms = 0;
+        m->raft.leader_gone_ms = 0;
     }
 }
 
 void member_peer_dead(struct member *m, uint64_t peer_id)
 {
-    if (m->replica == NULL || m->now_ms < m->leader_gone_again_ms ||
-        is_weakened(m->weaken, WEAKEN_LEADER_GONE)) {
+    if (m->replica == NULL || m->now_ms < m->raft.leader_gone_again_ms ||
+        is_weakened(m->options.weaken, WEAKEN_LEADER_GONE)) {
         return;
     }
     struct replica_status status = replica_status(m->replica);
     bool voter = configuration_is_voter(&m->configuration, m->hard.directory_id);
     if (status.role == REPLICA_FOLLOWER && status.leader == peer_id && voter) {
-        m->leader_gone_id = peer_id;
-        m->leader_gone_ms = m->now_ms + random_below(&m->random, GONE_WAIT_MS + 1);
+        m->raft.leader_gone_id = peer_id;
+        m->raft.leader_gone_ms = m->now_ms + random_below(&m->random, GONE_WAIT_MS + 1);
     }
 }
 

@@ -2,6 +2,8 @@
 /* Commit without Raft: one node, the local WAL decides. What a reply waits for
  * is the level's promise (design, levels): off nothing, sync the group sync,
  * flush the write into the file system. Metadata is synced at every level. */
+#include "node/member/commit/member_standalone.h"
+
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
@@ -74,34 +76,35 @@ static void replay_from(struct member *m, uint64_t from)
 
 static void take_end(struct member *m, uint64_t last, uint64_t term)
 {
-    m->local_index = last > m->applied_index ? last : m->applied_index;
-    if (term > m->local_term) {
-        m->local_term = term;
+    m->standalone.index = last > m->applied_index ? last : m->applied_index;
+    if (term > m->standalone.term) {
+        m->standalone.term = term;
     }
-    m->local_read = true;
+    m->standalone.replay_read = true;
     member_standalone_applied(m);
 }
 
 static size_t queued(const struct member *m)
 {
-    return m->apply_queue.count - m->apply_queue.head;
+    return m->apply.queue.count - m->apply.queue.head;
 }
 
 /* Before the last entry is applied the state is older than what was answered. */
 void member_standalone_applied(struct member *m)
 {
-    const struct entry_queue *q = &m->apply_queue;
-    if (m->state == MEMBER_STANDALONE && m->replay_next != 0 && queued(m) < REPLAY_QUEUE_MAX / 2) {
-        uint64_t from = m->replay_next;
-        m->replay_next = 0;
+    const struct entry_queue *q = &m->apply.queue;
+    if (m->state == MEMBER_STANDALONE && m->standalone.replay_next != 0 &&
+        queued(m) < REPLAY_QUEUE_MAX / 2) {
+        uint64_t from = m->standalone.replay_next;
+        m->standalone.replay_next = 0;
         replay_from(m, from);
     }
-    if (m->state != MEMBER_STANDALONE || !m->local_read || m->applying != NULL ||
+    if (m->state != MEMBER_STANDALONE || !m->standalone.replay_read || m->apply.batch != NULL ||
         q->head < q->count) {
         return;
     }
-    m->local_read = false;
-    m->local_ready = true;
+    m->standalone.replay_read = false;
+    m->standalone.ready = true;
     tsdb_expect_gaps(m->db, 0);
     member_recovery_end(m);
     member_standalone_first(m);
@@ -110,7 +113,7 @@ void member_standalone_applied(struct member *m)
         /* Nothing has to be read across the damage again (safety.md A9). */
         member_checkpoint_propose(m);
     }
-    log_info(m->log, "node", "replayed", "index=%" PRIu64, m->local_index);
+    log_info(m->log, "node", "replayed", "index=%" PRIu64, m->standalone.index);
 }
 
 static void done_replay(struct job *job)
@@ -134,7 +137,7 @@ static void done_replay(struct job *job)
         if (r->count > 0 && queued(m) < REPLAY_QUEUE_MAX) {
             replay_from(m, next);
         } else if (r->count > 0) {
-            m->replay_next = next; /* the log may hold more than fits in memory */
+            m->standalone.replay_next = next; /* the log may hold more than fits in memory */
         } else {
             take_end(m, r->last, r->term);
         }
@@ -145,16 +148,17 @@ static void done_replay(struct job *job)
 void member_standalone_start(struct member *m)
 {
     const struct control_era *era = &m->control.eras[m->control.era_count - 1];
-    m->local_term = era->term_first;
-    if (m->applied_term > m->local_term) {
-        m->local_term = m->applied_term;
+    m->standalone.term = era->term_first;
+    if (m->apply.term > m->standalone.term) {
+        m->standalone.term = m->apply.term;
     }
     /* What stands in the local WAL before the era are copies (safety.md F2). */
     CHECK(m->applied_index + 1 >= era->index_first);
     member_set_message(m, "replaying the local WAL from index %" PRIu64, m->applied_index + 1);
-    m->replay_next = 0;
+    m->standalone.replay_next = 0;
     tsdb_expect_gaps(m->db, storage_report(m->storage, STORAGE_LOCAL)->index_gaps);
-    recovery_begin(&m->recovery, RECOVERY_REDO, m->now_ms, storage_analysis_ms(m->storage));
+    recovery_begin(&m->recovery.progress, RECOVERY_REDO, m->now_ms,
+                   storage_analysis_ms(m->storage));
     replay_from(m, m->applied_index + 1);
 }
 
@@ -224,8 +228,8 @@ static enum wal_type wal_type_of(const struct entry *entry)
 void member_standalone_submit(struct member *m, struct entry *entry)
 {
     CHECK(m->state == MEMBER_STANDALONE);
-    CHECK(entry->index == m->local_index + 1);
-    m->local_index = entry->index;
+    CHECK(entry->index == m->standalone.index + 1);
+    m->standalone.index = entry->index;
     struct commit_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->entry = entry_ref(entry);
@@ -236,8 +240,8 @@ void member_standalone_submit(struct member *m, struct entry *entry)
     c->sync = !data || level == WAL_LEVEL_SYNC || level == WAL_LEVEL_BYRL;
     if (c->append) {
         member_disk_space_appended(m, entry->size);
-        m->mark_due = true;
-        m->appended_ms = m->now_ms;
+        m->logs.mark_due = true;
+        m->logs.appended_ms = m->now_ms;
     }
     if (c->append && !c->sync) {
         member_log_unsynced(m);

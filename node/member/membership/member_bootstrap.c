@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How a directory gets into a cluster: founds one alone, founds or adopts one
  * with the peers of the list, or joins one that is there (bootstrap.h). */
+#include "node/member/membership/member_bootstrap.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "node/cluster/bootstrap.h"
+#include "node/cluster/bootstrap_wire.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -97,10 +101,10 @@ static void settled(struct member *m, bool raft)
 {
     log_info(m->log, "node", "cluster", "id=%016" PRIx64 " directory=%016" PRIx64,
              m->hard.cluster_id, m->hard.directory_id);
-    if (m->bootstrap == NULL) {
+    if (m->bootstrap.protocol == NULL) {
         member_bootstrap_open(m);
-    } else if (!bootstrap_is_settled(m->bootstrap)) {
-        bootstrap_settle(m->bootstrap, m->hard.cluster_id,
+    } else if (!bootstrap_is_settled(m->bootstrap.protocol)) {
+        bootstrap_settle(m->bootstrap.protocol, m->hard.cluster_id,
                          hard_state_blob_bytes(&m->hard.bootstrap));
     }
     if (member_is_ending(m)) {
@@ -142,7 +146,7 @@ static void submit_found(struct member *m, bool raft, struct bytes entry)
         .term_first = 1,
     };
     m->control.cluster_id = m->hard.cluster_id;
-    m->control.wal_level = raft ? WAL_LEVEL_BYRL : (enum wal_level)m->wal_level_new;
+    m->control.wal_level = raft ? WAL_LEVEL_BYRL : (enum wal_level)m->options.wal_level;
     if (m->control.era_count == 0) {
         struct err e;
         enum err_code code = control_add_era(&m->control, &era, &e);
@@ -169,7 +173,7 @@ void member_own_configuration(const struct member *m, struct configuration *out)
     struct server *s = &out->servers[0];
     s->id = m->hard.directory_id;
     s->role = SERVER_VOTER;
-    (void)snprintf(s->address, sizeof s->address, "%s@%s", m->hard.name, m->peer_address);
+    (void)snprintf(s->address, sizeof s->address, "%s@%s", m->hard.name, m->options.peer_address);
 }
 
 void member_bootstrap_alone(struct member *m)
@@ -177,7 +181,7 @@ void member_bootstrap_alone(struct member *m)
     if (m->hard.cluster_id == 0) {
         m->hard.cluster_id = fresh_random(m);
     }
-    bool raft = m->wal_level_new == WAL_LEVEL_BYRL;
+    bool raft = m->options.wal_level == WAL_LEVEL_BYRL;
     struct buf entry = {0};
     if (raft) {
         struct configuration own;
@@ -274,13 +278,13 @@ static void run_bootstrap(struct member *m, uint64_t peer_id, const struct boots
 
 static void step_bootstrap(struct member *m, uint64_t peer_id, struct bootstrap_event *event)
 {
-    if (m->bootstrap == NULL) {
+    if (m->bootstrap.protocol == NULL) {
         return;
     }
     event->now_ms = m->now_ms;
     event->random = fresh_random(m);
     struct bootstrap_actions *actions = mem_zalloc(sizeof *actions);
-    bootstrap_step(m->bootstrap, event, actions);
+    bootstrap_step(m->bootstrap.protocol, event, actions);
     run_bootstrap(m, peer_id, actions);
     mem_free(actions);
 }
@@ -299,8 +303,8 @@ void member_bootstrap_open(struct member *m)
 {
     struct bootstrap_peers peers;
     struct err e;
-    if (bootstrap_peers_make((const char *const *)m->peers, m->peer_address_count, &peers, &e) !=
-        ERR_OK) {
+    if (bootstrap_peers_make((const char *const *)m->options.peers, m->options.peer_count, &peers,
+                             &e) != ERR_OK) {
         member_fail(m, "peers: %s", e.text);
         return;
     }
@@ -312,9 +316,10 @@ void member_bootstrap_open(struct member *m)
         .record = hard_state_blob_bytes(&m->hard.bootstrap),
     };
     memcpy(options.self.name, m->hard.name, sizeof options.self.name);
-    memcpy(options.self.peer_address, m->peer_address, sizeof options.self.peer_address);
-    memcpy(options.self.client_address, m->client_address, sizeof options.self.client_address);
-    if (bootstrap_open(&options, &m->bootstrap, &e) != ERR_OK) {
+    memcpy(options.self.peer_address, m->options.peer_address, sizeof options.self.peer_address);
+    memcpy(options.self.client_address, m->options.client_address,
+           sizeof options.self.client_address);
+    if (bootstrap_open(&options, &m->bootstrap.protocol, &e) != ERR_OK) {
         member_fail(m, "peers: %s", e.text);
     }
 }
@@ -322,11 +327,11 @@ void member_bootstrap_open(struct member *m)
 void member_bootstrap_start(struct member *m)
 {
     CHECK(m->state == MEMBER_FORMING);
-    CHECK(m->bootstrap != NULL);
+    CHECK(m->bootstrap.protocol != NULL);
     member_dial(m);
-    for (size_t i = 0; i < m->known_count; i++) { /* who dialed us while we were opening */
-        if (m->known[i].connected) {
-            member_bootstrap_peer(m, m->known[i].peer_address, true);
+    for (size_t i = 0; i < m->peers.count; i++) { /* who dialed us while we were opening */
+        if (m->peers.items[i].connected) {
+            member_bootstrap_peer(m, m->peers.items[i].peer_address, true);
         }
     }
     struct bootstrap_event ev = {.type = BOOTSTRAP_TICK};
@@ -391,23 +396,23 @@ static void ask_to_join(struct member *m)
     Tidemark__Peer__V1__JoinRequest request;
     tidemark__peer__v1__join_request__init(&request);
     request.name = m->hard.name;
-    request.peer_address = m->peer_address;
-    request.client_address = m->client_address;
+    request.peer_address = m->options.peer_address;
+    request.client_address = m->options.client_address;
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REQUEST;
     message.join_request = &request;
-    for (size_t i = 0; i < m->known_count; i++) {
-        if (m->known[i].connected) {
-            member_send_message(m, m->known[i].id, &message);
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected) {
+            member_send_message(m, m->peers.items[i].id, &message);
         }
     }
 }
 
 static bool is_anybody_connected(const struct member *m)
 {
-    for (size_t i = 0; i < m->known_count; i++) {
-        if (m->known[i].connected) {
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected) {
             return true;
         }
     }
@@ -417,16 +422,16 @@ static bool is_anybody_connected(const struct member *m)
 static void join_tick(struct member *m)
 {
     bool member = configuration_find(&m->configuration, m->hard.directory_id) != NULL;
-    if (member && m->join_ms != 0) {
-        m->join_ms = 0;
+    if (member && m->bootstrap.join_ms != 0) {
+        m->bootstrap.join_ms = 0;
         member_set_message(m, "%s", ""); /* it waits no more */
         member_hello_changed(m);         /* of a member the leader records it */
     }
-    if (m->state != MEMBER_RUNNING || member || m->now_ms < m->join_ms) {
+    if (m->state != MEMBER_RUNNING || member || m->now_ms < m->bootstrap.join_ms) {
         return;
     }
-    m->join_ms = m->now_ms + JOIN_INTERVAL_MS;
-    bool lost = m->peer_address_count <= 1 && !is_anybody_connected(m);
+    m->bootstrap.join_ms = m->now_ms + JOIN_INTERVAL_MS;
+    bool lost = m->options.peer_count <= 1 && !is_anybody_connected(m);
     member_set_message(m, "waits to take part in cluster %016" PRIx64 "%s", m->hard.cluster_id,
                        lost ? ", and reaches none of its nodes: start it with --peers" : "");
     ask_to_join(m);
@@ -436,7 +441,7 @@ static void join_tick(struct member *m)
 
 bool member_serves_clients(const struct member *m)
 {
-    return m->formed || is_weakened(m->weaken, WEAKEN_FORMING);
+    return m->formed || is_weakened(m->options.weaken, WEAKEN_FORMING);
 }
 
 void member_put_level(struct buf *body, unsigned level)
@@ -490,12 +495,12 @@ void member_formed_tick(struct member *m)
         voters[count++] = (struct bootstrap_voter){s->address, match};
     }
     char text[BOOTSTRAP_TEXT_SIZE];
-    bool open = member_is_open(m, m->formed_proposed);
+    bool open = member_is_open(m, m->bootstrap.formed_proposed);
     if (bootstrap_is_formed(voters, count, text) && !open && status.leader_ready) {
         /* Refused while the lead is being handed over: then it is not open, and said again. */
         propose_level(m, WAL_LEVEL_BYRL);
         member_propose_formed(m);
-        m->formed_proposed = member_last_proposed(m);
+        m->bootstrap.formed_proposed = member_last_proposed(m);
     } else if (!open) {
         member_set_message(m, "%s", text);
     }
@@ -503,8 +508,9 @@ void member_formed_tick(struct member *m)
 
 void member_standalone_first(struct member *m)
 {
-    if (m->applied_index == 0 && m->local_index == 0 && m->settings.wal_level != m->wal_level_new) {
-        propose_level(m, m->wal_level_new);
+    if (m->applied_index == 0 && m->standalone.index == 0 &&
+        m->settings.wal_level != m->options.wal_level) {
+        propose_level(m, m->options.wal_level);
     }
 }
 
@@ -512,8 +518,8 @@ void member_standalone_first(struct member *m)
 
 void member_bootstrap_tick(struct member *m)
 {
-    if (m->state == MEMBER_FORMING && m->now_ms >= m->found_ms) {
-        m->found_ms = m->now_ms + BOOTSTRAP_ASK_INTERVAL_MS;
+    if (m->state == MEMBER_FORMING && m->now_ms >= m->bootstrap.retry_ms) {
+        m->bootstrap.retry_ms = m->now_ms + BOOTSTRAP_ASK_INTERVAL_MS;
         struct bootstrap_event ev = {.type = BOOTSTRAP_TICK};
         step_bootstrap(m, 0, &ev);
     }
@@ -524,7 +530,7 @@ void member_bootstrap_tick(struct member *m)
 uint64_t member_bootstrap_deadline_ms(const struct member *m)
 {
     if (m->state == MEMBER_FORMING) {
-        return m->found_ms;
+        return m->bootstrap.retry_ms;
     }
     bool forming = m->state == MEMBER_RUNNING && !m->formed;
     return forming ? m->now_ms + BOOTSTRAP_ASK_INTERVAL_MS / 4 : UINT64_MAX;
@@ -532,6 +538,6 @@ uint64_t member_bootstrap_deadline_ms(const struct member *m)
 
 void member_bootstrap_close(struct member *m)
 {
-    bootstrap_close(m->bootstrap);
-    m->bootstrap = NULL;
+    bootstrap_close(m->bootstrap.protocol);
+    m->bootstrap.protocol = NULL;
 }

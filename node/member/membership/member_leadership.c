@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Handing over the lead. The replica tries one voter for two election timeouts,
  * and takes no entries meanwhile: it had better be one that is there. */
+#include "node/member/membership/member_leadership.h"
+
 #include "node/member/member_internal.h"
 
 uint64_t member_leadership_successor(const struct member *m)
@@ -60,7 +62,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
-        list_push(&m->transfers, r);
+        list_push(&m->leadership.transfers, r);
     }
 }
 
@@ -68,7 +70,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
  * follower that hears of no leader becomes a candidate. */
 void member_leadership_settle(struct member *m)
 {
-    struct member_request *r = m->transfers.first;
+    struct member_request *r = m->leadership.transfers.first;
     if (r == NULL) {
         return;
     }
@@ -77,16 +79,16 @@ void member_leadership_settle(struct member *m)
         s = replica_status(m->replica);
     }
     if (s.role == REPLICA_LEADER && s.transferee == 0) {
-        list_remove(&m->transfers, r);
+        list_remove(&m->leadership.transfers, r);
         member_reply_error(r, ERR_DEADLINE,
                            "no other node took the lead in time: this one leads on");
     } else if (s.role == REPLICA_CANDIDATE) {
-        list_remove(&m->transfers, r);
+        list_remove(&m->leadership.transfers, r);
         member_reply_error(r, ERR_UNKNOWN_OUTCOME,
                            "this node no longer leads, and heard of no other leader: look at the "
                            "status, then retry");
     } else if (s.role == REPLICA_FOLLOWER && s.leader != 0) {
-        list_remove(&m->transfers, r);
+        list_remove(&m->leadership.transfers, r);
         member_reply_ok(r, 0);
     }
 }

@@ -12,6 +12,8 @@
  * To catch up can take hours, a goal lives for a minute: a standby stays one, and
  * whoever leads when it has caught up makes it a voter. That it replaces a node that
  * is not silent, or with node.replace = manual, only the leader that was asked knows. */
+#include "node/member/membership/member_manage.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -49,12 +51,12 @@ static bool has_name(const struct server *s, const char *name)
  * back (safety.md B3). */
 static bool is_removed(const struct member *m, uint64_t id)
 {
-    for (size_t i = 0; i < m->gone_count; i++) {
-        if (m->gone[i] == id) {
+    for (size_t i = 0; i < m->membership.removed_count; i++) {
+        if (m->membership.removed[i] == id) {
             return true;
         }
     }
-    struct identity_view view = {&m->hard, m->nodes.items, m->nodes.count};
+    struct identity_view view = {&m->hard, m->peers.nodes.items, m->peers.nodes.count};
     struct hard_state_seen known;
     return identity_known(&view, id, &known) && known.removed;
 }
@@ -77,7 +79,7 @@ static bool is_silent(const struct member *m, uint64_t id)
     uint64_t silent_ms = 0;
     uint64_t limit_ms = m->settings.election_ms;
     bool heard = replica_peer(m->replica, id, &match, &silent_ms);
-    return m->now_ms > m->led_ms + limit_ms && (!heard || silent_ms > limit_ms) &&
+    return m->now_ms > m->leadership.role_ms + limit_ms && (!heard || silent_ms > limit_ms) &&
            !member_peer_connected(m, id);
 }
 
@@ -123,13 +125,13 @@ static const char *why_not_add(const struct member *m, const struct manage *g)
 
 static void end(struct member *m, enum err_code code, const char *text)
 {
-    struct manage *g = m->manage;
+    struct manage *g = m->membership.change;
     struct member_request *r = g->waiting.first; /* NULL: none, or cancelled */
     if (r != NULL) {
         list_remove(&g->waiting, r);
     }
     uint64_t index = m->committed.index;
-    m->manage = NULL;
+    m->membership.change = NULL;
     mem_free(g);
     if (r != NULL && code == ERR_OK) {
         member_reply_ok(r, index);
@@ -146,8 +148,9 @@ static bool propose(struct member *m, const struct configuration *next)
         return true;
     }
     /* One that waits for its majorities is asked for again, and refused: that explains nothing. */
-    if (m->manage != NULL && (e.code != ERR_STATE || m->manage->problem[0] == '\0')) {
-        memcpy(m->manage->problem, e.text, sizeof m->manage->problem);
+    if (m->membership.change != NULL &&
+        (e.code != ERR_STATE || m->membership.change->problem[0] == '\0')) {
+        memcpy(m->membership.change->problem, e.text, sizeof m->membership.change->problem);
     }
     return false;
 }
@@ -241,7 +244,7 @@ static bool step_replace(struct member *m, const struct manage *g)
 {
     const struct server *newest = configuration_find(&m->committed, g->id);
     bool votes = newest != NULL && newest->role == SERVER_VOTER;
-    if (!votes && g->id != m->replacement_id && is_here(m, g->old_id)) {
+    if (!votes && g->id != m->membership.replacement_id && is_here(m, g->old_id)) {
         end(m, ERR_STATE, "the old one is back");
         return false;
     }
@@ -253,7 +256,7 @@ static bool step_replace(struct member *m, const struct manage *g)
             return false;
         }
     }
-    return step_promote(m, g->id) && m->manage == g && step_remove(m, g->old_id);
+    return step_promote(m, g->id) && m->membership.change == g && step_remove(m, g->old_id);
 }
 
 static bool step_goal(struct member *m, struct manage *g)
@@ -288,7 +291,7 @@ static void reached(struct member *m, const struct manage *g)
 static bool replaces_by_itself(const struct member *m)
 {
     enum { REPLACE_AUTO = 0 }; /* its place among the choices */
-    return settings_value(m->values, "node.replace") == REPLACE_AUTO;
+    return settings_value(m->settings.values, "node.replace") == REPLACE_AUTO;
 }
 
 /* The older voter of a newcomer's name that it is to replace. A newcomer that is
@@ -296,7 +299,7 @@ static bool replaces_by_itself(const struct member *m)
  * is removed silent or not. So is that of a newcomer which a person has chosen. */
 static const struct server *voter_to_replace(const struct member *m, const struct server *newcomer)
 {
-    bool chosen = newcomer->id == m->replacement_id;
+    bool chosen = newcomer->id == m->membership.replacement_id;
     if (!chosen && !replaces_by_itself(m)) {
         return NULL;
     }
@@ -332,12 +335,13 @@ static bool is_to_vote(const struct member *m, const struct server *newcomer)
 
 static void begin(struct member *m, const struct manage *goal)
 {
-    CHECK(m->manage == NULL);
-    m->manage = mem_dup(goal, sizeof *goal);
-    m->manage->give_up_ms = m->now_ms + CHANGE_LIMIT_MS;
+    CHECK(m->membership.change == NULL);
+    m->membership.change = mem_dup(goal, sizeof *goal);
+    m->membership.change->give_up_ms = m->now_ms + CHANGE_LIMIT_MS;
     if (goal->request != NULL) {
-        list_push(&m->manage->waiting, goal->request);
-        m->replacement_id = goal->change == MEMBER_REPLACE ? goal->id : m->replacement_id;
+        list_push(&m->membership.change->waiting, goal->request);
+        m->membership.replacement_id =
+            goal->change == MEMBER_REPLACE ? goal->id : m->membership.replacement_id;
     }
 }
 
@@ -372,12 +376,12 @@ static void go_on_by_ourselves(struct member *m)
  * B3). Whoever leads sees to it: the one who removed it may be gone by then. */
 static void tell_state_of_gone(struct member *m)
 {
-    if (m->gone_count == 0 || m->now_ms < m->gone_ms) {
+    if (m->membership.removed_count == 0 || m->now_ms < m->membership.removed_ms) {
         return;
     }
-    m->gone_ms = m->now_ms + GONE_AGAIN_MS;
-    for (size_t i = 0; i < m->gone_count; i++) {
-        propose_removed(m, m->gone[i]);
+    m->membership.removed_ms = m->now_ms + GONE_AGAIN_MS;
+    for (size_t i = 0; i < m->membership.removed_count; i++) {
+        propose_removed(m, m->membership.removed[i]);
     }
 }
 
@@ -401,7 +405,7 @@ static bool has_successor(const struct member *m, const struct server *old)
  * one of its name is there. A node that loses its disk again and again would fill all places. */
 static void remove_left_behind(struct member *m)
 {
-    if (m->manage != NULL || m->level != NULL || !replaces_by_itself(m)) {
+    if (m->membership.change != NULL || m->level != NULL || !replaces_by_itself(m)) {
         return;
     }
     for (size_t i = 0; i < m->committed.count; i++) {
@@ -425,7 +429,7 @@ void member_manage_tick(struct member *m)
     }
     tell_state_of_gone(m);
     remove_left_behind(m);
-    struct manage *g = m->manage;
+    struct manage *g = m->membership.change;
     if (g == NULL && m->level == NULL) {
         go_on_by_ourselves(m);
     }
@@ -445,14 +449,14 @@ void member_manage_tick(struct member *m)
         return;
     }
     g->step_ms = m->now_ms + STEP_INTERVAL_MS;
-    if (step_goal(m, g) && m->manage == g && m->gone_count == 0) {
+    if (step_goal(m, g) && m->membership.change == g && m->membership.removed_count == 0) {
         reached(m, g);
     }
 }
 
 void member_manage_failed(struct member *m, const char *reason)
 {
-    struct manage *g = m->manage;
+    struct manage *g = m->membership.change;
     if (g != NULL && strcmp(g->problem, reason) != 0) {
         log_warn(m->log, "node", "membership-waits", "id=%016" PRIx64 " reason=\"%s\"", g->id,
                  reason);
@@ -462,17 +466,17 @@ void member_manage_failed(struct member *m, const char *reason)
 
 void member_manage_role(struct member *m)
 {
-    m->led_ms = m->now_ms;
-    m->led_index = replica_status(m->replica).last_index;
-    m->replacement_id = 0;
-    if (m->manage != NULL && !member_is_leader(m)) {
+    m->leadership.role_ms = m->now_ms;
+    m->leadership.role_index = replica_status(m->replica).last_index;
+    m->membership.replacement_id = 0;
+    if (m->membership.change != NULL && !member_is_leader(m)) {
         end(m, ERR_UNKNOWN_OUTCOME, "this node no longer leads: look at the status, then retry");
     }
 }
 
 void member_manage_close(struct member *m)
 {
-    if (m->manage != NULL) {
+    if (m->membership.change != NULL) {
         end(m, ERR_UNKNOWN_OUTCOME, "the node is stopping");
     }
 }
@@ -636,11 +640,11 @@ void member_change(struct member *m, const struct member_change_request *change,
                            "node of its name in its place");
     } else if (m->level != NULL) {
         member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
-    } else if (m->applied_index < m->led_index) {
+    } else if (m->applied_index < m->leadership.role_index) {
         /* It may change the level. Until one that this leader makes is applied, 'level' is set. */
         member_reply_error(r, ERR_UNAVAILABLE,
                            "this leader is new, and applies what was there before it: retry");
-    } else if (m->manage != NULL && m->manage->waiting.first != NULL) {
+    } else if (m->membership.change != NULL && m->membership.change->waiting.first != NULL) {
         member_reply_error(r, ERR_STATE, "another membership change is under way: retry");
     } else if (m->configuration.index != m->committed.index) {
         /* A step of our own wish: goals are made from the members that are committed. */
@@ -648,7 +652,7 @@ void member_change(struct member *m, const struct member_change_request *change,
     } else if (make_goal(m, change, &goal, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
-        if (m->manage != NULL) {
+        if (m->membership.change != NULL) {
             end(m, ERR_CANCELLED, ""); /* a person's wish goes before our own */
         }
         begin(m, &goal);
@@ -719,7 +723,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
     /* At another level a cluster takes back its own, it does not grow (safety.md F1). */
     bool grows =
         member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
-    if (grows && m->applied_index < m->led_index) {
+    if (grows && m->applied_index < m->leadership.role_index) {
         return; /* the leader before may have changed the level; it asks again */
     }
     if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {
@@ -727,7 +731,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
                     "a cluster grows at ts.wal.wal_level = 3 alone: set it first");
         return;
     }
-    if (m->manage != NULL || m->level != NULL) {
+    if (m->membership.change != NULL || m->level != NULL) {
         return;
     }
     log_info(m->log, "node", "join", "id=%016" PRIx64 " name=%s", peer_id, name);

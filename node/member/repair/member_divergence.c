@@ -12,6 +12,8 @@
  *                                 or from a checkpoint of the others (E4)
  *   neither                       one against one: nobody is refilled, both say so, and
  *                                 nobody is given a checkpoint of ours */
+#include "node/member/repair/member_divergence.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -43,15 +45,15 @@ struct content_job {
 
 bool member_long_read_begin(struct member *m)
 {
-    bool begins = !m->long_read;
-    m->long_read = true;
+    bool begins = !m->divergence.long_read;
+    m->divergence.long_read = true;
     return begins;
 }
 
 void member_long_read_end(struct member *m)
 {
-    CHECK(m->long_read);
-    m->long_read = false;
+    CHECK(m->divergence.long_read);
+    m->divergence.long_read = false;
 }
 
 static void work_close(struct job *job)
@@ -76,7 +78,7 @@ static void judge(struct member *m);
 static void end_content(struct content_job *c, bool go)
 {
     struct member *m = c->member;
-    struct agreement *a = &m->agree;
+    struct member_divergence *a = &m->divergence;
     if (go && c->index == a->reading_index) { /* else it is forgotten */
         a->reading_index = 0;
         a->again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - a->begun_ms);
@@ -102,7 +104,7 @@ static void work_read(struct job *job)
 static void done_read(struct job *job)
 {
     struct content_job *c = (struct content_job *)job;
-    c->member->agree.view = NULL;
+    c->member->divergence.view = NULL;
     end_content(c, member_job_ended(c->member, job));
 }
 
@@ -125,11 +127,11 @@ static void done_open(struct job *job)
     struct content_job *c = (struct content_job *)job;
     struct member *m = c->member;
     bool go = member_job_ended(m, job);
-    if (!go || c->code != ERR_OK || c->index != m->agree.reading_index) {
+    if (!go || c->code != ERR_OK || c->index != m->divergence.reading_index) {
         end_content(c, go);
         return;
     }
-    m->agree.view = c->view;
+    m->divergence.view = c->view;
     member_submit_long(m, &c->job, work_read, done_read);
 }
 
@@ -140,27 +142,27 @@ static void read_content(struct member *m)
     }
     struct content_job *c = mem_zalloc(sizeof *c);
     c->member = m;
-    c->index = m->agree.index;
-    m->agree.reading_index = c->index;
-    m->agree.tried_index = c->index;
-    m->agree.begun_ms = m->now_ms;
+    c->index = m->divergence.index;
+    m->divergence.reading_index = c->index;
+    m->divergence.tried_index = c->index;
+    m->divergence.begun_ms = m->now_ms;
     member_submit(m, &c->job, LANE_POOL, work_open, done_open);
 }
 
 void member_divergence_forget(struct member *m)
 {
     member_divergence_close(m);
-    m->agree.read_index = 0;
-    m->agree.content = (struct hash128){0};
-    m->agree.reading_index = 0;
-    m->agree.tried_index = 0;
-    m->agree.again_ms = 0;
+    m->divergence.read_index = 0;
+    m->divergence.content = (struct hash128){0};
+    m->divergence.reading_index = 0;
+    m->divergence.tried_index = 0;
+    m->divergence.again_ms = 0;
 }
 
 void member_divergence_close(struct member *m)
 {
-    if (m->agree.view != NULL) {
-        tsdb_view_stop(m->agree.view);
+    if (m->divergence.view != NULL) {
+        tsdb_view_stop(m->divergence.view);
     }
 }
 
@@ -183,7 +185,7 @@ struct views {
 };
 
 /* Both have the same checkpoint: whether its manifest is the same, too. */
-static void compare_manifests(const struct agreement *a, struct views *v, struct peer *p)
+static void compare_manifests(const struct member_divergence *a, struct views *v, struct peer *p)
 {
     if (hash128_equal(p->checkpoint_hash, a->manifest)) {
         p->equal_index = a->index;
@@ -195,7 +197,7 @@ static void compare_manifests(const struct agreement *a, struct views *v, struct
     p->differs |= !p->compared; /* until it is read; then what was found last counts */
 }
 
-static void add_view(const struct agreement *a, struct views *v, struct peer *p)
+static void add_view(const struct member_divergence *a, struct views *v, struct peer *p)
 {
     if (p->checkpoint_index == 0) { /* it has given its own up */
         p->equal_index = 0;
@@ -223,7 +225,7 @@ static void add_view(const struct agreement *a, struct views *v, struct peer *p)
 
 static struct views collect(struct member *m)
 {
-    const struct agreement *a = &m->agree;
+    const struct member_divergence *a = &m->divergence;
     struct views v = {0};
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
@@ -268,38 +270,38 @@ static void dispute(struct member *m, const struct views *v, size_t one, size_t 
 {
     char ours[HASH128_TEXT_SIZE];
     char theirs[HASH128_TEXT_SIZE];
-    char text[sizeof m->agree.text];
-    hash128_text(m->agree.content, ours);
+    char text[sizeof m->divergence.text];
+    hash128_text(m->divergence.content, ours);
     hash128_text(v->others[one], theirs);
     (void)snprintf(text, sizeof text,
                    "checkpoint %" PRIu64 " differs from that of %s (%.8s, %.8s): %s",
-                   m->agree.read_index, v->names[one]->name, ours, theirs,
+                   m->divergence.read_index, v->names[one]->name, ours, theirs,
                    v->with_us >= majority ? "it has diverged, a majority has ours"
                                           : "one against one, nobody is refilled");
-    if (strcmp(text, m->agree.text) != 0) {
-        memcpy(m->agree.text, text, sizeof text);
+    if (strcmp(text, m->divergence.text) != 0) {
+        memcpy(m->divergence.text, text, sizeof text);
         log_error(m->log, "node", "checkpoints-differ", "reason=\"%s\"", text);
     }
-    m->agree.disputed = v->with_us < majority;
+    m->divergence.disputed = v->with_us < majority;
 }
 
 static bool must_read(const struct member *m, const struct views *v)
 {
-    const struct agreement *a = &m->agree;
+    const struct member_divergence *a = &m->divergence;
     bool begins = v->unlike && !v->busy && m->now_ms >= a->again_ms;
     return a->tried_index != a->index && (v->asked || begins);
 }
 
 static void judge(struct member *m)
 {
-    if (member_is_ending(m) || m->state != MEMBER_RUNNING || is_none(m->agree.manifest)) {
+    if (member_is_ending(m) || m->state != MEMBER_RUNNING || is_none(m->divergence.manifest)) {
         return;
     }
     struct views v = collect(m);
     if (v.slower) { /* who reads longest needs the longest pause */
-        m->agree.again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - m->agree.begun_ms);
+        m->divergence.again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - m->divergence.begun_ms);
     }
-    if (m->room.low && v.differ == 0) {
+    if (m->disk_space.low && v.differ == 0) {
         member_divergence_close(
             m); /* parts that were dropped since stay on the disk while it is read */
     } else if (must_read(m, &v)) {
@@ -309,19 +311,19 @@ static void judge(struct member *m)
         return; /* not at one index at this moment */
     }
     if (v.count == 0) {
-        m->agree.disputed = false;
-        m->agree.text[0] = '\0';
+        m->divergence.disputed = false;
+        m->divergence.text[0] = '\0';
         return;
     }
     size_t majority = v.voters / 2 + 1;
     size_t one = 0;
     size_t against = largest(&v, &one);
-    if (against >= majority || is_weakened(m->weaken, WEAKEN_MAJORITY)) {
+    if (against >= majority || is_weakened(m->options.weaken, WEAKEN_MAJORITY)) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "this node has diverged: its checkpoint %" PRIu64
                        " is not that of a majority, of which is %s",
-                       m->agree.read_index, v.names[one]->name);
+                       m->divergence.read_index, v.names[one]->name);
         member_checkpoint_lost(m, why);
         return;
     }
@@ -332,8 +334,8 @@ static void judge(struct member *m)
 
 void member_divergence_own(struct member *m, struct hash128 manifest)
 {
-    m->agree.index = m->control.checkpoint_index;
-    m->agree.manifest = manifest;
+    m->divergence.index = m->control.checkpoint_index;
+    m->divergence.manifest = manifest;
     judge(m);
 }
 

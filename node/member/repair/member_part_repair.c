@@ -13,6 +13,8 @@
  *
  * A look lists TSDB_DAMAGE_MAX parts at most: after one that found so many, and helped,
  * the next comes at once. */
+#include "node/member/repair/member_part_repair.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -36,7 +38,7 @@ enum refill_state {
     REFILL_WAITING,
 };
 
-struct refill {
+struct part_repair {
     enum refill_state state;
     bool job_out;
     bool seen;    /* damage was seen since the last look */
@@ -66,7 +68,7 @@ struct refill_job {
     /* For LANE_APPLY, which closes it behind this job if it is replaced: the loop changes what the
      * member has meanwhile. NULL: a checkpoint takes its place just now. */
     struct tsdb *db;
-    struct refill *refill;
+    struct part_repair *refill;
     struct tsdb_damage parts[TSDB_DAMAGE_MAX]; /* LOOKING */
     size_t count;
     struct buf data; /* FETCHING: of a chunk */
@@ -115,7 +117,7 @@ bool member_is_known_alone(const struct member *m)
     return known > 0 && alone == known;
 }
 
-static const char *part_of(const struct refill *r)
+static const char *part_of(const struct part_repair *r)
 {
     return r->parts[r->at].file.name;
 }
@@ -125,9 +127,9 @@ static struct refill_job *new_job(struct member *m)
     struct refill_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->db = m->db;
-    j->refill = m->refill;
-    CHECK(!m->refill->job_out);
-    m->refill->job_out = true;
+    j->refill = m->part_repair;
+    CHECK(!m->part_repair->job_out);
+    m->part_repair->job_out = true;
     return j;
 }
 
@@ -166,13 +168,13 @@ static bool is_listed(const struct tsdb_damage *parts, size_t count, const char 
 /* What was seen and not looked at yet counts as one: no moment may say that all is whole. */
 static void count_waiting(struct member *m)
 {
-    const struct refill *r = m->refill;
+    const struct part_repair *r = m->part_repair;
     m->damage.parts_waiting = r->count > 0 ? r->count : r->seen ? 1 : 0;
 }
 
 static void take_list(struct member *m, const struct refill_job *j)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     r->full = j->count == TSDB_DAMAGE_MAX;
     r->helped = false;
     for (size_t i = 0; i < r->count; i++) { /* merged into another, or of a state replaced */
@@ -222,10 +224,10 @@ static void done_look(struct job *job)
 /* 'all': also for those that nobody had a moment ago. */
 static void look(struct member *m, bool all)
 {
-    m->refill->state = REFILL_LOOKING;
-    m->refill->seen = false;
-    m->refill->all = all;
-    m->refill->no_room = false;
+    m->part_repair->state = REFILL_LOOKING;
+    m->part_repair->seen = false;
+    m->part_repair->all = all;
+    m->part_repair->no_room = false;
     member_submit(m, &new_job(m)->job, LANE_APPLY, work_look, done_look);
 }
 
@@ -234,10 +236,10 @@ void member_damage_seen(struct member *m)
     if (member_is_ending(m)) {
         return;
     }
-    if (m->refill == NULL) {
-        m->refill = mem_zalloc(sizeof *m->refill);
+    if (m->part_repair == NULL) {
+        m->part_repair = mem_zalloc(sizeof *m->part_repair);
     }
-    m->refill->seen = true;
+    m->part_repair->seen = true;
     count_waiting(m);
     member_part_repair_tick(m);
 }
@@ -277,7 +279,7 @@ void member_suspect(struct member *m, const char *part)
 
 /* --- one part --- */
 
-static void close_files(struct refill *r)
+static void close_files(struct part_repair *r)
 {
     tsdb_install_close(r->files);
     r->files = NULL;
@@ -286,14 +288,14 @@ static void close_files(struct refill *r)
 
 static void pass_part(struct member *m)
 {
-    close_files(m->refill);
-    m->refill->at++;
+    close_files(m->part_repair);
+    m->part_repair->at++;
     check_part(m);
 }
 
 static void end_part(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     close_files(r);
     r->helped = true;
     r->count--;
@@ -312,10 +314,10 @@ static void finish_files(struct refill_job *j)
 static void work_check(struct job *job)
 {
     struct refill_job *j = (struct refill_job *)job;
-    struct refill *r = j->refill;
+    struct part_repair *r = j->refill;
     struct storage *s = j->member->storage;
     j->code = tsdb_part_repair_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
-                                     &j->member->stop_closed, &r->files, &j->err);
+                                     &j->member->stop.closed, &r->files, &j->err);
     j->more = j->code == ERR_OK && tsdb_install_next(r->files, &r->file, &r->offset);
     if (j->code == ERR_OK && !j->more) {
         finish_files(j); /* a crash may have left it whole beside the damaged one */
@@ -328,9 +330,9 @@ static void ask_next(struct member *m);
 /* The disk takes no files: no room, or worse; the log lane will notice the latter. */
 static void fail_part(struct member *m, const struct refill_job *j)
 {
-    log_warn(m->log, "node", "part-not-written", "part=%s reason=\"%s\"", part_of(m->refill),
+    log_warn(m->log, "node", "part-not-written", "part=%s reason=\"%s\"", part_of(m->part_repair),
              j->err.text);
-    m->refill->no_room |= j->code == ERR_NO_SPACE;
+    m->part_repair->no_room |= j->code == ERR_NO_SPACE;
     pass_part(m);
 }
 
@@ -338,9 +340,9 @@ static void fail_part(struct member *m, const struct refill_job *j)
  * the part, it makes room. */
 static bool has_room(const struct member *m)
 {
-    uint64_t size = m->refill->file.size - m->refill->offset;
-    bool awaited = m->checkpoint_waits != NULL && !member_checkpoint_lacks_room(m);
-    return member_disk_space_beside(m, size) || (awaited && size < m->room.found.free);
+    uint64_t size = m->part_repair->file.size - m->part_repair->offset;
+    bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_room(m);
+    return member_disk_space_beside(m, size) || (awaited && size < m->disk_space.measured.free);
 }
 
 static void work_drop(struct job *job)
@@ -372,7 +374,7 @@ static void done_check(struct job *job)
     struct refill_job *j = (struct refill_job *)job;
     struct member *m = j->member;
     if (refill_job_ended(j)) {
-        struct refill *r = m->refill;
+        struct part_repair *r = m->part_repair;
         if (j->code != ERR_OK) {
             fail_part(m, j);
         } else if (!j->more) {
@@ -393,8 +395,8 @@ static void done_check(struct job *job)
 static size_t count_connected(const struct member *m)
 {
     size_t count = 0;
-    for (size_t i = 0; i < m->known_count; i++) {
-        count += m->known[i].connected ? 1 : 0;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        count += m->peers.items[i].connected ? 1 : 0;
     }
     return count;
 }
@@ -402,7 +404,7 @@ static size_t count_connected(const struct member *m)
 /* Each look reads the damaged files anew, so it comes less and less often. */
 static void set_next_look(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     if (r->count == 0) {
         r->wait_ms = 0;
     } else if (r->all || r->wait_ms == 0) {
@@ -415,7 +417,7 @@ static void set_next_look(struct member *m)
 
 static void end_round(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     set_next_look(m);
     /* What a checkpoint or a merge waits for may be whole now, whatever else is damaged: also
      * since before they said that they wait, hence now and then without a reason. Where no
@@ -433,7 +435,7 @@ static void end_round(struct member *m)
 
 static void check_part(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     if (r->at == r->count) {
         end_round(m);
         return;
@@ -446,10 +448,10 @@ static void check_part(struct member *m)
 
 static void ask_peer(struct member *m, bool bad)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
-    r->token = r->token != 0 ? r->token : m->token_next++;
+    r->token = r->token != 0 ? r->token : m->requests.token_next++;
     r->ask_ms = m->now_ms + ASK_AGAIN_MS;
     question.token = r->token;
     question.file = r->file.name;
@@ -460,7 +462,7 @@ static void ask_peer(struct member *m, bool bad)
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION;
     message.fetch_question = &question;
-    member_send_message(m, m->known[r->peer_at].id, &message);
+    member_send_message(m, m->peers.items[r->peer_at].id, &message);
 }
 
 /* Nobody can help with this part. When all who were asked have merged it into others,
@@ -468,13 +470,13 @@ static void ask_peer(struct member *m, bool bad)
  * takes over all parts that are whole: only without it ours is given up. */
 static void give_up_part(struct member *m)
 {
-    const struct refill *r = m->refill;
+    const struct part_repair *r = m->part_repair;
     bool ahead = false;
-    for (size_t i = 0; i < m->known_count; i++) {
-        ahead |=
-            m->known[i].connected && m->known[i].checkpoint_index > m->control.checkpoint_index;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        ahead |= m->peers.items[i].connected &&
+                 m->peers.items[i].checkpoint_index > m->control.checkpoint_index;
     }
-    if (r->asked && r->gone && ahead && m->install == NULL) {
+    if (r->asked && r->gone && ahead && m->snapshot.install == NULL) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",
@@ -489,10 +491,10 @@ static void give_up_part(struct member *m)
 
 static void ask_next(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     r->token = 0;
-    for (r->peer_at++; r->peer_at < m->known_count; r->peer_at++) {
-        const struct peer *p = &m->known[r->peer_at];
+    for (r->peer_at++; r->peer_at < m->peers.count; r->peer_at++) {
+        const struct peer *p = &m->peers.items[r->peer_at];
         if (p->connected && p->cluster_id == m->hard.cluster_id) {
             r->asked = true;
             r->answered_ms = m->now_ms;
@@ -506,7 +508,7 @@ static void ask_next(struct member *m)
 static void work_chunk(struct job *job)
 {
     struct refill_job *j = (struct refill_job *)job;
-    struct refill *r = j->refill;
+    struct part_repair *r = j->refill;
     j->code = tsdb_install_chunk(r->files, r->file.name, r->offset, buf_bytes(&j->data), &j->err);
     j->bad = j->code == ERR_CORRUPT;
     if (j->code == ERR_OK || j->bad) {
@@ -523,7 +525,7 @@ static void done_chunk(struct job *job)
     struct refill_job *j = (struct refill_job *)job;
     struct member *m = j->member;
     if (refill_job_ended(j)) {
-        struct refill *r = m->refill;
+        struct part_repair *r = m->part_repair;
         r->answered_ms = m->now_ms; /* nobody was asked meanwhile */
         if (j->code != ERR_OK) {
             fail_part(m, j);
@@ -537,7 +539,7 @@ static void done_chunk(struct job *job)
             ask_peer(m, false);
         } else {
             log_info(m->log, "node", "part-refilled", "part=%s size=%" PRIu64 " from=%s",
-                     part_of(r), r->parts[r->at].file.size, m->known[r->peer_at].name);
+                     part_of(r), r->parts[r->at].file.size, m->peers.items[r->peer_at].name);
             use_part(m);
         }
     }
@@ -547,9 +549,9 @@ static void done_chunk(struct job *job)
 bool member_part_repair_answer(struct member *m, uint64_t peer_id,
                                const Tidemark__Peer__V1__FetchAnswer *answer)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     if (r == NULL || r->state != REFILL_FETCHING || r->token == 0 || answer->token != r->token ||
-        m->known[r->peer_at].id != peer_id) {
+        m->peers.items[r->peer_at].id != peer_id) {
         return false;
     }
     if (answer->wait_ms > 0) {
@@ -604,8 +606,8 @@ static void done_use(struct job *job)
 
 static void use_part(struct member *m)
 {
-    close_files(m->refill);
-    m->refill->state = REFILL_USING;
+    close_files(m->part_repair);
+    m->part_repair->state = REFILL_USING;
     member_submit(m, &new_job(m)->job, LANE_APPLY, work_use, done_use);
 }
 
@@ -613,8 +615,8 @@ static void use_part(struct member *m)
 
 static void fetch_tick(struct member *m)
 {
-    struct refill *r = m->refill;
-    const struct peer *p = &m->known[r->peer_at];
+    struct part_repair *r = m->part_repair;
+    const struct peer *p = &m->peers.items[r->peer_at];
     uint64_t time_ms = member_answer_time_ms(m, p->id, r->token);
     if (!p->connected || time_ms >= r->answered_ms + ASK_LIMIT_MS) {
         r->gone = false;
@@ -626,7 +628,7 @@ static void fetch_tick(struct member *m)
 
 void member_part_repair_tick(struct member *m)
 {
-    struct refill *r = m->refill;
+    struct part_repair *r = m->part_repair;
     if (r == NULL || r->job_out || m->db == NULL) {
         return;
     }
@@ -655,12 +657,12 @@ void member_part_repair_tick(struct member *m)
 
 bool member_part_repair_is_due(const struct member *m)
 {
-    return m->refill != NULL && (m->refill->state != REFILL_IDLE || m->refill->seen);
+    return m->part_repair != NULL && (m->part_repair->state != REFILL_IDLE || m->part_repair->seen);
 }
 
 size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TSDB_DAMAGE_MAX])
 {
-    const struct refill *r = m->refill;
+    const struct part_repair *r = m->part_repair;
     if (r == NULL || r->wait_ms < WAIT_MAX_MS) {
         return 0;
     }
@@ -670,18 +672,18 @@ size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TS
 
 void member_part_repair_close(struct member *m)
 {
-    if (m->refill != NULL) {
-        CHECK(!m->refill->job_out);
-        close_files(m->refill);
-        mem_free(m->refill);
-        m->refill = NULL;
+    if (m->part_repair != NULL) {
+        CHECK(!m->part_repair->job_out);
+        close_files(m->part_repair);
+        mem_free(m->part_repair);
+        m->part_repair = NULL;
     }
 }
 
 void member_part_repair_message(const struct member *m, char *dst, size_t size)
 {
     dst[0] = '\0';
-    const struct refill *r = m->refill;
+    const struct part_repair *r = m->part_repair;
     if (r == NULL || r->count == 0) {
         return;
     }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repair before joining (raft/repair.h decides), and answers to other nodes'
  * repairs, which work whatever we are doing ourselves. */
-#include <inttypes.h>
-#include <string.h>
+#include "node/member/repair/member_repair.h"
 
+#include <inttypes.h>
+
+#include "node/cluster/bootstrap_wire.h"
 #include "node/member/member_internal.h"
 
 /* --- our own repair --- */
@@ -88,12 +90,12 @@ static void run_repair_actions(struct member *m);
 
 static void step_repair(struct member *m, struct repair_event *event)
 {
-    if (m->repair == NULL) {
+    if (m->repair.protocol == NULL) {
         return;
     }
     event->now_ms = m->now_ms;
     struct err e;
-    if (repair_step(m->repair, event, &m->repair_actions, &e) != ERR_OK) {
+    if (repair_step(m->repair.protocol, event, &m->repair.actions, &e) != ERR_OK) {
         log_warn(m->log, "raft", "repair-message", "reason=\"%s\"", e.text);
     }
     run_repair_actions(m);
@@ -103,15 +105,15 @@ static void done_repair(struct job *job)
 {
     struct repair_job *r = (struct repair_job *)job;
     struct member *m = r->member;
-    bool go = member_job_ended(m, job) && m->repair != NULL;
+    bool go = member_job_ended(m, job) && m->repair.protocol != NULL;
     if (go && r->no_room) {
         member_set_message(m, "disk full: the repair waits for room: %s", r->err.text);
         member_disk_space_wait(m, job);
         return;
     }
     if (go) {
-        log_map_deinit(&m->map);
-        m->map = r->map;
+        log_map_deinit(&m->loader.map);
+        m->loader.map = r->map;
         r->map = (struct log_map){0};
         if (r->type == REPAIR_SNAPSHOT) {
             member_repair_installed(m, r->index, r->term);
@@ -207,20 +209,20 @@ static void submit_term(struct member *m, uint64_t term, uint64_t asker, struct 
 /* Starts again from disk, where another repair begins if there is something left. */
 static void leave_repair(struct member *m)
 {
-    struct repair_status status = repair_status(m->repair);
-    m->repair_total.filled += status.filled;
-    m->repair_total.replaced += status.replaced;
-    m->repair_total.dropped += status.dropped;
-    m->repair_total.snapshots += status.snapshots;
-    repair_close(m->repair);
-    m->repair = NULL;
+    struct repair_status status = repair_status(m->repair.protocol);
+    m->repair.total.filled += status.filled;
+    m->repair.total.replaced += status.replaced;
+    m->repair.total.dropped += status.dropped;
+    m->repair.total.snapshots += status.snapshots;
+    repair_close(m->repair.protocol);
+    m->repair.protocol = NULL;
     member_set_message(m, "%s", "");
     member_raft_load(m);
 }
 
 static void finish_repair(struct member *m)
 {
-    struct repair_status status = repair_status(m->repair);
+    struct repair_status status = repair_status(m->repair.protocol);
     log_info(m->log, "raft", "repaired", "filled=%" PRIu64 " replaced=%" PRIu64 " dropped=%" PRIu64,
              status.filled, status.replaced, status.dropped);
     m->hard.repair_term = 0;
@@ -231,8 +233,8 @@ static void finish_repair(struct member *m)
 static void run_repair_actions(struct member *m)
 {
     bool done = false;
-    for (size_t i = 0; i < m->repair_actions.count && !member_is_ending(m); i++) {
-        struct repair_action *a = &m->repair_actions.items[i];
+    for (size_t i = 0; i < m->repair.actions.count && !member_is_ending(m); i++) {
+        struct repair_action *a = &m->repair.actions.items[i];
         switch (a->type) {
         case REPAIR_ASK:
             member_send_bytes(m, a->id, PEER_FIELD_REPAIR_QUESTION, buf_bytes(&a->message));
@@ -260,7 +262,7 @@ static void run_repair_actions(struct member *m)
             break;
         }
     }
-    repair_actions_reset(&m->repair_actions);
+    repair_actions_reset(&m->repair.actions);
     if (done && !member_is_ending(m)) {
         finish_repair(m);
     }
@@ -272,22 +274,22 @@ static size_t collect_configurations(struct member *m)
     const struct hard_state_blob *blobs[] = {&m->hard.committed, &m->hard.pending};
     struct err e;
     if (m->committed.count > 0) {
-        m->repair_configurations[count++] = m->committed;
+        m->repair.configurations[count++] = m->committed;
     }
     for (size_t i = 0; i < 2; i++) {
         struct bytes b = hard_state_blob_bytes(blobs[i]);
         struct configuration c;
         bool newer = b.size > 0 &&
-                     (count == 0 || blobs[i]->index > m->repair_configurations[count - 1].index);
+                     (count == 0 || blobs[i]->index > m->repair.configurations[count - 1].index);
         if (newer && configuration_decode(b, blobs[i]->index, &c, &e) == ERR_OK) {
-            m->repair_configurations[count++] = c;
+            m->repair.configurations[count++] = c;
         }
     }
     struct bootstrap_record *record = mem_zalloc(sizeof *record);
     struct bytes bootstrap = hard_state_blob_bytes(&m->hard.bootstrap);
     if (count == 0 && bootstrap.size > 0 &&
         bootstrap_record_decode(bootstrap, record, &e) == ERR_OK &&
-        configuration_decode(record->configuration, 1, &m->repair_configurations[0], &e) ==
+        configuration_decode(record->configuration, 1, &m->repair.configurations[0], &e) ==
             ERR_OK) {
         count = 1;
     }
@@ -298,19 +300,19 @@ static size_t collect_configurations(struct member *m)
 void member_repair_start(struct member *m)
 {
     CHECK(m->state == MEMBER_REPAIRING);
-    CHECK(m->repair == NULL);
+    CHECK(m->repair.protocol == NULL);
     if (m->hard.repair_term == 0) {
         m->hard.repair_term = m->hard.term;
         member_put_hard(m);
     }
-    for (size_t i = 0; i < m->map.hole_count; i++) {
-        const struct wal_hole *h = &m->map.holes[i];
+    for (size_t i = 0; i < m->loader.map.hole_count; i++) {
+        const struct wal_hole *h = &m->loader.map.holes[i];
         log_warn(m->log, "raft", "hole", "index=%" PRIu64 " term=%" PRIu64 " identity=%s", h->index,
                  h->term, h->unknown ? "lost" : "known");
     }
     size_t count = collect_configurations(m);
     if (count > 0) {
-        m->configuration = m->repair_configurations[count - 1];
+        m->configuration = m->repair.configurations[count - 1];
         member_dial(m);
     }
     struct repair_options options = {
@@ -320,24 +322,24 @@ void member_repair_start(struct member *m)
         .term = m->hard.term,
         .snapshot_index = m->control.checkpoint_index,
         .snapshot_term = m->control.checkpoint_term,
-        .configurations = m->repair_configurations,
+        .configurations = m->repair.configurations,
         .configuration_count = count,
-        .log = log_map_view(&m->map),
+        .log = log_map_view(&m->loader.map),
         .ask_interval_ms = 200,
     };
-    m->repair = repair_start(&options, m->now_ms, &m->repair_actions);
+    m->repair.protocol = repair_start(&options, m->now_ms, &m->repair.actions);
     run_repair_actions(m);
     member_repair_peers(m);
 }
 
 void member_repair_tick(struct member *m)
 {
-    if (m->repair == NULL) {
+    if (m->repair.protocol == NULL) {
         return;
     }
-    if (repair_is_overtaken(m->repair, m->control.checkpoint_index)) {
+    if (repair_is_overtaken(m->repair.protocol, m->control.checkpoint_index)) {
         leave_repair(m); /* and keep the term in which it began (safety.md C7) */
-    } else if (m->now_ms >= repair_deadline_ms(m->repair)) {
+    } else if (m->now_ms >= repair_deadline_ms(m->repair.protocol)) {
         struct repair_event ev = {.type = REPAIR_TICK};
         step_repair(m, &ev);
     }
@@ -345,7 +347,7 @@ void member_repair_tick(struct member *m)
 
 void member_repair_message(struct member *m, uint64_t peer_id, struct bytes answer)
 {
-    if (m->repair == NULL) {
+    if (m->repair.protocol == NULL) {
         member_scrub_answer(m, answer);
         return;
     }
@@ -357,9 +359,9 @@ void member_repair_peers(struct member *m)
 {
     uint64_t ids[MEMBER_PEERS_MAX];
     size_t count = 0;
-    for (size_t i = 0; i < m->known_count; i++) {
-        if (m->known[i].connected) {
-            ids[count++] = m->known[i].id;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected) {
+            ids[count++] = m->peers.items[i].id;
         }
     }
     struct repair_event ev = {.type = REPAIR_PEERS, .peers = ids, .peer_count = count};
@@ -371,20 +373,20 @@ void member_repair_installed(struct member *m, uint64_t index, uint64_t term)
     struct repair_event ev = {.type = REPAIR_INSTALLED,
                               .index = index,
                               .term = term,
-                              .configuration = &m->named_configuration};
+                              .configuration = &m->checkpointer.durable_configuration};
     step_repair(m, &ev);
 }
 
 void member_repair_close(struct member *m)
 {
-    repair_close(m->repair);
-    m->repair = NULL;
-    repair_actions_reset(&m->repair_actions);
+    repair_close(m->repair.protocol);
+    m->repair.protocol = NULL;
+    repair_actions_reset(&m->repair.actions);
 }
 
 uint64_t member_repair_deadline_ms(const struct member *m)
 {
-    return m->repair != NULL ? repair_deadline_ms(m->repair) : UINT64_MAX;
+    return m->repair.protocol != NULL ? repair_deadline_ms(m->repair.protocol) : UINT64_MAX;
 }
 
 /* Who votes alone might find the entry nowhere, nor another one that is damaged above our checkpoint.
@@ -392,8 +394,8 @@ uint64_t member_repair_deadline_ms(const struct member *m)
 static void give_checkpoint_instead(struct member *m, uint64_t index)
 {
     uint64_t next = m->control.checkpoint_index + 1;
-    if (index > m->cut_index_min) {
-        m->cut_index_min = index;
+    if (index > m->truncation.index_min) {
+        m->truncation.index_min = index;
         member_checkpoint_need(m, index > next ? index : next);
     }
 }
@@ -405,7 +407,7 @@ bool member_repair_again(struct member *m, uint64_t index, const char *what)
         return false;
     }
     log_error(m->log, "raft", "damage-found", "reason=\"%s\"", what);
-    if (!is_weakened(m->weaken, WEAKEN_FOUND) && member_raft_stop(m)) {
+    if (!is_weakened(m->options.weaken, WEAKEN_FOUND) && member_raft_stop(m)) {
         member_set_message(m, "repairing: %s", what);
         member_raft_load(m);
     }
@@ -474,7 +476,7 @@ static struct entry *entry_for_answer(void *context, uint64_t index, bool *need)
             return entry_ref(cached);
         }
     }
-    const struct answer_job *a = m->answering;
+    const struct answer_job *a = m->repair.response;
     if (a != NULL && index >= a->index && index - a->index < a->read_count) {
         return entry_ref(a->entries[index - a->index]);
     }
@@ -509,15 +511,15 @@ static void done_answer(struct job *job)
     struct answer_job *a = (struct answer_job *)job;
     struct member *m = a->member;
     bool go = member_job_ended(m, job);
-    bool same = m->state == MEMBER_RUNNING && a->generation == m->generation;
+    bool same = m->state == MEMBER_RUNNING && a->generation == m->raft.generation;
     /* As in member_raft.c. Above the checkpoint we stay: our going would help nobody, and the next
      * checkpoint holds it. */
     bool left = go && same && a->hole && a->index <= m->control.checkpoint_index &&
                 member_repair_again(m, a->index, "a peer lacks an entry that is damaged here");
     if (go && !left) {
-        m->answering = a;
+        m->repair.response = a;
         member_repair_question(m, a->asker, buf_bytes(&a->question));
-        m->answering = NULL;
+        m->repair.response = NULL;
     }
     for (size_t i = 0; i < a->read_count; i++) {
         entry_unref(a->entries[i]);
@@ -532,7 +534,7 @@ static void read_for_answer(struct member *m, uint64_t asker, struct bytes quest
 {
     struct answer_job *a = mem_zalloc(sizeof *a);
     a->member = m;
-    a->generation = m->generation;
+    a->generation = m->raft.generation;
     a->asker = asker;
     a->index = reply->need_index;
     a->count = reply->need_count;
@@ -545,7 +547,7 @@ static void read_for_answer(struct member *m, uint64_t asker, struct bytes quest
  * term in the same lane, and the asker gets its answer when it asks again. */
 static void raise_term_first(struct member *m, uint64_t asker, struct bytes question, uint64_t term)
 {
-    bool early = is_weakened(m->weaken, WEAKEN_PROMISES);
+    bool early = is_weakened(m->options.weaken, WEAKEN_PROMISES);
     bool again = m->state == MEMBER_RUNNING && !early;
     if (again && !member_raft_stop(m)) {
         return; /* it asks again */
@@ -560,9 +562,9 @@ static void raise_term_first(struct member *m, uint64_t asker, struct bytes ques
 void member_repair_question(struct member *m, uint64_t peer_id, struct bytes question)
 {
     bool live = m->replica != NULL;
-    bool read = m->state == MEMBER_REPAIRING || (m->state == MEMBER_STARTING && m->loaded_ready);
-    if ((!(live || read) && !is_weakened(m->weaken, WEAKEN_TOLD)) || m->db == NULL) {
-        return; /* we don't know our own log (any more): m->map is older; the asker asks again */
+    bool read = m->state == MEMBER_REPAIRING || (m->state == MEMBER_STARTING && m->loader.ready);
+    if ((!(live || read) && !is_weakened(m->options.weaken, WEAKEN_TOLD)) || m->db == NULL) {
+        return; /* we don't know our own log (any more): m->loader.map is older; the asker asks again */
     }
     if (m->hard.term != m->term_durable) {
         submit_term(m, m->hard.term, peer_id, question);
@@ -574,7 +576,7 @@ void member_repair_question(struct member *m, uint64_t peer_id, struct bytes que
         .configuration = m->configuration.count > 0 ? &m->configuration : NULL,
         .snapshot_index = m->control.checkpoint_index,
         .snapshot_term = m->control.checkpoint_term,
-        .log = log_map_view(&m->map),
+        .log = log_map_view(&m->loader.map),
         .context = m,
         .entry = entry_for_answer,
     };
@@ -591,7 +593,7 @@ void member_repair_question(struct member *m, uint64_t peer_id, struct bytes que
                  e.text);
     } else if (reply.term_first != 0) {
         raise_term_first(m, peer_id, question, reply.term_first);
-    } else if (reply.need_count > 0 && m->answering == NULL) {
+    } else if (reply.need_count > 0 && m->repair.response == NULL) {
         read_for_answer(m, peer_id, question, &reply);
     } else if (reply.message.size > 0) {
         member_send_bytes(m, peer_id, PEER_FIELD_REPAIR_ANSWER, buf_bytes(&reply.message));

@@ -14,9 +14,9 @@
  *                             votes alone makes a checkpoint, as for the local WAL
  *   a slot of the local WAL   a checkpoint makes it needless; in a cluster it is a
  *                             second copy, which the next checkpoint cuts away */
+#include "node/member/repair/member_scrub.h"
+
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "node/member/member_internal.h"
 #include "raft/repair_wire.h"
@@ -62,8 +62,8 @@ struct scrub_job {
 
 static bool takes_part(const struct member *m)
 {
-    return m->db != NULL && !m->stop_asked && !is_weakened(m->weaken, WEAKEN_FOUND) &&
-           (m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->local_ready));
+    return m->db != NULL && !m->stop.requested && !is_weakened(m->options.weaken, WEAKEN_FOUND) &&
+           (m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready));
 }
 
 /* --- a step --- */
@@ -122,9 +122,9 @@ static void work_log(struct job *job)
 /* No start could read it. One that was replaced meanwhile may be gone. */
 static void check_manifest(struct member *m, const struct scrub_job *j)
 {
-    const struct agreement *a = &m->agree;
+    const struct member_divergence *a = &m->divergence;
     if (j->index == 0 || j->index != m->control.checkpoint_index || j->index != a->index ||
-        hash128_equal(j->manifest, a->manifest) || m->checkpoint_needed > j->index) {
+        hash128_equal(j->manifest, a->manifest) || m->schedule.index_needed > j->index) {
         return;
     }
     log_warn(m->log, "node", "manifest-damaged", "index=%" PRIu64, j->index);
@@ -176,7 +176,7 @@ static bool choose(struct member *m, enum target *target)
     struct scrub *s = m->scrub;
     for (unsigned i = 1; i <= TARGET_COUNT; i++) {
         enum target t = (enum target)((s->turn + i) % TARGET_COUNT);
-        if (s->round_ended[t] && m->now_ms < s->round_ms[t] + m->scrub_pause_ms) {
+        if (s->round_ended[t] && m->now_ms < s->round_ms[t] + m->options.scrub_pause_ms) {
             continue;
         }
         if (t == TARGET_PARTS && !member_may_view(m)) {
@@ -326,7 +326,8 @@ static bool fill_from_memory(struct member *m, const struct fill_job *f)
 static void ask_for_holes(struct member *m, const struct fill_job *f)
 {
     struct scrub *s = m->scrub;
-    struct repair_question q = {.question = s->question != 0 ? s->question : m->token_next++};
+    struct repair_question q = {.question =
+                                    s->question != 0 ? s->question : m->requests.token_next++};
     for (size_t i = 0; i < f->count; i++) {
         if (!f->holes[i].unknown) {
             q.wants[q.want_count++] = (struct repair_want){f->holes[i].index, 1, f->holes[i].term};
@@ -337,8 +338,8 @@ static void ask_for_holes(struct member *m, const struct fill_job *f)
     }
     struct buf message = {0};
     repair_question_encode(&q, &message);
-    for (size_t i = 0; i < m->known_count; i++) {
-        const struct peer *p = &m->known[i];
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
         if (p->connected && p->cluster_id == m->hard.cluster_id &&
             member_answer_time_ms(m, p->id, s->question) >= s->ask_ms) {
             member_send_bytes(m, p->id, PEER_FIELD_REPAIR_QUESTION, buf_bytes(&message));
@@ -430,7 +431,8 @@ uint64_t member_scrub_deadline_ms(const struct member *m)
     }
     uint64_t at = UINT64_MAX; /* of the next round that goes on or begins */
     for (unsigned i = 0; i < TARGET_COUNT; i++) {
-        uint64_t begins = s->round_ended[i] ? s->round_ms[i] + m->scrub_pause_ms : m->now_ms;
+        uint64_t begins =
+            s->round_ended[i] ? s->round_ms[i] + m->options.scrub_pause_ms : m->now_ms;
         at = begins < at ? begins : at;
     }
     uint64_t missing = s->allowed < STEP_SIZE ? (uint64_t)(STEP_SIZE - s->allowed) : 0;

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes a checkpoint after its entry is applied, records it in the control
+ * file, and removes obsolete files. */
+#ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_CHECKPOINT_H
+#define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_CHECKPOINT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "raft/configuration.h"
+
+enum { MEMBER_WRITE_STEP = 1 << 20 }; /* bytes that a paced checkpoint writes per step */
+
+struct checkpoint_job;
+
+struct member_checkpointer {
+    bool running;
+    bool cleaning;                  /* a job removes files and does not know of new ones */
+    struct checkpoint_job *paused;  /* between two steps; NULL: none */
+    struct checkpoint_job *blocked; /* by a corrupt part or a full disk; NULL: none */
+    uint64_t started_ms;
+    size_t frozen_size;      /* bytes of rows in memory when it began */
+    uint64_t index_previous; /* the checkpoint before the newest, kept for transfers */
+    uint64_t index_fetched;  /* an older one, kept for a slow transfer; 0: none */
+    bool files_left;         /* transfers or scans may have kept files that the next one removes */
+    uint64_t clean_ms;       /* a full disk starts no cleanup before this */
+    struct configuration frozen_configuration;  /* committed when it began */
+    struct configuration durable_configuration; /* of the checkpoint in the control file */
+};
+
+/* A CHECKPOINT entry was applied: begins to write. */
+void member_checkpoint_frozen(struct member *m);
+void member_checkpoint_tick(struct member *m);
+/* Continues a paused checkpoint if its next step is due or something waits for
+ * it. */
+void member_checkpoint_resume(struct member *m);
+/* Retries a blocked checkpoint: parts may have been repaired, or space freed. */
+void member_checkpoint_again(struct member *m);
+/* A checkpoint is blocked by a full disk. */
+bool member_checkpoint_lacks_room(const struct member *m);
+/* Abandons a paused or blocked checkpoint. */
+void member_checkpoint_close(struct member *m);
+
+#endif

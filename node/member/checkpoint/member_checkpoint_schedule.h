@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides when the leader or a standalone node proposes a checkpoint, and holds
+ * the clients' requests for one. */
+#ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_CHECKPOINT_SCHEDULE_H
+#define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_CHECKPOINT_SCHEDULE_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "node/member/member.h"
+#include "node/member/member_request.h"
+
+struct member_schedule {
+    uint64_t next_ms;        /* when the interval ends; 0: not set yet */
+    uint64_t retry_ms;       /* after a proposal: no other before this, unless it is applied */
+    uint64_t disk_full_ms;   /* a full disk causes no checkpoint before this */
+    uint64_t index_proposed; /* of the last proposal; no other is made while it is open */
+    uint64_t index_needed;   /* see member_checkpoint_need() */
+    uint64_t index_changed;  /* the last applied entry that is worth a checkpoint */
+    uint64_t log_size;       /* bytes of entries applied since the last checkpoint */
+    struct request_list requests;
+};
+
+void member_checkpoint_propose(struct member *m);
+/* Appends the body of a CHECKPOINT command that is proposed now. */
+void member_checkpoint_body(const struct member *m, struct buf *out);
+/* The disk lost entries that only memory still has. A checkpoint is due until
+ * one covers 'index'. */
+void member_checkpoint_need(struct member *m, uint64_t index);
+/* The node no longer leads: fails the clients' requests. */
+void member_checkpoints_lost(struct member *m);
+
+#endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches a checkpoint from peers and installs it in place of the local state. */
+#ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SNAPSHOT_H
+#define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SNAPSHOT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "proto/tidemark/peer/v1/peer.pb-c.h"
+
+struct install;
+
+struct member_installer {
+    struct install *install;   /* NULL: none is in progress */
+    uint64_t install_ended_ms; /* when the last one ended, in any way; 0: never */
+    size_t views;              /* readers of the tsdb, which delay the swap */
+};
+
+/* Fetches checkpoint 'index', or a newer one, and installs it. */
+void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
+                          bool for_repair);
+void member_fetch_answer(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__FetchAnswer *answer);
+void member_install_tick(struct member *m);
+/* The fetched checkpoint is replacing the log and the state. */
+bool member_install_swaps(const struct member *m);
+void member_install_close(struct member *m);
+/* As member_install_close(), except during the swap: then it returns false. */
+bool member_install_drop(struct member *m);
+/* Progress of the install; index 0: none is in progress. */
+struct member_snapshot member_snapshot(const struct member *m);
+/* The same as text for the status. */
+void member_snapshot_message(const struct member *m, char *dst, size_t size);
+
+#endif

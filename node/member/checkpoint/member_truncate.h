@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Truncates the prefix of both logs after a checkpoint. The Raft log keeps what
+ * a majority of voters, a slow replica or wal_keep_segments still needs
+ * (safety.md E3). */
+#ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_TRUNCATE_H
+#define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_TRUNCATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/member/member.h"
+
+enum { MEMBER_TRAILING_ENTRIES = 1024 }; /* kept below a checkpoint for slow followers */
+
+struct member_truncation {
+    bool pending;          /* the Raft log is truncated once a majority has our checkpoint */
+    uint64_t slot_index;   /* the lowest index that may be kept for slow replicas */
+    uint64_t kept_index;   /* the lowest index that wal_keep_segments keeps */
+    uint64_t index_min;    /* a corrupt entry that a peer lacks: that peer gets a snapshot */
+    char retained_by[200]; /* why the Raft log is not truncated up to the checkpoint */
+};
+
+/* The highest checkpoint that a majority of voters has durable; 0: none. */
+uint64_t member_checkpoint_majority(const struct member *m);
+/* Truncates the local WAL at the checkpoint, and the Raft log where the replica
+ * did. */
+void member_checkpoint_cut(struct member *m);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Forwards commands and reads from a follower to the leader, and status
+ * requests to any peer. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_FORWARD_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_FORWARD_H
+
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "node/member/member_request.h"
+#include "proto/tidemark/peer/v1/peer.pb-c.h"
+
+struct member_forwarder {
+    struct request_list commands;        /* sent to the leader */
+    struct request_list status_requests; /* sent to peers */
+    uint64_t leader_seen_ms;             /* when a leader was last known */
+};
+
+void member_forward(struct member *m, const struct command *command, struct member_request *r);
+void member_forward_read(struct member *m, struct member_request *r);
+void member_take_forward(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__Forward *forward);
+void member_take_forward_answer(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
+void member_take_status_answer(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
+/* Fails forwarded requests once there has been no leader for a while. */
+void member_leader_tick(struct member *m);
+/* Fails the requests sent to an earlier leader, which may never respond. */
+void member_leader_changed(struct member *m, uint64_t leader);
+/* Fails the requests sent to a peer whose link broke. */
+void member_forwards_lost(struct member *m, uint64_t peer_id);
+
+#endif

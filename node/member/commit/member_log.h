@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Housekeeping of both logs: their write settings, background syncs and MARK
+ * records. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_LOG_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_LOG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/disk/storage.h"
+#include "node/member/member.h"
+
+enum { MEMBER_MARK_IDLE_MS = 50 }; /* safety.md A3 */
+
+struct member_logs {
+    struct storage_log_settings settings; /* as last submitted to the log lane */
+    bool mark_due;                        /* a log was written since the last MARK */
+    uint64_t appended_ms;
+    uint64_t sync_ms; /* when the background sync is due; 0: nothing needs one */
+};
+
+/* The settings changed. */
+void member_log_follow(struct member *m);
+/* A record of the local WAL was acknowledged without a sync. */
+void member_log_unsynced(struct member *m);
+void member_log_tick(struct member *m);
+/* Writes a MARK record if the logs have been idle since an append. */
+void member_mark(struct member *m);
+
+#endif

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The proposer batches commands into log entries, submits them, and replies to
+ * each request when its entry is applied or lost. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_PROPOSE_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_PROPOSE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "node/member/member.h"
+#include "raft/configuration.h"
+
+enum {
+    MEMBER_BATCH_COMMANDS_MAX = 512, /* commands in one entry */
+    MEMBER_BATCH_SIZE_MAX = 1 << 20, /* bytes at which an entry is proposed at once */
+};
+
+/* An entry that was proposed here, and its requests in command order. */
+struct proposal {
+    struct proposal *next;
+    uint64_t index;
+    uint64_t term;
+    uint64_t memory_size; /* that its rows may take */
+    size_t count;
+    struct member_request *requests[]; /* NULL: cancelled */
+};
+
+struct member_proposer {
+    struct buf batch; /* the commands of the next entry */
+    struct member_request *batch_requests[MEMBER_BATCH_COMMANDS_MAX];
+    size_t batch_count;
+    bool batch_is_large; /* one write that needs several entries */
+    struct tsdb_load batch_load;
+    uint64_t load_size;     /* memory that the batch and all proposals may take */
+    struct proposal *first; /* open proposals, by rising index */
+    struct proposal *last;
+    uint64_t writes; /* acknowledged since the start */
+    uint64_t rows_written;
+};
+
+/* Whether the node may propose commands of its own: it leads or is standalone. */
+bool member_may_propose(const struct member *m);
+/* Proposes a command that no client waits for. */
+void member_propose_own(struct member *m, enum command_kind kind, struct bytes body);
+/* Proposes even while a level change holds other commands. 'r' may be NULL. */
+void member_propose_now(struct member *m, const struct command *command, struct member_request *r);
+/* STANDALONE: proposes the configuration as an entry of its own. */
+void member_propose_configuration(struct member *m, const struct configuration *c);
+/* The index of the newest open proposal; 0: none. */
+uint64_t member_last_proposed(const struct member *m);
+/* Whether that entry was proposed here and is neither applied nor lost. */
+bool member_is_open(const struct member *m, uint64_t index);
+
+/* The entry was applied with these results. */
+void member_resolve(struct member *m, uint64_t index, uint64_t term,
+                    const struct tsdb_results *results);
+/* A snapshot replaced the entries up to 'index', so their results are unknown. */
+void member_resolve_installed(struct member *m, uint64_t index);
+/* The local log is replaced from 'index' on. The outcome of those proposals is
+ * unknown: among five voters another one may still commit them. */
+void member_lost_from(struct member *m, uint64_t index, const char *why);
+/* The entry was not written, because the disk is full. */
+void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code, const char *text);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Drives the Raft replica (raft/replica.h): feeds it events and carries out its
+ * actions. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "node/member/member.h"
+#include "raft/configuration.h"
+#include "raft/replica.h"
+
+struct member_raft {
+    uint64_t generation; /* of the replica; jobs of an older one are ignored */
+    struct actions actions;
+    bool running_actions;
+    uint64_t leader_gone_ms; /* when EVENT_LEADER_GONE is due (safety.md I); 0: it is not */
+    uint64_t leader_gone_id;
+    uint64_t leader_gone_again_ms; /* no further such event before this */
+};
+
+/* Gives the replica one event and runs its actions. 'e' may be NULL. */
+enum err_code member_raft_step(struct member *m, struct event *event, struct err *e);
+void member_run_actions(struct member *m);
+void member_raft_tick(struct member *m);
+/* RUNNING: closes the replica so that member_raft_load() can start another.
+ * False: not now, because a snapshot is being swapped in or the level changes. */
+bool member_raft_stop(struct member *m);
+void member_raft_close(struct member *m);
+void member_configuration_changed(struct member *m, const struct configuration *c);
+
+#endif

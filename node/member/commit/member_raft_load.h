@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state STARTING: loads the Raft log, waits until the reachable voters have
+ * accepted this node's identity (safety.md B2), and starts the replica. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_LOAD_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_LOAD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/cluster/identity.h"
+#include "node/disk/log_map.h"
+#include "node/member/member.h"
+#include "raft/entry.h"
+
+enum { MEMBER_GATE_MS = 1000 }; /* how long a start waits for the voters to accept it */
+
+struct member_loader {
+    struct log_map map;     /* of the Raft log; valid in STARTING and REPAIRING */
+    struct entry **entries; /* the intact entries after the checkpoint */
+    size_t count;
+    uint64_t index_first;
+    bool ready; /* loading is complete */
+    struct identity_gate gate;
+    bool gate_ready;       /* 'gate' is initialized */
+    uint64_t gate_open_ms; /* a voter that is silent until then counts as unreachable */
+};
+
+/* Enters STARTING and begins to load the log. */
+void member_raft_load(struct member *m);
+/* Starts the replica if the log is loaded and the gate is open. */
+void member_raft_try_start(struct member *m);
+
+#endif

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides when a read may run. A linearizable read first gets a read index from
+ * the leader, then waits until that index is applied here. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_READ_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_READ_H
+
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "node/member/member_request.h"
+
+struct member_reads {
+    struct request_list confirming; /* the replica confirms its leadership for them */
+    struct request_list forwarded;  /* the leader was asked for its read index */
+    struct request_list waiting;    /* for their index to be applied */
+    uint64_t index_min;             /* no read in 'waiting' has a lower index */
+    uint64_t served;                /* since the start */
+};
+
+/* Asks the local replica, which leads, for a read index. */
+void member_raft_read(struct member *m, struct member_request *r);
+/* Serves a read whose index is known, as soon as that index is applied. */
+void member_serve_read(struct member *m, struct member_request *r);
+/* The same from inside a replica step. member_serve_reads() must follow. */
+void member_hold_read(struct member *m, struct member_request *r);
+void member_serve_reads(struct member *m);
+/* The replica is closed: fails the reads that it was confirming. */
+void member_reads_lost(struct member *m);
+
+#endif

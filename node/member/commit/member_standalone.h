@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Commits entries through the local WAL, without Raft, and replays that WAL at
+ * startup. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_STANDALONE_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_STANDALONE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "raft/entry.h"
+
+struct member_standalone {
+    uint64_t index; /* of the last entry submitted to the local WAL */
+    uint64_t term;
+    uint64_t replay_next; /* where reading resumes when the apply queue is shorter; 0: not paused */
+    bool replay_read;     /* the whole WAL is read and is being applied */
+    bool ready;           /* the whole WAL is applied */
+};
+
+void member_standalone_start(struct member *m);
+/* The apply lane finished a batch, which may be the last one of the replay. */
+void member_standalone_applied(struct member *m);
+/* Appends the entry, which must have the next index, and applies it. */
+void member_standalone_submit(struct member *m, struct entry *entry);
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Submits the member's jobs to the lanes (lane.h) and counts them. The member
+ * cannot close while a job is in flight. A log lane that makes no progress
+ * means a hung disk (safety.md H2). */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
+#define TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/member/lane.h"
+#include "node/member/member.h"
+
+enum {
+    MEMBER_STOPPED_MS = 1500,     /* a longer gap between ticks means a suspended process */
+    MEMBER_DISK_HANG_MS = 2000,   /* safety.md H2 */
+    MEMBER_SWAP_HANG_MS = 300000, /* the same while one job resets the log for a snapshot */
+};
+
+struct member_jobs {
+    size_t count;             /* in flight, on all lanes */
+    size_t log_count;         /* in flight on the log lane */
+    uint64_t log_progress_ms; /* when the log lane last made progress or left idle */
+    unsigned log_pulse;       /* storage_pulse() at the last check */
+    uint64_t ticked_ms;       /* the last tick; a long gap means a suspended process */
+};
+
+void member_submit(struct member *m, struct job *job, enum lane lane, void (*work)(struct job *),
+                   void (*done)(struct job *));
+/* For a read of all rows. The pool runs it when no other job of the member
+ * waits. */
+void member_submit_long(struct member *m, struct job *job, void (*work)(struct job *),
+                        void (*done)(struct job *));
+/* The first call in every done(). False: the member is stopping or the disk
+ * failed, so only free the job. */
+bool member_job_ended(struct member *m, const struct job *job);
+
+#endif

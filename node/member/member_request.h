@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The life of a request inside the member: the list in which it waits, its
+ * deadline and its reply.
+ *
+ * A request is in at most one list. Every request gets exactly one reply,
+ * unless its caller cancels it. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBER_REQUEST_H
+#define TIDEMARK_NODE_MEMBER_MEMBER_REQUEST_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "node/member/member.h"
+
+/* Where a request waits; stored in member_request.phase. */
+enum request_phase {
+    REQUEST_IDLE,
+    REQUEST_BATCHED,  /* in the entry that is being assembled */
+    REQUEST_PROPOSED, /* in an entry that is not applied yet */
+    REQUEST_LISTED,   /* in a request_list */
+};
+
+struct request_list {
+    struct member_request *first;
+    struct member_request *last;
+    size_t count;
+    size_t held_size; /* bytes of the commands that wait with the requests */
+};
+
+struct member_requests {
+    uint64_t token_next;  /* identifies the next request to a peer or the replica */
+    uint64_t deadline_ms; /* the earliest deadline of a request; 0: none */
+};
+
+/* Every public call that takes a request begins with this. */
+void member_start_request(struct member *m, struct member_request *r);
+void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
+    ERR_FORMAT(3, 4);
+void member_reply_ok(struct member_request *r, uint64_t index);
+/* Fails every open request, because the node is stopping. */
+void member_reply_all(struct member *m, enum err_code code, const char *text);
+/* Fails the requests that are past their deadline. */
+void member_expire(struct member *m);
+/* The same for one list. Lowers *next to the earliest remaining deadline. */
+void member_expire_list(struct member *m, struct request_list *list, uint64_t *next);
+
+void list_push(struct request_list *list, struct member_request *r);
+void list_remove(struct request_list *list, struct member_request *r);
+/* NULL: no request has the token. */
+struct member_request *list_find(const struct request_list *list, uint64_t token);
+/* Stores the command in 'list' with its request. False: the list is full. */
+bool member_hold(struct request_list *list, const struct command *command,
+                 struct member_request *r);
+/* Proposes the first command that is stored in 'list'. */
+void member_propose_held(struct member *m, struct request_list *list);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The member's copy of the replicated settings. The loop thread cannot read the
+ * tsdb while entries are applied, so it applies each change to this copy too. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBER_SETTINGS_H
+#define TIDEMARK_NODE_MEMBER_MEMBER_SETTINGS_H
+
+#include <stdint.h>
+
+#include "node/member/member.h"
+
+struct settings;
+
+struct member_settings {
+    struct settings *values; /* all settings; the fields below cache some */
+    unsigned wal_level;
+    unsigned heartbeat_ms;
+    unsigned election_ms;
+    uint64_t checkpoint_interval_ms;
+    unsigned completion_target; /* thousandths of the interval that a checkpoint may take */
+    uint64_t wal_size_max;
+    uint64_t slot_size_max;   /* bytes of Raft log kept for slow replicas */
+    uint64_t segments_kept;   /* of the Raft log, kept in any case */
+    uint64_t memory_size_max; /* bytes of rows in memory; half of it starts a checkpoint */
+    unsigned wal_compression; /* enum packed_method of the entries made here */
+    uint64_t writer_delay_ms; /* an acknowledged write is synced after this long */
+    uint64_t scrub_rate;      /* bytes per second; 0: off */
+    uint64_t snapshot_rate;   /* bytes per second sent; 0: no limit */
+};
+
+/* Copies all settings from the tsdb, which must be idle. */
+void member_load_settings(struct member *m);
+/* Settings changed, by an entry or a snapshot. Updates the control file and
+ * notifies the host. */
+void member_settings_applied(struct member *m);
+
+#endif

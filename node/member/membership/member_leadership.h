@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who leads, and transfers of leadership. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_LEADERSHIP_H
+#define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_LEADERSHIP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/limits.h"
+#include "node/member/member.h"
+#include "node/member/member_request.h"
+
+struct member_leadership {
+    struct request_list transfers; /* at most one */
+    uint64_t role_ms;              /* when the Raft role last changed */
+    uint64_t role_index; /* the last entry then; a leader is up to date once it is applied */
+};
+
+bool member_is_leader(const struct member *m);
+/* The leader's client address; "": unknown. */
+const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1]);
+/* Why no leader is known, as text for a client. */
+const char *member_why_no_leader(const struct member *m);
+/* For a request that only the leader serves: 'text', or else why there is no
+ * leader. */
+const char *member_why_not_here(const struct member *m, const char *text);
+
+/* The connected voter that can lead soonest. One with disk space and nearly all
+ * of our log is preferred, then the one with most of the log. 0: there is none,
+ * or we do not lead. */
+uint64_t member_leadership_successor(const struct member *m);
+/* Starts a transfer to the successor, if there is one. May be called
+ * repeatedly. */
+void member_leadership_give(struct member *m);
+/* Replies to a transfer request once its outcome is known. Called after every
+ * step of the replica and when the replica closes. */
+void member_leadership_settle(struct member *m);
+
+#endif

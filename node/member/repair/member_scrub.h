@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The scrubber reads logs and parts in the background to find corruption early. */
+#ifndef TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_SCRUB_H
+#define TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_SCRUB_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "node/member/member.h"
+
+enum { MEMBER_SCRUB_PAUSE_MS = 10000 }; /* between rounds, so that small data is not read nonstop */
+
+struct scrub;
+
+void member_scrub_tick(struct member *m);
+uint64_t member_scrub_deadline_ms(const struct member *m);
+/* A RepairAnswer while no repair runs: entries for holes that the scrubber
+ * found. */
+void member_scrub_answer(struct member *m, struct bytes answer);
+void member_scrub_close(struct member *m);
+
+#endif
