@@ -39,12 +39,19 @@ void member_start_request(struct member *m, struct member_request *r);
 void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
     ERR_FORMAT(3, 4);
 void member_reply_ok(struct member_request *r, uint64_t index);
+void member_reply_result(struct member_request *r, const struct tsdb_result *result);
+/* Fails every request in the list. */
+void member_reply_list(struct request_list *list, enum err_code code, const char *text);
 /* Fails every open request, because the node is stopping. */
 void member_reply_all(struct member *m, enum err_code code, const char *text);
 /* Fails the requests that are past their deadline. */
 void member_expire(struct member *m);
 /* The same for one list. Lowers *next to the earliest remaining deadline. */
 void member_expire_list(struct member *m, struct request_list *list, uint64_t *next);
+
+bool member_request_is_late(const struct member *m, const struct member_request *r);
+/* Lowers *next to the request's deadline. 0 means none in both. */
+void member_note_deadline(uint64_t *next, const struct member_request *r);
 
 void list_push(struct request_list *list, struct member_request *r);
 void list_remove(struct request_list *list, struct member_request *r);

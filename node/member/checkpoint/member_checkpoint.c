@@ -800,3 +800,8 @@ void member_checkpoint(struct member *m, struct member_request *r)
         member_checkpoint_propose(m);
     }
 }
+
+void member_checkpoints_lost(struct member *m)
+{
+    member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+}

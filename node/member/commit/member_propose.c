@@ -3,7 +3,6 @@
 #include "node/member/commit/member_propose.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
@@ -15,126 +14,6 @@ enum {
 };
 
 _Static_assert((int)MEMBER_BATCH_SIZE_MAX <= (int)LIMIT_ENTRY_SIZE_MAX, "a batch is one entry");
-
-/* --- lists --- */
-
-void list_push(struct request_list *list, struct member_request *r)
-{
-    r->next = NULL;
-    r->prev = list->last;
-    if (list->last != NULL) {
-        list->last->next = r;
-    } else {
-        list->first = r;
-    }
-    list->last = r;
-    list->count++;
-    list->held_size += r->held.size;
-    r->phase = REQUEST_LISTED;
-    r->list = list;
-}
-
-static void unlist(struct request_list *list, struct member_request *r)
-{
-    CHECK(r->phase == REQUEST_LISTED);
-    CHECK(r->list == list);
-    if (r->prev != NULL) {
-        r->prev->next = r->next;
-    } else {
-        list->first = r->next;
-    }
-    if (r->next != NULL) {
-        r->next->prev = r->prev;
-    } else {
-        list->last = r->prev;
-    }
-    list->count--;
-    list->held_size -= r->held.size;
-    r->phase = REQUEST_IDLE;
-    r->list = NULL;
-}
-
-void list_remove(struct request_list *list, struct member_request *r)
-{
-    unlist(list, r);
-    buf_deinit(&r->held);
-}
-
-struct member_request *list_find(const struct request_list *list, uint64_t token)
-{
-    struct member_request *r = list->first;
-    while (r != NULL && r->token != token) {
-        r = r->next;
-    }
-    return r;
-}
-
-/* --- answers --- */
-
-static void answer(struct member_request *r, const struct member_reply *reply)
-{
-    CHECK(r->phase == REQUEST_IDLE);
-    r->done(r, reply);
-}
-
-void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
-{
-    char text[ERR_TEXT_SIZE];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    char address[LIMIT_ADDRESS_SIZE_MAX + 1];
-    struct member_reply reply = {
-        .code = code,
-        .text = text,
-        .leader = member_leader_address(r->member, address),
-    };
-    answer(r, &reply);
-}
-
-void member_reply_ok(struct member_request *r, uint64_t index)
-{
-    struct member_reply reply = {.code = ERR_OK, .text = "", .index = index, .leader = ""};
-    answer(r, &reply);
-}
-
-static void reply_result(struct member_request *r, const struct tsdb_result *result)
-{
-    struct member_reply reply = {
-        .code = result->code,
-        .text = result->text,
-        .index = result->index,
-        .leader = "",
-        .result = *result,
-    };
-    answer(r, &reply);
-}
-
-/* --- the leader, as clients are told --- */
-
-bool member_is_leader(const struct member *m)
-{
-    return m->replica != NULL && replica_status(m->replica).role == REPLICA_LEADER;
-}
-
-const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
-{
-    dst[0] = '\0';
-    uint64_t leader = m->replica == NULL ? 0 : replica_status(m->replica).leader;
-    if (leader == 0) {
-        return dst;
-    }
-    if (leader == m->hard.directory_id) {
-        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", m->options.client_address);
-        return dst;
-    }
-    const struct peer *peer = member_peer(m, leader);
-    if (peer != NULL) {
-        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", peer->client_address);
-    }
-    return dst;
-}
 
 /* --- gathering --- */
 
@@ -337,37 +216,9 @@ static void gather(struct member *m, const struct command *command, struct tsdb_
 
 /* --- proposing --- */
 
-const char *member_why_no_leader(const struct member *m)
-{
-    return member_is_refused(m) ? m->peers.refused : "no leader is known now: retry";
-}
-
-const char *member_why_not_here(const struct member *m, const char *text)
-{
-    bool led = m->replica != NULL && replica_status(m->replica).leader != 0;
-    return led ? text : member_why_no_leader(m);
-}
-
 static const char *why_unavailable(const struct member *m)
 {
     return m->message[0] != '\0' ? m->message : member_why_no_leader(m);
-}
-
-static void note_deadline(uint64_t *next, const struct member_request *r)
-{
-    if (r->deadline_ms != 0 && (*next == 0 || r->deadline_ms < *next)) {
-        *next = r->deadline_ms;
-    }
-}
-
-void member_start_request(struct member *m, struct member_request *r)
-{
-    CHECK(r->done != NULL);
-    r->member = m;
-    r->phase = REQUEST_IDLE;
-    r->slot = NULL;
-    r->list = NULL;
-    note_deadline(&m->requests.deadline_ms, r);
 }
 
 /* What apply would refuse for certain costs no log; apply validates again (D4).
@@ -450,31 +301,6 @@ void member_propose(struct member *m, const struct command *command, struct memb
     }
 }
 
-bool member_hold(struct request_list *list, const struct command *command, struct member_request *r)
-{
-    if (list->count >= LIMIT_HELD_COMMANDS ||
-        list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX) {
-        return false;
-    }
-    command_put(&r->held, command);
-    list_push(list, r);
-    return true;
-}
-
-void member_propose_held(struct member *m, struct request_list *list)
-{
-    struct member_request *r = list->first;
-    struct buf held = r->held;
-    unlist(list, r);
-    r->held = (struct buf){0};
-    struct cursor c = cursor_of(buf_bytes(&held));
-    struct command command;
-    enum err_code code = command_next(&c, &command, NULL);
-    CHECK(code == ERR_OK);
-    member_propose(m, &command, r);
-    buf_deinit(&held);
-}
-
 void member_propose_own(struct member *m, enum command_kind kind, struct bytes body)
 {
     struct command command = {.kind = kind, .body = body};
@@ -555,7 +381,7 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
             m->proposer.writes++;
             m->proposer.rows_written += results->items[i].rows;
         }
-        reply_result(r, &results->items[i]);
+        member_reply_result(r, &results->items[i]);
     }
 }
 
@@ -651,26 +477,7 @@ void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code
     free_proposal(m, p);
 }
 
-static void reply_list(struct request_list *list, enum err_code code, const char *text)
-{
-    while (list->first != NULL) {
-        struct member_request *r = list->first;
-        list_remove(list, r);
-        member_reply_error(r, code, "%s", text);
-    }
-}
-
-void member_reads_lost(struct member *m)
-{
-    reply_list(&m->reads.confirming, ERR_UNAVAILABLE, "this node no longer leads: retry");
-}
-
-void member_checkpoints_lost(struct member *m)
-{
-    reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
-}
-
-void member_reply_all(struct member *m, enum err_code code, const char *text)
+void member_proposer_fail_all(struct member *m, enum err_code code, const char *text)
 {
     refuse_gathered(m, code, text);
     while (m->proposer.first != NULL) {
@@ -678,56 +485,9 @@ void member_reply_all(struct member *m, enum err_code code, const char *text)
         refuse_one(p, ERR_UNKNOWN_OUTCOME, text);
         free_proposal(m, p);
     }
-    reply_list(&m->forwarder.commands, ERR_UNKNOWN_OUTCOME, text);
-    reply_list(&m->reads.confirming, code, text);
-    reply_list(&m->reads.forwarded, code, text);
-    reply_list(&m->reads.waiting, code, text);
-    reply_list(&m->schedule.requests, code, text);
-    reply_list(&m->memory.waiting, code, text);
-    reply_list(&m->forwarder.status_requests, code, text);
-    reply_list(&m->leadership.transfers, ERR_UNKNOWN_OUTCOME, text);
 }
 
-void member_cancel(struct member *m, struct member_request *r)
-{
-    CHECK(r->member == m);
-    switch ((enum request_phase)r->phase) {
-    case REQUEST_IDLE:
-        break;
-    case REQUEST_BATCHED:
-    case REQUEST_PROPOSED:
-        *r->slot = NULL;
-        unslot(r);
-        break;
-    case REQUEST_LISTED:
-        list_remove(r->list, r);
-        break;
-    }
-}
-
-/* --- deadlines --- */
-
-static bool is_late(const struct member *m, const struct member_request *r)
-{
-    return r->deadline_ms != 0 && r->deadline_ms <= m->now_ms;
-}
-
-void member_expire_list(struct member *m, struct request_list *list, uint64_t *next)
-{
-    struct member_request *r = list->first;
-    while (r != NULL) {
-        struct member_request *after = r->next;
-        if (is_late(m, r)) {
-            list_remove(list, r);
-            member_reply_error(r, ERR_DEADLINE, "the deadline passed");
-        } else {
-            note_deadline(next, r);
-        }
-        r = after;
-    }
-}
-
-static void expire_proposals(struct member *m, uint64_t *next)
+void member_proposer_expire(struct member *m, uint64_t *next)
 {
     for (struct proposal *p = m->proposer.first; p != NULL; p = p->next) {
         for (size_t i = 0; i < p->count; i++) {
@@ -735,33 +495,14 @@ static void expire_proposals(struct member *m, uint64_t *next)
             if (r == NULL) {
                 continue;
             }
-            if (is_late(m, r)) {
+            if (member_request_is_late(m, r)) {
                 p->requests[i] = NULL;
                 unslot(r);
                 member_reply_error(r, ERR_DEADLINE,
                                    "the deadline passed; the change may still take effect");
             } else {
-                note_deadline(next, r);
+                member_note_deadline(next, r);
             }
         }
     }
-}
-
-void member_expire(struct member *m)
-{
-    if (m->requests.deadline_ms == 0 || m->now_ms < m->requests.deadline_ms) {
-        return;
-    }
-    uint64_t next = 0;
-    expire_proposals(m, &next);
-    member_level_expire(m, &next);
-    member_expire_list(m, &m->forwarder.commands, &next);
-    member_expire_list(m, &m->reads.confirming, &next);
-    member_expire_list(m, &m->reads.forwarded, &next);
-    member_expire_list(m, &m->reads.waiting, &next);
-    member_expire_list(m, &m->schedule.requests, &next);
-    member_expire_list(m, &m->memory.waiting, &next);
-    member_expire_list(m, &m->forwarder.status_requests, &next);
-    member_expire_list(m, &m->leadership.transfers, &next);
-    m->requests.deadline_ms = next;
 }

@@ -64,5 +64,10 @@ void member_resolve_installed(struct member *m, uint64_t index);
 void member_lost_from(struct member *m, uint64_t index, const char *why);
 /* The entry was not written, because the disk is full. */
 void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code, const char *text);
+/* The node is stopping: fails the batch with 'code' and open proposals with
+ * ERR_UNKNOWN_OUTCOME. */
+void member_proposer_fail_all(struct member *m, enum err_code code, const char *text);
+/* As member_expire_list(), for open proposals. */
+void member_proposer_expire(struct member *m, uint64_t *next);
 
 #endif

@@ -788,3 +788,8 @@ void member_raft_tick(struct member *m)
         leader_gone_tick(m);
     }
 }
+
+void member_reads_lost(struct member *m)
+{
+    member_reply_list(&m->reads.confirming, ERR_UNAVAILABLE, "this node no longer leads: retry");
+}

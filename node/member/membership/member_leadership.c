@@ -3,6 +3,8 @@
  * and takes no entries meanwhile: it had better be one that is there. */
 #include "node/member/membership/member_leadership.h"
 
+#include <stdio.h>
+
 #include "node/member/member_internal.h"
 
 uint64_t member_leadership_successor(const struct member *m)
@@ -91,4 +93,40 @@ void member_leadership_settle(struct member *m)
         list_remove(&m->leadership.transfers, r);
         member_reply_ok(r, 0);
     }
+}
+
+/* --- who leads --- */
+
+bool member_is_leader(const struct member *m)
+{
+    return m->replica != NULL && replica_status(m->replica).role == REPLICA_LEADER;
+}
+
+const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_MAX + 1])
+{
+    dst[0] = '\0';
+    uint64_t leader = m->replica == NULL ? 0 : replica_status(m->replica).leader;
+    if (leader == 0) {
+        return dst;
+    }
+    if (leader == m->hard.directory_id) {
+        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", m->options.client_address);
+        return dst;
+    }
+    const struct peer *peer = member_peer(m, leader);
+    if (peer != NULL) {
+        (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", peer->client_address);
+    }
+    return dst;
+}
+
+const char *member_why_no_leader(const struct member *m)
+{
+    return member_is_refused(m) ? m->peers.refused : "no leader is known now: retry";
+}
+
+const char *member_why_not_here(const struct member *m, const char *text)
+{
+    bool led = m->replica != NULL && replica_status(m->replica).leader != 0;
+    return led ? text : member_why_no_leader(m);
 }

@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Request lists, replies and deadlines. */
+#include "node/member/member_request.h"
+
+#include <stdio.h>
+
+#include "node/member/member_internal.h"
+
+/* --- lists --- */
+
+void list_push(struct request_list *list, struct member_request *r)
+{
+    r->next = NULL;
+    r->prev = list->last;
+    if (list->last != NULL) {
+        list->last->next = r;
+    } else {
+        list->first = r;
+    }
+    list->last = r;
+    list->count++;
+    list->held_size += r->held.size;
+    r->phase = REQUEST_LISTED;
+    r->list = list;
+}
+
+static void unlist(struct request_list *list, struct member_request *r)
+{
+    CHECK(r->phase == REQUEST_LISTED);
+    CHECK(r->list == list);
+    if (r->prev != NULL) {
+        r->prev->next = r->next;
+    } else {
+        list->first = r->next;
+    }
+    if (r->next != NULL) {
+        r->next->prev = r->prev;
+    } else {
+        list->last = r->prev;
+    }
+    list->count--;
+    list->held_size -= r->held.size;
+    r->phase = REQUEST_IDLE;
+    r->list = NULL;
+}
+
+void list_remove(struct request_list *list, struct member_request *r)
+{
+    unlist(list, r);
+    buf_deinit(&r->held);
+}
+
+struct member_request *list_find(const struct request_list *list, uint64_t token)
+{
+    struct member_request *r = list->first;
+    while (r != NULL && r->token != token) {
+        r = r->next;
+    }
+    return r;
+}
+
+/* --- replies --- */
+
+static void answer(struct member_request *r, const struct member_reply *reply)
+{
+    CHECK(r->phase == REQUEST_IDLE);
+    r->done(r, reply);
+}
+
+void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
+{
+    char text[ERR_TEXT_SIZE];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    char address[LIMIT_ADDRESS_SIZE_MAX + 1];
+    struct member_reply reply = {
+        .code = code,
+        .text = text,
+        .leader = member_leader_address(r->member, address),
+    };
+    answer(r, &reply);
+}
+
+void member_reply_ok(struct member_request *r, uint64_t index)
+{
+    struct member_reply reply = {.code = ERR_OK, .text = "", .index = index, .leader = ""};
+    answer(r, &reply);
+}
+
+void member_reply_result(struct member_request *r, const struct tsdb_result *result)
+{
+    struct member_reply reply = {
+        .code = result->code,
+        .text = result->text,
+        .index = result->index,
+        .leader = "",
+        .result = *result,
+    };
+    answer(r, &reply);
+}
+
+/* --- from start to end --- */
+
+void member_note_deadline(uint64_t *next, const struct member_request *r)
+{
+    if (r->deadline_ms != 0 && (*next == 0 || r->deadline_ms < *next)) {
+        *next = r->deadline_ms;
+    }
+}
+
+void member_start_request(struct member *m, struct member_request *r)
+{
+    CHECK(r->done != NULL);
+    r->member = m;
+    r->phase = REQUEST_IDLE;
+    r->slot = NULL;
+    r->list = NULL;
+    member_note_deadline(&m->requests.deadline_ms, r);
+}
+
+bool member_hold(struct request_list *list, const struct command *command, struct member_request *r)
+{
+    if (list->count >= LIMIT_HELD_COMMANDS ||
+        list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX) {
+        return false;
+    }
+    command_put(&r->held, command);
+    list_push(list, r);
+    return true;
+}
+
+void member_propose_held(struct member *m, struct request_list *list)
+{
+    struct member_request *r = list->first;
+    struct buf held = r->held;
+    unlist(list, r);
+    r->held = (struct buf){0};
+    struct cursor c = cursor_of(buf_bytes(&held));
+    struct command command;
+    enum err_code code = command_next(&c, &command, NULL);
+    CHECK(code == ERR_OK);
+    member_propose(m, &command, r);
+    buf_deinit(&held);
+}
+
+bool member_request_is_late(const struct member *m, const struct member_request *r)
+{
+    return r->deadline_ms != 0 && r->deadline_ms <= m->now_ms;
+}
+
+void member_cancel(struct member *m, struct member_request *r)
+{
+    CHECK(r->member == m);
+    switch ((enum request_phase)r->phase) {
+    case REQUEST_IDLE:
+        break;
+    case REQUEST_BATCHED:
+    case REQUEST_PROPOSED:
+        *r->slot = NULL;
+        r->slot = NULL;
+        r->phase = REQUEST_IDLE;
+        break;
+    case REQUEST_LISTED:
+        list_remove(r->list, r);
+        break;
+    }
+}
+
+void member_reply_list(struct request_list *list, enum err_code code, const char *text)
+{
+    while (list->first != NULL) {
+        struct member_request *r = list->first;
+        list_remove(list, r);
+        member_reply_error(r, code, "%s", text);
+    }
+}
+
+void member_expire_list(struct member *m, struct request_list *list, uint64_t *next)
+{
+    struct member_request *r = list->first;
+    while (r != NULL) {
+        struct member_request *after = r->next;
+        if (member_request_is_late(m, r)) {
+            list_remove(list, r);
+            member_reply_error(r, ERR_DEADLINE, "the deadline passed");
+        } else {
+            member_note_deadline(next, r);
+        }
+        r = after;
+    }
+}
+
+/* --- all lists --- */
+
+/* The lists of struct member. A level change and a membership change keep
+ * their requests in their own state. */
+static const struct {
+    size_t offset;
+    bool may_take_effect; /* even if the node stops now */
+} lists[] = {
+    {offsetof(struct member, forwarder.commands), true},
+    {offsetof(struct member, reads.confirming), false},
+    {offsetof(struct member, reads.forwarded), false},
+    {offsetof(struct member, reads.waiting), false},
+    {offsetof(struct member, schedule.requests), false},
+    {offsetof(struct member, memory.waiting), false},
+    {offsetof(struct member, forwarder.status_requests), false},
+    {offsetof(struct member, leadership.transfers), true},
+};
+
+enum { LIST_COUNT = sizeof lists / sizeof lists[0] };
+
+static struct request_list *list_at(struct member *m, size_t i)
+{
+    return (void *)((char *)m + lists[i].offset);
+}
+
+void member_reply_all(struct member *m, enum err_code code, const char *text)
+{
+    member_proposer_fail_all(m, code, text);
+    for (size_t i = 0; i < LIST_COUNT; i++) {
+        member_reply_list(list_at(m, i), lists[i].may_take_effect ? ERR_UNKNOWN_OUTCOME : code,
+                          text);
+    }
+}
+
+void member_expire(struct member *m)
+{
+    if (m->requests.deadline_ms == 0 || m->now_ms < m->requests.deadline_ms) {
+        return;
+    }
+    uint64_t next = 0;
+    member_proposer_expire(m, &next);
+    member_level_expire(m, &next);
+    for (size_t i = 0; i < LIST_COUNT; i++) {
+        member_expire_list(m, list_at(m, i), &next);
+    }
+    m->requests.deadline_ms = next;
+}
