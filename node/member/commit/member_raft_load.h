@@ -30,5 +30,12 @@ struct member_loader {
 void member_raft_load(struct member *m);
 /* Starts the replica if the log is loaded and the gate is open. */
 void member_raft_try_start(struct member *m);
+/* Drops what was loaded. */
+void member_loader_close(struct member *m);
+
+/* Carries out ACTION_READ_LOG. */
+void member_raft_read_log(struct member *m, const struct action *a);
+/* Releases each entry and frees the array. */
+void member_free_entries(struct entry **entries, size_t count);
 
 #endif

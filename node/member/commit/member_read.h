@@ -8,6 +8,7 @@
 
 #include "node/member/member.h"
 #include "node/member/member_request.h"
+#include "raft/replica.h"
 
 struct member_reads {
     struct request_list confirming; /* the replica confirms its leadership for them */
@@ -26,5 +27,9 @@ void member_hold_read(struct member *m, struct member_request *r);
 void member_serve_reads(struct member *m);
 /* The replica is closed: fails the reads that it was confirming. */
 void member_reads_lost(struct member *m);
+/* Carries out ACTION_READ_READY. */
+void member_read_ready(struct member *m, const struct action *a);
+/* Carries out ACTION_READ_FAILED. */
+void member_read_failed(struct member *m, const struct action *a);
 
 #endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Read requests: getting a read index, and waiting until it is applied. */
+#include "node/member/commit/member_read.h"
+
+#include "node/member/member_internal.h"
+
+/* --- reads that wait for the state --- */
+
+static void serve_read(struct member *m, struct member_request *r)
+{
+    m->reads.served++;
+    member_reply_ok(r, m->applied_index);
+}
+
+static void note_awaited(struct member *m, uint64_t index)
+{
+    m->reads.index_min = index < m->reads.index_min ? index : m->reads.index_min;
+}
+
+void member_hold_read(struct member *m, struct member_request *r)
+{
+    list_push(&m->reads.waiting, r);
+    note_awaited(m, r->index);
+}
+
+void member_serve_read(struct member *m, struct member_request *r)
+{
+    if (r->index <= m->applied_index) {
+        serve_read(m, r);
+    } else {
+        member_hold_read(m, r);
+    }
+}
+
+/* After every event, while many may wait: they are looked at only when one is due. */
+void member_serve_reads(struct member *m)
+{
+    if (m->applied_index < m->reads.index_min) {
+        return;
+    }
+    m->reads.index_min = UINT64_MAX;
+    struct member_request *r = m->reads.waiting.first;
+    while (r != NULL) {
+        struct member_request *next = r->next;
+        if (r->index <= m->applied_index) {
+            list_remove(&m->reads.waiting, r);
+            serve_read(m, r);
+        } else {
+            note_awaited(m, r->index);
+        }
+        r = next;
+    }
+}
+
+/* --- the read index --- */
+
+void member_raft_read(struct member *m, struct member_request *r)
+{
+    r->token = m->requests.token_next++;
+    list_push(&m->reads.confirming, r);
+    struct event ev = {.type = EVENT_READ, .token = r->token, .id = r->only_index ? r->peer : 0};
+    struct err e;
+    if (member_raft_step(m, &ev, &e) != ERR_OK && list_find(&m->reads.confirming, r->token) == r) {
+        list_remove(&m->reads.confirming, r);
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", e.text);
+    }
+}
+
+void member_read(struct member *m, bool stale, uint64_t index_min, struct member_request *r)
+{
+    member_start_request(m, r);
+    r->index = index_min;
+    r->only_index = false;
+    bool here = member_level_reads_here(m);
+    bool readable =
+        m->db != NULL && (here || m->state == MEMBER_STANDALONE || m->state == MEMBER_RUNNING);
+    if (member_is_ending(m) || !readable ||
+        (m->state == MEMBER_STANDALONE && !m->standalone.ready && !here)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "this node serves no reads now: %s",
+                           m->message[0] != '\0' ? m->message : member_state_name(m->state));
+    } else if (stale || here || m->state == MEMBER_STANDALONE) {
+        member_serve_read(m, r);
+    } else if (!member_serves_clients(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", m->message);
+    } else if (member_is_leader(m)) {
+        member_raft_read(m, r);
+    } else {
+        member_forward_read(m, r);
+    }
+}
+
+uint64_t member_age_ms(const struct member *m)
+{
+    if (member_level_reads_here(m) || m->state == MEMBER_STANDALONE) {
+        return 0; /* nobody else has any */
+    }
+    return m->replica == NULL ? UINT64_MAX : replica_age_ms(m->replica, m->now_ms);
+}
+
+void member_reads_lost(struct member *m)
+{
+    member_reply_list(&m->reads.confirming, ERR_UNAVAILABLE, "this node no longer leads: retry");
+}
+
+void member_read_ready(struct member *m, const struct action *a)
+{
+    struct member_request *r = list_find(&m->reads.confirming, a->token);
+    if (r == NULL) {
+        return; /* cancelled */
+    }
+    list_remove(&m->reads.confirming, r);
+    if (r->only_index) {
+        member_reply_ok(r, a->index);
+        return;
+    }
+    if (r->index < a->index) {
+        r->index = a->index;
+    }
+    member_hold_read(m, r);
+}
+
+void member_read_failed(struct member *m, const struct action *a)
+{
+    struct member_request *r = list_find(&m->reads.confirming, a->token);
+    if (r != NULL) {
+        list_remove(&m->reads.confirming, r);
+        member_reply_error(r, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    }
+}
