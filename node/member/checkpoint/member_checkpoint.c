@@ -10,12 +10,9 @@
 #include "node/member/checkpoint/member_checkpoint.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/member/member_internal.h"
-#include "proto/wire.h"
 
 enum {
     RETRY_MS = 1000,
@@ -130,130 +127,6 @@ static void wait_for_room(struct member *m, struct checkpoint_job *c)
     space_backoff_failed(&c->retry, m->now_ms);
 }
 
-static void reply_checkpoints(struct member *m, uint64_t index)
-{
-    struct member_request *r = m->schedule.requests.first;
-    while (r != NULL) {
-        struct member_request *next = r->next;
-        if (r->index <= index) {
-            list_remove(&m->schedule.requests, r);
-            member_reply_ok(r, index);
-        }
-        r = next;
-    }
-}
-
-static bool lower(uint64_t *reach, uint64_t index)
-{
-    bool lowers = index < *reach;
-    *reach = lowers ? index : *reach;
-    return lowers;
-}
-
-/* What a server said last that it has applied; 0: it has said nothing yet. */
-static uint64_t applied_by(const struct member *m, uint64_t id)
-{
-    const struct peer *p = member_peer_look(m, id);
-    return p != NULL ? p->applied_index : 0;
-}
-
-/* The server that gets the log and has applied least of it; NULL: there is none. */
-static const struct server *find_slowest(const struct member *m, uint64_t *applied)
-{
-    const struct server *slowest = NULL;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i];
-        if (s->id == m->hard.directory_id || s->role == SERVER_SPARE) {
-            continue;
-        }
-        uint64_t index = applied_by(m, s->id);
-        if (slowest == NULL || index < *applied) {
-            slowest = s;
-            *applied = index;
-        }
-    }
-    return slowest;
-}
-
-/* A slow replica is fed from the log rather than given a checkpoint, as far as
- * max_slot_wal_keep_size goes: one that never comes back must not fill the disk. */
-static void hold_for_slow(struct member *m, uint64_t *reach)
-{
-    uint64_t applied = 0;
-    const struct server *slow = find_slowest(m, &applied);
-    bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
-    /* How far that goes is known once this process has named a checkpoint. It cuts nothing before. */
-    bool known = m->truncation.slot_index > 0;
-    if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
-        return;
-    }
-    int name_size = (int)strcspn(slow->address, "@");
-    bool bounded = applied + 1 < m->truncation.slot_index;
-    if (lower(reach, bounded ? m->truncation.slot_index - 1 : applied)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
-                       "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
-                       bounded ? ", as far as max_slot_wal_keep_size" : "");
-    }
-}
-
-/* How far the Raft log may be cut; m->truncation.retained_by says who keeps the rest. */
-static uint64_t find_reach(struct member *m)
-{
-    uint64_t index = m->control.checkpoint_index;
-    uint64_t reach = index;
-    m->truncation.retained_by[0] = '\0';
-    uint64_t majority = member_checkpoint_majority(m);
-    if (!is_weakened(m->options.weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
-                       "checkpoint of a majority, at %" PRIu64, majority);
-    }
-    bool alone = m->configuration.count <= 1;
-    if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
-                       "the last %" PRIu64 " entries, for slow replicas", m->options.log_keep);
-    }
-    hold_for_slow(m, &reach);
-    if (m->settings.segments_kept > 0 && m->truncation.kept_index > 0 &&
-        lower(&reach, m->truncation.kept_index - 1)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
-                       "wal_keep_segments, %" PRIu64, m->settings.segments_kept);
-    }
-    bool damaged = m->truncation.index_min > reach && m->truncation.index_min <= majority;
-    return damaged ? m->truncation.index_min : reach; /* nobody can be fed from there */
-}
-
-static void tell_replica(struct member *m)
-{
-    m->truncation.pending = false;
-    struct event ev = {
-        .type = EVENT_CHECKPOINT,
-        .index = m->control.checkpoint_index,
-        .term = m->control.checkpoint_term,
-        .cut = find_reach(m),
-        .configuration = &m->checkpointer.frozen_configuration,
-    };
-    struct err e;
-    if (m->replica != NULL && member_raft_step(m, &ev, &e) != ERR_OK) {
-        log_warn(m->log, "raft", "checkpoint-not-taken", "reason=\"%s\"", e.text);
-    }
-}
-
-/* The replica can be told of a checkpoint once, and cuts its log then: not before a
- * majority holds it, or the log would keep all of it until the next one. */
-static bool tell_when_held(struct member *m)
-{
-    if (!m->truncation.pending || member_is_ending(m)) {
-        return false;
-    }
-    bool held = member_checkpoint_majority(m) >= m->control.checkpoint_index;
-    if (!held && !is_weakened(m->options.weaken, WEAKEN_CUTS)) {
-        (void)find_reach(m); /* says who keeps it */
-        return false;
-    }
-    tell_replica(m);
-    return !member_is_ending(m);
-}
-
 static void done_finish(struct job *job)
 {
     struct checkpoint_job *c = (struct checkpoint_job *)job;
@@ -277,14 +150,12 @@ static void done_finish(struct job *job)
     if (member_is_ending(m)) {
         return; /* ours is not that of the others */
     }
-    m->truncation.pending = true;
-    (void)tell_when_held(m);
+    member_truncate_checkpointed(m);
     if (member_is_ending(m)) {
         return;
     }
-    member_checkpoint_cut(m);
     member_tell_progress(m);
-    reply_checkpoints(m, m->control.checkpoint_index);
+    member_schedule_reply(m, m->control.checkpoint_index);
     member_apply_pump(m);
     member_memory_look(m);
     member_compaction_checkpointed(m);
@@ -337,8 +208,7 @@ static void done_name(struct job *job)
         return;
     }
     take_start(m, &c->hard);
-    m->truncation.slot_index = c->slot_index;
-    m->truncation.kept_index = c->kept_index;
+    member_truncate_set_holds(m, c->slot_index, c->kept_index);
     /* Parts that come in belong to no checkpoint yet. */
     c->keep_count = m->snapshot.install == NULL ? choose_kept(m, c->keep) : 0;
     /* Who gets as far as another checkpoint by the log needs none of a peer. */
@@ -490,11 +360,7 @@ void member_checkpoint_frozen(struct member *m)
 {
     CHECK(!m->checkpointer.running);
     m->checkpointer.running = true;
-    if (m->truncation
-            .pending) { /* no majority has the last one yet: as far as it has an older one */
-        tell_replica(m);
-        member_checkpoint_cut(m);
-    }
+    member_truncate_pending(m);
     m->checkpointer.started_ms = m->now_ms;
     m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
     m->schedule.retry_ms = 0;
@@ -504,118 +370,6 @@ void member_checkpoint_frozen(struct member *m)
     c->member = m;
     m->checkpointer.paused = c;
     member_checkpoint_resume(m);
-}
-
-/* --- cutting --- */
-
-static int compare_falling(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-    return x < y ? 1 : x > y ? -1 : 0;
-}
-
-/* Voters that hold the very checkpoint that 'p' has are a majority, whatever ours says. */
-static bool is_of_majority(const struct member *m, const struct peer *p)
-{
-    size_t same = 0;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i];
-        const struct peer *q = member_peer_look(m, s->id);
-        same += s->role == SERVER_VOTER && q != NULL &&
-                        q->checkpoint_index == p->checkpoint_index &&
-                        hash128_equal(q->checkpoint_hash, p->checkpoint_hash)
-                    ? 1
-                    : 0;
-    }
-    return same > configuration_voters(&m->configuration) / 2;
-}
-
-uint64_t member_checkpoint_majority(const struct member *m)
-{
-    uint64_t held[LIMIT_NODES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i];
-        if (s->role != SERVER_VOTER) {
-            continue;
-        }
-        const struct peer *p = member_peer_look(m, s->id);
-        held[count] = s->id == m->hard.directory_id ? m->control.checkpoint_index : 0;
-        if (p != NULL && (!p->differs || is_of_majority(m, p))) {
-            held[count] = p->checkpoint_index;
-        }
-        count++;
-    }
-    if (count == 0) {
-        return 0;
-    }
-    qsort(held, count, sizeof held[0], compare_falling);
-    uint64_t majority = held[count / 2];
-    return majority < m->control.checkpoint_index ? majority : m->control.checkpoint_index;
-}
-
-struct cut_job {
-    struct job job;
-    struct member *member;
-    enum storage_log log;
-    uint64_t index;
-    uint64_t term;
-    bool no_room; /* a log that ends below the cut begins anew, in another segment */
-};
-
-static void work_cut(struct job *job)
-{
-    struct cut_job *c = (struct cut_job *)job;
-    struct storage *s = c->member->storage;
-    struct wal *w = storage_wal(s, c->log);
-    struct err e;
-    c->no_room = false;
-    if (w == NULL || storage_failed(s) != NULL || c->index < wal_index_first(w)) {
-        return;
-    }
-    enum err_code code = wal_cut(w, c->index, c->term, &e);
-    c->no_room = code == ERR_NO_SPACE;
-    if (code != ERR_OK && !c->no_room) {
-        (void)storage_fail(s, &e);
-    }
-}
-
-static void done_cut(struct job *job)
-{
-    struct cut_job *c = (struct cut_job *)job;
-    if (member_job_ended(c->member, job) && c->no_room) {
-        member_disk_space_wait(c->member, job);
-        return;
-    }
-    mem_free(c);
-}
-
-static void submit_cut(struct member *m, enum storage_log log, uint64_t index, uint64_t term)
-{
-    struct cut_job *c = mem_zalloc(sizeof *c);
-    c->member = m;
-    c->log = log;
-    c->index = index;
-    c->term = term;
-    member_submit(m, &c->job, LANE_LOG, work_cut, done_cut);
-}
-
-void member_checkpoint_cut(struct member *m)
-{
-    uint64_t index = m->control.checkpoint_index;
-    if (storage_has(m->storage, STORAGE_LOCAL)) {
-        submit_cut(m, STORAGE_LOCAL, index, m->control.checkpoint_term);
-    }
-    if (m->replica == NULL) {
-        return;
-    }
-    /* The replica still feeds followers from what is above its own cut. */
-    uint64_t term = 0;
-    uint64_t first = replica_status(m->replica).first_index;
-    if (first > 1 && replica_term_at(m->replica, first - 1, &term)) {
-        submit_cut(m, STORAGE_RAFT, first - 1, term);
-    }
 }
 
 /* --- cleaning between two checkpoints --- */
@@ -664,79 +418,10 @@ static void clean_for_room(struct member *m)
     member_submit(m, &c->job, LANE_APPLY, work_clean, done_clean);
 }
 
-/* --- when --- */
-
-bool member_may_propose(const struct member *m)
-{
-    if (m->state == MEMBER_STANDALONE) {
-        return m->standalone.ready;
-    }
-    return m->replica != NULL && m->formed && replica_status(m->replica).leader_ready;
-}
-
-void member_checkpoint_body(const struct member *m, struct buf *out)
-{
-    uint64_t merge_index = member_compaction_that_joins(m);
-    wire_put_uint(out, 1, merge_index == 0 ? 1 : 0);
-    wire_put_uint(out, 3, merge_index);
-    struct tsdb_damage lost[TSDB_DAMAGE_MAX];
-    size_t count = member_part_repair_lost(m, lost);
-    for (size_t i = 0; i < count; i++) {
-        wire_put_str(out, 2, lost[i].file.name);
-    }
-}
-
-void member_checkpoint_propose(struct member *m)
-{
-    struct buf body = {0};
-    member_checkpoint_body(m, &body);
-    member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(&body));
-    buf_deinit(&body);
-    m->schedule.index_proposed = member_last_proposed(m);
-}
-
-/* The disk has lost what memory still has: that is to be in a checkpoint of at least 'index'. */
-void member_checkpoint_need(struct member *m, uint64_t index)
-{
-    m->schedule.index_needed = index > m->schedule.index_needed ? index : m->schedule.index_needed;
-}
-
-/* Log that was kept for a slow replica, or that the process before this one had no time to cut:
- * it goes with the next checkpoint, though nothing has changed. */
-static bool may_cut_more(struct member *m)
-{
-    return m->replica != NULL && find_reach(m) >= replica_status(m->replica).first_index;
-}
-
-/* Files are there that the next one removes. */
-static bool leaves_files(const struct member *m)
+bool member_checkpoint_left_files(const struct member *m)
 {
     return m->checkpointer.files_left ||
            (m->checkpointer.index_fetched != 0 && !is_fetched(m, m->checkpointer.index_fetched));
-}
-
-/* Looked at anew each time: a proposal that was lost takes no wish with it. */
-static bool is_due(struct member *m)
-{
-    if (m->schedule.requests.first != NULL) {
-        return true; /* nothing was proposed for it yet, or that was refused */
-    }
-    if (m->schedule.index_needed > m->control.checkpoint_index &&
-        m->schedule.index_needed <= m->applied_index + 1) {
-        return true; /* only memory has it: a start would miss it */
-    }
-    bool merged = member_compaction_is_whole(m) && member_compaction_that_joins(m) != 0;
-    bool changed =
-        m->schedule.index_changed > m->control.checkpoint_index || merged || leaves_files(m);
-    bool full = member_disk_space_wants_checkpoint(m);
-    bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
-    changed = changed || (full && may_cut_more(m));
-    if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
-        return true;
-    }
-    /* It is to be cut, whatever is in it, and still grows while that is written. */
-    uint64_t size_due = m->settings.wal_size_max / (ALL + m->settings.completion_target) * ALL;
-    return m->schedule.log_size > size_due && m->applied_index > m->control.checkpoint_index + 1;
 }
 
 /* Whether to try again what waits for room. A stop waits for it, and not for long. */
@@ -749,59 +434,11 @@ static bool is_time_again(struct member *m)
 
 void member_checkpoint_tick(struct member *m)
 {
-    if (tell_when_held(m)) {
-        member_checkpoint_cut(m);
-    }
+    member_truncate_tick(m);
     clean_for_room(m);
     if (member_checkpoint_lacks_room(m) && is_time_again(m)) {
         member_checkpoint_again(m);
     }
     member_checkpoint_resume(m);
-    if (m->db == NULL || m->checkpointer.running || m->level != NULL) {
-        return;
-    }
-    if (!member_may_propose(m)) {
-        member_checkpoints_lost(m);
-        return;
-    }
-    if (m->stop.requested || m->membership.removed_count > 0) {
-        return;
-    }
-    if (m->schedule.next_ms == 0) {
-        m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
-    }
-    if (!is_due(m) || m->now_ms < m->schedule.retry_ms ||
-        member_is_open(m, m->schedule.index_proposed)) {
-        return;
-    }
-    m->schedule.retry_ms = m->now_ms + RETRY_MS;
-    m->schedule.disk_full_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
-    member_checkpoint_propose(m);
-}
-
-void member_checkpoint(struct member *m, struct member_request *r)
-{
-    member_start_request(m, r);
-    if (member_is_ending(m) || !member_may_propose(m)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s",
-                           member_why_not_here(m, "a checkpoint is made by the leader: ask it"));
-        return;
-    }
-    r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
-    list_push(&m->schedule.requests, r);
-    if (member_checkpoint_lacks_room(m)) {
-        member_checkpoint_again(m); /* whoever asks may just have made some */
-    }
-    member_checkpoint_resume(m);
-    /* One that is open has all that is applied now. What is asked for during a change of the level,
-     * or while one is written, is proposed after it: changes behind it would wait for both. */
-    if (m->level == NULL && !m->checkpointer.running &&
-        !member_is_open(m, m->schedule.index_proposed)) {
-        member_checkpoint_propose(m);
-    }
-}
-
-void member_checkpoints_lost(struct member *m)
-{
-    member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    member_schedule_tick(m);
 }

@@ -42,5 +42,7 @@ void member_checkpoint_again(struct member *m);
 bool member_checkpoint_lacks_room(const struct member *m);
 /* Abandons a paused or blocked checkpoint. */
 void member_checkpoint_close(struct member *m);
+/* There are files that the next checkpoint would remove. */
+bool member_checkpoint_left_files(const struct member *m);
 
 #endif

@@ -29,5 +29,8 @@ void member_checkpoint_body(const struct member *m, struct buf *out);
 void member_checkpoint_need(struct member *m, uint64_t index);
 /* The node no longer leads: fails the clients' requests. */
 void member_checkpoints_lost(struct member *m);
+void member_schedule_tick(struct member *m);
+/* Checkpoint 'index' is complete: replies to the requests that it covers. */
+void member_schedule_reply(struct member *m, uint64_t index);
 
 #endif

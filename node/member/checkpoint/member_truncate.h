@@ -25,5 +25,16 @@ uint64_t member_checkpoint_majority(const struct member *m);
 /* Truncates the local WAL at the checkpoint, and the Raft log where the replica
  * did. */
 void member_checkpoint_cut(struct member *m);
+void member_truncate_tick(struct member *m);
+/* A checkpoint is complete. The Raft log is truncated once a majority has it. */
+void member_truncate_checkpointed(struct member *m);
+/* The next checkpoint begins. If no majority has the last one yet, truncates as
+ * far as a majority has an older one. */
+void member_truncate_pending(struct member *m);
+/* Sets how far back slow replicas and wal_keep_segments hold the Raft log. */
+void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t kept_index);
+/* A checkpoint would free log even though nothing changed: log that was kept
+ * for a slow replica, or that the previous process did not get to truncate. */
+bool member_truncate_is_possible(struct member *m);
 
 #endif

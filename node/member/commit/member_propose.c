@@ -506,3 +506,11 @@ void member_proposer_expire(struct member *m, uint64_t *next)
         }
     }
 }
+
+bool member_may_propose(const struct member *m)
+{
+    if (m->state == MEMBER_STANDALONE) {
+        return m->standalone.ready;
+    }
+    return m->replica != NULL && m->formed && replica_status(m->replica).leader_ready;
+}

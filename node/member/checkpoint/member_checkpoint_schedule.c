@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A checkpoint is due after its interval, when memory or the log has grown,
+ * when a disk is full, or when a client requests one. */
+#include "node/member/checkpoint/member_checkpoint_schedule.h"
+
+#include "node/member/member_internal.h"
+#include "proto/wire.h"
+
+enum {
+    RETRY_MS = 1000,
+    ALL = 1000, /* thousandths */
+};
+
+void member_checkpoint_body(const struct member *m, struct buf *out)
+{
+    uint64_t merge_index = member_compaction_that_joins(m);
+    wire_put_uint(out, 1, merge_index == 0 ? 1 : 0);
+    wire_put_uint(out, 3, merge_index);
+    struct tsdb_damage lost[TSDB_DAMAGE_MAX];
+    size_t count = member_part_repair_lost(m, lost);
+    for (size_t i = 0; i < count; i++) {
+        wire_put_str(out, 2, lost[i].file.name);
+    }
+}
+
+void member_checkpoint_propose(struct member *m)
+{
+    struct buf body = {0};
+    member_checkpoint_body(m, &body);
+    member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(&body));
+    buf_deinit(&body);
+    m->schedule.index_proposed = member_last_proposed(m);
+}
+
+/* The disk has lost what memory still has: that is to be in a checkpoint of at least 'index'. */
+void member_checkpoint_need(struct member *m, uint64_t index)
+{
+    m->schedule.index_needed = index > m->schedule.index_needed ? index : m->schedule.index_needed;
+}
+
+/* Looked at anew each time: a proposal that was lost takes no wish with it. */
+static bool is_due(struct member *m)
+{
+    if (m->schedule.requests.first != NULL) {
+        return true; /* nothing was proposed for it yet, or that was refused */
+    }
+    if (m->schedule.index_needed > m->control.checkpoint_index &&
+        m->schedule.index_needed <= m->applied_index + 1) {
+        return true; /* only memory has it: a start would miss it */
+    }
+    bool merged = member_compaction_is_whole(m) && member_compaction_that_joins(m) != 0;
+    bool changed = m->schedule.index_changed > m->control.checkpoint_index || merged ||
+                   member_checkpoint_left_files(m);
+    bool full = member_disk_space_wants_checkpoint(m);
+    bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
+    changed = changed || (full && member_truncate_is_possible(m));
+    if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
+        return true;
+    }
+    /* It is to be cut, whatever is in it, and still grows while that is written. */
+    uint64_t size_due = m->settings.wal_size_max / (ALL + m->settings.completion_target) * ALL;
+    return m->schedule.log_size > size_due && m->applied_index > m->control.checkpoint_index + 1;
+}
+
+void member_schedule_tick(struct member *m)
+{
+    if (m->db == NULL || m->checkpointer.running || m->level != NULL) {
+        return;
+    }
+    if (!member_may_propose(m)) {
+        member_checkpoints_lost(m);
+        return;
+    }
+    if (m->stop.requested || m->membership.removed_count > 0) {
+        return;
+    }
+    if (m->schedule.next_ms == 0) {
+        m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+    }
+    if (!is_due(m) || m->now_ms < m->schedule.retry_ms ||
+        member_is_open(m, m->schedule.index_proposed)) {
+        return;
+    }
+    m->schedule.retry_ms = m->now_ms + RETRY_MS;
+    m->schedule.disk_full_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
+    member_checkpoint_propose(m);
+}
+
+/* --- requests of clients --- */
+
+void member_checkpoint(struct member *m, struct member_request *r)
+{
+    member_start_request(m, r);
+    if (member_is_ending(m) || !member_may_propose(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "%s",
+                           member_why_not_here(m, "a checkpoint is made by the leader: ask it"));
+        return;
+    }
+    r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
+    list_push(&m->schedule.requests, r);
+    if (member_checkpoint_lacks_room(m)) {
+        member_checkpoint_again(m); /* whoever asks may just have made some */
+    }
+    member_checkpoint_resume(m);
+    /* One that is open has all that is applied now. What is asked for during a change of the level,
+     * or while one is written, is proposed after it: changes behind it would wait for both. */
+    if (m->level == NULL && !m->checkpointer.running &&
+        !member_is_open(m, m->schedule.index_proposed)) {
+        member_checkpoint_propose(m);
+    }
+}
+
+void member_schedule_reply(struct member *m, uint64_t index)
+{
+    struct member_request *r = m->schedule.requests.first;
+    while (r != NULL) {
+        struct member_request *next = r->next;
+        if (r->index <= index) {
+            list_remove(&m->schedule.requests, r);
+            member_reply_ok(r, index);
+        }
+        r = next;
+    }
+}
+
+void member_checkpoints_lost(struct member *m)
+{
+    member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+}

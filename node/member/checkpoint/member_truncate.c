@@ -1,0 +1,270 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds how far the logs may be truncated, and truncates them. */
+#include "node/member/checkpoint/member_truncate.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+
+/* --- how far --- */
+
+static bool lower(uint64_t *reach, uint64_t index)
+{
+    bool lowers = index < *reach;
+    *reach = lowers ? index : *reach;
+    return lowers;
+}
+
+/* What a server said last that it has applied; 0: it has said nothing yet. */
+static uint64_t applied_by(const struct member *m, uint64_t id)
+{
+    const struct peer *p = member_peer_look(m, id);
+    return p != NULL ? p->applied_index : 0;
+}
+
+/* The server that gets the log and has applied least of it; NULL: there is none. */
+static const struct server *find_slowest(const struct member *m, uint64_t *applied)
+{
+    const struct server *slowest = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (s->id == m->hard.directory_id || s->role == SERVER_SPARE) {
+            continue;
+        }
+        uint64_t index = applied_by(m, s->id);
+        if (slowest == NULL || index < *applied) {
+            slowest = s;
+            *applied = index;
+        }
+    }
+    return slowest;
+}
+
+/* A slow replica is fed from the log rather than given a checkpoint, as far as
+ * max_slot_wal_keep_size goes: one that never comes back must not fill the disk. */
+static void hold_for_slow(struct member *m, uint64_t *reach)
+{
+    uint64_t applied = 0;
+    const struct server *slow = find_slowest(m, &applied);
+    bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
+    /* How far that goes is known once this process has named a checkpoint. It cuts nothing before. */
+    bool known = m->truncation.slot_index > 0;
+    if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
+        return;
+    }
+    int name_size = (int)strcspn(slow->address, "@");
+    bool bounded = applied + 1 < m->truncation.slot_index;
+    if (lower(reach, bounded ? m->truncation.slot_index - 1 : applied)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
+                       bounded ? ", as far as max_slot_wal_keep_size" : "");
+    }
+}
+
+/* How far the Raft log may be cut; m->truncation.retained_by says who keeps the rest. */
+static uint64_t find_reach(struct member *m)
+{
+    uint64_t index = m->control.checkpoint_index;
+    uint64_t reach = index;
+    m->truncation.retained_by[0] = '\0';
+    uint64_t majority = member_checkpoint_majority(m);
+    if (!is_weakened(m->options.weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "checkpoint of a majority, at %" PRIu64, majority);
+    }
+    bool alone = m->configuration.count <= 1;
+    if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "the last %" PRIu64 " entries, for slow replicas", m->options.log_keep);
+    }
+    hold_for_slow(m, &reach);
+    if (m->settings.segments_kept > 0 && m->truncation.kept_index > 0 &&
+        lower(&reach, m->truncation.kept_index - 1)) {
+        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+                       "wal_keep_segments, %" PRIu64, m->settings.segments_kept);
+    }
+    bool damaged = m->truncation.index_min > reach && m->truncation.index_min <= majority;
+    return damaged ? m->truncation.index_min : reach; /* nobody can be fed from there */
+}
+
+static void tell_replica(struct member *m)
+{
+    m->truncation.pending = false;
+    struct event ev = {
+        .type = EVENT_CHECKPOINT,
+        .index = m->control.checkpoint_index,
+        .term = m->control.checkpoint_term,
+        .cut = find_reach(m),
+        .configuration = &m->checkpointer.frozen_configuration,
+    };
+    struct err e;
+    if (m->replica != NULL && member_raft_step(m, &ev, &e) != ERR_OK) {
+        log_warn(m->log, "raft", "checkpoint-not-taken", "reason=\"%s\"", e.text);
+    }
+}
+
+/* The replica can be told of a checkpoint once, and cuts its log then: not before a
+ * majority holds it, or the log would keep all of it until the next one. */
+static bool tell_when_held(struct member *m)
+{
+    if (!m->truncation.pending || member_is_ending(m)) {
+        return false;
+    }
+    bool held = member_checkpoint_majority(m) >= m->control.checkpoint_index;
+    if (!held && !is_weakened(m->options.weaken, WEAKEN_CUTS)) {
+        (void)find_reach(m); /* says who keeps it */
+        return false;
+    }
+    tell_replica(m);
+    return !member_is_ending(m);
+}
+
+/* --- truncating --- */
+
+static int compare_falling(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return x < y ? 1 : x > y ? -1 : 0;
+}
+
+/* Voters that hold the very checkpoint that 'p' has are a majority, whatever ours says. */
+static bool is_of_majority(const struct member *m, const struct peer *p)
+{
+    size_t same = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        const struct peer *q = member_peer_look(m, s->id);
+        same += s->role == SERVER_VOTER && q != NULL &&
+                        q->checkpoint_index == p->checkpoint_index &&
+                        hash128_equal(q->checkpoint_hash, p->checkpoint_hash)
+                    ? 1
+                    : 0;
+    }
+    return same > configuration_voters(&m->configuration) / 2;
+}
+
+uint64_t member_checkpoint_majority(const struct member *m)
+{
+    uint64_t held[LIMIT_NODES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (s->role != SERVER_VOTER) {
+            continue;
+        }
+        const struct peer *p = member_peer_look(m, s->id);
+        held[count] = s->id == m->hard.directory_id ? m->control.checkpoint_index : 0;
+        if (p != NULL && (!p->differs || is_of_majority(m, p))) {
+            held[count] = p->checkpoint_index;
+        }
+        count++;
+    }
+    if (count == 0) {
+        return 0;
+    }
+    qsort(held, count, sizeof held[0], compare_falling);
+    uint64_t majority = held[count / 2];
+    return majority < m->control.checkpoint_index ? majority : m->control.checkpoint_index;
+}
+
+struct cut_job {
+    struct job job;
+    struct member *member;
+    enum storage_log log;
+    uint64_t index;
+    uint64_t term;
+    bool no_room; /* a log that ends below the cut begins anew, in another segment */
+};
+
+static void work_cut(struct job *job)
+{
+    struct cut_job *c = (struct cut_job *)job;
+    struct storage *s = c->member->storage;
+    struct wal *w = storage_wal(s, c->log);
+    struct err e;
+    c->no_room = false;
+    if (w == NULL || storage_failed(s) != NULL || c->index < wal_index_first(w)) {
+        return;
+    }
+    enum err_code code = wal_cut(w, c->index, c->term, &e);
+    c->no_room = code == ERR_NO_SPACE;
+    if (code != ERR_OK && !c->no_room) {
+        (void)storage_fail(s, &e);
+    }
+}
+
+static void done_cut(struct job *job)
+{
+    struct cut_job *c = (struct cut_job *)job;
+    if (member_job_ended(c->member, job) && c->no_room) {
+        member_disk_space_wait(c->member, job);
+        return;
+    }
+    mem_free(c);
+}
+
+static void submit_cut(struct member *m, enum storage_log log, uint64_t index, uint64_t term)
+{
+    struct cut_job *c = mem_zalloc(sizeof *c);
+    c->member = m;
+    c->log = log;
+    c->index = index;
+    c->term = term;
+    member_submit(m, &c->job, LANE_LOG, work_cut, done_cut);
+}
+
+void member_checkpoint_cut(struct member *m)
+{
+    uint64_t index = m->control.checkpoint_index;
+    if (storage_has(m->storage, STORAGE_LOCAL)) {
+        submit_cut(m, STORAGE_LOCAL, index, m->control.checkpoint_term);
+    }
+    if (m->replica == NULL) {
+        return;
+    }
+    /* The replica still feeds followers from what is above its own cut. */
+    uint64_t term = 0;
+    uint64_t first = replica_status(m->replica).first_index;
+    if (first > 1 && replica_term_at(m->replica, first - 1, &term)) {
+        submit_cut(m, STORAGE_RAFT, first - 1, term);
+    }
+}
+
+bool member_truncate_is_possible(struct member *m)
+{
+    return m->replica != NULL && find_reach(m) >= replica_status(m->replica).first_index;
+}
+
+void member_truncate_tick(struct member *m)
+{
+    if (tell_when_held(m)) {
+        member_checkpoint_cut(m);
+    }
+}
+
+void member_truncate_checkpointed(struct member *m)
+{
+    m->truncation.pending = true;
+    (void)tell_when_held(m);
+    if (!member_is_ending(m)) {
+        member_checkpoint_cut(m);
+    }
+}
+
+void member_truncate_pending(struct member *m)
+{
+    if (m->truncation.pending) {
+        tell_replica(m);
+        member_checkpoint_cut(m);
+    }
+}
+
+void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t kept_index)
+{
+    m->truncation.slot_index = slot_index;
+    m->truncation.kept_index = kept_index;
+}
