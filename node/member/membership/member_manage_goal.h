@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The goal of a membership change. Shared by member_manage_request.c, which
+ * makes goals, and member_manage.c, which carries them out. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_MANAGE_GOAL_H
+#define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_MANAGE_GOAL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "base/limits.h"
+#include "node/member/member.h"
+#include "node/member/member_request.h"
+
+struct manage {
+    struct member_request *request; /* NULL: our own wish */
+    struct request_list waiting;    /* holds the request, so that it can be cancelled */
+    enum member_change change;
+    uint64_t id;                              /* ADD, PROMOTE, REMOVE; REPLACE: the new one */
+    uint64_t old_id;                          /* REPLACE */
+    char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* ADD: "name@host:port" */
+    uint64_t give_up_ms;
+    uint64_t step_ms;
+    char problem[ERR_TEXT_SIZE]; /* of the last step that was refused */
+};
+
+/* Copies the goal. No other may be in progress. */
+void member_manage_begin(struct member *m, const struct manage *goal);
+/* Drops the goal and replies to its request, if it has one. */
+void member_manage_end(struct member *m, enum err_code code, const char *text);
+/* Why the node of an ADD goal cannot be added; NULL: it can. */
+const char *member_manage_why_not_add(const struct member *m, const struct manage *g);
+/* The node is this one, or is connected. */
+bool member_manage_is_here(const struct member *m, uint64_t id);
+/* The cluster has the maximum number of voters. */
+bool member_manage_is_full(const struct member *m);
+/* Both nodes were running at the same time within the last hour. */
+bool member_manage_ran_beside(const struct member *m, uint64_t newcomer, uint64_t old);
+/* node.replace is auto. */
+bool member_manage_replaces_automatically(const struct member *m);
+
+#endif

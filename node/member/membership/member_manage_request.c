@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Validates membership requests, from an operator or from a node that wants to
+ * join, and turns them into goals for member_manage.c. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+#include "node/member/membership/member_manage_goal.h"
+
+static bool has_name(const struct server *s, const char *name)
+{
+    size_t size = strlen(name);
+    return strncmp(s->address, name, size) == 0 && s->address[size] == '@';
+}
+
+/* --- requests of operators --- */
+
+const struct server *member_server_named(const struct member *m, const char *name, bool voter)
+{
+    const struct server *found = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i]; /* as the status shows it */
+        if (has_name(s, name) && (s->role == SERVER_VOTER) == voter) {
+            found = s;
+        }
+    }
+    return found;
+}
+
+/* Names have two members while one is replaced, for good if that ended half-way. */
+static enum err_code refuse_ambiguous(const struct member *m, const char *name, struct err *e)
+{
+    char text[ERR_TEXT_SIZE] = "";
+    size_t size = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (has_name(s, name) && size < sizeof text) {
+            size += (size_t)snprintf(
+                text + size, sizeof text - size, "%s%016" PRIx64 " (%s)", size == 0 ? "" : ", ",
+                s->id, member_manage_is_here(m, s->id) ? "connected" : "not connected");
+        }
+    }
+    return err_set(e, ERR_INVALID, "several members are named '%s', give the id too: %.400s", name,
+                   text);
+}
+
+static enum err_code goal_remove(const struct member *m, const struct member_change_request *c,
+                                 struct manage *g, struct err *e)
+{
+    const struct server *named = NULL;
+    for (size_t i = 0; i < m->configuration.count && c->id == 0; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (has_name(s, c->name) && named != NULL) {
+            return refuse_ambiguous(m, c->name, e);
+        }
+        named = has_name(s, c->name) ? s : named;
+    }
+    if (m->committed.count == 2 && m->settings.wal_level != WAL_LEVEL_BYRL) {
+        return err_set(e, ERR_STATE,
+                       "the last but one is removed at ts.wal.wal_level = 3 alone, it is %u: set "
+                       "it first",
+                       m->settings.wal_level);
+    }
+    g->id = c->id != 0 ? c->id : named != NULL ? named->id : 0;
+    const struct server *s = configuration_find(&m->committed, g->id);
+    if (s == NULL || !has_name(s, c->name)) {
+        return err_set(e, ERR_NOT_FOUND, "no member is named '%s'%s", c->name,
+                       c->id != 0 ? " and has that id" : "");
+    }
+    if (g->id == m->hard.directory_id) {
+        return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
+    }
+    return ERR_OK;
+}
+
+/* The newest of that name takes the seat of its oldest voter. It may vote already: its old self
+ * is left when the lead changed between the two steps, or when a person promoted it. */
+static enum err_code goal_replace(const struct member *m, const struct member_change_request *c,
+                                  struct manage *g, struct err *e)
+{
+    const struct server *old = NULL;
+    const struct server *newest = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        if (has_name(s, c->name) && old == NULL && s->role == SERVER_VOTER) {
+            old = s;
+        } else if (has_name(s, c->name) && old != NULL) {
+            newest = s; /* not one that was there before it */
+        }
+    }
+    if (old == NULL || newest == NULL) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "'%s' can be replaced once a new directory of that name has joined: %s",
+                       c->name, old == NULL ? "no voter has that name" : "none has");
+    }
+    if (old->id == m->hard.directory_id) {
+        return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
+    }
+    g->id = newest->id;
+    g->old_id = old->id;
+    return ERR_OK;
+}
+
+static enum err_code goal_promote(const struct member *m, const struct member_change_request *c,
+                                  struct manage *g, struct err *e)
+{
+    /* The newest of that name. It may vote already: the wish of a person whose answer was lost. */
+    const struct server *named = NULL;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        named = has_name(s, c->name) ? s : named;
+    }
+    if (named != NULL && named->role != SERVER_VOTER && member_manage_is_full(m)) {
+        return err_set(e, ERR_STATE,
+                       "the cluster has %d voters, as many as it can have: remove one first, or "
+                       "replace one by a new node of its name",
+                       LIMIT_VOTERS_MAX);
+    }
+    if (named == NULL) {
+        return err_set(e, ERR_NOT_FOUND, "no member is named '%s'", c->name);
+    }
+    g->id = named->id;
+    return ERR_OK;
+}
+
+static enum err_code make_goal(const struct member *m, const struct member_change_request *c,
+                               struct manage *g, struct err *e)
+{
+    g->change = c->change;
+    switch (c->change) {
+    case MEMBER_ADD:
+        if (c->id == 0) {
+            return err_set(e, ERR_INVALID, "a directory id is needed to add a node");
+        }
+        if (m->settings.wal_level != WAL_LEVEL_BYRL) {
+            return err_set(e, ERR_STATE,
+                           "a member is added at ts.wal.wal_level = 3 alone, it is %u: set it "
+                           "first",
+                           m->settings.wal_level);
+        }
+        g->id = c->id;
+        (void)snprintf(g->address, sizeof g->address, "%s@%s", c->name, c->peer_address);
+        if (member_manage_why_not_add(m, g) != NULL) {
+            return err_set(e, ERR_STATE, "'%s': %s", c->name, member_manage_why_not_add(m, g));
+        }
+        return ERR_OK;
+    case MEMBER_PROMOTE:
+        return goal_promote(m, c, g, e);
+    case MEMBER_REMOVE:
+        return goal_remove(m, c, g, e);
+    case MEMBER_REPLACE:
+        return goal_replace(m, c, g, e);
+    }
+    return err_set(e, ERR_INVALID, "unknown change");
+}
+
+void member_change(struct member *m, const struct member_change_request *change,
+                   struct member_request *r)
+{
+    member_start_request(m, r);
+    struct manage goal = {.request = r};
+    struct err e;
+    if (m->state == MEMBER_STANDALONE) {
+        member_reply_error(r, ERR_STATE,
+                           "this node commits without Raft: set ts.wal.wal_level = 3 first");
+    } else if (!member_is_leader(m)) {
+        member_reply_error(r, ERR_NOT_LEADER, "%s",
+                           member_why_not_here(m, "membership is changed at the leader"));
+    } else if (!m->formed) {
+        member_reply_error(r, ERR_STATE,
+                           "not all founders are there yet: start the missing one, or an empty "
+                           "node of its name in its place");
+    } else if (m->level != NULL) {
+        member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
+    } else if (m->applied_index < m->leadership.role_index) {
+        /* It may change the level. Until one that this leader makes is applied, 'level' is set. */
+        member_reply_error(r, ERR_UNAVAILABLE,
+                           "this leader is new, and applies what was there before it: retry");
+    } else if (m->membership.change != NULL && m->membership.change->waiting.first != NULL) {
+        member_reply_error(r, ERR_STATE, "another membership change is under way: retry");
+    } else if (m->configuration.index != m->committed.index) {
+        /* A step of our own wish: goals are made from the members that are committed. */
+        member_reply_error(r, ERR_UNAVAILABLE, "a change of members is under way: retry");
+    } else if (make_goal(m, change, &goal, &e) != ERR_OK) {
+        member_reply_error(r, e.code, "%s", e.text);
+    } else {
+        if (m->membership.change != NULL) {
+            member_manage_end(m, ERR_CANCELLED, ""); /* a person's wish goes before our own */
+        }
+        member_manage_begin(m, &goal);
+    }
+}
+
+/* --- join requests of new nodes --- */
+
+/* It asks again and again, and shows people why it waits. */
+static void tell_why_it_waits(struct member *m, uint64_t peer_id, const char *reason)
+{
+    Tidemark__Peer__V1__JoinRefused refused;
+    tidemark__peer__v1__join_refused__init(&refused);
+    refused.reason = (char *)(uintptr_t)reason;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REFUSED;
+    message.join_refused = &refused;
+    member_send_message(m, peer_id, &message);
+}
+
+static void refuse_join(struct member *m, uint64_t peer_id, const char *name, const char *reason)
+{
+    struct peer *p = member_peer(m, peer_id);
+    if (!p->join_refused) {
+        log_warn(m->log, "node", "join-refused", "id=%016" PRIx64 " name=%s reason=\"%s\"", peer_id,
+                 name, reason);
+    }
+    p->join_refused = true;
+    tell_why_it_waits(m, peer_id, reason);
+}
+
+/* A spare gets no log, so it can't know that it was added, nor that a person has to say what
+ * becomes of it. One that replaces its old self by itself needs nobody. */
+static void answer_member(struct member *m, const struct server *s, const char *name)
+{
+    const struct server *old = member_server_named(m, name, true);
+    bool alone = old != NULL && member_manage_replaces_automatically(m) &&
+                 !member_manage_ran_beside(m, s->id, old->id);
+    if (s->role != SERVER_SPARE || alone) {
+        return;
+    }
+    char reason[ERR_TEXT_SIZE];
+    (void)snprintf(reason, sizeof reason, "it is a spare until 'tidemark node %s %s'",
+                   old != NULL ? "replace" : "promote", name);
+    tell_why_it_waits(m, s->id, reason);
+}
+
+void member_join_request(struct member *m, uint64_t peer_id, const char *name,
+                         const char *peer_address)
+{
+    if (m->state == MEMBER_STANDALONE) {
+        refuse_join(m, peer_id, name, "it commits without Raft: set ts.wal.wal_level = 3 there");
+        return;
+    }
+    if (!member_is_leader(m)) {
+        return;
+    }
+    const struct server *known = configuration_find(&m->configuration, peer_id);
+    if (known != NULL) {
+        answer_member(m, known, name);
+        return;
+    }
+    struct manage goal = {.change = MEMBER_ADD, .id = peer_id};
+    (void)snprintf(goal.address, sizeof goal.address, "%s@%s", name, peer_address);
+    const char *why_not = member_manage_why_not_add(m, &goal);
+    if (why_not != NULL) {
+        refuse_join(m, peer_id, name, why_not);
+        return;
+    }
+    /* At another level a cluster takes back its own, it does not grow (safety.md F1). */
+    bool grows =
+        member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
+    if (grows && m->applied_index < m->leadership.role_index) {
+        return; /* the leader before may have changed the level; it asks again */
+    }
+    if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {
+        refuse_join(m, peer_id, name,
+                    "a cluster grows at ts.wal.wal_level = 3 alone: set it first");
+        return;
+    }
+    if (m->membership.change != NULL || m->level != NULL) {
+        return;
+    }
+    log_info(m->log, "node", "join", "id=%016" PRIx64 " name=%s", peer_id, name);
+    member_manage_begin(m, &goal);
+}
