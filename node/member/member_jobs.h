@@ -35,5 +35,7 @@ void member_submit_long(struct member *m, struct job *job, void (*work)(struct j
 /* The first call in every done(). False: the member is stopping or the disk
  * failed, so only free the job. */
 bool member_job_ended(struct member *m, const struct job *job);
+/* Stops the node if its disk hangs. */
+void member_jobs_tick(struct member *m);
 
 #endif

@@ -32,5 +32,7 @@ void member_load_settings(struct member *m);
 /* Settings changed, by an entry or a snapshot. Updates the control file and
  * notifies the host. */
 void member_settings_applied(struct member *m);
+/* The tsdb has applied this SET_SETTING command. */
+void member_apply_setting(struct member *m, const struct command *command, uint64_t index);
 
 #endif

@@ -51,39 +51,6 @@ const struct member_host *member_host(const struct member *m)
     return &m->host;
 }
 
-static size_t place_of(const struct member *m, uint64_t id)
-{
-    size_t i = 0;
-    while (i < m->peers.count && m->peers.items[i].id != id) {
-        i++;
-    }
-    return i;
-}
-
-struct peer *member_peer(struct member *m, uint64_t id)
-{
-    size_t i = place_of(m, id);
-    return i < m->peers.count ? &m->peers.items[i] : NULL;
-}
-
-const struct peer *member_peer_look(const struct member *m, uint64_t id)
-{
-    size_t i = place_of(m, id);
-    return i < m->peers.count ? &m->peers.items[i] : NULL;
-}
-
-uint64_t member_answer_time_ms(const struct member *m, uint64_t id, uint64_t token)
-{
-    const struct peer *p = member_peer_look(m, id);
-    return token == 0 || p == NULL ? m->now_ms : p->clock_at_ms;
-}
-
-bool member_peer_connected(const struct member *m, uint64_t id)
-{
-    const struct peer *p = member_peer_look(m, id);
-    return p != NULL && p->connected;
-}
-
 bool member_is_claimed(const struct member *m)
 {
     bool alone = m->state == MEMBER_STANDALONE || configuration_voters(&m->configuration) == 1;

@@ -8,7 +8,6 @@
 
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
-#include "tsdb/settings/settings.h"
 
 /* --- the queue --- */
 
@@ -127,94 +126,6 @@ static bool choose_copy(struct member *m, struct apply_batch *b)
 
 /* --- what the member itself learns from an entry --- */
 
-static void follow_settings(struct member *m)
-{
-    struct member_settings *s = &m->settings;
-    unsigned heartbeat_ms = s->heartbeat_ms;
-    unsigned election_ms = s->election_ms;
-    uint64_t interval_ms = s->checkpoint_interval_ms;
-    s->wal_level = (unsigned)settings_value(m->settings.values, "ts.wal.wal_level");
-    s->heartbeat_ms = (unsigned)settings_value(m->settings.values, "raft.heartbeat_interval");
-    s->election_ms = (unsigned)settings_value(m->settings.values, "raft.election_timeout");
-    s->checkpoint_interval_ms =
-        (uint64_t)settings_value(m->settings.values, "ts.wal.checkpoint_interval");
-    s->completion_target =
-        (unsigned)settings_value(m->settings.values, "checkpoint_completion_target");
-    s->wal_size_max = (uint64_t)settings_value(m->settings.values, "max_wal_size");
-    s->scrub_rate = (uint64_t)settings_value(m->settings.values, "ts.scrub.rate");
-    s->snapshot_rate = (uint64_t)settings_value(m->settings.values, "ts.snapshot.rate");
-    s->slot_size_max = (uint64_t)settings_value(m->settings.values, "max_slot_wal_keep_size");
-    s->segments_kept = (uint64_t)settings_value(m->settings.values, "wal_keep_segments");
-    s->memory_size_max =
-        (uint64_t)settings_value(m->settings.values, "ts.mem_segment_size.max_limit");
-    if (m->schedule.next_ms > m->now_ms) { /* as if it had been so since the last one */
-        uint64_t next_ms = m->schedule.next_ms + s->checkpoint_interval_ms;
-        m->schedule.next_ms = next_ms > interval_ms ? next_ms - interval_ms : m->now_ms;
-    }
-    if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
-        struct event ev = {
-            .type = EVENT_TIMERS, .heartbeat_ms = s->heartbeat_ms, .election_ms = s->election_ms};
-        (void)member_raft_step(m, &ev, NULL);
-    }
-    member_log_follow(m);
-}
-
-static void change_setting(struct member *m, const struct setting_change *c, uint64_t index)
-{
-    struct settings *next = NULL;
-    struct err e;
-    if (settings_change(m->settings.values, c->name, c->reset ? NULL : &c->value, index, &next,
-                        &e) != ERR_OK) {
-        log_warn(m->log, "node", "setting-ignored", "name=%.*s reason=\"%s\"", (int)c->name.size,
-                 (const char *)c->name.data, e.text);
-        return;
-    }
-    settings_unref(m->settings.values);
-    m->settings.values = next;
-}
-
-/* As a whole: one by one they would be judged beside defaults that are not in force. */
-void member_load_settings(struct member *m)
-{
-    settings_unref(m->settings.values);
-    m->settings.values = tsdb_settings(m->db);
-    follow_settings(m);
-}
-
-/* What a restart needs before it can read the state is mirrored (safety.md D3). */
-static void mirror_settings(struct member *m)
-{
-    bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;
-    enum wal_level level =
-        unfinished ? m->control.wal_level : (enum wal_level)m->settings.wal_level;
-    enum wal_recovery_mode mode =
-        (enum wal_recovery_mode)settings_value(m->settings.values, "ts.wal.recovery_mode");
-    if (m->control.wal_level != level || m->control.recovery_mode != mode) {
-        m->control.wal_level = level;
-        m->control.recovery_mode = mode;
-        member_put_control(m);
-    }
-}
-
-void member_settings_applied(struct member *m)
-{
-    mirror_settings(m);
-    m->host.settings_changed(m->host.context);
-}
-
-static void take_setting(struct member *m, const struct command *command, uint64_t index)
-{
-    struct setting_change change;
-    enum err_code code = settings_read_change(command->body, &change, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
-    change_setting(m, &change, index);
-    follow_settings(m);
-    if (bytes_equal(change.name, bytes_str("ts.dedup.rule"))) {
-        m->schedule.next_ms = m->now_ms; /* it takes effect with the next one */
-    }
-    member_settings_applied(m);
-}
-
 static void take_node_start(struct member *m, const struct command *command)
 {
     struct tsdb_node start;
@@ -227,17 +138,6 @@ static void take_node_start(struct member *m, const struct command *command)
     if (moved) {
         member_dial(m);
     }
-}
-
-void member_forget_gone(struct member *m, uint64_t id)
-{
-    size_t kept = 0;
-    for (size_t i = 0; i < m->membership.removed_count; i++) {
-        if (m->membership.removed[i] != id) {
-            m->membership.removed[kept++] = m->membership.removed[i];
-        }
-    }
-    m->membership.removed_count = kept;
 }
 
 static void take_node_removed(struct member *m, const struct command *command)
@@ -257,7 +157,7 @@ static void take_node_removed(struct member *m, const struct command *command)
 static void take_command(struct member *m, const struct command *command, uint64_t index)
 {
     if (command->kind == COMMAND_SET_SETTING) {
-        take_setting(m, command, index);
+        member_apply_setting(m, command, index);
     } else if (command->kind == COMMAND_CLUSTER_FORMED && !m->formed) {
         m->formed = true;
         m->hard.cluster_formed = true;
@@ -315,19 +215,6 @@ static void trust_validation(struct member *m, uint64_t index, const struct tsdb
     }
 }
 
-/* Who leads now or later tells the state of it (member_manage.c). */
-static void note_gone(struct member *m, const struct configuration *before)
-{
-    for (size_t i = 0; i < before->count; i++) {
-        uint64_t id = before->servers[i].id;
-        if (configuration_find(&m->committed, id) == NULL &&
-            m->membership.removed_count < LIMIT_NODES_MAX) {
-            member_forget_gone(m, id);
-            m->membership.removed[m->membership.removed_count++] = id;
-        }
-    }
-}
-
 static void learn_configuration(struct member *m, const struct entry *entry)
 {
     if (entry->index <= m->committed.index) {
@@ -343,7 +230,7 @@ static void learn_configuration(struct member *m, const struct entry *entry)
         member_fail(m, "entry %" PRIu64 ": %s", entry->index, e.text);
         return;
     }
-    note_gone(m, &before);
+    member_note_removed(m, &before);
     if (m->state == MEMBER_STANDALONE) {
         m->configuration = m->committed; /* with Raft it is in force when it is appended */
     }

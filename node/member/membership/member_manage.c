@@ -356,6 +356,29 @@ static void go_on_by_ourselves(struct member *m)
 
 /* --- time --- */
 
+void member_forget_gone(struct member *m, uint64_t id)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->membership.removed_count; i++) {
+        if (m->membership.removed[i] != id) {
+            m->membership.removed[kept++] = m->membership.removed[i];
+        }
+    }
+    m->membership.removed_count = kept;
+}
+
+void member_note_removed(struct member *m, const struct configuration *before)
+{
+    for (size_t i = 0; i < before->count; i++) {
+        uint64_t id = before->servers[i].id;
+        if (configuration_find(&m->committed, id) == NULL &&
+            m->membership.removed_count < LIMIT_NODES_MAX) {
+            member_forget_gone(m, id);
+            m->membership.removed[m->membership.removed_count++] = id;
+        }
+    }
+}
+
 /* Only what the state knows to be removed never comes back under its id (safety.md
  * B3). Whoever leads sees to it: the one who removed it may be gone by then. */
 static void tell_state_of_gone(struct member *m)

@@ -36,5 +36,8 @@ void member_forget_gone(struct member *m, uint64_t id);
 const struct server *member_server_named(const struct member *m, const char *name, bool voter);
 void member_join_request(struct member *m, uint64_t peer_id, const char *name,
                          const char *peer_address);
+/* A configuration was applied. Notes the nodes of 'before' that it lacks, so
+ * that whoever leads marks them as removed. */
+void member_note_removed(struct member *m, const struct configuration *before);
 
 #endif
