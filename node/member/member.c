@@ -66,66 +66,6 @@ void member_set_message(struct member *m, const char *format, ...)
     }
 }
 
-struct hard_job {
-    struct job job;
-    struct member *member;
-    struct hard_state hard;
-};
-
-static void work_put_hard(struct job *job)
-{
-    struct hard_job *h = (struct hard_job *)job;
-    struct err e;
-    if (storage_put_hard(h->member->storage, &h->hard, &e) != ERR_OK) {
-        (void)storage_fail(h->member->storage, &e);
-    }
-}
-
-static void done_put_hard(struct job *job)
-{
-    struct hard_job *h = (struct hard_job *)job;
-    (void)member_job_ended(h->member, job);
-    mem_free(h);
-}
-
-void member_put_hard(struct member *m)
-{
-    struct hard_job *h = mem_zalloc(sizeof *h);
-    h->member = m;
-    h->hard = m->hard;
-    member_submit(m, &h->job, LANE_LOG, work_put_hard, done_put_hard);
-}
-
-struct control_job {
-    struct job job;
-    struct member *member;
-    struct control control;
-};
-
-static void work_put_control(struct job *job)
-{
-    struct control_job *c = (struct control_job *)job;
-    struct err e;
-    if (storage_put_control(c->member->storage, &c->control, &e) != ERR_OK) {
-        (void)storage_fail(c->member->storage, &e);
-    }
-}
-
-static void done_put_control(struct job *job)
-{
-    struct control_job *c = (struct control_job *)job;
-    (void)member_job_ended(c->member, job);
-    mem_free(c);
-}
-
-void member_put_control(struct member *m)
-{
-    struct control_job *c = mem_zalloc(sizeof *c);
-    c->member = m;
-    c->control = m->control;
-    member_submit(m, &c->job, LANE_LOG, work_put_control, done_put_control);
-}
-
 /* --- opening --- */
 
 struct open_job {
@@ -145,7 +85,7 @@ static void work_open(struct job *job)
         .io = storage_io(m->storage),
         .log = m->log,
         .dir = storage_tsdb_dir(m->storage),
-        .checkpoint_index = m->control.checkpoint_index,
+        .checkpoint_index = member_control(m)->checkpoint_index,
         .forget_sessions = is_weakened(m->options.weaken, WEAKEN_SESSIONS),
     };
     o->code = tsdb_open(&options, &o->db, &o->err);
@@ -159,15 +99,14 @@ static void open_state(struct member *m);
 static bool open_without(struct member *m, const struct open_job *o)
 {
     bool damaged = (o->code == ERR_CORRUPT || o->code == ERR_IO) && !member_is_known_alone(m);
-    bool raft = m->hard.cluster_id != 0 && m->control.era_count > 0 &&
-                m->control.eras[m->control.era_count - 1].log == CONTROL_LOG_RAFT;
-    if (!damaged || !raft || m->control.checkpoint_index == 0) {
+    bool raft = member_hard(m)->cluster_id != 0 && member_control(m)->era_count > 0 &&
+                member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_RAFT;
+    if (!damaged || !raft || member_control(m)->checkpoint_index == 0) {
         return false;
     }
     log_error(m->log, "node", "checkpoint-lost", "index=%" PRIu64 " reason=\"%s\"",
-              m->control.checkpoint_index, o->err.text);
-    m->control.checkpoint_index = 0;
-    m->control.checkpoint_term = 0;
+              member_control(m)->checkpoint_index, o->err.text);
+    member_forget_checkpoint(m);
     member_put_control(m);
     open_state(m);
     return true;
@@ -180,11 +119,12 @@ static void done_open(struct job *job)
     bool go = member_job_ended(m, job);
     if (o->code != ERR_OK) {
         if (go && !open_without(m, o)) {
-            member_fail(m, "checkpoint %" PRIu64 ": %s", m->control.checkpoint_index, o->err.text);
+            member_fail(m, "checkpoint %" PRIu64 ": %s", member_control(m)->checkpoint_index,
+                        o->err.text);
         }
     } else {
         m->db = o->db;
-        m->divergence.index = m->control.checkpoint_index;
+        m->divergence.index = member_control(m)->checkpoint_index;
         m->divergence.manifest = o->hash;
         m->applied_index = tsdb_applied_index(m->db);
         m->apply.term = tsdb_applied_term(m->db);
@@ -206,13 +146,14 @@ static void open_state(struct member *m)
 /* No entry is being applied yet: the loop may look into the tsdb. */
 void member_adopt_state(struct member *m)
 {
-    m->formed = tsdb_cluster_formed(m->db) || m->hard.cluster_formed;
+    m->formed = tsdb_cluster_formed(m->db) || member_hard(m)->cluster_formed;
     uint64_t index = 0;
     struct bytes bytes = tsdb_configuration(m->db, &index);
     struct err e;
     if (bytes.size > 0) {
         if (configuration_decode(bytes, index, &m->committed, &e) != ERR_OK) {
-            member_fail(m, "checkpoint %" PRIu64 ": %s", m->control.checkpoint_index, e.text);
+            member_fail(m, "checkpoint %" PRIu64 ": %s", member_control(m)->checkpoint_index,
+                        e.text);
             return;
         }
         m->configuration = m->committed;
@@ -235,10 +176,10 @@ void member_adopt_state(struct member *m)
 
 static void found_or_resume(struct member *m)
 {
-    if (m->hard.cluster_id == 0 && m->options.peer_count > 1) {
+    if (member_hard(m)->cluster_id == 0 && m->options.peer_count > 1) {
         member_set_state(m, MEMBER_FORMING);
         member_bootstrap_start(m);
-    } else if (m->hard.cluster_id == 0) {
+    } else if (member_hard(m)->cluster_id == 0) {
         member_bootstrap_alone(m);
     } else {
         member_bootstrap_resume(m);
@@ -251,17 +192,17 @@ void member_begin(struct member *m)
     if (member_is_ending(m)) {
         return;
     }
-    if (m->options.peer_count > 1 || m->hard.cluster_id != 0) {
+    if (m->options.peer_count > 1 || member_hard(m)->cluster_id != 0) {
         member_bootstrap_open(m); /* alone, it tells who asks that a cluster is here */
     }
     if (member_is_ending(m)) {
         return;
     }
-    if (m->hard.cluster_id == 0 || m->control.era_count == 0) {
+    if (member_hard(m)->cluster_id == 0 || member_control(m)->era_count == 0) {
         found_or_resume(m);
         return;
     }
-    if (m->control.eras[m->control.era_count - 1].log == CONTROL_LOG_LOCAL) {
+    if (member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_LOCAL) {
         member_go_local(m);
         return;
     }
@@ -315,9 +256,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
     /* An answer to the process before this one must not fit a question of ours. */
     m->requests.token_next = random_u64(&m->random) >> 1 | 1;
-    m->hard = *storage_hard(m->storage);
-    m->term_durable = m->hard.term;
-    m->control = *storage_control(m->storage);
+    member_durable_open(m);
     open_state(m);
     return m;
 }

@@ -33,6 +33,7 @@
 #include "node/member/commit/member_read.h"
 #include "node/member/commit/member_standalone.h"
 #include "node/member/member.h"
+#include "node/member/member_durable.h"
 #include "node/member/member_jobs.h"
 #include "node/member/member_peer.h"
 #include "node/member/member_recover.h"
@@ -80,9 +81,7 @@ struct member {
 
     /* On disk. */
     struct storage *storage;
-    struct hard_state hard; /* as last submitted to the log lane */
-    uint64_t term_durable;  /* only this term is reported to a repairing peer (safety.md C2.3) */
-    struct control control; /* as last submitted to the log lane */
+    struct member_durable *durable; /* hard state and control file */
 
     /* The replicated state. */
     struct tsdb *db;
@@ -141,9 +140,6 @@ void member_begin(struct member *m);
 void member_adopt_state(struct member *m);
 /* Enters STANDALONE. */
 void member_go_local(struct member *m);
-/* Submits the current m->hard or m->control to the log lane. */
-void member_put_hard(struct member *m);
-void member_put_control(struct member *m);
 
 /* --- member_status.c --- */
 

@@ -105,7 +105,8 @@ void member_dial(struct member *m)
     struct addresses a = {.count = 0};
     for (size_t i = 0; i < m->configuration.count; i++) {
         uint64_t id = m->configuration.servers[i].id;
-        add_address(m, &a, id == m->hard.directory_id ? "" : member_addresses_of(m, id).peer);
+        add_address(m, &a,
+                    id == member_hard(m)->directory_id ? "" : member_addresses_of(m, id).peer);
     }
     for (size_t i = 0; i < m->options.peer_count; i++) {
         add_address(m, &a, m->options.peers[i]);
@@ -118,14 +119,14 @@ void member_dial(struct member *m)
 uint64_t member_nonce_of(const struct member *m, uint64_t start_counter)
 {
     uint64_t nonce = 0;
-    (void)hard_state_nonce(&m->hard, start_counter, &nonce);
+    (void)hard_state_nonce(member_hard(m), start_counter, &nonce);
     return nonce;
 }
 
 void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct peer_hello *out)
 {
     struct identity_self self = {
-        .state = &m->hard,
+        .state = member_hard(m),
         .peer_address = m->options.peer_address,
         .client_address = m->options.client_address,
         .version = TIDEMARK_VERSION,
@@ -145,7 +146,7 @@ static void note_peer(struct peer *p, const struct peer_hello *hello)
 
 static struct identity_view view_of(const struct member *m)
 {
-    return (struct identity_view){&m->hard, m->peers.nodes.items, m->peers.nodes.count};
+    return (struct identity_view){member_hard(m), m->peers.nodes.items, m->peers.nodes.count};
 }
 
 /* Of members alone: who never becomes one would keep a place among the known nodes for good. */
@@ -190,7 +191,7 @@ static void accept_hello(struct member *m, uint64_t offer, const struct peer_hel
     }
     note_peer(p, hello);
     tell_state_of_start(m, hello);
-    if (hello->cluster_id != m->hard.cluster_id) {
+    if (hello->cluster_id != member_hard(m)->cluster_id) {
         return; /* not stored while founding: it is to be said again */
     }
     Tidemark__Peer__V1__HelloStored stored;
@@ -241,13 +242,13 @@ static size_t member_ids(const struct member *m, uint64_t ids[LIMIT_NODES_MAX])
     return m->configuration.count;
 }
 
-/* What m->hard says now is durable before the hello is answered. */
+/* The current hard state is durable before the hello is answered. */
 static void accept_when_durable(struct member *m, uint64_t offer, const struct peer_hello *hello)
 {
     struct store_job *s = mem_zalloc(sizeof *s);
     s->member = m;
     s->offer = offer;
-    s->hard = m->hard;
+    s->hard = *member_hard(m);
     s->hello = *hello;
     m->peers.stores_out++;
     member_submit(m, &s->job, LANE_LOG, work_store, done_store);
@@ -259,7 +260,7 @@ static void store_start(struct member *m, uint64_t offer, const struct peer_hell
     uint64_t ids[LIMIT_NODES_MAX];
     size_t count = member_ids(m, ids);
     struct err e;
-    if (identity_store(&m->hard, judgement, ids, count, &e) != ERR_OK) {
+    if (member_store_peer_start(m, judgement, ids, count, &e) != ERR_OK) {
         log_warn(m->log, "node", "start-not-stored", "peer=%016" PRIx64 " reason=\"%s\"",
                  hello->directory_id, e.text);
         return;
@@ -362,7 +363,7 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
         }
     }
     struct identity_standing standing = {
-        .state = &m->hard,
+        .state = member_hard(m),
         .leader = member_is_leader(m),
         .voters = voters,
         .voter_count = count,
@@ -406,16 +407,16 @@ static void say_hello(struct member *m)
 static void take_stored(struct member *m, uint64_t peer_id,
                         const Tidemark__Peer__V1__HelloStored *stored)
 {
-    if (stored->start_counter > m->hard.start_counter) {
+    if (stored->start_counter > member_hard(m)->start_counter) {
         m->host.disconnect(m->host.context, peer_id, "knows a start that was never made");
         return;
     }
-    if (identity_welcomed(&m->hard, peer_id, stored->start_counter)) {
+    if (member_note_start_stored(m, peer_id, stored->start_counter)) {
         member_put_hard(m);
     }
     struct peer *p = member_peer(m, peer_id);
-    p->told =
-        stored->start_counter == m->hard.start_counter && stored->cluster_id == m->hard.cluster_id;
+    p->told = stored->start_counter == member_hard(m)->start_counter &&
+              stored->cluster_id == member_hard(m)->cluster_id;
 }
 
 void member_hello_changed(struct member *m)
@@ -685,8 +686,8 @@ void member_peer_message(struct member *m, uint64_t peer_id, struct bytes messag
         m->host.disconnect(m->host.context, peer_id, "a message that can't be decoded");
         return;
     }
-    bool ours =
-        m->hard.cluster_id != 0 && member_peer(m, peer_id)->cluster_id == m->hard.cluster_id;
+    bool ours = member_hard(m)->cluster_id != 0 &&
+                member_peer(m, peer_id)->cluster_id == member_hard(m)->cluster_id;
     if (ours || is_for_strangers(p)) {
         take_message(m, peer_id, p);
     }

@@ -64,12 +64,11 @@ static void mirror_settings(struct member *m)
 {
     bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;
     enum wal_level level =
-        unfinished ? m->control.wal_level : (enum wal_level)m->settings.wal_level;
+        unfinished ? member_control(m)->wal_level : (enum wal_level)m->settings.wal_level;
     enum wal_recovery_mode mode =
         (enum wal_recovery_mode)settings_value(m->settings.values, "ts.wal.recovery_mode");
-    if (m->control.wal_level != level || m->control.recovery_mode != mode) {
-        m->control.wal_level = level;
-        m->control.recovery_mode = mode;
+    if (member_control(m)->wal_level != level || member_control(m)->recovery_mode != mode) {
+        member_set_startup_settings(m, level, mode);
         member_put_control(m);
     }
 }

@@ -91,7 +91,7 @@ static void put_no_leader(const struct member *m, char *dst, size_t size)
     size_t here = 0;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        bool connected = s->id == m->hard.directory_id || member_peer_connected(m, s->id);
+        bool connected = s->id == member_hard(m)->directory_id || member_peer_connected(m, s->id);
         here += s->role == SERVER_VOTER && connected ? 1 : 0;
     }
     (void)snprintf(dst, size, "no leader is known: %zu of %zu voters connected, %zu needed", here,
@@ -126,14 +126,14 @@ static void put_message(const struct member *m, char *dst, size_t size)
 void member_look(const struct member *m, struct member_status *s)
 {
     s->state = m->state;
-    s->cluster_id = m->hard.cluster_id;
-    s->directory_id = m->hard.directory_id;
-    s->start_counter = m->hard.start_counter;
+    s->cluster_id = member_hard(m)->cluster_id;
+    s->directory_id = member_hard(m)->directory_id;
+    s->start_counter = member_hard(m)->start_counter;
     s->applied_index = m->applied_index;
-    s->checkpoint_index = m->control.checkpoint_index;
-    s->checkpoint_time_ms = m->control.checkpoint_time_ms;
-    s->checkpoint_ms = m->control.checkpoint_duration_ms;
-    s->checkpoint_bytes = m->control.checkpoint_bytes;
+    s->checkpoint_index = member_control(m)->checkpoint_index;
+    s->checkpoint_time_ms = member_control(m)->checkpoint_time_ms;
+    s->checkpoint_ms = member_control(m)->checkpoint_duration_ms;
+    s->checkpoint_bytes = member_control(m)->checkpoint_bytes;
     s->wal_level = m->settings.wal_level;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
@@ -150,7 +150,7 @@ void member_look(const struct member *m, struct member_status *s)
     if (m->replica != NULL) {
         s->replica = replica_status(m->replica);
     } else {
-        s->replica = (struct replica_status){.term = m->hard.term,
+        s->replica = (struct replica_status){.term = member_hard(m)->term,
                                              .commit_index = m->applied_index,
                                              .applied_index = m->applied_index,
                                              .commit_heard = m->applied_index,
@@ -164,7 +164,7 @@ struct member_status member_status(const struct member *m)
     struct member_status s = {0};
     member_look(m, &s);
     s.snapshot = member_snapshot(m);
-    (void)snprintf(s.name, sizeof s.name, "%s", m->hard.name);
+    (void)snprintf(s.name, sizeof s.name, "%s", member_hard(m)->name);
     (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->options.peer_address);
     (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->options.client_address);
     memcpy(s.raft_retained_by, m->truncation.retained_by, sizeof s.raft_retained_by);

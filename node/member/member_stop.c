@@ -79,11 +79,10 @@ void member_checkpoint_lost(struct member *m, const char *why)
         return;
     }
     log_error(m->log, "node", "checkpoint-lost", "index=%" PRIu64 " reason=\"%s\"",
-              m->control.checkpoint_index, why);
+              member_control(m)->checkpoint_index, why);
     (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
     m->stop.exit_code = MEMBER_EXIT_AGAIN;
-    m->control.checkpoint_index = 0;
-    m->control.checkpoint_term = 0;
+    member_forget_checkpoint(m);
     member_put_control(m);
     member_raft_close(m);
     member_set_state(m, MEMBER_STOPPING);
@@ -114,7 +113,7 @@ static bool is_checkpoint_due(const struct member *m)
     bool alone = m->state == MEMBER_STANDALONE ||
                  (member_is_leader(m) && configuration_voters(&m->configuration) == 1);
     return !is_weakened(m->options.weaken, WEAKEN_CLEAN_STOP) && alone && member_may_propose(m) &&
-           (index > m->control.checkpoint_index || m->schedule.requests.first != NULL);
+           (index > member_control(m)->checkpoint_index || m->schedule.requests.first != NULL);
 }
 
 static bool must_hand_over(const struct member *m)
@@ -184,7 +183,7 @@ void member_stop_tick(struct member *m)
     (void)snprintf(m->stop.reason, sizeof m->stop.reason, "stopped%s",
                    forced ? " at the drain limit" : "");
     if (forced && m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_OFF &&
-        m->applied_index > m->control.checkpoint_index) {
+        m->applied_index > member_control(m)->checkpoint_index) {
         log_error(m->log, "node", "rows-lost",
                   "reason=\"the drain limit came before a checkpoint, and ts.wal.wal_level is 0\"");
         m->stop.exit_code = 1;
@@ -237,5 +236,6 @@ void member_close(struct member *m)
     actions_deinit(&m->raft.actions);
     repair_actions_deinit(&m->repair.actions);
     log_map_deinit(&m->loader.map);
+    member_durable_close(m);
     mem_free(m);
 }

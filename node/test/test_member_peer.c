@@ -157,7 +157,7 @@ TEST(member_peer, a_node_that_opens_forgets_no_member_for_a_stranger)
         member_hello(s.member, OFFER, &hello);
         solo_run(&s, 0);
     }
-    EXPECT_UINT(s.member->hard.seen_count, HARD_STATE_SEEN_MAX);
+    EXPECT_UINT(member_hard(s.member)->seen_count, HARD_STATE_SEEN_MAX);
     solo_crash(&s, false);
     s.hold[LANE_APPLY] = true;
     solo_start(&s);
@@ -165,8 +165,8 @@ TEST(member_peer, a_node_that_opens_forgets_no_member_for_a_stranger)
     hello.directory_id++;
     member_hello(s.member, OFFER, &hello);
     solo_run(&s, 0);
-    EXPECT(hard_state_find_seen(&s.member->hard, hello.directory_id) != NULL);
-    EXPECT(hard_state_find_seen(&s.member->hard, PEER) != NULL);
+    EXPECT(hard_state_find_seen(member_hard(s.member), hello.directory_id) != NULL);
+    EXPECT(hard_state_find_seen(member_hard(s.member), PEER) != NULL);
     solo_close(&s);
 }
 

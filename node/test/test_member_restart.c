@@ -272,7 +272,6 @@ TEST(member_restart, a_node_is_known_to_be_alone_if_only_it_votes)
     struct err e;
     open_with_peer(&s);
     add_peer(&s);
-    struct hard_state *hard = &s.member->hard;
     struct configuration c = *member_configuration(s.member);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         test_context("case %zu", i);
@@ -280,7 +279,7 @@ TEST(member_restart, a_node_is_known_to_be_alone_if_only_it_votes)
         c.servers[0].role = cases[i].self;
         c.servers[1].role = cases[i].peer;
         configuration_encode(&c, &bytes);
-        EXPECT_OK(hard_state_set_blob(&hard->committed, c.index, buf_bytes(&bytes), &e));
+        EXPECT_OK(member_set_committed_configuration(s.member, c.index, buf_bytes(&bytes), &e));
         EXPECT(member_is_known_alone(s.member) == cases[i].alone);
         buf_deinit(&bytes);
     }

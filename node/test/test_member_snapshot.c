@@ -696,13 +696,13 @@ TEST(member_snapshot, a_term_that_rises_while_the_log_waits_for_room_stays)
     struct scene s;
     open_scene(&s);
     struct member *m = s.taker.member;
-    uint64_t term = m->hard.term + 1;
+    uint64_t term = member_hard(m)->term + 1;
     raise_term(&s.giver, term);
     solo_crash(&s.giver, false);
     solo_start(&s.giver);
     solo_run(&s.giver, 1500);
     make_checkpoint(&s);
-    term = s.giver.member->hard.term; /* it began one of its own */
+    term = member_hard(s.giver.member)->term; /* it began one of its own */
     start(&s);
     run_for(&s, 5000);
     fake_disk_fail(s.taker.disk, (struct fake_disk_fault){.call = FAKE_DISK_WRITE,
@@ -712,12 +712,12 @@ TEST(member_snapshot, a_term_that_rises_while_the_log_waits_for_room_stays)
                                                           .code = ERR_NO_SPACE});
     use(&s);
     EXPECT_CONTAINS(m->message, "a checkpoint from a peer waits for room");
-    EXPECT_UINT(m->hard.term, term);
+    EXPECT_UINT(member_hard(m)->term, term);
     raise_term(&s.taker, ++term);
     fake_disk_clear_faults(s.taker.disk);
     solo_run(&s.taker, 2000);
     EXPECT_UINT(member_status(m).checkpoint_index, s.index);
-    EXPECT_UINT(m->hard.term, term);
+    EXPECT_UINT(member_hard(m)->term, term);
     solo_close(&s.taker);
     solo_close(&s.giver);
 }

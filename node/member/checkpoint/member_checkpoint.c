@@ -10,7 +10,6 @@
 #include "node/member/checkpoint/member_checkpoint.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "node/member/member_internal.h"
 
@@ -108,10 +107,8 @@ static void fail_checkpoint(struct member *m, struct checkpoint_job *c)
 
 static void take_start(struct member *m, const struct hard_state *hard)
 {
-    m->hard.start_counter = hard->start_counter;
-    m->hard.start_count = hard->start_count;
-    memcpy(m->hard.starts, hard->starts, sizeof m->hard.starts);
-    if (m->hard.cluster_id != 0) {
+    member_set_starts(m, hard);
+    if (member_hard(m)->cluster_id != 0) {
         member_hello_changed(m);
     }
 }
@@ -155,7 +152,7 @@ static void done_finish(struct job *job)
         return;
     }
     member_tell_progress(m);
-    member_schedule_reply(m, m->control.checkpoint_index);
+    member_schedule_reply(m, member_control(m)->checkpoint_index);
     member_apply_pump(m);
     member_memory_look(m);
     member_compaction_checkpointed(m);
@@ -179,7 +176,7 @@ static bool is_fetched(const struct member *m, uint64_t index)
  * would begin anew for ever: one more stays for it. */
 static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
 {
-    uint64_t index = m->control.checkpoint_index;
+    uint64_t index = member_control(m)->checkpoint_index;
     bool given = m->replica != NULL && member_checkpoint_majority(m) < index;
     bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
     if (m->checkpointer.index_previous == index || (full && !given)) {
@@ -224,18 +221,19 @@ static void name(struct member *m, struct checkpoint_job *c)
     if (!is_fetched(m, m->checkpointer.index_fetched)) {
         m->checkpointer.index_fetched = m->checkpointer.index_previous;
     }
-    m->checkpointer.index_previous = m->control.checkpoint_index;
-    m->control.checkpoint_index = c->made.index;
-    m->control.checkpoint_term = c->made.term;
+    m->checkpointer.index_previous = member_control(m)->checkpoint_index;
+    struct durable_checkpoint checkpoint = {
+        .index = c->made.index,
+        .term = c->made.term,
+        .time_ms = c->time_ms,
+        .duration_ms = m->now_ms - m->checkpointer.started_ms,
+        .size = c->made.bytes_written,
+        .standalone = m->state == MEMBER_STANDALONE,
+    };
+    member_set_checkpoint(m, &checkpoint);
     m->checkpointer.durable_configuration = m->checkpointer.frozen_configuration;
-    m->control.checkpoint_time_ms = c->time_ms;
-    m->control.checkpoint_duration_ms = m->now_ms - m->checkpointer.started_ms;
-    m->control.checkpoint_bytes = c->made.bytes_written;
-    if (m->state == MEMBER_STANDALONE) {
-        m->control.local_applied = c->made.index;
-    }
-    c->control = m->control;
-    c->slot_segments = m->settings.slot_size_max / m->control.segment_size;
+    c->control = *member_control(m);
+    c->slot_segments = m->settings.slot_size_max / member_control(m)->segment_size;
     c->kept_segments = m->settings.segments_kept;
     member_submit(m, &c->job, LANE_LOG, work_name, done_name);
 }
@@ -253,7 +251,7 @@ static bool is_awaited(const struct member *m)
     return next || m->schedule.requests.first != NULL || m->stop.requested ||
            m->snapshot.install != NULL || m->level != NULL || m->disk_space.low ||
            member_disk_space_of_peer_is_low(m) || m->repair.protocol != NULL ||
-           m->schedule.index_needed > m->control.checkpoint_index;
+           m->schedule.index_needed > member_control(m)->checkpoint_index;
 }
 
 static uint64_t share(uint64_t part, uint64_t whole)
@@ -407,7 +405,8 @@ static void clean_for_room(struct member *m)
     bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
     if (!full || writing || m->checkpointer.cleaning || m->snapshot.install != NULL ||
-        m->db == NULL || m->control.checkpoint_index == 0 || m->now_ms < m->checkpointer.clean_ms) {
+        m->db == NULL || member_control(m)->checkpoint_index == 0 ||
+        m->now_ms < m->checkpointer.clean_ms) {
         return;
     }
     m->checkpointer.clean_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;

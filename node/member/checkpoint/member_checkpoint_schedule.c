@@ -44,12 +44,12 @@ static bool is_due(struct member *m)
     if (m->schedule.requests.first != NULL) {
         return true; /* nothing was proposed for it yet, or that was refused */
     }
-    if (m->schedule.index_needed > m->control.checkpoint_index &&
+    if (m->schedule.index_needed > member_control(m)->checkpoint_index &&
         m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* only memory has it: a start would miss it */
     }
     bool merged = member_compaction_is_whole(m) && member_compaction_that_joins(m) != 0;
-    bool changed = m->schedule.index_changed > m->control.checkpoint_index || merged ||
+    bool changed = m->schedule.index_changed > member_control(m)->checkpoint_index || merged ||
                    member_checkpoint_left_files(m);
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
@@ -59,7 +59,8 @@ static bool is_due(struct member *m)
     }
     /* It is to be cut, whatever is in it, and still grows while that is written. */
     uint64_t size_due = m->settings.wal_size_max / (ALL + m->settings.completion_target) * ALL;
-    return m->schedule.log_size > size_due && m->applied_index > m->control.checkpoint_index + 1;
+    return m->schedule.log_size > size_due &&
+           m->applied_index > member_control(m)->checkpoint_index + 1;
 }
 
 void member_schedule_tick(struct member *m)

@@ -159,7 +159,8 @@ void member_compaction_tick(struct member *m)
 void member_compaction_checkpointed(struct member *m)
 {
     follow(m);
-    m->compaction.passed += m->compaction.progress.index != m->control.checkpoint_index ? 1 : 0;
+    m->compaction.passed +=
+        m->compaction.progress.index != member_control(m)->checkpoint_index ? 1 : 0;
     m->compaction.interval_ms =
         m->compaction.checkpoint_ms == 0 ? 0 : m->now_ms - m->compaction.checkpoint_ms;
     m->compaction.checkpoint_ms = m->now_ms;

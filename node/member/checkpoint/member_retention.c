@@ -39,7 +39,7 @@ static uint64_t median(uint64_t *clocks, size_t count)
 /* 0: out of reach, or it has not said it yet. */
 static uint64_t clock_of(const struct member *m, uint64_t id, uint64_t now_ms)
 {
-    if (id == m->hard.directory_id) {
+    if (id == member_hard(m)->directory_id) {
         return now_ms;
     }
     for (size_t i = 0; i < m->peers.count; i++) {

@@ -213,7 +213,7 @@ static uint64_t find_giver(const struct member *m, const struct install *t)
     uint64_t last = 0;
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        if (!p->connected || p->cluster_id != m->hard.cluster_id || is_refused(t, p->id)) {
+        if (!p->connected || p->cluster_id != member_hard(m)->cluster_id || is_refused(t, p->id)) {
             continue;
         }
         if (p->id == t->peer) {
@@ -567,22 +567,25 @@ static void try_swap(struct member *m, struct install *t)
     if (m->snapshot.views > 0 || writing || m->apply.batch != NULL) {
         return;
     }
-    if (t->index <= m->control.checkpoint_index) {
+    if (t->index <= member_control(m)->checkpoint_index) {
         abandon(m, "our own checkpoint is newer");
         return;
     }
     t->state = INSTALL_SWAPPING;
     member_checkpoint_close(m);
-    m->control.checkpoint_index = t->index;
-    m->control.checkpoint_term = t->term;
-    m->control.checkpoint_time_ms = t->time_ms;
-    m->control.checkpoint_duration_ms = m->now_ms - t->started_ms;
-    m->control.checkpoint_bytes = t->bytes;
+    struct durable_checkpoint checkpoint = {
+        .index = t->index,
+        .term = t->term,
+        .time_ms = t->time_ms,
+        .duration_ms = m->now_ms - t->started_ms,
+        .size = t->bytes,
+    };
+    member_set_checkpoint(m, &checkpoint);
     if (member_raise_term(m, t->term)) {
         member_put_hard(m); /* a job of its own: ours may be done again, when terms have risen */
     }
     struct install_job *j = new_job(m);
-    j->control = m->control;
+    j->control = *member_control(m);
     member_submit(m, &j->job, LANE_LOG, work_swap_log, done_swap_log);
 }
 

@@ -118,7 +118,7 @@ static void give(struct member *m, uint64_t peer_id,
     if (!named && m->divergence.disputed) { /* E4: nobody is refilled from it */
         g->index = 0;
     } else if (!named && question->for_repair) {
-        g->index = m->control.checkpoint_index; /* that one or any later */
+        g->index = member_control(m)->checkpoint_index; /* that one or any later */
     }
     (void)snprintf(g->name, sizeof g->name, "%s", question->file);
     g->offset = question->offset;

@@ -31,7 +31,7 @@ static const struct server *find_slowest(const struct member *m, uint64_t *appli
     const struct server *slowest = NULL;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        if (s->id == m->hard.directory_id || s->role == SERVER_SPARE) {
+        if (s->id == member_hard(m)->directory_id || s->role == SERVER_SPARE) {
             continue;
         }
         uint64_t index = applied_by(m, s->id);
@@ -67,7 +67,7 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
 /* How far the Raft log may be cut; m->truncation.retained_by says who keeps the rest. */
 static uint64_t find_reach(struct member *m)
 {
-    uint64_t index = m->control.checkpoint_index;
+    uint64_t index = member_control(m)->checkpoint_index;
     uint64_t reach = index;
     m->truncation.retained_by[0] = '\0';
     uint64_t majority = member_checkpoint_majority(m);
@@ -95,8 +95,8 @@ static void tell_replica(struct member *m)
     m->truncation.pending = false;
     struct event ev = {
         .type = EVENT_CHECKPOINT,
-        .index = m->control.checkpoint_index,
-        .term = m->control.checkpoint_term,
+        .index = member_control(m)->checkpoint_index,
+        .term = member_control(m)->checkpoint_term,
         .cut = find_reach(m),
         .configuration = &m->checkpointer.frozen_configuration,
     };
@@ -113,7 +113,7 @@ static bool tell_when_held(struct member *m)
     if (!m->truncation.pending || member_is_ending(m)) {
         return false;
     }
-    bool held = member_checkpoint_majority(m) >= m->control.checkpoint_index;
+    bool held = member_checkpoint_majority(m) >= member_control(m)->checkpoint_index;
     if (!held && !is_weakened(m->options.weaken, WEAKEN_CUTS)) {
         (void)find_reach(m); /* says who keeps it */
         return false;
@@ -157,7 +157,8 @@ uint64_t member_checkpoint_majority(const struct member *m)
             continue;
         }
         const struct peer *p = member_peer_look(m, s->id);
-        held[count] = s->id == m->hard.directory_id ? m->control.checkpoint_index : 0;
+        held[count] =
+            s->id == member_hard(m)->directory_id ? member_control(m)->checkpoint_index : 0;
         if (p != NULL && (!p->differs || is_of_majority(m, p))) {
             held[count] = p->checkpoint_index;
         }
@@ -168,7 +169,8 @@ uint64_t member_checkpoint_majority(const struct member *m)
     }
     qsort(held, count, sizeof held[0], compare_falling);
     uint64_t majority = held[count / 2];
-    return majority < m->control.checkpoint_index ? majority : m->control.checkpoint_index;
+    return majority < member_control(m)->checkpoint_index ? majority
+                                                          : member_control(m)->checkpoint_index;
 }
 
 struct cut_job {
@@ -219,9 +221,9 @@ static void submit_cut(struct member *m, enum storage_log log, uint64_t index, u
 
 void member_checkpoint_cut(struct member *m)
 {
-    uint64_t index = m->control.checkpoint_index;
+    uint64_t index = member_control(m)->checkpoint_index;
     if (storage_has(m->storage, STORAGE_LOCAL)) {
-        submit_cut(m, STORAGE_LOCAL, index, m->control.checkpoint_term);
+        submit_cut(m, STORAGE_LOCAL, index, member_control(m)->checkpoint_term);
     }
     if (m->replica == NULL) {
         return;

@@ -160,7 +160,7 @@ static void take_command(struct member *m, const struct command *command, uint64
         member_apply_setting(m, command, index);
     } else if (command->kind == COMMAND_CLUSTER_FORMED && !m->formed) {
         m->formed = true;
-        m->hard.cluster_formed = true;
+        member_set_cluster_formed(m);
         member_put_hard(m);
         member_set_message(m, "%s", "");
     } else if (command->kind == COMMAND_NODE_START) {
@@ -226,17 +226,13 @@ static void learn_configuration(struct member *m, const struct entry *entry)
         member_fail(m, "entry %" PRIu64 ": %s", entry->index, e.text);
         return;
     }
-    if (hard_state_set_blob(&m->hard.committed, entry->index, entry_payload(entry), &e) != ERR_OK) {
+    if (member_set_committed_configuration(m, entry->index, entry_payload(entry), &e) != ERR_OK) {
         member_fail(m, "entry %" PRIu64 ": %s", entry->index, e.text);
         return;
     }
     member_note_removed(m, &before);
     if (m->state == MEMBER_STANDALONE) {
         m->configuration = m->committed; /* with Raft it is in force when it is appended */
-    }
-    if (m->hard.pending.index <= entry->index) {
-        m->hard.pending.index = 0;
-        m->hard.pending.size = 0;
     }
     member_put_hard(m);
 }

@@ -77,7 +77,7 @@ static bool is_alone(const struct member *m)
 {
     return m->state == MEMBER_STANDALONE || is_weakened(m->options.weaken, WEAKEN_ALONE) ||
            (m->configuration.count == 1 && m->committed.count == 1 &&
-            m->configuration.servers[0].id == m->hard.directory_id);
+            m->configuration.servers[0].id == member_hard(m)->directory_id);
 }
 
 /* --- what waits --- */
@@ -320,14 +320,14 @@ static bool tick_checkpoint(struct member *m)
         }
         l->checkpoint_index = l->reply.index;
     }
-    if (m->control.checkpoint_index < l->checkpoint_index || !is_quiet(m)) {
+    if (member_control(m)->checkpoint_index < l->checkpoint_index || !is_quiet(m)) {
         return false;
     }
     if (l->plan.step == LEVEL_SWITCH) {
         propose_setting(m);
         return true;
     }
-    if (m->applied_index != m->control.checkpoint_index) {
+    if (m->applied_index != member_control(m)->checkpoint_index) {
         fail(m, ERR_UNAVAILABLE, "something was committed behind the checkpoint: retry");
         return false;
     }
@@ -397,7 +397,7 @@ static void enter_local(struct member *m, const struct era_job *j)
 
 static void enter_raft(struct member *m, const struct era_job *j)
 {
-    m->term_durable = j->hard.term;
+    member_set_term_durable(m, j->hard.term);
     m->standalone.ready = false;
     set_phase(m, STARTING);
     member_raft_load(m);
@@ -411,7 +411,7 @@ static void done_era(struct job *job)
     if (go && j->code != ERR_OK) {
         fail(m, j->code, j->err.text);
     } else if (go) {
-        m->control = j->control;
+        member_set_era(m, &j->control);
         if (j->raft) {
             enter_raft(m, j);
         } else {
@@ -429,21 +429,21 @@ static void begin_era(struct member *m)
     struct era_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->raft = l->plan.step == LEVEL_RAFT;
-    j->index = m->control.checkpoint_index;
-    j->term = m->control.checkpoint_term;
-    j->term_first = 1 + (m->hard.term > j->term ? m->hard.term : j->term);
+    j->index = member_control(m)->checkpoint_index;
+    j->term = member_control(m)->checkpoint_term;
+    j->term_first = 1 + (member_hard(m)->term > j->term ? member_hard(m)->term : j->term);
     if (j->raft) {
         /* The core, alone, begins the next one. Here first: whoever says hello meanwhile has our
          * hard state written, too. */
         (void)member_raise_term(m, j->term_first - 1);
     }
-    j->hard = m->hard;
+    j->hard = *member_hard(m);
     struct control_era era = {
         .log = j->raft ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL,
         .index_first = j->index + 1,
         .term_first = j->term_first,
     };
-    j->control = m->control;
+    j->control = *member_control(m);
     j->control.wal_level = l->to;
     control_forget_eras(&j->control, j->index);
     struct err e;
@@ -548,7 +548,8 @@ static bool may_finish(const struct member *m)
 
 static void finish_unfinished(struct member *m)
 {
-    enum wal_level to = m->state == MEMBER_STANDALONE ? m->control.wal_level : WAL_LEVEL_BYRL;
+    enum wal_level to =
+        m->state == MEMBER_STANDALONE ? member_control(m)->wal_level : WAL_LEVEL_BYRL;
     begin(m, to, (struct level_plan){LEVEL_SETTING, "a change that a crash had cut off"});
     struct buf body = {0};
     member_put_level(&body, to);

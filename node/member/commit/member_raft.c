@@ -64,7 +64,9 @@ static void done_vote(struct job *job)
     struct vote_job *v = (struct vote_job *)job;
     struct member *m = v->member;
     bool go = member_job_ended(m, job);
-    m->term_durable = go ? v->hard.term : m->term_durable;
+    if (go) {
+        member_set_term_durable(m, v->hard.term);
+    }
     if (go && v->generation == m->raft.generation) {
         struct event ev = {.type = EVENT_HARD_STATE_DURABLE};
         (void)member_raft_step(m, &ev, NULL);
@@ -74,12 +76,11 @@ static void done_vote(struct job *job)
 
 static void run_hard_state(struct member *m, const struct action *a)
 {
-    m->hard.term = a->term;
-    m->hard.voted_for = a->id;
+    member_set_vote(m, a->term, a->id);
     struct vote_job *v = mem_zalloc(sizeof *v);
     v->member = m;
     v->generation = m->raft.generation;
-    v->hard = m->hard;
+    v->hard = *member_hard(m);
     member_submit(m, &v->job, LANE_LOG, work_vote, done_vote);
 }
 
@@ -189,7 +190,7 @@ void member_configuration_changed(struct member *m, const struct configuration *
     struct buf bytes = {0};
     configuration_encode(c, &bytes);
     struct err e;
-    if (hard_state_set_blob(&m->hard.pending, c->index, buf_bytes(&bytes), &e) != ERR_OK) {
+    if (member_set_pending_configuration(m, c->index, buf_bytes(&bytes), &e) != ERR_OK) {
         member_fail(m, "configuration: %s", e.text);
     } else {
         member_put_hard(m);
@@ -298,7 +299,7 @@ void member_peer_dead(struct member *m, uint64_t peer_id)
         return;
     }
     struct replica_status status = replica_status(m->replica);
-    bool voter = configuration_is_voter(&m->configuration, m->hard.directory_id);
+    bool voter = configuration_is_voter(&m->configuration, member_hard(m)->directory_id);
     if (status.role == REPLICA_FOLLOWER && status.leader == peer_id && voter) {
         m->raft.leader_gone_id = peer_id;
         m->raft.leader_gone_ms = m->now_ms + random_below(&m->random, GONE_WAIT_MS + 1);

@@ -157,11 +157,11 @@ void member_free_entries(struct entry **entries, size_t count)
 /* The log needs no repair, but the core can't be started from what was read of it. */
 static bool load_again(struct member *m, const struct load_job *l)
 {
-    bool stale = m->hard.repair_term != 0;
+    bool stale = member_hard(m)->repair_term != 0;
     if (stale) {
         /* A repair ended, and then the process, before that was said. It is to be durable before
          * anything is acknowledged (safety.md C2), as it is once another load has ended. */
-        m->hard.repair_term = 0;
+        member_clear_repair_term(m);
         member_put_hard(m);
     }
     /* Reading stopped at a hole that our checkpoint covers: that is newer than the load. What
@@ -180,7 +180,7 @@ static void take_load(struct member *m, struct load_job *l)
     m->loader.map = l->map;
     l->map = (struct log_map){0};
     struct log_view view = log_map_view(&m->loader.map);
-    if (repair_is_needed(&view, m->control.checkpoint_index)) {
+    if (repair_is_needed(&view, member_control(m)->checkpoint_index)) {
         member_set_state(m, MEMBER_REPAIRING);
         member_repair_start(m);
         return;
@@ -245,8 +245,8 @@ void member_raft_load(struct member *m)
     m->loader.gate_open_ms = m->now_ms + MEMBER_GATE_MS;
     struct load_job *l = mem_zalloc(sizeof *l);
     l->member = m;
-    l->snapshot_index = m->control.checkpoint_index;
-    l->snapshot_term = m->control.checkpoint_term;
+    l->snapshot_index = member_control(m)->checkpoint_index;
+    l->snapshot_term = member_control(m)->checkpoint_term;
     l->size_max = LOAD_JOB_SIZE;
     member_recovery_load(m);
     member_submit(m, &l->job, LANE_LOG, work_load, done_load);
@@ -265,7 +265,7 @@ static bool gate_is_open(struct member *m)
                 voters[count++] = s->id;
             }
         }
-        identity_gate_init(&m->loader.gate, m->hard.directory_id, voters, count,
+        identity_gate_init(&m->loader.gate, member_hard(m)->directory_id, voters, count,
                            m->loader.gate_open_ms);
         m->loader.gate_ready = true;
         for (size_t i = 0; i < m->peers.count; i++) {
@@ -305,7 +305,7 @@ void member_raft_try_start(struct member *m)
     }
     m->forwarder.leader_seen_ms = m->now_ms; /* somebody will lead soon */
     struct replica_options options = {
-        .id = m->hard.directory_id,
+        .id = member_hard(m)->directory_id,
         .seed = random_u64(&m->random),
         .heartbeat_ms = m->settings.heartbeat_ms,
         .election_ms = m->settings.election_ms,
@@ -317,17 +317,17 @@ void member_raft_try_start(struct member *m)
     struct raft_log_run *older =
         log_map_terms(&m->loader.map, older_first, m->loader.index_first - 1, &older_count);
     struct replica_state state = {
-        .term = m->hard.term,
-        .voted_for = m->hard.voted_for,
-        .snapshot_index = m->control.checkpoint_index,
-        .snapshot_term = m->control.checkpoint_term,
+        .term = member_hard(m)->term,
+        .voted_for = member_hard(m)->voted_for,
+        .snapshot_index = member_control(m)->checkpoint_index,
+        .snapshot_term = member_control(m)->checkpoint_term,
         .log_first = m->loader.index_first,
         .count = m->loader.count,
         .entries = m->loader.entries,
         .older = older,
         .older_count = older_count,
     };
-    if (m->control.checkpoint_index > 0) {
+    if (member_control(m)->checkpoint_index > 0) {
         state.snapshot_configuration = m->checkpointer.durable_configuration;
     }
     struct err e;
@@ -385,7 +385,7 @@ static void done_read(struct job *job)
     bool go = member_job_ended(m, job) && r->generation == m->raft.generation;
     bool damaged = go && r->code != ERR_OK;
     /* Perhaps nobody else has it: a core whose log begins above it gives the checkpoint. */
-    bool held = go && r->hole && r->index <= m->control.checkpoint_index;
+    bool held = go && r->hole && r->index <= member_control(m)->checkpoint_index;
     const char *what = damaged ? r->err.text : "a peer lacks an entry that is damaged here";
     bool left = (damaged || held) && member_repair_again(m, r->load.next, what);
     if (go && !left) {

@@ -147,7 +147,7 @@ static void done_replay(struct job *job)
 
 void member_standalone_start(struct member *m)
 {
-    const struct control_era *era = &m->control.eras[m->control.era_count - 1];
+    const struct control_era *era = &member_control(m)->eras[member_control(m)->era_count - 1];
     m->standalone.term = era->term_first;
     if (m->apply.term > m->standalone.term) {
         m->standalone.term = m->apply.term;

@@ -100,12 +100,12 @@ static void work_found(struct job *job)
 static void settled(struct member *m, bool raft)
 {
     log_info(m->log, "node", "cluster", "id=%016" PRIx64 " directory=%016" PRIx64,
-             m->hard.cluster_id, m->hard.directory_id);
+             member_hard(m)->cluster_id, member_hard(m)->directory_id);
     if (m->bootstrap.protocol == NULL) {
         member_bootstrap_open(m);
     } else if (!bootstrap_is_settled(m->bootstrap.protocol)) {
-        bootstrap_settle(m->bootstrap.protocol, m->hard.cluster_id,
-                         hard_state_blob_bytes(&m->hard.bootstrap));
+        bootstrap_settle(m->bootstrap.protocol, member_hard(m)->cluster_id,
+                         hard_state_blob_bytes(&member_hard(m)->bootstrap));
     }
     if (member_is_ending(m)) {
         return;
@@ -133,33 +133,23 @@ static void done_found(struct job *job)
     buf_deinit(&f->entry);
     mem_free(f);
     if (go) {
-        m->term_durable = term;
+        member_set_term_durable(m, term);
         settled(m, raft);
     }
 }
 
 static void submit_found(struct member *m, bool raft, struct bytes entry)
 {
-    struct control_era era = {
-        .log = raft ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL,
-        .index_first = 1,
-        .term_first = 1,
-    };
-    m->control.cluster_id = m->hard.cluster_id;
-    m->control.wal_level = raft ? WAL_LEVEL_BYRL : (enum wal_level)m->options.wal_level;
-    if (m->control.era_count == 0) {
-        struct err e;
-        enum err_code code = control_add_era(&m->control, &era, &e);
-        CHECK(code == ERR_OK);
-    }
+    member_set_first_era(m, raft ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL,
+                         raft ? WAL_LEVEL_BYRL : (enum wal_level)m->options.wal_level);
     bool joins = raft && entry.size == 0;
-    if (!joins && m->hard.term == 0) {
-        m->hard.term = 1;
+    if (!joins) {
+        (void)member_raise_term(m, 1);
     }
     struct found_job *f = mem_zalloc(sizeof *f);
     f->member = m;
-    f->hard = m->hard;
-    f->control = m->control;
+    f->hard = *member_hard(m);
+    f->control = *member_control(m);
     f->raft = raft;
     buf_put_bytes(&f->entry, entry);
     member_submit(m, &f->job, LANE_LOG, work_found, done_found);
@@ -171,15 +161,16 @@ void member_own_configuration(const struct member *m, struct configuration *out)
 {
     *out = (struct configuration){.index = 1, .count = 1};
     struct server *s = &out->servers[0];
-    s->id = m->hard.directory_id;
+    s->id = member_hard(m)->directory_id;
     s->role = SERVER_VOTER;
-    (void)snprintf(s->address, sizeof s->address, "%s@%s", m->hard.name, m->options.peer_address);
+    (void)snprintf(s->address, sizeof s->address, "%s@%s", member_hard(m)->name,
+                   m->options.peer_address);
 }
 
 void member_bootstrap_alone(struct member *m)
 {
-    if (m->hard.cluster_id == 0) {
-        m->hard.cluster_id = fresh_random(m);
+    if (member_hard(m)->cluster_id == 0) {
+        member_set_cluster_id(m, fresh_random(m));
     }
     bool raft = m->options.wal_level == WAL_LEVEL_BYRL;
     struct buf entry = {0};
@@ -231,12 +222,12 @@ static void decide(struct member *m, const struct bootstrap_record *record, stru
 {
     struct bootstrap_record whole = *record;
     whole.configuration = entry;
-    m->hard.cluster_id = record->cluster_id;
+    member_set_cluster_id(m, record->cluster_id);
     struct buf bytes = {0};
     if (entry.size > 0) {
         bootstrap_record_encode(&whole, &bytes);
         struct err e;
-        if (hard_state_set_blob(&m->hard.bootstrap, 1, buf_bytes(&bytes), &e) != ERR_OK) {
+        if (member_set_bootstrap_record(m, buf_bytes(&bytes), &e) != ERR_OK) {
             member_fail(m, "founding: %s", e.text);
         }
     }
@@ -293,10 +284,11 @@ static void step_bootstrap(struct member *m, uint64_t peer_id, struct bootstrap_
  * the others emptied, it would lead new founders into a cluster that is nowhere any more. */
 static bool holds_entries(const struct member *m)
 {
-    bool alone = m->control.era_count > 0 && control_log(&m->control) == CONTROL_LOG_LOCAL;
+    bool alone =
+        member_control(m)->era_count > 0 && control_log(member_control(m)) == CONTROL_LOG_LOCAL;
     bool log = storage_has(m->storage, STORAGE_RAFT) &&
                wal_index_last(storage_wal(m->storage, STORAGE_RAFT)) > 0;
-    return m->hard.cluster_id != 0 && (m->applied_index > 0 || alone || log);
+    return member_hard(m)->cluster_id != 0 && (m->applied_index > 0 || alone || log);
 }
 
 void member_bootstrap_open(struct member *m)
@@ -309,13 +301,13 @@ void member_bootstrap_open(struct member *m)
         return;
     }
     struct bootstrap_options options = {
-        .self = {.directory_id = m->hard.directory_id},
+        .self = {.directory_id = member_hard(m)->directory_id},
         .peers = &peers,
-        .cluster_id = m->hard.cluster_id,
+        .cluster_id = member_hard(m)->cluster_id,
         .holds_entries = holds_entries(m),
-        .record = hard_state_blob_bytes(&m->hard.bootstrap),
+        .record = hard_state_blob_bytes(&member_hard(m)->bootstrap),
     };
-    memcpy(options.self.name, m->hard.name, sizeof options.self.name);
+    memcpy(options.self.name, member_hard(m)->name, sizeof options.self.name);
     memcpy(options.self.peer_address, m->options.peer_address, sizeof options.self.peer_address);
     memcpy(options.self.client_address, m->options.client_address,
            sizeof options.self.client_address);
@@ -344,12 +336,12 @@ void member_bootstrap_start(struct member *m)
  * has neither: it would answer for that cluster alone, else. */
 void member_bootstrap_resume(struct member *m)
 {
-    CHECK(m->control.era_count == 0);
-    if (m->hard.bootstrap.size == 0 && m->hard.term > 0) {
+    CHECK(member_control(m)->era_count == 0);
+    if (member_hard(m)->bootstrap.size == 0 && member_hard(m)->term > 0) {
         member_bootstrap_alone(m);
         return;
     }
-    struct bytes blob = hard_state_blob_bytes(&m->hard.bootstrap);
+    struct bytes blob = hard_state_blob_bytes(&member_hard(m)->bootstrap);
     struct bootstrap_record *record = mem_zalloc(sizeof *record);
     struct err e;
     if (blob.size > 0 && bootstrap_record_decode(blob, record, &e) != ERR_OK) {
@@ -395,7 +387,7 @@ static void ask_to_join(struct member *m)
 {
     Tidemark__Peer__V1__JoinRequest request;
     tidemark__peer__v1__join_request__init(&request);
-    request.name = m->hard.name;
+    request.name = (char *)(uintptr_t)member_hard(m)->name;
     request.peer_address = m->options.peer_address;
     request.client_address = m->options.client_address;
     Tidemark__Peer__V1__PeerMessage message;
@@ -421,7 +413,7 @@ static bool is_anybody_connected(const struct member *m)
 
 static void join_tick(struct member *m)
 {
-    bool member = configuration_find(&m->configuration, m->hard.directory_id) != NULL;
+    bool member = configuration_find(&m->configuration, member_hard(m)->directory_id) != NULL;
     if (member && m->bootstrap.join_ms != 0) {
         m->bootstrap.join_ms = 0;
         member_set_message(m, "%s", ""); /* it waits no more */
@@ -432,7 +424,8 @@ static void join_tick(struct member *m)
     }
     m->bootstrap.join_ms = m->now_ms + JOIN_INTERVAL_MS;
     bool lost = m->options.peer_count <= 1 && !is_anybody_connected(m);
-    member_set_message(m, "waits to take part in cluster %016" PRIx64 "%s", m->hard.cluster_id,
+    member_set_message(m, "waits to take part in cluster %016" PRIx64 "%s",
+                       member_hard(m)->cluster_id,
                        lost ? ", and reaches none of its nodes: start it with --peers" : "");
     ask_to_join(m);
 }
@@ -468,7 +461,7 @@ void member_propose_formed(struct member *m)
 {
     Tidemark__Log__V1__ClusterFormed formed;
     tidemark__log__v1__cluster_formed__init(&formed);
-    formed.cluster_id = m->hard.cluster_id;
+    formed.cluster_id = member_hard(m)->cluster_id;
     struct buf body = {0};
     tidemark__log__v1__cluster_formed__pack(
         &formed, buf_extend(&body, tidemark__log__v1__cluster_formed__get_packed_size(&formed)));
@@ -489,7 +482,7 @@ void member_formed_tick(struct member *m)
         if (s->role != SERVER_VOTER) {
             continue;
         }
-        uint64_t match = s->id == m->hard.directory_id ? status.last_index : 0;
+        uint64_t match = s->id == member_hard(m)->directory_id ? status.last_index : 0;
         uint64_t silent = 0;
         (void)replica_peer(m->replica, s->id, &match, &silent);
         voters[count++] = (struct bootstrap_voter){s->address, match};

@@ -16,7 +16,7 @@ uint64_t member_leadership_successor(const struct member *m)
         const struct server *s = &m->configuration.servers[i];
         uint64_t match = 0;
         uint64_t silent_ms = 0;
-        if (s->role != SERVER_VOTER || s->id == m->hard.directory_id ||
+        if (s->role != SERVER_VOTER || s->id == member_hard(m)->directory_id ||
             !member_peer_connected(m, s->id) ||
             !replica_peer(m->replica, s->id, &match, &silent_ms)) {
             continue;
@@ -59,7 +59,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     } else if (!member_is_leader(m)) {
         member_reply_error(r, ERR_NOT_LEADER, "%s",
                            member_why_not_here(m, "leadership is handed over by the leader"));
-    } else if (ev.id == m->hard.directory_id) {
+    } else if (ev.id == member_hard(m)->directory_id) {
         member_reply_error(r, ERR_STATE, "'%s' leads already", name);
     } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
@@ -109,7 +109,7 @@ const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_
     if (leader == 0) {
         return dst;
     }
-    if (leader == m->hard.directory_id) {
+    if (leader == member_hard(m)->directory_id) {
         (void)snprintf(dst, LIMIT_ADDRESS_SIZE_MAX + 1, "%s", m->options.client_address);
         return dst;
     }

@@ -39,7 +39,7 @@ static bool is_removed(const struct member *m, uint64_t id)
             return true;
         }
     }
-    struct identity_view view = {&m->hard, m->peers.nodes.items, m->peers.nodes.count};
+    struct identity_view view = {member_hard(m), m->peers.nodes.items, m->peers.nodes.count};
     struct hard_state_seen known;
     return identity_known(&view, id, &known) && known.removed;
 }
@@ -52,7 +52,7 @@ static bool is_same_name(const char *a, const char *b)
 
 bool member_manage_is_here(const struct member *m, uint64_t id)
 {
-    return id == m->hard.directory_id || member_peer_connected(m, id);
+    return id == member_hard(m)->directory_id || member_peer_connected(m, id);
 }
 
 /* Not heard for an election timeout, and we have led for that long. */
@@ -291,7 +291,7 @@ static const struct server *voter_to_replace(const struct member *m, const struc
         bool same = s->role == SERVER_VOTER && is_same_name(s->address, newcomer->address);
         bool lost = is_silent(m, s->id) && !member_manage_ran_beside(m, newcomer->id, s->id);
         bool may_go = chosen || newcomer->role == SERVER_VOTER || lost;
-        if (same && may_go && s->id != m->hard.directory_id) {
+        if (same && may_go && s->id != member_hard(m)->directory_id) {
             return s;
         }
     }

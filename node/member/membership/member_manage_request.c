@@ -68,7 +68,7 @@ static enum err_code goal_remove(const struct member *m, const struct member_cha
         return err_set(e, ERR_NOT_FOUND, "no member is named '%s'%s", c->name,
                        c->id != 0 ? " and has that id" : "");
     }
-    if (g->id == m->hard.directory_id) {
+    if (g->id == member_hard(m)->directory_id) {
         return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
     }
     return ERR_OK;
@@ -94,7 +94,7 @@ static enum err_code goal_replace(const struct member *m, const struct member_ch
                        "'%s' can be replaced once a new directory of that name has joined: %s",
                        c->name, old == NULL ? "no voter has that name" : "none has");
     }
-    if (old->id == m->hard.directory_id) {
+    if (old->id == member_hard(m)->directory_id) {
         return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
     }
     g->id = newest->id;

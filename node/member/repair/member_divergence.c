@@ -229,7 +229,7 @@ static struct views collect(struct member *m)
     struct views v = {0};
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        bool self = s->id == m->hard.directory_id;
+        bool self = s->id == member_hard(m)->directory_id;
         struct peer *p = self ? NULL : member_peer(m, s->id);
         if (p != NULL) { /* a standby wants to know, too */
             v.asked |= p->reading_index == a->index || p->read_index == a->index;
@@ -334,7 +334,7 @@ static void judge(struct member *m)
 
 void member_divergence_own(struct member *m, struct hash128 manifest)
 {
-    m->divergence.index = m->control.checkpoint_index;
+    m->divergence.index = member_control(m)->checkpoint_index;
     m->divergence.manifest = manifest;
     judge(m);
 }

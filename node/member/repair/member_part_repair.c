@@ -92,7 +92,7 @@ bool member_has_others(const struct member *m)
     size_t others = 0;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        others += s->id != m->hard.directory_id && !has_nothing(m, s) ? 1 : 0;
+        others += s->id != member_hard(m)->directory_id && !has_nothing(m, s) ? 1 : 0;
     }
     return m->state != MEMBER_STANDALONE && others > 0;
 }
@@ -101,14 +101,14 @@ bool member_has_others(const struct member *m)
  * a standby may not be as far. */
 bool member_is_known_alone(const struct member *m)
 {
-    const struct hard_state_blob *blobs[] = {&m->hard.committed, &m->hard.pending};
+    const struct hard_state_blob *blobs[] = {&member_hard(m)->committed, &member_hard(m)->pending};
     size_t known = 0;
     size_t alone = 0;
     for (size_t i = 0; i < 2; i++) {
         struct configuration c;
         if (blobs[i]->index != 0 && configuration_decode(hard_state_blob_bytes(blobs[i]),
                                                          blobs[i]->index, &c, NULL) == ERR_OK) {
-            const struct server *self = configuration_find(&c, m->hard.directory_id);
+            const struct server *self = configuration_find(&c, member_hard(m)->directory_id);
             bool votes = self != NULL && self->role == SERVER_VOTER;
             known++;
             alone += votes && configuration_voters(&c) == 1 ? 1 : 0;
@@ -474,13 +474,13 @@ static void give_up_part(struct member *m)
     bool ahead = false;
     for (size_t i = 0; i < m->peers.count; i++) {
         ahead |= m->peers.items[i].connected &&
-                 m->peers.items[i].checkpoint_index > m->control.checkpoint_index;
+                 m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
     if (r->asked && r->gone && ahead && m->snapshot.install == NULL) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",
-                       part_of(r), m->control.checkpoint_index);
+                       part_of(r), member_control(m)->checkpoint_index);
         member_checkpoint_lost(m, why);
         return;
     }
@@ -495,7 +495,7 @@ static void ask_next(struct member *m)
     r->token = 0;
     for (r->peer_at++; r->peer_at < m->peers.count; r->peer_at++) {
         const struct peer *p = &m->peers.items[r->peer_at];
-        if (p->connected && p->cluster_id == m->hard.cluster_id) {
+        if (p->connected && p->cluster_id == member_hard(m)->cluster_id) {
             r->asked = true;
             r->answered_ms = m->now_ms;
             ask_peer(m, false);

@@ -130,17 +130,6 @@ static void done_repair(struct job *job)
     mem_free(r);
 }
 
-/* Nothing may be stored of a term above our own: libraft could not start from it. */
-bool member_raise_term(struct member *m, uint64_t term)
-{
-    if (term <= m->hard.term) {
-        return false;
-    }
-    m->hard.term = term;
-    m->hard.voted_for = 0;
-    return true;
-}
-
 static void submit_repair(struct member *m, struct repair_action *a)
 {
     if (a->count > 0 && member_raise_term(m, a->entries[a->count - 1]->term)) {
@@ -183,7 +172,7 @@ static void done_term(struct job *job)
     struct term_job *t = (struct term_job *)job;
     struct member *m = t->member;
     if (member_job_ended(m, job)) {
-        m->term_durable = t->hard.term;
+        member_set_term_durable(m, t->hard.term);
         if (t->asker != 0) {
             member_repair_question(m, t->asker, buf_bytes(&t->question));
         } else {
@@ -200,7 +189,7 @@ static void submit_term(struct member *m, uint64_t term, uint64_t asker, struct 
     (void)member_raise_term(m, term);
     struct term_job *t = mem_zalloc(sizeof *t);
     t->member = m;
-    t->hard = m->hard;
+    t->hard = *member_hard(m);
     t->asker = asker;
     buf_put_bytes(&t->question, question);
     member_submit(m, &t->job, LANE_LOG, work_term, done_term);
@@ -225,7 +214,7 @@ static void finish_repair(struct member *m)
     struct repair_status status = repair_status(m->repair.protocol);
     log_info(m->log, "raft", "repaired", "filled=%" PRIu64 " replaced=%" PRIu64 " dropped=%" PRIu64,
              status.filled, status.replaced, status.dropped);
-    m->hard.repair_term = 0;
+    member_clear_repair_term(m);
     member_put_hard(m);
     leave_repair(m);
 }
@@ -248,7 +237,7 @@ static void run_repair_actions(struct member *m)
             submit_term(m, a->term, 0, (struct bytes){0});
             break;
         case REPAIR_SNAPSHOT:
-            if (a->index == m->control.checkpoint_index) {
+            if (a->index == member_control(m)->checkpoint_index) {
                 submit_repair(m, a);
             } else {
                 member_install_start(m, a->id, a->index, a->term, true);
@@ -271,7 +260,7 @@ static void run_repair_actions(struct member *m)
 static size_t collect_configurations(struct member *m)
 {
     size_t count = 0;
-    const struct hard_state_blob *blobs[] = {&m->hard.committed, &m->hard.pending};
+    const struct hard_state_blob *blobs[] = {&member_hard(m)->committed, &member_hard(m)->pending};
     struct err e;
     if (m->committed.count > 0) {
         m->repair.configurations[count++] = m->committed;
@@ -286,7 +275,7 @@ static size_t collect_configurations(struct member *m)
         }
     }
     struct bootstrap_record *record = mem_zalloc(sizeof *record);
-    struct bytes bootstrap = hard_state_blob_bytes(&m->hard.bootstrap);
+    struct bytes bootstrap = hard_state_blob_bytes(&member_hard(m)->bootstrap);
     if (count == 0 && bootstrap.size > 0 &&
         bootstrap_record_decode(bootstrap, record, &e) == ERR_OK &&
         configuration_decode(record->configuration, 1, &m->repair.configurations[0], &e) ==
@@ -301,8 +290,8 @@ void member_repair_start(struct member *m)
 {
     CHECK(m->state == MEMBER_REPAIRING);
     CHECK(m->repair.protocol == NULL);
-    if (m->hard.repair_term == 0) {
-        m->hard.repair_term = m->hard.term;
+    if (member_hard(m)->repair_term == 0) {
+        member_set_repair_term(m);
         member_put_hard(m);
     }
     for (size_t i = 0; i < m->loader.map.hole_count; i++) {
@@ -316,12 +305,12 @@ void member_repair_start(struct member *m)
         member_dial(m);
     }
     struct repair_options options = {
-        .id = m->hard.directory_id,
+        .id = member_hard(m)->directory_id,
         .seed = random_u64(&m->random),
-        .term_began = m->hard.repair_term,
-        .term = m->hard.term,
-        .snapshot_index = m->control.checkpoint_index,
-        .snapshot_term = m->control.checkpoint_term,
+        .term_began = member_hard(m)->repair_term,
+        .term = member_hard(m)->term,
+        .snapshot_index = member_control(m)->checkpoint_index,
+        .snapshot_term = member_control(m)->checkpoint_term,
         .configurations = m->repair.configurations,
         .configuration_count = count,
         .log = log_map_view(&m->loader.map),
@@ -337,7 +326,7 @@ void member_repair_tick(struct member *m)
     if (m->repair.protocol == NULL) {
         return;
     }
-    if (repair_is_overtaken(m->repair.protocol, m->control.checkpoint_index)) {
+    if (repair_is_overtaken(m->repair.protocol, member_control(m)->checkpoint_index)) {
         leave_repair(m); /* and keep the term in which it began (safety.md C7) */
     } else if (m->now_ms >= repair_deadline_ms(m->repair.protocol)) {
         struct repair_event ev = {.type = REPAIR_TICK};
@@ -393,7 +382,7 @@ uint64_t member_repair_deadline_ms(const struct member *m)
  * What they did is in memory: a new checkpoint holds it, and the peer gets that. */
 static void give_checkpoint_instead(struct member *m, uint64_t index)
 {
-    uint64_t next = m->control.checkpoint_index + 1;
+    uint64_t next = member_control(m)->checkpoint_index + 1;
     if (index > m->truncation.index_min) {
         m->truncation.index_min = index;
         member_checkpoint_need(m, index > next ? index : next);
@@ -514,7 +503,7 @@ static void done_answer(struct job *job)
     bool same = m->state == MEMBER_RUNNING && a->generation == m->raft.generation;
     /* As in member_raft.c. Above the checkpoint we stay: our going would help nobody, and the next
      * checkpoint holds it. */
-    bool left = go && same && a->hole && a->index <= m->control.checkpoint_index &&
+    bool left = go && same && a->hole && a->index <= member_control(m)->checkpoint_index &&
                 member_repair_again(m, a->index, "a peer lacks an entry that is damaged here");
     if (go && !left) {
         m->repair.response = a;
@@ -553,7 +542,9 @@ static void raise_term_first(struct member *m, uint64_t asker, struct bytes ques
         return; /* it asks again */
     }
     submit_term(m, term, asker, question);
-    m->term_durable = early ? term : m->term_durable;
+    if (early) {
+        member_set_term_durable(m, term);
+    }
     if (again) {
         member_raft_load(m);
     }
@@ -566,16 +557,16 @@ void member_repair_question(struct member *m, uint64_t peer_id, struct bytes que
     if ((!(live || read) && !is_weakened(m->options.weaken, WEAKEN_TOLD)) || m->db == NULL) {
         return; /* we don't know our own log (any more): m->loader.map is older; the asker asks again */
     }
-    if (m->hard.term != m->term_durable) {
-        submit_term(m, m->hard.term, peer_id, question);
+    if (member_hard(m)->term != member_term_durable(m)) {
+        submit_term(m, member_hard(m)->term, peer_id, question);
         return;
     }
     struct repair_self self = {
-        .id = m->hard.directory_id,
-        .term = m->hard.term,
+        .id = member_hard(m)->directory_id,
+        .term = member_hard(m)->term,
         .configuration = m->configuration.count > 0 ? &m->configuration : NULL,
-        .snapshot_index = m->control.checkpoint_index,
-        .snapshot_term = m->control.checkpoint_term,
+        .snapshot_index = member_control(m)->checkpoint_index,
+        .snapshot_term = member_control(m)->checkpoint_term,
         .log = log_map_view(&m->loader.map),
         .context = m,
         .entry = entry_for_answer,

@@ -34,8 +34,5 @@ void member_repair_installed(struct member *m, uint64_t index, uint64_t term);
  * Raft, repairs its log and rejoins. False: it keeps running. */
 bool member_repair_again(struct member *m, uint64_t index, const char *what);
 void member_repair_close(struct member *m);
-/* Raises the term of the hard state to 'term' and clears the vote. True: it was
- * lower, and the caller must make it durable first. */
-bool member_raise_term(struct member *m, uint64_t term);
 
 #endif

@@ -123,7 +123,7 @@ static void work_log(struct job *job)
 static void check_manifest(struct member *m, const struct scrub_job *j)
 {
     const struct member_divergence *a = &m->divergence;
-    if (j->index == 0 || j->index != m->control.checkpoint_index || j->index != a->index ||
+    if (j->index == 0 || j->index != member_control(m)->checkpoint_index || j->index != a->index ||
         hash128_equal(j->manifest, a->manifest) || m->schedule.index_needed > j->index) {
         return;
     }
@@ -203,7 +203,7 @@ static void begin_step(struct member *m)
     j->member = m;
     j->scrub = m->scrub;
     j->target = target;
-    j->index = m->control.checkpoint_index;
+    j->index = member_control(m)->checkpoint_index;
     m->scrub->job_out = true;
     if (target == TARGET_PARTS) {
         member_view_opened(m); /* the tsdb stays */
@@ -340,7 +340,7 @@ static void ask_for_holes(struct member *m, const struct fill_job *f)
     repair_question_encode(&q, &message);
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        if (p->connected && p->cluster_id == m->hard.cluster_id &&
+        if (p->connected && p->cluster_id == member_hard(m)->cluster_id &&
             member_answer_time_ms(m, p->id, s->question) >= s->ask_ms) {
             member_send_bytes(m, p->id, PEER_FIELD_REPAIR_QUESTION, buf_bytes(&message));
         }
