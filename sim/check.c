@@ -169,7 +169,7 @@ void check_step(struct node *n)
         return;
     }
     struct member_status s;
-    member_look(n->member, &s);
+    member_status_poll(n->member, &s);
     if (s.state == MEMBER_RUNNING) {
         check_leader(n, &s);
     }

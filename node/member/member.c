@@ -98,7 +98,7 @@ static void open_state(struct member *m);
  * checkpoint that the repair takes from another node. A node alone has nothing else. */
 static bool open_without(struct member *m, const struct open_job *o)
 {
-    bool damaged = (o->code == ERR_CORRUPT || o->code == ERR_IO) && !member_is_known_alone(m);
+    bool damaged = (o->code == ERR_CORRUPT || o->code == ERR_IO) && !member_is_sole_voter(m);
     bool raft = member_hard(m)->cluster_id != 0 && member_control(m)->era_count > 0 &&
                 member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_RAFT;
     if (!damaged || !raft || member_control(m)->checkpoint_index == 0) {
@@ -144,7 +144,7 @@ static void open_state(struct member *m)
 }
 
 /* No entry is being applied yet: the loop may look into the tsdb. */
-void member_adopt_state(struct member *m)
+void member_load_state(struct member *m)
 {
     m->formed = tsdb_cluster_formed(m->db) || member_hard(m)->cluster_formed;
     uint64_t index = 0;
@@ -170,17 +170,17 @@ void member_adopt_state(struct member *m)
     }
     m->peers.nodes.count = count;
     for (size_t i = 0; i < count; i++) {
-        member_forget_gone(m, nodes[i].removed != 0 ? nodes[i].directory_id : 0);
+        member_forget_removed(m, nodes[i].removed != 0 ? nodes[i].directory_id : 0);
     }
 }
 
-static void found_or_resume(struct member *m)
+static void bootstrap_or_resume(struct member *m)
 {
     if (member_hard(m)->cluster_id == 0 && m->options.peer_count > 1) {
         member_set_state(m, MEMBER_FORMING);
         member_bootstrap_start(m);
     } else if (member_hard(m)->cluster_id == 0) {
-        member_bootstrap_alone(m);
+        member_bootstrap_single(m);
     } else {
         member_bootstrap_resume(m);
     }
@@ -188,7 +188,7 @@ static void found_or_resume(struct member *m)
 
 void member_begin(struct member *m)
 {
-    member_adopt_state(m);
+    member_load_state(m);
     if (member_is_ending(m)) {
         return;
     }
@@ -199,18 +199,18 @@ void member_begin(struct member *m)
         return;
     }
     if (member_hard(m)->cluster_id == 0 || member_control(m)->era_count == 0) {
-        found_or_resume(m);
+        bootstrap_or_resume(m);
         return;
     }
     if (member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_LOCAL) {
-        member_go_local(m);
+        member_enter_standalone(m);
         return;
     }
     member_dial(m);
     member_raft_load(m);
 }
 
-void member_go_local(struct member *m)
+void member_enter_standalone(struct member *m)
 {
     m->formed = true;
     member_set_state(m, MEMBER_STANDALONE);
@@ -283,7 +283,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_snapshot_send_tick(m);
         member_part_repair_tick(m);
         member_scrub_tick(m);
-        member_memory_look(m);
+        member_memory_poll(m);
         member_checkpoint_tick(m);
         member_compaction_tick(m);
         member_retention_tick(m);

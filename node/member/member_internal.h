@@ -137,9 +137,9 @@ void member_set_message(struct member *m, const char *format, ...) ERR_FORMAT(2,
 /* The tsdb is open: goes on to bootstrap, to the Raft log or to the local WAL. */
 void member_begin(struct member *m);
 /* Copies configuration, settings and nodes from the tsdb, which must be idle. */
-void member_adopt_state(struct member *m);
+void member_load_state(struct member *m);
 /* Enters STANDALONE. */
-void member_go_local(struct member *m);
+void member_enter_standalone(struct member *m);
 
 /* --- member_status.c --- */
 

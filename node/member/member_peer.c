@@ -12,14 +12,14 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "proto/unpack_budget.h"
 
-enum { HELLO_AGAIN_MS = 1000, HAND_OVER_MS = 60000 };
+enum { HELLO_AGAIN_MS = 1000, TRANSFER_MS = 60000 };
 
 /* What unpacking a message takes beside its bytes. */
 enum { UNPACKED_FIXED_SIZE = 64 * LIMIT_KIB };
 
 /* --- the book of peers --- */
 
-static size_t place_of(const struct member *m, uint64_t id)
+static size_t position_of(const struct member *m, uint64_t id)
 {
     size_t i = 0;
     while (i < m->peers.count && m->peers.items[i].id != id) {
@@ -30,25 +30,25 @@ static size_t place_of(const struct member *m, uint64_t id)
 
 struct peer *member_peer(struct member *m, uint64_t id)
 {
-    size_t i = place_of(m, id);
+    size_t i = position_of(m, id);
     return i < m->peers.count ? &m->peers.items[i] : NULL;
 }
 
-const struct peer *member_peer_look(const struct member *m, uint64_t id)
+const struct peer *member_peer_find(const struct member *m, uint64_t id)
 {
-    size_t i = place_of(m, id);
+    size_t i = position_of(m, id);
     return i < m->peers.count ? &m->peers.items[i] : NULL;
 }
 
-uint64_t member_answer_time_ms(const struct member *m, uint64_t id, uint64_t token)
+uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token)
 {
-    const struct peer *p = member_peer_look(m, id);
+    const struct peer *p = member_peer_find(m, id);
     return token == 0 || p == NULL ? m->now_ms : p->clock_at_ms;
 }
 
 bool member_peer_connected(const struct member *m, uint64_t id)
 {
-    const struct peer *p = member_peer_look(m, id);
+    const struct peer *p = member_peer_find(m, id);
     return p != NULL && p->connected;
 }
 
@@ -150,7 +150,7 @@ static struct identity_view view_of(const struct member *m)
 }
 
 /* Of members alone: who never becomes one would keep a place among the known nodes for good. */
-static void tell_state_of_start(struct member *m, const struct peer_hello *hello)
+static void propose_start(struct member *m, const struct peer_hello *hello)
 {
     struct identity_view view = view_of(m);
     bool member = configuration_find(&m->configuration, hello->directory_id) != NULL;
@@ -190,7 +190,7 @@ static void accept_hello(struct member *m, uint64_t offer, const struct peer_hel
         return;
     }
     note_peer(p, hello);
-    tell_state_of_start(m, hello);
+    propose_start(m, hello);
     if (hello->cluster_id != member_hard(m)->cluster_id) {
         return; /* not stored while founding: it is to be said again */
     }
@@ -345,8 +345,8 @@ static void let_another_vouch(struct member *m, uint64_t peer_id)
 {
     bool member = configuration_find(&m->configuration, peer_id) != NULL;
     if (member && member_is_leader(m) && m->now_ms >= m->peers.unproven_ms) {
-        m->peers.unproven_ms = m->now_ms + HAND_OVER_MS; /* that one may be refused, too */
-        member_leadership_give(m);
+        m->peers.unproven_ms = m->now_ms + TRANSFER_MS; /* that one may be refused, too */
+        member_leadership_transfer(m);
     }
 }
 
@@ -386,7 +386,7 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
 }
 
 /* A message can be lost with a full queue: said again until it is answered. */
-static void say_hello(struct member *m)
+static void send_hello(struct member *m)
 {
     struct peer_hello hello;
     struct buf bytes = {0};
@@ -426,7 +426,7 @@ void member_hello_changed(struct member *m)
         m->peers.items[i].told = false;
         m->peers.items[i].hello_ms = 0;
     }
-    say_hello(m);
+    send_hello(m);
 }
 
 /* --- links --- */
@@ -444,14 +444,14 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     note_peer(p, hello);
     p->connected = true;
     p->unreachable = false;
-    p->answer_lost = false;
+    p->response_lost = false;
     p->told = false; /* the hand-shake may have carried an older hello */
     p->hello_ms = 0;
     log_info(m->log, "node", "peer-up", "peer=%016" PRIx64 " name=%s", p->id, p->name);
     member_bootstrap_peer(m, p->peer_address, true);
     member_repair_peers(m);
     m->peers.progress_ms = m->now_ms;
-    tell_state_of_start(m, hello);
+    propose_start(m, hello);
     if (m->loader.gate_ready) {
         identity_gate_answered(&m->loader.gate, p->id);
     }
@@ -498,7 +498,7 @@ bool member_send_message(struct member *m, uint64_t peer_id,
     return m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
 }
 
-void member_tell_progress(struct member *m)
+void member_send_progress(struct member *m)
 {
     Tidemark__Peer__V1__Progress progress;
     tidemark__peer__v1__progress__init(&progress);
@@ -511,7 +511,7 @@ void member_tell_progress(struct member *m)
     progress.content_low = m->divergence.content.low;
     progress.content_high = m->divergence.content.high;
     progress.no_room = m->disk_space.low;
-    progress.no_merge_room = member_compaction_lacks_room(m);
+    progress.no_merge_room = member_compaction_lacks_space(m);
     progress.clock_ms = member_wall_ms(m);
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
@@ -524,21 +524,21 @@ void member_tell_progress(struct member *m)
     }
 }
 
-void member_answer_lost(struct member *m, uint64_t peer_id)
+void member_response_lost(struct member *m, uint64_t peer_id)
 {
     struct peer *p = member_peer(m, peer_id);
     if (p != NULL) {
-        p->answer_lost = true;
+        p->response_lost = true;
     }
 }
 
 /* Not when it happens: that is in the middle of a step. */
-static void end_links_without_answers(struct member *m)
+static void end_links_with_lost_responses(struct member *m)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
         struct peer *p = &m->peers.items[i];
-        if (p->answer_lost) {
-            p->answer_lost = false;
+        if (p->response_lost) {
+            p->response_lost = false;
             m->host.disconnect(m->host.context, p->id, "no room for an answer");
         }
     }
@@ -546,11 +546,11 @@ static void end_links_without_answers(struct member *m)
 
 void member_peer_tick(struct member *m)
 {
-    end_links_without_answers(m);
-    say_hello(m);
+    end_links_with_lost_responses(m);
+    send_hello(m);
     if (m->now_ms >= m->peers.progress_ms) {
         m->peers.progress_ms = m->now_ms + MEMBER_PROGRESS_MS;
-        member_tell_progress(m);
+        member_send_progress(m);
     }
 }
 
@@ -585,8 +585,8 @@ static void take_progress(struct member *m, uint64_t peer_id,
         p->checkpoint_index = progress->checkpoint_index;
         p->applied_index = progress->applied_index;
         member_divergence_peer(m, p, progress);
-        p->no_room = progress->no_room;
-        p->no_merge_room = progress->no_merge_room;
+        p->disk_full = progress->no_room;
+        p->compaction_blocked = progress->no_merge_room;
         p->clock_ms = progress->clock_ms;
         p->clock_at_ms = m->now_ms;
     }
@@ -621,30 +621,30 @@ static void take_message(struct member *m, uint64_t peer_id,
         take_raft(m, peer_id, bytes_of(p->raft.data, p->raft.len));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_REPAIR_QUESTION:
-        member_repair_question(m, peer_id,
-                               bytes_of(p->repair_question.data, p->repair_question.len));
+        member_repair_request(m, peer_id,
+                              bytes_of(p->repair_question.data, p->repair_question.len));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_REPAIR_ANSWER:
-        member_repair_message(m, peer_id, bytes_of(p->repair_answer.data, p->repair_answer.len));
+        member_repair_response(m, peer_id, bytes_of(p->repair_answer.data, p->repair_answer.len));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_QUESTION:
-        member_bootstrap_question(m, peer_id,
-                                  bytes_of(p->found_question.data, p->found_question.len));
+        member_bootstrap_request(m, peer_id,
+                                 bytes_of(p->found_question.data, p->found_question.len));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER:
-        member_bootstrap_answer(m, bytes_of(p->found_answer.data, p->found_answer.len));
+        member_bootstrap_response(m, bytes_of(p->found_answer.data, p->found_answer.len));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION:
-        member_fetch_question(m, peer_id, p->fetch_question);
+        member_fetch_request(m, peer_id, p->fetch_question);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_ANSWER:
-        member_fetch_answer(m, peer_id, p->fetch_answer);
+        member_fetch_response(m, peer_id, p->fetch_answer);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD:
         member_take_forward(m, peer_id, p->forward);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD_ANSWER:
-        member_take_forward_answer(m, p->forward_answer);
+        member_take_forward_response(m, p->forward_answer);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REQUEST:
         member_join_request(m, peer_id, p->join_request->name, p->join_request->peer_address);
@@ -659,7 +659,7 @@ static void take_message(struct member *m, uint64_t peer_id,
         m->host.status(m->host.context, peer_id, p->status_question->token);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_ANSWER:
-        member_take_status_answer(m, p->status_answer);
+        member_take_status_response(m, p->status_answer);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO:
         take_hello(m, peer_id, bytes_of(p->hello.data, p->hello.len));

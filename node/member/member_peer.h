@@ -34,13 +34,13 @@ enum {
 struct peer {
     /* The link. */
     uint64_t id;
-    uint64_t met_ms;   /* when we first heard of the peer */
-    bool connected;    /* both sides have accepted each other */
-    bool unreachable;  /* its address refused a connection, or the link broke */
-    bool told;         /* it has stored our current hello */
-    uint64_t hello_ms; /* when to send the hello again */
-    bool join_refused; /* the refusal is logged already */
-    bool answer_lost;  /* a response to it was dropped from a full queue */
+    uint64_t met_ms;    /* when we first heard of the peer */
+    bool connected;     /* both sides have accepted each other */
+    bool unreachable;   /* its address refused a connection, or the link broke */
+    bool told;          /* it has stored our current hello */
+    uint64_t hello_ms;  /* when to send the hello again */
+    bool join_refused;  /* the refusal is logged already */
+    bool response_lost; /* a response to it was dropped from a full queue */
 
     /* From its hello. */
     uint64_t counter; /* start counter */
@@ -53,10 +53,10 @@ struct peer {
     /* From its last progress report. */
     uint64_t checkpoint_index; /* its newest durable checkpoint */
     uint64_t applied_index;
-    bool no_room;         /* its disk is full */
-    bool no_merge_room;   /* it lacks space for the current compaction */
-    uint64_t clock_ms;    /* its wall clock, since 1970; 0: no report yet */
-    uint64_t clock_at_ms; /* when the report arrived */
+    bool disk_full;          /* its disk is full */
+    bool compaction_blocked; /* it lacks space for the current compaction */
+    uint64_t clock_ms;       /* its wall clock, since 1970; 0: no report yet */
+    uint64_t clock_at_ms;    /* when the report arrived */
 
     /* For the divergence check; see struct member_divergence. */
     struct hash128 checkpoint_hash; /* of the manifest; 0: unknown */
@@ -88,7 +88,7 @@ struct member_peers {
 
 /* NULL: unknown. */
 struct peer *member_peer(struct member *m, uint64_t id);
-const struct peer *member_peer_look(const struct member *m, uint64_t id);
+const struct peer *member_peer_find(const struct member *m, uint64_t id);
 /* Finds or adds the peer. NULL: the table is full. */
 struct peer *member_peer_add(struct member *m, uint64_t id);
 /* The id of the connected peer at an address; 0: none. A wiped node counts as
@@ -98,19 +98,19 @@ uint64_t member_peer_at(const struct member *m, const char *address);
  * last progress report. Its messages arrive in order, so a slow link slows this
  * clock too. With 'token' 0 no request is in flight, and the result is the
  * current time. */
-uint64_t member_answer_time_ms(const struct member *m, uint64_t id, uint64_t token);
+uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token);
 
 void member_peer_tick(struct member *m);
 /* Gives the host the addresses to keep links to. */
 void member_dial(struct member *m);
 /* Our hello is outdated. Notifies the host and all connected peers. */
 void member_hello_changed(struct member *m);
-void member_tell_progress(struct member *m);
+void member_send_progress(struct member *m);
 void member_send_bytes(struct member *m, uint64_t peer_id, uint32_t field, struct bytes body);
 /* False: the message was dropped; see host.send(). */
 bool member_send_message(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__PeerMessage *message);
 /* A response to the peer was dropped. Its link is closed at the next tick. */
-void member_answer_lost(struct member *m, uint64_t peer_id);
+void member_response_lost(struct member *m, uint64_t peer_id);
 
 #endif

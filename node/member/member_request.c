@@ -8,7 +8,7 @@
 
 /* --- lists --- */
 
-void list_push(struct request_list *list, struct member_request *r)
+void request_list_push(struct request_list *list, struct member_request *r)
 {
     r->next = NULL;
     r->prev = list->last;
@@ -44,13 +44,13 @@ static void unlist(struct request_list *list, struct member_request *r)
     r->list = NULL;
 }
 
-void list_remove(struct request_list *list, struct member_request *r)
+void request_list_remove(struct request_list *list, struct member_request *r)
 {
     unlist(list, r);
     buf_deinit(&r->held);
 }
 
-struct member_request *list_find(const struct request_list *list, uint64_t token)
+struct member_request *request_list_find(const struct request_list *list, uint64_t token)
 {
     struct member_request *r = list->first;
     while (r != NULL && r->token != token) {
@@ -127,7 +127,7 @@ bool member_hold(struct request_list *list, const struct command *command, struc
         return false;
     }
     command_put(&r->held, command);
-    list_push(list, r);
+    request_list_push(list, r);
     return true;
 }
 
@@ -163,7 +163,7 @@ void member_cancel(struct member *m, struct member_request *r)
         r->phase = REQUEST_IDLE;
         break;
     case REQUEST_LISTED:
-        list_remove(r->list, r);
+        request_list_remove(r->list, r);
         break;
     }
 }
@@ -172,7 +172,7 @@ void member_reply_list(struct request_list *list, enum err_code code, const char
 {
     while (list->first != NULL) {
         struct member_request *r = list->first;
-        list_remove(list, r);
+        request_list_remove(list, r);
         member_reply_error(r, code, "%s", text);
     }
 }
@@ -183,7 +183,7 @@ void member_expire_list(struct member *m, struct request_list *list, uint64_t *n
     while (r != NULL) {
         struct member_request *after = r->next;
         if (member_request_is_late(m, r)) {
-            list_remove(list, r);
+            request_list_remove(list, r);
             member_reply_error(r, ERR_DEADLINE, "the deadline passed");
         } else {
             member_note_deadline(next, r);

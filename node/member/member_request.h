@@ -53,10 +53,10 @@ bool member_request_is_late(const struct member *m, const struct member_request 
 /* Lowers *next to the request's deadline. 0 means none in both. */
 void member_note_deadline(uint64_t *next, const struct member_request *r);
 
-void list_push(struct request_list *list, struct member_request *r);
-void list_remove(struct request_list *list, struct member_request *r);
+void request_list_push(struct request_list *list, struct member_request *r);
+void request_list_remove(struct request_list *list, struct member_request *r);
 /* NULL: no request has the token. */
-struct member_request *list_find(const struct request_list *list, uint64_t token);
+struct member_request *request_list_find(const struct request_list *list, uint64_t token);
 /* Stores the command in 'list' with its request. False: the list is full. */
 bool member_hold(struct request_list *list, const struct command *command,
                  struct member_request *r);

@@ -123,7 +123,7 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
 }
 
-void member_look(const struct member *m, struct member_status *s)
+void member_status_poll(const struct member *m, struct member_status *s)
 {
     s->state = m->state;
     s->cluster_id = member_hard(m)->cluster_id;
@@ -137,7 +137,7 @@ void member_look(const struct member *m, struct member_status *s)
     s->wal_level = m->settings.wal_level;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
-    s->disk_full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    s->disk_full = m->disk_space.low || member_checkpoint_lacks_space(m);
     s->writes = m->proposer.writes;
     s->rows_written = m->proposer.rows_written;
     s->reads = m->reads.served;
@@ -162,7 +162,7 @@ void member_look(const struct member *m, struct member_status *s)
 struct member_status member_status(const struct member *m)
 {
     struct member_status s = {0};
-    member_look(m, &s);
+    member_status_poll(m, &s);
     s.snapshot = member_snapshot(m);
     (void)snprintf(s.name, sizeof s.name, "%s", member_hard(m)->name);
     (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->options.peer_address);

@@ -116,7 +116,7 @@ static bool is_checkpoint_due(const struct member *m)
            (index > member_control(m)->checkpoint_index || m->schedule.requests.first != NULL);
 }
 
-static bool must_hand_over(const struct member *m)
+static bool must_transfer(const struct member *m)
 {
     return member_leadership_successor(m) != 0 &&
            !is_weakened(m->options.weaken, WEAKEN_CLEAN_STOP);
@@ -141,8 +141,8 @@ void member_stop(struct member *m, uint64_t deadline_ms)
     m->stop.deadline_ms = deadline_ms;
     member_set_message(m, "stopping");
     member_level_stop(m);
-    if (must_hand_over(m)) {
-        member_leadership_give(m);
+    if (must_transfer(m)) {
+        member_leadership_transfer(m);
     }
     propose_last_checkpoint(m);
 }
@@ -163,7 +163,7 @@ static bool somebody_waits(const struct member *m)
 /* Nothing is open that a clean stop should wait for. */
 static bool is_drained(const struct member *m)
 {
-    return !must_hand_over(m) && !somebody_waits(m) && m->apply.batch == NULL && m->level == NULL &&
+    return !must_transfer(m) && !somebody_waits(m) && m->apply.batch == NULL && m->level == NULL &&
            !m->checkpointer.running && !is_checkpoint_due(m);
 }
 
@@ -172,8 +172,8 @@ void member_stop_tick(struct member *m)
     if (!m->stop.requested || member_is_ending(m)) {
         return;
     }
-    if (must_hand_over(m)) {
-        member_leadership_give(m);
+    if (must_transfer(m)) {
+        member_leadership_transfer(m);
     }
     propose_last_checkpoint(m);
     bool forced = m->now_ms >= m->stop.deadline_ms;

@@ -84,7 +84,7 @@ static void answer_as_b(struct solo *s, uint64_t cluster)
         .peers = question.peers,
     };
     bootstrap_answer_encode(&answer, &bytes);
-    member_bootstrap_answer(s->member, buf_bytes(&bytes));
+    member_bootstrap_response(s->member, buf_bytes(&bytes));
     buf_deinit(&bytes);
 }
 

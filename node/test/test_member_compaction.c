@@ -63,9 +63,9 @@ TEST(member_compaction, takes_as_long_as_the_checkpoints_leave_it)
         make_checkpoint(&s);
     }
     solo_run(&s, SHARE_MS / 2);
-    EXPECT(!member_compaction_is_whole(s.member));
+    EXPECT(!member_compaction_is_complete(s.member));
     solo_run(&s, SHARE_MS);
-    EXPECT(member_compaction_is_whole(s.member));
+    EXPECT(member_compaction_is_complete(s.member));
     solo_close(&s);
 }
 
@@ -216,10 +216,10 @@ TEST(member_compaction, waits_for_a_node_that_has_no_room_for_it_but_not_for_eve
     make_checkpoint(&s);
     solo_run(&s, INTERVAL_MS / 4);
     uint64_t index = tsdb_compaction_index(member_tsdb(s.member));
-    EXPECT(member_compaction_is_whole(s.member));
+    EXPECT(member_compaction_is_complete(s.member));
     struct peer *p = add_voter(&s);
     EXPECT_UINT(member_compaction_that_joins(s.member), index);
-    p->no_merge_room = true;
+    p->compaction_blocked = true;
     EXPECT_UINT(member_compaction_that_joins(s.member), 0);
     s.member->compaction.passed = LEFT_OUT_MAX;
     EXPECT_UINT(member_compaction_that_joins(s.member), index);
@@ -228,7 +228,7 @@ TEST(member_compaction, waits_for_a_node_that_has_no_room_for_it_but_not_for_eve
 
 static bool says_no_merge_room(struct solo *s)
 {
-    member_tell_progress(s->member);
+    member_send_progress(s->member);
     Tidemark__Peer__V1__PeerMessage *m =
         tidemark__peer__v1__peer_message__unpack(NULL, s->sent.size, s->sent.data);
     REQUIRE(m != NULL);
@@ -257,7 +257,7 @@ TEST(member_compaction, that_finds_no_room_is_told_to_the_others)
     fake_disk_clear_faults(s.disk);
     fake_disk_set_capacity(s.disk, 0);
     solo_run(&s, 2 * ASK_MS);
-    EXPECT(member_compaction_is_whole(s.member));
+    EXPECT(member_compaction_is_complete(s.member));
     EXPECT(!says_no_merge_room(&s));
     solo_close(&s);
 }

@@ -280,7 +280,7 @@ TEST(member_restart, a_node_is_known_to_be_alone_if_only_it_votes)
         c.servers[1].role = cases[i].peer;
         configuration_encode(&c, &bytes);
         EXPECT_OK(member_set_committed_configuration(s.member, c.index, buf_bytes(&bytes), &e));
-        EXPECT(member_is_known_alone(s.member) == cases[i].alone);
+        EXPECT(member_is_sole_voter(s.member) == cases[i].alone);
         buf_deinit(&bytes);
     }
     solo_close(&s);

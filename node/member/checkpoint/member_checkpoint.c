@@ -114,7 +114,7 @@ static void take_start(struct member *m, const struct hard_state *hard)
 }
 
 /* What is in memory stays there, frozen: tried again until there is room, and told once. */
-static void wait_for_room(struct member *m, struct checkpoint_job *c)
+static void wait_for_space(struct member *m, struct checkpoint_job *c)
 {
     if (c->retry.pause_ms == 0) {
         log_warn(m->log, "node", "checkpoint-waits", "reason=\"%s\"", c->err.text);
@@ -151,10 +151,10 @@ static void done_finish(struct job *job)
     if (member_is_ending(m)) {
         return;
     }
-    member_tell_progress(m);
+    member_send_progress(m);
     member_schedule_reply(m, member_control(m)->checkpoint_index);
     member_apply_pump(m);
-    member_memory_look(m);
+    member_memory_poll(m);
     member_compaction_checkpointed(m);
 }
 
@@ -178,7 +178,7 @@ static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
 {
     uint64_t index = member_control(m)->checkpoint_index;
     bool given = m->replica != NULL && member_checkpoint_majority(m) < index;
-    bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    bool full = m->disk_space.low || member_checkpoint_lacks_space(m);
     if (m->checkpointer.index_previous == index || (full && !given)) {
         m->checkpointer.index_previous = 0;
     }
@@ -310,7 +310,7 @@ static void done_write(struct job *job)
         m->checkpointer.blocked = c; /* for the part to be refilled, or for a newer checkpoint */
         member_damage_seen(m);
     } else if (c->code == ERR_NO_SPACE && !is_weakened(m->options.weaken, WEAKEN_ROOM)) {
-        wait_for_room(m, c);
+        wait_for_space(m, c);
     } else if (c->code != ERR_OK) {
         fail_checkpoint(m, c);
     } else if (c->whole) {
@@ -335,7 +335,7 @@ void member_checkpoint_again(struct member *m)
     member_checkpoint_resume(m);
 }
 
-bool member_checkpoint_lacks_room(const struct member *m)
+bool member_checkpoint_lacks_space(const struct member *m)
 {
     return m->checkpointer.blocked != NULL && m->checkpointer.blocked->code == ERR_NO_SPACE;
 }
@@ -400,16 +400,16 @@ static void done_clean(struct job *job)
 
 /* What a scan kept past the last checkpoint is needed by nobody once it has ended. On a full disk
  * no other checkpoint may come that removes it: nothing changes, or that one waits for room. */
-static void clean_for_room(struct member *m)
+static void clean_for_space(struct member *m)
 {
-    bool full = m->disk_space.low || member_checkpoint_lacks_room(m);
+    bool full = m->disk_space.low || member_checkpoint_lacks_space(m);
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
     if (!full || writing || m->checkpointer.cleaning || m->snapshot.install != NULL ||
         m->db == NULL || member_control(m)->checkpoint_index == 0 ||
         m->now_ms < m->checkpointer.clean_ms) {
         return;
     }
-    m->checkpointer.clean_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
+    m->checkpointer.clean_ms = m->now_ms + MEMBER_DISK_FULL_CHECKPOINT_MS;
     struct checkpoint_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->keep_count = choose_kept(m, c->keep);
@@ -434,8 +434,8 @@ static bool is_time_again(struct member *m)
 void member_checkpoint_tick(struct member *m)
 {
     member_truncate_tick(m);
-    clean_for_room(m);
-    if (member_checkpoint_lacks_room(m) && is_time_again(m)) {
+    clean_for_space(m);
+    if (member_checkpoint_lacks_space(m) && is_time_again(m)) {
         member_checkpoint_again(m);
     }
     member_checkpoint_resume(m);

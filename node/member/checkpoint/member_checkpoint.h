@@ -39,7 +39,7 @@ void member_checkpoint_resume(struct member *m);
 /* Retries a blocked checkpoint: parts may have been repaired, or space freed. */
 void member_checkpoint_again(struct member *m);
 /* A checkpoint is blocked by a full disk. */
-bool member_checkpoint_lacks_room(const struct member *m);
+bool member_checkpoint_lacks_space(const struct member *m);
 /* Abandons a paused or blocked checkpoint. */
 void member_checkpoint_close(struct member *m);
 /* There are files that the next checkpoint would remove. */

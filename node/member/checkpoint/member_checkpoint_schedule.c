@@ -13,9 +13,9 @@ enum {
 
 void member_checkpoint_body(const struct member *m, struct buf *out)
 {
-    uint64_t merge_index = member_compaction_that_joins(m);
-    wire_put_uint(out, 1, merge_index == 0 ? 1 : 0);
-    wire_put_uint(out, 3, merge_index);
+    uint64_t compaction_index = member_compaction_that_joins(m);
+    wire_put_uint(out, 1, compaction_index == 0 ? 1 : 0);
+    wire_put_uint(out, 3, compaction_index);
     struct tsdb_damage lost[TSDB_DAMAGE_MAX];
     size_t count = member_part_repair_lost(m, lost);
     for (size_t i = 0; i < count; i++) {
@@ -48,7 +48,7 @@ static bool is_due(struct member *m)
         m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* only memory has it: a start would miss it */
     }
-    bool merged = member_compaction_is_whole(m) && member_compaction_that_joins(m) != 0;
+    bool merged = member_compaction_is_complete(m) && member_compaction_that_joins(m) != 0;
     bool changed = m->schedule.index_changed > member_control(m)->checkpoint_index || merged ||
                    member_checkpoint_left_files(m);
     bool full = member_disk_space_wants_checkpoint(m);
@@ -83,7 +83,7 @@ void member_schedule_tick(struct member *m)
         return;
     }
     m->schedule.retry_ms = m->now_ms + RETRY_MS;
-    m->schedule.disk_full_ms = m->now_ms + MEMBER_ROOM_CHECKPOINT_MS;
+    m->schedule.disk_full_ms = m->now_ms + MEMBER_DISK_FULL_CHECKPOINT_MS;
     member_checkpoint_propose(m);
 }
 
@@ -98,8 +98,8 @@ void member_checkpoint(struct member *m, struct member_request *r)
         return;
     }
     r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
-    list_push(&m->schedule.requests, r);
-    if (member_checkpoint_lacks_room(m)) {
+    request_list_push(&m->schedule.requests, r);
+    if (member_checkpoint_lacks_space(m)) {
         member_checkpoint_again(m); /* whoever asks may just have made some */
     }
     member_checkpoint_resume(m);
@@ -117,7 +117,7 @@ void member_schedule_reply(struct member *m, uint64_t index)
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index <= index) {
-            list_remove(&m->schedule.requests, r);
+            request_list_remove(&m->schedule.requests, r);
             member_reply_ok(r, index);
         }
         r = next;

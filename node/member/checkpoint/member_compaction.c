@@ -22,7 +22,7 @@ enum {
     ALL = 1000,           /* thousandths */
 };
 
-struct merge_job {
+struct compaction_job {
     struct job job;
     struct member *member;
     uint64_t size_max;
@@ -45,13 +45,13 @@ static void follow(struct member *m)
     }
 }
 
-static void work_merge(struct job *job)
+static void work_compact(struct job *job)
 {
-    struct merge_job *j = (struct merge_job *)job;
+    struct compaction_job *j = (struct compaction_job *)job;
     j->code = tsdb_compaction_step(j->member->db, j->size_max, &j->made, &j->err);
 }
 
-static void take_step(struct member *m, const struct merge_job *j)
+static void take_step(struct member *m, const struct compaction_job *j)
 {
     m->compaction.progress = j->made;
     if (j->code == ERR_OK) {
@@ -69,9 +69,9 @@ static void take_step(struct member *m, const struct merge_job *j)
     }
 }
 
-static void done_merge(struct job *job)
+static void done_compact(struct job *job)
 {
-    struct merge_job *j = (struct merge_job *)job;
+    struct compaction_job *j = (struct compaction_job *)job;
     struct member *m = j->member;
     bool go = member_job_ended(m, job);
     m->compaction.step_running = false;
@@ -88,12 +88,12 @@ static void done_merge(struct job *job)
 
 static void submit(struct member *m, uint64_t size_max)
 {
-    struct merge_job *j = mem_zalloc(sizeof *j);
+    struct compaction_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->size_max = size_max;
     m->compaction.step_running = true;
     member_view_opened(m); /* the tsdb stays */
-    member_submit(m, &j->job, LANE_POOL, work_merge, done_merge);
+    member_submit(m, &j->job, LANE_POOL, work_compact, done_compact);
 }
 
 static uint64_t share_done(const struct tsdb_compaction *t)
@@ -114,14 +114,14 @@ static bool is_due(const struct member *m)
 }
 
 /* A merge must not be why writes are refused: it leaves the disk to them. */
-static bool has_room(const struct member *m)
+static bool has_space(const struct member *m)
 {
     const struct tsdb_compaction *t = &m->compaction.progress;
     return member_disk_space_beside(m, t->size_max / ALL * (ALL - share_done(t)));
 }
 
 /* It is looked at each second, and told once. */
-static void wait_for_room(struct member *m)
+static void wait_for_space(struct member *m)
 {
     m->compaction.retry_ms = m->now_ms + RETRY_MS;
     if (!m->compaction.lacks_space) {
@@ -149,8 +149,8 @@ void member_compaction_tick(struct member *m)
         !space_backoff_look(&m->compaction.retry, m->now_ms, m->disk_space.measured.free)) {
         return;
     }
-    if (!has_room(m)) {
-        wait_for_room(m);
+    if (!has_space(m)) {
+        wait_for_space(m);
     } else if (is_due(m)) {
         submit(m, m->options.checkpoint_step != 0 ? m->options.checkpoint_step : MEMBER_WRITE_STEP);
     }
@@ -172,23 +172,23 @@ void member_compaction_again(struct member *m)
     m->compaction.stuck = m->compaction.stuck && !member_has_others(m);
 }
 
-bool member_compaction_is_whole(const struct member *m)
+bool member_compaction_is_complete(const struct member *m)
 {
     return m->compaction.progress.whole &&
            m->compaction.progress.index == tsdb_compaction_index(m->db);
 }
 
-bool member_compaction_lacks_room(const struct member *m)
+bool member_compaction_lacks_space(const struct member *m)
 {
     const struct tsdb_compaction *t = &m->compaction.progress;
     bool begun = m->db != NULL && t->index != 0 && t->index == tsdb_compaction_index(m->db);
-    return begun && !t->whole && !has_room(m);
+    return begun && !t->whole && !has_space(m);
 }
 
 void member_compaction_message(const struct member *m, char *dst, size_t size)
 {
     dst[0] = '\0';
-    if (member_compaction_lacks_room(m)) {
+    if (member_compaction_lacks_space(m)) {
         (void)snprintf(dst, size,
                        "disk nearly full: files of rows can't be merged before %s has room for "
                        "%" PRIu64 " bytes more",
@@ -197,11 +197,11 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
 }
 
 /* A checkpoint with the merge would wait for it, and all that is applied after the next. */
-static bool others_have_room(const struct member *m)
+static bool peers_have_space(const struct member *m)
 {
     bool have = true;
     for (size_t i = 0; i < m->peers.count; i++) {
-        have = have && !(m->peers.items[i].connected && m->peers.items[i].no_merge_room);
+        have = have && !(m->peers.items[i].connected && m->peers.items[i].compaction_blocked);
     }
     return have;
 }
@@ -218,7 +218,7 @@ uint64_t member_compaction_that_joins(const struct member *m)
         return 0; /* nobody has begun what there is now */
     }
     if (m->compaction.progress.whole) {
-        return m->compaction.passed >= CHECKPOINTS_MAX || others_have_room(m) ? index : 0;
+        return m->compaction.passed >= CHECKPOINTS_MAX || peers_have_space(m) ? index : 0;
     }
     /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
      * part as lost: it must not be demanded then, also before the merge has met the part again.
@@ -226,6 +226,7 @@ uint64_t member_compaction_that_joins(const struct member *m)
     if (member_has_others(m) && (m->compaction.stuck || m->damage.parts_waiting > 0)) {
         return 0;
     }
-    return !m->compaction.stuck && (m->compaction.passed < CHECKPOINTS_MAX || !has_room(m)) ? 0
-                                                                                            : index;
+    return !m->compaction.stuck && (m->compaction.passed < CHECKPOINTS_MAX || !has_space(m))
+               ? 0
+               : index;
 }

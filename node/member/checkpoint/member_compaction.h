@@ -29,10 +29,10 @@ void member_compaction_tick(struct member *m);
 void member_compaction_checkpointed(struct member *m);
 /* Parts may have been repaired. */
 void member_compaction_again(struct member *m);
-bool member_compaction_is_whole(const struct member *m);
+bool member_compaction_is_complete(const struct member *m);
 /* A step is running that the checkpoint must wait for. */
 bool member_compaction_is_in_the_way(const struct member *m);
-bool member_compaction_lacks_room(const struct member *m);
+bool member_compaction_lacks_space(const struct member *m);
 /* For the status: that the compaction lacks space, or "". */
 void member_compaction_message(const struct member *m, char *dst, size_t size);
 /* The compaction that a checkpoint proposed now would include; 0: none. */

@@ -13,7 +13,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 
-enum { LOOK_MS = 5000 };
+enum { POLL_MS = 5000 };
 
 uint64_t member_wall_ms(const struct member *m)
 {
@@ -71,7 +71,7 @@ void member_retention_tick(struct member *m)
         m->level != NULL || !member_may_propose(m)) {
         return;
     }
-    m->retention.next_ms = m->now_ms + LOOK_MS;
+    m->retention.next_ms = m->now_ms + POLL_MS;
     Tidemark__Log__V1__Expire expire;
     tidemark__log__v1__expire__init(&expire);
     expire.time_ms = time_of_voters(m);

@@ -125,8 +125,8 @@ bool member_install_drop(struct member *m)
     return true;
 }
 
-static void send_question(struct member *m, uint64_t peer,
-                          Tidemark__Peer__V1__FetchQuestion *question)
+static void send_request(struct member *m, uint64_t peer,
+                         Tidemark__Peer__V1__FetchQuestion *question)
 {
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
@@ -151,7 +151,7 @@ static void ask(struct member *m, struct install *t)
     } else {
         question.offset = t->manifest.size;
     }
-    send_question(m, t->giver, &question);
+    send_request(m, t->giver, &question);
 }
 
 /* A leader goes on sending entries to who takes nothing from it, for whatever reason. */
@@ -164,7 +164,7 @@ static void tell_peer(struct member *m, struct install *t)
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
     question.index = t->index;
-    send_question(m, t->peer, &question);
+    send_request(m, t->peer, &question);
 }
 
 /* What was asked for can't be had: the replica starts again from disk and asks
@@ -183,7 +183,7 @@ static void abandon(struct member *m, const char *why)
 }
 
 /* The giver should look at its own copy. */
-static void tell_bad(struct member *m, const struct install *t)
+static void report_corrupt(struct member *m, const struct install *t)
 {
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
@@ -191,7 +191,7 @@ static void tell_bad(struct member *m, const struct install *t)
     memcpy(name, t->file.name, sizeof name);
     question.file = name;
     question.bad = true;
-    send_question(m, t->giver, &question);
+    send_request(m, t->giver, &question);
 }
 
 /* --- who gives --- */
@@ -312,7 +312,7 @@ static void work_files(struct job *job)
 
 /* The disk is full (safety.md H1), or a file that was here is gone: what is missing is
  * looked for again in a while. Without its list of files nothing was begun. */
-static void wait_for_room(struct member *m, struct install *t, const char *why)
+static void wait_for_space(struct member *m, struct install *t, const char *why)
 {
     if (t->files == NULL) {
         abandon(m, why);
@@ -330,7 +330,7 @@ static void take_progress(struct member *m, struct install *t, const struct inst
 {
     t->progress = tsdb_install_progress(t->files);
     if (j->bad && t->bad++ == BAD_FILES_MAX) {
-        tell_bad(m, t);
+        report_corrupt(m, t);
         refuse(t);
     }
 }
@@ -348,7 +348,7 @@ static void done_files(struct job *job)
         if (j->code == ERR_CORRUPT || j->code == ERR_NOT_FOUND) {
             abandon(m, j->err.text);
         } else if (j->code == ERR_NO_SPACE || j->code == ERR_STATE) {
-            wait_for_room(m, t, j->err.text);
+            wait_for_space(m, t, j->err.text);
         } else if (j->code != ERR_OK) {
             member_fail(m, "checkpoint from a peer: %s", j->err.text);
         } else if (j->more) {
@@ -377,8 +377,8 @@ static void submit_files(struct member *m, struct install_job *j)
 }
 
 /* False: this node does not have it; another is asked, or the install is over. */
-static bool is_answer(struct member *m, struct install *t,
-                      const Tidemark__Peer__V1__FetchAnswer *answer)
+static bool is_response(struct member *m, struct install *t,
+                        const Tidemark__Peer__V1__FetchAnswer *answer)
 {
     bool manifest = t->state == INSTALL_MANIFEST;
     bool fits = manifest ? answer->index >= t->index && answer->file_size <= LIMIT_MANIFEST_SIZE_MAX
@@ -395,11 +395,11 @@ static bool is_answer(struct member *m, struct install *t,
     return false;
 }
 
-void member_fetch_answer(struct member *m, uint64_t peer_id,
-                         const Tidemark__Peer__V1__FetchAnswer *answer)
+void member_fetch_response(struct member *m, uint64_t peer_id,
+                           const Tidemark__Peer__V1__FetchAnswer *answer)
 {
     struct install *t = m->snapshot.install;
-    if (member_part_repair_answer(m, peer_id, answer)) {
+    if (member_part_repair_response(m, peer_id, answer)) {
         return;
     }
     if (t == NULL || t->token == 0 || answer->token != t->token || t->giver != peer_id) {
@@ -409,7 +409,7 @@ void member_fetch_answer(struct member *m, uint64_t peer_id,
     t->ask_ms = m->now_ms + answer->wait_ms; /* by the tick, if nothing came */
     t->heard_ms = t->ask_ms;
     struct bytes data = bytes_of(answer->data.data, answer->data.len);
-    if (answer->wait_ms > 0 || !is_answer(m, t, answer) || crc32c_bytes(data) != answer->crc) {
+    if (answer->wait_ms > 0 || !is_response(m, t, answer) || crc32c_bytes(data) != answer->crc) {
         return;
     }
     t->bytes += data.size;
@@ -521,7 +521,7 @@ static void done_swap_state(struct job *job)
         m->applied_index = tsdb_applied_index(m->db);
         m->apply.term = tsdb_applied_term(m->db);
         if (go) {
-            member_adopt_state(m);
+            member_load_state(m);
             member_divergence_forget(m);
             member_divergence_own(m, j->hash);
         }
@@ -531,7 +531,7 @@ static void done_swap_state(struct job *job)
     } else if (go && !member_is_ending(m)) {
         installed(m, m->snapshot.install);
         member_damage_seen(m); /* if a part could not be opened: those in use were not read */
-        member_tell_progress(m);
+        member_send_progress(m);
     }
     free_job(j);
 }
@@ -606,7 +606,7 @@ void member_install_tick(struct member *m)
         submit_files(m, new_job(m));
         return;
     }
-    uint64_t time_ms = member_answer_time_ms(m, t->giver, t->token);
+    uint64_t time_ms = member_peer_time_ms(m, t->giver, t->token);
     switch (t->state) {
     case INSTALL_MANIFEST:
         if (!member_peer_connected(m, t->peer)) {
@@ -642,7 +642,7 @@ struct member_snapshot member_snapshot(const struct member *m)
     out.progress = t->progress;
     out.size_fetched = t->bytes;
     out.ms = m->now_ms - t->started_ms;
-    const struct peer *from = member_peer_look(m, t->giver != 0 ? t->giver : t->peer);
+    const struct peer *from = member_peer_find(m, t->giver != 0 ? t->giver : t->peer);
     if (from != NULL) {
         memcpy(out.from, from->name, sizeof out.from);
     }

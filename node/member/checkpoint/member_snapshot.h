@@ -21,8 +21,8 @@ struct member_installer {
 /* Fetches checkpoint 'index', or a newer one, and installs it. */
 void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
                           bool for_repair);
-void member_fetch_answer(struct member *m, uint64_t peer_id,
-                         const Tidemark__Peer__V1__FetchAnswer *answer);
+void member_fetch_response(struct member *m, uint64_t peer_id,
+                           const Tidemark__Peer__V1__FetchAnswer *answer);
 void member_install_tick(struct member *m);
 /* The fetched checkpoint is replacing the log and the state. */
 bool member_install_swaps(const struct member *m);

@@ -13,7 +13,7 @@
 
 enum { TRANSFER_IDLE_MS = 2000, CHUNKS_MAX = 8, BUSY_MS = 20, PUT_OFF_MAX_MS = 1000 };
 
-struct give_job {
+struct send_job {
     struct job job;
     struct member *member;
     uint64_t peer;
@@ -28,9 +28,9 @@ struct give_job {
     bool missing;
 };
 
-static void work_give(struct job *job)
+static void work_send(struct job *job)
 {
-    struct give_job *g = (struct give_job *)job;
+    struct send_job *g = (struct send_job *)job;
     struct io *io = storage_io(g->member->storage);
     char name[TSDB_NAME_SIZE];
     char path[IO_PATH_MAX];
@@ -67,15 +67,15 @@ static void answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__FetchAns
 
 /* Who hears that gives up a checkpoint of its own that needs the file: never for one that our
  * state should have, too. While that is replaced we can't tell. */
-static bool is_gone(const struct member *m, const struct give_job *g)
+static bool is_gone(const struct member *m, const struct send_job *g)
 {
     bool named = g->name[0] != '\0';
     return g->missing && (!named || (m->db != NULL && !tsdb_uses(m->db, g->name)));
 }
 
-static void done_give(struct job *job)
+static void done_send(struct job *job)
 {
-    struct give_job *g = (struct give_job *)job;
+    struct send_job *g = (struct send_job *)job;
     struct member *m = g->member;
     m->sender.chunks_out--;
     if (member_job_ended(m, job)) {
@@ -110,7 +110,7 @@ static void give(struct member *m, uint64_t peer_id,
                  const Tidemark__Peer__V1__FetchQuestion *question)
 {
     bool named = question->file[0] != '\0';
-    struct give_job *g = mem_zalloc(sizeof *g);
+    struct send_job *g = mem_zalloc(sizeof *g);
     g->member = m;
     g->peer = peer_id;
     g->token = question->token;
@@ -125,11 +125,11 @@ static void give(struct member *m, uint64_t peer_id,
     g->size_max =
         question->size_max < LIMIT_CHUNK_SIZE_MAX ? question->size_max : LIMIT_CHUNK_SIZE_MAX;
     m->sender.chunks_out++;
-    member_submit(m, &g->job, LANE_POOL, work_give, done_give);
+    member_submit(m, &g->job, LANE_POOL, work_send, done_send);
 }
 
-void member_fetch_question(struct member *m, uint64_t peer_id,
-                           const Tidemark__Peer__V1__FetchQuestion *question)
+void member_fetch_request(struct member *m, uint64_t peer_id,
+                          const Tidemark__Peer__V1__FetchQuestion *question)
 {
     bool named = question->file[0] != '\0';
     if (named && !tsdb_name_is_valid(question->file)) {

@@ -15,8 +15,8 @@ struct member_sender {
     size_t chunks_out;           /* being read for peers */
 };
 
-void member_fetch_question(struct member *m, uint64_t peer_id,
-                           const Tidemark__Peer__V1__FetchQuestion *question);
+void member_fetch_request(struct member *m, uint64_t peer_id,
+                          const Tidemark__Peer__V1__FetchQuestion *question);
 void member_snapshot_send_tick(struct member *m);
 
 #endif

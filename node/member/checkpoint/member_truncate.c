@@ -21,7 +21,7 @@ static bool lower(uint64_t *reach, uint64_t index)
 /* What a server said last that it has applied; 0: it has said nothing yet. */
 static uint64_t applied_by(const struct member *m, uint64_t id)
 {
-    const struct peer *p = member_peer_look(m, id);
+    const struct peer *p = member_peer_find(m, id);
     return p != NULL ? p->applied_index : 0;
 }
 
@@ -90,7 +90,7 @@ static uint64_t find_reach(struct member *m)
     return damaged ? m->truncation.index_min : reach; /* nobody can be fed from there */
 }
 
-static void tell_replica(struct member *m)
+static void notify_replica(struct member *m)
 {
     m->truncation.pending = false;
     struct event ev = {
@@ -108,7 +108,7 @@ static void tell_replica(struct member *m)
 
 /* The replica can be told of a checkpoint once, and cuts its log then: not before a
  * majority holds it, or the log would keep all of it until the next one. */
-static bool tell_when_held(struct member *m)
+static bool notify_when_held(struct member *m)
 {
     if (!m->truncation.pending || member_is_ending(m)) {
         return false;
@@ -118,7 +118,7 @@ static bool tell_when_held(struct member *m)
         (void)find_reach(m); /* says who keeps it */
         return false;
     }
-    tell_replica(m);
+    notify_replica(m);
     return !member_is_ending(m);
 }
 
@@ -137,7 +137,7 @@ static bool is_of_majority(const struct member *m, const struct peer *p)
     size_t same = 0;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        const struct peer *q = member_peer_look(m, s->id);
+        const struct peer *q = member_peer_find(m, s->id);
         same += s->role == SERVER_VOTER && q != NULL &&
                         q->checkpoint_index == p->checkpoint_index &&
                         hash128_equal(q->checkpoint_hash, p->checkpoint_hash)
@@ -156,7 +156,7 @@ uint64_t member_checkpoint_majority(const struct member *m)
         if (s->role != SERVER_VOTER) {
             continue;
         }
-        const struct peer *p = member_peer_look(m, s->id);
+        const struct peer *p = member_peer_find(m, s->id);
         held[count] =
             s->id == member_hard(m)->directory_id ? member_control(m)->checkpoint_index : 0;
         if (p != NULL && (!p->differs || is_of_majority(m, p))) {
@@ -173,57 +173,57 @@ uint64_t member_checkpoint_majority(const struct member *m)
                                                           : member_control(m)->checkpoint_index;
 }
 
-struct cut_job {
+struct truncate_job {
     struct job job;
     struct member *member;
     enum storage_log log;
     uint64_t index;
     uint64_t term;
-    bool no_room; /* a log that ends below the cut begins anew, in another segment */
+    bool no_space; /* a log that ends below the cut begins anew, in another segment */
 };
 
-static void work_cut(struct job *job)
+static void work_truncate(struct job *job)
 {
-    struct cut_job *c = (struct cut_job *)job;
+    struct truncate_job *c = (struct truncate_job *)job;
     struct storage *s = c->member->storage;
     struct wal *w = storage_wal(s, c->log);
     struct err e;
-    c->no_room = false;
+    c->no_space = false;
     if (w == NULL || storage_failed(s) != NULL || c->index < wal_index_first(w)) {
         return;
     }
     enum err_code code = wal_cut(w, c->index, c->term, &e);
-    c->no_room = code == ERR_NO_SPACE;
-    if (code != ERR_OK && !c->no_room) {
+    c->no_space = code == ERR_NO_SPACE;
+    if (code != ERR_OK && !c->no_space) {
         (void)storage_fail(s, &e);
     }
 }
 
-static void done_cut(struct job *job)
+static void done_truncate(struct job *job)
 {
-    struct cut_job *c = (struct cut_job *)job;
-    if (member_job_ended(c->member, job) && c->no_room) {
+    struct truncate_job *c = (struct truncate_job *)job;
+    if (member_job_ended(c->member, job) && c->no_space) {
         member_disk_space_wait(c->member, job);
         return;
     }
     mem_free(c);
 }
 
-static void submit_cut(struct member *m, enum storage_log log, uint64_t index, uint64_t term)
+static void submit_truncate(struct member *m, enum storage_log log, uint64_t index, uint64_t term)
 {
-    struct cut_job *c = mem_zalloc(sizeof *c);
+    struct truncate_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->log = log;
     c->index = index;
     c->term = term;
-    member_submit(m, &c->job, LANE_LOG, work_cut, done_cut);
+    member_submit(m, &c->job, LANE_LOG, work_truncate, done_truncate);
 }
 
-void member_checkpoint_cut(struct member *m)
+void member_truncate_logs(struct member *m)
 {
     uint64_t index = member_control(m)->checkpoint_index;
     if (storage_has(m->storage, STORAGE_LOCAL)) {
-        submit_cut(m, STORAGE_LOCAL, index, member_control(m)->checkpoint_term);
+        submit_truncate(m, STORAGE_LOCAL, index, member_control(m)->checkpoint_term);
     }
     if (m->replica == NULL) {
         return;
@@ -232,7 +232,7 @@ void member_checkpoint_cut(struct member *m)
     uint64_t term = 0;
     uint64_t first = replica_status(m->replica).first_index;
     if (first > 1 && replica_term_at(m->replica, first - 1, &term)) {
-        submit_cut(m, STORAGE_RAFT, first - 1, term);
+        submit_truncate(m, STORAGE_RAFT, first - 1, term);
     }
 }
 
@@ -243,25 +243,25 @@ bool member_truncate_is_possible(struct member *m)
 
 void member_truncate_tick(struct member *m)
 {
-    if (tell_when_held(m)) {
-        member_checkpoint_cut(m);
+    if (notify_when_held(m)) {
+        member_truncate_logs(m);
     }
 }
 
 void member_truncate_checkpointed(struct member *m)
 {
     m->truncation.pending = true;
-    (void)tell_when_held(m);
+    (void)notify_when_held(m);
     if (!member_is_ending(m)) {
-        member_checkpoint_cut(m);
+        member_truncate_logs(m);
     }
 }
 
 void member_truncate_pending(struct member *m)
 {
     if (m->truncation.pending) {
-        tell_replica(m);
-        member_checkpoint_cut(m);
+        notify_replica(m);
+        member_truncate_logs(m);
     }
 }
 

@@ -24,7 +24,7 @@ struct member_truncation {
 uint64_t member_checkpoint_majority(const struct member *m);
 /* Truncates the local WAL at the checkpoint, and the Raft log where the replica
  * did. */
-void member_checkpoint_cut(struct member *m);
+void member_truncate_logs(struct member *m);
 void member_truncate_tick(struct member *m);
 /* A checkpoint is complete. The Raft log is truncated once a majority has it. */
 void member_truncate_checkpointed(struct member *m);

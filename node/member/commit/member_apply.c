@@ -147,7 +147,7 @@ static void take_node_removed(struct member *m, const struct command *command)
     CHECK(code == ERR_OK); /* the state has applied it */
     code = nodes_remove(&m->peers.nodes, command->body, NULL);
     CHECK(code == ERR_OK);
-    member_forget_gone(m, id);
+    member_forget_removed(m, id);
     /* It may have been welcomed before this start knew: told so by its next hello, it joins again. */
     if (m->recovery.progress.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
         m->host.disconnect(m->host.context, id, "was removed from the cluster");
@@ -250,7 +250,7 @@ static void free_batch(struct member *m, struct apply_batch *b)
     m->apply.free_batches = b;
 }
 
-static void answer_batch(struct member *m, struct apply_batch *b)
+static void reply_to_batch(struct member *m, struct apply_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {
         member_resolve(m, b->entries[i]->index, b->entries[i]->term, &b->results[i]);
@@ -267,7 +267,7 @@ static void done_copy(struct job *job)
     }
     m->apply.copy_skipped = left_out;
     if (member_job_ended(m, job) && b->wait_copy) {
-        answer_batch(m, b);
+        reply_to_batch(m, b);
     }
     free_batch(m, b);
 }
@@ -330,7 +330,7 @@ static void done_apply(struct job *job)
     }
     bool copy = choose_copy(m, b);
     if (!copy || !b->wait_copy) {
-        answer_batch(m, b);
+        reply_to_batch(m, b);
     }
     if (copy && !b->wait_copy) {
         member_log_unsynced(m);
@@ -341,7 +341,7 @@ static void done_apply(struct job *job)
         free_batch(m, b);
     }
     if (m->memory.full) {
-        member_memory_look(m);
+        member_memory_poll(m);
     }
     member_serve_reads(m);
     member_apply_pump(m);

@@ -19,12 +19,12 @@
 
 #include "node/member/member_internal.h"
 
-enum { ASK_MS = 1000, RETRY_MS = 1000, HAND_OVER_MS = 10000, SEGMENT_SHARE = 8 };
+enum { ASK_MS = 1000, RETRY_MS = 1000, TRANSFER_MS = 10000, SEGMENT_SHARE = 8 };
 
 /* Two are kept while the next one is written. Those that are there may be much smaller. */
 enum { MANIFESTS = 3 };
 
-struct room_job {
+struct measure_job {
     struct job job;
     struct member *member;
     bool ahead; /* the disk has room for more than the next segments */
@@ -33,9 +33,9 @@ struct room_job {
 
 /* --- asking --- */
 
-static void work_room(struct job *job)
+static void work_measure(struct job *job)
 {
-    struct room_job *r = (struct room_job *)job;
+    struct measure_job *r = (struct measure_job *)job;
     storage_prepare(r->member->storage, r->ahead, &r->found);
 }
 
@@ -51,7 +51,7 @@ static void note_low(struct member *m, bool low)
     }
     if (low != m->disk_space.low) {
         m->disk_space.low = low;
-        member_tell_progress(m);
+        member_send_progress(m);
     }
 }
 
@@ -64,7 +64,7 @@ static void refuse_reads(struct member *m)
     while (r != NULL && stuck) {
         struct member_request *next = r->next;
         if (r->index > m->applied_index) {
-            list_remove(&m->reads.waiting, r);
+            request_list_remove(&m->reads.waiting, r);
             member_reply_error(r, ERR_UNAVAILABLE,
                                "this node is behind the others: the disk of %s is full",
                                storage_dir(m->storage));
@@ -73,9 +73,9 @@ static void refuse_reads(struct member *m)
     }
 }
 
-static void done_room(struct job *job)
+static void done_measure(struct job *job)
 {
-    struct room_job *r = (struct room_job *)job;
+    struct measure_job *r = (struct measure_job *)job;
     struct member *m = r->member;
     m->disk_space.measuring = false;
     if (member_job_ended(m, job)) {
@@ -91,7 +91,7 @@ static void done_room(struct job *job)
     mem_free(r);
 }
 
-static bool room_is_watched(const struct member *m)
+static bool is_watched(const struct member *m)
 {
     bool serves =
         m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
@@ -107,7 +107,7 @@ static bool is_time(const struct member *m)
 /* --- who leads --- */
 
 /* Others may have room: they can't tell that we have none. */
-static void hand_over(struct member *m)
+static void transfer_leadership(struct member *m)
 {
     bool looked =
         m->now_ms > m->leadership.role_ms + 2 * ASK_MS; /* as a leader: a follower needs more */
@@ -115,10 +115,10 @@ static void hand_over(struct member *m)
         !member_is_leader(m)) {
         return;
     }
-    m->disk_space.transfer_ms = m->now_ms + HAND_OVER_MS;
-    const struct peer *next = member_peer_look(m, member_leadership_successor(m));
-    if (next != NULL && !next->no_room) {
-        member_leadership_give(m);
+    m->disk_space.transfer_ms = m->now_ms + TRANSFER_MS;
+    const struct peer *next = member_peer_find(m, member_leadership_successor(m));
+    if (next != NULL && !next->disk_full) {
+        member_leadership_transfer(m);
     }
 }
 
@@ -145,11 +145,11 @@ void member_disk_space_tick(struct member *m)
     if (m->now_ms >= m->disk_space.retry_ms) {
         member_disk_space_retry(m);
     }
-    if (!room_is_watched(m)) {
+    if (!is_watched(m)) {
         return;
     }
     if (is_time(m)) {
-        struct room_job *r = mem_zalloc(sizeof *r);
+        struct measure_job *r = mem_zalloc(sizeof *r);
         r->member = m;
         /* One of each log; what they have taken is not given back at once. */
         m->disk_space.ahead = member_disk_space_beside(
@@ -157,9 +157,9 @@ void member_disk_space_tick(struct member *m)
         r->ahead = m->disk_space.ahead;
         m->disk_space.measuring = true;
         m->disk_space.appended_before = m->disk_space.appended;
-        member_submit(m, &r->job, LANE_LOG, work_room, done_room);
+        member_submit(m, &r->job, LANE_LOG, work_measure, done_measure);
     }
-    hand_over(m);
+    transfer_leadership(m);
 }
 
 void member_disk_space_forget(struct member *m)
@@ -170,8 +170,7 @@ void member_disk_space_forget(struct member *m)
 
 uint64_t member_disk_space_deadline_ms(const struct member *m)
 {
-    uint64_t at =
-        room_is_watched(m) && !m->disk_space.measuring ? m->disk_space.next_ms : UINT64_MAX;
+    uint64_t at = is_watched(m) && !m->disk_space.measuring ? m->disk_space.next_ms : UINT64_MAX;
     return m->disk_space.blocked.first != NULL && m->disk_space.retry_ms < at
                ? m->disk_space.retry_ms
                : at;
@@ -243,10 +242,10 @@ enum err_code member_disk_space_of_majority(const struct member *m, struct err *
     const char *full = NULL;
     for (size_t i = 0; i < m->configuration.count; i++) {
         const struct server *s = &m->configuration.servers[i];
-        const struct peer *p = member_peer_look(m, s->id);
+        const struct peer *p = member_peer_find(m, s->id);
         if (s->role == SERVER_VOTER && p != NULL && p->connected) {
-            others += p->no_room ? 0 : 1;
-            full = p->no_room ? p->name : full;
+            others += p->disk_full ? 0 : 1;
+            full = p->disk_full ? p->name : full;
         }
     }
     bool few = others < configuration_voters(&m->configuration) / 2;
@@ -273,7 +272,7 @@ struct replica_room member_disk_space_for_appends(const struct member *m)
 bool member_disk_space_of_peer_is_low(const struct member *m)
 {
     for (size_t i = 0; i < m->peers.count; i++) {
-        if (m->peers.items[i].connected && m->peers.items[i].no_room) {
+        if (m->peers.items[i].connected && m->peers.items[i].disk_full) {
             return true;
         }
     }
@@ -295,7 +294,7 @@ void member_disk_space_message(const struct member *m, char *dst, size_t size)
                        "disk full: writes are refused; %s needs %" PRIu64
                        " bytes free, has %" PRIu64,
                        storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
-    } else if (member_checkpoint_lacks_room(m)) {
+    } else if (member_checkpoint_lacks_space(m)) {
         (void)snprintf(dst, size,
                        "disk full: a checkpoint waits for room, and so will all changes behind "
                        "the next one: make some in %s",

@@ -14,7 +14,7 @@
 #include "node/member/member.h"
 #include "raft/replica.h"
 
-enum { MEMBER_ROOM_CHECKPOINT_MS = 10000 }; /* between checkpoints made to free space */
+enum { MEMBER_DISK_FULL_CHECKPOINT_MS = 10000 }; /* between checkpoints made to free space */
 
 struct member_disk_space {
     struct storage_room measured; /* unit 0: not measured yet */

@@ -31,7 +31,7 @@ static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struc
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD;
     message.forward = &forward;
     if (member_send_message(m, leader, &message)) {
-        list_push(list, r);
+        request_list_push(list, r);
     } else {
         member_reply_error(r, ERR_UNAVAILABLE, "too much waits for the leader: retry");
     }
@@ -115,7 +115,7 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD_ANSWER;
     message.forward_answer = &answer;
     if (!member_is_ending(f->owner) && !member_send_message(f->owner, f->peer, &message)) {
-        member_answer_lost(f->owner, f->peer);
+        member_response_lost(f->owner, f->peer);
     }
     buf_deinit(&result);
     mem_free(f);
@@ -179,10 +179,10 @@ void member_take_forward(struct member *m, uint64_t peer_id,
     }
 }
 
-static void take_read_answer(struct member *m, struct member_request *r,
-                             const Tidemark__Peer__V1__ForwardAnswer *a)
+static void take_read_response(struct member *m, struct member_request *r,
+                               const Tidemark__Peer__V1__ForwardAnswer *a)
 {
-    list_remove(&m->reads.forwarded, r);
+    request_list_remove(&m->reads.forwarded, r);
     if (a->code != ERR_OK) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", a->text);
         return;
@@ -193,18 +193,18 @@ static void take_read_answer(struct member *m, struct member_request *r,
     member_serve_read(m, r);
 }
 
-void member_take_forward_answer(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a)
+void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a)
 {
-    struct member_request *r = list_find(&m->reads.forwarded, a->token);
+    struct member_request *r = request_list_find(&m->reads.forwarded, a->token);
     if (r != NULL) {
-        take_read_answer(m, r, a);
+        take_read_response(m, r, a);
         return;
     }
-    r = list_find(&m->forwarder.commands, a->token);
+    r = request_list_find(&m->forwarder.commands, a->token);
     if (r == NULL || a->code >= ERR_CODE_COUNT) {
         return; /* cancelled or late */
     }
-    list_remove(&m->forwarder.commands, r);
+    request_list_remove(&m->forwarder.commands, r);
     struct member_reply reply = {
         .code = (enum err_code)a->code,
         .text = a->text,
@@ -236,7 +236,7 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION;
     message.status_question = &question;
     if (member_send_message(m, peer_id, &message)) {
-        list_push(&m->forwarder.status_requests, r);
+        request_list_push(&m->forwarder.status_requests, r);
     } else {
         member_reply_error(r, ERR_UNAVAILABLE, "too much waits for that node");
     }
@@ -259,11 +259,11 @@ void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, st
     member_send_message(m, peer_id, &message);
 }
 
-void member_take_status_answer(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a)
+void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a)
 {
-    struct member_request *r = list_find(&m->forwarder.status_requests, a->token);
+    struct member_request *r = request_list_find(&m->forwarder.status_requests, a->token);
     if (r != NULL) {
-        list_remove(&m->forwarder.status_requests, r);
+        request_list_remove(&m->forwarder.status_requests, r);
         struct member_reply reply = {
             .text = "", .leader = "", .data = bytes_of(a->status.data, a->status.len)};
         r->done(r, &reply);
@@ -280,7 +280,7 @@ static void list_lost(struct request_list *list, uint64_t peer_id, bool other,
     while (r != NULL) {
         struct member_request *next = r->next;
         if ((r->peer == peer_id) != other) {
-            list_remove(list, r);
+            request_list_remove(list, r);
             member_reply_error(r, why->code, "%s", why->text);
         }
         r = next;
@@ -305,7 +305,7 @@ static void reads_lost(struct member *m)
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index > committed) {
-            list_remove(&m->reads.waiting, r);
+            request_list_remove(&m->reads.waiting, r);
             member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
         }
         r = next;

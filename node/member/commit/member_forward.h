@@ -20,8 +20,8 @@ void member_forward(struct member *m, const struct command *command, struct memb
 void member_forward_read(struct member *m, struct member_request *r);
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
-void member_take_forward_answer(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
-void member_take_status_answer(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
+void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
+void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
 /* Fails forwarded requests once there has been no leader for a while. */
 void member_leader_tick(struct member *m);
 /* Fails the requests sent to an earlier leader, which may never respond. */

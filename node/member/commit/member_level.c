@@ -133,7 +133,7 @@ static void reply_to_asker(struct member *m, struct level_switch *l, struct memb
     if (r == NULL) {
         return; /* cancelled, past its deadline, or our own wish */
     }
-    list_remove(&l->waiting, r);
+    request_list_remove(&l->waiting, r);
     reply->blocked_ms = l->locked ? m->now_ms - l->began_ms : 0;
     r->done(r, reply);
 }
@@ -385,7 +385,7 @@ static void work_era(struct job *job)
     }
 }
 
-static void enter_local(struct member *m, const struct era_job *j)
+static void enter_standalone(struct member *m, const struct era_job *j)
 {
     member_raft_close(m);
     member_set_state(m, MEMBER_STANDALONE);
@@ -415,7 +415,7 @@ static void done_era(struct job *job)
         if (j->raft) {
             enter_raft(m, j);
         } else {
-            enter_local(m, j);
+            enter_standalone(m, j);
         }
     }
     mem_free(j);
@@ -635,7 +635,7 @@ bool member_level_take(struct member *m, const struct command *command, struct m
     begin(m, to, plan);
     struct level_switch *l = m->level;
     command_put(&l->command, command);
-    list_push(&l->waiting, r);
+    request_list_push(&l->waiting, r);
     if (plan.step == LEVEL_SETTING) {
         propose(m, command);
     } else {

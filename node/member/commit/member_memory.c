@@ -51,7 +51,7 @@ static void propose_waiting(struct member *m)
     }
 }
 
-void member_memory_look(struct member *m)
+void member_memory_poll(struct member *m)
 {
     if (member_memory_holds(m) && !is_full(m)) {
         m->memory.full = false;
@@ -63,7 +63,7 @@ void member_memory_look(struct member *m)
     }
     struct member_request *r = m->memory.waiting.first;
     while (r != NULL && m->now_ms >= r->held_ms + MEMBER_MEMORY_WAIT_MS) {
-        list_remove(&m->memory.waiting, r);
+        request_list_remove(&m->memory.waiting, r);
         refuse(m, r);
         r = m->memory.waiting.first;
     }

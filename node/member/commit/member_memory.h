@@ -21,7 +21,7 @@ bool member_memory_holds(struct member *m);
 void member_memory_hold(struct member *m, const struct command *command, struct member_request *r);
 /* Resumes stalled writes if memory is free, and fails those that waited too
  * long. */
-void member_memory_look(struct member *m);
+void member_memory_poll(struct member *m);
 /* For the status: why writes stall. "": they do not. */
 void member_memory_message(const struct member *m, char *dst, size_t size);
 

@@ -23,18 +23,18 @@ static void unslot(struct member_request *r)
     r->phase = REQUEST_IDLE;
 }
 
-static void forget_gathered(struct member *m)
+static void reset_batch(struct member *m)
 {
     m->proposer.batch_count = 0;
     m->proposer.batch_load = (struct tsdb_load){0};
     buf_reset(&m->proposer.batch);
 }
 
-static void refuse_gathered(struct member *m, enum err_code code, const char *text)
+static void refuse_batch(struct member *m, enum err_code code, const char *text)
 {
     size_t count = m->proposer.batch_count;
     m->proposer.load_size -= m->proposer.batch_load.memory_size;
-    forget_gathered(m);
+    reset_batch(m);
     for (size_t i = 0; i < count; i++) {
         struct member_request *r = m->proposer.batch_requests[i];
         m->proposer.batch_requests[i] = NULL;
@@ -78,7 +78,7 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
             r->phase = REQUEST_PROPOSED;
         }
     }
-    forget_gathered(m);
+    reset_batch(m);
 }
 
 static bool is_large(const struct member *m, const struct command *command)
@@ -133,7 +133,7 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
     return (size_t)part.count;
 }
 
-static void propose_local(struct member *m, struct entry **entries, size_t count)
+static void propose_standalone(struct member *m, struct entry **entries, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         entries[i]->index = m->standalone.index + 1 + i;
@@ -152,9 +152,9 @@ static void propose_raft(struct member *m, struct entry **entries, size_t count)
     struct err e;
     enum err_code code = member_raft_step(m, &ev, &e);
     if (code == ERR_NOT_LEADER) {
-        refuse_gathered(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
+        refuse_batch(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
     } else if (code != ERR_OK) {
-        refuse_gathered(m, code == ERR_FULL ? ERR_FULL : ERR_UNAVAILABLE, e.text);
+        refuse_batch(m, code == ERR_FULL ? ERR_FULL : ERR_UNAVAILABLE, e.text);
     } else {
         keep_proposals(m, entries, count);
     }
@@ -167,7 +167,7 @@ void member_flush(struct member *m, uint64_t now_ms)
         return;
     }
     if (member_is_ending(m)) {
-        refuse_gathered(m, ERR_UNAVAILABLE, "the node is stopping");
+        refuse_batch(m, ERR_UNAVAILABLE, "the node is stopping");
         return;
     }
     struct entry *entries[COMMAND_PARTS_MAX] = {0};
@@ -176,19 +176,19 @@ void member_flush(struct member *m, uint64_t now_ms)
         entries[i]->vgroups = m->proposer.batch_load.vgroups;
     }
     if (m->state == MEMBER_STANDALONE) {
-        propose_local(m, entries, count);
+        propose_standalone(m, entries, count);
     } else if (m->replica != NULL) {
         propose_raft(m, entries, count);
     } else {
-        refuse_gathered(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
+        refuse_batch(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
     }
     for (size_t i = 0; i < count; i++) {
         entry_unref(entries[i]);
     }
 }
 
-static void gather(struct member *m, const struct command *command, struct tsdb_load load,
-                   struct member_request *r)
+static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
+                         struct member_request *r)
 {
     /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
@@ -234,7 +234,7 @@ static bool is_refused(struct member *m, const struct command *command, struct t
 
 /* The reserve is for these: they drop rows, may set a retention, or say how much of the log is
  * kept. */
-static bool makes_room(enum command_kind kind)
+static bool frees_space(enum command_kind kind)
 {
     return kind == COMMAND_DROP_TABLE || kind == COMMAND_DROP_DATABASE ||
            kind == COMMAND_ALTER_TABLE || kind == COMMAND_SET_SETTING;
@@ -242,7 +242,7 @@ static bool makes_room(enum command_kind kind)
 
 /* A checkpoint lists all that there is but rows in one file. With a longer one than may be read,
  * no node could go on, nor start again: what is in memory or on its way now must still fit. */
-static enum err_code find_room_in_manifest(const struct member *m, struct err *e)
+static enum err_code check_manifest_size(const struct member *m, struct err *e)
 {
     uint64_t size = tsdb_manifest_size(m->db);
     if (size < LIMIT_MANIFEST_SIZE_MAX / 8 * 7) {
@@ -261,17 +261,17 @@ static void propose_here(struct member *m, const struct command *command, struct
     struct err e;
     struct tsdb_load load = {0};
     bool room =
-        makes_room(command->kind) || (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
-                                      member_disk_space_of_majority(m, &e) == ERR_OK);
+        frees_space(command->kind) || (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
+                                       member_disk_space_of_majority(m, &e) == ERR_OK);
     if (room && command->kind == COMMAND_WRITE) {
-        room = find_room_in_manifest(m, &e) == ERR_OK;
+        room = check_manifest_size(m, &e) == ERR_OK;
     }
     if (room && command->kind == COMMAND_WRITE && member_memory_holds(m)) {
         member_memory_hold(m, command, r);
     } else if (!room || is_refused(m, command, &load, &e)) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (!member_level_take(m, command, r)) {
-        gather(m, command, load, r);
+        add_to_batch(m, command, load, r);
     }
 }
 
@@ -317,7 +317,7 @@ void member_propose_now(struct member *m, const struct command *command, struct 
     if (r != NULL) {
         member_start_request(m, r);
     }
-    gather(m, command, (struct tsdb_load){0}, r);
+    add_to_batch(m, command, (struct tsdb_load){0}, r);
     member_flush(m, m->now_ms);
 }
 
@@ -479,7 +479,7 @@ void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code
 
 void member_proposer_fail_all(struct member *m, enum err_code code, const char *text)
 {
-    refuse_gathered(m, code, text);
+    refuse_batch(m, code, text);
     while (m->proposer.first != NULL) {
         struct proposal *p = pop_proposal(m);
         refuse_one(p, ERR_UNKNOWN_OUTCOME, text);

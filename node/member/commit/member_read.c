@@ -19,7 +19,7 @@ static void note_awaited(struct member *m, uint64_t index)
 
 void member_hold_read(struct member *m, struct member_request *r)
 {
-    list_push(&m->reads.waiting, r);
+    request_list_push(&m->reads.waiting, r);
     note_awaited(m, r->index);
 }
 
@@ -43,7 +43,7 @@ void member_serve_reads(struct member *m)
     while (r != NULL) {
         struct member_request *next = r->next;
         if (r->index <= m->applied_index) {
-            list_remove(&m->reads.waiting, r);
+            request_list_remove(&m->reads.waiting, r);
             serve_read(m, r);
         } else {
             note_awaited(m, r->index);
@@ -57,11 +57,12 @@ void member_serve_reads(struct member *m)
 void member_raft_read(struct member *m, struct member_request *r)
 {
     r->token = m->requests.token_next++;
-    list_push(&m->reads.confirming, r);
+    request_list_push(&m->reads.confirming, r);
     struct event ev = {.type = EVENT_READ, .token = r->token, .id = r->only_index ? r->peer : 0};
     struct err e;
-    if (member_raft_step(m, &ev, &e) != ERR_OK && list_find(&m->reads.confirming, r->token) == r) {
-        list_remove(&m->reads.confirming, r);
+    if (member_raft_step(m, &ev, &e) != ERR_OK &&
+        request_list_find(&m->reads.confirming, r->token) == r) {
+        request_list_remove(&m->reads.confirming, r);
         member_reply_error(r, ERR_UNAVAILABLE, "%s", e.text);
     }
 }
@@ -104,11 +105,11 @@ void member_reads_lost(struct member *m)
 
 void member_read_ready(struct member *m, const struct action *a)
 {
-    struct member_request *r = list_find(&m->reads.confirming, a->token);
+    struct member_request *r = request_list_find(&m->reads.confirming, a->token);
     if (r == NULL) {
         return; /* cancelled */
     }
-    list_remove(&m->reads.confirming, r);
+    request_list_remove(&m->reads.confirming, r);
     if (r->only_index) {
         member_reply_ok(r, a->index);
         return;
@@ -121,9 +122,9 @@ void member_read_ready(struct member *m, const struct action *a)
 
 void member_read_failed(struct member *m, const struct action *a)
 {
-    struct member_request *r = list_find(&m->reads.confirming, a->token);
+    struct member_request *r = request_list_find(&m->reads.confirming, a->token);
     if (r != NULL) {
-        list_remove(&m->reads.confirming, r);
+        request_list_remove(&m->reads.confirming, r);
         member_reply_error(r, ERR_UNAVAILABLE, "this node no longer leads: retry");
     }
 }

@@ -23,7 +23,7 @@ static uint64_t fresh_random(struct member *m)
 
 /* --- making the decision durable --- */
 
-struct found_job {
+struct bootstrap_job {
     struct job job;
     struct member *member;
     struct hard_state hard;
@@ -37,7 +37,7 @@ struct found_job {
 /* What is founded begins empty, and its first checkpoint removes all others: they may be the only
  * backup, given to a node instead of to 'tidemarkd salvage'. Who joins a cluster takes over the
  * parts that it has, also its own of before it gave up its identity. */
-static enum err_code check_no_state(const struct found_job *f, struct err *e)
+static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e)
 {
     struct storage *s = f->member->storage;
     struct io_name *names = NULL;
@@ -71,7 +71,7 @@ static enum err_code write_first_entry(struct storage *s, struct bytes payload, 
 }
 
 /* The control file names the era last: a start that finds none founds again. */
-static enum err_code found(struct found_job *f, struct err *e)
+static enum err_code found(struct bootstrap_job *f, struct err *e)
 {
     struct storage *s = f->member->storage;
     enum err_code code = storage_put_hard(s, &f->hard, e);
@@ -87,9 +87,9 @@ static enum err_code found(struct found_job *f, struct err *e)
     return code == ERR_OK ? storage_put_control(s, &f->control, e) : code;
 }
 
-static void work_found(struct job *job)
+static void work_bootstrap(struct job *job)
 {
-    struct found_job *f = (struct found_job *)job;
+    struct bootstrap_job *f = (struct bootstrap_job *)job;
     struct err e;
     f->refused = check_no_state(f, &f->why) != ERR_OK;
     if (!f->refused && storage_failed(f->member->storage) == NULL && found(f, &e) != ERR_OK) {
@@ -112,16 +112,16 @@ static void settled(struct member *m, bool raft)
     }
     member_hello_changed(m);
     if (!raft) {
-        member_go_local(m);
+        member_enter_standalone(m);
         return;
     }
     member_dial(m);
     member_raft_load(m);
 }
 
-static void done_found(struct job *job)
+static void done_bootstrap(struct job *job)
 {
-    struct found_job *f = (struct found_job *)job;
+    struct bootstrap_job *f = (struct bootstrap_job *)job;
     struct member *m = f->member;
     bool raft = f->raft;
     uint64_t term = f->hard.term;
@@ -138,7 +138,7 @@ static void done_found(struct job *job)
     }
 }
 
-static void submit_found(struct member *m, bool raft, struct bytes entry)
+static void submit_bootstrap(struct member *m, bool raft, struct bytes entry)
 {
     member_set_first_era(m, raft ? CONTROL_LOG_RAFT : CONTROL_LOG_LOCAL,
                          raft ? WAL_LEVEL_BYRL : (enum wal_level)m->options.wal_level);
@@ -146,13 +146,13 @@ static void submit_found(struct member *m, bool raft, struct bytes entry)
     if (!joins) {
         (void)member_raise_term(m, 1);
     }
-    struct found_job *f = mem_zalloc(sizeof *f);
+    struct bootstrap_job *f = mem_zalloc(sizeof *f);
     f->member = m;
     f->hard = *member_hard(m);
     f->control = *member_control(m);
     f->raft = raft;
     buf_put_bytes(&f->entry, entry);
-    member_submit(m, &f->job, LANE_LOG, work_found, done_found);
+    member_submit(m, &f->job, LANE_LOG, work_bootstrap, done_bootstrap);
 }
 
 /* --- one node alone --- */
@@ -167,7 +167,7 @@ void member_own_configuration(const struct member *m, struct configuration *out)
                    m->options.peer_address);
 }
 
-void member_bootstrap_alone(struct member *m)
+void member_bootstrap_single(struct member *m)
 {
     if (member_hard(m)->cluster_id == 0) {
         member_set_cluster_id(m, fresh_random(m));
@@ -179,13 +179,13 @@ void member_bootstrap_alone(struct member *m)
         member_own_configuration(m, &own);
         configuration_encode(&own, &entry);
     }
-    submit_found(m, raft, buf_bytes(&entry));
+    submit_bootstrap(m, raft, buf_bytes(&entry));
     buf_deinit(&entry);
 }
 
 /* --- founding with peers --- */
 
-static void send_question(struct member *m, const struct bootstrap_action *a)
+static void send_request(struct member *m, const struct bootstrap_action *a)
 {
     uint64_t id = member_peer_at(m, a->address);
     if (id == 0) {
@@ -197,7 +197,7 @@ static void send_question(struct member *m, const struct bootstrap_action *a)
     buf_deinit(&body);
 }
 
-static void send_answer(struct member *m, uint64_t peer_id, const struct bootstrap_action *a)
+static void send_response(struct member *m, uint64_t peer_id, const struct bootstrap_action *a)
 {
     struct buf body = {0};
     bootstrap_answer_encode(a->answer, &body);
@@ -205,7 +205,7 @@ static void send_answer(struct member *m, uint64_t peer_id, const struct bootstr
     buf_deinit(&body);
 }
 
-static void found_configuration(const struct bootstrap_record *record, struct buf *out)
+static void initial_configuration(const struct bootstrap_record *record, struct buf *out)
 {
     struct configuration c = {.index = 1, .count = record->count};
     for (size_t i = 0; i < record->count; i++) {
@@ -233,7 +233,7 @@ static void decide(struct member *m, const struct bootstrap_record *record, stru
     }
     buf_deinit(&bytes);
     if (!member_is_ending(m)) {
-        submit_found(m, true, entry);
+        submit_bootstrap(m, true, entry);
     }
 }
 
@@ -244,13 +244,13 @@ static void run_bootstrap(struct member *m, uint64_t peer_id, const struct boots
         struct buf entry = {0};
         switch (a->type) {
         case BOOTSTRAP_ASK:
-            send_question(m, a);
+            send_request(m, a);
             break;
         case BOOTSTRAP_REPLY:
-            send_answer(m, peer_id, a);
+            send_response(m, peer_id, a);
             break;
         case BOOTSTRAP_FOUND:
-            found_configuration(a->record, &entry);
+            initial_configuration(a->record, &entry);
             decide(m, a->record, buf_bytes(&entry));
             break;
         case BOOTSTRAP_ADOPT:
@@ -338,7 +338,7 @@ void member_bootstrap_resume(struct member *m)
 {
     CHECK(member_control(m)->era_count == 0);
     if (member_hard(m)->bootstrap.size == 0 && member_hard(m)->term > 0) {
-        member_bootstrap_alone(m);
+        member_bootstrap_single(m);
         return;
     }
     struct bytes blob = hard_state_blob_bytes(&member_hard(m)->bootstrap);
@@ -347,7 +347,7 @@ void member_bootstrap_resume(struct member *m)
     if (blob.size > 0 && bootstrap_record_decode(blob, record, &e) != ERR_OK) {
         member_fail(m, "founding record: %s", e.text);
     } else {
-        submit_found(m, true, record->configuration);
+        submit_bootstrap(m, true, record->configuration);
     }
     mem_free(record);
 }
@@ -359,7 +359,7 @@ void member_bootstrap_peer(struct member *m, const char *address, bool up)
     step_bootstrap(m, 0, &ev);
 }
 
-void member_bootstrap_question(struct member *m, uint64_t peer_id, struct bytes question)
+void member_bootstrap_request(struct member *m, uint64_t peer_id, struct bytes question)
 {
     struct bootstrap_question *q = mem_zalloc(sizeof *q);
     struct err e;
@@ -370,7 +370,7 @@ void member_bootstrap_question(struct member *m, uint64_t peer_id, struct bytes 
     mem_free(q);
 }
 
-void member_bootstrap_answer(struct member *m, struct bytes answer)
+void member_bootstrap_response(struct member *m, struct bytes answer)
 {
     struct bootstrap_answer *a = mem_zalloc(sizeof *a);
     struct err e;

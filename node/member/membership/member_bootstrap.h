@@ -25,12 +25,12 @@ void member_bootstrap_start(struct member *m);
 /* Continues a bootstrap that a crash interrupted. */
 void member_bootstrap_resume(struct member *m);
 /* Creates a cluster of this one node. */
-void member_bootstrap_alone(struct member *m);
+void member_bootstrap_single(struct member *m);
 void member_bootstrap_tick(struct member *m);
 uint64_t member_bootstrap_deadline_ms(const struct member *m);
 void member_bootstrap_peer(struct member *m, const char *address, bool up);
-void member_bootstrap_question(struct member *m, uint64_t peer_id, struct bytes question);
-void member_bootstrap_answer(struct member *m, struct bytes answer);
+void member_bootstrap_request(struct member *m, uint64_t peer_id, struct bytes question);
+void member_bootstrap_response(struct member *m, struct bytes answer);
 void member_bootstrap_close(struct member *m);
 void member_propose_formed(struct member *m);
 void member_formed_tick(struct member *m);

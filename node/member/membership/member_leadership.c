@@ -24,7 +24,7 @@ uint64_t member_leadership_successor(const struct member *m)
         /* Room is of use to one that is nearly there: the others wait for it. */
         bool near = match + MEMBER_TRAILING_ENTRIES >= replica_status(m->replica).last_index;
         unsigned heard = silent_ms < m->settings.election_ms ? 2 : 0;
-        unsigned fit = heard + (near && !member_peer_look(m, s->id)->no_room ? 1 : 0);
+        unsigned fit = heard + (near && !member_peer_find(m, s->id)->disk_full ? 1 : 0);
         if (best == 0 || fit > best_fit || (fit == best_fit && match > best_match)) {
             best = s->id;
             best_match = match;
@@ -34,7 +34,7 @@ uint64_t member_leadership_successor(const struct member *m)
     return best;
 }
 
-void member_leadership_give(struct member *m)
+void member_leadership_transfer(struct member *m)
 {
     struct event ev = {.type = EVENT_TRANSFER, .id = member_leadership_successor(m)};
     if (ev.id != 0) {
@@ -64,7 +64,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
-        list_push(&m->leadership.transfers, r);
+        request_list_push(&m->leadership.transfers, r);
     }
 }
 
@@ -81,16 +81,16 @@ void member_leadership_settle(struct member *m)
         s = replica_status(m->replica);
     }
     if (s.role == REPLICA_LEADER && s.transferee == 0) {
-        list_remove(&m->leadership.transfers, r);
+        request_list_remove(&m->leadership.transfers, r);
         member_reply_error(r, ERR_DEADLINE,
                            "no other node took the lead in time: this one leads on");
     } else if (s.role == REPLICA_CANDIDATE) {
-        list_remove(&m->leadership.transfers, r);
+        request_list_remove(&m->leadership.transfers, r);
         member_reply_error(r, ERR_UNKNOWN_OUTCOME,
                            "this node no longer leads, and heard of no other leader: look at the "
                            "status, then retry");
     } else if (s.role == REPLICA_FOLLOWER && s.leader != 0) {
-        list_remove(&m->leadership.transfers, r);
+        request_list_remove(&m->leadership.transfers, r);
         member_reply_ok(r, 0);
     }
 }

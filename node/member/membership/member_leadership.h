@@ -31,7 +31,7 @@ const char *member_why_not_here(const struct member *m, const char *text);
 uint64_t member_leadership_successor(const struct member *m);
 /* Starts a transfer to the successor, if there is one. May be called
  * repeatedly. */
-void member_leadership_give(struct member *m);
+void member_leadership_transfer(struct member *m);
 /* Replies to a transfer request once its outcome is known. Called after every
  * step of the replica and when the replica closes. */
 void member_leadership_settle(struct member *m);

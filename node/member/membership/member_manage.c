@@ -68,11 +68,11 @@ static bool is_silent(const struct member *m, uint64_t id)
 
 /* A node without its disk never meets its old self. Whoever did has a copy of that one's directory
  * or configuration, and would take its seat while it restarts; who is away for longer is lost. */
-bool member_manage_ran_beside(const struct member *m, uint64_t newcomer, uint64_t old)
+bool member_manage_ran_beside(const struct member *m, uint64_t new_node, uint64_t old)
 {
     enum { BESIDE_MS = 2000, RESTART_MS = 3600000 }; /* more than what was said last may be late */
-    const struct peer *n = member_peer_look(m, newcomer);
-    const struct peer *o = member_peer_look(m, old);
+    const struct peer *n = member_peer_find(m, new_node);
+    const struct peer *o = member_peer_find(m, old);
     return n != NULL && o != NULL && o->clock_at_ms > n->met_ms + BESIDE_MS &&
            m->now_ms < o->clock_at_ms + RESTART_MS;
 }
@@ -111,7 +111,7 @@ void member_manage_end(struct member *m, enum err_code code, const char *text)
     struct manage *g = m->membership.change;
     struct member_request *r = g->waiting.first; /* NULL: none, or cancelled */
     if (r != NULL) {
-        list_remove(&g->waiting, r);
+        request_list_remove(&g->waiting, r);
     }
     uint64_t index = m->committed.index;
     m->membership.change = NULL;
@@ -281,16 +281,16 @@ bool member_manage_replaces_automatically(const struct member *m)
 /* The older voter of a newcomer's name that it is to replace. A newcomer that is
  * a voter already goes on to the end, whoever led when it began: its old self
  * is removed silent or not. So is that of a newcomer which a person has chosen. */
-static const struct server *voter_to_replace(const struct member *m, const struct server *newcomer)
+static const struct server *voter_to_replace(const struct member *m, const struct server *new_node)
 {
-    bool chosen = newcomer->id == m->membership.replacement_id;
+    bool chosen = new_node->id == m->membership.replacement_id;
     if (!chosen && !member_manage_replaces_automatically(m)) {
         return NULL;
     }
-    for (const struct server *s = m->committed.servers; s < newcomer; s++) {
-        bool same = s->role == SERVER_VOTER && is_same_name(s->address, newcomer->address);
-        bool lost = is_silent(m, s->id) && !member_manage_ran_beside(m, newcomer->id, s->id);
-        bool may_go = chosen || newcomer->role == SERVER_VOTER || lost;
+    for (const struct server *s = m->committed.servers; s < new_node; s++) {
+        bool same = s->role == SERVER_VOTER && is_same_name(s->address, new_node->address);
+        bool lost = is_silent(m, s->id) && !member_manage_ran_beside(m, new_node->id, s->id);
+        bool may_go = chosen || new_node->role == SERVER_VOTER || lost;
         if (same && may_go && s->id != member_hard(m)->directory_id) {
             return s;
         }
@@ -300,18 +300,18 @@ static const struct server *voter_to_replace(const struct member *m, const struc
 
 /* A standby was chosen to vote, or a lost one whose place this one takes; a seat is free, and
  * nobody else can have its name's vote. */
-static bool is_to_vote(const struct member *m, const struct server *newcomer)
+static bool is_to_vote(const struct member *m, const struct server *new_node)
 {
-    bool chosen = newcomer->role == SERVER_STANDBY;
+    bool chosen = new_node->role == SERVER_STANDBY;
     for (size_t i = 0; i < m->committed.count; i++) {
         const struct server *s = &m->committed.servers[i];
-        if (!is_same_name(s->address, newcomer->address)) {
+        if (!is_same_name(s->address, new_node->address)) {
             continue;
         }
         if (s->role == SERVER_VOTER) {
             return false;
         }
-        bool lost = s < newcomer && s->role == SERVER_STANDBY && is_silent(m, s->id);
+        bool lost = s < new_node && s->role == SERVER_STANDBY && is_silent(m, s->id);
         chosen = chosen || (lost && member_manage_replaces_automatically(m));
     }
     return chosen && !member_manage_is_full(m);
@@ -323,7 +323,7 @@ void member_manage_begin(struct member *m, const struct manage *goal)
     m->membership.change = mem_dup(goal, sizeof *goal);
     m->membership.change->give_up_ms = m->now_ms + CHANGE_LIMIT_MS;
     if (goal->request != NULL) {
-        list_push(&m->membership.change->waiting, goal->request);
+        request_list_push(&m->membership.change->waiting, goal->request);
         m->membership.replacement_id =
             goal->change == MEMBER_REPLACE ? goal->id : m->membership.replacement_id;
     }
@@ -356,7 +356,7 @@ static void go_on_by_ourselves(struct member *m)
 
 /* --- time --- */
 
-void member_forget_gone(struct member *m, uint64_t id)
+void member_forget_removed(struct member *m, uint64_t id)
 {
     size_t kept = 0;
     for (size_t i = 0; i < m->membership.removed_count; i++) {
@@ -373,7 +373,7 @@ void member_note_removed(struct member *m, const struct configuration *before)
         uint64_t id = before->servers[i].id;
         if (configuration_find(&m->committed, id) == NULL &&
             m->membership.removed_count < LIMIT_NODES_MAX) {
-            member_forget_gone(m, id);
+            member_forget_removed(m, id);
             m->membership.removed[m->membership.removed_count++] = id;
         }
     }
@@ -381,7 +381,7 @@ void member_note_removed(struct member *m, const struct configuration *before)
 
 /* Only what the state knows to be removed never comes back under its id (safety.md
  * B3). Whoever leads sees to it: the one who removed it may be gone by then. */
-static void tell_state_of_gone(struct member *m)
+static void propose_removals(struct member *m)
 {
     if (m->membership.removed_count == 0 || m->now_ms < m->membership.removed_ms) {
         return;
@@ -435,7 +435,7 @@ void member_manage_tick(struct member *m)
     if (!ready) {
         return;
     }
-    tell_state_of_gone(m);
+    propose_removals(m);
     remove_left_behind(m);
     struct manage *g = m->membership.change;
     if (g == NULL && m->level == NULL) {

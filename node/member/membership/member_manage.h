@@ -31,7 +31,7 @@ void member_manage_role(struct member *m);
 void member_manage_failed(struct member *m, const char *reason);
 void member_manage_close(struct member *m);
 /* The replicated state now marks this node as removed. */
-void member_forget_gone(struct member *m, uint64_t id);
+void member_forget_removed(struct member *m, uint64_t id);
 /* The newest voter, or the newest non-voter, of that name. NULL: none. */
 const struct server *member_server_named(const struct member *m, const char *name, bool voter);
 void member_join_request(struct member *m, uint64_t peer_id, const char *name,

@@ -35,7 +35,7 @@ bool member_manage_is_here(const struct member *m, uint64_t id);
 /* The cluster has the maximum number of voters. */
 bool member_manage_is_full(const struct member *m);
 /* Both nodes were running at the same time within the last hour. */
-bool member_manage_ran_beside(const struct member *m, uint64_t newcomer, uint64_t old);
+bool member_manage_ran_beside(const struct member *m, uint64_t new_node, uint64_t old);
 /* node.replace is auto. */
 bool member_manage_replaces_automatically(const struct member *m);
 

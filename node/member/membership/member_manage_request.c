@@ -195,7 +195,7 @@ void member_change(struct member *m, const struct member_change_request *change,
 /* --- join requests of new nodes --- */
 
 /* It asks again and again, and shows people why it waits. */
-static void tell_why_it_waits(struct member *m, uint64_t peer_id, const char *reason)
+static void send_join_refused(struct member *m, uint64_t peer_id, const char *reason)
 {
     Tidemark__Peer__V1__JoinRefused refused;
     tidemark__peer__v1__join_refused__init(&refused);
@@ -215,12 +215,12 @@ static void refuse_join(struct member *m, uint64_t peer_id, const char *name, co
                  name, reason);
     }
     p->join_refused = true;
-    tell_why_it_waits(m, peer_id, reason);
+    send_join_refused(m, peer_id, reason);
 }
 
 /* A spare gets no log, so it can't know that it was added, nor that a person has to say what
  * becomes of it. One that replaces its old self by itself needs nobody. */
-static void answer_member(struct member *m, const struct server *s, const char *name)
+static void reply_to_member(struct member *m, const struct server *s, const char *name)
 {
     const struct server *old = member_server_named(m, name, true);
     bool alone = old != NULL && member_manage_replaces_automatically(m) &&
@@ -231,7 +231,7 @@ static void answer_member(struct member *m, const struct server *s, const char *
     char reason[ERR_TEXT_SIZE];
     (void)snprintf(reason, sizeof reason, "it is a spare until 'tidemark node %s %s'",
                    old != NULL ? "replace" : "promote", name);
-    tell_why_it_waits(m, s->id, reason);
+    send_join_refused(m, s->id, reason);
 }
 
 void member_join_request(struct member *m, uint64_t peer_id, const char *name,
@@ -246,7 +246,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
     }
     const struct server *known = configuration_find(&m->configuration, peer_id);
     if (known != NULL) {
-        answer_member(m, known, name);
+        reply_to_member(m, known, name);
         return;
     }
     struct manage goal = {.change = MEMBER_ADD, .id = peer_id};

@@ -89,7 +89,7 @@ static void end_content(struct content_job *c, bool go)
             log_warn(m->log, "node", "checkpoint-not-compared", "index=%" PRIu64 " reason=\"%s\"",
                      c->index, c->err.text);
         }
-        member_tell_progress(m);
+        member_send_progress(m);
         judge(m);
     }
     member_submit(m, &c->job, LANE_POOL, work_close, done_close);

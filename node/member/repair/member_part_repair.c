@@ -29,23 +29,23 @@ enum {
     WAIT_MAX_MS = 60000,
 };
 
-enum refill_state {
-    REFILL_IDLE,
-    REFILL_LOOKING,
-    REFILL_CHECKING,
-    REFILL_FETCHING,
-    REFILL_USING,
-    REFILL_WAITING,
+enum part_state {
+    PART_IDLE,
+    PART_LISTING,
+    PART_CHECKING,
+    PART_FETCHING,
+    PART_USING,
+    PART_WAITING,
 };
 
 struct part_repair {
-    enum refill_state state;
+    enum part_state state;
     bool job_out;
-    bool seen;    /* damage was seen since the last look */
-    bool all;     /* the round looks for every damaged part, not only for new ones */
-    bool full;    /* the last look may have left some out */
-    bool helped;  /* a part was refilled, or is needed no more, since the last look */
-    bool no_room; /* the disk had none for a part, since the last look */
+    bool seen;      /* damage was seen since the last look */
+    bool all;       /* the round looks for every damaged part, not only for new ones */
+    bool full;      /* the last look may have left some out */
+    bool helped;    /* a part was refilled, or is needed no more, since the last look */
+    bool disk_full; /* the disk had none for a part, since the last look */
     struct tsdb_damage parts[TSDB_DAMAGE_MAX];
     size_t count;
     size_t at; /* being refilled; those before it could not be */
@@ -62,7 +62,7 @@ struct part_repair {
     size_t connected;
 };
 
-struct refill_job {
+struct part_job {
     struct job job;
     struct member *member;
     /* For LANE_APPLY, which closes it behind this job if it is replaced: the loop changes what the
@@ -81,7 +81,7 @@ struct refill_job {
 /* A newcomer that waits for its seat gets no log: it has nothing to refill a part from. */
 static bool has_nothing(const struct member *m, const struct server *s)
 {
-    const struct peer *p = member_peer_look(m, s->id);
+    const struct peer *p = member_peer_find(m, s->id);
     bool holds = p != NULL && (p->checkpoint_index != 0 || p->applied_index != 0);
     bool may_say = p != NULL && p->connected && p->clock_ms == 0;
     return s->role == SERVER_SPARE && !holds && !may_say;
@@ -99,7 +99,7 @@ bool member_has_others(const struct member *m)
 
 /* Who votes alone may be the only one to have the checkpoint, or an entry: a spare gets no log, and
  * a standby may not be as far. */
-bool member_is_known_alone(const struct member *m)
+bool member_is_sole_voter(const struct member *m)
 {
     const struct hard_state_blob *blobs[] = {&member_hard(m)->committed, &member_hard(m)->pending};
     size_t known = 0;
@@ -122,9 +122,9 @@ static const char *part_of(const struct part_repair *r)
     return r->parts[r->at].file.name;
 }
 
-static struct refill_job *new_job(struct member *m)
+static struct part_job *new_job(struct member *m)
 {
-    struct refill_job *j = mem_zalloc(sizeof *j);
+    struct part_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->db = m->db;
     j->refill = m->part_repair;
@@ -133,13 +133,13 @@ static struct refill_job *new_job(struct member *m)
     return j;
 }
 
-static bool refill_job_ended(struct refill_job *j)
+static bool part_job_ended(struct part_job *j)
 {
     j->refill->job_out = false;
     return member_job_ended(j->member, &j->job);
 }
 
-static void free_job(struct refill_job *j)
+static void free_job(struct part_job *j)
 {
     buf_deinit(&j->data);
     mem_free(j);
@@ -147,9 +147,9 @@ static void free_job(struct refill_job *j)
 
 /* --- looking --- */
 
-static void work_look(struct job *job)
+static void work_list(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     if (j->db != NULL) {
         j->count = tsdb_damaged(j->db, j->parts);
     }
@@ -172,7 +172,7 @@ static void count_waiting(struct member *m)
     m->damage.parts_waiting = r->count > 0 ? r->count : r->seen ? 1 : 0;
 }
 
-static void take_list(struct member *m, const struct refill_job *j)
+static void take_list(struct member *m, const struct part_job *j)
 {
     struct part_repair *r = m->part_repair;
     r->full = j->count == TSDB_DAMAGE_MAX;
@@ -210,11 +210,11 @@ static void take_list(struct member *m, const struct refill_job *j)
 
 static void check_part(struct member *m);
 
-static void done_look(struct job *job)
+static void done_list(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
-    if (refill_job_ended(j)) {
+    if (part_job_ended(j)) {
         take_list(m, j);
         check_part(m);
     }
@@ -224,11 +224,11 @@ static void done_look(struct job *job)
 /* 'all': also for those that nobody had a moment ago. */
 static void look(struct member *m, bool all)
 {
-    m->part_repair->state = REFILL_LOOKING;
+    m->part_repair->state = PART_LISTING;
     m->part_repair->seen = false;
     m->part_repair->all = all;
-    m->part_repair->no_room = false;
-    member_submit(m, &new_job(m)->job, LANE_APPLY, work_look, done_look);
+    m->part_repair->disk_full = false;
+    member_submit(m, &new_job(m)->job, LANE_APPLY, work_list, done_list);
 }
 
 void member_damage_seen(struct member *m)
@@ -247,7 +247,7 @@ void member_damage_seen(struct member *m)
 struct suspect_job {
     struct job job;
     struct member *member;
-    struct tsdb *db; /* as in refill_job */
+    struct tsdb *db; /* as in part_job */
     char name[TSDB_NAME_SIZE];
 };
 
@@ -304,7 +304,7 @@ static void end_part(struct member *m)
     check_part(m);
 }
 
-static void finish_files(struct refill_job *j)
+static void finish_files(struct part_job *j)
 {
     uint64_t index = 0;
     uint64_t term = 0;
@@ -313,7 +313,7 @@ static void finish_files(struct refill_job *j)
 
 static void work_check(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct part_repair *r = j->refill;
     struct storage *s = j->member->storage;
     j->code = tsdb_part_repair_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
@@ -328,26 +328,26 @@ static void use_part(struct member *m);
 static void ask_next(struct member *m);
 
 /* The disk takes no files: no room, or worse; the log lane will notice the latter. */
-static void fail_part(struct member *m, const struct refill_job *j)
+static void fail_part(struct member *m, const struct part_job *j)
 {
     log_warn(m->log, "node", "part-not-written", "part=%s reason=\"%s\"", part_of(m->part_repair),
              j->err.text);
-    m->part_repair->no_room |= j->code == ERR_NO_SPACE;
+    m->part_repair->disk_full |= j->code == ERR_NO_SPACE;
     pass_part(m);
 }
 
 /* A refill must not be why writes are refused, unless a checkpoint waits for it: once that has
  * the part, it makes room. */
-static bool has_room(const struct member *m)
+static bool has_space(const struct member *m)
 {
     uint64_t size = m->part_repair->file.size - m->part_repair->offset;
-    bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_room(m);
+    bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_space(m);
     return member_disk_space_beside(m, size) || (awaited && size < m->disk_space.measured.free);
 }
 
 static void work_drop(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     j->code = tsdb_part_repair_drop(j->refill->files, &j->err);
     if (j->code == ERR_OK) {
         j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has no room for it beside writes");
@@ -356,8 +356,8 @@ static void work_drop(struct job *job)
 
 static void done_drop(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
-    if (refill_job_ended(j)) {
+    struct part_job *j = (struct part_job *)job;
+    if (part_job_ended(j)) {
         fail_part(j->member, j);
     }
     free_job(j);
@@ -371,18 +371,18 @@ static void drop_part(struct member *m)
 
 static void done_check(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
-    if (refill_job_ended(j)) {
+    if (part_job_ended(j)) {
         struct part_repair *r = m->part_repair;
         if (j->code != ERR_OK) {
             fail_part(m, j);
         } else if (!j->more) {
             use_part(m);
-        } else if (!has_room(m)) {
+        } else if (!has_space(m)) {
             drop_part(m);
         } else {
-            r->state = REFILL_FETCHING;
+            r->state = PART_FETCHING;
             r->peer_at = SIZE_MAX;
             r->asked = false;
             r->gone = true;
@@ -402,7 +402,7 @@ static size_t count_connected(const struct member *m)
 }
 
 /* Each look reads the damaged files anew, so it comes less and less often. */
-static void set_next_look(struct member *m)
+static void set_next_poll(struct member *m)
 {
     struct part_repair *r = m->part_repair;
     if (r->count == 0) {
@@ -418,7 +418,7 @@ static void set_next_look(struct member *m)
 static void end_round(struct member *m)
 {
     struct part_repair *r = m->part_repair;
-    set_next_look(m);
+    set_next_poll(m);
     /* What a checkpoint or a merge waits for may be whole now, whatever else is damaged: also
      * since before they said that they wait, hence now and then without a reason. Where no
      * other node is, they spare that. */
@@ -429,7 +429,7 @@ static void end_round(struct member *m)
     if (r->full && r->helped) {
         look(m, false);
     } else {
-        r->state = r->count == 0 ? REFILL_IDLE : REFILL_WAITING;
+        r->state = r->count == 0 ? PART_IDLE : PART_WAITING;
     }
 }
 
@@ -440,7 +440,7 @@ static void check_part(struct member *m)
         end_round(m);
         return;
     }
-    r->state = REFILL_CHECKING;
+    r->state = PART_CHECKING;
     member_submit(m, &new_job(m)->job, LANE_POOL, work_check, done_check);
 }
 
@@ -507,7 +507,7 @@ static void ask_next(struct member *m)
 
 static void work_chunk(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct part_repair *r = j->refill;
     j->code = tsdb_install_chunk(r->files, r->file.name, r->offset, buf_bytes(&j->data), &j->err);
     j->bad = j->code == ERR_CORRUPT;
@@ -522,9 +522,9 @@ static void work_chunk(struct job *job)
 
 static void done_chunk(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
-    if (refill_job_ended(j)) {
+    if (part_job_ended(j)) {
         struct part_repair *r = m->part_repair;
         r->answered_ms = m->now_ms; /* nobody was asked meanwhile */
         if (j->code != ERR_OK) {
@@ -533,7 +533,7 @@ static void done_chunk(struct job *job)
             r->gone = false;
             ask_peer(m, true);
             ask_next(m);
-        } else if (j->more && !has_room(m)) {
+        } else if (j->more && !has_space(m)) {
             drop_part(m);
         } else if (j->more) {
             ask_peer(m, false);
@@ -546,11 +546,11 @@ static void done_chunk(struct job *job)
     free_job(j);
 }
 
-bool member_part_repair_answer(struct member *m, uint64_t peer_id,
-                               const Tidemark__Peer__V1__FetchAnswer *answer)
+bool member_part_repair_response(struct member *m, uint64_t peer_id,
+                                 const Tidemark__Peer__V1__FetchAnswer *answer)
 {
     struct part_repair *r = m->part_repair;
-    if (r == NULL || r->state != REFILL_FETCHING || r->token == 0 || answer->token != r->token ||
+    if (r == NULL || r->state != PART_FETCHING || r->token == 0 || answer->token != r->token ||
         m->peers.items[r->peer_at].id != peer_id) {
         return false;
     }
@@ -570,7 +570,7 @@ bool member_part_repair_answer(struct member *m, uint64_t peer_id,
     if (crc32c_bytes(data) != answer->crc || data.size == 0 || answer->offset != r->offset) {
         return true; /* asked again by the tick */
     }
-    struct refill_job *j = new_job(m);
+    struct part_job *j = new_job(m);
     buf_put_bytes(&j->data, data);
     member_submit(m, &j->job, LANE_POOL, work_chunk, done_chunk);
     return true;
@@ -580,7 +580,7 @@ bool member_part_repair_answer(struct member *m, uint64_t peer_id,
 
 static void work_use(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     if (j->db != NULL) {
         j->code = tsdb_part_repaired(j->db, part_of(j->refill), &j->err);
     }
@@ -588,9 +588,9 @@ static void work_use(struct job *job)
 
 static void done_use(struct job *job)
 {
-    struct refill_job *j = (struct refill_job *)job;
+    struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
-    if (refill_job_ended(j)) {
+    if (part_job_ended(j)) {
         if (j->code == ERR_OK) {
             m->damage.parts_refilled++;
             end_part(m);
@@ -607,7 +607,7 @@ static void done_use(struct job *job)
 static void use_part(struct member *m)
 {
     close_files(m->part_repair);
-    m->part_repair->state = REFILL_USING;
+    m->part_repair->state = PART_USING;
     member_submit(m, &new_job(m)->job, LANE_APPLY, work_use, done_use);
 }
 
@@ -617,7 +617,7 @@ static void fetch_tick(struct member *m)
 {
     struct part_repair *r = m->part_repair;
     const struct peer *p = &m->peers.items[r->peer_at];
-    uint64_t time_ms = member_answer_time_ms(m, p->id, r->token);
+    uint64_t time_ms = member_peer_time_ms(m, p->id, r->token);
     if (!p->connected || time_ms >= r->answered_ms + ASK_LIMIT_MS) {
         r->gone = false;
         ask_next(m);
@@ -633,31 +633,31 @@ void member_part_repair_tick(struct member *m)
         return;
     }
     switch (r->state) {
-    case REFILL_IDLE:
+    case PART_IDLE:
         if (r->seen) {
             look(m, true);
         }
         break;
-    case REFILL_WAITING:
+    case PART_WAITING:
         if (m->now_ms >= r->again_ms || count_connected(m) > r->connected) {
             look(m, true);
         } else if (r->seen) {
             look(m, false);
         }
         break;
-    case REFILL_FETCHING:
+    case PART_FETCHING:
         fetch_tick(m);
         break;
-    case REFILL_LOOKING:
-    case REFILL_CHECKING:
-    case REFILL_USING:
+    case PART_LISTING:
+    case PART_CHECKING:
+    case PART_USING:
         break;
     }
 }
 
 bool member_part_repair_is_due(const struct member *m)
 {
-    return m->part_repair != NULL && (m->part_repair->state != REFILL_IDLE || m->part_repair->seen);
+    return m->part_repair != NULL && (m->part_repair->state != PART_IDLE || m->part_repair->seen);
 }
 
 size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TSDB_DAMAGE_MAX])
@@ -691,8 +691,8 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
     const char *what = "it is being refilled from another node";
     if (!member_has_others(m)) {
         what = "no other node has it, its rows can't be read; all others can";
-    } else if (r->state == REFILL_WAITING) {
-        what = r->no_room ? "waits for room on the disk" : "waits for a node that has it whole";
+    } else if (r->state == PART_WAITING) {
+        what = r->disk_full ? "waits for room on the disk" : "waits for a node that has it whole";
     }
     (void)snprintf(dst, size, "%s (VGroup %u, %" PRIu64 " rows) is damaged%s: %s", d->file.name,
                    d->vgroup, d->row_count, r->count > 1 ? ", others too" : "", what);

@@ -22,12 +22,12 @@ bool member_part_repair_is_due(const struct member *m);
  * their count. */
 size_t member_part_repair_lost(const struct member *m, struct tsdb_damage out[TSDB_DAMAGE_MAX]);
 /* False: the response belongs to another request. */
-bool member_part_repair_answer(struct member *m, uint64_t peer_id,
-                               const Tidemark__Peer__V1__FetchAnswer *answer);
+bool member_part_repair_response(struct member *m, uint64_t peer_id,
+                                 const Tidemark__Peer__V1__FetchAnswer *answer);
 /* For the status: which part is corrupt and how its repair stands. "": none is. */
 void member_part_repair_message(const struct member *m, char *dst, size_t size);
 void member_part_repair_close(struct member *m);
 /* This node is the only voter in the configurations of its hard state. */
-bool member_is_known_alone(const struct member *m);
+bool member_is_sole_voter(const struct member *m);
 
 #endif

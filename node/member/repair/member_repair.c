@@ -20,7 +20,7 @@ struct repair_job {
     size_t count;
     uint64_t commit;
     struct log_map map;
-    bool no_room; /* the disk is full: the rest is to be done when it has room */
+    bool disk_full; /* the disk is full: the rest is to be done when it has room */
     struct err err;
 };
 
@@ -31,7 +31,7 @@ static enum err_code write_entries(struct repair_job *r, struct wal *w, struct e
     struct wal_entry *records = mem_array(r->count, sizeof *records);
     size_t count = 0;
     for (size_t i = 0; i < r->count; i++) {
-        if (r->type == REPAIR_REPLACE || !r->no_room ||
+        if (r->type == REPAIR_REPLACE || !r->disk_full ||
             wal_hole_at(w, r->entries[i]->index) != NULL) {
             records[count++] = log_map_record(r->entries[i]);
         }
@@ -76,8 +76,8 @@ static void work_repair(struct job *job)
     struct storage *s = r->member->storage;
     struct wal *w = storage_wal(s, STORAGE_RAFT);
     enum err_code code = storage_failed(s) == NULL ? change_log(r, w, &r->err) : ERR_OK;
-    r->no_room = code == ERR_NO_SPACE;
-    if (r->no_room) {
+    r->disk_full = code == ERR_NO_SPACE;
+    if (r->disk_full) {
         return;
     }
     if (code != ERR_OK) {
@@ -106,7 +106,7 @@ static void done_repair(struct job *job)
     struct repair_job *r = (struct repair_job *)job;
     struct member *m = r->member;
     bool go = member_job_ended(m, job) && m->repair.protocol != NULL;
-    if (go && r->no_room) {
+    if (go && r->disk_full) {
         member_set_message(m, "disk full: the repair waits for room: %s", r->err.text);
         member_disk_space_wait(m, job);
         return;
@@ -174,7 +174,7 @@ static void done_term(struct job *job)
     if (member_job_ended(m, job)) {
         member_set_term_durable(m, t->hard.term);
         if (t->asker != 0) {
-            member_repair_question(m, t->asker, buf_bytes(&t->question));
+            member_repair_request(m, t->asker, buf_bytes(&t->question));
         } else {
             struct repair_event ev = {.type = REPAIR_PERSISTED, .term = t->hard.term};
             step_repair(m, &ev);
@@ -334,10 +334,10 @@ void member_repair_tick(struct member *m)
     }
 }
 
-void member_repair_message(struct member *m, uint64_t peer_id, struct bytes answer)
+void member_repair_response(struct member *m, uint64_t peer_id, struct bytes answer)
 {
     if (m->repair.protocol == NULL) {
-        member_scrub_answer(m, answer);
+        member_scrub_response(m, answer);
         return;
     }
     struct repair_event ev = {.type = REPAIR_MESSAGE, .id = peer_id, .message = answer};
@@ -380,7 +380,7 @@ uint64_t member_repair_deadline_ms(const struct member *m)
 
 /* Who votes alone might find the entry nowhere, nor another one that is damaged above our checkpoint.
  * What they did is in memory: a new checkpoint holds it, and the peer gets that. */
-static void give_checkpoint_instead(struct member *m, uint64_t index)
+static void send_snapshot_instead(struct member *m, uint64_t index)
 {
     uint64_t next = member_control(m)->checkpoint_index + 1;
     if (index > m->truncation.index_min) {
@@ -391,8 +391,8 @@ static void give_checkpoint_instead(struct member *m, uint64_t index)
 
 bool member_repair_again(struct member *m, uint64_t index, const char *what)
 {
-    if (member_is_known_alone(m)) {
-        give_checkpoint_instead(m, index);
+    if (member_is_sole_voter(m)) {
+        send_snapshot_instead(m, index);
         return false;
     }
     log_error(m->log, "raft", "damage-found", "reason=\"%s\"", what);
@@ -443,7 +443,7 @@ static struct slot live_at(void *context, uint64_t index)
 
 /* Entries that an answer needs and that are not in memory are read once and
  * kept for the second try. */
-struct answer_job {
+struct response_job {
     struct job job;
     struct member *member;
     uint64_t generation;
@@ -456,7 +456,7 @@ struct answer_job {
     bool hole; /* the first one is damaged */
 };
 
-static struct entry *entry_for_answer(void *context, uint64_t index, bool *need)
+static struct entry *entry_for_response(void *context, uint64_t index, bool *need)
 {
     struct member *m = context;
     if (m->replica != NULL) {
@@ -465,7 +465,7 @@ static struct entry *entry_for_answer(void *context, uint64_t index, bool *need)
             return entry_ref(cached);
         }
     }
-    const struct answer_job *a = m->repair.response;
+    const struct response_job *a = m->repair.response;
     if (a != NULL && index >= a->index && index - a->index < a->read_count) {
         return entry_ref(a->entries[index - a->index]);
     }
@@ -473,10 +473,10 @@ static struct entry *entry_for_answer(void *context, uint64_t index, bool *need)
     return NULL;
 }
 
-static void work_answer(struct job *job)
+static void work_response(struct job *job)
 {
-    enum { ANSWER_SIZE_MAX = 1 << 20 };
-    struct answer_job *a = (struct answer_job *)job;
+    enum { RESPONSE_SIZE_MAX = 1 << 20 };
+    struct response_job *a = (struct response_job *)job;
     struct wal *w = storage_wal(a->member->storage, STORAGE_RAFT);
     struct wal_entry *found = mem_array(a->count, sizeof *found);
     struct buf storage = {0};
@@ -484,7 +484,7 @@ static void work_answer(struct job *job)
     a->entries = mem_array(a->count, sizeof *a->entries);
     size_t count = 0;
     if (w != NULL &&
-        wal_read(w, a->index, a->count, ANSWER_SIZE_MAX, &storage, found, &count, &e) == ERR_OK) {
+        wal_read(w, a->index, a->count, RESPONSE_SIZE_MAX, &storage, found, &count, &e) == ERR_OK) {
         for (size_t i = 0; i < count; i++) {
             a->entries[i] = log_map_entry(&found[i]);
         }
@@ -495,9 +495,9 @@ static void work_answer(struct job *job)
     mem_free(found);
 }
 
-static void done_answer(struct job *job)
+static void done_response(struct job *job)
 {
-    struct answer_job *a = (struct answer_job *)job;
+    struct response_job *a = (struct response_job *)job;
     struct member *m = a->member;
     bool go = member_job_ended(m, job);
     bool same = m->state == MEMBER_RUNNING && a->generation == m->raft.generation;
@@ -507,7 +507,7 @@ static void done_answer(struct job *job)
                 member_repair_again(m, a->index, "a peer lacks an entry that is damaged here");
     if (go && !left) {
         m->repair.response = a;
-        member_repair_question(m, a->asker, buf_bytes(&a->question));
+        member_repair_request(m, a->asker, buf_bytes(&a->question));
         m->repair.response = NULL;
     }
     for (size_t i = 0; i < a->read_count; i++) {
@@ -518,17 +518,17 @@ static void done_answer(struct job *job)
     mem_free(a);
 }
 
-static void read_for_answer(struct member *m, uint64_t asker, struct bytes question,
-                            const struct repair_reply *reply)
+static void read_for_response(struct member *m, uint64_t asker, struct bytes question,
+                              const struct repair_reply *reply)
 {
-    struct answer_job *a = mem_zalloc(sizeof *a);
+    struct response_job *a = mem_zalloc(sizeof *a);
     a->member = m;
     a->generation = m->raft.generation;
     a->asker = asker;
     a->index = reply->need_index;
     a->count = reply->need_count;
     buf_put_bytes(&a->question, question);
-    member_submit(m, &a->job, LANE_LOG, work_answer, done_answer);
+    member_submit(m, &a->job, LANE_LOG, work_response, done_response);
 }
 
 /* C2.3: a voter that says "never had" first persists a term above the asker's.
@@ -550,7 +550,7 @@ static void raise_term_first(struct member *m, uint64_t asker, struct bytes ques
     }
 }
 
-void member_repair_question(struct member *m, uint64_t peer_id, struct bytes question)
+void member_repair_request(struct member *m, uint64_t peer_id, struct bytes question)
 {
     bool live = m->replica != NULL;
     bool read = m->state == MEMBER_REPAIRING || (m->state == MEMBER_STARTING && m->loader.ready);
@@ -569,7 +569,7 @@ void member_repair_question(struct member *m, uint64_t peer_id, struct bytes que
         .snapshot_term = member_control(m)->checkpoint_term,
         .log = log_map_view(&m->loader.map),
         .context = m,
-        .entry = entry_for_answer,
+        .entry = entry_for_response,
     };
     if (live) {
         struct replica_status status = replica_status(m->replica);
@@ -585,7 +585,7 @@ void member_repair_question(struct member *m, uint64_t peer_id, struct bytes que
     } else if (reply.term_first != 0) {
         raise_term_first(m, peer_id, question, reply.term_first);
     } else if (reply.need_count > 0 && m->repair.response == NULL) {
-        read_for_answer(m, peer_id, question, &reply);
+        read_for_response(m, peer_id, question, &reply);
     } else if (reply.message.size > 0) {
         member_send_bytes(m, peer_id, PEER_FIELD_REPAIR_ANSWER, buf_bytes(&reply.message));
     }

@@ -12,21 +12,21 @@
 #include "raft/configuration.h"
 #include "raft/repair.h"
 
-struct answer_job;
+struct response_job;
 
 struct member_repair {
     struct repair *protocol; /* NULL: no repair is running */
     struct repair_actions actions;
     struct configuration configurations[3];
-    struct repair_status total;  /* of all repairs since the start */
-    struct answer_job *response; /* entries read for the request being served */
+    struct repair_status total;    /* of all repairs since the start */
+    struct response_job *response; /* entries read for the request being served */
 };
 
 void member_repair_start(struct member *m);
 void member_repair_tick(struct member *m);
 uint64_t member_repair_deadline_ms(const struct member *m);
-void member_repair_message(struct member *m, uint64_t peer_id, struct bytes answer);
-void member_repair_question(struct member *m, uint64_t peer_id, struct bytes question);
+void member_repair_response(struct member *m, uint64_t peer_id, struct bytes answer);
+void member_repair_request(struct member *m, uint64_t peer_id, struct bytes question);
 /* A peer connected or disconnected. */
 void member_repair_peers(struct member *m);
 void member_repair_installed(struct member *m, uint64_t index, uint64_t term);

@@ -341,7 +341,7 @@ static void ask_for_holes(struct member *m, const struct fill_job *f)
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
         if (p->connected && p->cluster_id == member_hard(m)->cluster_id &&
-            member_answer_time_ms(m, p->id, s->question) >= s->ask_ms) {
+            member_peer_time_ms(m, p->id, s->question) >= s->ask_ms) {
             member_send_bytes(m, p->id, PEER_FIELD_REPAIR_QUESTION, buf_bytes(&message));
         }
     }
@@ -364,7 +364,7 @@ static void done_fill(struct job *job)
         bool again = f->entry_count > 0; /* what did not help now does not help at once */
         if (f->count > 0 && (again || !fill_from_memory(m, f))) {
             ask_for_holes(m, f);
-            if (member_is_known_alone(m)) {
+            if (member_is_sole_voter(m)) {
                 member_checkpoint_need(m, f->holes[f->count - 1].index);
             }
         }
@@ -376,7 +376,7 @@ static void done_fill(struct job *job)
     mem_free(f);
 }
 
-void member_scrub_answer(struct member *m, struct bytes answer)
+void member_scrub_response(struct member *m, struct bytes answer)
 {
     struct scrub *s = m->scrub;
     struct repair_said said;

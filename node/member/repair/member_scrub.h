@@ -16,7 +16,7 @@ void member_scrub_tick(struct member *m);
 uint64_t member_scrub_deadline_ms(const struct member *m);
 /* A RepairAnswer while no repair runs: entries for holes that the scrubber
  * found. */
-void member_scrub_answer(struct member *m, struct bytes answer);
+void member_scrub_response(struct member *m, struct bytes answer);
 void member_scrub_close(struct member *m);
 
 #endif
