@@ -32,7 +32,7 @@ struct grpc_call *call_open(struct server_conn *c, int32_t stream_id)
     call->opened_ms = net_loop_now_ms(&s->loop);
     call->deadline_ms = GRPC_NO_DEADLINE;
     call->inbox.size_max = s->options.message_size_max;
-    memcpy(call->peer, c->net.peer, sizeof call->peer);
+    memcpy(call->peer, c->net.conn.peer, sizeof call->peer);
     STAILQ_INIT(&call->out);
     LIST_INSERT_HEAD(&s->calls, call, server_entry);
     s->call_count++;
@@ -107,7 +107,7 @@ static void consume(struct grpc_call *call)
 {
     if (call->unconsumed > 0 && call->conn != NULL) {
         (void)nghttp2_session_consume(call->conn->session, call->stream_id, call->unconsumed);
-        net_conn_mark(&call->conn->net);
+        net_conn_mark(&call->conn->net.conn);
     }
     call->unconsumed = 0;
 }
@@ -226,7 +226,7 @@ static void push_answer(struct grpc_call *call)
         return;
     }
     nghttp2_session *session = call->conn->session;
-    net_conn_mark(&call->conn->net);
+    net_conn_mark(&call->conn->net.conn);
     if (call->responded) {
         /* Fails when the stream is not waiting for us: then it asks by itself. */
         (void)nghttp2_session_resume_data(session, call->stream_id);
@@ -291,7 +291,7 @@ static void refuse_http(struct grpc_call *call, const char *http_status)
     call->responded = true;
     nghttp2_nv field = h2_literal(":status", http_status);
     CHECK(nghttp2_submit_response(call->conn->session, call->stream_id, &field, 1, NULL) == 0);
-    net_conn_mark(&call->conn->net);
+    net_conn_mark(&call->conn->net.conn);
 }
 
 void call_cancel(struct grpc_call *call, enum grpc_status status, const char *message)
@@ -314,7 +314,7 @@ static void end_stream(struct grpc_call *call)
 {
     (void)nghttp2_submit_rst_stream(call->conn->session, NGHTTP2_FLAG_NONE, call->stream_id,
                                     NGHTTP2_CANCEL);
-    net_conn_mark(&call->conn->net);
+    net_conn_mark(&call->conn->net.conn);
 }
 
 /* The handler has done its part, and the client leaves the answer where it is. */

@@ -9,11 +9,7 @@
 #include "rpc/option.h"
 
 enum {
-    SWEEP_MS_MAX = 1000,
-    SWEEP_MS_MIN = 5,
-    SWEEPS_PER_TIME = 4,    /* how finely the shortest of our times is seen */
-    NOTICE_MS_MAX = 1000,   /* for the answer to the ping after the first GOAWAY */
-    ABUSE_PER_SECOND = 100, /* resets, and pings, after the burst */
+    NOTICE_MS_MAX = 1000, /* for the answer to the ping after the first GOAWAY */
     SETTINGS_FRAME_MAX = 32,
     RESETS_MAX = 1 << 30, /* for the library: we count them ourselves */
 };
@@ -50,48 +46,11 @@ static void fill_in(struct grpc_server_options *o)
     o->address = NULL;
 }
 
-static uint64_t sweep_ms(const struct grpc_server_options *o)
+static unsigned shortest_timeout_ms(const struct grpc_server_options *o)
 {
     unsigned shortest = o->handshake_ms;
     shortest = o->keepalive_ms < shortest ? o->keepalive_ms : shortest;
-    shortest = o->keepalive_timeout_ms < shortest ? o->keepalive_timeout_ms : shortest;
-    unsigned ms = shortest / SWEEPS_PER_TIME;
-    return ms > SWEEP_MS_MAX ? SWEEP_MS_MAX : ms < SWEEP_MS_MIN ? SWEEP_MS_MIN : ms;
-}
-
-/* Connections that only wait must not keep out who has something to ask: when there are too many,
- * the one that has waited longest goes. */
-static bool make_room_for_one(struct grpc_server *s)
-{
-    struct server_conn *idle = NULL;
-    struct server_conn *c;
-    if (s->stats.connections < s->options.connections_max) {
-        return true;
-    }
-    LIST_FOREACH(c, &s->conns, entry)
-    {
-        if (LIST_EMPTY(&c->calls) && (idle == NULL || c->idle_ms <= idle->idle_ms)) {
-            idle = c;
-        }
-    }
-    if (idle != NULL) {
-        server_conn_dismiss(idle);
-    }
-    return idle != NULL;
-}
-
-static void on_incoming(struct net_listener *l, int status)
-{
-    struct grpc_server *s = l->owner;
-    if (status < 0) {
-        log_warn(s->options.log, "rpc", "accept-failed", "reason=%s", net_conn_reason(status));
-        return;
-    }
-    if (s->state != SERVER_OPEN || !make_room_for_one(s)) {
-        net_listener_drop(l);
-        return;
-    }
-    server_conn_take(s, l);
+    return o->keepalive_timeout_ms < shortest ? o->keepalive_timeout_ms : shortest;
 }
 
 static void arm(struct grpc_server *s)
@@ -130,13 +89,20 @@ void server_set_due(struct grpc_server *s, struct grpc_call *call, uint64_t due_
     arm(s);
 }
 
+static void end_connections(struct grpc_server *s)
+{
+    while (!LIST_EMPTY(&s->net.clients)) {
+        server_conn_end((struct server_conn *)LIST_FIRST(&s->net.clients));
+    }
+}
+
 static void drain_step(struct grpc_server *s, uint64_t now)
 {
     if (now - s->drain_start_ms >= NOTICE_MS_MAX) {
-        struct server_conn *c;
-        LIST_FOREACH(c, &s->conns, entry)
+        struct net_client *c;
+        LIST_FOREACH(c, &s->net.clients, entry)
         {
-            server_conn_goaway(c);
+            server_conn_goaway((struct server_conn *)c);
         }
     }
     if (now >= s->drain_end_ms) {
@@ -147,12 +113,10 @@ static void drain_step(struct grpc_server *s, uint64_t now)
         }
     }
     /* One more sweep for the answers to leave, then no more patience. */
-    if (now >= s->drain_end_ms + SWEEP_MS_MAX) {
-        while (!LIST_EMPTY(&s->conns)) {
-            server_conn_end(LIST_FIRST(&s->conns));
-        }
+    if (now >= s->drain_end_ms + NET_SWEEP_MS_MAX) {
+        end_connections(s);
     }
-    if (LIST_EMPTY(&s->conns)) {
+    if (LIST_EMPTY(&s->net.clients)) {
         set_state(s, SERVER_DRAINED);
         s->drained(s->drained_context);
     }
@@ -171,16 +135,10 @@ static void make_room(struct grpc_server *s, uint64_t now)
     }
 }
 
-static void on_sweep(void *owner)
+void server_swept(void *owner, uint64_t now)
 {
     struct grpc_server *s = owner;
-    uint64_t now = net_loop_now_ms(&s->loop);
     make_room(s, now);
-    struct server_conn *next = NULL;
-    for (struct server_conn *c = LIST_FIRST(&s->conns); c != NULL; c = next) {
-        next = LIST_NEXT(c, entry);
-        server_conn_sweep(c, now);
-    }
     if (s->state == SERVER_DRAINING) {
         drain_step(s, now);
     }
@@ -189,7 +147,7 @@ static void on_sweep(void *owner)
 static void on_loop_closed(void *owner)
 {
     struct grpc_server *s = owner;
-    CHECK(LIST_EMPTY(&s->conns));
+    CHECK(LIST_EMPTY(&s->net.clients));
     CHECK(LIST_EMPTY(&s->calls));
     due_heap_deinit(&s->due);
     nghttp2_session_callbacks_del(s->callbacks);
@@ -224,15 +182,18 @@ enum err_code grpc_server_open(const struct grpc_server_options *options, struct
     s->options = *options;
     fill_in(&s->options);
     s->due_armed_ms = GRPC_NO_DEADLINE;
-    LIST_INIT(&s->conns);
     LIST_INIT(&s->calls);
     init_h2(s);
     net_loop_init(&s->loop, options->loop, on_loop_closed, s);
-    net_listener_open(&s->listener, &s->loop, fd, port, on_incoming, s);
+    struct net_server_options net = {
+        .protocol = &server_conn_protocol,
+        .owner = s,
+        .log = options->log,
+        .connections_max = s->options.connections_max,
+        .timeout_ms_min = shortest_timeout_ms(&s->options),
+    };
+    net_server_open(&s->net, &s->loop, fd, port, &net);
     net_timer_init(&s->due_timer, &s->loop, on_due, s);
-    net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);
-    uint64_t every = sweep_ms(&s->options);
-    net_timer_start(&s->sweep_timer, every, every);
     log_info(s->options.log, "rpc", "grpc-listening", "address=%s port=%u", options->address,
              (unsigned)port);
     *out = s;
@@ -241,7 +202,7 @@ enum err_code grpc_server_open(const struct grpc_server_options *options, struct
 
 uint16_t grpc_server_port(const struct grpc_server *s)
 {
-    return s->listener.port;
+    return s->net.listener.port;
 }
 
 const struct grpc_method *server_method(const struct grpc_server *s, struct bytes path)
@@ -271,23 +232,24 @@ void grpc_server_add(struct grpc_server *s, const struct grpc_method *methods, s
 void grpc_server_stats(const struct grpc_server *s, struct grpc_server_stats *out)
 {
     *out = s->stats;
+    out->connections = s->net.client_count;
+    out->connections_taken = s->net.accepted_count;
 }
 
 void grpc_server_drain(struct grpc_server *s, unsigned grace_ms, void (*done)(void *context),
                        void *context)
 {
     set_state(s, SERVER_DRAINING);
-    net_listener_close(&s->listener);
+    net_server_drain(&s->net);
     s->drain_start_ms = net_loop_now_ms(&s->loop);
     s->drain_end_ms = s->drain_start_ms + grace_ms;
     s->drained = done;
     s->drained_context = context;
-    struct server_conn *c;
-    LIST_FOREACH(c, &s->conns, entry)
+    struct net_client *c;
+    LIST_FOREACH(c, &s->net.clients, entry)
     {
-        server_conn_notice(c);
+        server_conn_notice((struct server_conn *)c);
     }
-    net_timer_start(&s->sweep_timer, SWEEP_MS_MIN, SWEEP_MS_MIN);
 }
 
 void grpc_server_close(struct grpc_server *s)
@@ -296,14 +258,11 @@ void grpc_server_close(struct grpc_server *s)
         return;
     }
     set_state(s, SERVER_CLOSED);
-    while (!LIST_EMPTY(&s->conns)) {
-        server_conn_end(LIST_FIRST(&s->conns));
-    }
+    end_connections(s);
     while (!LIST_EMPTY(&s->calls)) {
         call_orphan(LIST_FIRST(&s->calls));
     }
-    net_listener_close(&s->listener);
+    net_server_close(&s->net);
     net_timer_close(&s->due_timer, NULL);
-    net_timer_close(&s->sweep_timer, NULL);
     net_loop_close(&s->loop);
 }

@@ -62,7 +62,8 @@ static void abused(struct server_conn *c, const char *what)
         return;
     }
     c->abusive = true;
-    log_warn(c->server->options.log, "rpc", "client-abusive", "peer=%s what=%s", c->net.peer, what);
+    log_warn(c->server->options.log, "rpc", "client-abusive", "peer=%s what=%s", c->net.conn.peer,
+             what);
     (void)nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE,
                                 nghttp2_session_get_last_proc_stream_id(c->session),
                                 NGHTTP2_ENHANCE_YOUR_CALM, (const uint8_t *)what, strlen(what));
@@ -258,9 +259,6 @@ static void on_closed(struct net_conn *net)
 static const struct net_conn_ops conn_ops = {
     .read = on_read, .fill = on_fill, .ended = on_ended, .closed = on_closed};
 
-/* Between net_conn_take() failing and closed(). */
-static const struct net_conn_ops failed_ops = {.closed = on_closed};
-
 static void open_session(struct server_conn *c)
 {
     const struct grpc_server_options *o = &c->server->options;
@@ -277,15 +275,11 @@ static void open_session(struct server_conn *c)
                                                 H2_CONNECTION_WINDOW_SIZE) == 0);
 }
 
-void server_conn_take(struct grpc_server *s, struct net_listener *l)
+static void on_accepted(void *owner, struct net_client *client)
 {
-    struct server_conn *c = mem_zalloc(sizeof *c);
+    struct grpc_server *s = owner;
+    struct server_conn *c = (struct server_conn *)client;
     c->server = s;
-    int status = net_conn_take(&c->net, &s->loop, &conn_ops, net_listener_stream(l));
-    if (status < 0) {
-        c->net.ops = &failed_ops;
-        return;
-    }
     LIST_INIT(&c->calls);
     TAILQ_INIT(&c->drained);
     c->taken_ms = net_loop_now_ms(&s->loop);
@@ -295,19 +289,13 @@ void server_conn_take(struct grpc_server *s, struct net_listener *l)
         .burst = s->options.abuse_burst, .per_second = ABUSE_PER_SECOND, .last_ms = c->taken_ms};
     c->resets = allowance;
     c->pings = allowance;
-    LIST_INSERT_HEAD(&s->conns, c, entry);
-    s->stats.connections++;
-    s->stats.connections_taken++;
     open_session(c);
-    net_conn_mark(&c->net);
+    net_conn_mark(&c->net.conn);
 }
 
 void server_conn_end(struct server_conn *c)
 {
-    LIST_REMOVE(c, entry);
-    CHECK(c->server->stats.connections > 0);
-    c->server->stats.connections--;
-    net_conn_close(&c->net); /* no event of it from here on */
+    net_server_remove(&c->server->net, &c->net); /* no event of it from here on */
     while (!LIST_EMPTY(&c->calls)) {
         call_detach(LIST_FIRST(&c->calls));
     }
@@ -315,19 +303,28 @@ void server_conn_end(struct server_conn *c)
     c->session = NULL;
 }
 
-void server_conn_dismiss(struct server_conn *c)
+static uint64_t idle_since_ms(const struct net_client *client)
 {
-    if (net_conn_is_open(&c->net)) {
+    const struct server_conn *c = (const struct server_conn *)client;
+    return LIST_EMPTY(&c->calls) ? c->idle_ms : NET_SERVER_BUSY;
+}
+
+/* GOAWAY tells the client that it may connect again. */
+static void evict(struct net_client *client)
+{
+    struct server_conn *c = (struct server_conn *)client;
+    if (net_conn_is_open(&c->net.conn)) {
         server_conn_goaway(c);
-        net_conn_flush(&c->net);
+        net_conn_flush(&c->net.conn);
     }
     if (c->session != NULL) { /* it has not ended by that */
         server_conn_end(c);
     }
 }
 
-void server_conn_sweep(struct server_conn *c, uint64_t now_ms)
+static void sweep(struct net_client *client, uint64_t now_ms)
 {
+    struct server_conn *c = (struct server_conn *)client;
     const struct grpc_server_options *o = &c->server->options;
     if (!c->greeted && now_ms - c->taken_ms > o->handshake_ms) {
         c->server->stats.connections_bad++;
@@ -343,7 +340,7 @@ void server_conn_sweep(struct server_conn *c, uint64_t now_ms)
     if (now_ms - c->heard_ms > o->keepalive_ms) {
         c->pinged_ms = now_ms;
         (void)nghttp2_submit_ping(c->session, NGHTTP2_FLAG_NONE, NULL);
-        net_conn_mark(&c->net);
+        net_conn_mark(&c->net.conn);
     }
 }
 
@@ -351,7 +348,7 @@ void server_conn_notice(struct server_conn *c)
 {
     (void)nghttp2_submit_shutdown_notice(c->session);
     (void)nghttp2_submit_ping(c->session, NGHTTP2_FLAG_NONE, drain_ping);
-    net_conn_mark(&c->net);
+    net_conn_mark(&c->net.conn);
 }
 
 void server_conn_goaway(struct server_conn *c)
@@ -363,5 +360,15 @@ void server_conn_goaway(struct server_conn *c)
     (void)nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE,
                                 nghttp2_session_get_last_proc_stream_id(c->session),
                                 NGHTTP2_NO_ERROR, NULL, 0);
-    net_conn_mark(&c->net);
+    net_conn_mark(&c->net.conn);
 }
+
+const struct net_server_protocol server_conn_protocol = {
+    .client_size = sizeof(struct server_conn),
+    .conn_ops = &conn_ops,
+    .accepted = on_accepted,
+    .idle_since_ms = idle_since_ms,
+    .evict = evict,
+    .sweep = sweep,
+    .swept = server_swept,
+};

@@ -16,8 +16,7 @@
 #include "rpc/grpc_inbox.h"
 #include "rpc/grpc_server.h"
 #include "rpc/h2.h"
-#include "rpc/net_conn.h"
-#include "rpc/net_listener.h"
+#include "rpc/net_server.h"
 
 enum {
     CALL_OUT_HIGH_SIZE = 256 * 1024, /* queued answers of one call: not writable above */
@@ -88,7 +87,7 @@ LIST_HEAD(call_list, grpc_call);
 TAILQ_HEAD(drained_list, grpc_call);
 
 struct server_conn {
-    struct net_conn net; /* first */
+    struct net_client net; /* first */
     struct grpc_server *server;
     nghttp2_session *session;
     struct call_list calls;
@@ -102,9 +101,7 @@ struct server_conn {
     bool abusive;
     struct h2_allowance resets;
     struct h2_allowance pings;
-    LIST_ENTRY(server_conn) entry;
 };
-LIST_HEAD(server_conn_list, server_conn);
 
 struct method_slot {
     const struct grpc_method *method;
@@ -117,14 +114,12 @@ struct grpc_server {
     enum server_state state;
     struct grpc_server_options options; /* defaults filled in; no pointers into the caller */
     struct net_loop loop;
-    struct net_listener listener;
-    struct net_timer due_timer;   /* at the earliest of 'due' */
-    uint64_t due_armed_ms;        /* when it fires; GRPC_NO_DEADLINE: not armed */
-    struct net_timer sweep_timer; /* keepalive, hand-shakes, the graceful end */
-    struct due_heap due;          /* see call_due() */
+    struct net_server net;
+    struct net_timer due_timer; /* at the earliest of 'due' */
+    uint64_t due_armed_ms;      /* when it fires; GRPC_NO_DEADLINE: not armed */
+    struct due_heap due;        /* see call_due() */
     struct method_slot *methods;
     size_t method_count, method_capacity;
-    struct server_conn_list conns;
     struct call_list calls;
     size_t call_count; /* in 'calls' */
     nghttp2_session_callbacks *callbacks;
@@ -140,16 +135,15 @@ struct grpc_server {
 
 const struct grpc_method *server_method(const struct grpc_server *s, struct bytes path);
 void server_set_due(struct grpc_server *s, struct grpc_call *call, uint64_t due_ms);
+/* Follows each sweep of the connections. */
+void server_swept(void *owner, uint64_t now);
 
 /* --- grpc_server_conn.c --- */
 
 void server_conn_callbacks(nghttp2_session_callbacks *callbacks);
-void server_conn_take(struct grpc_server *s, struct net_listener *l);
+extern const struct net_server_protocol server_conn_protocol;
 /* Detaches its calls, then closes. Not from inside its session. */
 void server_conn_end(struct server_conn *c);
-/* The same for one without calls: it is told that it may ask anew. */
-void server_conn_dismiss(struct server_conn *c);
-void server_conn_sweep(struct server_conn *c, uint64_t now_ms);
 /* The first half of a graceful end, and the second. */
 void server_conn_notice(struct server_conn *c);
 void server_conn_goaway(struct server_conn *c);
