@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/duration.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 
 static bool is_digit(uint8_t c)
@@ -151,69 +152,15 @@ bool value_text_bool(struct bytes text, bool *out)
     return false;
 }
 
-/* Smallest first. */
-static const struct {
-    const char *name;
-    uint64_t ms;
-} units[] = {
-    {"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 3600 * 1000}, {"d", 24 * 3600 * 1000},
-};
-
-static bool read_unit(struct bytes unit, uint64_t *ms)
-{
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (unit.size == strlen(units[i].name) &&
-            memcmp(unit.data, units[i].name, unit.size) == 0) {
-            *ms = units[i].ms;
-            return true;
-        }
-    }
-    return false;
-}
-
 bool value_text_duration_ms(struct bytes text, uint64_t *out)
 {
     const uint64_t limit = UINT64_C(1000) * 365 * 24 * 3600 * 1000; /* a thousand years */
-    uint64_t sum = 0;
-    if (read_digits(text, limit / 1000, &sum)) {
-        *out = sum * 1000;
-        return true;
-    }
-    size_t i = 0;
-    while (i < text.size) {
-        size_t number = i;
-        while (i < text.size && is_digit(text.data[i])) {
-            i++;
-        }
-        size_t unit = i;
-        while (i < text.size && !is_digit(text.data[i])) {
-            i++;
-        }
-        uint64_t v = 0;
-        uint64_t ms = 0;
-        if (!read_unit(bytes_of(text.data + unit, i - unit), &ms) ||
-            !read_digits(bytes_of(text.data + number, unit - number), limit / ms, &v) ||
-            sum + v * ms > limit) {
-            return false;
-        }
-        sum += v * ms;
-    }
-    if (text.size == 0) {
-        return false;
-    }
-    *out = sum;
-    return true;
+    return duration_parse(text, DURATION_BARE_SECONDS, limit, out);
 }
 
 const char *value_text_print_duration(uint64_t ms, char dst[VALUE_TEXT_DURATION_SIZE])
 {
-    size_t best = 0;
-    for (size_t i = 1; i < sizeof units / sizeof units[0] && ms > 0; i++) {
-        best = ms % units[i].ms == 0 ? i : best;
-    }
-    (void)snprintf(dst, VALUE_TEXT_DURATION_SIZE, "%" PRIu64 "%s", ms / units[best].ms,
-                   units[best].name);
-    return dst;
+    return duration_print(ms, dst);
 }
 
 const char *value_text_print_double(double v, char dst[VALUE_TEXT_DOUBLE_SIZE])

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/duration.h"
 #include "base/suggestion.h"
 #include "rpc/net_address.h"
 
@@ -133,21 +134,22 @@ static const struct unit size_units[] = {{"GiB", UINT64_C(1024) * LIMIT_MIB},
                                          {"KiB", LIMIT_KIB},
                                          {"", 1},
                                          {NULL, 0}};
-static const struct unit duration_units[] = {
-    {"h", HOUR_MS}, {"m", MINUTE_MS}, {"s", SECOND_MS}, {"ms", 1}, {NULL, 0}};
 static const struct unit no_units[] = {{"", 1}, {NULL, 0}};
 
 static const struct {
-    const struct unit *units;
+    const struct unit *units; /* NULL: base/duration.h has them */
     const char *what;
 } numbers[] = {
     [OPTION_SIZE] = {size_units, "size such as 16MiB (units: KiB, MiB, GiB)"},
-    [OPTION_DURATION] = {duration_units, "time such as 30s (units: ms, s, m, h)"},
+    [OPTION_DURATION] = {NULL, "time such as 30s (units: ms, s, m, h)"},
     [OPTION_NUMBER] = {no_units, "number"},
 };
 
 static bool parse_number(const char *text, const struct unit *units, uint64_t *out)
 {
+    if (units == NULL) {
+        return duration_parse(bytes_str(text), DURATION_STRICT, UINT64_MAX, out);
+    }
     uint64_t value = 0;
     const char *p = text;
     while (*p >= '0' && *p <= '9') {
@@ -170,6 +172,11 @@ static bool parse_number(const char *text, const struct unit *units, uint64_t *o
 /* In the largest unit that it is a whole number of. */
 static void format_number(uint64_t value, const struct unit *units, struct buf *out)
 {
+    if (units == NULL) {
+        char text[DURATION_TEXT_SIZE];
+        buf_printf(out, "%s", duration_print(value, text));
+        return;
+    }
     const struct unit *unit = units;
     while (unit[1].name != NULL && (value == 0 || value % unit->factor != 0)) {
         unit++;

@@ -13,7 +13,7 @@ enum option_kind {
     OPTION_LISTEN,   /* host:port, or off */
     OPTION_PEERS,    /* addresses, separated by commas */
     OPTION_SIZE,     /* bytes, with KiB, MiB or GiB */
-    OPTION_DURATION, /* ms, s, m or h; held in milliseconds */
+    OPTION_DURATION, /* base/duration.h; held in milliseconds */
     OPTION_NUMBER,   /* without a unit */
     OPTION_CHOICE,   /* one of 'choices'; held as its place */
     OPTION_SWITCH,   /* true or false; as a flag, the flag alone is true */

@@ -92,6 +92,7 @@ TEST(config_option, times_have_units)
     expect_value("drain-limit", "30s", "30s");
     expect_value("drain-limit", "120s", "2m");
     expect_value("drain-limit", "1h", "1h");
+    expect_value("drain-limit", "1m30s", "90s");
     expect_refused("drain-limit", "30", "'30' is not a time such as 30s (units: ms, s, m, h)");
     expect_refused("drain-limit", "3601s", "3601s is not from 0ms to 1h");
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/duration.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
@@ -16,11 +17,6 @@ enum { NAME_SIZE_MAX = 64, KIB = 1024, FRACTION_ONE = 1000, FRACTION_DIGITS = 3 
 #define MIB (INT64_C(1024) * KIB)
 #define GIB (INT64_C(1024) * MIB)
 #define TIB (INT64_C(1024) * GIB)
-
-#define SECOND INT64_C(1000)
-#define MINUTE (60 * SECOND)
-#define HOUR (60 * MINUTE)
-#define DAY (24 * HOUR)
 
 struct value {
     char text[SETTING_VALUE_SIZE];
@@ -130,8 +126,6 @@ struct unit {
 };
 
 /* Smallest first. */
-static const struct unit duration_units[] = {{"ms", 1},   {"s", SECOND}, {"m", MINUTE},
-                                             {"h", HOUR}, {"d", DAY},    {NULL, 0}};
 static const struct unit bytes_units[] = {{"", 1},      {"B", 1},     {"KiB", KIB}, {"MiB", MIB},
                                           {"GiB", GIB}, {"TiB", TIB}, {NULL, 0}};
 
@@ -161,7 +155,7 @@ static void print_fraction(int64_t number, char dst[SETTING_VALUE_SIZE])
 static void print_number(enum setting_type type, int64_t number, char dst[SETTING_VALUE_SIZE])
 {
     if (type == SETTING_DURATION) {
-        print_with_unit(number, duration_units, dst);
+        (void)duration_print((uint64_t)number, dst);
     } else if (type == SETTING_BYTES) {
         print_with_unit(number, bytes_units, dst);
     } else if (type == SETTING_FRACTION) {
@@ -260,6 +254,14 @@ static bool parse_with_units(struct bytes text, const struct unit *units, int64_
     return true;
 }
 
+static bool parse_duration(struct bytes text, int64_t *number)
+{
+    uint64_t ms = 0;
+    bool good = duration_parse(text, DURATION_ANY_CASE, INT64_MAX, &ms);
+    *number = (int64_t)ms;
+    return good;
+}
+
 static bool parse_int(struct bytes text, int64_t *number)
 {
     bool negative = text.size > 0 && text.data[0] == '-';
@@ -350,7 +352,7 @@ static bool parse_typed(const struct setting *s, struct bytes text, char *canoni
     case SETTING_INT:
         return parse_int(text, number);
     case SETTING_DURATION:
-        return parse_with_units(text, duration_units, number);
+        return parse_duration(text, number);
     case SETTING_BYTES:
         return parse_with_units(text, bytes_units, number);
     case SETTING_FRACTION:
