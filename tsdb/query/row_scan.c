@@ -47,9 +47,15 @@ void row_scan_close(struct row_scan *s)
 bool row_scan_is_long(const struct row_scan *s)
 {
     const struct series_search *x = &s->search;
+    const struct scan_request *r = s->request;
     bool is_long = x->end - x->at > FEW_SERIES;
     for (size_t i = x->at; i < x->end && !is_long; i++) {
-        is_long = !series_span_is_ordered(s->view, series_search_at(x, i));
+        const struct series *series = series_search_at(x, i);
+        /* Under a tombstone, any number of rows may be skipped before one is returned. */
+        bool deleted = tombstones_overlap(s->view->version->tombstones, r->table->id, series->id,
+                                          r->from, r->until);
+        is_long = !series_span_is_ordered(s->view, series) ||
+                  (deleted && scan_request_matches(r, series));
     }
     return is_long;
 }

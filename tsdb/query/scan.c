@@ -10,7 +10,6 @@
 struct tsdb_scan {
     struct scan_request request;
     size_t batch_rows; /* ts.scan.batch_size */
-    bool has_deletes;  /* any number of rows may be passed over before one is given */
     bool started;      /* the first batch was returned */
     struct batch_builder builder;
     struct row_scan *rows; /* one of these */
@@ -30,7 +29,6 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
     }
     s->request.index = v->index;
     batch_builder_init(&s->builder, &s->request);
-    s->has_deletes = tombstones_count(v->version->tombstones) > 0;
     s->batch_rows = (size_t)settings_value(v->version->settings, "ts.scan.batch_size");
     if (s->request.aggregate_count > 0) {
         s->groups = group_scan_open(v, &s->request);
@@ -65,7 +63,7 @@ bool tsdb_scan_is_long(const struct tsdb_scan *s)
 {
     const struct scan_request *r = &s->request;
     return s->rows == NULL || r->predicate_count > 0 || r->count_only || r->newest ||
-           s->has_deletes || row_scan_is_long(s->rows);
+           row_scan_is_long(s->rows);
 }
 
 bool tsdb_scan_reads_parts(const struct tsdb_scan *s)

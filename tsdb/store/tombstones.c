@@ -138,6 +138,19 @@ size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t s
     return count;
 }
 
+bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
+                        int64_t from, int64_t until)
+{
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        const struct tombstone *x = t->items[i];
+        if (x->table_id == table_id && x->hidden.from <= until && x->hidden.until >= from &&
+            concerns(x, series_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* --- a delete --- */
 
 static enum err_code check_room(const struct tombstones *t, struct err *e)

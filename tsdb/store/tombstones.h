@@ -44,6 +44,9 @@ bool tombstones_are_many(const struct tombstones *t);
 /* What the tombstones hide of one series, into out[tombstones_count(t)]: how many. */
 size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
                        struct hidden *out);
+/* Whether a tombstone covers some time in [from, until] of one series. */
+bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
+                        int64_t from, int64_t until);
 
 /* --- changes. 'request' is an encoded tidemark.v1.DeleteRequest. --- */
 

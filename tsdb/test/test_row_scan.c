@@ -231,6 +231,38 @@ TEST(row_scan, the_first_message_names_the_tags_and_each_column_its_type)
     fixture_close(&f);
 }
 
+TEST(row_scan, a_pending_delete_makes_only_the_scans_long_that_it_touches)
+{
+    static const struct {
+        const char *table, *host;
+        int64_t from, until;
+        bool is_long;
+    } cases[] = {
+        {"m", "a", 0, 11, true},   {"m", "a", 19, 99, true}, {"m", "a", 0, 10, false},
+        {"m", "a", 20, 99, false}, {"m", "b", 0, 99, false}, {"n", "a", 0, 99, false},
+    };
+    struct fixture f = fixture_open(false);
+    EXPECT_OK(create_table(&f, "n"));
+    EXPECT_OK(put(&f, "a", "5 1\n15 2\n25 3"));
+    EXPECT_OK(put(&f, "b", "15 4"));
+    EXPECT_OK(put_in(&f, "n", "a", "15 5"));
+    EXPECT_OK(delete_rows(&f, "host", "a", 10, 20));
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf b = {0};
+        struct tsdb_scan *s = NULL;
+        scan_of(&b, cases[i].table);
+        put_filter(&b, "host", cases[i].host);
+        put_range(&b, cases[i].from, cases[i].until);
+        REQUIRE_OK(tsdb_scan_open(v, buf_bytes(&b), &s, &f.err));
+        EXPECT(tsdb_scan_is_long(s) == cases[i].is_long);
+        tsdb_scan_close(s);
+        buf_deinit(&b);
+    }
+    tsdb_view_unpin(v);
+    fixture_close(&f);
+}
+
 /* The block of each may have to be read for one row. */
 TEST(row_scan, many_series_are_long)
 {
