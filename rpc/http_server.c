@@ -8,12 +8,6 @@
 #include "rpc/http_server_parts.h"
 #include "rpc/option.h"
 
-enum {
-    SWEEP_MS_MAX = 1000,
-    SWEEP_MS_MIN = 5,
-    SWEEPS_PER_TIME = 4, /* how finely the shortest of our times is seen */
-};
-
 static void fill_in(struct http_server_options *o)
 {
     o->connections_max = size_or(o->connections_max, LIMIT_CONNECTIONS);
@@ -25,68 +19,20 @@ static void fill_in(struct http_server_options *o)
     o->address = NULL;
 }
 
-static uint64_t sweep_ms(const struct http_server_options *o)
+static unsigned shortest_timeout_ms(const struct http_server_options *o)
 {
     unsigned times[] = {o->idle_ms, o->head_ms, o->transfer_ms, o->half_closed_ms};
     unsigned shortest = times[0];
     for (size_t i = 1; i < sizeof times / sizeof times[0]; i++) {
         shortest = times[i] < shortest ? times[i] : shortest;
     }
-    unsigned ms = shortest / SWEEPS_PER_TIME;
-    return ms > SWEEP_MS_MAX ? SWEEP_MS_MAX : ms < SWEEP_MS_MIN ? SWEEP_MS_MIN : ms;
-}
-
-/* As long as some connections only wait for their next request, the one that has waited longest goes
- * for who has something to ask. */
-static bool make_room_for_one(struct http_server *s)
-{
-    struct http_conn *idle = NULL;
-    struct http_conn *c;
-    if (s->stats.connections < s->options.connections_max) {
-        return true;
-    }
-    LIST_FOREACH(c, &s->conns, entry)
-    {
-        bool waits = c->state == HTTP_CONN_HEAD && !c->begun;
-        if (waits && (idle == NULL || c->due_ms <= idle->due_ms)) {
-            idle = c;
-        }
-    }
-    if (idle != NULL) {
-        http_conn_end(idle);
-    }
-    return idle != NULL;
-}
-
-static void on_incoming(struct net_listener *l, int status)
-{
-    struct http_server *s = l->owner;
-    if (status < 0) {
-        log_warn(s->options.log, "rpc", "accept-failed", "reason=%s", net_conn_reason(status));
-        return;
-    }
-    if (s->closed || !make_room_for_one(s)) {
-        net_listener_drop(l);
-        return;
-    }
-    http_conn_take(s, l);
-}
-
-static void on_sweep(void *owner)
-{
-    struct http_server *s = owner;
-    uint64_t now = net_loop_now_ms(&s->loop);
-    struct http_conn *next = NULL;
-    for (struct http_conn *c = LIST_FIRST(&s->conns); c != NULL; c = next) {
-        next = LIST_NEXT(c, entry);
-        http_conn_sweep(c, now);
-    }
+    return shortest;
 }
 
 static void on_loop_closed(void *owner)
 {
     struct http_server *s = owner;
-    CHECK(LIST_EMPTY(&s->conns));
+    CHECK(LIST_EMPTY(&s->net.clients));
     CHECK(LIST_EMPTY(&s->requests));
     for (size_t i = 0; i < s->spare_count; i++) {
         buf_deinit(&s->spares[i]);
@@ -107,13 +53,16 @@ enum err_code http_server_open(const struct http_server_options *options, struct
     struct http_server *s = mem_zalloc(sizeof *s);
     s->options = *options;
     fill_in(&s->options);
-    LIST_INIT(&s->conns);
     LIST_INIT(&s->requests);
     net_loop_init(&s->loop, options->loop, on_loop_closed, s);
-    net_listener_open(&s->listener, &s->loop, fd, port, on_incoming, s);
-    net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);
-    uint64_t every = sweep_ms(&s->options);
-    net_timer_start(&s->sweep_timer, every, every);
+    struct net_server_options net = {
+        .protocol = &http_conn_protocol,
+        .owner = s,
+        .log = options->log,
+        .connections_max = s->options.connections_max,
+        .timeout_ms_min = shortest_timeout_ms(&s->options),
+    };
+    net_server_open(&s->net, &s->loop, fd, port, &net);
     log_info(s->options.log, "rpc", "http-listening", "address=%s port=%u", options->address,
              (unsigned)port);
     *out = s;
@@ -122,7 +71,7 @@ enum err_code http_server_open(const struct http_server_options *options, struct
 
 uint16_t http_server_port(const struct http_server *s)
 {
-    return s->listener.port;
+    return s->net.listener.port;
 }
 
 static bool is_served_by(const struct http_route *route, const char *method)
@@ -182,9 +131,12 @@ void http_server_add(struct http_server *s, const struct http_route *routes, siz
 void http_server_stats(const struct http_server *s, struct http_server_stats *out)
 {
     *out = s->stats;
-    const struct http_conn *c;
-    LIST_FOREACH(c, &s->conns, entry)
+    out->connections = s->net.client_count;
+    out->connections_taken = s->net.accepted_count;
+    const struct net_client *client;
+    LIST_FOREACH(client, &s->net.clients, entry)
     {
+        const struct http_conn *c = (const struct http_conn *)client;
         out->answers_open += c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER ? 1 : 0;
     }
 }
@@ -196,22 +148,21 @@ void http_server_close(struct http_server *s)
     }
     CHECK(!s->closed);
     s->closed = true;
-    struct http_conn *next = NULL;
-    for (struct http_conn *c = LIST_FIRST(&s->conns); c != NULL; c = next) {
+    struct net_client *next = NULL;
+    for (struct net_client *c = LIST_FIRST(&s->net.clients); c != NULL; c = next) {
         next = LIST_NEXT(c, entry);
-        if (c->state == HTTP_CONN_ANSWER) {
-            net_conn_flush(&c->net); /* may end it */
+        if (((struct http_conn *)c)->state == HTTP_CONN_ANSWER) {
+            net_conn_flush(&c->conn); /* may end it */
         }
     }
-    while (!LIST_EMPTY(&s->conns)) {
-        http_conn_end(LIST_FIRST(&s->conns));
+    while (!LIST_EMPTY(&s->net.clients)) {
+        http_conn_end((struct http_conn *)LIST_FIRST(&s->net.clients));
     }
     while (!LIST_EMPTY(&s->requests)) {
         struct http_request *r = LIST_FIRST(&s->requests);
         LIST_REMOVE(r, entry);
         r->server = NULL;
     }
-    net_listener_close(&s->listener);
-    net_timer_close(&s->sweep_timer, NULL);
+    net_server_close(&s->net);
     net_loop_close(&s->loop);
 }

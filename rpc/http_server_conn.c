@@ -53,7 +53,7 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
         buf_put_bytes(out, a->body);
     }
     set_state(c, HTTP_CONN_ANSWER, c->server->options.transfer_ms);
-    net_conn_mark(&c->net);
+    net_conn_mark(&c->net.conn);
 }
 
 /* 'whole': all of the request has come, so that another may follow it. */
@@ -62,7 +62,7 @@ static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
     struct http_request *r = c->request;
     struct buf body = {0};
     log_debug(c->server->options.log, "rpc", "http-refused", "peer=%s status=%d reason=\"%s\"",
-              c->net.peer, (int)refusal.status, refusal.reason);
+              c->net.conn.peer, (int)refusal.status, refusal.reason);
     c->server->stats.requests_refused++;
     if (!whole) {
         c->unread = true;
@@ -108,7 +108,7 @@ static void begin_request(struct http_conn *c, struct http_head *head)
     set_state(c, HTTP_CONN_BODY, c->server->options.transfer_ms);
     if (wants_go) {
         buf_printf(&c->out, "HTTP/1.1 100 Continue\r\n\r\n");
-        net_conn_mark(&c->net);
+        net_conn_mark(&c->net.conn);
     }
 }
 
@@ -215,9 +215,9 @@ static void pause_or_go_on(struct http_conn *c)
 {
     bool busy = c->state == HTTP_CONN_OPEN || c->state == HTTP_CONN_ANSWER;
     bool pause = busy && byte_queue_size(&c->in) >= HTTP_AHEAD_SIZE_MAX;
-    if (pause != c->paused && net_conn_is_open(&c->net)) {
+    if (pause != c->paused && net_conn_is_open(&c->net.conn)) {
         c->paused = pause;
-        net_conn_pause(&c->net, pause);
+        net_conn_pause(&c->net.conn, pause);
     }
 }
 
@@ -229,7 +229,7 @@ static void finish(struct http_conn *c)
         c->request = NULL;
     }
     set_state(c, HTTP_CONN_LINGER, c->server->options.transfer_ms);
-    net_conn_finish(&c->net);
+    net_conn_finish(&c->net.conn);
 }
 
 /* Goes on with what has come, as far as it goes. */
@@ -333,30 +333,17 @@ static const struct net_conn_ops conn_ops = {.read = on_read,
                                              .ended = on_ended,
                                              .closed = on_closed};
 
-/* Between net_conn_take() failing and closed(). */
-static const struct net_conn_ops failed_ops = {.closed = on_closed};
-
-void http_conn_take(struct http_server *s, struct net_listener *l)
+static void on_accepted(void *owner, struct net_client *client)
 {
-    struct http_conn *c = mem_zalloc(sizeof *c);
+    struct http_server *s = owner;
+    struct http_conn *c = (struct http_conn *)client;
     c->server = s;
-    int status = net_conn_take(&c->net, &s->loop, &conn_ops, net_listener_stream(l));
-    if (status < 0) {
-        c->net.ops = &failed_ops;
-        return;
-    }
     c->due_ms = net_loop_now_ms(&s->loop) + s->options.idle_ms;
-    LIST_INSERT_HEAD(&s->conns, c, entry);
-    s->stats.connections++;
-    s->stats.connections_taken++;
 }
 
 void http_conn_end(struct http_conn *c)
 {
-    LIST_REMOVE(c, entry);
-    CHECK(c->server->stats.connections > 0);
-    c->server->stats.connections--;
-    net_conn_close(&c->net); /* no event of it from here on */
+    net_server_remove(&c->server->net, &c->net); /* no event of it from here on */
     byte_queue_deinit(&c->in);
     buf_deinit(&c->out);
     if (c->request != NULL) {
@@ -365,8 +352,22 @@ void http_conn_end(struct http_conn *c)
     }
 }
 
-void http_conn_sweep(struct http_conn *c, uint64_t now_ms)
+/* A connection is idle while it waits for its next request. */
+static uint64_t idle_since_ms(const struct net_client *client)
 {
+    const struct http_conn *c = (const struct http_conn *)client;
+    bool idle = c->state == HTTP_CONN_HEAD && !c->begun;
+    return idle ? c->due_ms - c->server->options.idle_ms : NET_SERVER_BUSY;
+}
+
+static void evict(struct net_client *client)
+{
+    http_conn_end((struct http_conn *)client);
+}
+
+static void sweep(struct net_client *client, uint64_t now_ms)
+{
+    struct http_conn *c = (struct http_conn *)client;
     if (now_ms < c->due_ms) {
         return;
     }
@@ -378,3 +379,12 @@ void http_conn_sweep(struct http_conn *c, uint64_t now_ms)
         http_conn_end(c);
     }
 }
+
+const struct net_server_protocol http_conn_protocol = {
+    .client_size = sizeof(struct http_conn),
+    .conn_ops = &conn_ops,
+    .accepted = on_accepted,
+    .idle_since_ms = idle_since_ms,
+    .evict = evict,
+    .sweep = sweep,
+};

@@ -17,8 +17,7 @@
 #include "rpc/http_gunzip.h"
 #include "rpc/http_head.h"
 #include "rpc/http_server.h"
-#include "rpc/net_conn.h"
-#include "rpc/net_listener.h"
+#include "rpc/net_server.h"
 
 struct http_conn;
 
@@ -50,7 +49,7 @@ enum http_conn_state {
 };
 
 struct http_conn {
-    struct net_conn net; /* first */
+    struct net_client net; /* first */
     struct http_server *server;
     enum http_conn_state state;
     struct byte_queue in;
@@ -65,9 +64,7 @@ struct http_conn {
     struct buf out;
     size_t out_taken; /* bytes of it given to the network */
     uint64_t due_ms;  /* when patience ends; UINT64_MAX: never */
-    LIST_ENTRY(http_conn) entry;
 };
-LIST_HEAD(http_conn_list, http_conn);
 
 enum { HTTP_SPARES_MAX = 4, HTTP_SPARE_SIZE_MAX = 4 * LIMIT_MIB };
 
@@ -75,11 +72,9 @@ struct http_server {
     struct http_server_options options; /* defaults filled in; no pointers into the caller */
     bool closed;
     struct net_loop loop;
-    struct net_listener listener;
-    struct net_timer sweep_timer;
+    struct net_server net;
     const struct http_route **routes;
     size_t route_count, route_capacity;
-    struct http_conn_list conns;
     struct http_request_list requests;
     struct http_server_stats stats;
     /* Memory of bodies that are gone, for those to come: a body that has to grow costs
@@ -103,9 +98,8 @@ struct http_refusal http_server_route(const struct http_server *s, struct http_r
 
 /* --- http_server_conn.c --- */
 
-void http_conn_take(struct http_server *s, struct net_listener *l);
+extern const struct net_server_protocol http_conn_protocol;
 void http_conn_answer(struct http_conn *c, const struct http_answer *a);
-void http_conn_sweep(struct http_conn *c, uint64_t now_ms);
 /* Cancels its request, then closes. Not from inside a handler. */
 void http_conn_end(struct http_conn *c);
 

@@ -437,7 +437,8 @@ TEST(http_server, a_client_that_does_not_read_is_left_after_a_time)
     buf_put_zeros(&request, HTTP_TEST_BODY_MAX);
     int small = 4096;
     WAIT_FOR(&f->loop, http_fixture_stats(f).connections == 1);
-    (void)uv_send_buffer_size((uv_handle_t *)&LIST_FIRST(&f->server->conns)->net.tcp, &small);
+    (void)uv_send_buffer_size((uv_handle_t *)&LIST_FIRST(&f->server->net.clients)->conn.tcp,
+                              &small);
     (void)uv_recv_buffer_size((uv_handle_t *)&f->client->conn.tcp, &small);
     net_conn_pause(&f->client->conn, true);
     http_client_send(f->client, buf_bytes(&request));
@@ -469,7 +470,7 @@ TEST(http_server, a_connection_too_many_takes_the_place_of_one_that_asks_nothing
 
 static bool has_heard_the_end(const struct http_fixture *f)
 {
-    const struct http_conn *c = LIST_FIRST(&f->server->conns);
+    const struct http_conn *c = (const struct http_conn *)LIST_FIRST(&f->server->net.clients);
     return c == NULL || c->input_ended;
 }
 
@@ -515,10 +516,10 @@ TEST(http_server, an_answer_on_its_way_arrives_when_the_client_sends_no_more)
     buf_printf(&request, "POST /echo HTTP/1.1\r\n" HOST "Content-Length: %d\r\n\r\n", SIZE);
     buf_put_zeros(&request, SIZE);
     WAIT_FOR(&f->loop, http_fixture_stats(f).connections == 1);
-    const struct http_conn *c = LIST_FIRST(&f->server->conns);
+    const struct http_conn *c = (const struct http_conn *)LIST_FIRST(&f->server->net.clients);
     net_conn_pause(&f->client->conn, true);
     size_t count = 0;
-    while (!c->net.writing) {
+    while (!c->net.conn.writing) {
         http_client_send(f->client, buf_bytes(&request));
         count++;
         WAIT_FOR(&f->loop, c->state == HTTP_CONN_HEAD && f->server->stats.requests_taken == count);
