@@ -214,13 +214,11 @@ enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_
     for (;;) {
         int64_t start = 0;
         int64_t last = 0;
-        size_t before = b->count;
         bucket_range(&b->scale, time, &start, &last);
         enum err_code code = find_bucket(b, b->items[first].group, start, e);
         if (code != ERR_OK) {
             return code;
         }
-        b->items[b->recent].gap = b->count > before;
         if (last >= end) {
             return ERR_OK;
         }
@@ -333,47 +331,57 @@ void buckets_sort(struct buckets *b, enum scan_order order)
     }
 }
 
-/* The gaps between two buckets of a group; of the one after them only a line takes notice. */
-static enum err_code bridge(struct buckets *b, size_t before, size_t after, bool line,
+/* The count of a state whose 'word' is a filled result. */
+static const uint64_t count_filled = UINT64_MAX;
+
+/* Fills aggregate 'a' in the buckets between 'before' and 'after'. Only a line reads 'after'. */
+static enum err_code bridge(struct buckets *b, size_t a, size_t before, size_t after, bool line,
                             struct err *e)
 {
-    for (size_t a = 0; a < b->aggregate_count; a++) {
-        if (b->aggregates[a].function == AGGREGATE_COUNT) {
-            continue; /* 0 */
+    uint64_t from = 0;
+    bool null = false;
+    enum err_code code = buckets_result(b, before, a, &from, &null, e);
+    uint64_t to = from;
+    if (code == ERR_OK && line && !null) {
+        code = buckets_result(b, after, a, &to, &null, e);
+    }
+    for (size_t i = before + 1; i < after && code == ERR_OK && !null; i++) {
+        struct aggregate_state *s = &b->states[b->items[i].states_at + a];
+        s->word = aggregate_between(&b->aggregates[a], from, to, i - before, after - before);
+        s->count = count_filled;
+    }
+    return code;
+}
+
+static bool has_value(const struct buckets *b, size_t i, size_t aggregate)
+{
+    return buckets_states(b, i)[aggregate].count > 0;
+}
+
+static enum err_code bridge_aggregate(struct buckets *b, size_t a, bool line, struct err *e)
+{
+    const struct bucket *items = b->items;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0, end = 0; i < b->count && code == ERR_OK; i = end) {
+        end = i + 1;
+        while (end < b->count && items[end].group == items[i].group && !has_value(b, end, a)) {
+            end++;
         }
-        uint64_t from = 0;
-        bool null = false;
-        enum err_code code = buckets_result(b, before, a, &from, &null, e);
-        uint64_t to = from;
-        if (code == ERR_OK && line && !null) {
-            code = buckets_result(b, after, a, &to, &null, e);
-        }
-        if (code != ERR_OK) {
-            return code;
-        }
-        for (size_t i = before + 1; i < after && !null; i++) {
-            struct aggregate_state *s = &b->states[b->items[i].states_at + a];
-            s->word = aggregate_between(&b->aggregates[a], from, to, i - before, after - before);
-            s->count = 1;
+        bool gaps = end > i + 1 && has_value(b, i, a);
+        bool closed = end < b->count && items[end].group == items[i].group;
+        if (gaps && (closed || !line)) {
+            code = bridge(b, a, i, end, line, e);
         }
     }
-    return ERR_OK;
+    return code;
 }
 
 enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct err *e)
 {
-    const struct bucket *items = b->items;
-    bool line = fill == BUCKET_FILL_LINEAR;
     enum err_code code = ERR_OK;
-    for (size_t i = 0, end = 0; i < b->count && code == ERR_OK; i = end) {
-        end = i + 1;
-        while (end < b->count && items[end].gap && items[end].group == items[i].group) {
-            end++;
-        }
-        bool gaps = end > i + 1 && !items[i].gap;
-        bool closed = end < b->count && items[end].group == items[i].group;
-        if (gaps && (closed || !line)) {
-            code = bridge(b, i, end, line, e);
+    for (size_t a = 0; a < b->aggregate_count && code == ERR_OK; a++) {
+        if (b->aggregates[a].function != AGGREGATE_COUNT) {
+            code = bridge_aggregate(b, a, fill == BUCKET_FILL_LINEAR, e);
         }
     }
     return code;
@@ -382,14 +390,13 @@ enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct er
 enum err_code buckets_result(const struct buckets *b, size_t i, size_t aggregate, uint64_t *word,
                              bool *null, struct err *e)
 {
-    const struct aggregate *a = &b->aggregates[aggregate];
     const struct aggregate_state *s = &buckets_states(b, i)[aggregate];
-    if (b->items[i].gap && a->function != AGGREGATE_COUNT) {
+    if (s->count == count_filled) {
         *word = s->word;
-        *null = s->count == 0;
+        *null = false;
         return ERR_OK;
     }
-    return aggregate_result(a, s, word, null, e);
+    return aggregate_result(&b->aggregates[aggregate], s, word, null, e);
 }
 
 const struct aggregate_state *buckets_states(const struct buckets *b, size_t i)

@@ -17,9 +17,7 @@ void bucket_range(const struct bucket_scale *scale, int64_t time, int64_t *first
 struct bucket {
     size_t group;
     int64_t start;    /* its first time */
-    bool gap;         /* it has no rows, and is there to fill a gap */
-    size_t states_at; /* of its states, one for each aggregate. Of a gap: word is the result,
-                         count 0: null */
+    size_t states_at; /* the position of its states, one for each aggregate */
 };
 
 struct buckets {
@@ -67,10 +65,11 @@ MUST_CHECK enum err_code buckets_fill(struct buckets *b, size_t first, int64_t f
 /* By group, then by time; or by time, then by group. No more may be added before they are
  * cleared. */
 void buckets_sort(struct buckets *b, enum scan_order order);
-/* Once they are sorted by group: gives gaps the results of the buckets around them, counts
- * excepted. PREVIOUS or LINEAR. ERR_RANGE as of aggregate_result(). */
+/* Applies the fill PREVIOUS or LINEAR to buckets that are sorted by group. Each aggregate is
+ * filled on its own, in all buckets without a value of its column, whether or not they have
+ * rows. Counts stay 0. ERR_RANGE as for aggregate_result(). */
 MUST_CHECK enum err_code buckets_bridge(struct buckets *b, enum bucket_fill fill, struct err *e);
-/* As aggregate_result(), of one of the aggregates of bucket i, which may be a gap. */
+/* As aggregate_result(), of one of the aggregates of bucket i, which may be filled. */
 MUST_CHECK enum err_code buckets_result(const struct buckets *b, size_t i, size_t aggregate,
                                         uint64_t *word, bool *null, struct err *e);
 const struct aggregate_state *buckets_states(const struct buckets *b, size_t i);

@@ -130,7 +130,6 @@ TEST(buckets, gaps_are_filled_within_a_group)
     EXPECT_OK(buckets_fill(&b, 1, INT64_MIN, INT64_MAX, &err));
     EXPECT_OK(buckets_fill(&b, b.count, INT64_MIN, INT64_MAX, &err)); /* a group without rows */
     EXPECT_STR(bucket_text(&b), "0:0=1 1:0=1 1:10=0 1:20=0 1:30=1 ");
-    EXPECT(!b.items[1].gap && b.items[2].gap && b.items[3].gap && !b.items[4].gap);
     buckets_clear(&b);
     add_times(&b, 0, (const int64_t[]){25}, 1);
     EXPECT_OK(buckets_fill(&b, 0, 9, 40, &err));

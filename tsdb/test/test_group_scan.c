@@ -396,6 +396,35 @@ TEST(group_scan, gaps_are_null_as_before_or_between_both_sides)
     fixture_close(&f);
 }
 
+/* The rows at 10, 30 and 60 have only one of the two columns. */
+TEST(group_scan, each_column_is_filled_where_it_has_no_value)
+{
+    static const char *const expected[] = {
+        [BUCKET_FILL_NULL] =
+            " 0 8 - 1\n 10 - 2 0\n 20 - - 0\n 30 - 6 0\n 40 16 - 1\n 50 - - 0\n 60 - 0 0\n",
+        [BUCKET_FILL_PREVIOUS] =
+            " 0 8 - 1\n 10 8 2 0\n 20 8 2 0\n 30 8 6 0\n 40 16 6 1\n 50 16 6 0\n 60 16 0 0\n",
+        [BUCKET_FILL_LINEAR] =
+            " 0 8 - 1\n 10 10 2 0\n 20 12 4 0\n 30 14 6 0\n 40 16 4 1\n 50 - 2 0\n 60 - 0 0\n",
+    };
+    struct fixture f = fixture_open(false);
+    EXPECT_OK(put(&f, "a", "0 8 -\n10 - 2\n30 - 6\n40 16 -\n60 - 0"));
+    for (unsigned fill = BUCKET_FILL_NULL; fill <= BUCKET_FILL_LINEAR; fill++) {
+        struct buf b = {0};
+        scan_of(&b, "m");
+        put_aggregate(&b, AGGREGATE_SUM, "i");
+        put_aggregate(&b, AGGREGATE_AVG, "x");
+        put_aggregate(&b, AGGREGATE_COUNT, "i");
+        put_bucket(&b, 10, 0);
+        wire_put_uint(&b, 19, fill);
+        struct scan_table t = scan_table_of(&f, buf_bytes(&b), 1 << 20);
+        EXPECT_STR((const char *)t.text.data, expected[fill]);
+        scan_table_deinit(&t);
+        buf_deinit(&b);
+    }
+    fixture_close(&f);
+}
+
 /* 200 groups of 40,000 buckets each are more than fit at once, though each has one row. */
 TEST(group_scan, gaps_count_for_how_much_is_read_at_a_time)
 {
