@@ -141,6 +141,12 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
 void host_lanes_submit(struct host_lanes *l, struct job *job)
 {
     CHECK(job->lane < LANE_COUNT);
+    if (job->empty) {
+        struct job_queue jobs = {0};
+        job_queue_push(&jobs, job);
+        give_back(l, &jobs);
+        return;
+    }
     struct queue *q = &l->queues[job->lane];
     uv_mutex_lock(&q->mutex);
     CHECK(!q->stop);

@@ -29,6 +29,7 @@ struct job {
     struct job *next; /* of the queue it is in */
     enum lane lane;
     bool first;                    /* LANE_POOL: before those that are not */
+    bool empty;                    /* work does nothing, so a host may skip the lane */
     void (*work)(struct job *job); /* on the lane */
     void (*done)(struct job *job); /* on the loop */
     void *context;                 /* the submitter's */

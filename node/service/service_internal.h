@@ -22,6 +22,7 @@
 #include "node/disk/storage.h"
 #include "node/service/process_stats.h"
 #include "node/service/service.h"
+#include "node/service/service_call.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
 #include "rpc/grpc_health.h"
@@ -100,42 +101,23 @@ enum service_role {
     ROLE_UNREACHABLE = 8,
 };
 
-/* One open call of a client, over gRPC or HTTP; embedded first in what a handler needs besides. */
-struct call {
-    struct member_request request;
-    struct job job;
-    struct service *service;
-    struct grpc_call *_Atomic grpc;         /* one of the two; NULL once finished: jobs may look */
-    struct http_request *http;              /* its body lasts as long */
-    const ProtobufCMessageDescriptor *json; /* HTTP: what call_reply() shows as JSON */
-    bool asked;                             /* the member has the request */
-    bool job_out;
-    void (*release)(struct call *c); /* frees it; when nothing is out any more */
-};
+/* --- calls over gRPC and HTTP (service_call.h) --- */
 
-/* Common begin: 'c' is zeroed. The call is watched: when the client leaves, the
- * request is cancelled, and the call ends once no job is out. */
+/* call_init() for one of the two transports. The call is cancelled when the client leaves. */
 void call_begin(struct call *c, struct service *s, struct grpc_call *grpc,
                 void (*release)(struct call *c));
-/* The same over HTTP: what a job reads of the request must be kept before. */
 void call_begin_http(struct call *c, struct service *s, struct http_request *http,
                      void (*release)(struct call *c));
-/* Each ends the call and releases it. */
+/* Each of these sends the response if the call is open, and then does call_end(). Over HTTP,
+ * a protobuf message is sent as JSON. */
 void call_reply(struct call *c, struct bytes message);
-/* Over HTTP, the message is sent as JSON. */
 void call_reply_message(struct call *c, const ProtobufCMessage *message);
-void call_fail(struct call *c, enum err_code code, const char *text, const char *leader);
 void call_answer(struct call *c, enum http_status status, const char *type, struct bytes body);
 void call_end_stream(struct call *c);
-/* The client has left: true, and the call is over (released). */
-bool call_is_over(struct call *c);
-void call_submit(struct call *c, enum lane lane, void (*work)(struct job *),
-                 void (*done)(struct job *));
-/* First statement of a job's done(): false when the call is over. */
-bool call_job_ended(struct call *c);
-/* First statement of a request's done(). */
-void call_answered(struct call *c);
-struct call *call_of_job(struct job *job);
+
+/* --- shared by the handlers --- */
+
+/* The first statement of a gRPC handler that needs the member. False: it has sent an error. */
 bool service_is_ready(struct service *s, struct grpc_call *grpc);
 /* What a limit of memory for clients is on this machine. */
 size_t service_limit(const struct service *s, size_t limit);

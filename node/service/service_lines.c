@@ -26,10 +26,12 @@
 #include "base/utf8.h"
 #include "node/service/service_internal.h"
 #include "proto/line_protocol.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/lines/line_batch.h"
 
 enum {
-    ROUNDS_MAX = 9,    /* times that a request is read: others may change the catalog, too */
+    ROUNDS_MAX = 9, /* times that a request is read: others may change the catalog, too */
+    HTTP_ERROR_SIZE = ERR_TEXT_SIZE + 128,
     PARTS_OUT_MAX = 8, /* a follower's queue to the leader has no room for a whole request */
     TEXT_SIZE_MAX = 8 * LIMIT_MESSAGE_SIZE_MAX, /* unpacked; it becomes several write requests */
 };
@@ -45,19 +47,15 @@ struct part {
 };
 
 struct lines {
+    struct call
+        call; /* first; its request is a change of the catalog, or the read of CATCHING_UP */
     enum state state;
-    struct service *service;
-    struct http_request *http; /* one of the two */
-    struct grpc_call *grpc;
     struct bytes text; /* the request's */
     struct line_options options;
     struct line_batch *batch;
     struct buf refusals;     /* of gRPC: as they stand in the answer */
     size_t refusals_size;    /* of lines in front of the batch */
     struct catalog *catalog; /* that the batch borrows from */
-    struct job job;
-    bool job_out;
-    struct part change; /* or the read of CATCHING_UP */
     size_t change_next;
     struct part parts[PARTS_OUT_MAX]; /* a write each */
     size_t parts_out;
@@ -69,34 +67,14 @@ struct lines {
 
 /* --- the end --- */
 
-static bool is_idle(const struct lines *l)
+static void release(struct call *c)
 {
-    return !l->job_out && !l->change.out && l->parts_out == 0;
-}
-
-static void release(struct lines *l)
-{
-    CHECK(is_idle(l));
+    struct lines *l = (struct lines *)c;
+    CHECK(l->parts_out == 0);
     line_batch_close(l->batch);
     catalog_unref(l->catalog);
     buf_deinit(&l->refusals);
     mem_free(l);
-}
-
-static bool is_cancelled(const struct lines *l)
-{
-    return l->http != NULL ? http_request_is_cancelled(l->http) : grpc_call_is_cancelled(l->grpc);
-}
-
-/* Of what nobody waits for any more. */
-static void drop(struct lines *l)
-{
-    if (l->http != NULL) {
-        http_request_answer(l->http, HTTP_UNAVAILABLE, NULL, (struct bytes){0});
-    } else {
-        grpc_call_finish(l->grpc, GRPC_CANCELLED, NULL);
-    }
-    release(l);
 }
 
 /* influxdb-java retries a refused request, and holds back all later ones, unless the error has
@@ -104,121 +82,68 @@ static void drop(struct lines *l)
 static const char conflict_note[] = "field type conflict";
 static const char invalid_note[] = "unable to parse or store";
 
-static void fail_http(struct http_request *r, const struct err *e)
+static const char *http_error_text(const struct err *e, char text[HTTP_ERROR_SIZE])
 {
     if (http_status_of_err(e->code) != HTTP_BAD_REQUEST) {
-        http_request_fail(r, e);
-        return;
+        return e->text;
     }
-    char text[ERR_TEXT_SIZE + 64];
-    (void)snprintf(text, sizeof text, "%s (%s)", e->text, invalid_note);
-    http_request_refuse(r, HTTP_BAD_REQUEST, text);
+    (void)snprintf(text, HTTP_ERROR_SIZE, "%s (%s)", e->text, invalid_note);
+    return text;
 }
 
 static void fail(struct lines *l, const struct err *e)
 {
-    if (l->http != NULL) {
-        fail_http(l->http, e);
-    } else {
-        grpc_call_fail(l->grpc, e);
-    }
-    release(l);
+    char text[HTTP_ERROR_SIZE];
+    call_fail(&l->call, e->code, l->call.http != NULL ? http_error_text(e, text) : e->text, NULL);
 }
 
 static void reply(struct lines *l)
 {
     const struct line_counts *counts = line_batch_counts(l->batch);
     struct buf message = {0};
-    wire_put_uint(&message, 1, counts->lines);
-    wire_put_uint(&message, 2, counts->refused);
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_LINES, counts->lines);
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_REFUSED, counts->refused);
     buf_put_bytes(&message, buf_bytes(&l->refusals));
-    service_put_durability(l->service, 4, &message);
-    grpc_call_reply(l->grpc, buf_bytes(&message));
+    service_put_durability(l->call.service, PB_WRITE_LINES_RESPONSE_DURABILITY, &message);
+    call_reply(&l->call, buf_bytes(&message));
     buf_deinit(&message);
 }
 
 static void answer(struct lines *l)
 {
     const struct line_counts *counts = line_batch_counts(l->batch);
-    if (l->grpc != NULL) {
+    if (l->call.grpc != NULL) {
         reply(l);
     } else if (counts->refused == 0) {
-        http_request_answer(l->http, HTTP_NO_CONTENT, NULL, (struct bytes){0});
+        call_answer(&l->call, HTTP_NO_CONTENT, NULL, (struct bytes){0});
     } else {
-        char text[ERR_TEXT_SIZE + 128];
+        char text[HTTP_ERROR_SIZE];
         (void)snprintf(text, sizeof text, "partial write: %s (%s) dropped=%" PRIu64,
                        counts->reason.text, counts->type_conflict ? conflict_note : invalid_note,
                        counts->refused);
-        http_request_refuse(l->http, HTTP_BAD_REQUEST, text);
+        call_fail(&l->call, ERR_INVALID, text, NULL);
     }
-    release(l);
 }
 
 /* The client has left: what is out may still take effect, but nobody waits for it. */
-static void cancel(struct lines *l)
+static void cancel_writes(struct call *c)
 {
-    struct member *m = l->service->member;
-    if (l->change.out) {
-        member_cancel(m, &l->change.request);
-        l->change.out = false;
-    }
+    struct lines *l = (struct lines *)c;
     for (size_t i = 0; i < PARTS_OUT_MAX; i++) {
         if (l->parts[i].out) {
-            member_cancel(m, &l->parts[i].request);
+            member_cancel(c->member, &l->parts[i].request);
             l->parts[i].out = false;
             l->parts_out--;
         }
     }
-    if (!l->job_out) {
-        drop(l);
-    }
 }
 
-static void on_http_cancelled(struct http_request *http, void *user)
-{
-    (void)http;
-    cancel(user);
-}
-
-static void on_grpc_cancelled(struct grpc_call *grpc, void *user)
-{
-    (void)grpc;
-    cancel(user);
-}
-
-/* --- jobs --- */
-
-static void submit(struct lines *l, void (*work)(struct job *), void (*done)(struct job *))
-{
-    CHECK(!l->job_out);
-    l->job_out = true;
-    l->job = (struct job){.lane = LANE_POOL, .work = work, .done = done, .context = l};
-    const struct member_host *host = member_host(l->service->member);
-    host->submit(host->context, &l->job);
-}
-
-/* First statement of a job's done(); NULL: nobody waits any more. */
+/* The first statement of a job's done(). NULL: the client has left. */
 static struct lines *job_ended(struct job *job)
 {
-    struct lines *l = job->context;
-    l->job_out = false;
-    if (is_cancelled(l)) {
-        drop(l);
-        return NULL;
-    }
-    return l;
-}
-
-static void work_nothing(struct job *job)
-{
-    (void)job;
-}
-
-/* An answer of the member comes in the middle of its work: what asks it again has to
- * wait for the next turn. */
-static void go_on_later(struct lines *l, void (*done)(struct job *))
-{
-    submit(l, work_nothing, done);
+    struct call *c = call_of_job(job);
+    (void)call_job_ended(c);
+    return call_is_over(c) ? NULL : (struct lines *)c;
 }
 
 /* --- the catalog --- */
@@ -235,8 +160,8 @@ static void read_text(struct lines *l);
 
 static void done_catch_up(struct member_request *r, const struct member_reply *reply)
 {
-    struct lines *l = ((struct part *)r)->lines;
-    l->change.out = false;
+    struct lines *l = (struct lines *)r;
+    call_answered(&l->call);
     if (reply->code != ERR_OK) {
         struct err e;
         (void)err_set(&e, reply->code, "%s", reply->text);
@@ -256,9 +181,9 @@ static void read_anew(struct lines *l)
         return;
     }
     l->state = CATCHING_UP;
-    l->change.request = (struct member_request){.done = done_catch_up};
-    l->change.out = true;
-    member_read(l->service->member, false, 0, &l->change.request);
+    l->call.request = (struct member_request){.done = done_catch_up};
+    l->call.asked = true;
+    member_read(l->call.member, false, 0, &l->call.request);
 }
 
 static void catch_up(struct job *job)
@@ -271,14 +196,12 @@ static void catch_up(struct job *job)
 
 /* --- commands --- */
 
-static void propose(struct lines *l, const struct line_command *c, struct part *part,
+static void propose(struct lines *l, const struct line_command *c, struct member_request *request,
                     void (*done)(struct member_request *, const struct member_reply *))
 {
     struct command command = {.kind = c->kind, .body = buf_bytes(&c->body)};
-    part->request = (struct member_request){.done = done};
-    part->lines = l;
-    part->out = true;
-    member_propose(l->service->member, &command, &part->request);
+    *request = (struct member_request){.done = done};
+    member_propose(l->call.member, &command, request);
 }
 
 static void go_on(struct job *job);
@@ -301,11 +224,11 @@ static void end_writes(struct lines *l)
     size_t count = 0;
     (void)line_batch_writes(l->batch, &count);
     if (l->err.code == ERR_OK && l->write_next < count) {
-        go_on_later(l, go_on);
+        call_defer(&l->call, go_on);
     } else if (l->err.code == ERR_OK) {
         end_batch(l);
     } else if (is_outdated(l->err.code)) {
-        go_on_later(l, catch_up);
+        call_defer(&l->call, catch_up);
     } else {
         fail(l, &l->err);
     }
@@ -337,7 +260,9 @@ static void write_some(struct lines *l)
     l->write_next = from + some;
     l->parts_out = some + 1; /* one for this loop: answers may come in it */
     for (size_t i = 0; i < some; i++) {
-        propose(l, &writes[from + i], &l->parts[i], done_write);
+        l->parts[i].lines = l;
+        l->parts[i].out = true;
+        propose(l, &writes[from + i], &l->parts[i].request, done_write);
     }
     if (--l->parts_out == 0) {
         end_writes(l);
@@ -346,17 +271,17 @@ static void write_some(struct lines *l)
 
 static void done_change(struct member_request *r, const struct member_reply *reply)
 {
-    struct lines *l = ((struct part *)r)->lines;
-    l->change.out = false;
+    struct lines *l = (struct lines *)r;
+    call_answered(&l->call);
     /* Another request may have made it; what that lacks is found when all is read anew. */
     if (reply->code == ERR_OK || reply->code == ERR_EXISTS) {
         l->change_next++;
-        go_on_later(l, go_on);
+        call_defer(&l->call, go_on);
         return;
     }
     (void)err_set(&l->err, reply->code, "%s", reply->text);
     if (is_outdated(reply->code)) {
-        go_on_later(l, catch_up);
+        call_defer(&l->call, catch_up);
     } else {
         fail(l, &l->err);
     }
@@ -374,7 +299,8 @@ static void go_on(struct job *job)
     if (l->change_next < count) {
         l->state = CHANGING;
         line_batch_drop_writes(l->batch);
-        propose(l, &changes[l->change_next], &l->change, done_change);
+        l->call.asked = true;
+        propose(l, &changes[l->change_next], &l->call.request, done_change);
     } else if (count > 0) {
         read_anew(l);
     } else {
@@ -397,9 +323,9 @@ static void note_refusal(void *context, uint64_t line, const char *reason)
         }
     }
     if (line_batch_counts(l->batch)->refused < LINE_REFUSALS_MAX) {
-        size_t mark = wire_begin(&l->refusals, 3);
-        wire_put_uint(&l->refusals, 1, line);
-        wire_put_str(&l->refusals, 2, text);
+        size_t mark = wire_begin(&l->refusals, PB_WRITE_LINES_RESPONSE_REFUSALS);
+        wire_put_uint(&l->refusals, PB_REFUSED_LINE_LINE, line);
+        wire_put_str(&l->refusals, PB_REFUSED_LINE_REASON, text);
         wire_end(&l->refusals, mark);
     }
 }
@@ -431,8 +357,8 @@ static void done_read(struct job *job)
         catch_up(job);
         return;
     }
-    if (l->err.code != ERR_OK && !is_cancelled(l)) {
-        l->job_out = false;
+    if (l->err.code != ERR_OK && call_is_open(&l->call)) {
+        (void)call_job_ended(&l->call);
         fail(l, &l->err);
         return;
     }
@@ -441,7 +367,7 @@ static void done_read(struct job *job)
 
 static void read_text(struct lines *l)
 {
-    struct tsdb *db = member_tsdb(l->service->member);
+    struct tsdb *db = member_tsdb(l->call.member);
     if (db == NULL) {
         struct err e;
         (void)err_set(&e, ERR_UNAVAILABLE, "the node is starting");
@@ -454,7 +380,7 @@ static void read_text(struct lines *l)
     l->catalog = tsdb_catalog(db);
     l->change_next = 0;
     l->write_next = 0;
-    submit(l, work_read, done_read);
+    call_submit(&l->call, LANE_POOL, work_read, done_read);
 }
 
 /* --- requests --- */
@@ -487,14 +413,15 @@ static enum err_code make_options(struct service *s, struct bytes database, stru
     return database.size > 0 ? ERR_OK : err_set(e, ERR_INVALID, "the database is missing");
 }
 
-static struct lines *begin(struct service *s, struct bytes text, const struct line_options *options)
+static struct lines *begin(struct bytes text, const struct line_options *options)
 {
     struct lines *l = mem_zalloc(sizeof *l);
-    l->service = s;
+    l->call.borrows_input = true;
+    l->call.partial_effect = true;
+    l->call.cancelled = cancel_writes;
     l->text = text;
     l->options = *options;
     l->batch = line_batch_open();
-    l->change.lines = l;
     return l;
 }
 
@@ -508,16 +435,14 @@ static void on_write(struct http_request *r, struct bytes body, void *context)
     }
     if (make_options(s, database_of(r), bytes_str(parameter(r, "precision")), &options, &e) !=
         ERR_OK) {
-        fail_http(r, &e);
+        char text[HTTP_ERROR_SIZE];
+        http_request_refuse(r, http_status_of_err(e.code), http_error_text(&e, text));
         return;
     }
-    struct lines *l = begin(s, body, &options);
-    l->http = r;
-    http_request_watch(r, on_http_cancelled, l);
+    struct lines *l = begin(body, &options);
+    call_begin_http(&l->call, s, r, release);
     read_text(l);
 }
-
-static const struct grpc_call_events watch_events = {.cancelled = on_grpc_cancelled};
 
 static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *context)
 {
@@ -532,13 +457,13 @@ static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *c
         return;
     }
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_WRITE_LINES_REQUEST_DATABASE) {
             database = wire_bytes(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_WRITE_LINES_REQUEST_LINES) {
             text = wire_bytes(&c, &f);
-        } else if (f.number == 3) {
+        } else if (f.number == PB_WRITE_LINES_REQUEST_PRECISION) {
             precision = wire_bytes(&c, &f);
-        } else if (f.number == 4) {
+        } else if (f.number == PB_WRITE_LINES_REQUEST_NOW) {
             now_ns = wire_fixed64(&c, &f);
         }
     }
@@ -554,10 +479,9 @@ static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *c
     }
     options.now_ns = now_ns == 0 ? options.now_ns : (int64_t)now_ns;
     options.refused = note_refusal;
-    struct lines *l = begin(s, text, &options);
+    struct lines *l = begin(text, &options);
     l->options.context = l;
-    l->grpc = grpc;
-    grpc_call_watch(grpc, &watch_events, l);
+    call_begin(&l->call, s, grpc, release);
     read_text(l);
 }
 

@@ -163,7 +163,7 @@ static void release_scan(struct call *c)
 /* Any lane: the client may leave, or the member stop, while a job waits. */
 static bool has_ended(const struct scan_call *s)
 {
-    return s->call.grpc == NULL;
+    return !call_is_open(&s->call);
 }
 
 static void next_batch(struct scan_call *s)
@@ -409,14 +409,8 @@ static void done_first(struct job *job)
 
 static void on_cancelled(struct grpc_call *grpc, void *user)
 {
-    struct call *c = user;
-    if (c->asked) {
-        member_cancel(c->service->member, &c->request);
-        c->asked = false;
-    }
-    c->grpc = NULL;
-    grpc_call_finish(grpc, GRPC_CANCELLED, NULL);
-    (void)call_is_over(c);
+    (void)grpc;
+    call_abandon(user);
 }
 
 static void on_drained(struct grpc_call *grpc, void *user)

@@ -100,6 +100,21 @@ static void done_in_order(struct job *job)
     s->fixture->done++;
 }
 
+TEST(host_lanes, an_empty_job_comes_back_on_a_later_turn_without_a_thread)
+{
+    struct fixture f;
+    size_t worked = 0;
+    struct step step = {.counter = &worked};
+    fixture_open(&f);
+    give(&f, &step,
+         (struct job){.lane = LANE_POOL, .empty = true, .work = work_count, .done = done_in_order});
+    EXPECT_UINT(f.done, 0);
+    run_until_done(&f);
+    EXPECT_UINT(f.done, 1);
+    EXPECT_UINT(worked, 0);
+    fixture_close(&f);
+}
+
 TEST(host_lanes, works_on_jobs_and_gives_them_back_in_their_order)
 {
     static struct step steps[JOBS];
