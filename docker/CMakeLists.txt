@@ -9,4 +9,14 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
         --programs "${CMAKE_BINARY_DIR}/bin" --limit ${limit})
     set_tests_properties(cluster.docker.compose PROPERTIES
         SKIP_RETURN_CODE 77 RUN_SERIAL ON)
+
+    # The commands that the README and the tutorial show.
+    foreach(page README.md docs/tutorial.md)
+        cmake_path(GET page STEM name)
+        string(TOLOWER ${name} name)
+        tidemark_add_ctest(cluster.manual.${name} cluster 600
+            "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manual.py"
+            --programs "${CMAKE_BINARY_DIR}/bin" --limit ${limit} "${CMAKE_SOURCE_DIR}/${page}")
+        set_tests_properties(cluster.manual.${name} PROPERTIES SKIP_RETURN_CODE 77)
+    endforeach()
 endif()
