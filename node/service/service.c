@@ -50,16 +50,13 @@ enum err_code service_open(const struct service_options *options, struct service
                            struct err *e)
 {
     struct service *s = mem_zalloc(sizeof *s);
-    TAILQ_INIT(&s->scans_waiting);
-    TAILQ_INIT(&s->scans_opening);
-    TAILQ_INIT(&s->scans_quick);
     s->log = options->log;
     s->io = options->io;
     s->started_us = io_monotonic_us(s->io);
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;
     s->memory_size = process_memory_size(s->io);
-    s->scans_size_max = service_limit(s, LIMIT_SCANS_SIZE_MAX);
+    scan_runner_init(&s->scans, s->io, service_limit(s, LIMIT_SCANS_SIZE_MAX));
     (void)snprintf(s->name, sizeof s->name, "%s", options->name);
     (void)snprintf(s->client_address, sizeof s->client_address, "%s", options->client_address);
     struct grpc_server_options server = {
@@ -115,7 +112,7 @@ uint16_t service_http_port(const struct service *s)
 void service_tick(struct service *s)
 {
     struct member_status status = member_status(s->member);
-    service_scan_tick(s);
+    scan_runner_tick(&s->scans, s->member);
     if (s->server != NULL && !s->draining) {
         grpc_health_set(s->health, "", status.healthy);
         grpc_health_set(s->health, "tidemark.raft",
@@ -129,7 +126,7 @@ void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *cont
     grpc_health_shut_down(s->health);
     grpc_reflection_shut_down(s->reflection);
     service_end_watches(s);
-    service_hash_stop(s);
+    scan_runner_interrupt(&s->scans);
     grpc_server_drain(s->server, grace_ms, done, context);
 }
 
@@ -149,7 +146,7 @@ bool service_has_calls(const struct service *s)
 void service_close_server(struct service *s)
 {
     if (s != NULL && s->server != NULL) {
-        s->closing = true;
+        scan_runner_close(&s->scans);
         grpc_server_close(s->server);
         s->server = NULL;
         http_server_close(s->http);

@@ -15,12 +15,12 @@
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 
 #include <protobuf-c/protobuf-c.h>
-#include <sys/queue.h>
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/disk/storage.h"
 #include "node/service/process_stats.h"
+#include "node/service/scan_runner.h"
 #include "node/service/service.h"
 #include "node/service/service_call.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
@@ -32,7 +32,6 @@
 #include "tsdb/core/arena.h"
 #include "tsdb/tsdb.h"
 
-struct scan_call;
 struct watcher;
 
 /* Log figures as they were when somebody last asked. */
@@ -60,20 +59,9 @@ struct service {
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
     struct watcher *watchers;
-    LIST_HEAD(, scan_call) scans;
-    TAILQ_HEAD(, scan_call) scans_waiting; /* for memory, the first one first */
-    size_t scans_waiting_count;
-    TAILQ_HEAD(, scan_call) scans_opening; /* for their first batch */
-    size_t scans_opening_out;              /* that are being made */
-    TAILQ_HEAD(, scan_call) scans_quick;   /* for the read lane ... */
-    bool scans_quick_out;                  /* ... which has one */
-    uint64_t scans_size; /* memory of those that gather, or what is set aside for it */
-    uint64_t scans_size_max;
-    uint64_t memory_size;   /* that this process may use; 0: not known */
-    bool closing;           /* no new work begins */
-    struct scan_call *hash; /* the one that makes a state hash; NULL: none */
-    uint64_t views_index;   /* applied when the last reader was ended for what its state keeps */
-    uint64_t in_the_way_ms; /* since when a checkpoint of a peer waits for readers; 0: none does */
+    struct scan_runner scans;
+    bool hashing;         /* a state hash is being computed */
+    uint64_t memory_size; /* that this process may use; 0: unknown */
     uint64_t started_us, started_wall_us;
     uint64_t start; /* random, of this process; not 0 */
     bool draining;
@@ -129,8 +117,6 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
 
 size_t service_data_add(struct service *s, struct grpc_method *methods);
 size_t service_scan_add(struct service *s, struct grpc_method *methods);
-void service_scan_tick(struct service *s); /* ends those that nobody reads */
-void service_hash_stop(struct service *s); /* ends the one that is being made */
 size_t service_admin_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);
 /* Calls that would never end by themselves. */

@@ -263,14 +263,14 @@ TEST(host_scans, one_that_grows_while_others_have_the_memory_is_ended)
     f.solo.lanes[LANE_POOL] = (struct job_queue){0};
     f.solo.hold[LANE_POOL] = false;
     scan_buckets(&f, &large);
-    while (f.service->scans_size < LIMIT_SCANS_SIZE_MAX / 2) {
+    while (f.service->scans.size < LIMIT_SCANS_SIZE_MAX / 2) {
         (void)uv_run(&f.loop, UV_RUN_NOWAIT);
         (void)solo_turn(&f.solo);
     }
-    f.service->scans_size += LIMIT_SCANS_SIZE_MAX / 2; /* as if the others had grown */
+    f.service->scans.size += LIMIT_SCANS_SIZE_MAX / 2; /* as if the others had grown */
     run_until(&f, &large);
     EXPECT_INT(large.status, GRPC_RESOURCE_EXHAUSTED);
-    f.service->scans_size -= LIMIT_SCANS_SIZE_MAX / 2;
+    f.service->scans.size -= LIMIT_SCANS_SIZE_MAX / 2;
     f.solo.lanes[LANE_POOL] = others;
     for (size_t i = 0; i < f.count; i++) {
         run_until(&f, &f.scans[i]);
@@ -421,7 +421,7 @@ TEST(host_scans, limits_are_lower_where_there_is_less_memory)
         REQUIRE_OK(io_replace_file(options.io, "/proc", "meminfo", buf_bytes(&text), NULL));
         REQUIRE_INT(uv_loop_init(&loop), 0);
         REQUIRE_OK(service_open(&options, &service, NULL));
-        EXPECT_UINT(service->scans_size_max, LIMIT_SCANS_SIZE_MAX / cases[i].part);
+        EXPECT_UINT(service->scans.size_max, LIMIT_SCANS_SIZE_MAX / cases[i].part);
         EXPECT_UINT(service_limit(service, LIMIT_REQUESTS_SIZE),
                     LIMIT_REQUESTS_SIZE / cases[i].part);
         service_close_server(service);

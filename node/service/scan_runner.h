@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs reads of rows for any transport. It waits until the read may run, pins a view,
+ * chooses a lane for each step, shares a memory budget between the reads, and evicts those
+ * that are in the way. A task's owner supplies the work and the output (scan_task_ops).
+ *
+ *   READ_BARRIER ─► OPEN_QUEUED ─► OPENING ─► READY ◄─► MEMORY_QUEUED, BLOCKED
+ *                                             ▲ │ │
+ *                                             │ │ └─► READ_QUEUED, READING_SHARES
+ *                                             │ ▼              │
+ *                                           STEPPING ◄─────────┘
+ *
+ * OPENING runs on the apply lane, and includes the first step if its rows are in memory, so a
+ * point read costs one job. A first step that needs a few blocks from disk runs on the read
+ * lane, one task at a time. All other steps run on the pool while the client keeps up.
+ *
+ * A task that buffers rows, to sort or group them, starts when LIMIT_SCAN_SIZE_BEGIN bytes are
+ * free in the first half of the budget. When the whole budget is used, the next task that has
+ * outgrown its reservation fails.
+ *
+ * A task can end in any state (service_call.h). Loop thread only. */
+#ifndef TIDEMARK_NODE_SERVICE_SCAN_RUNNER_H
+#define TIDEMARK_NODE_SERVICE_SCAN_RUNNER_H
+
+#include <sys/queue.h>
+
+#include "io/io.h"
+#include "node/service/service_call.h"
+#include "tsdb/query/scan.h"
+
+struct scan_task;
+struct share_job;
+
+struct scan_task_ops {
+    /* Apply lane, with t->view pinned; must be quick. A task that is a single scan sets t->scan,
+     * from which the runner chooses lanes. Other tasks run on the pool. May be NULL. */
+    enum err_code (*open)(struct scan_task *t, struct err *e);
+    /* Loop, before the first step that is not part of OPENING. May refuse it. May be NULL. */
+    enum err_code (*admit)(struct scan_task *t, struct err *e);
+    /* Any lane. Produces the next output, and sets t->done with the last. */
+    enum err_code (*step)(struct scan_task *t, struct err *e);
+    /* Loop. The bytes that the task buffers between steps. A task that reports 0 after open()
+     * is outside the memory budget. NULL: those of t->scan, or 0 without one. */
+    size_t (*size)(const struct scan_task *t);
+
+    /* Loop. Sends the output of a step. After the last one it also ends the call. */
+    void (*send)(struct scan_task *t);
+    /* Loop. After false, the transport must call t->call.writable() when the client has caught
+     * up. NULL: always true. */
+    bool (*is_writable)(struct scan_task *t);
+    /* Loop. Tells a client once a second that its task still waits for memory. May be NULL. */
+    void (*keep_alive)(struct scan_task *t);
+
+    /* A step reads the whole view and obeys tsdb_view_stop(). */
+    bool interruptible;
+};
+
+enum scan_task_state {
+    SCAN_TASK_READ_BARRIER,   /* waits for member_read() */
+    SCAN_TASK_OPEN_QUEUED,    /* waits for the apply lane */
+    SCAN_TASK_OPENING,        /* job */
+    SCAN_TASK_MEMORY_QUEUED,  /* waits for its reservation */
+    SCAN_TASK_READY,          /* the loop thread is deciding or sending */
+    SCAN_TASK_BLOCKED,        /* waits for the client */
+    SCAN_TASK_READ_QUEUED,    /* waits for the read lane */
+    SCAN_TASK_READING_SHARES, /* several jobs */
+    SCAN_TASK_STEPPING,       /* job */
+    SCAN_TASK_RELEASED,
+};
+
+/* The first member of its owner's struct, zeroed. */
+struct scan_task {
+    struct call call; /* first */
+
+    /* For the ops. */
+    struct tsdb_view *view; /* unpinned after call.release() */
+    struct tsdb_scan *scan; /* closed by the runner */
+    uint64_t age_ms;        /* of the view, as member_age_ms(); UINT64_MAX: unknown */
+    bool done;
+
+    /* The runner's. */
+    enum scan_task_state state;
+    struct scan_runner *runner;
+    const struct scan_task_ops *ops;
+    void (*release)(struct call *c); /* the owner's */
+    LIST_ENTRY(scan_task) entry;
+    TAILQ_ENTRY(scan_task) queue_entry; /* in the QUEUED states */
+    enum lane lane;                     /* of the next step */
+    uint64_t size;                      /* its part of the runner's size */
+    uint64_t keep_alive_ms;             /* MEMORY_QUEUED: when the next one is due */
+    uint64_t blocked_ms;                /* BLOCKED: since when */
+    struct err err;                     /* of the last job */
+    struct share_job *shares;
+    size_t share_count;
+    size_t shares_pending;
+};
+TAILQ_HEAD(scan_queue, scan_task);
+
+struct scan_runner {
+    struct io *io;
+    LIST_HEAD(, scan_task) tasks;
+    struct scan_queue open_queue, memory_queue, read_queue;
+    size_t memory_queue_count;
+    size_t opening_count;
+    bool read_lane_busy;
+    bool closing;             /* no queued task starts any more */
+    uint64_t size;            /* bytes that tasks buffer or have reserved */
+    uint64_t size_max;        /* the memory budget */
+    uint64_t eviction_index;  /* the applied index at the last eviction of an old view */
+    uint64_t install_wait_ms; /* since when a snapshot waits for views to close; 0: none does */
+};
+
+void scan_runner_init(struct scan_runner *r, struct io *io, uint64_t size_max);
+/* The call must be initialized and own its input. 'stale' and 'index_min' are as for member_read(). The task
+ * may be released on return. */
+void scan_runner_start(struct scan_runner *r, struct scan_task *t, const struct scan_task_ops *ops,
+                       bool stale, uint64_t index_min);
+/* Calls keep_alive() and evicts tasks. Call it several times a second. */
+void scan_runner_tick(struct scan_runner *r, struct member *m);
+/* Makes the running steps of interruptible tasks end soon. */
+void scan_runner_interrupt(struct scan_runner *r);
+/* Starts no queued task from now on. The transports then cancel all tasks. */
+void scan_runner_close(struct scan_runner *r);
+
+#endif
