@@ -15,6 +15,7 @@
 #include "io/io_posix.h"
 #include "proto/wire.h"
 #include "tsdb/query/aggregate.h"
+#include "tsdb/query/scan_protobuf.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/tsdb_checkpoint.h"
 

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "proto/wire.h"
 #include "sim/client_internal.h"
+#include "tsdb/query/scan_protobuf.h"
 
 enum {
     SETTLE_MS = 3000,

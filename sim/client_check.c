@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "proto/wire.h"
 #include "sim/client_internal.h"
+#include "tsdb/query/scan_protobuf.h"
 
 /* --- messages --- */
 

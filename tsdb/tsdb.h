@@ -199,33 +199,6 @@ MUST_CHECK enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *has
 /* Any thread, before the unpin. */
 void tsdb_view_stop(struct tsdb_view *v);
 
-struct tsdb_scan;
-
-/* Any one thread. 'request' is an encoded tidemark.v1.ScanRequest; the view must outlive the scan.
- * ERR_NOT_FOUND (table, column, tag), ERR_INVALID. */
-MUST_CHECK enum err_code tsdb_scan_open(struct tsdb_view *v, struct bytes request,
-                                        struct tsdb_scan **out, struct err *e);
-/* Whether a message may take much longer to make than to send: aggregates, column
- * filters, counts. Not for the apply lane then. */
-bool tsdb_scan_is_long(const struct tsdb_scan *s);
-/* Of one that is not long: whether it may have to read files. Not for the apply lane either: it
- * would stand still with a disk that hangs. */
-bool tsdb_scan_reads_parts(const struct tsdb_scan *s);
-/* Bytes that it holds between two messages, about. 0: of rows that are not put in order of time,
- * which are read as they are given. */
-size_t tsdb_scan_size(const struct tsdb_scan *s);
-/* Appends the next encoded tidemark.v1.ScanResponse (about size_max bytes) to 'answer'; *done
- * after the last. Returns after about a million rows at the latest, then without any: a
- * long scan can be given up between two calls. ERR_CORRUPT: a block failed its checksum. ERR_RANGE, ERR_FULL: a sum
- * does not fit, aggregates take too much memory. */
-MUST_CHECK enum err_code tsdb_scan_next(struct tsdb_scan *s, size_t size_max, struct buf *answer,
-                                        bool *done, struct err *e);
-/* Between two calls of tsdb_scan_next() several threads may read on for a scan with aggregates,
- * each in one of so many shares, and the next call is quicker. 0: there is nothing to read
- * ahead. It is the same or 0 for all of a scan. */
-size_t tsdb_scan_share_count(const struct tsdb_scan *s);
-/* For about a million rows; errors as of tsdb_scan_next(). */
-MUST_CHECK enum err_code tsdb_scan_read_share(struct tsdb_scan *s, size_t share, struct err *e);
-void tsdb_scan_close(struct tsdb_scan *s);
+/* tsdb/query/scan.h reads the rows of a view. */
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/wire.h"
+#include "tsdb/query/scan_protobuf.h"
 
 enum { STEP_MS = 5, TURNS_MAX = 10000 };
 

@@ -24,6 +24,7 @@
 #include "testkit/fake_disk.h"
 #include "testkit/test.h"
 #include "tsdb/core/value.h"
+#include "tsdb/query/scan_protobuf.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
