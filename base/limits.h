@@ -32,11 +32,15 @@ enum {
 
     /* --- schema and values --- */
 
-    LIMIT_NAME_SIZE_MAX = 63,        /* database, table, column, tag, user, node */
-    LIMIT_COLUMNS_MAX = 4096,        /* of one table, the timestamp included, tags not */
-    LIMIT_TAGS_MAX = 128,            /* of one table, the primary ones included */
-    LIMIT_FILTER_VALUES_MAX = 65536, /* of one tag that a scan may name */
-    LIMIT_PRIMARY_TAGS_MAX = 32,
+    LIMIT_NAME_SIZE_MAX = 63,         /* of a node or a user; not of the schema */
+    LIMIT_SCHEMA_NAME_SIZE_MAX = 255, /* database, table, column, tag */
+    LIMIT_COLUMNS_MAX = 4096,         /* of one table, the timestamp included, tags not */
+    LIMIT_TAGS_MAX = 512,             /* of one table, the primary ones included */
+    LIMIT_FILTER_VALUES_MAX = 65536,  /* of one tag that a scan may name */
+    /* Cluster version 1 has lower limits (tsdb/catalog/schema_rules.h). */
+    LIMIT_V1_SCHEMA_NAME_SIZE_MAX = 63,
+    LIMIT_V1_TAGS_MAX = 128,
+    LIMIT_V1_PRIMARY_TAGS_MAX = 32,
     LIMIT_STRING_SIZE_MAX = 64 * LIMIT_KIB, /* one string value, of a column or a tag */
     /* Primary tags of one series together, as its key is stored. */
     LIMIT_SERIES_KEY_SIZE_MAX = 256 * LIMIT_KIB,
@@ -165,7 +169,7 @@ _Static_assert(LIMIT_BUCKETS_SIZE_MAX <= LIMIT_SCANS_SIZE_MAX / 2, "no scan need
 _Static_assert(LIMIT_VOTERS_MAX % 2 == 1, "an even number of voters tolerates no more");
 _Static_assert(LIMIT_VOTERS_MAX < LIMIT_NODES_MAX, "room for standbys beside the voters");
 _Static_assert(LIMIT_TOMBSTONE_RUNS >= LIMIT_SERIES_MAX / 2, "one delete can name any series");
-_Static_assert(LIMIT_PRIMARY_TAGS_MAX <= LIMIT_TAGS_MAX, "primary tags are tags");
+_Static_assert(LIMIT_V1_PRIMARY_TAGS_MAX <= LIMIT_V1_TAGS_MAX, "primary tags are tags");
 _Static_assert(LIMIT_NAME_SIZE_MAX <= LIMIT_ADDRESS_SIZE_MAX, "a node's name can be its address");
 _Static_assert((LIMIT_SEGMENT_SIZE_MIN & (LIMIT_SEGMENT_SIZE_MIN - 1)) == 0, "a power of two");
 _Static_assert((LIMIT_SEGMENT_SIZE_MAX & (LIMIT_SEGMENT_SIZE_MAX - 1)) == 0, "a power of two");

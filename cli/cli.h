@@ -94,7 +94,7 @@ struct record_writer *cli_list(struct cli *cli, const char *name, const char *co
 struct record_writer *cli_single(struct cli *cli, const char *const *columns, size_t count);
 
 /* "database.table" in two strings; they point into 'copy'. ERR_INVALID. */
-enum { CLI_TABLE_NAME_SIZE = 2 * (LIMIT_NAME_SIZE_MAX + 1) };
+enum { CLI_TABLE_NAME_SIZE = 2 * (LIMIT_SCHEMA_NAME_SIZE_MAX + 1) };
 struct cli_table {
     const char *database;
     const char *table;

@@ -213,7 +213,7 @@ static const char *const type_names[] = {
     [TIDEMARK__V1__TYPE__DOUBLE] = "double",       [TIDEMARK__V1__TYPE__BOOL] = "bool",
     [TIDEMARK__V1__TYPE__STRING] = "string",       [TIDEMARK__V1__TYPE__INT16] = "int16",
     [TIDEMARK__V1__TYPE__INT32] = "int32",         [TIDEMARK__V1__TYPE__FLOAT] = "float32",
-    [TIDEMARK__V1__TYPE__BYTES] = "varbytes",
+    [TIDEMARK__V1__TYPE__BYTES] = "varbytes",      [TIDEMARK__V1__TYPE__UINT64] = "uint64",
 };
 
 int value_text_type(struct bytes name)

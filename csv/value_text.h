@@ -51,7 +51,8 @@ int value_text_type(struct bytes name);
 int value_text_sized_type(struct bytes name, uint32_t *size_max);
 bool value_text_type_is_long(int type); /* string or varbytes */
 /* For messages. */
-#define VALUE_TEXT_TYPES "int16, int32, int64, float32, double, bool, string, varbytes or timestamp"
+#define VALUE_TEXT_TYPES                                                                           \
+    "int16, int32, int64, uint64, float32, double, bool, string, varbytes or timestamp"
 
 const char *value_text_type_name(int type); /* "double"; "?" for what we don't know */
 

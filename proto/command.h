@@ -43,6 +43,7 @@ enum command_kind {
     COMMAND_EXPIRE = 17,          /* log.v1.Expire */
     COMMAND_CLUSTER_VERSION = 18, /* log.v1.ClusterVersion; alone in its entry */
     /* Kinds from here on need cluster version 2. */
+    COMMAND_ALTER_DATABASE = 19, /* tidemark.v1.AlterDatabaseRequest */
     COMMAND_KIND_COUNT
 };
 

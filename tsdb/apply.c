@@ -210,6 +210,8 @@ static enum err_code change_catalog(struct catalog *c, const struct command *com
     switch ((int)command->kind) {
     case COMMAND_CREATE_DATABASE:
         return catalog_create_database(c, command->body, out, e);
+    case COMMAND_ALTER_DATABASE:
+        return catalog_alter_database(c, command->body, out, e);
     case COMMAND_DROP_DATABASE:
         return catalog_drop_database(c, command->body, out, e);
     case COMMAND_CREATE_TABLE:
@@ -343,6 +345,7 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
     case COMMAND_SET_SETTING:
         return apply_set_setting(r, e);
     case COMMAND_CREATE_DATABASE:
+    case COMMAND_ALTER_DATABASE:
     case COMMAND_DROP_DATABASE:
     case COMMAND_CREATE_TABLE:
     case COMMAND_DROP_TABLE:
@@ -645,6 +648,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
         settings_unref(settings);
         return code;
     case COMMAND_CREATE_DATABASE:
+    case COMMAND_ALTER_DATABASE:
     case COMMAND_DROP_DATABASE:
     case COMMAND_CREATE_TABLE:
     case COMMAND_DROP_TABLE:

@@ -81,7 +81,8 @@ static enum err_code read_value(struct change *c, struct bytes message, struct e
     }
     size_t place = table_find_tag(c->request.table, name, 0);
     if (place == SIZE_MAX) {
-        int size = (int)(name.size < LIMIT_NAME_SIZE_MAX ? name.size : LIMIT_NAME_SIZE_MAX);
+        int size =
+            (int)(name.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? name.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
         return err_set(e, ERR_NOT_FOUND, "no tag \"%.*s\" in table \"%s\"", size,
                        (const char *)name.data, c->request.table->name);
     }

@@ -29,6 +29,7 @@ enum {
     COLUMN_NULLS,
     COLUMN_TYPE,
     COLUMN_FLOAT,
+    COLUMN_UINT64,
     COLUMN_FIELDS,
 };
 
@@ -51,6 +52,8 @@ static uint32_t field_of_type(int type)
     case TIDEMARK__V1__TYPE__INT32:
     case TIDEMARK__V1__TYPE__INT16:
         return COLUMN_INT64;
+    case TIDEMARK__V1__TYPE__UINT64:
+        return COLUMN_UINT64;
     case TIDEMARK__V1__TYPE__FLOAT:
         return COLUMN_FLOAT;
     case TIDEMARK__V1__TYPE__DOUBLE:
@@ -85,6 +88,7 @@ static void read_column(struct scan_message *m, struct cursor *outer, struct byt
             wire_str(&in, &f, c->name, sizeof c->name);
             break;
         case COLUMN_INT64:
+        case COLUMN_UINT64:
         case COLUMN_DOUBLE:
         case COLUMN_BOOL:
         case COLUMN_FLOAT:

@@ -33,7 +33,7 @@ struct scan_series {
 
 struct scan_message {
     /* First message: */
-    char (*tag_names)[LIMIT_NAME_SIZE_MAX + 1]; /* owned */
+    char (*tag_names)[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* owned */
     size_t tag_count, tag_capacity;
     uint64_t index;
     /* Rows: */

@@ -147,7 +147,7 @@ enum err_code scan_put_aggregate(struct buf *request, const char **text,
     }
     bool rows = column.size == 0 || bytes_equal(column, bytes_str("*"));
     if (!whole || (rows && function != TIDEMARK__V1__FUNCTION__COUNT) ||
-        column.size > LIMIT_NAME_SIZE_MAX) {
+        column.size > LIMIT_SCHEMA_NAME_SIZE_MAX) {
         return err_set(e, ERR_INVALID, "'%.80s' does not begin with an aggregate like avg(load)",
                        p);
     }

@@ -16,7 +16,7 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-enum { SCAN_COLUMN_NAME_SIZE = LIMIT_NAME_SIZE_MAX + 17 }; /* "stddev(...)" included */
+enum { SCAN_COLUMN_NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 17 }; /* "stddev(...)" included */
 
 /* As the answer names its column. */
 struct scan_aggregate_name {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark db create, drop, list; table create, alter, drop, list, describe */
+/* tidemark db create, alter, drop, list; table create, alter, drop, list, describe */
 #include <inttypes.h>
 #include <string.h>
 
@@ -20,7 +20,7 @@ enum {
     TABLE_RETENTION = 9,
     TABLE_JOINS_ROWS,
 };
-enum { CREATE_DEFINITION = 1, CREATE_IF_NOT_EXISTS };
+enum { CREATE_DEFINITION = 1, CREATE_IF_NOT_EXISTS, CREATE_OWN_RETENTION };
 enum { COLUMN_NAME = 1, COLUMN_TYPE, COLUMN_NOT_NULL };
 
 enum { ALTER_DATABASE = 1, ALTER_TABLE, ALTER_VERSION };
@@ -63,6 +63,17 @@ static enum cli_exit change(struct cli *cli, const char *path, struct bytes mess
     return cli_done(cli);
 }
 
+/* Null: rows are kept for ever. */
+static void put_retention(struct record_writer *w, uint64_t ms)
+{
+    char text[VALUE_TEXT_DURATION_SIZE];
+    if (ms == 0) {
+        record_null(w);
+    } else {
+        record_str(w, value_text_print_duration(ms, text));
+    }
+}
+
 /* --- databases --- */
 
 static enum cli_exit run_db_create(struct cli *cli)
@@ -71,10 +82,36 @@ static enum cli_exit run_db_create(struct cli *cli)
     tidemark__v1__create_database_request__init(&request);
     request.database = (char *)(uintptr_t)cli_argument(cli, 0);
     request.if_not_exists = flag_switch(cli->flags, "if-not-exists");
+    struct err e = {0};
+    const char *retention = flag_text(cli->flags, "retention");
+    if (retention != NULL && table_read_retention(retention, &request.retention_ms, &e) != ERR_OK) {
+        return cli_usage(cli, "--retention: %s", e.text);
+    }
     struct buf message = {0};
     cluster_pack(&request.base, &message);
     enum cli_exit exit = change(cli, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message),
                                 ERR_EXISTS, "created");
+    buf_deinit(&message);
+    return exit;
+}
+
+static enum cli_exit run_db_alter(struct cli *cli)
+{
+    Tidemark__V1__AlterDatabaseRequest request;
+    tidemark__v1__alter_database_request__init(&request);
+    request.database = (char *)(uintptr_t)cli_argument(cli, 0);
+    struct err e = {0};
+    const char *retention = flag_text(cli->flags, "retention");
+    if (retention == NULL) {
+        return cli_usage(cli, "nothing to change: give --retention");
+    }
+    if (table_read_retention(retention, &request.retention_ms, &e) != ERR_OK) {
+        return cli_usage(cli, "--retention: %s", e.text);
+    }
+    struct buf message = {0};
+    cluster_pack(&request.base, &message);
+    enum cli_exit exit =
+        change(cli, "/tidemark.v1.Admin/AlterDatabase", buf_bytes(&message), ERR_OK, "altered");
     buf_deinit(&message);
     return exit;
 }
@@ -102,7 +139,8 @@ static enum cli_exit run_db_drop(struct cli *cli)
 
 static enum cli_exit run_db_list(struct cli *cli)
 {
-    static const char *const columns[] = {"database"};
+    static const char *const columns[] = {"database", "retention"};
+    bool with_retention = flag_switch(cli->flags, "retention");
     Tidemark__V1__ListDatabasesRequest request;
     tidemark__v1__list_databases_request__init(&request);
     ProtobufCMessage *message = NULL;
@@ -112,9 +150,12 @@ static enum cli_exit run_db_list(struct cli *cli)
         return cli_fail(cli, &e);
     }
     Tidemark__V1__ListDatabasesResponse *answer = (Tidemark__V1__ListDatabasesResponse *)message;
-    struct record_writer *w = cli_list(cli, "databases", columns, 1);
+    struct record_writer *w = cli_list(cli, "databases", columns, with_retention ? 2 : 1);
     for (size_t i = 0; i < answer->n_databases; i++) {
         record_str(w, answer->databases[i]);
+        if (with_retention) {
+            put_retention(w, i < answer->n_retention_ms ? answer->retention_ms[i] : 0);
+        }
     }
     record_close(w);
     tidemark__v1__list_databases_response__free_unpacked(answer, NULL);
@@ -169,6 +210,7 @@ static enum cli_exit run_table_create(struct cli *cli)
         wire_end(&message, mark);
         wire_put_uint(&message, CREATE_IF_NOT_EXISTS,
                       flag_switch(cli->flags, "if-not-exists") ? 1 : 0);
+        wire_put_uint(&message, CREATE_OWN_RETENTION, flag_is_set(cli->flags, "retention") ? 1 : 0);
     }
     enum cli_exit exit = code != ERR_OK ? cli_usage(cli, "%s", e.text)
                                         : change(cli, "/tidemark.v1.Admin/CreateTable",
@@ -205,7 +247,7 @@ static enum cli_exit run_table_drop(struct cli *cli)
     if (cli_table_of(cli, cli_argument(cli, 0), &name, &e) != ERR_OK) {
         return cli_usage(cli, "%s", e.text);
     }
-    char question[300];
+    char question[CLI_TABLE_NAME_SIZE + 64];
     (void)snprintf(question, sizeof question, "Drop table '%s.%s' with all its rows?",
                    name.database, name.table);
     if (!flag_switch(cli->flags, "yes") && !cli_confirm(cli, question)) {
@@ -222,17 +264,6 @@ static enum cli_exit run_table_drop(struct cli *cli)
         change(cli, "/tidemark.v1.Admin/DropTable", buf_bytes(&message), ERR_NOT_FOUND, "dropped");
     buf_deinit(&message);
     return exit;
-}
-
-/* Null: rows are kept for ever. */
-static void put_retention(struct record_writer *w, uint64_t ms)
-{
-    char text[VALUE_TEXT_DURATION_SIZE];
-    if (ms == 0) {
-        record_null(w);
-    } else {
-        record_str(w, value_text_print_duration(ms, text));
-    }
 }
 
 static void put_storage(struct record_writer *w, const Tidemark__V1__TableStorage *s)
@@ -351,7 +382,23 @@ static enum cli_exit run_table_describe(struct cli *cli)
     return cli_done(cli);
 }
 
+static const struct flag_definition db_alter_flags[] = {
+    {.name = "retention",
+     .type = FLAG_TEXT,
+     .value_name = "DURATION",
+     .help =
+         "retention of tables that are created from now on; 0: none. Existing tables keep theirs"},
+};
+
+static const struct flag_definition db_list_flags[] = {
+    {.name = "retention", .type = FLAG_SWITCH, .help = "also show the default retention"},
+};
+
 static const struct flag_definition db_create_flags[] = {
+    {.name = "retention",
+     .type = FLAG_TEXT,
+     .value_name = "DURATION",
+     .help = "default retention of its tables, \"30d\"; without it rows are kept for ever"},
     {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "it is fine if it is there already"},
 };
 
@@ -364,7 +411,8 @@ static const struct flag_definition table_create_flags[] = {
     {.name = "column",
      .type = FLAG_LIST,
      .value_name = "NAME:TYPE[:not_null]",
-     .help = "a column; types are int16, int32, int64, float32, double, bool, string, varbytes, "
+     .help = "a column; types are int16, int32, int64, uint64, float32, double, bool, string, "
+             "varbytes, "
              "timestamp; string(100) has at most 100 bytes"},
     {.name = "tag",
      .type = FLAG_LIST,
@@ -384,7 +432,8 @@ static const struct flag_definition table_create_flags[] = {
     {.name = "retention",
      .type = FLAG_TEXT,
      .value_name = "DURATION",
-     .help = "how old rows may get before they expire, \"30d\"; without it they are kept for ever"},
+     .help = "how old rows may get before they expire, \"30d\"; 0: for ever; without it, as the "
+             "database says"},
     {.name = "join-rows",
      .type = FLAG_SWITCH,
      .help = "a row may come in parts: with ts.dedup.rule=override, too, a later one of its series "
@@ -438,8 +487,15 @@ static const struct cli_command db_commands[] = {
      ONE_ARGUMENT,
      .summary = "make a database",
      .flags = db_create_flags,
-     .flag_count = 1,
+     .flag_count = 2,
      .run = run_db_create},
+    {.path = "db alter",
+     .arguments = "NAME",
+     ONE_ARGUMENT,
+     .summary = "change the default retention of a database",
+     .flags = db_alter_flags,
+     .flag_count = 1,
+     .run = run_db_alter},
     {.path = "db drop",
      .arguments = "NAME",
      ONE_ARGUMENT,
@@ -447,7 +503,12 @@ static const struct cli_command db_commands[] = {
      .flags = db_drop_flags,
      .flag_count = 2,
      .run = run_db_drop},
-    {.path = "db list", .arguments = "", .summary = "the databases", .run = run_db_list},
+    {.path = "db list",
+     .arguments = "",
+     .summary = "the databases",
+     .flags = db_list_flags,
+     .flag_count = 1,
+     .run = run_db_list},
 };
 
 static const struct cli_command table_commands[] = {

@@ -82,7 +82,7 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
 /* False: the person said no. */
 static bool confirm(struct deletion *d)
 {
-    char question[300];
+    char question[CLI_TABLE_NAME_SIZE + 200];
     (void)snprintf(question, sizeof question, "Delete %" PRIu64 " rows of '%s.%s'?", d->rows,
                    d->name.database, d->name.table);
     return cli_confirm(d->cli, question);

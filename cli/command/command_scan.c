@@ -226,6 +226,9 @@ static void put_value(struct scan *s, size_t column, size_t row)
     case TIDEMARK__V1__TYPE__DOUBLE:
         record_double(w, scan_double(m, column, row));
         break;
+    case TIDEMARK__V1__TYPE__UINT64:
+        record_uint(w, (uint64_t)scan_int64(m, column, row));
+        break;
     case TIDEMARK__V1__TYPE__FLOAT:
         record_float(w, scan_float(m, column, row));
         break;

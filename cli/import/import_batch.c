@@ -33,6 +33,7 @@ enum {
     COLUMN_STRING_VALUES,
     COLUMN_NULLS,
     COLUMN_FLOAT_VALUES = 8,
+    COLUMN_UINT64_VALUES,
 };
 
 _Static_assert(IMPORT_BATCH_SIZE_MAX + CSV_RECORD_SIZE_MAX < LIMIT_MESSAGE_SIZE_MAX,
@@ -204,6 +205,8 @@ static bool read_word(struct bytes text, int type, uint64_t *bits)
     switch (type) {
     case TIDEMARK__V1__TYPE__INT64:
         return read_whole(text, INT64_MIN, INT64_MAX, bits);
+    case TIDEMARK__V1__TYPE__UINT64:
+        return value_text_uint64(text, bits);
     case TIDEMARK__V1__TYPE__INT32:
         return read_whole(text, INT32_MIN, INT32_MAX, bits);
     case TIDEMARK__V1__TYPE__INT16:
@@ -242,6 +245,7 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
     int64_t time = 0;
     switch (c->type) {
     case TIDEMARK__V1__TYPE__INT64:
+    case TIDEMARK__V1__TYPE__UINT64:
     case TIDEMARK__V1__TYPE__INT32:
     case TIDEMARK__V1__TYPE__INT16:
     case TIDEMARK__V1__TYPE__FLOAT:
@@ -375,6 +379,10 @@ static struct bytes tag_text(const struct import_column *c, const struct value *
         float real = 0;
         memcpy(&real, &low, sizeof real);
         return bytes_str(value_text_print_float(real == 0 ? 0 : real, number));
+    }
+    if (c->type == TIDEMARK__V1__TYPE__UINT64) {
+        (void)snprintf(number, VALUE_TEXT_DOUBLE_SIZE, "%" PRIu64, v->bits);
+        return bytes_str(number);
     }
     (void)snprintf(number, VALUE_TEXT_DOUBLE_SIZE, "%" PRId64, (int64_t)v->bits);
     return bytes_str(number);
@@ -567,6 +575,9 @@ static void encode_column(const char *name, int type, const struct column *c, st
     switch (type) {
     case TIDEMARK__V1__TYPE__DOUBLE:
         wire_put_bytes(out, COLUMN_DOUBLE_VALUES, buf_bytes(&c->values));
+        break;
+    case TIDEMARK__V1__TYPE__UINT64:
+        wire_put_bytes(out, COLUMN_UINT64_VALUES, buf_bytes(&c->values));
         break;
     case TIDEMARK__V1__TYPE__BOOL:
         wire_put_bytes(out, COLUMN_BOOL_VALUES, buf_bytes(&c->values));

@@ -11,13 +11,14 @@
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 
-enum { ITEM_SIZE_MAX = 2 * (LIMIT_NAME_SIZE_MAX + 1) };
+enum { ITEM_SIZE_MAX = 2 * (LIMIT_SCHEMA_NAME_SIZE_MAX + 1) };
 
 static const char *const kind_names[COMMAND_KIND_COUNT] = {
     [COMMAND_WRITE] = "write",
     [COMMAND_OPEN_SESSION] = "open_session",
     [COMMAND_SET_SETTING] = "set_setting",
     [COMMAND_CREATE_DATABASE] = "create_database",
+    [COMMAND_ALTER_DATABASE] = "alter_database",
     [COMMAND_DROP_DATABASE] = "drop_database",
     [COMMAND_CREATE_TABLE] = "create_table",
     [COMMAND_DROP_TABLE] = "drop_table",

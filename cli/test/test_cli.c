@@ -192,9 +192,9 @@ TEST(cli, a_table_is_named_with_its_database)
     EXPECT_STR(e.text, "'table' does not name a table: use DATABASE.TABLE");
     EXPECT_ERR(cli_table_name(".t", &t, &e), ERR_INVALID);
     EXPECT_ERR(cli_table_name("d.", &t, &e), ERR_INVALID);
-    char text[200];
+    char text[CLI_TABLE_NAME_SIZE + 1];
     memset(text, 'a', sizeof text);
     text[100] = '.';
-    text[199] = '\0';
+    text[CLI_TABLE_NAME_SIZE] = '\0';
     EXPECT_ERR(cli_table_name(text, &t, &e), ERR_INVALID);
 }

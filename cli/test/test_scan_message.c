@@ -120,7 +120,7 @@ TEST(scan_message, refuses_what_does_not_fit_together)
     put_column("other", DOUBLE, 2, integers, sizeof integers);
     expect_refused("column 'other' has not a value for every row");
     make_message();
-    put_column("odd", 10, 3, doubles, sizeof doubles);
+    put_column("odd", 11, 3, doubles, sizeof doubles);
     expect_refused("the server's answer is no valid scan");
     make_message();
     wire_put_bytes(&message, 5, bytes_of(of_row, 1));

@@ -189,7 +189,7 @@ TEST(value_text, knows_types_by_their_names)
     EXPECT_INT(value_text_type(bytes_str("decimal")), 0);
     EXPECT_STR(value_text_type_name(4), "bool");
     EXPECT_STR(value_text_type_name(0), "?");
-    EXPECT_STR(value_text_type_name(10), "?");
+    EXPECT_STR(value_text_type_name(11), "?");
     for (int i = 1; i <= 9; i++) {
         EXPECT_INT(value_text_type(bytes_str(value_text_type_name(i))), i);
     }

@@ -12,6 +12,7 @@
 #include "proto/message.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.fields.h"
+#include "tsdb/catalog/database.h"
 
 enum { SETTING_NOTE_SIZE = 200 };
 
@@ -178,7 +179,22 @@ static void change(struct grpc_call *grpc, struct bytes message, struct service 
 
 static void on_create_database(struct grpc_call *grpc, struct bytes message, void *context)
 {
-    change(grpc, message, context, COMMAND_CREATE_DATABASE);
+    struct service *s = context;
+    struct err e;
+    if (!service_is_ready(s, grpc)) {
+        return;
+    }
+    const struct tsdb *db = member_tsdb(s->member);
+    if (database_check_request(message, db == NULL ? 0 : tsdb_cluster_version(db), &e) != ERR_OK) {
+        grpc_call_fail(grpc, &e);
+        return;
+    }
+    change(grpc, message, s, COMMAND_CREATE_DATABASE);
+}
+
+static void on_alter_database(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change(grpc, message, context, COMMAND_ALTER_DATABASE);
 }
 
 static void on_drop_database(struct grpc_call *grpc, struct bytes message, void *context)
@@ -592,6 +608,7 @@ size_t service_admin_add(struct service *s, struct grpc_method *methods)
         {"/tidemark.v1.Admin/ResetSetting", on_reset_setting},
         {"/tidemark.v1.Admin/WatchSettings", on_watch},
         {"/tidemark.v1.Admin/CreateDatabase", on_create_database},
+        {"/tidemark.v1.Admin/AlterDatabase", on_alter_database},
         {"/tidemark.v1.Admin/DropDatabase", on_drop_database},
         {"/tidemark.v1.Admin/ListDatabases", on_list_databases},
         {"/tidemark.v1.Admin/CreateTable", on_create_table},

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
 
 /* Fields of tidemark.v1.AlterTableRequest. */
 enum {
@@ -19,8 +20,9 @@ enum {
 };
 
 struct change {
-    uint32_t version;
-    uint32_t kind; /* the field that says it */
+    uint32_t cluster_version;
+    uint32_t version; /* of the table */
+    uint32_t kind;    /* the field that says it */
     unsigned kinds;
     struct bytes subject; /* of that field: a name, or a definition */
     struct bytes name_new;
@@ -78,7 +80,7 @@ static enum err_code read_change(struct bytes request, struct change *out, struc
 
 static int shown(struct bytes name)
 {
-    return (int)(name.size < LIMIT_NAME_SIZE_MAX ? name.size : LIMIT_NAME_SIZE_MAX);
+    return (int)(name.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? name.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
 }
 
 static bool find(const struct table *t, struct bytes name, struct found *out)
@@ -122,7 +124,8 @@ static enum err_code add_column(const struct table *t, const struct change *c, s
     if (t->column_count == LIMIT_COLUMNS_MAX) {
         return err_set(e, ERR_RANGE, "at most %d columns are allowed", LIMIT_COLUMNS_MAX);
     }
-    enum err_code code = table_read_column(c->subject, t->column_count, &column, e);
+    enum err_code code =
+        table_read_column(c->subject, t->column_count, c->cluster_version, &column, e);
     if (code == ERR_OK) {
         code = must_be_new(t, bytes_str(column.name), e);
     }
@@ -137,10 +140,11 @@ static enum err_code add_tag(const struct table *t, const struct change *c, stru
                              struct err *e)
 {
     struct tag tag = {.id = n->tag_id_next++};
-    if (t->tag_count == LIMIT_TAGS_MAX) {
-        return err_set(e, ERR_RANGE, "at most %d tags are allowed", LIMIT_TAGS_MAX);
+    enum err_code code = schema_check_tag_count(c->cluster_version, t->tag_count + 1, e);
+    if (code != ERR_OK) {
+        return code;
     }
-    enum err_code code = table_read_tag(c->subject, t->tag_count, &tag, e);
+    code = table_read_tag(c->subject, t->tag_count, c->cluster_version, &tag, e);
     if (code == ERR_OK) {
         code = must_be_new(t, bytes_str(tag.name), e);
     }
@@ -148,7 +152,9 @@ static enum err_code add_tag(const struct table *t, const struct change *c, stru
         code = refuse_not_null(tag.name, e);
     }
     n->tags[n->tag_count++] = tag;
-    return code;
+    return code == ERR_OK
+               ? schema_check_primary_count(c->cluster_version, table_count_primary(n), e)
+               : code;
 }
 
 static enum err_code drop(const struct table *t, const struct change *c, struct table *n,
@@ -186,7 +192,8 @@ static enum err_code change_name(const struct table *t, const struct change *c, 
     struct found found;
     enum err_code code = must_find(t, c->subject, &found, e);
     if (code == ERR_OK) {
-        code = value_check_name(found.column != SIZE_MAX ? "column" : "tag", c->name_new, e);
+        code = schema_check_name(c->cluster_version, found.column != SIZE_MAX ? "column" : "tag",
+                                 c->name_new, e);
     }
     if (code == ERR_OK) {
         code = must_be_new(t, c->name_new, e);
@@ -196,7 +203,7 @@ static enum err_code change_name(const struct table *t, const struct change *c, 
     }
     char *name = found.column != SIZE_MAX ? n->columns[found.column].name : n->tags[found.tag].name;
     CHECK(c->name_new.data != NULL); /* a name has a character at least */
-    memset(name, 0, LIMIT_NAME_SIZE_MAX + 1);
+    memset(name, 0, LIMIT_SCHEMA_NAME_SIZE_MAX + 1);
     memcpy(name, c->name_new.data, c->name_new.size);
     return ERR_OK;
 }
@@ -288,8 +295,8 @@ static enum err_code carry_out(const struct table *t, const struct change *c, st
     }
 }
 
-enum err_code alteration_make(const struct table *t, struct bytes request, struct table **out,
-                              struct err *e)
+enum err_code alteration_make(const struct table *t, struct bytes request, uint32_t cluster_version,
+                              struct table **out, struct err *e)
 {
     *out = NULL;
     struct change c;
@@ -297,6 +304,7 @@ enum err_code alteration_make(const struct table *t, struct bytes request, struc
     if (code != ERR_OK) {
         return code;
     }
+    c.cluster_version = cluster_version;
     if (c.version != 0 && c.version != t->version) {
         return err_set(e, ERR_STATE, "table \"%s\" has version %u, the change is meant for %u",
                        t->name, t->version, c.version);

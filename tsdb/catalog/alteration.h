@@ -23,6 +23,7 @@
  * ERR_NOT_FOUND, ERR_EXISTS: the column or tag. ERR_STATE: the request is meant for another
  * version. ERR_INVALID, ERR_RANGE: say what is wrong. */
 MUST_CHECK enum err_code alteration_make(const struct table *t, struct bytes request,
-                                         struct table **out, struct err *e);
+                                         uint32_t cluster_version, struct table **out,
+                                         struct err *e);
 
 #endif

@@ -9,17 +9,14 @@
 #include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/alteration.h"
-
-struct name {
-    char text[LIMIT_NAME_SIZE_MAX + 1];
-};
+#include "tsdb/catalog/schema_rules.h"
 
 struct catalog {
     atomic_uint references;
     uint32_t cluster_version;
     uint64_t table_id_next;
     size_t database_count;
-    struct name *databases; /* sorted */
+    struct database *databases; /* sorted */
     size_t table_count;
     struct table **tables; /* one reference each; sorted by database, then name */
 };
@@ -36,7 +33,7 @@ static void check_invariants(const struct catalog *c)
     CHECK(c->database_count <= LIMIT_DATABASES_MAX);
     CHECK(c->table_count <= LIMIT_TABLES_MAX);
     for (size_t i = 1; i < c->database_count; i++) {
-        VERIFY(strcmp(c->databases[i - 1].text, c->databases[i].text) < 0);
+        VERIFY(strcmp(c->databases[i - 1].name, c->databases[i].name) < 0);
     }
     for (size_t i = 0; i < c->table_count; i++) {
         VERIFY(c->tables[i]->id < c->table_id_next);
@@ -99,7 +96,7 @@ size_t catalog_database_count(const struct catalog *c)
 const char *catalog_database(const struct catalog *c, size_t i)
 {
     CHECK(i < c->database_count);
-    return c->databases[i].text;
+    return c->databases[i].name;
 }
 
 size_t catalog_table_count(const struct catalog *c)
@@ -120,7 +117,7 @@ static bool find_database(const struct catalog *c, struct bytes name, size_t *pl
     size_t high = c->database_count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        int order = bytes_compare(bytes_str(c->databases[middle].text), name);
+        int order = bytes_compare(bytes_str(c->databases[middle].name), name);
         if (order == 0) {
             *place = middle;
             return true;
@@ -163,9 +160,16 @@ bool catalog_has_database(const struct catalog *c, struct bytes name)
     return find_database(c, name, &place);
 }
 
+const struct database *catalog_find_database(const struct catalog *c, struct bytes name)
+{
+    size_t place = 0;
+    return find_database(c, name, &place) ? &c->databases[place] : NULL;
+}
+
 static enum err_code no_database(struct bytes name, struct err *e)
 {
-    int shown = (int)(name.size < LIMIT_NAME_SIZE_MAX ? name.size : LIMIT_NAME_SIZE_MAX);
+    int shown =
+        (int)(name.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? name.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
     return err_set(e, ERR_NOT_FOUND, "no database \"%.*s\"", shown, (const char *)name.data);
 }
 
@@ -181,7 +185,8 @@ enum err_code catalog_find(const struct catalog *c, struct bytes database, struc
     if (!catalog_has_database(c, database)) {
         return no_database(database, e);
     }
-    int shown = (int)(table.size < LIMIT_NAME_SIZE_MAX ? table.size : LIMIT_NAME_SIZE_MAX);
+    int shown =
+        (int)(table.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? table.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
     return err_set(e, ERR_NOT_FOUND, "no table \"%.*s\" in database \"%.*s\"", shown,
                    (const char *)table.data, (int)database.size, (const char *)database.data);
 }
@@ -238,13 +243,11 @@ struct catalog *catalog_with_cluster_version(const struct catalog *c, uint32_t v
     return n;
 }
 
-static void insert_database(struct catalog *c, size_t place, struct bytes name)
+static void insert_database(struct catalog *c, size_t place, const struct database *database)
 {
-    CHECK(name.size <= LIMIT_NAME_SIZE_MAX);
     memmove(c->databases + place + 1, c->databases + place,
             (c->database_count - place) * sizeof *c->databases);
-    c->databases[place] = (struct name){{0}};
-    memcpy(c->databases[place].text, name.data, name.size);
+    c->databases[place] = *database;
     c->database_count++;
 }
 
@@ -273,7 +276,11 @@ enum err_code catalog_create_database(struct catalog *c, struct bytes request, s
     struct request r;
     enum err_code code = read_request(request, false, &r, e);
     if (code == ERR_OK) {
-        code = value_check_identifier("database", r.database, e);
+        code = schema_check_database(c->cluster_version, r.database, e);
+    }
+    struct database database = {.retention_ms = 0};
+    if (code == ERR_OK && c->cluster_version >= CLUSTER_VERSION_2) {
+        code = database_read_retention(request, &database, e);
     }
     if (code != ERR_OK) {
         return code;
@@ -291,10 +298,34 @@ enum err_code catalog_create_database(struct catalog *c, struct bytes request, s
         return err_set(e, ERR_FULL, "there are %d databases, no more are allowed",
                        LIMIT_DATABASES_MAX);
     }
+    CHECK(r.database.data != NULL); /* a valid name is not empty */
+    memcpy(database.name, r.database.data, r.database.size);
     *out = copy(c);
-    insert_database(*out, place, r.database);
+    insert_database(*out, place, &database);
     check_invariants(*out);
     return ERR_OK;
+}
+
+enum err_code catalog_alter_database(struct catalog *c, struct bytes request, struct catalog **out,
+                                     struct err *e)
+{
+    *out = NULL;
+    struct request r;
+    enum err_code code = read_request(request, false, &r, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    size_t place = 0;
+    if (!find_database(c, r.database, &place)) {
+        return no_database(r.database, e);
+    }
+    struct database database = c->databases[place];
+    code = database_read_retention(request, &database, e);
+    if (code == ERR_OK) {
+        *out = copy(c);
+        (*out)->databases[place] = database;
+    }
+    return code;
 }
 
 static size_t tables_of(const struct catalog *c, struct bytes database)
@@ -308,7 +339,7 @@ static size_t tables_of(const struct catalog *c, struct bytes database)
 
 static void remove_database(struct catalog *c, size_t place)
 {
-    struct bytes name = bytes_str(c->databases[place].text);
+    struct bytes name = bytes_str(c->databases[place].name);
     for (size_t i = c->table_count; i-- > 0;) {
         if (bytes_equal(bytes_str(c->tables[i]->database), name)) {
             remove_table(c, i);
@@ -413,6 +444,7 @@ enum err_code catalog_create_table(struct catalog *c, struct bytes request, uint
     *out = NULL;
     struct bytes definition = {0};
     bool if_not_exists = false;
+    bool own_retention = false;
     struct cursor in = cursor_of(request);
     struct wire_field f;
     while (wire_next(&in, &f)) {
@@ -420,15 +452,21 @@ enum err_code catalog_create_table(struct catalog *c, struct bytes request, uint
             definition = wire_bytes(&in, &f);
         } else if (f.number == 2) {
             if_not_exists = wire_bool(&in, &f);
+        } else if (f.number == 3 && c->cluster_version >= CLUSTER_VERSION_2) {
+            own_retention = wire_bool(&in, &f);
         }
     }
     if (in.bad) {
         return err_set(e, ERR_INVALID, "the request is malformed");
     }
     struct table *table = NULL;
-    enum err_code code = table_parse(definition, &table, e);
+    enum err_code code = table_parse(definition, c->cluster_version, &table, e);
     if (code != ERR_OK) {
         return code;
+    }
+    const struct database *database = catalog_find_database(c, bytes_str(table->database));
+    if (database != NULL && table->retention_ms == 0 && !own_retention) {
+        table->retention_ms = database->retention_ms;
     }
     table->index_created = index;
     return add_table(c, table, if_not_exists, out, e);
@@ -468,7 +506,7 @@ enum err_code catalog_alter_table(struct catalog *c, struct bytes request, struc
         code = catalog_find(c, r.database, r.table, &table, e);
     }
     if (code == ERR_OK) {
-        code = alteration_make(table, request, &altered, e);
+        code = alteration_make(table, request, c->cluster_version, &altered, e);
     }
     if (code != ERR_OK) {
         return code;
@@ -523,7 +561,14 @@ struct catalog *catalog_expire(struct catalog *c, uint64_t now_ms)
 void catalog_list_databases(const struct catalog *c, struct buf *answer)
 {
     for (size_t i = 0; i < c->database_count; i++) {
-        wire_put_item(answer, 1, bytes_str(c->databases[i].text));
+        wire_put_item(answer, 1, bytes_str(c->databases[i].name));
+    }
+    if (c->cluster_version >= CLUSTER_VERSION_2 && c->database_count > 0) {
+        size_t mark = wire_begin(answer, 2);
+        for (size_t i = 0; i < c->database_count; i++) {
+            buf_put_varint(answer, c->databases[i].retention_ms);
+        }
+        wire_end(answer, mark);
     }
 }
 
@@ -565,7 +610,7 @@ void catalog_encode(const struct catalog *c, struct buf *out)
     buf_put_varint(out, c->table_id_next);
     buf_put_varint(out, c->database_count);
     for (size_t i = 0; i < c->database_count; i++) {
-        buf_put_str(out, c->databases[i].text);
+        database_encode(&c->databases[i], c->cluster_version, out);
     }
     buf_put_varint(out, c->table_count);
     for (size_t i = 0; i < c->table_count; i++) {
@@ -577,16 +622,14 @@ void catalog_encode(const struct catalog *c, struct buf *out)
 static void decode_databases(struct cursor *in, struct catalog *c, uint64_t count)
 {
     for (uint64_t i = 0; i < count && !in->bad; i++) {
-        struct name name;
-        cursor_str(in, name.text, sizeof name.text);
+        struct database d;
+        database_decode(in, c->cluster_version, &d);
         size_t place = 0;
-        bool wrong =
-            in->bad || value_check_identifier("database", bytes_str(name.text), NULL) != ERR_OK;
-        if (wrong || find_database(c, bytes_str(name.text), &place) || place != i) {
+        if (in->bad || find_database(c, bytes_str(d.name), &place) || place != i) {
             in->bad = true;
             return;
         }
-        insert_database(c, place, bytes_str(name.text));
+        insert_database(c, place, &d);
     }
 }
 

@@ -5,7 +5,7 @@
  * tables that did not change, so that a scan keeps the one it began with. Any
  * thread.
  *
- *   encoded:  table_id_next varint | databases varint | name str ...
+ *   encoded:  table_id_next varint | databases varint | database ...
  *             | tables varint | table ...
  *
  * Table ids start at 1 and are never used again.
@@ -22,6 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "tsdb/catalog/database.h"
 #include "tsdb/catalog/table.h"
 
 struct catalog;
@@ -37,6 +38,8 @@ struct catalog *catalog_with_cluster_version(const struct catalog *c, uint32_t v
 size_t catalog_database_count(const struct catalog *c);
 const char *catalog_database(const struct catalog *c, size_t i); /* sorted */
 bool catalog_has_database(const struct catalog *c, struct bytes name);
+/* NULL: there is none. Borrowed from the catalog. */
+const struct database *catalog_find_database(const struct catalog *c, struct bytes name);
 size_t catalog_table_count(const struct catalog *c);
 /* The version in this catalog of a table in another; NULL: the table is gone. */
 struct table *catalog_version(const struct catalog *c, const struct table *t);
@@ -51,6 +54,8 @@ MUST_CHECK enum err_code catalog_find(const struct catalog *c, struct bytes data
 
 MUST_CHECK enum err_code catalog_create_database(struct catalog *c, struct bytes request,
                                                  struct catalog **out, struct err *e);
+MUST_CHECK enum err_code catalog_alter_database(struct catalog *c, struct bytes request,
+                                                struct catalog **out, struct err *e);
 /* ERR_STATE: it has tables, and 'cascade' is not set. */
 MUST_CHECK enum err_code catalog_drop_database(struct catalog *c, struct bytes request,
                                                struct catalog **out, struct err *e);

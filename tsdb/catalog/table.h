@@ -35,7 +35,7 @@ struct column {
     enum value_type type;
     uint32_t size_max; /* STRING, BYTES: bytes of a value; else 0 */
     bool not_null;
-    char name[LIMIT_NAME_SIZE_MAX + 1];
+    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
 
 struct tag {
@@ -44,7 +44,7 @@ struct tag {
     uint32_t size_max; /* as of a column */
     bool primary;
     bool not_null;
-    char name[LIMIT_NAME_SIZE_MAX + 1];
+    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
 
 struct table {
@@ -68,13 +68,14 @@ struct table {
     uint32_t *columns_by_name; /* places in columns, sorted by name */
     uint32_t *tags_by_name;
     struct series_set *series; /* one reference; grows while the table lives */
-    char database[LIMIT_NAME_SIZE_MAX + 1];
-    char name[LIMIT_NAME_SIZE_MAX + 1];
+    char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
 
 /* From an encoded tidemark.v1.TableDefinition; the caller's. The id is still 0.
  * ERR_INVALID or ERR_RANGE say what is wrong with which column or tag. */
-MUST_CHECK enum err_code table_parse(struct bytes definition, struct table **out, struct err *e);
+MUST_CHECK enum err_code table_parse(struct bytes definition, uint32_t cluster_version,
+                                     struct table **out, struct err *e);
 /* --- the next version of a table (alteration.h) --- */
 
 /* A copy, with one more as its version and room for one column and one tag more, to
@@ -82,14 +83,19 @@ MUST_CHECK enum err_code table_parse(struct bytes definition, struct table **out
 struct table *table_next_version(const struct table *t);
 /* Columns and tags of an encoded definition, all but their ids. 'place' is for messages. */
 MUST_CHECK enum err_code table_read_column(struct bytes definition, size_t place,
-                                           struct column *out, struct err *e);
-MUST_CHECK enum err_code table_read_tag(struct bytes definition, size_t place, struct tag *out,
-                                        struct err *e);
-/* As at the end of table_parse(). */
+                                           uint32_t cluster_version, struct column *out,
+                                           struct err *e);
+MUST_CHECK enum err_code table_read_tag(struct bytes definition, size_t place,
+                                        uint32_t cluster_version, struct tag *out, struct err *e);
+/* Counts them in 'tags'; table_finish() then sets primary_count. */
+size_t table_count_primary(const struct table *t);
+/* Checks the rules that hold at every cluster version, and builds the indexes. */
 MUST_CHECK enum err_code table_finish(struct table *t, struct err *e);
 
 /* --- retention --- */
 
+/* ERR_RANGE: longer than a thousand years. */
+MUST_CHECK enum err_code table_check_retention(uint64_t retention_ms, struct err *e);
 /* The floor as it is due at a time (in milliseconds since 1970), never below the one now. */
 int64_t table_floor_at(const struct table *t, uint64_t now_ms);
 /* The time that the log had said when the floor rose last, in the table's precision; INT64_MAX:

@@ -58,17 +58,23 @@ static void add_wide(uint64_t *low, uint64_t *high, uint64_t v)
     *high += *low < v ? 1 : 0;
 }
 
-static void sum_up_numbers(const uint64_t *words, size_t n, struct block_statistics *s)
+static void sum_up_numbers(enum value_type type, const uint64_t *words, size_t n,
+                           struct block_statistics *s)
 {
-    s->least = words[0];
-    s->greatest = words[0];
+    uint64_t order = value_order_bit(type);
+    int64_t least = INT64_MAX;
+    int64_t greatest = INT64_MIN;
+    uint64_t negatives = 0;
     for (size_t i = 0; i < n; i++) {
-        int64_t v = (int64_t)words[i];
-        s->least = v < (int64_t)s->least ? words[i] : s->least;
-        s->greatest = v > (int64_t)s->greatest ? words[i] : s->greatest;
+        int64_t v = (int64_t)(words[i] ^ order);
+        least = v < least ? v : least;
+        greatest = v > greatest ? v : greatest;
         add_wide(&s->sum_low, &s->sum_high, words[i]);
-        s->sum_high += v < 0 ? UINT64_MAX : 0;
+        negatives += words[i] >> 63;
     }
+    s->least = (uint64_t)least ^ order;
+    s->greatest = (uint64_t)greatest ^ order;
+    s->sum_high -= type == VALUE_UINT64 ? 0 : negatives;
 }
 
 void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
@@ -84,7 +90,7 @@ void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
     if (is_real(type)) {
         sum_up_reals(kind_of(type), words, n, out);
     } else {
-        sum_up_numbers(words, n, out);
+        sum_up_numbers(type, words, n, out);
     }
 }
 

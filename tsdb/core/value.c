@@ -16,6 +16,7 @@ static const char *const type_names[VALUE_TYPE_END] = {
     [VALUE_TIMESTAMP] = "timestamp", [VALUE_INT64] = "int64",   [VALUE_DOUBLE] = "double",
     [VALUE_BOOL] = "bool",           [VALUE_STRING] = "string", [VALUE_INT16] = "int16",
     [VALUE_INT32] = "int32",         [VALUE_FLOAT] = "float32", [VALUE_BYTES] = "varbytes",
+    [VALUE_UINT64] = "uint64",
 };
 
 bool value_type_is_valid(uint64_t type)
@@ -36,9 +37,9 @@ static enum err_code check_size(const char *what, struct bytes name, struct err 
     if (name.size == 0) {
         return err_set(e, ERR_INVALID, "the %s has no name", what);
     }
-    if (name.size > LIMIT_NAME_SIZE_MAX) {
+    if (name.size > LIMIT_SCHEMA_NAME_SIZE_MAX) {
         return err_set(e, ERR_INVALID, "the name of the %s has %zu bytes, at most %d are allowed",
-                       what, name.size, LIMIT_NAME_SIZE_MAX);
+                       what, name.size, LIMIT_SCHEMA_NAME_SIZE_MAX);
     }
     return ERR_OK;
 }
@@ -66,26 +67,6 @@ enum err_code value_check_name(const char *what, struct bytes name, struct err *
     return ERR_OK;
 }
 
-enum err_code value_check_identifier(const char *what, struct bytes name, struct err *e)
-{
-    enum err_code code = check_size(what, name, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    for (size_t i = 0; i < name.size; i++) {
-        uint8_t c = name.data[i];
-        bool letter = (c >= 'a' && c <= 'z') || c == '_';
-        bool digit = c >= '0' && c <= '9';
-        if (!letter && !(digit && i > 0)) {
-            return err_set(e, ERR_INVALID,
-                           "the name of the %s must be lower-case letters, digits and _, and not "
-                           "begin with a digit",
-                           what);
-        }
-    }
-    return ERR_OK;
-}
-
 /* --- words --- */
 
 bool value_word_is_valid(enum value_type type, uint64_t word)
@@ -94,6 +75,7 @@ bool value_word_is_valid(enum value_type type, uint64_t word)
     switch (type) {
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
+    case VALUE_UINT64:
     case VALUE_DOUBLE:
         return true;
     case VALUE_INT32:
@@ -162,6 +144,9 @@ static enum err_code parse_whole(enum value_type type, struct bytes text, struct
         return err_set(e, ERR_INVALID, "not a whole number");
     }
     uint64_t limit = (uint64_t)INT64_MAX + (negative ? 1 : 0);
+    if (type == VALUE_UINT64) {
+        limit = negative ? 0 : UINT64_MAX;
+    }
     uint64_t v = 0;
     bool fits = true;
     for (; i < text.size; i++) {
@@ -170,7 +155,7 @@ static enum err_code parse_whole(enum value_type type, struct bytes text, struct
             return err_set(e, ERR_INVALID, "not a whole number");
         }
         uint64_t digit = (uint64_t)(c - '0');
-        fits = fits && v <= (limit - digit) / 10;
+        fits = fits && digit <= limit && v <= (limit - digit) / 10;
         v = v * 10 + digit;
     }
     v = negative ? 0 - v : v;
@@ -270,6 +255,7 @@ enum err_code value_parse_tag(enum value_type type, size_t size_max, struct byte
         return parse_bool(text, stored, e);
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
+    case VALUE_UINT64:
     case VALUE_INT32:
     case VALUE_INT16:
         return parse_whole(type, text, stored, e);
@@ -313,6 +299,10 @@ static bool print_word(enum value_type type, struct bytes stored, struct buf *te
         print_real(type, word, text);
         return true;
     }
+    if (type == VALUE_UINT64) {
+        buf_printf(text, "%" PRIu64, word);
+        return true;
+    }
     buf_printf(text, "%" PRId64, (int64_t)word);
     return value_word_is_valid(type, word);
 }
@@ -333,6 +323,7 @@ bool value_print_tag(enum value_type type, struct bytes stored, struct buf *text
         return true;
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
+    case VALUE_UINT64:
     case VALUE_INT32:
     case VALUE_INT16:
     case VALUE_DOUBLE:

@@ -18,8 +18,9 @@ enum value_type {
     VALUE_STRING = 5, /* UTF-8 */
     VALUE_INT16 = 6,
     VALUE_INT32 = 7,
-    VALUE_FLOAT = 8, /* its 32 bits are kept exactly */
-    VALUE_BYTES = 9, /* any */
+    VALUE_FLOAT = 8,   /* its 32 bits are kept exactly */
+    VALUE_BYTES = 9,   /* any */
+    VALUE_UINT64 = 10, /* needs cluster version 2 */
     VALUE_TYPE_END
 };
 
@@ -30,6 +31,12 @@ const char *value_type_name(enum value_type type); /* "double" */
 static inline bool value_is_long(enum value_type type)
 {
     return type == VALUE_STRING || type == VALUE_BYTES;
+}
+
+/* Integers of every type compare as int64 after an exclusive or with this. */
+static inline uint64_t value_order_bit(enum value_type type)
+{
+    return type == VALUE_UINT64 ? UINT64_C(1) << 63 : 0;
 }
 
 /* Whether a word is a value of the type, as it must be in rows and files: whole
@@ -43,11 +50,10 @@ bool value_can_widen(enum value_type from, enum value_type to);
 /* A word of the narrow type as one of the wide; bit by bit, also of NaN. */
 uint64_t value_widen(enum value_type from, enum value_type to, uint64_t word);
 
-/* Any name but a database's: 1 to 63 bytes of UTF-8 without control characters
- * and quotes, no blank at either end. ERR_INVALID names 'what'. */
+/* A name in the schema: 1 to 255 bytes of UTF-8 without control characters
+ * and quotes, no blank at either end. ERR_INVALID names 'what'.
+ * schema_rules.h adds the rules for databases and for cluster version 1. */
 MUST_CHECK enum err_code value_check_name(const char *what, struct bytes name, struct err *e);
-/* A database's name: [a-z_][a-z0-9_]*, at most 63 bytes. */
-MUST_CHECK enum err_code value_check_identifier(const char *what, struct bytes name, struct err *e);
 
 /* A tag's value from the text form of the API to the bytes that are kept, appended.
  * ERR_INVALID, ERR_RANGE: it is none; more than size_max bytes of STRING or BYTES.

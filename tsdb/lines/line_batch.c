@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
 #include "tsdb/lines/line_fields.h"
 #include "tsdb/lines/line_series.h"
 #include "tsdb/lines/line_value.h"
@@ -243,7 +244,7 @@ static enum err_code check_database(const struct line_batch *b, struct err *e)
                        (const char *)name.data);
     }
     return catalog_database_count(b->tables.catalog) < LIMIT_DATABASES_MAX
-               ? value_check_identifier("database", name, e)
+               ? schema_check_database(b->tables.cluster_version, name, e)
                : err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
 }
 

@@ -2,6 +2,8 @@
 #include "tsdb/lines/line_fields.h"
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "tsdb/catalog/schema_rules.h"
 #include "tsdb/lines/line_value.h"
 
 /* The line that is being read. */
@@ -70,8 +72,8 @@ static enum err_code begin_column(const struct reading *in, struct draft_column 
                        line_table_shown(c->name), (const char *)c->name.data, LIMIT_COLUMNS_MAX);
     }
     in->fields->fresh_count++;
-    c->type = line_value_type(type);
-    enum err_code code = line_tables_check_name(in->set, "field", c->name, e);
+    c->type = line_value_type(type, in->set->cluster_version);
+    enum err_code code = schema_check_name(in->set->cluster_version, "field", c->name, e);
     return code == ERR_OK ? line_limits_take_column(&in->set->limits, e) : code;
 }
 
@@ -83,6 +85,9 @@ static enum err_code convert(const struct reading *in, const struct draft_column
     }
     if (line_value_convert(c->type, c->size_max, f, e) == ERR_OK) {
         return ERR_OK;
+    }
+    if (f->type == LINE_UNSIGNED && c->type == VALUE_INT64 && is_new(c)) {
+        (void)cluster_version_refuse(e, ERR_RANGE, CLUSTER_VERSION_2, "a value above 2^63-1");
     }
     in->fields->type_conflict = !line_value_matches(c->type, f);
     return err_wrap(e, "field \"%.*s\"", line_table_shown(c->name), (const char *)c->name.data);

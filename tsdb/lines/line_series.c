@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/utf8.h"
+#include "tsdb/catalog/schema_rules.h"
 
 enum { TAG_OVERHEAD_SIZE = 16 }; /* of a tag in the key of its series, at most */
 
@@ -23,11 +24,11 @@ static enum err_code check_new_tag(struct line_tables *set, const struct line_ta
         primary += d->tags[i].primary ? 1 : 0;
     }
     size_t others = d->table == NULL ? 0 : d->table->tag_count - d->table->primary_count;
-    if (primary >= LIMIT_PRIMARY_TAGS_MAX || primary + others >= LIMIT_TAGS_MAX) {
-        return err_set(e, ERR_RANGE, "tag \"%.*s\": the table has as many tags as it may have",
-                       line_table_shown(name), (const char *)name.data);
+    if (schema_check_tag_count(set->cluster_version, primary + others + 1, e) != ERR_OK ||
+        schema_check_primary_count(set->cluster_version, primary + 1, e) != ERR_OK) {
+        return err_wrap(e, "tag \"%.*s\"", line_table_shown(name), (const char *)name.data);
     }
-    enum err_code code = line_tables_check_name(set, "tag", name, e);
+    enum err_code code = schema_check_name(set->cluster_version, "tag", name, e);
     return code == ERR_OK ? line_limits_take_column(&set->limits, e) : code;
 }
 

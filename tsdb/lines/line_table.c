@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "tsdb/catalog/schema_rules.h"
 #include "tsdb/lines/line_value.h"
 
 enum { SHOWN_SIZE_MAX = 100 }; /* a message has room for two names and its reason */
@@ -11,6 +12,7 @@ void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
                        struct bytes database, bool create, size_t text_size)
 {
     set->catalog = catalog;
+    set->cluster_version = catalog_cluster_version(catalog);
     set->database = database;
     set->create = create;
     line_limits_init(&set->limits, catalog, text_size);
@@ -59,13 +61,6 @@ struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, co
     return arena_copy(&set->arena, buf_bytes(&set->scratch));
 }
 
-enum err_code line_tables_check_name(const struct line_tables *set, const char *what,
-                                     struct bytes name, struct err *e)
-{
-    (void)set;
-    return value_check_name(what, name, e);
-}
-
 /* --- tables --- */
 
 static bool is_table(const void *item, const void *key)
@@ -80,7 +75,7 @@ static enum err_code add_table(struct line_tables *set, struct bytes name, struc
     struct table *table = NULL;
     enum err_code code = catalog_find(set->catalog, set->database, name, &table, e);
     if (code != ERR_OK && set->create) {
-        code = line_tables_check_name(set, "measurement", name, e);
+        code = schema_check_name(set->cluster_version, "measurement", name, e);
     }
     if (code != ERR_OK) {
         return code;

@@ -41,6 +41,7 @@ struct line_table {
 /* A struct of zeros is ready for line_tables_begin(). */
 struct line_tables {
     const struct catalog *catalog; /* borrowed */
+    uint32_t cluster_version;
     struct bytes database;
     bool create; /* tables, tags and columns that the catalog lacks may be added */
     struct line_limits limits;
@@ -66,9 +67,6 @@ struct bytes line_tables_unescape(struct line_tables *set, enum line_part part,
                                   struct bytes written);
 /* 'name' with 'suffix' appended, valid as long. */
 struct bytes line_tables_suffixed(struct line_tables *set, struct bytes name, const char *suffix);
-/* Whether a new table, tag or column may have this name. ERR_INVALID names 'what'. */
-MUST_CHECK enum err_code line_tables_check_name(const struct line_tables *set, const char *what,
-                                                struct bytes name, struct err *e);
 
 /* The entry of a field name, created on first use. It adds no column to the table. */
 struct line_column *line_table_column(struct line_tables *set, struct line_table *t,

@@ -5,15 +5,17 @@
 
 #include "base/check.h"
 #include "base/utf8.h"
+#include "proto/cluster_version.h"
 
-enum value_type line_value_type(enum line_type type)
+enum value_type line_value_type(enum line_type type, uint32_t cluster_version)
 {
     switch (type) {
     case LINE_FLOAT:
         return VALUE_DOUBLE;
     case LINE_INTEGER:
-    case LINE_UNSIGNED:
         return VALUE_INT64;
+    case LINE_UNSIGNED:
+        return cluster_version >= CLUSTER_VERSION_2 ? VALUE_UINT64 : VALUE_INT64;
     case LINE_BOOL:
         return VALUE_BOOL;
     case LINE_STRING:
@@ -66,6 +68,7 @@ bool line_value_matches(enum value_type type, const struct line_field *f)
         return f->type == LINE_FLOAT;
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
+    case VALUE_UINT64:
     case VALUE_INT32:
     case VALUE_INT16:
         return is_whole(f);
@@ -93,8 +96,11 @@ enum err_code line_value_convert(enum value_type type, uint32_t size_max, struct
     if (type == VALUE_FLOAT) {
         return convert_float(f, e);
     }
-    bool too_large = f->type == LINE_UNSIGNED && f->word > INT64_MAX;
-    return too_large || !value_word_is_valid(type, f->word) ? out_of_range(type, e) : ERR_OK;
+    /* A word with its top bit set means another number with a sign than without one. */
+    bool sign_differs = (f->type == LINE_UNSIGNED) != (type == VALUE_UINT64);
+    return (sign_differs && f->word > INT64_MAX) || !value_word_is_valid(type, f->word)
+               ? out_of_range(type, e)
+               : ERR_OK;
 }
 
 int64_t line_value_unit(uint32_t precision)

@@ -2,7 +2,7 @@
 /* Values of lines (proto/line_protocol.h) as values of columns.
  *
  *   float              DOUBLE, or the nearest FLOAT
- *   integer, unsigned  INT64, INT32, INT16, TIMESTAMP, if it is in their range
+ *   integer, unsigned  INT64, UINT64, INT32, INT16, TIMESTAMP, if it is in their range
  *   boolean            BOOL
  *   text               STRING if it is UTF-8, BYTES
  *
@@ -15,8 +15,8 @@
 #include "proto/line_protocol.h"
 #include "tsdb/core/value.h"
 
-/* Of a column that is made for such values. */
-enum value_type line_value_type(enum line_type type);
+/* The type of a new column. At cluster version 1, unsigned values get INT64. */
+enum value_type line_value_type(enum line_type type, uint32_t cluster_version);
 
 /* Whether a column of that type takes this kind of value. */
 bool line_value_matches(enum value_type type, const struct line_field *f);

@@ -9,6 +9,9 @@
 enum {
     ROWS_MIN = 64,
     FIELD_SIZE = 12, /* tag and size of any field, at most */
+    /* The definition of a new table must fit in one log entry. Columns beyond this size are
+     * added when the lines are read again. */
+    NEW_COLUMNS_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 4 * 3,
     TIME_SIZE = 8,
     PLACE_SIZE = 3, /* of a series, as a varint */
     NULL_SIZE = 3,  /* of a tag that a series lacks, at most */
@@ -343,6 +346,8 @@ static void encode_values(const struct draft_column *c, struct buf *out)
 {
     if (c->type == VALUE_DOUBLE) {
         encode_words(out, 3, c->words, c->count);
+    } else if (c->type == VALUE_UINT64) {
+        encode_words(out, 9, c->words, c->count);
     } else if (c->type == VALUE_BOOL) {
         size_t mark = wire_begin(out, 4);
         for (size_t i = 0; i < c->count; i++) {
@@ -459,7 +464,7 @@ static void put_new_table(const struct row_draft *d, struct buf *out)
     wire_put_bytes(out, 1, d->database);
     wire_put_bytes(out, 2, d->name);
     put_column(out, 3, &time);
-    for (size_t i = 0; i < d->column_count; i++) {
+    for (size_t i = 0; i < d->column_count && out->size < NEW_COLUMNS_SIZE_MAX; i++) {
         put_column(out, 3, d->columns[i]);
     }
     for (size_t i = 0; i < d->tag_count; i++) {

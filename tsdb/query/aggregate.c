@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "tsdb/codec/decimal.h"
 
-enum { NAME_SIZE = LIMIT_NAME_SIZE_MAX + 16, PIECE = 1024 };
+enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 16, PIECE = 1024 };
 
 static const char *const names[] = {
     [AGGREGATE_COUNT] = "count", [AGGREGATE_SUM] = "sum",       [AGGREGATE_AVG] = "avg",
@@ -53,13 +53,14 @@ static uint64_t word_of_real(enum value_type type, double v)
 /* The type of the answer; VALUE_TYPE_END: there is none. */
 static enum value_type result_of(enum aggregate_function function, enum value_type type)
 {
-    bool number =
-        is_real(type) || type == VALUE_INT64 || type == VALUE_INT32 || type == VALUE_INT16;
+    bool number = is_real(type) || type == VALUE_INT64 || type == VALUE_INT32 ||
+                  type == VALUE_INT16 || type == VALUE_UINT64;
+    enum value_type integer = type == VALUE_UINT64 ? VALUE_UINT64 : VALUE_INT64;
     switch (function) {
     case AGGREGATE_COUNT:
         return VALUE_INT64;
     case AGGREGATE_SUM:
-        return !number ? VALUE_TYPE_END : is_real(type) ? VALUE_DOUBLE : VALUE_INT64;
+        return !number ? VALUE_TYPE_END : is_real(type) ? VALUE_DOUBLE : integer;
     case AGGREGATE_AVG:
     case AGGREGATE_STDDEV:
         return number ? VALUE_DOUBLE : VALUE_TYPE_END;
@@ -122,6 +123,13 @@ static void sum_whole(struct aggregate_state *s, const uint64_t *words, size_t n
     add_wide(s, (uint64_t)upper << 32, (uint64_t)(upper >> 32));
 }
 
+static void sum_unsigned(struct aggregate_state *s, const uint64_t *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        add_wide(s, words[i], 0);
+    }
+}
+
 static void sum_reals(enum decimal_kind kind, struct aggregate_state *s, const uint64_t *words,
                       size_t n)
 {
@@ -138,7 +146,9 @@ static double above(enum value_type type, uint64_t base, uint64_t word)
     if (is_real(type)) {
         return decimal_value(kind_of(type), word) - decimal_value(kind_of(type), base);
     }
-    return (int64_t)word >= (int64_t)base ? (double)(word - base) : -(double)(base - word);
+    uint64_t order = value_order_bit(type);
+    return (int64_t)(word ^ order) >= (int64_t)(base ^ order) ? (double)(word - base)
+                                                              : -(double)(base - word);
 }
 
 /* Welford, of the distances from the first value: a sum of squares would lose the digits that a
@@ -156,14 +166,16 @@ static void add_deviations(enum value_type type, struct aggregate_state *s, cons
 }
 
 /* Of equal ones the first stays. */
-static void find_whole(struct aggregate_state *s, const uint64_t *words, size_t n, bool least)
+static void find_whole(enum value_type type, struct aggregate_state *s, const uint64_t *words,
+                       size_t n, bool least)
 {
-    int64_t best = (int64_t)(s->count == 0 ? words[0] : s->word);
+    uint64_t order = value_order_bit(type);
+    int64_t best = (int64_t)((s->count == 0 ? words[0] : s->word) ^ order);
     for (size_t i = 0; i < n; i++) {
-        int64_t v = (int64_t)words[i];
+        int64_t v = (int64_t)(words[i] ^ order);
         best = (least ? v < best : v > best) ? v : best;
     }
-    s->word = (uint64_t)best;
+    s->word = (uint64_t)best ^ order;
 }
 
 /* A NaN stays only where there is nothing else; comparisons with it are false. */
@@ -197,6 +209,8 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     case AGGREGATE_AVG:
         if (is_real(a->type)) {
             sum_reals(kind_of(a->type), s, words, n);
+        } else if (a->type == VALUE_UINT64) {
+            sum_unsigned(s, words, n);
         } else {
             sum_whole(s, words, n);
         }
@@ -206,7 +220,7 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
         if (is_real(a->type)) {
             find_real(a->type, s, words, n, least);
         } else {
-            find_whole(s, words, n, least);
+            find_whole(a->type, s, words, n, least);
         }
         break;
     case AGGREGATE_STDDEV:
@@ -413,9 +427,10 @@ static enum err_code sum_result(const struct aggregate *a, const struct aggregat
         *word = word_of(s->sum);
         return ERR_OK;
     }
-    if (s->high != ((int64_t)s->word < 0 ? UINT64_MAX : 0)) {
-        return err_set(e, ERR_RANGE, "%s is %.17g, outside the range of int64", a->name,
-                       wide_value(s->word, s->high));
+    bool negative = a->type != VALUE_UINT64 && (int64_t)s->word < 0;
+    if (s->high != (negative ? UINT64_MAX : 0)) {
+        return err_set(e, ERR_RANGE, "%s is %.17g, outside the range of %s", a->name,
+                       wide_value(s->word, s->high), value_type_name(a->type_result));
     }
     *word = s->word;
     return ERR_OK;
@@ -478,7 +493,8 @@ uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to
     if (is_real(a->type_result)) {
         return real_between(a->type_result, from, to, at, steps);
     }
-    bool rises = (int64_t)from < (int64_t)to;
+    uint64_t order = value_order_bit(a->type_result);
+    bool rises = (int64_t)(from ^ order) < (int64_t)(to ^ order);
     uint64_t distance = rises ? to - from : from - to;
     uint64_t part = distance / steps * at + (distance % steps * at + steps / 2) / steps;
     return rises ? from + part : from - part;

@@ -84,7 +84,7 @@ static enum err_code read_value(struct predicate *p, const struct column *column
     } else if (is_real(p->type)) {
         set_real(p, decimal_value(DECIMAL_DOUBLE, bytes_get_u64(stored.data)));
     } else {
-        set_whole(p, (int64_t)bytes_get_u64(stored.data));
+        set_whole(p, (int64_t)(bytes_get_u64(stored.data) ^ value_order_bit(p->type)));
     }
     buf_deinit(&stored);
     return code;
@@ -136,14 +136,16 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
         return decimal_value(kind, s->greatest) >= p->real_low &&
                decimal_value(kind, s->least) <= p->real_high;
     }
-    return (int64_t)s->greatest >= p->low && (int64_t)s->least <= p->high;
+    uint64_t order = value_order_bit(p->type);
+    return (int64_t)(s->greatest ^ order) >= p->low && (int64_t)(s->least ^ order) <= p->high;
 }
 
 static void judge_whole(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
 {
     uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
+    uint64_t order = value_order_bit(p->type);
     for (size_t i = 0; i < n; i++) {
-        int64_t v = (int64_t)words[i];
+        int64_t v = (int64_t)(words[i] ^ order);
         uint8_t inside = v >= p->low && v <= p->high ? 1 : 0;
         keep[i] &= inside ^ outside;
     }

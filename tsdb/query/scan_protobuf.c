@@ -3,6 +3,7 @@
 
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
 #include "tsdb/query/scan_response.h"
 
 /* An enum field. A number too large for a C enum becomes one that no enum here defines. */
@@ -256,6 +257,9 @@ enum err_code scan_protobuf_read_delete(struct scan_request *r, const struct cat
         return err_set(e, ERR_INVALID, "the delete request is malformed");
     }
     enum err_code code = scan_request_check_counts(&query, "delete", e);
+    if (code == ERR_OK) {
+        code = schema_check_tag_count(catalog_cluster_version(catalog), query.tag_filter_count, e);
+    }
     if (code == ERR_OK) {
         code = scan_request_init_range(r, catalog, &query, after_gaps, e);
     }

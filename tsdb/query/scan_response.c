@@ -141,6 +141,9 @@ static void put_column(struct buf *b, const struct scan_batch *batch, const stru
     case VALUE_INT16:
         put_words(b, PB_COLUMN_INT64_VALUES, c->words, row_count);
         break;
+    case VALUE_UINT64:
+        put_words(b, PB_COLUMN_UINT64_VALUES, c->words, row_count);
+        break;
     case VALUE_DOUBLE:
         put_words(b, PB_COLUMN_DOUBLE_VALUES, c->words, row_count);
         break;

@@ -221,6 +221,7 @@ static void append_column(struct memtable *m, struct memory_chunk *c,
     switch (column->type) {
     case VALUE_TIMESTAMP:
     case VALUE_INT64:
+    case VALUE_UINT64:
     case VALUE_DOUBLE:
     case VALUE_INT16:
     case VALUE_INT32:

@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
 #include "tsdb/store/memtable.h"
 
 /* Fields of tidemark.v1.WriteRequest. */
@@ -18,17 +20,6 @@ enum {
     FIELD_SERIES_OF_ROW = 6,
     FIELD_COLUMNS = 7,
     FIELD_TABLE_ID = 8,
-};
-
-/* Fields of tidemark.v1.Column. */
-enum {
-    COLUMN_NAME = 1,
-    COLUMN_INT64 = 2,
-    COLUMN_DOUBLE = 3,
-    COLUMN_BOOL = 4,
-    COLUMN_STRING = 5,
-    COLUMN_NULLS = 6,
-    COLUMN_FLOAT = 8,
 };
 
 /* What the request holds, before any of it is looked at closely. */
@@ -76,7 +67,7 @@ struct column_outline {
 
 static void add_numbers(struct cursor *c, const struct wire_field *f, struct column_outline *o)
 {
-    enum wire_type single = f->number == COLUMN_FLOAT ? WIRE_FIXED32 : WIRE_FIXED64;
+    enum wire_type single = f->number == PB_COLUMN_FLOAT_VALUES ? WIRE_FIXED32 : WIRE_FIXED64;
     if (f->type != WIRE_BYTES && f->type != single) {
         c->bad = true;
         return;
@@ -94,24 +85,25 @@ static bool read_column_outline(struct bytes message, uint32_t numbers, struct c
     struct wire_field f;
     while (wire_next(&c, &f)) {
         switch (f.number) {
-        case COLUMN_NAME:
+        case PB_COLUMN_NAME:
             o->name = wire_bytes(&c, &f);
             break;
-        case COLUMN_INT64:
-        case COLUMN_DOUBLE:
-        case COLUMN_FLOAT:
+        case PB_COLUMN_INT64_VALUES:
+        case PB_COLUMN_UINT64_VALUES:
+        case PB_COLUMN_DOUBLE_VALUES:
+        case PB_COLUMN_FLOAT_VALUES:
             if (f.number == numbers) {
                 add_numbers(&c, &f, o);
             }
             break;
-        case COLUMN_BOOL:
+        case PB_COLUMN_BOOL_VALUES:
             o->bools = wire_bytes(&c, &f);
             break;
-        case COLUMN_STRING:
+        case PB_COLUMN_STRING_VALUES:
             (void)wire_bytes(&c, &f);
             o->string_count++;
             break;
-        case COLUMN_NULLS:
+        case PB_COLUMN_NULLS:
             o->nulls = wire_bytes(&c, &f);
             break;
         default:
@@ -150,10 +142,10 @@ static struct bytes gather_numbers(struct arena *arena, struct bytes message, ui
 
 /* --- outline --- */
 
-static enum err_code check_outline(const struct outline *o, struct err *e)
+static enum err_code check_outline(const struct outline *o, uint32_t cluster_version, struct err *e)
 {
-    if (o->tag_count > LIMIT_TAGS_MAX) {
-        return too_many("tags", LIMIT_TAGS_MAX, e);
+    if (schema_check_tag_count(cluster_version, o->tag_count, e) != ERR_OK) {
+        return ERR_RANGE;
     }
     if (o->column_count > LIMIT_COLUMNS_MAX) {
         return too_many("columns", LIMIT_COLUMNS_MAX, e);
@@ -170,7 +162,8 @@ static enum err_code check_outline(const struct outline *o, struct err *e)
     return ERR_OK;
 }
 
-static enum err_code read_outline(struct bytes request, struct outline *o, struct err *e)
+static enum err_code read_outline(struct bytes request, uint32_t cluster_version, struct outline *o,
+                                  struct err *e)
 {
     *o = (struct outline){0};
     struct cursor c = cursor_of(request);
@@ -205,7 +198,7 @@ static enum err_code read_outline(struct bytes request, struct outline *o, struc
             break;
         }
     }
-    return c.bad ? malformed(e) : check_outline(o, e);
+    return c.bad ? malformed(e) : check_outline(o, cluster_version, e);
 }
 
 /* --- columns --- */
@@ -240,7 +233,7 @@ static enum err_code read_strings(struct write_batch *w, struct bytes message,
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == COLUMN_STRING) {
+        if (f.number == PB_COLUMN_STRING_VALUES) {
             strings[i++] = f.bytes;
         }
     }
@@ -283,9 +276,12 @@ static enum err_code read_bools(struct write_batch *w, const struct column_outli
 static uint32_t numbers_field(enum value_type type)
 {
     if (type == VALUE_FLOAT) {
-        return COLUMN_FLOAT;
+        return PB_COLUMN_FLOAT_VALUES;
     }
-    return type == VALUE_DOUBLE ? COLUMN_DOUBLE : COLUMN_INT64;
+    if (type == VALUE_UINT64) {
+        return PB_COLUMN_UINT64_VALUES;
+    }
+    return type == VALUE_DOUBLE ? PB_COLUMN_DOUBLE_VALUES : PB_COLUMN_INT64_VALUES;
 }
 
 static enum err_code read_numbers(struct write_batch *w, struct bytes message,
@@ -330,14 +326,14 @@ static enum err_code read_floats(struct write_batch *w, struct bytes message,
     struct wire_field f;
     struct cursor in = cursor_of(message);
     while (wire_next(&in, &f)) {
-        if (f.number == COLUMN_FLOAT && f.type == WIRE_BYTES) {
+        if (f.number == PB_COLUMN_FLOAT_VALUES && f.type == WIRE_BYTES) {
             if (f.bytes.size % 4 != 0) {
                 return malformed(e);
             }
             for (size_t at = 0; at < f.bytes.size; at += 4) {
                 bytes_put_u64(words + row++ * 8, bytes_get_u32(f.bytes.data + at));
             }
-        } else if (f.number == COLUMN_FLOAT) {
+        } else if (f.number == PB_COLUMN_FLOAT_VALUES) {
             bytes_put_u64(words + row++ * 8, f.value);
         }
     }
@@ -379,7 +375,7 @@ static struct bytes peek_name(struct bytes message)
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == COLUMN_NAME) {
+        if (f.number == PB_COLUMN_NAME) {
             return f.bytes;
         }
     }
@@ -394,7 +390,8 @@ static enum err_code read_column_head(struct write_batch *w, struct bytes messag
     struct bytes name = peek_name(message);
     c->place = table_find_column(w->table, name, i);
     if (c->place == SIZE_MAX) {
-        int shown = (int)(name.size < LIMIT_NAME_SIZE_MAX ? name.size : LIMIT_NAME_SIZE_MAX);
+        int shown =
+            (int)(name.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? name.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
         return err_set(e, ERR_NOT_FOUND, "no column \"%.*s\" in table \"%s\"", shown,
                        (const char *)name.data, w->table->name);
     }
@@ -539,7 +536,8 @@ static enum err_code read_tag_names(struct write_batch *w, struct bytes request,
             continue;
         }
         size_t place = table_find_tag(w->table, f.bytes, i);
-        int shown = (int)(f.bytes.size < LIMIT_NAME_SIZE_MAX ? f.bytes.size : LIMIT_NAME_SIZE_MAX);
+        int shown = (int)(f.bytes.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? f.bytes.size
+                                                                    : LIMIT_SCHEMA_NAME_SIZE_MAX);
         if (place == SIZE_MAX) {
             return err_set(e, ERR_NOT_FOUND, "no tag \"%.*s\" in table \"%s\"", shown,
                            (const char *)f.bytes.data, w->table->name);
@@ -772,7 +770,7 @@ enum err_code write_batch_read(struct write_batch *w, const struct catalog *cata
 {
     arena_reset(&w->arena);
     struct outline o;
-    enum err_code code = read_outline(request, &o, e);
+    enum err_code code = read_outline(request, catalog_cluster_version(catalog), &o, e);
     if (code == ERR_OK) {
         code = catalog_find(catalog, o.database, o.table, &w->table, e);
     }

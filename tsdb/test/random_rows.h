@@ -5,6 +5,7 @@
 #define TIDEMARK_TSDB_TEST_RANDOM_ROWS_H
 
 #include "base/random.h"
+#include "proto/cluster_version.h"
 #include "tsdb/codec/rows.h"
 #include "tsdb/test/fixture.h"
 
@@ -35,7 +36,7 @@ UNUSED_OK static struct table *example_table(void)
     wire_put_uint(&b, 3, 1);
     wire_put_uint(&b, 4, 1);
     wire_end(&b, mark);
-    enum err_code code = table_parse(buf_bytes(&b), &t, &e);
+    enum err_code code = table_parse(buf_bytes(&b), CLUSTER_VERSION_2, &t, &e);
     CHECK(code == ERR_OK);
     t->id = 1;
     buf_deinit(&b);

@@ -22,6 +22,7 @@ TEST(line_value, each_kind_has_its_columns)
     static const bool takes[VALUE_TYPE_END][5] = {
         [VALUE_TIMESTAMP] = {[LINE_INTEGER] = true, [LINE_UNSIGNED] = true},
         [VALUE_INT64] = {[LINE_INTEGER] = true, [LINE_UNSIGNED] = true},
+        [VALUE_UINT64] = {[LINE_INTEGER] = true, [LINE_UNSIGNED] = true},
         [VALUE_INT32] = {[LINE_INTEGER] = true, [LINE_UNSIGNED] = true},
         [VALUE_INT16] = {[LINE_INTEGER] = true, [LINE_UNSIGNED] = true},
         [VALUE_DOUBLE] = {[LINE_FLOAT] = true},
@@ -45,7 +46,7 @@ TEST(line_value, a_new_column_takes_what_it_was_made_for)
 {
     for (int kind = LINE_FLOAT; kind <= LINE_STRING; kind++) {
         struct line_field f = field((enum line_type)kind, 1, "x");
-        EXPECT_OK(line_value_convert(line_value_type((enum line_type)kind), 10, &f, &err));
+        EXPECT_OK(line_value_convert(line_value_type((enum line_type)kind, 2), 10, &f, &err));
     }
 }
 

@@ -160,7 +160,7 @@ TEST(scan_request, what_does_not_exist_is_said)
     for (int i = 0; i <= LIMIT_TAGS_MAX; i++) {
         put_filter(&b, "host", "a", NULL);
     }
-    EXPECT_CONTAINS(read_bytes(&b), "129 tag filters, at most 4096 and 128 are allowed");
+    EXPECT_CONTAINS(read_bytes(&b), "513 tag filters, at most 4096 and 512 are allowed");
     close_all(&b);
 }
 

@@ -2,6 +2,7 @@
 #include "tsdb/catalog/table.h"
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"
@@ -39,7 +40,7 @@ static struct table *parse(const char *columns, const char *tags, uint32_t preci
     wire_put_uint(&b, 5, precision);
     struct table *t = NULL;
     err.text[0] = '\0';
-    enum err_code code = table_parse(buf_bytes(&b), &t, &err);
+    enum err_code code = table_parse(buf_bytes(&b), CLUSTER_VERSION_2, &t, &err);
     EXPECT((code == ERR_OK) == (t != NULL));
     buf_deinit(&b);
     return t;
@@ -93,8 +94,8 @@ TEST(table, what_a_table_must_have_is_said)
                "the first column, \"v\", must be a timestamp, not null");
     EXPECT_STR(refused("time:1", "host:5!*"),
                "the first column, \"time\", must be a timestamp, not null");
-    EXPECT_STR(refused("time:1!", ""), "the table has 0 primary tags: 1 to 32 are needed");
-    EXPECT_STR(refused("time:1!", "host:5!"), "the table has 0 primary tags: 1 to 32 are needed");
+    EXPECT_STR(refused("time:1!", ""), "the table has 0 primary tags: at least 1 is needed");
+    EXPECT_STR(refused("time:1!", "host:5!"), "the table has 0 primary tags: at least 1 is needed");
     EXPECT_STR(refused("time:1!", "host:5*"), "at least one primary tag must be not null");
     EXPECT_STR(refused("time:1! v:3 v:3", "host:5!*"), "two columns or tags have the name \"v\"");
     EXPECT_STR(refused("time:1! host:3", "host:5!*"), "two columns or tags have the name \"host\"");
@@ -115,9 +116,9 @@ TEST(table, tags_may_be_optional_if_the_definition_says_so)
     wire_put_uint(&b, 3, 1);
     wire_end(&b, column);
     struct table *t = NULL;
-    EXPECT_ERR(table_parse(buf_bytes(&b), &t, &err), ERR_INVALID);
+    EXPECT_ERR(table_parse(buf_bytes(&b), CLUSTER_VERSION_2, &t, &err), ERR_INVALID);
     wire_put_uint(&b, 8, 1);
-    REQUIRE_OK(table_parse(buf_bytes(&b), &t, &err));
+    REQUIRE_OK(table_parse(buf_bytes(&b), CLUSTER_VERSION_2, &t, &err));
     EXPECT_UINT(t->primary_count, 0);
     t->id = 7;
     struct buf encoded = {0};
@@ -136,10 +137,10 @@ TEST(table, tags_may_be_optional_if_the_definition_says_so)
 
 TEST(table, names_over_the_limit_are_refused_not_cut)
 {
-    char columns[200] = "time:1! ";
-    memset(columns + 8, 'x', 64);
-    memcpy(columns + 72, ":3", 3);
-    EXPECT_CONTAINS(refused(columns, "host:5!*"), "a name of at most 63 bytes");
+    char columns[300] = "time:1! ";
+    memset(columns + 8, 'x', 256);
+    memcpy(columns + 264, ":3", 3);
+    EXPECT_CONTAINS(refused(columns, "host:5!*"), "has 256 bytes, at most 255");
 }
 
 static void put_many(struct buf *b, uint32_t field, unsigned count, bool tag)
@@ -163,7 +164,7 @@ static enum err_code parse_many(unsigned columns, unsigned tags, struct table **
     wire_put_str(&b, 2, "t");
     put_many(&b, 3, columns, false);
     put_many(&b, 4, tags, true);
-    enum err_code code = table_parse(buf_bytes(&b), t, &err);
+    enum err_code code = table_parse(buf_bytes(&b), CLUSTER_VERSION_2, t, &err);
     buf_deinit(&b);
     return code;
 }
@@ -171,7 +172,7 @@ static enum err_code parse_many(unsigned columns, unsigned tags, struct table **
 TEST(table, the_limits_of_columns_and_tags_are_met_and_kept)
 {
     struct table *t = NULL;
-    REQUIRE_OK(parse_many(LIMIT_COLUMNS_MAX, LIMIT_PRIMARY_TAGS_MAX, &t));
+    REQUIRE_OK(parse_many(LIMIT_COLUMNS_MAX, LIMIT_TAGS_MAX, &t));
     EXPECT_UINT(t->column_count, LIMIT_COLUMNS_MAX);
     EXPECT_UINT(table_find_column(t, bytes_str("c4095"), 0), 4095);
     EXPECT_UINT(table_find_column(t, bytes_str("c17"), 17), 17);
@@ -182,7 +183,6 @@ TEST(table, the_limits_of_columns_and_tags_are_met_and_kept)
     table_unref(t);
     EXPECT_ERR(parse_many(LIMIT_COLUMNS_MAX + 1, 1, &t), ERR_RANGE);
     EXPECT_STR(err.text, "at most 4096 columns are allowed");
-    EXPECT_ERR(parse_many(1, LIMIT_PRIMARY_TAGS_MAX + 1, &t), ERR_INVALID);
     EXPECT_ERR(parse_many(1, LIMIT_TAGS_MAX + 1, &t), ERR_RANGE);
 }
 
@@ -271,7 +271,7 @@ static enum err_code parse_sized(int type, uint32_t size_max, bool is_tag, struc
         wire_put_uint(&b, 5, i == 2 && sized ? size_max : 0);
         wire_end(&b, m);
     }
-    enum err_code code = table_parse(buf_bytes(&b), t, &err);
+    enum err_code code = table_parse(buf_bytes(&b), CLUSTER_VERSION_2, t, &err);
     buf_deinit(&b);
     return code;
 }

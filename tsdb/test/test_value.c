@@ -10,7 +10,7 @@
 TEST(value, types_are_those_of_the_public_api)
 {
     EXPECT(!value_type_is_valid(0));
-    EXPECT(!value_type_is_valid(10));
+    EXPECT(!value_type_is_valid(11));
     EXPECT(!value_type_is_valid(UINT64_MAX));
     static const char *const names[] = {"timestamp", "int64", "double", "bool", "string"};
     for (int i = 0; i < 5; i++) {
@@ -40,25 +40,14 @@ TEST(value, names_are_short_text_without_control_characters)
     EXPECT_STR(check_name(" a"), "the name of the column begins or ends with a blank");
     EXPECT_STR(check_name("a "), "the name of the column begins or ends with a blank");
     EXPECT_STR(check_name("\xff"), "the name of the column is not UTF-8");
-    char longest[LIMIT_NAME_SIZE_MAX + 2];
+    char longest[LIMIT_SCHEMA_NAME_SIZE_MAX + 2];
     memset(longest, 'x', sizeof longest);
-    longest[LIMIT_NAME_SIZE_MAX] = '\0';
+    longest[LIMIT_SCHEMA_NAME_SIZE_MAX] = '\0';
     EXPECT_STR(check_name(longest), "ok");
-    longest[LIMIT_NAME_SIZE_MAX] = 'x';
-    longest[LIMIT_NAME_SIZE_MAX + 1] = '\0';
-    EXPECT_STR(check_name(longest), "the name of the column has 64 bytes, at most 63 are allowed");
-}
-
-TEST(value, databases_have_plain_names)
-{
-    struct err e;
-    EXPECT_OK(value_check_identifier("database", bytes_str("metrics_2"), &e));
-    EXPECT_OK(value_check_identifier("database", bytes_str("_x"), &e));
-    EXPECT_ERR(value_check_identifier("database", bytes_str("2x"), &e), ERR_INVALID);
-    EXPECT_ERR(value_check_identifier("database", bytes_str("Metrics"), &e), ERR_INVALID);
-    EXPECT_ERR(value_check_identifier("database", bytes_str("a-b"), &e), ERR_INVALID);
-    EXPECT_ERR(value_check_identifier("database", bytes_str(""), &e), ERR_INVALID);
-    EXPECT_STR(e.text, "the database has no name");
+    longest[LIMIT_SCHEMA_NAME_SIZE_MAX] = 'x';
+    longest[LIMIT_SCHEMA_NAME_SIZE_MAX + 1] = '\0';
+    EXPECT_STR(check_name(longest),
+               "the name of the column has 256 bytes, at most 255 are allowed");
 }
 
 static const char *round_trip(enum value_type type, const char *text)
@@ -202,4 +191,15 @@ TEST(value, stored_bytes_that_are_no_tag_are_not_printed)
     EXPECT(!value_print_tag(VALUE_BOOL, bytes_of("", 0), &out));
     EXPECT(!value_print_tag(VALUE_INT64, bytes_of("1234567", 7), &out));
     buf_deinit(&out);
+}
+
+TEST(value, unsigned_tags_have_the_whole_range_and_no_more)
+{
+    EXPECT_STR(round_trip(VALUE_UINT64, "18446744073709551615"), "18446744073709551615");
+    EXPECT_STR(round_trip(VALUE_UINT64, "0"), "0");
+    struct buf stored = {0};
+    EXPECT_ERR(value_parse_tag(VALUE_UINT64, 0, bytes_str("18446744073709551616"), &stored, NULL),
+               ERR_RANGE);
+    EXPECT_ERR(value_parse_tag(VALUE_UINT64, 0, bytes_str("-1"), &stored, NULL), ERR_RANGE);
+    buf_deinit(&stored);
 }

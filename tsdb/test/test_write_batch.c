@@ -498,7 +498,7 @@ TEST(write_batch, the_limit_of_rows_is_kept)
         wire_put_str(&d.b, 4, "more");
     }
     put_column(&d, "time", 2, 1);
-    EXPECT_STR(read_draft(&d), "the write request has more than 128 tags");
+    EXPECT_STR(read_draft(&d), "at most 512 tags are allowed");
     begin_usual(&d);
     for (int i = 0; i <= LIMIT_COLUMNS_MAX; i++) {
         wire_put_item(&d.b, 7, (struct bytes){0});

@@ -129,6 +129,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_OPEN_SESSION:
     case COMMAND_SET_SETTING:
     case COMMAND_CREATE_DATABASE:
+    case COMMAND_ALTER_DATABASE:
     case COMMAND_DROP_DATABASE:
     case COMMAND_CREATE_TABLE:
     case COMMAND_DROP_TABLE:

@@ -1,0 +1,420 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A table (table.h) as bytes: read from a request, written into a response, and stored in the
+ * manifest of a checkpoint. */
+#include "base/mem.h"
+#include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
+#include "tsdb/catalog/table.h"
+
+enum { FLAG_NOT_NULL = 1, FLAG_PRIMARY = 2, FLAG_JOINS_ROWS = 16, PRECISION_DEFAULT = 3 };
+
+/* A table while it is being put together. */
+struct draft {
+    struct table *table;
+    size_t column_capacity;
+    size_t tag_capacity;
+    bool tags_optional;
+    uint32_t cluster_version; /* whose rules a request must follow */
+};
+
+static struct draft draft_begin(void)
+{
+    struct draft d = {.table = mem_zalloc(sizeof(struct table))};
+    atomic_init(&d.table->references, 1);
+    d.table->version = 1;
+    d.table->time_floor = INT64_MIN;
+    return d;
+}
+
+static struct column *draft_column(struct draft *d)
+{
+    struct table *t = d->table;
+    t->columns = mem_grow(t->columns, &d->column_capacity, t->column_count + 1, sizeof *t->columns);
+    struct column *c = &t->columns[t->column_count];
+    *c = (struct column){.id = t->column_id_next++};
+    t->column_count++;
+    return c;
+}
+
+static struct tag *draft_tag(struct draft *d)
+{
+    struct table *t = d->table;
+    t->tags = mem_grow(t->tags, &d->tag_capacity, t->tag_count + 1, sizeof *t->tags);
+    struct tag *g = &t->tags[t->tag_count];
+    *g = (struct tag){.id = t->tag_id_next++};
+    t->tag_count++;
+    return g;
+}
+
+/* A series without any tag. */
+static bool may_lack_all_tags(const struct table *t)
+{
+    for (size_t i = 0; i < t->tag_count; i++) {
+        if (t->tags[i].primary && t->tags[i].not_null) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Asked for in definitions, unless they say that tags are optional. */
+static enum err_code check_identity(const struct table *t, struct err *e)
+{
+    if (t->primary_count == 0) {
+        return err_set(e, ERR_INVALID, "the table has 0 primary tags: at least 1 is needed");
+    }
+    return may_lack_all_tags(t)
+               ? err_set(e, ERR_INVALID, "at least one primary tag must be not null")
+               : ERR_OK;
+}
+
+/* --- from a request --- */
+
+/* A name that is too long for the cluster version is refused at once, and never truncated. */
+static enum err_code read_name(struct cursor *c, const struct wire_field *f, const char *what,
+                               uint32_t cluster_version, char dst[LIMIT_SCHEMA_NAME_SIZE_MAX + 1],
+                               struct err *e)
+{
+    enum err_code code = schema_check_name_size(cluster_version, what, wire_bytes(c, f).size, e);
+    if (code == ERR_OK) {
+        wire_str(c, f, dst, LIMIT_SCHEMA_NAME_SIZE_MAX + 1);
+    }
+    return code;
+}
+
+static enum err_code read_type(struct cursor *c, const struct wire_field *f,
+                               uint32_t cluster_version, enum value_type *type, struct err *e)
+{
+    uint64_t v = wire_uint(c, f);
+    if (!value_type_is_valid(v)) {
+        c->bad = true;
+        return ERR_OK;
+    }
+    *type = (enum value_type)v;
+    return schema_check_type(cluster_version, *type, e);
+}
+
+static enum err_code malformed(const char *what, size_t place, const char *name, struct err *e)
+{
+    return err_set(
+        e, ERR_INVALID,
+        "the definition of %s %zu (\"%.63s\") is malformed: a name and a type are needed", what,
+        place + 1, name);
+}
+
+enum err_code table_read_column(struct bytes message, size_t place, uint32_t cluster_version,
+                                struct column *column, struct err *e)
+{
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        switch (f.number) {
+        case 1:
+            code = read_name(&c, &f, "column", cluster_version, column->name, e);
+            break;
+        case 2:
+            code = read_type(&c, &f, cluster_version, &column->type, e);
+            break;
+        case 3:
+            column->not_null = wire_bool(&c, &f);
+            break;
+        case 4:
+            column->size_max = wire_uint32(&c, &f);
+            break;
+        default:
+            break;
+        }
+    }
+    bool bad = code == ERR_OK && (c.bad || !value_type_is_valid(column->type));
+    return bad ? malformed("column", place, column->name, e) : code;
+}
+
+static enum err_code parse_column(struct bytes message, struct draft *d, struct err *e)
+{
+    if (d->table->column_count == LIMIT_COLUMNS_MAX) {
+        return err_set(e, ERR_RANGE, "at most %d columns are allowed", LIMIT_COLUMNS_MAX);
+    }
+    struct column *column = draft_column(d);
+    return table_read_column(message, d->table->column_count - 1, d->cluster_version, column, e);
+}
+
+enum err_code table_read_tag(struct bytes message, size_t place, uint32_t cluster_version,
+                             struct tag *tag, struct err *e)
+{
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        switch (f.number) {
+        case 1:
+            code = read_name(&c, &f, "tag", cluster_version, tag->name, e);
+            break;
+        case 2:
+            code = read_type(&c, &f, cluster_version, &tag->type, e);
+            break;
+        case 3:
+            tag->primary = wire_bool(&c, &f);
+            break;
+        case 4:
+            tag->not_null = wire_bool(&c, &f);
+            break;
+        case 5:
+            tag->size_max = wire_uint32(&c, &f);
+            break;
+        default:
+            break;
+        }
+    }
+    bool bad = code == ERR_OK && (c.bad || !value_type_is_valid(tag->type));
+    return bad ? malformed("tag", place, tag->name, e) : code;
+}
+
+static enum err_code parse_tag(struct bytes message, struct draft *d, struct err *e)
+{
+    enum err_code code = schema_check_tag_count(d->cluster_version, d->table->tag_count + 1, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct tag *tag = draft_tag(d);
+    return table_read_tag(message, d->table->tag_count - 1, d->cluster_version, tag, e);
+}
+
+static enum err_code parse_fields(struct bytes definition, struct draft *d, struct err *e)
+{
+    struct cursor c = cursor_of(definition);
+    struct wire_field f;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && wire_next(&c, &f)) {
+        switch (f.number) {
+        case 1:
+            code = read_name(&c, &f, "database", d->cluster_version, d->table->database, e);
+            break;
+        case 2:
+            code = read_name(&c, &f, "table", d->cluster_version, d->table->name, e);
+            break;
+        case 3:
+            code = parse_column(wire_bytes(&c, &f), d, e);
+            break;
+        case 4:
+            code = parse_tag(wire_bytes(&c, &f), d, e);
+            break;
+        case 5:
+            d->table->precision = wire_uint32(&c, &f);
+            break;
+        case 8:
+            d->tags_optional = wire_bool(&c, &f);
+            break;
+        case 9:
+            d->table->retention_ms = wire_uint(&c, &f);
+            break;
+        case 10:
+            d->table->joins_rows = wire_bool(&c, &f);
+            break;
+        default:
+            break;
+        }
+    }
+    if (code == ERR_OK && c.bad) {
+        code = err_set(e, ERR_INVALID, "the definition of the table is malformed");
+    }
+    return code;
+}
+
+enum err_code table_parse(struct bytes definition, uint32_t cluster_version, struct table **out,
+                          struct err *e)
+{
+    *out = NULL;
+    struct draft d = draft_begin();
+    d.cluster_version = cluster_version;
+    enum err_code code = parse_fields(definition, &d, e);
+    if (code == ERR_OK) {
+        code = schema_check_database(cluster_version, bytes_str(d.table->database), e);
+    }
+    if (code == ERR_OK) {
+        code = schema_check_primary_count(cluster_version, table_count_primary(d.table), e);
+    }
+    if (code == ERR_OK) {
+        d.table->precision = d.table->precision == 0 ? PRECISION_DEFAULT : d.table->precision;
+        code = table_finish(d.table, e);
+    }
+    if (code == ERR_OK && !d.tags_optional) {
+        code = check_identity(d.table, e);
+    }
+    if (code != ERR_OK) {
+        table_unref(d.table);
+        return code;
+    }
+    *out = d.table;
+    return ERR_OK;
+}
+
+/* --- to an answer, to a file and back --- */
+
+void table_put_definition(const struct table *t, struct buf *b, uint32_t field)
+{
+    size_t definition = wire_begin(b, field);
+    wire_put_str(b, 1, t->database);
+    wire_put_str(b, 2, t->name);
+    for (size_t i = 0; i < t->column_count; i++) {
+        size_t column = wire_begin(b, 3);
+        wire_put_str(b, 1, t->columns[i].name);
+        wire_put_uint(b, 2, (uint64_t)t->columns[i].type);
+        wire_put_uint(b, 3, t->columns[i].not_null ? 1 : 0);
+        wire_put_uint(b, 4, t->columns[i].size_max);
+        wire_end(b, column);
+    }
+    for (size_t i = 0; i < t->tag_count; i++) {
+        size_t tag = wire_begin(b, 4);
+        wire_put_str(b, 1, t->tags[i].name);
+        wire_put_uint(b, 2, (uint64_t)t->tags[i].type);
+        wire_put_uint(b, 3, t->tags[i].primary ? 1 : 0);
+        wire_put_uint(b, 4, t->tags[i].not_null ? 1 : 0);
+        wire_put_uint(b, 5, t->tags[i].size_max);
+        wire_end(b, tag);
+    }
+    wire_put_uint(b, 5, t->precision);
+    wire_put_fixed64(b, 6, t->id);
+    wire_put_uint(b, 7, t->version);
+    wire_put_uint(b, 8, may_lack_all_tags(t) ? 1 : 0);
+    wire_put_uint(b, 9, t->retention_ms);
+    wire_put_uint(b, 10, t->joins_rows ? 1 : 0);
+    wire_end(b, definition);
+}
+
+void table_encode(const struct table *t, struct buf *out)
+{
+    buf_put_varint(out, t->id);
+    buf_put_varint(out, t->version);
+    buf_put_varint(out, t->index_created);
+    buf_put_varint(out, t->column_id_next);
+    buf_put_varint(out, t->tag_id_next);
+    buf_put_str(out, t->database);
+    buf_put_str(out, t->name);
+    buf_put_u8(out, (uint8_t)(t->precision | (t->joins_rows ? FLAG_JOINS_ROWS : 0)));
+    buf_put_varint(out, t->retention_ms);
+    buf_put_u64(out, (uint64_t)t->time_floor);
+    buf_put_varint(out, t->column_count);
+    for (size_t i = 0; i < t->column_count; i++) {
+        const struct column *c = &t->columns[i];
+        buf_put_varint(out, c->id);
+        buf_put_u8(out, (uint8_t)c->type);
+        buf_put_u8(out, c->not_null ? FLAG_NOT_NULL : 0);
+        buf_put_varint(out, c->size_max);
+        buf_put_str(out, c->name);
+    }
+    buf_put_varint(out, t->tag_count);
+    for (size_t i = 0; i < t->tag_count; i++) {
+        const struct tag *g = &t->tags[i];
+        buf_put_varint(out, g->id);
+        buf_put_u8(out, (uint8_t)g->type);
+        buf_put_u8(out,
+                   (uint8_t)((g->not_null ? FLAG_NOT_NULL : 0) | (g->primary ? FLAG_PRIMARY : 0)));
+        buf_put_varint(out, g->size_max);
+        buf_put_str(out, g->name);
+    }
+}
+
+/* What a column and a tag have in common. */
+struct head {
+    uint32_t id;
+    enum value_type type;
+    uint8_t flags;
+    uint32_t size_max;
+};
+
+/* Ids rise from 'id_min' on, below 'id_next'. False: bad. */
+static bool decode_head(struct cursor *in, uint64_t id_min, uint64_t id_next, struct head *out)
+{
+    uint64_t id = cursor_varint(in);
+    uint8_t v = cursor_u8(in);
+    out->flags = cursor_u8(in);
+    uint64_t size_max = cursor_varint(in);
+    if (id < id_min || id >= id_next || !value_type_is_valid(v) ||
+        out->flags > (FLAG_NOT_NULL | FLAG_PRIMARY) || size_max > LIMIT_STRING_SIZE_MAX) {
+        in->bad = true;
+        return false;
+    }
+    out->id = (uint32_t)id;
+    out->type = (enum value_type)v;
+    out->size_max = (uint32_t)size_max;
+    return !in->bad;
+}
+
+static void decode_columns(struct cursor *in, struct draft *d)
+{
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || count > LIMIT_COLUMNS_MAX;
+    uint32_t id_next = d->table->column_id_next;
+    for (uint64_t i = 0, id_min = 0; i < count && !in->bad; i++) {
+        struct column *c = draft_column(d);
+        struct head head;
+        if (decode_head(in, id_min, id_next, &head)) {
+            c->id = head.id;
+            id_min = (uint64_t)head.id + 1;
+            c->type = head.type;
+            c->size_max = head.size_max;
+            c->not_null = (head.flags & FLAG_NOT_NULL) != 0;
+            cursor_str(in, c->name, sizeof c->name);
+        }
+    }
+    d->table->column_id_next = id_next;
+}
+
+static void decode_tags(struct cursor *in, struct draft *d)
+{
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || count > LIMIT_TAGS_MAX;
+    uint32_t id_next = d->table->tag_id_next;
+    for (uint64_t i = 0, id_min = 0; i < count && !in->bad; i++) {
+        struct tag *g = draft_tag(d);
+        struct head head;
+        if (decode_head(in, id_min, id_next, &head)) {
+            g->id = head.id;
+            id_min = (uint64_t)head.id + 1;
+            g->type = head.type;
+            g->size_max = head.size_max;
+            g->not_null = (head.flags & FLAG_NOT_NULL) != 0;
+            g->primary = (head.flags & FLAG_PRIMARY) != 0;
+            cursor_str(in, g->name, sizeof g->name);
+        }
+    }
+    d->table->tag_id_next = id_next;
+}
+
+enum err_code table_decode(struct cursor *in, struct table **out, struct err *e)
+{
+    *out = NULL;
+    struct draft d = draft_begin();
+    struct table *t = d.table;
+    t->id = cursor_varint(in);
+    uint64_t version = cursor_varint(in);
+    t->index_created = cursor_varint(in);
+    uint64_t column_id_next = cursor_varint(in);
+    uint64_t tag_id_next = cursor_varint(in);
+    in->bad = in->bad || version == 0 || version > UINT32_MAX || column_id_next > UINT32_MAX ||
+              tag_id_next > UINT32_MAX;
+    t->version = (uint32_t)version;
+    t->column_id_next = (uint32_t)column_id_next;
+    t->tag_id_next = (uint32_t)tag_id_next;
+    cursor_str(in, t->database, sizeof t->database);
+    cursor_str(in, t->name, sizeof t->name);
+    uint8_t precision = cursor_u8(in);
+    t->precision = precision & ~(unsigned)FLAG_JOINS_ROWS;
+    t->joins_rows = (precision & FLAG_JOINS_ROWS) != 0;
+    t->retention_ms = cursor_varint(in);
+    t->time_floor = (int64_t)cursor_u64(in);
+    decode_columns(in, &d);
+    decode_tags(in, &d);
+    struct err why;
+    if (in->bad || t->id == 0) {
+        table_unref(t);
+        return err_set(e, ERR_CORRUPT, "the definition of a table is cut short or malformed");
+    }
+    if (table_finish(t, &why) != ERR_OK) {
+        table_unref(t);
+        return err_set(e, ERR_CORRUPT, "the definition of a table is wrong: %s", why.text);
+    }
+    *out = t;
+    return ERR_OK;
+}

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/catalog/database.h"
+
+#include "testkit/test.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/test/fixture.h"
+
+enum { HOUR_MS = 3600 * 1000 };
+
+static enum err_code change(struct fixture *f, enum command_kind kind, uint64_t retention_ms,
+                            const char *policy)
+{
+    struct buf b = {0};
+    wire_put_str(&b, 1, "d");
+    wire_put_uint(&b, 2, 1);
+    wire_put_uint(&b, 3, retention_ms);
+    wire_put_str(&b, 4, policy);
+    enum err_code code = apply_body(f, kind, buf_bytes(&b));
+    buf_deinit(&b);
+    return code;
+}
+
+static uint64_t retention_of(struct fixture *f, const char *table)
+{
+    struct catalog *c = tsdb_catalog(f->db);
+    struct table *t = NULL;
+    REQUIRE_OK(catalog_find(c, bytes_str("d"), bytes_str(table), &t, &f->err));
+    uint64_t retention_ms = t->retention_ms;
+    catalog_unref(c);
+    return retention_ms;
+}
+
+TEST(database, a_new_table_takes_the_retention_unless_it_has_its_own)
+{
+    struct fixture f = fixture_open(true);
+    REQUIRE_OK(raise_cluster_version(&f, 2));
+    EXPECT_OK(change(&f, COMMAND_CREATE_DATABASE, HOUR_MS, "short"));
+    EXPECT_OK(change(&f, COMMAND_CREATE_DATABASE, 5, "")); /* it exists: no change */
+    EXPECT_OK(create_table(&f, "first"));
+    struct buf own = {0};
+    make_table_request(&own, "d", "own");
+    wire_put_uint(&own, 3, 1);
+    EXPECT_OK(apply_body(&f, COMMAND_CREATE_TABLE, buf_bytes(&own)));
+    EXPECT_OK(change(&f, COMMAND_ALTER_DATABASE, 7, ""));
+    EXPECT_ERR(change(&f, COMMAND_ALTER_DATABASE, UINT64_MAX, ""), ERR_RANGE);
+    EXPECT_OK(checkpoint(&f, NULL));
+    tsdb_close(f.db);
+    REQUIRE_OK(open_at(&f, f.index));
+    EXPECT_OK(create_table(&f, "second"));
+    EXPECT_UINT(retention_of(&f, "first"), HOUR_MS);
+    EXPECT_UINT(retention_of(&f, "own"), 0);
+    EXPECT_UINT(retention_of(&f, "second"), 7);
+    struct catalog *c = tsdb_catalog(f.db);
+    EXPECT_STR(database_policy(catalog_find_database(c, bytes_str("d"))), "short");
+    catalog_unref(c);
+    buf_deinit(&own);
+    fixture_close(&f);
+}
+
+TEST(database, version_1_refuses_a_retention_before_the_log_and_ignores_it_in_the_log)
+{
+    struct fixture f = fixture_open(true);
+    struct buf request = {0};
+    wire_put_str(&request, 1, "d");
+    EXPECT_OK(database_check_request(buf_bytes(&request), 1, &f.err));
+    wire_put_uint(&request, 3, HOUR_MS);
+    EXPECT_OK(database_check_request(buf_bytes(&request), 2, &f.err));
+    EXPECT_ERR(database_check_request(buf_bytes(&request), 1, &f.err), ERR_STATE);
+    EXPECT_CONTAINS(f.err.text, "tidemark upgrade finalize");
+    EXPECT_OK(change(&f, COMMAND_CREATE_DATABASE, UINT64_MAX, "\n"));
+    EXPECT_OK(create_table(&f, "t"));
+    EXPECT_UINT(retention_of(&f, "t"), 0);
+    buf_deinit(&request);
+    fixture_close(&f);
+}
