@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The two statements of InfluxQL that clients send before they write:
+/* Parses the two InfluxQL statements that clients send before they write:
  *
- *   CREATE DATABASE name [WITH ...]     what follows WITH is about retention policies, and ignored
+ *   CREATE DATABASE name [WITH ...]     the WITH clause defines a retention policy, and is ignored
  *   SHOW DATABASES
  *
- * Words in any case, a name plain or in double quotes, a semicolon at the end. */
+ * Keywords may be in any case. A name is plain or in double quotes. A semicolon may end the
+ * statement. */
 #ifndef TIDEMARK_NODE_SERVICE_INFLUX_QUERY_H
 #define TIDEMARK_NODE_SERVICE_INFLUX_QUERY_H
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes metrics in the text format that Prometheus reads, version 0.0.4:
+/* Writes metrics in the Prometheus text format, version 0.0.4:
  *
  *   # HELP tidemark_log_records_total Records written.
  *   # TYPE tidemark_log_records_total counter
  *   tidemark_log_records_total{log="raft"} 42
  *
- * A family is its two comments, then one sample for each label. Values are in base
- * units: seconds, bytes. */
+ * A metric family has the two comment lines, and then one sample for each label. Values are in
+ * base units: seconds and bytes. */
 #ifndef TIDEMARK_NODE_SERVICE_METRICS_TEXT_H
 #define TIDEMARK_NODE_SERVICE_METRICS_TEXT_H
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether a node should get requests now, check by check, as probes of containers
- * and load balancers ask it:
+/* The readiness checks that container probes and load balancers use:
  *
- *   leader    a leader is known; of a node alone: its log is replayed
- *   applied   at most READINESS_LAG_MAX committed changes are not applied here
- *   draining  the node was not told to stop */
+ *   leader    a leader is known, or a standalone node has replayed its log
+ *   applied   at most READINESS_LAG_MAX committed changes are not yet applied on this node
+ *   draining  the node has not been told to stop */
 #ifndef TIDEMARK_NODE_SERVICE_READINESS_H
 #define TIDEMARK_NODE_SERVICE_READINESS_H
 

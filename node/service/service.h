@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node serves: the gRPC services tidemark.v1.Data, tidemark.v1.Admin, health
- * and reflection, and over HTTP the line protocol, metrics, probes and the status as
- * JSON. They turn calls into requests to the member and jobs on the lanes, and
- * answers into messages; they keep no state of their own but open calls.
+/* The client-facing services of a node. Over gRPC it serves tidemark.v1.Data,
+ * tidemark.v1.Admin, health and reflection. Over HTTP it serves the line protocol, metrics,
+ * probes and the status as JSON.
  *
- *   service_open ──► (calls but status are refused) ── service_start ──► serving
+ * The handlers turn requests into member requests and jobs, and encode the results. Their only
+ * state is the open calls.
+ *
+ *   service_open ──► (only status calls are served) ── service_start ──► serving
  *       ── service_drain ──► no new calls ── service_close_server ──► idle ── service_close
  *
- * HTTP goes on while the node drains, so that it can say so. Everything runs on the
- * loop's thread. */
+ * HTTP stays open while the node drains, so that probes can see that it does. Everything runs
+ * on the loop thread. */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_H
 

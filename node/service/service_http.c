@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP server of a node, and what tells others whether it lives, is ready and
- * what it is. */
+/* Opens the node's HTTP server, and serves the liveness and readiness probes and the routes
+ * that identify the server. */
 #include "base/json_text.h"
 #include "base/version.h"
 #include "node/service/readiness.h"

@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* POST /write and POST /api/v2/write, and the same over gRPC, Data.WriteLines: lines of the
- * line protocol (tsdb/lines/line_batch.h).
+/* Writes in the line protocol (tsdb/lines/line_batch.h): POST /write, POST /api/v2/write and
+ * the gRPC method Data.WriteLines.
  *
- *      ┌──────── lines are left ───────┐
+ *      ┌──────── lines remain ─────────┐
  *      ▼                               │
- *   READING ──┬── all is there ──► WRITING ──► answered
+ *   READING ──┬── schema fits ───► WRITING ──► response
  *      ▲      └─► CHANGING ──► ...     │
- *      └── CATCHING_UP ◄──┴────────────┴── the catalog is another than the one that was read
+ *      └── CATCHING_UP ◄──┴────────────┴── the catalog has changed since the lines were parsed
  *
- *   READING       the pool makes commands of the lines, or of so many as fit in one batch
- *   CHANGING      the next change of the catalog is out, one after the other
- *   WRITING       write requests are out, a few at a time
- *   CATCHING_UP   this node waits until it knows what the leader knows
+ *   READING       the pool parses as many lines as fit in one batch into commands
+ *   CHANGING      the catalog changes are proposed, one after the other
+ *   WRITING       the write requests are proposed, a few at a time
+ *   CATCHING_UP   the node waits until it has applied all that the leader has committed
  *
- * A node that applies its log again, or lags behind, reads with an old catalog and old settings:
- * nothing is refused and nothing is made before it has caught up once. What is written names the
- * table by its id, too: one that was dropped and made again may have another unit of time.
+ * A node that lags, or replays its log, parses with an old catalog and old settings. So it
+ * neither refuses a line nor creates anything until it has caught up once. A write also names
+ * its table by id, because a table that was dropped and recreated may have another time
+ * precision.
  *
- * Reading anew writes again what is stored already: the same rows in the same places.
- * That is also why clients may send a request again that was not answered, and why they
- * are told to whenever that can help: 400 is for lines that can never be stored. */
+ * Parsing a batch again rewrites rows that are already stored, which is idempotent. For the
+ * same reason, clients may resend a request that got no response. They are told to retry
+ * whenever that can help, and get 400 only for lines that can never be stored. */
 #include <inttypes.h>
 #include <stdio.h>
 

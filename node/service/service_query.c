@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GET and POST /query: what clients of InfluxDB 1 ask before they write
- * (node/service/influx_query.h). The statement is the parameter q, of the query or of a form. */
+/* GET and POST /query: the statements that InfluxDB 1 clients send before they write
+ * (influx_query.h). The statement is the parameter q, in the URL or in a form body. */
 #include <stdio.h>
 
 #include "node/service/influx_query.h"

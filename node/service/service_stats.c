@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Figures for status and metrics that belong to other threads, or take a while to get. */
+/* Collects the statistics of the logs, the process and the disk for status and metrics. It runs
+ * as a job on the log lane, which owns the logs. */
 #include "node/service/service_internal.h"
 
 /* Those that are, or have to be, filled. One below the checkpoint whose identity is lost

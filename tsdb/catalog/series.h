@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The series of one table: rows that share their primary tags.
+/* The series of one table. A series is the set of rows with the same primary tag values.
  *
- *   tags:  (tag id varint | size varint | value) ...   of the tags that are set, by rising id
- *   key:   the same, of the primary tags only
+ *   tags:  (tag id varint | size varint | value) ...   the tags that are not null, by ascending id
+ *   key:   the same, for the primary tags only
  *
- * A tag that is null is not in the key, so that a primary tag can be added to a
- * table later without changing the keys that are there.
+ * A null tag is not part of the key, so a primary tag can be added to a table without changing
+ * the existing keys.
  *
- * The apply lane adds, and changes tags that are not primary; any thread may find and
- * list meanwhile. A reader of the state after index V leaves out series made after V,
- * and takes the tags of V. */
+ * The apply lane adds series and changes tags that are not primary. Any thread may look up and
+ * list series concurrently. A reader of the state after index V skips series created after V,
+ * and sees the tags as they were at V. */
 #ifndef TIDEMARK_TSDB_CATALOG_SERIES_H
 #define TIDEMARK_TSDB_CATALOG_SERIES_H
 

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which series of a table have a value of a tag.
+/* An inverted index from a tag value to the series of a table that have it.
  *
- * Filled as series are made or get other tags, also when a checkpoint is opened: no file and
- * no hash of the state has it. It only grows: by about 100 bytes for a new value, 16 for each
- * series more.
+ * The index exists only in memory. It is filled when series are created, retagged or loaded
+ * from a checkpoint, and is not part of the state hash. It only grows, by about 100 bytes for a
+ * new value and 16 bytes for each further series.
  *
- * A table has one for primary tags, which never change, and one for all others. That one has
- * values of the past too: who finds a series in it has yet to look at its tags. When they are
- * many, series.c puts a new one in its place.
+ * A table has one index for its primary tags, which never change, and one for all other tags.
+ * The second also contains past values, so a caller must check the tags of each series that it
+ * finds there. series.c rebuilds that index when it holds many past values.
  *
- * One thread adds, any thread finds meanwhile, without a lock. */
+ * One thread inserts. Any thread may look up concurrently without a lock. */
 #ifndef TIDEMARK_TSDB_CATALOG_TAG_INDEX_H
 #define TIDEMARK_TSDB_CATALOG_TAG_INDEX_H
 

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Turning the state after one index into files, while later entries are applied.
+/* Writes a checkpoint: the state after one log index, as files. Later entries are applied in
+ * the meantime.
  *
  *   LIVE ── checkpoint_freeze (apply lane, at the command) ──► FROZEN
  *   FROZEN ── tsdb_checkpoint_step (any thread) ... : parts, then manifest, durable
  *   FROZEN ── tsdb_checkpoint_finish (apply lane) ──► LIVE
  *
- * What is written is decided by the state alone, so that every node writes the same
- * bytes: for each VGroup one new part from the frozen memory. Parts whose rows have all
- * expired go. Merges of parts are made beside checkpoints (compaction.h), and take the place
- * of their parts in one that says so.
- * A crash at any point leaves the checkpoint before it, whole: parts get their
- * names when they are whole and synced, the manifest last. */
+ * The content depends only on the replicated state, so every node writes the same bytes. Each
+ * VGroup's frozen memtable becomes one new part, and parts whose rows have all expired are
+ * dropped. Compaction runs separately (compaction.h). Its result replaces its inputs in the
+ * checkpoint whose command requests that.
+ *
+ * A crash at any point leaves the previous checkpoint intact. A part gets its final name only
+ * when it is complete and synced, and the manifest is written last. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
 #define TIDEMARK_TSDB_CHECKPOINT_CHECKPOINT_H
 

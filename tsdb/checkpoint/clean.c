@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Removing files that no checkpoint needs, and checking those that one has. */
+/* Deletes the files that no checkpoint needs, and verifies the files of a checkpoint. */
 #include <inttypes.h>
 #include <stdlib.h>
 

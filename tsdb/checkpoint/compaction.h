@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Carries out a merge task (compaction_task.h) bit by bit, beside writes and checkpoints.
+/* Runs a compaction task (compaction_task.h) in small steps, concurrently with writes and
+ * checkpoints.
  *
- *   compaction_open ──► OPEN ── step ... ──► WHOLE ── finish ──► (the part that takes their place)
+ *   compaction_open ──► OPEN ── step ... ──► WHOLE ── finish ──► (the merged part)
  *
- * Opened and closed by the owner of the tsdb. In between one thread at a time; whoever
- * writes a checkpoint that it is to be in place with does the rest of it. */
+ * The owner of the tsdb opens and closes a compaction. In between, one thread at a time runs
+ * it. A checkpoint that needs the result runs the remaining steps itself. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_COMPACTION_H
 #define TIDEMARK_TSDB_CHECKPOINT_COMPACTION_H
 

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which parts of a VGroup are worth merging, and which have nothing left. Newest
- * first:
+/* The compaction policy: which parts of a VGroup to merge, and which to drop. Parts are
+ * numbered from the newest:
  *
  *   0 1 2 | 3 4 | 5 | 6 ...
- *   └ become one  └ gone, or written anew without what has expired
+ *   └ merged      └ dropped, or rewritten without its expired rows
  *
- * The newest parts are merged when there are too many of them, so that each row is
- * written again only a logarithmic number of times. A merge stops where it would join
- * rows of several time partitions, so that retention removes whole files and a range
- * of time touches few; small parts are joined all the same, or there would be ever
- * more of them. So are larger ones where short partitions have made more than
- * LIMIT_PARTS_APART: each is an open file.
+ * The newest parts are merged when there are too many of them, so each row is rewritten only a
+ * logarithmic number of times. A compaction does not cross time partitions, so that retention
+ * can remove whole files and a time range touches few parts. There are two exceptions. Small
+ * parts are merged anyway, or their number would grow without limit. Larger parts are merged if
+ * short partitions have produced more than LIMIT_PARTS_APART parts, because each is an open
+ * file.
  *
- * All of it is a function of what the manifest says of the parts, of the catalog and
- * of the settings; parts that the log calls lost are left out before (compaction_task.h). Each
- * node decides the same, also where a part is damaged. */
+ * The plan depends only on the manifest, the catalog and the settings. Parts that the log
+ * declares lost are excluded beforehand (compaction_task.h). So every node makes the same plan,
+ * even if one of its parts is corrupt. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_COMPACTION_PLAN_H
 #define TIDEMARK_TSDB_CHECKPOINT_COMPACTION_PLAN_H
 

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parts of one VGroup that are to become one: decided with a checkpoint, done in the
- * background, in place with the checkpoint that the leader says (log.v1.Checkpoint).
+/* The record of a pending compaction: the parts of one VGroup that are to be merged. A
+ * checkpoint decides the task, and it runs in the background. The leader names the checkpoint
+ * in which the result takes effect (log.v1.Checkpoint).
  *
- * All nodes must write the same bytes, also one that starts again halfway. So the manifest
- * holds what the decision was made of: the rows are those of the state after 'index',
- * whatever came since. A checkpoint that leaves the merge for a later one makes the task void if a
- * table was changed or dropped: its manifest has no place for the old one. So do a part that the
- * log calls lost then, one whose rows have all expired, and very many newer parts.
+ * All nodes must write the same bytes, even a node that restarts halfway. So the manifest
+ * stores the inputs of the decision, and the result holds the rows of the state after 'index',
+ * whatever was applied later. A checkpoint that postpones the task cancels it in these cases:
+ *
+ *   - A table was altered or dropped. The manifest cannot hold the old definition.
+ *   - The log declares an input lost, or all rows of an input have expired.
+ *   - Very many newer parts have accumulated.
  *
  *   encoded:  index varint (0: there is none, and nothing follows) | vgroup u8
  *             | index_from varint | index_until varint
- *             | tables varint | (table id varint, version varint, floor i64) ...  by rising id */
+ *             | tables varint | (table id varint, version varint, floor i64) ...  by id */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_COMPACTION_TASK_H
 #define TIDEMARK_TSDB_CHECKPOINT_COMPACTION_TASK_H
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A checkpoint fetched from a peer, file by file:
+/* Installs a snapshot: a checkpoint that is fetched from a peer, file by file.
  *
- *   dir/incoming/<part>.partial   bytes [0, its size) are here, not yet verified
- *   dir/incoming/<part>           whole, verified against its name, synced
- *   dir/<part>                    in place: from an older checkpoint, or by finish
+ *   dir/incoming/<part>.partial   a prefix of the part, not yet verified
+ *   dir/incoming/<part>           complete, verified against its name, and synced
+ *   dir/<part>                    in place: from an older checkpoint, or moved by finish
  *
- * tsdb_install_finish() moves the parts into place, makes their names durable,
- * and only then writes the manifest: a crash anywhere leaves the checkpoints
- * that were there, and what was fetched is found again. */
+ * tsdb_install_finish() moves the parts into place, makes their names durable, and only then
+ * writes the manifest. A crash at any point leaves the existing checkpoints intact, and the
+ * next attempt reuses what was fetched. */
 #include <inttypes.h>
 #include <stdio.h>
 

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes one part out of the rows in memory, or out of other parts, bit by bit.
+/* Builds one part from a memtable or from other parts, in small steps.
  *
  *   part_build_open ──► OPEN ── step ... ──► WHOLE ── finish ──► (a durable part under its name)
  *                         └──────── close ─────┘  ──► (its file is removed)
  *
- * The bytes are a function of what goes in, never of the size of the steps. One thread
- * at a time. */
+ * The bytes depend only on the input, never on the size of the steps. One thread at a time. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_PART_BUILD_H
 #define TIDEMARK_TSDB_CHECKPOINT_PART_BUILD_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A checkpoint out of a damaged directory: tsdb_rescue(). */
+/* tsdb_rescue(): copies the newest readable checkpoint, with its intact parts, out of a corrupt
+ * data directory. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Some rows of one series, at most LIMIT_BLOCK_ROWS_MAX, as bytes.
+/* The block format: up to LIMIT_BLOCK_ROWS_MAX rows of one series, encoded column by column.
  *
  *   block:    head | data ...
  *   head:     size u32 | head size u32 | crc32c u32 | version u8 | zero u8 | columns u16
@@ -8,11 +8,11 @@
  *             | data crc32c u32 | statistics, but of the timestamp (block_statistics.h)
  *   data:     null bits (a bit a row, 1 = null; only where there are nulls) | encoded values
  *
- * The head's crc covers all of it that follows; each column's data has its own,
- * so that who needs the statistics or a few columns reads and checks no more. The first
- * entry is the timestamp (id 0), the others follow by rising id; a column without a value
- * in the block has no entry. Times rise. Versions 1 and 2 (other encodings, one checksum
- * over all) are not read: nothing was released with them. */
+ * The head's checksum covers the rest of the head. Each column's data has its own checksum, so
+ * a reader of the statistics or of a few columns reads and verifies nothing else. The first
+ * entry is the timestamp (id 0), and the others follow by ascending id. A column that is null
+ * in all rows has no entry. Times are ascending. Block versions 1 and 2 were never released and
+ * cannot be read. */
 #ifndef TIDEMARK_TSDB_CODEC_BLOCK_H
 #define TIDEMARK_TSDB_CODEC_BLOCK_H
 

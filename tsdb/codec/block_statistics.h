@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is known of a column's values in a block without decoding them, in about
- * as few bytes as some of the values: all is told by its distance from the least.
+/* The statistics of one column in a block: minimum, maximum, first, last and sum. Scans use
+ * them to skip or aggregate a block without decoding it. To save space, values are stored as
+ * offsets from the minimum.
  *
- *   whole    least zigzag varint | greatest, first, last less least: varints
- *            | sum of (each less least): low varint, high varint
- *   double,  exponent u8 | least zigzag varint | greatest, first, last less least: varints
+ *   integer  min zigzag varint | max, first, last minus min: varints
+ *            | sum of (each value minus min): low varint, high varint
+ *   double,  exponent u8 | min zigzag varint | max, first, last minus min: varints
  *   float    | sum zigzag varint | fix zigzag varint
- *            whole numbers m of decimals m / 10^exponent; 'fix' is what the sum's word is
- *            above that of its decimal
- *     or     255 u8 | least, greatest, first, last, sum: u64
+ *            The integers m of the decimals m / 10^exponent. 'fix' is the word of the sum
+ *            minus the word of its decimal.
+ *     or     255 u8 | min, max, first, last, sum: u64
  *   string, bytes   nothing
  *
- * Of values that are not null, in row order. Least and greatest of doubles pass
- * over NaN (and are the one NaN 7ff8000000000000, or 7fc00000, where all are), so does no sum; a
- * sum that is NaN is that one, so that the bytes are the same on all machines. */
+ * The statistics cover the values that are not null, in row order. Minimum and maximum skip
+ * NaN, and are NaN only if all values are. The sum does not skip NaN. Such a NaN is always
+ * stored as 7ff8000000000000 (float: 7fc00000), so that all machines write the same bytes. */
 #ifndef TIDEMARK_TSDB_CODEC_BLOCK_STATISTICS_H
 #define TIDEMARK_TSDB_CODEC_BLOCK_STATISTICS_H
 

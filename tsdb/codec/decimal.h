@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Floating-point numbers as whole numbers of a decimal fraction: v = m / 10^e.
+/* Lossless conversion between floating-point numbers and scaled integers: v = m / 10^e.
  *
- * What people and sensors write has few decimals: 21.57 is 2157 / 10^2, and the
- * division gives exactly the double (or float) nearest to 21.57. A number for
- * which it does not give the very same bits (also -0.0, NaN, infinities) is no
- * decimal here. |m| is at most 2^51, so that no other m gives the same double
- * and the result does not depend on the machine. */
+ * Measurements usually have few decimals. 21.57 is 2157 / 10^2, and that division gives exactly
+ * the double (or float) nearest to 21.57. A number counts as a decimal only if the division
+ * reproduces its bits, which excludes -0.0, NaN and the infinities. |m| is at most 2^51, so m
+ * is unique and the result is the same on every machine. */
 #ifndef TIDEMARK_TSDB_CODEC_DECIMAL_H
 #define TIDEMARK_TSDB_CODEC_DECIMAL_H
 

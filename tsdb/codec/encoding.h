@@ -1,27 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How the values of one column of a block become bytes, nulls left out. The
- * smallest of a few forms is taken, tried on the data; the choice depends on the
- * values alone.
+/* The encodings of one column's values in a block, without the nulls. The encoder tries several
+ * and keeps the smallest. The choice depends only on the values.
  *
  *   PLAIN       word u64 ...                                  n words
- *   CONSTANT    word zigzag varint                            all n are it
+ *   CONSTANT    word zigzag varint                            n equal words
  *   OFFSETS     packed                                        the words
- *   DELTAS      first zigzag varint | packed                  each less the one before
- *   DELTAS_2    first, first delta: zigzag varints | packed   each delta less the one before
+ *   DELTAS      first zigzag varint | packed                  differences of the words
+ *   DELTAS_2    first, first delta: zigzag varints | packed   differences of the differences
  *   DECIMAL     exponent u8 | exceptions varint | (gap varint | word u64) ... | numbers
- *               doubles m / 10^exponent; of exceptions: how many places after the one
- *               before, and the word itself (NaN, -0.0, what has too many digits)
- *   DECIMAL_32  the same of floats
- *   XOR         first u64 | shift u8 | packed                 (each ^ the one before) >> shift
+ *               Doubles as m / 10^exponent. An exception (NaN, -0.0, too many digits) has
+ *               its distance from the previous exception, and its word.
+ *   DECIMAL_32  the same for floats
+ *   XOR         first u64 | shift u8 | packed                 (word ^ previous word) >> shift
  *   STRINGS     sizes blob of numbers | bytes ...             n strings
  *   DICTIONARY  count varint | sizes blob of numbers | bytes ... | numbers
- *               strings in order of appearance, then n places among them
+ *               the distinct strings in order of appearance, then n positions among them
  *
  *   packed      see packing.h
  *   numbers     encoding u8, PLAIN to DELTAS_2 | its bytes
  *
- * Arithmetic is modulo 2^64, so that every word comes back, INT64_MIN and the
- * payload of a NaN included. Decoders take any bytes from outside. */
+ * Arithmetic is modulo 2^64, so every word survives a round trip, including INT64_MIN and the
+ * payload of a NaN. The decoders are safe on untrusted input. */
 #ifndef TIDEMARK_TSDB_CODEC_ENCODING_H
 #define TIDEMARK_TSDB_CODEC_ENCODING_H
 

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Words in as few bits each as most of them need; the others are patched.
+/* Patched bit packing (PFOR). Each word takes as many bits as most of the words need, and the
+ * outliers are stored as exceptions.
  *
  *   packed:     base zigzag varint | width u8 | exceptions varint | exception ...
- *               | slots: n times 'width' bits, from the lowest up, zeros at the end
- *   exception:  how many places after the one before varint | high bits zigzag varint
+ *               | slots: n times 'width' bits, lowest bit first, padded with zeros
+ *   exception:  distance from the previous exception varint | high bits zigzag varint
  *
- * A word is base + slot + (high << width); high is 0 but for exceptions. The
- * base is the least word, or below the median where that makes fewer bits.
- * Arithmetic is modulo 2^64, so that every word comes back. */
+ * A word is base + slot + (high << width), where high is 0 except for exceptions. The base is
+ * the smallest word, or a value below the median if that needs fewer bits. Arithmetic is modulo
+ * 2^64, so every word survives a round trip. */
 #ifndef TIDEMARK_TSDB_CODEC_PACKING_H
 #define TIDEMARK_TSDB_CODEC_PACKING_H
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A run of rows of one series in memory, column by column: what blocks are made
- * from and decoded to, what sources give and a merge collects.
+/* Decoded rows of one series, stored column by column. Blocks are encoded from this form and
+ * decoded into it, and all readers exchange rows in it.
  *
- * A value is one 64-bit word: the number itself, the bits of a double, 0 or 1,
- * or the place of a string in the heap. The timestamp is apart, because every
- * row has it and all else is ordered by it. Owned by one thread. */
+ * A value is one 64-bit word: an integer, the bits of a floating-point number, 0 or 1, or the
+ * handle of a string in the heap. The timestamps have their own array, because they are never
+ * null and define the order. One thread owns the rows. */
 #ifndef TIDEMARK_TSDB_CODEC_ROWS_H
 #define TIDEMARK_TSDB_CODEC_ROWS_H
 

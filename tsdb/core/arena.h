@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Memory that is taken piece by piece and given back all at once.
+/* An arena allocator: many allocations that are freed all at once.
  *
- * Pieces are aligned to 8 bytes, not cleared, and stay where they are. One
- * thread takes; what it published may be read by others until the end. */
+ * Allocations are aligned to 8 bytes, are not zeroed, and never move. One thread allocates.
+ * Other threads may read what it has published until the arena is freed. */
 #ifndef TIDEMARK_TSDB_CORE_ARENA_H
 #define TIDEMARK_TSDB_CORE_ARENA_H
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A hash table that only grows: one thread puts items in, any thread finds them
- * meanwhile, without a lock.
+/* An insert-only hash table. One thread inserts, and any thread may look up concurrently
+ * without a lock.
  *
- * A larger table is filled and then published by one store; smaller ones are
- * kept until the end, because a reader may still be in them (together they are
- * smaller than the current one). A reader in an old table misses only items
- * that are newer than its question. */
+ * To grow, the writer fills a larger table and publishes it with one store. The old tables are
+ * kept until the map is freed, because readers may still be using them. Together they are
+ * smaller than the current table. A reader of an old table misses only items that were inserted
+ * after its lookup began. */
 #ifndef TIDEMARK_TSDB_CORE_INDEX_MAP_H
 #define TIDEMARK_TSDB_CORE_INDEX_MAP_H
 

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is made of the values of one column in one group of rows: a
- * tidemark.v1.Aggregate, and what it has taken in so far.
+/* The aggregate functions of a scan (count, sum, avg, ...) and their running state.
  *
- *   state of zeros ── aggregate_add() for runs of rows ── aggregate_result()
+ *   zeroed state ── aggregate_add() for each run of rows ── aggregate_result()
  *
- * Nulls are passed over. Sums of whole numbers are exact (128 bits); those of
- * floating-point numbers are made value by value in the order of the calls, so
- * that the same rows in the same order give the same bits. Any one thread.
+ * Nulls are skipped. Integer sums are exact, in 128 bits. Floating-point values are added one
+ * by one in the order of the calls, so the same rows in the same order give the same bits.
  *
- * Several threads may each take in some of the series, into states of their own, which
- * aggregate_merge() makes one of. */
+ * A state belongs to one thread at a time. Several threads may each aggregate some series into
+ * states of their own, which aggregate_merge() combines. */
 #ifndef TIDEMARK_TSDB_QUERY_AGGREGATE_H
 #define TIDEMARK_TSDB_QUERY_AGGREGATE_H
 

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Aggregates of rows by group and time: a bucket for each group and each stretch of
- * time in which it has rows.
+/* The aggregation table of a scan. It has one bucket for each group and time interval that has
+ * rows, and can fill the gaps between them.
  *
- *   buckets_add() for the rows of one series after the other
- *   ── buckets_sort() ── buckets_result() ... ── buckets_clear() ── and again
+ *   buckets_add() for each series ── buckets_sort() ── buckets_result() ... ── buckets_clear()
  *
- * Memory is bounded, by LIMIT_BUCKETS_SIZE_MAX unless 'size_max' is set lower. Any one thread. */
+ * Memory is limited to LIMIT_BUCKETS_SIZE_MAX, or to a lower 'size_max'. One thread at a time. */
 #ifndef TIDEMARK_TSDB_QUERY_BUCKETS_H
 #define TIDEMARK_TSDB_QUERY_BUCKETS_H
 

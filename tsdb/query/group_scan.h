@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A scan that answers with aggregates: it reads group after group of series, and gives
- * the buckets of some groups as soon as they are complete.
+/* The scan of aggregates. It reads a few groups of series at a time, and returns their buckets
+ * as soon as they are complete.
  *
- *   READING ── a few groups are read ──► GIVING ── all is given ──► READING ...
+ *   READING ── a few groups are read ──► GIVING ── all are returned ──► READING ...
  *                                          └────── no group is left ──► ENDED
  *
- * In the order of time it reads all groups, window after window of time
- * (time_windows.h), and gives the buckets of a window.
+ * In time order it reads all groups, one time window after the other (time_windows.h).
  *
- * Between two messages several threads may read on, each for one share of it
- * (group_share.h); all else is for one thread at a time. View and request must outlive it. */
+ * Between two batches, several threads may read ahead, each in one share (group_share.h).
+ * Otherwise one thread at a time uses the scan. The view and the request must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
 #define TIDEMARK_TSDB_QUERY_GROUP_SCAN_H
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The aggregates of one VGroup's series among those of a scan. A scan has up to
- * VGROUP_COUNT shares, so that several threads can read for it at once; its answer does not
- * depend on who reads which.
+/* A share of an aggregating scan: the partial aggregates of the series in one VGroup. A scan
+ * has up to VGROUP_COUNT shares, which threads can read in parallel. The result does not depend
+ * on which thread reads which share.
  *
  *   group_share_begin() ── group_share_read() until it is done ── group_share_buckets() ── again
  *
- * Each takes at most half of LIMIT_BUCKETS_SIZE_MAX, beside what the scan gathers from them.
- * One thread at a time; view, request and groups must outlive it. */
+ * A share uses at most half of LIMIT_BUCKETS_SIZE_MAX, in addition to the scan's merged
+ * buckets. One thread at a time. The view, the request and the groups must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_GROUP_SHARE_H
 #define TIDEMARK_TSDB_QUERY_GROUP_SHARE_H
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A condition on one column of a row: a tidemark.v1.ColumnFilter.
+/* Evaluates a column filter of a scan, on rows and on block statistics.
  *
- * A comparison of numbers is kept as the range of those that fulfil it (of
- * NOT_EQUAL: that do not), so that rows and the least and greatest value of a block
- * are judged alike. A null fulfils only IS_NULL, a NaN lies in no range. Immutable;
- * any thread. */
+ * A numeric comparison is stored as the range of values that satisfy it, or for NOT_EQUAL that
+ * do not. The same range then tests a row and a block's minimum and maximum. A null satisfies
+ * only IS_NULL, and a NaN lies in no range. A predicate is immutable. Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_PREDICATE_H
 #define TIDEMARK_TSDB_QUERY_PREDICATE_H
 

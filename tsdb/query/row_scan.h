@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A scan that answers with rows as they are, or only counts them: series by series,
- * by rising time within a series. Any one thread; view and request must outlive it. */
+/* The scan that returns or counts rows series by series, in ascending time within each series.
+ * One thread at a time. The view and the request must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_ROW_SCAN_H
 #define TIDEMARK_TSDB_QUERY_ROW_SCAN_H
 

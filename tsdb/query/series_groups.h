@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The series of a view that match a scan request, in groups of those that share the
- * tags it groups by; groups and the series in them from the oldest to the newest.
+/* Lists the series that match a scan request, grouped by the request's group_by tags. Groups,
+ * and the series within a group, are in order of creation.
  *
- * Holds 16 bytes a series, and a copy of the tags of each group. Any one thread; the
- * view must outlive it. */
+ * The list takes 16 bytes for each series, and a copy of each group's tags. One thread at a
+ * time. The view must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_GROUPS_H
 #define TIDEMARK_TSDB_QUERY_SERIES_GROUPS_H
 

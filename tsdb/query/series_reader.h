@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of a view that a scan request wants, one series after the other: those
- * in its time range that fulfil its column filters, with the columns that it reads. If it
- * asks for the newest row of each series, that one alone is given, looked for from the end.
+/* Reads the rows of one series at a time for a scan. It applies the request's time range and
+ * column filters, and decodes only the columns that the request needs. For a request of the
+ * newest rows, it searches backward from the end and returns one row.
  *
- * Memory is that of a row_merge. Any one thread; view and request must outlive it. */
+ * It uses the memory of one row_merge. One thread at a time. The view and the request must
+ * outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_READER_H
 #define TIDEMARK_TSDB_QUERY_SERIES_READER_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The series of a view that match a scan request, from the oldest to the newest.
+/* Iterates over the series that match a scan request's tag filters, in order of creation.
  *
- * Where the request names values of a tag that few series have, only these are looked at
- * (tag_index.h), else all of the table. Any one thread; view and request must
- * outlive it. */
+ * If a filter is selective, the search examines only the candidates from the tag index
+ * (tag_index.h). Otherwise it examines all series of the table. One thread at a time. The view
+ * and the request must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
 #define TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where in time a view has rows of a series, from the indexes of its parts and the times
- * in memory alone: about, because deleted and overridden rows count too. Of a part whose
- * index is lost, all times that it has of the table count.
+/* Estimates the time range and the row count of series without reading blocks. It uses only the
+ * indexes of parts and the timestamps in memory.
  *
- * Any thread. */
+ * The estimate includes deleted and overwritten rows. For a part whose index is corrupt, it
+ * assumes the part's whole time range for the table. Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_SPAN_H
 #define TIDEMARK_TSDB_QUERY_SERIES_SPAN_H
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A scan that answers with rows in the order of time over all series. It reads window
- * after window of time (time_windows.h) of all series, and sorts only its rows.
+/* The scan that returns the rows of all series in time order. It reads one time window after
+ * the other (time_windows.h), and sorts only the rows of that window.
  *
- *   READING ── the window is read ──► GIVING ── all is given ──► READING ...
- *      │ ▲                              └──── no time is left ──► ENDED
- *      └─┘ too many rows: the window is read again, in narrower ones
+ *   READING ── the window is read ──► GIVING ── all rows are returned ──► READING ...
+ *      │ ▲                              └──── no window is left ──► ENDED
+ *      └─┘ too many rows: the window is split and read again
  *
- * Memory is bounded by LIMIT_SORTED_SIZE_MAX. Any one thread; view and request must outlive it. */
+ * Memory is limited to LIMIT_SORTED_SIZE_MAX. One thread at a time. The view and the request
+ * must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_TIME_SCAN_H
 #define TIDEMARK_TSDB_QUERY_TIME_SCAN_H
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stretches of time that a scan reads which answers in the order of time: one behind
- * the other, from one end of the rows to the other, so that only those of one of them
- * wait to be sorted, and a scan with a limit reads little more than it gives.
+/* Divides the time range of a time-ordered scan into consecutive windows. The scan sorts one
+ * window at a time, and with a limit reads little more than it returns.
  *
- *   |<- 4 w ->|<- w ->|  up            |<- w ->|<- 4 w ->|  down
+ *   ascending:  |<- w ->|<- 4 w ->| ...        descending:  ... |<- 4 w ->|<- w ->|
  *
- * Each is four times as wide as the one before, up to a greatest width. They end where
- * buckets do. */
+ * Each window is four times as wide as the previous one, up to a maximum. Windows end at bucket
+ * boundaries. */
 #ifndef TIDEMARK_TSDB_QUERY_TIME_WINDOWS_H
 #define TIDEMARK_TSDB_QUERY_TIME_WINDOWS_H
 

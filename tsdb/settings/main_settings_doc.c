@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Prints docs/reference/settings.md. */
+/* The program that generates docs/reference/settings.md on standard output. */
 #include <stdio.h>
 
 #include "tsdb/settings/settings_doc.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one table of all settings. */
+/* The definitions of all cluster settings: name, type, range, default and description. */
 #include "base/check.h"
 #include "tsdb/settings/settings.h"
 

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The settings of a cluster: one table of all, and the values in force.
+/* The cluster settings: their definitions and their current values.
  *
- * A value is text that a person wrote ("90s", "64MiB", "ON"). It is parsed,
- * checked against its range and against the settings it depends on, and kept in
- * canonical form, so that equal values are equal bytes on every node:
+ * Users give a value as text ("90s", "64MiB", "ON"). The value is parsed, and checked against
+ * its range and against the settings that it depends on. It is stored in a canonical form, so
+ * that equal values have equal bytes on every node:
  *
- *   type      written as                         canonical
+ *   type      accepted                           canonical
  *   int       42                                 42
  *   bool      on off true false yes no 1 0       on | off
- *   duration  500ms, 90s, 1m30s, 2h, 1d          one number, largest unit without rest: 90s
- *   bytes     65536, 64KiB, 1GiB                 the same way: 64KiB
- *   fraction  0.5, 0.50, 1                       at most three digits behind the point: 0.5
+ *   duration  500ms, 90s, 1m30s, 2h, 1d          in the largest unit that divides it: 90s
+ *   bytes     65536, 64KiB, 1GiB                 likewise: 64KiB
+ *   fraction  0.5, 0.50, 1                       at most three decimals: 0.5
  *   enum      one of its words, in any case      the word
  *
- * 'struct settings' is immutable once made: a change makes a new one, and old
- * ones stay valid for those who read them. Any thread. */
+ * A struct settings is immutable. A change creates a new one, and the old one stays valid for
+ * its readers. Any thread. */
 #ifndef TIDEMARK_TSDB_SETTINGS_SETTINGS_H
 #define TIDEMARK_TSDB_SETTINGS_SETTINGS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The manual page of all settings, docs/reference/settings.md, made from their table. */
+/* Generates the reference page docs/reference/settings.md from the table of settings. */
 #ifndef TIDEMARK_TSDB_SETTINGS_SETTINGS_DOC_H
 #define TIDEMARK_TSDB_SETTINGS_SETTINGS_DOC_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hash that names a part: of its content in pieces of CONTENT_PIECE_SIZE
- * bytes (the last may be shorter), chained, so that a file is hashed while it is
- * written and read. The same bytes give the same hash however they come. */
+/* The content hash from which a part gets its file name. It is chained over pieces of
+ * CONTENT_PIECE_SIZE bytes (the last may be shorter), so a file can be hashed while it is
+ * written or read. The result does not depend on how the input is split between calls. */
 #ifndef TIDEMARK_TSDB_STORE_CONTENT_HASH_H
 #define TIDEMARK_TSDB_STORE_CONTENT_HASH_H
 

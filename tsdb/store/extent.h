@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a part holds of each table: which times, how many rows and bytes. Known
- * from the manifest, so that merges, retention and status need no part's index, and
- * are the same on a node whose copy of the part is damaged.
+/* A summary of each table's data in one part: time range, row count and size.
+ *
+ * The manifest stores these extents, so compaction, retention and status need not read a part's
+ * index. They therefore give the same results on a node whose copy of the part is corrupt.
  *
  *   encoded:  tables varint | (table id varint, first time i64, last time i64,
- *                              rows varint, bytes varint) ...      by rising table id
+ *                              rows varint, bytes varint) ...      by ascending table id
  *
- * Owned by one thread. */
+ * One thread owns the extents. */
 #ifndef TIDEMARK_TSDB_STORE_EXTENT_H
 #define TIDEMARK_TSDB_STORE_EXTENT_H
 

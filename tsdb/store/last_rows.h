@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Last rows of blocks, kept once they were read: who asks again for the newest rows of
- * series that get no new ones reads no file for them.
+/* A cache of the last row of each block. Repeated queries for the newest rows of idle series
+ * then read no file.
  *
- * What is kept is what a part's file says, and that never changes. Whether a reader sees
- * the row, or another one in its place (writes, deletes, retention, the dedup rule), is
- * decided above, in row_merge.h, each time anew: nothing that is applied concerns what is
- * kept, and readers of an old state and of a new one may share it.
+ * The cache holds only the contents of parts, which are immutable, so nothing invalidates it
+ * and all views share it. row_merge.h decides on every read whether a write, a delete,
+ * retention or the dedup rule hides the cached row.
  *
- * It holds at most LIMIT_LAST_ROWS_SIZE_MAX bytes, in shares that are emptied when they
- * are full. Any thread: each share has a lock, held while a row is copied. */
+ * The cache holds at most LIMIT_LAST_ROWS_SIZE_MAX bytes. It is divided into shards, and a full
+ * shard is emptied. Any thread: each shard has a lock, which is held while a row is copied. */
 #ifndef TIDEMARK_TSDB_STORE_LAST_ROWS_H
 #define TIDEMARK_TSDB_STORE_LAST_ROWS_H
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of one series in one memory table, by rising time, each time once:
- * several rows of one time are made one by the table's dedup rule.
+/* Reads one series from one memtable in ascending time. Rows with the same time are combined
+ * into one by the table's dedup rule.
  *
- * Rows that came in order are read where they stand, the last of several of one
- * time where newer rows override. Others, and those of a series of which a delete hides some, are sorted by a
- * list of their places. Any one thread; the memory table must outlive it. */
+ * Rows that arrived in order are read in place. If newer rows override older ones, the last row
+ * of each time is used. In all other cases, and if a delete hides some rows of the series, the
+ * reader sorts a list of row positions. One thread at a time. The memtable must outlive the
+ * reader. */
 #ifndef TIDEMARK_TSDB_STORE_MEMORY_SOURCE_H
 #define TIDEMARK_TSDB_STORE_MEMORY_SOURCE_H
 

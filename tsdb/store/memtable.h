@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The newest rows of one VGroup, in memory: for each series a list of chunks,
- * column by column, in the order in which the rows came.
+/* The memtable: the rows of one VGroup that are not yet in a part. Each series has a list of
+ * columnar chunks, in order of arrival.
  *
- * The apply lane appends; any thread may read meanwhile, without a lock. Each
- * row carries the log index that wrote it, and indexes only rise, so the state
- * after index V is a prefix of each series' rows. Rows out of time order, and
- * several of one time, are left as they came; who reads sorts them
- * (memory_source.h), the last of one time wins.
+ * The apply lane appends, and any thread may read concurrently without a lock. Each row records
+ * the log index that wrote it. Indexes never decrease, so the state after index V is a prefix
+ * of each series' rows. Late and duplicate rows are stored as they arrive, and readers sort and
+ * deduplicate them (memory_source.h).
  *
  *   chunk:  times and columns[capacity] each | index deltas | null bits per column
  *
- * A chunk's row is written before the chunk's count says so. Memory is given
- * back all at once, when nobody reads the table any more. */
+ * A row is written before the chunk's count includes it. The memory is freed all at once, when
+ * the memtable has no more readers. */
 #ifndef TIDEMARK_TSDB_STORE_MEMTABLE_H
 #define TIDEMARK_TSDB_STORE_MEMTABLE_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A part: rows of one VGroup in an immutable file, named by its content's hash. What
- * makes them is in part_writer.h.
+/* Reads a part: an immutable file with rows of one VGroup, named by the hash of its content.
+ * part_writer.h writes parts.
  *
  *   file:    header[64] | block ... | index | footer[64]
  *   header:  magic u32 "TMPT" | version u16 | vgroup u16 | index_from u64 | index_until u64
@@ -10,20 +10,20 @@
  *   footer:  index offset u64 | blocks u64 | rows u64 | index crc32c u32 | zeros
  *            | magic u32 | crc32c u32
  *
- * The rows are what log entries index_from ... index_until left of their series:
- * of two parts with a row of the same series and time, the one with higher
- * indexes holds the newer. Ranges of a VGroup's parts do not overlap.
+ * A part holds the result of log entries index_from to index_until. The index ranges of a
+ * VGroup's parts do not overlap. If two parts have a row of the same series and time, the part
+ * with the higher indexes has the newer row.
  *
- * Versions 1 and 2 held blocks of these versions and are refused.
+ * Part versions 1 and 2 were never released and are refused.
  *
- * A part whose file fails a read is damaged (safety.md E4): what is read well of
- * it counts still, until its file is whole again and opened anew.
+ * A part is marked DAMAGED when a read of its file fails (safety rule E4). Its intact blocks
+ * stay readable until the file is repaired and reopened.
  *
  *   part_open ──► WHOLE ── a read failed ──► DAMAGED ── part_reopen ──► WHOLE
  *                  part_lost ──────────────────┘
  *
- * A part may be read by several threads; one thread at a time opens, reopens and
- * closes it. */
+ * Several threads may read a part concurrently. One thread at a time opens, reopens or closes
+ * it. */
 #ifndef TIDEMARK_TSDB_STORE_PART_H
 #define TIDEMARK_TSDB_STORE_PART_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes one part (part.h) from its first block to its last.
+/* Writes the file of one part (part.h), block by block.
  *
  *   part_writer_open ──► WRITING ── finish ──► (a durable file under its name)
  *                           └── close ──► (removed)

@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of one series from all places that hold some, by rising time, each
- * time once. Where several places have a row of one time, the rule of each memory table
- * says what its row does to older ones (rows.h); a row of a part takes the place of those
- * in older parts, because checkpoints have carried out the rule.
+/* Merges the rows of one series from all its sources (memtables and parts) into ascending time,
+ * with one row for each time.
  *
- * For that, a checkpoint adds the parts that it leaves alone as places beneath: their
- * rows are seen only where a place above has one of the same time, and only if
- * the two make a new row.
+ * If several sources have a row of the same time, each memtable's dedup rule (rows.h) decides
+ * how its row combines with the older ones. A row in a part replaces those in older parts,
+ * because the checkpoint that wrote it has applied the rule.
  *
- * Rows before the table's floor (table.h) have expired: all who read or write rows come
- * through here, and nobody gets them.
+ * To apply the rule, a checkpoint adds the parts that it does not rewrite as sources "beneath".
+ * A row of such a source appears only if a source above has a row of the same time, and the two
+ * combine into a new row.
  *
- * Rows that a delete hides are left out before places are compared; a block of which it leaves
- * nothing is not read.
+ * The merge drops rows before the table's retention cutoff (table.h). Scans, checkpoints and
+ * compaction all read through it, so none of them sees an expired row. Deleted rows are dropped
+ * before the sources are compared, and a block whose rows are all deleted is not read.
  *
- * A part is read when its rows are next. Memory is bounded by one batch for each place that has
- * been read and still has rows to give. Any one thread; the places must outlive the merge. */
+ * A part is read only when its rows are next. The merge holds one batch for each source that it
+ * has started and not finished. One thread at a time. The sources must outlive the merge. */
 #ifndef TIDEMARK_TSDB_STORE_ROW_MERGE_H
 #define TIDEMARK_TSDB_STORE_ROW_MERGE_H
 

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Deletes whose rows may still be stored: what a reader must not see.
+/* Tombstones: the deletes whose rows may still be stored.
  *
- * A delete reads no row. It leaves a tombstone, which hides the rows that log entries
- * before its own left of some series, in a range of times; rows of its own entry and
- * of later ones are seen. Which series these are is decided once, by the tags that they
- * have when the delete is applied. Checkpoints leave hidden rows out of the parts that
- * they write, so a tombstone concerns memory and older parts; when none of those is
- * left, it goes.
+ * A delete reads no row. It records a tombstone, which hides a time range of some series. Only
+ * rows from earlier log entries are hidden, not those of the same or later entries. The series
+ * are fixed when the delete is applied, from their tags at that moment. Checkpoints omit hidden
+ * rows from the parts that they write, so a tombstone affects only memtables and older parts.
+ * It is removed when none of those remains.
  *
- * What has expired of a table is hidden in the same way once the table has no floor any more.
+ * A tombstone also hides the expired rows of a table whose retention cutoff has been cleared.
  *
  *   encoded:    count varint | tombstone ...                        by index
  *   tombstone:  index varint | table id varint | from i64 | until i64
- *               | runs varint | (first series id varint, last varint) ...   by rising id
+ *               | runs varint | (first series id varint, last varint) ...   by ascending id
  *
- * A set is immutable. References are counted by one thread; any thread reads. */
+ * A set of tombstones is immutable. One thread counts its references, and any thread may read
+ * it. */
 #ifndef TIDEMARK_TSDB_STORE_TOMBSTONES_H
 #define TIDEMARK_TSDB_STORE_TOMBSTONES_H
 

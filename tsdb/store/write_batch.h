@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One write request (tidemark.v1.WriteRequest), read in place and checked whole.
+/* Parses and validates one tidemark.v1.WriteRequest in place.
  *
- * Nothing is copied that need not be: numbers stay where they are in the
- * request, strings are views of it. Everything is checked before the first row
- * is stored (names, types, counts, nulls, UTF-8), so that a request takes effect
- * wholly or not at all. The same request and catalog give the same answer on
- * every node.
+ * Numbers and strings stay in the request's bytes wherever possible. Names, types, counts,
+ * nulls and UTF-8 are all checked before the first row is stored, so a write is atomic. The
+ * same request and catalog give the same result on every node.
  *
- * A batch is used again for the next request; it borrows from request and
- * catalog until then. It belongs to one thread. */
+ * A batch is reused for the next request, and borrows from the request and the catalog until
+ * then. It belongs to one thread. */
 #ifndef TIDEMARK_TSDB_STORE_WRITE_BATCH_H
 #define TIDEMARK_TSDB_STORE_WRITE_BATCH_H
 
