@@ -85,3 +85,8 @@ void member_jobs_tick(struct member *m)
         check_disk(m);
     }
 }
+
+void member_jobs_open(struct member *m)
+{
+    m->jobs.ticked_ms = m->now_ms;
+}

@@ -37,5 +37,6 @@ void member_submit_long(struct member *m, struct job *job, void (*work)(struct j
 bool member_job_ended(struct member *m, const struct job *job);
 /* Stops the node if its disk hangs. */
 void member_jobs_tick(struct member *m);
+void member_jobs_open(struct member *m);
 
 #endif

@@ -178,7 +178,7 @@ static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
 {
     uint64_t index = member_control(m)->checkpoint_index;
     bool given = m->replica != NULL && member_checkpoint_majority(m) < index;
-    bool full = m->disk_space.low || member_checkpoint_lacks_space(m);
+    bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     if (m->checkpointer.index_previous == index || (full && !given)) {
         m->checkpointer.index_previous = 0;
     }
@@ -249,7 +249,7 @@ static bool is_awaited(const struct member *m)
     bool next = m->now_ms >= m->schedule.next_ms ||
                 (q->head < q->count && member_is_checkpoint(q->items[q->head]));
     return next || m->schedule.requests.first != NULL || m->stop.requested ||
-           m->snapshot.install != NULL || m->level != NULL || m->disk_space.low ||
+           m->snapshot.install != NULL || m->level != NULL || member_disk_space_is_low(m) ||
            member_disk_space_of_peer_is_low(m) || m->repair.protocol != NULL ||
            m->schedule.index_needed > member_control(m)->checkpoint_index;
 }
@@ -402,7 +402,7 @@ static void done_clean(struct job *job)
  * no other checkpoint may come that removes it: nothing changes, or that one waits for room. */
 static void clean_for_space(struct member *m)
 {
-    bool full = m->disk_space.low || member_checkpoint_lacks_space(m);
+    bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
     if (!full || writing || m->checkpointer.cleaning || m->snapshot.install != NULL ||
         m->db == NULL || member_control(m)->checkpoint_index == 0 ||
@@ -427,7 +427,7 @@ bool member_checkpoint_left_files(const struct member *m)
 static bool is_time_again(struct member *m)
 {
     struct space_backoff *retry = &m->checkpointer.blocked->retry;
-    return space_backoff_look(retry, m->now_ms, m->disk_space.measured.free) ||
+    return space_backoff_look(retry, m->now_ms, member_disk_space_free(m)) ||
            (m->stop.requested && m->now_ms >= retry->failed_ms + RETRY_MS);
 }
 

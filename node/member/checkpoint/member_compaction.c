@@ -146,7 +146,7 @@ void member_compaction_tick(struct member *m)
     follow(m);
     const struct tsdb_compaction *t = &m->compaction.progress;
     if (t->index == 0 || t->whole || m->compaction.stuck || m->now_ms < m->compaction.retry_ms ||
-        !space_backoff_look(&m->compaction.retry, m->now_ms, m->disk_space.measured.free)) {
+        !space_backoff_look(&m->compaction.retry, m->now_ms, member_disk_space_free(m))) {
         return;
     }
     if (!has_space(m)) {

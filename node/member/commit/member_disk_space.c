@@ -303,3 +303,13 @@ void member_disk_space_message(const struct member *m, char *dst, size_t size)
         member_memory_message(m, dst, size);
     }
 }
+
+bool member_disk_space_is_low(const struct member *m)
+{
+    return m->disk_space.low;
+}
+
+uint64_t member_disk_space_free(const struct member *m)
+{
+    return m->disk_space.measured.free;
+}

@@ -60,5 +60,9 @@ bool member_disk_space_wants_checkpoint(const struct member *m);
 /* For the status. With enough space, the text is that of
  * member_memory_message(). */
 void member_disk_space_message(const struct member *m, char *dst, size_t size);
+/* Writes are refused for lack of space. */
+bool member_disk_space_is_low(const struct member *m);
+/* Free bytes at the last measurement. */
+uint64_t member_disk_space_free(const struct member *m);
 
 #endif

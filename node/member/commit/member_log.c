@@ -152,3 +152,20 @@ void member_mark(struct member *m)
     k->commit = m->applied_index;
     member_submit(m, &k->job, LANE_LOG, work_mark, done_mark);
 }
+
+void member_log_open(struct member *m)
+{
+    m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
+}
+
+void member_log_appended(struct member *m)
+{
+    m->logs.mark_due = true;
+    m->logs.appended_ms = m->now_ms;
+}
+
+uint64_t member_log_deadline_ms(const struct member *m)
+{
+    uint64_t at = m->logs.mark_due ? m->logs.appended_ms + MEMBER_MARK_IDLE_MS : UINT64_MAX;
+    return m->logs.sync_ms != 0 && m->logs.sync_ms < at ? m->logs.sync_ms : at;
+}

@@ -26,5 +26,9 @@ void member_log_unsynced(struct member *m);
 void member_log_tick(struct member *m);
 /* Writes a MARK record if the logs have been idle since an append. */
 void member_mark(struct member *m);
+void member_log_open(struct member *m);
+/* A record was submitted to either log. */
+void member_log_appended(struct member *m);
+uint64_t member_log_deadline_ms(const struct member *m);
 
 #endif

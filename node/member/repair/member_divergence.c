@@ -301,7 +301,7 @@ static void judge(struct member *m)
     if (v.slower) { /* who reads longest needs the longest pause */
         m->divergence.again_ms = m->now_ms + PAUSE_FACTOR * (m->now_ms - m->divergence.begun_ms);
     }
-    if (m->disk_space.low && v.differ == 0) {
+    if (member_disk_space_is_low(m) && v.differ == 0) {
         member_divergence_close(
             m); /* parts that were dropped since stay on the disk while it is read */
     } else if (must_read(m, &v)) {

@@ -342,7 +342,7 @@ static bool has_space(const struct member *m)
 {
     uint64_t size = m->part_repair->file.size - m->part_repair->offset;
     bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_space(m);
-    return member_disk_space_beside(m, size) || (awaited && size < m->disk_space.measured.free);
+    return member_disk_space_beside(m, size) || (awaited && size < member_disk_space_free(m));
 }
 
 static void work_drop(struct job *job)
