@@ -25,10 +25,7 @@ static void follow_settings(struct member *m)
     s->segments_kept = (uint64_t)settings_value(m->settings.values, "wal_keep_segments");
     s->memory_size_max =
         (uint64_t)settings_value(m->settings.values, "ts.mem_segment_size.max_limit");
-    if (m->schedule.next_ms > m->now_ms) { /* as if it had been so since the last one */
-        uint64_t next_ms = m->schedule.next_ms + s->checkpoint_interval_ms;
-        m->schedule.next_ms = next_ms > interval_ms ? next_ms - interval_ms : m->now_ms;
-    }
+    member_schedule_interval_changed(m, interval_ms);
     if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
         struct event ev = {
             .type = EVENT_TIMERS, .heartbeat_ms = s->heartbeat_ms, .election_ms = s->election_ms};
@@ -87,7 +84,7 @@ void member_apply_setting(struct member *m, const struct command *command, uint6
     change_setting(m, &change, index);
     follow_settings(m);
     if (bytes_equal(change.name, bytes_str("ts.dedup.rule"))) {
-        m->schedule.next_ms = m->now_ms; /* it takes effect with the next one */
+        member_schedule_now(m); /* it takes effect with the next one */
     }
     member_settings_applied(m);
 }

@@ -246,12 +246,11 @@ static void name(struct member *m, struct checkpoint_job *c)
 static bool is_awaited(const struct member *m)
 {
     const struct entry_queue *q = &m->apply.queue;
-    bool next = m->now_ms >= m->schedule.next_ms ||
+    bool next = member_schedule_is_urgent(m) ||
                 (q->head < q->count && member_is_checkpoint(q->items[q->head]));
-    return next || m->schedule.requests.first != NULL || m->stop.requested ||
-           m->snapshot.install != NULL || m->level != NULL || member_disk_space_is_low(m) ||
-           member_disk_space_of_peer_is_low(m) || m->repair.protocol != NULL ||
-           m->schedule.index_needed > member_control(m)->checkpoint_index;
+    return next || m->stop.requested || m->snapshot.install != NULL || m->level != NULL ||
+           member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
+           m->repair.protocol != NULL;
 }
 
 static uint64_t share(uint64_t part, uint64_t whole)
@@ -360,8 +359,7 @@ void member_checkpoint_frozen(struct member *m)
     m->checkpointer.running = true;
     member_truncate_pending(m);
     m->checkpointer.started_ms = m->now_ms;
-    m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
-    m->schedule.retry_ms = 0;
+    member_schedule_frozen(m);
     m->checkpointer.frozen_size = tsdb_memory_size(m->db);
     m->checkpointer.frozen_configuration = m->committed;
     struct checkpoint_job *c = mem_zalloc(sizeof *c);

@@ -76,7 +76,7 @@ void member_schedule_tick(struct member *m)
         return;
     }
     if (m->schedule.next_ms == 0) {
-        m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+        member_schedule_restart(m);
     }
     if (!is_due(m) || m->now_ms < m->schedule.retry_ms ||
         member_is_open(m, m->schedule.index_proposed)) {
@@ -127,4 +127,43 @@ void member_schedule_reply(struct member *m, uint64_t index)
 void member_checkpoints_lost(struct member *m)
 {
     member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+}
+
+void member_schedule_applied(struct member *m, const struct entry *entry, bool is_change)
+{
+    if (is_change) {
+        m->schedule.index_changed = entry->index;
+    }
+    m->schedule.log_size += entry->size;
+}
+
+void member_schedule_restart(struct member *m)
+{
+    m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+}
+
+void member_schedule_frozen(struct member *m)
+{
+    member_schedule_restart(m);
+    m->schedule.retry_ms = 0;
+    m->schedule.log_size = 0;
+}
+
+void member_schedule_now(struct member *m)
+{
+    m->schedule.next_ms = m->now_ms;
+}
+
+void member_schedule_interval_changed(struct member *m, uint64_t old_ms)
+{
+    if (m->schedule.next_ms > m->now_ms) {
+        uint64_t next_ms = m->schedule.next_ms + m->settings.checkpoint_interval_ms;
+        m->schedule.next_ms = next_ms > old_ms ? next_ms - old_ms : m->now_ms;
+    }
+}
+
+bool member_schedule_is_urgent(const struct member *m)
+{
+    return m->now_ms >= m->schedule.next_ms || m->schedule.requests.first != NULL ||
+           m->schedule.index_needed > member_control(m)->checkpoint_index;
 }

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "node/member/member.h"
 #include "node/member/member_request.h"
+#include "raft/entry.h"
 
 struct member_schedule {
     uint64_t next_ms;        /* when the interval ends; 0: not set yet */
@@ -32,5 +33,18 @@ void member_checkpoints_lost(struct member *m);
 void member_schedule_tick(struct member *m);
 /* Checkpoint 'index' is complete: replies to the requests that it covers. */
 void member_schedule_reply(struct member *m, uint64_t index);
+/* Counts an applied entry. 'is_change': it is worth a checkpoint. */
+void member_schedule_applied(struct member *m, const struct entry *entry, bool is_change);
+/* Starts a new interval. */
+void member_schedule_restart(struct member *m);
+/* A checkpoint begins. */
+void member_schedule_frozen(struct member *m);
+/* Ends the current interval. */
+void member_schedule_now(struct member *m);
+/* Moves the next checkpoint as if the new interval had applied since the last
+ * one. */
+void member_schedule_interval_changed(struct member *m, uint64_t old_ms);
+/* Another checkpoint is due or requested, so the current one should not pause. */
+bool member_schedule_is_urgent(const struct member *m);
 
 #endif

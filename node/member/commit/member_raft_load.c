@@ -346,7 +346,7 @@ void member_raft_try_start(struct member *m)
     m->raft.generation++;
     member_set_state(m, MEMBER_RUNNING);
     member_set_message(m, "%s", m->formed ? "" : "cluster is forming");
-    m->schedule.next_ms = m->now_ms + m->settings.checkpoint_interval_ms;
+    member_schedule_restart(m);
     member_run_actions(m);
     member_recovery_applied(m);
 }
