@@ -239,3 +239,14 @@ void member_expire(struct member *m)
     }
     m->requests.deadline_ms = next;
 }
+
+uint64_t member_next_token(struct member *m)
+{
+    return m->requests.token_next++;
+}
+
+void member_requests_open(struct member *m)
+{
+    /* A response to the previous process must not match a request of this one. */
+    m->requests.token_next = random_u64(&m->random) >> 1 | 1;
+}

@@ -62,5 +62,8 @@ bool member_hold(struct request_list *list, const struct command *command,
                  struct member_request *r);
 /* Proposes the first command that is stored in 'list'. */
 void member_propose_held(struct member *m, struct request_list *list);
+/* A token that no other request of this process has. */
+uint64_t member_next_token(struct member *m);
+void member_requests_open(struct member *m);
 
 #endif

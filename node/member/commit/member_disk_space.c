@@ -58,18 +58,13 @@ static void note_low(struct member *m, bool low)
 /* What was dropped will not be applied soon: another node can tell. */
 static void refuse_reads(struct member *m)
 {
-    struct member_request *r = m->reads.waiting.first;
     bool stuck = m->disk_space.low && m->disk_space.applied == m->applied_index;
     m->disk_space.applied = m->applied_index;
-    while (r != NULL && stuck) {
-        struct member_request *next = r->next;
-        if (r->index > m->applied_index) {
-            request_list_remove(&m->reads.waiting, r);
-            member_reply_error(r, ERR_UNAVAILABLE,
-                               "this node is behind the others: the disk of %s is full",
-                               storage_dir(m->storage));
-        }
-        r = next;
+    if (stuck) {
+        char why[ERR_TEXT_SIZE];
+        (void)snprintf(why, sizeof why, "this node is behind the others: the disk of %s is full",
+                       storage_dir(m->storage));
+        member_reads_fail_above(m, m->applied_index, why);
     }
 }
 

@@ -56,7 +56,7 @@ void member_serve_reads(struct member *m)
 
 void member_raft_read(struct member *m, struct member_request *r)
 {
-    r->token = m->requests.token_next++;
+    r->token = member_next_token(m);
     request_list_push(&m->reads.confirming, r);
     struct event ev = {.type = EVENT_READ, .token = r->token, .id = r->only_index ? r->peer : 0};
     struct err e;
@@ -126,5 +126,18 @@ void member_read_failed(struct member *m, const struct action *a)
     if (r != NULL) {
         request_list_remove(&m->reads.confirming, r);
         member_reply_error(r, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    }
+}
+
+void member_reads_fail_above(struct member *m, uint64_t index, const char *why)
+{
+    struct member_request *r = m->reads.waiting.first;
+    while (r != NULL) {
+        struct member_request *next = r->next;
+        if (r->index > index) {
+            request_list_remove(&m->reads.waiting, r);
+            member_reply_error(r, ERR_UNAVAILABLE, "%s", why);
+        }
+        r = next;
     }
 }

@@ -31,5 +31,7 @@ void member_reads_lost(struct member *m);
 void member_read_ready(struct member *m, const struct action *a);
 /* Carries out ACTION_READ_FAILED. */
 void member_read_failed(struct member *m, const struct action *a);
+/* Fails the waiting reads whose index is above 'index'. */
+void member_reads_fail_above(struct member *m, uint64_t index, const char *why);
 
 #endif

@@ -451,7 +451,7 @@ static void ask_peer(struct member *m, bool bad)
     struct part_repair *r = m->part_repair;
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
-    r->token = r->token != 0 ? r->token : m->requests.token_next++;
+    r->token = r->token != 0 ? r->token : member_next_token(m);
     r->ask_ms = m->now_ms + ASK_AGAIN_MS;
     question.token = r->token;
     question.file = r->file.name;

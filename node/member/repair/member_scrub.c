@@ -326,8 +326,7 @@ static bool fill_from_memory(struct member *m, const struct fill_job *f)
 static void ask_for_holes(struct member *m, const struct fill_job *f)
 {
     struct scrub *s = m->scrub;
-    struct repair_question q = {.question =
-                                    s->question != 0 ? s->question : m->requests.token_next++};
+    struct repair_question q = {.question = s->question != 0 ? s->question : member_next_token(m)};
     for (size_t i = 0; i < f->count; i++) {
         if (!f->holes[i].unknown) {
             q.wants[q.want_count++] = (struct repair_want){f->holes[i].index, 1, f->holes[i].term};
