@@ -239,3 +239,8 @@ void member_close(struct member *m)
     member_durable_close(m);
     mem_free(m);
 }
+
+bool member_is_draining(const struct member *m)
+{
+    return m->stop.requested;
+}

@@ -32,5 +32,7 @@ void member_checkpoint_lost(struct member *m, const char *why);
 void member_stop_tick(struct member *m);
 /* The last step of a tick: STOPPING becomes STOPPED when no job is in flight. */
 void member_end_if_idle(struct member *m);
+/* A clean shutdown has begun. The member still works until it is drained. */
+bool member_is_draining(const struct member *m);
 
 #endif

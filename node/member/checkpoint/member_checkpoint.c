@@ -248,7 +248,7 @@ static bool is_awaited(const struct member *m)
     const struct entry_queue *q = &m->apply.queue;
     bool next = member_schedule_is_urgent(m) ||
                 (q->head < q->count && member_is_checkpoint(q->items[q->head]));
-    return next || m->stop.requested || m->snapshot.install != NULL || m->level != NULL ||
+    return next || member_is_draining(m) || m->snapshot.install != NULL || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
            m->repair.protocol != NULL;
 }
@@ -426,7 +426,7 @@ static bool is_time_again(struct member *m)
 {
     struct space_backoff *retry = &m->checkpointer.blocked->retry;
     return space_backoff_look(retry, m->now_ms, member_disk_space_free(m)) ||
-           (m->stop.requested && m->now_ms >= retry->failed_ms + RETRY_MS);
+           (member_is_draining(m) && m->now_ms >= retry->failed_ms + RETRY_MS);
 }
 
 void member_checkpoint_tick(struct member *m)

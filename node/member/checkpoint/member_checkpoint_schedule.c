@@ -72,7 +72,7 @@ void member_schedule_tick(struct member *m)
         member_checkpoints_lost(m);
         return;
     }
-    if (m->stop.requested || m->membership.removed_count > 0) {
+    if (member_is_draining(m) || m->membership.removed_count > 0) {
         return;
     }
     if (m->schedule.next_ms == 0) {

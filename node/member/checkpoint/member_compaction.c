@@ -139,7 +139,7 @@ void member_compaction_tick(struct member *m)
 {
     bool takes_part =
         m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
-    if (!takes_part || !member_may_view(m) || m->compaction.step_running || m->stop.requested ||
+    if (!takes_part || !member_may_view(m) || m->compaction.step_running || member_is_draining(m) ||
         m->level != NULL) {
         return;
     }

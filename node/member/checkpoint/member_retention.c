@@ -67,7 +67,7 @@ static uint64_t time_of_voters(const struct member *m)
 
 void member_retention_tick(struct member *m)
 {
-    if (m->now_ms < m->retention.next_ms || m->db == NULL || m->stop.requested ||
+    if (m->now_ms < m->retention.next_ms || m->db == NULL || member_is_draining(m) ||
         m->level != NULL || !member_may_propose(m)) {
         return;
     }

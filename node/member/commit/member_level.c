@@ -560,7 +560,7 @@ static void finish_unfinished(struct member *m)
 
 void member_level_tick(struct member *m)
 {
-    if (m->level == NULL && !m->stop.requested && is_unfinished(m) && may_finish(m)) {
+    if (m->level == NULL && !member_is_draining(m) && is_unfinished(m) && may_finish(m)) {
         finish_unfinished(m);
     }
     while (m->level != NULL && !member_is_ending(m) && tick_once(m)) {
@@ -598,7 +598,7 @@ static const char *why_not_now(const struct member *m)
     if (m->snapshot.install != NULL) {
         return "a checkpoint of another node is being installed: retry";
     }
-    if (m->state != MEMBER_STANDALONE && m->applied_index < m->leadership.role_index) {
+    if (m->state != MEMBER_STANDALONE && member_leadership_is_behind(m)) {
         return "this leader is new, and applies what was there before it: retry";
     }
     return NULL;

@@ -58,7 +58,7 @@ void member_memory_poll(struct member *m)
         log_info(m->log, "node", "memory-has-room", NULL);
     }
     bool leads = m->state == MEMBER_STANDALONE || member_is_leader(m);
-    if (!m->memory.full || !leads || m->stop.requested) {
+    if (!m->memory.full || !leads || member_is_draining(m)) {
         propose_waiting(m);
     }
     struct member_request *r = m->memory.waiting.first;

@@ -130,3 +130,14 @@ const char *member_why_not_here(const struct member *m, const char *text)
     bool led = m->replica != NULL && replica_status(m->replica).leader != 0;
     return led ? text : member_why_no_leader(m);
 }
+
+void member_leadership_role(struct member *m)
+{
+    m->leadership.role_ms = m->now_ms;
+    m->leadership.role_index = replica_status(m->replica).last_index;
+}
+
+bool member_leadership_is_behind(const struct member *m)
+{
+    return m->applied_index < m->leadership.role_index;
+}

@@ -35,5 +35,10 @@ void member_leadership_transfer(struct member *m);
 /* Replies to a transfer request once its outcome is known. Called after every
  * step of the replica and when the replica closes. */
 void member_leadership_settle(struct member *m);
+/* The Raft role changed. */
+void member_leadership_role(struct member *m);
+/* Entries from before the last change of role are not all applied, so the state
+ * may be outdated. */
+bool member_leadership_is_behind(const struct member *m);
 
 #endif

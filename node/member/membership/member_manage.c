@@ -474,8 +474,7 @@ void member_manage_failed(struct member *m, const char *reason)
 
 void member_manage_role(struct member *m)
 {
-    m->leadership.role_ms = m->now_ms;
-    m->leadership.role_index = replica_status(m->replica).last_index;
+    member_leadership_role(m);
     m->membership.replacement_id = 0;
     if (m->membership.change != NULL && !member_is_leader(m)) {
         member_manage_end(m, ERR_UNKNOWN_OUTCOME,

@@ -173,7 +173,7 @@ void member_change(struct member *m, const struct member_change_request *change,
                            "node of its name in its place");
     } else if (m->level != NULL) {
         member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
-    } else if (m->applied_index < m->leadership.role_index) {
+    } else if (member_leadership_is_behind(m)) {
         /* It may change the level. Until one that this leader makes is applied, 'level' is set. */
         member_reply_error(r, ERR_UNAVAILABLE,
                            "this leader is new, and applies what was there before it: retry");
@@ -259,7 +259,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
     /* At another level a cluster takes back its own, it does not grow (safety.md F1). */
     bool grows =
         member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
-    if (grows && m->applied_index < m->leadership.role_index) {
+    if (grows && member_leadership_is_behind(m)) {
         return; /* the leader before may have changed the level; it asks again */
     }
     if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {

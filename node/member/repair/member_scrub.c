@@ -62,7 +62,8 @@ struct scrub_job {
 
 static bool takes_part(const struct member *m)
 {
-    return m->db != NULL && !m->stop.requested && !is_weakened(m->options.weaken, WEAKEN_FOUND) &&
+    return m->db != NULL && !member_is_draining(m) &&
+           !is_weakened(m->options.weaken, WEAKEN_FOUND) &&
            (m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready));
 }
 
