@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# scripts/check is tested like the rest, once: no sanitizer sees it.
+# The scripts are tested like the rest, but only once: no sanitizer sees them.
 if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
-    add_test(NAME check.self COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test-check")
-    set_tests_properties(check.self PROPERTIES LABELS check TIMEOUT 120)
     add_test(NAME check.performance_page COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/test-performance-page")
     set_tests_properties(check.performance_page PROPERTIES LABELS check TIMEOUT 120)
+    tidemark_add_ctest(check.self check 300 "${CMAKE_CURRENT_SOURCE_DIR}/test-check")
+    tidemark_add_ctest(check.test check 300 "${CMAKE_CURRENT_SOURCE_DIR}/test-test")
 endif()
