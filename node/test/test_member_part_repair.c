@@ -262,7 +262,7 @@ static void open_with_twin(struct solo *s, struct twin *t)
     struct io_name *names = NULL;
     size_t count = 0;
     struct err e;
-    *t = (struct twin){.chunk_size = 100};
+    *t = (struct twin){.chunk_size = 20};
     REQUIRE_OK(io_list(io, "/data/tsdb", &names, &count, &e));
     for (size_t i = 0; i < count; i++) {
         if (strncmp(names[i].name, "part-", 5) == 0) {
@@ -292,7 +292,7 @@ static void give_chunk(struct solo *s, const struct twin *t)
         a.offset = m->fetch_question->offset;
         a.file_size = t->bytes.size;
         a.data.data = t->bytes.data + a.offset;
-        a.data.len = t->bytes.size - a.offset;
+        a.data.len = m->fetch_question->size_max;
         a.data.len = a.data.len < t->chunk_size ? a.data.len : t->chunk_size;
         a.crc = crc32c(0, a.data.data, a.data.len);
         message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_ANSWER;
@@ -331,7 +331,7 @@ TEST(member_part_repair, a_part_waits_for_room_and_gives_back_what_it_took)
     member_damage_seen(s.member);
     solo_run(&s, 0);
     give_chunk(&s, &t);
-    EXPECT_UINT(fake_disk_file_size(s.disk, t.refill), t.chunk_size);
+    EXPECT_UINT(fake_disk_file_size(s.disk, t.refill), PART_HEADER_SIZE);
     fill_disk(&s);
     for (int i = 0; i < 2; i++) {
         run_beside_twin(&s, &t, 10000);

@@ -1,38 +1,37 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Parts that are damaged are refilled from whoever has their twin: the part of the
- * same hash (safety.md E4). One part at a time, chunk by chunk, from one node after the
- * other; what came in part from one and in part from another is judged by its hash.
+/* Repairs corrupt parts, one at a time, from the peers' copies of the same file
+ * (safety.md E4). tsdb/repair/part_rebuild.h decides which ranges are needed and
+ * writes the new file. This module fetches the ranges and schedules the attempts.
  *
- *   IDLE ── damage was seen ──► LOOKING   apply: which parts are damaged?
- *   LOOKING ──► CHECKING                  pool: read anew from the disk; perhaps it is whole
- *   CHECKING ──► FETCHING                 the next node that is connected
- *   CHECKING, FETCHING ──► USING          apply: the file is used from now on ──► LOOKING
- *   CHECKING, FETCHING ──► WAITING        nobody in reach has it, or the disk has no room
- *   WAITING ──► LOOKING                   a little later
- *   LOOKING ──► IDLE                      no part is damaged
+ *   IDLE ── corruption seen ──► LISTING   apply lane: list the corrupt parts
+ *   LISTING ──► CHECKING                  pool: read the file again; it may be intact
+ *   CHECKING ──► REBUILDING ◄──► FETCHING pool: write the new file; a peer: one range
+ *   REBUILDING ──► USING                  apply lane: reopen the file ──► next part
+ *   last part ──► WAITING ──► LISTING     some part lacks a replica or disk space
+ *   last part ──► IDLE                    no part is corrupt
  *
- * A look lists TSDB_DAMAGE_MAX parts at most: after one that found so many, and helped,
- * the next comes at once. */
+ * A listing has at most TSDB_DAMAGE_MAX parts. If it was full and a part was
+ * repaired, the next listing follows at once. */
 #include "node/member/repair/member_part_repair.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "node/member/member_internal.h"
+#include "node/member/repair/member_fetch.h"
+#include "tsdb/repair/part_rebuild.h"
 
-enum {
-    ASK_AGAIN_MS = 1000,
-    ASK_LIMIT_MS = 5000, /* without an answer the next node is asked */
-    WAIT_MIN_MS = 1000,
-    WAIT_MAX_MS = 60000,
-};
+enum { WAIT_MIN_MS = 1000, WAIT_MAX_MS = 60000 };
+
+_Static_assert((int)MEMBER_PEERS_MAX <= (int)REPLICAS_MAX,
+               "each peer has a bit in a set of replicas");
 
 enum part_state {
     PART_IDLE,
     PART_LISTING,
     PART_CHECKING,
+    PART_REBUILDING,
     PART_FETCHING,
     PART_USING,
     PART_WAITING,
@@ -48,16 +47,14 @@ struct part_repair {
     bool disk_full; /* the disk had none for a part, since the last look */
     struct tsdb_damage parts[TSDB_DAMAGE_MAX];
     size_t count;
-    size_t at; /* being refilled; those before it could not be */
-    struct tsdb_install *files;
-    struct tsdb_file file;
-    uint64_t offset;
-    size_t peer_at;  /* in the list of known nodes: the one that is asked */
-    bool asked;      /* anybody, for this part */
-    bool gone;       /* everybody who was asked has it no longer */
-    uint64_t token;  /* of the question that is out, however often it is asked; 0: none */
-    uint64_t ask_ms; /* when to ask again */
-    uint64_t answered_ms;
+    size_t at;                           /* being refilled; those before it could not be */
+    struct part_rebuild *rebuild;        /* of parts[at] */
+    uint64_t peer_ids[MEMBER_PEERS_MAX]; /* its replicas, by their number */
+    size_t peer_count;
+    uint32_t reported; /* replicas that were told that their copy is corrupt */
+    bool was_corrupt;  /* the file was not intact when it was read again */
+    bool gone;         /* every peer that was given up has compacted the part away */
+    struct member_fetch fetch;
     uint64_t wait_ms, again_ms; /* WAITING */
     size_t connected;
 };
@@ -71,9 +68,7 @@ struct part_job {
     struct part_repair *refill;
     struct tsdb_damage parts[TSDB_DAMAGE_MAX]; /* LOOKING */
     size_t count;
-    struct buf data; /* FETCHING: of a chunk */
-    bool more;
-    bool bad; /* what is complete now does not have its hash */
+    enum rebuild_progress progress; /* REBUILDING */
     enum err_code code;
     struct err err;
 };
@@ -137,12 +132,6 @@ static bool part_job_ended(struct part_job *j)
 {
     j->refill->job_out = false;
     return member_job_ended(j->member, &j->job);
-}
-
-static void free_job(struct part_job *j)
-{
-    buf_deinit(&j->data);
-    mem_free(j);
 }
 
 /* --- looking --- */
@@ -218,7 +207,7 @@ static void done_list(struct job *job)
         take_list(m, j);
         check_part(m);
     }
-    free_job(j);
+    mem_free(j);
 }
 
 /* 'all': also for those that nobody had a moment ago. */
@@ -281,9 +270,8 @@ void member_suspect(struct member *m, const char *part)
 
 static void close_files(struct part_repair *r)
 {
-    tsdb_install_close(r->files);
-    r->files = NULL;
-    r->token = 0;
+    part_rebuild_close(r->rebuild);
+    r->rebuild = NULL;
 }
 
 static void pass_part(struct member *m)
@@ -304,28 +292,23 @@ static void end_part(struct member *m)
     check_part(m);
 }
 
-static void finish_files(struct part_job *j)
-{
-    uint64_t index = 0;
-    uint64_t term = 0;
-    j->code = tsdb_install_finish(j->refill->files, &index, &term, &j->err);
-}
-
 static void work_check(struct job *job)
 {
     struct part_job *j = (struct part_job *)job;
     struct part_repair *r = j->refill;
-    struct storage *s = j->member->storage;
-    j->code = tsdb_part_repair_begin(storage_io(s), storage_tsdb_dir(s), &r->parts[r->at].file,
-                                     &j->member->stop.closed, &r->files, &j->err);
-    j->more = j->code == ERR_OK && tsdb_install_next(r->files, &r->file, &r->offset);
-    if (j->code == ERR_OK && !j->more) {
-        finish_files(j); /* a crash may have left it whole beside the damaged one */
-    }
+    const struct part_rebuild_options options = {
+        .io = storage_io(j->member->storage),
+        .dir = storage_tsdb_dir(j->member->storage),
+        .file = r->parts[r->at].file,
+        .replicas = (uint32_t)((UINT64_C(1) << r->peer_count) - 1),
+        .stop = &j->member->stop.closed,
+    };
+    j->code = part_rebuild_open(&options, &r->rebuild, &j->err);
 }
 
 static void use_part(struct member *m);
-static void ask_next(struct member *m);
+static void give_up_part(struct member *m);
+static void continue_rebuild(struct member *m);
 
 /* The disk takes no files: no room, or worse; the log lane will notice the latter. */
 static void fail_part(struct member *m, const struct part_job *j)
@@ -340,15 +323,16 @@ static void fail_part(struct member *m, const struct part_job *j)
  * the part, it makes room. */
 static bool has_space(const struct member *m)
 {
-    uint64_t size = m->part_repair->file.size - m->part_repair->offset;
+    uint64_t size = part_rebuild_size_left(m->part_repair->rebuild);
     bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_space(m);
-    return member_disk_space_beside(m, size) || (awaited && size < member_disk_space_free(m));
+    return size == 0 || member_disk_space_beside(m, size) ||
+           (awaited && size < member_disk_space_free(m));
 }
 
 static void work_drop(struct job *job)
 {
     struct part_job *j = (struct part_job *)job;
-    j->code = tsdb_part_repair_drop(j->refill->files, &j->err);
+    j->code = part_rebuild_discard(j->refill->rebuild, &j->err);
     if (j->code == ERR_OK) {
         j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has no room for it beside writes");
     }
@@ -360,7 +344,7 @@ static void done_drop(struct job *job)
     if (part_job_ended(j)) {
         fail_part(j->member, j);
     }
-    free_job(j);
+    mem_free(j);
 }
 
 /* It waits, and what came of it takes no room meanwhile. */
@@ -375,21 +359,18 @@ static void done_check(struct job *job)
     struct member *m = j->member;
     if (part_job_ended(j)) {
         struct part_repair *r = m->part_repair;
+        r->was_corrupt = j->code == ERR_OK && part_rebuild_size_left(r->rebuild) > 0;
         if (j->code != ERR_OK) {
             fail_part(m, j);
-        } else if (!j->more) {
-            use_part(m);
         } else if (!has_space(m)) {
             drop_part(m);
+        } else if (r->was_corrupt && r->peer_count == 0) {
+            give_up_part(m);
         } else {
-            r->state = PART_FETCHING;
-            r->peer_at = SIZE_MAX;
-            r->asked = false;
-            r->gone = true;
-            ask_next(m);
+            continue_rebuild(m);
         }
     }
-    free_job(j);
+    mem_free(j);
 }
 
 static size_t count_connected(const struct member *m)
@@ -441,29 +422,13 @@ static void check_part(struct member *m)
         return;
     }
     r->state = PART_CHECKING;
+    r->peer_count = member_fetch_peers(m, r->peer_ids);
+    r->reported = 0;
+    r->gone = true;
     member_submit(m, &new_job(m)->job, LANE_POOL, work_check, done_check);
 }
 
-/* --- fetching --- */
-
-static void ask_peer(struct member *m, bool bad)
-{
-    struct part_repair *r = m->part_repair;
-    Tidemark__Peer__V1__FetchQuestion question;
-    tidemark__peer__v1__fetch_question__init(&question);
-    r->token = r->token != 0 ? r->token : member_next_token(m);
-    r->ask_ms = m->now_ms + ASK_AGAIN_MS;
-    question.token = r->token;
-    question.file = r->file.name;
-    question.offset = r->offset;
-    question.size_max = bad ? 0 : LIMIT_CHUNK_SIZE_MAX;
-    question.bad = bad;
-    Tidemark__Peer__V1__PeerMessage message;
-    tidemark__peer__v1__peer_message__init(&message);
-    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION;
-    message.fetch_question = &question;
-    member_send_message(m, m->peers.items[r->peer_at].id, &message);
-}
+/* --- rebuilding --- */
 
 /* Nobody can help with this part. When all who were asked have merged it into others,
  * and one is ahead of us, its checkpoint can replace ours. One that is on its way already
@@ -476,7 +441,7 @@ static void give_up_part(struct member *m)
         ahead |= m->peers.items[i].connected &&
                  m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
-    if (r->asked && r->gone && ahead && m->snapshot.install == NULL) {
+    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && m->snapshot.install == NULL) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",
@@ -485,95 +450,112 @@ static void give_up_part(struct member *m)
         return;
     }
     log_warn(m->log, "node", "part-waits", "part=%s reason=\"%s\"", part_of(r),
-             r->asked ? "no node that was asked has it whole" : "no other node is connected");
+             r->peer_count > 0 ? "some range is corrupt or missing on every node that was asked"
+                               : "no other node is connected");
     pass_part(m);
 }
 
-static void ask_next(struct member *m)
+static void report_corrupt_replicas(struct member *m)
 {
     struct part_repair *r = m->part_repair;
-    r->token = 0;
-    for (r->peer_at++; r->peer_at < m->peers.count; r->peer_at++) {
-        const struct peer *p = &m->peers.items[r->peer_at];
-        if (p->connected && p->cluster_id == member_hard(m)->cluster_id) {
-            r->asked = true;
-            r->answered_ms = m->now_ms;
-            ask_peer(m, false);
-            return;
+    uint32_t corrupt = part_rebuild_totals(r->rebuild).corrupt;
+    for (size_t i = 0; i < r->peer_count; i++) {
+        if (((corrupt & ~r->reported) >> i & 1) != 0) {
+            member_fetch_report_corrupt(m, r->peer_ids[i], part_of(r));
         }
     }
-    give_up_part(m);
+    r->reported = corrupt;
 }
 
-static void work_chunk(struct job *job)
+static void log_repaired(struct member *m)
+{
+    const struct part_repair *r = m->part_repair;
+    struct replica_totals totals = part_rebuild_totals(r->rebuild);
+    struct buf from = {0};
+    for (size_t i = 0; i < r->peer_count; i++) {
+        const struct peer *p = member_peer_find(m, r->peer_ids[i]);
+        if ((totals.used >> i & 1) != 0 && p != NULL) {
+            buf_printf(&from, "%s%s", from.size > 0 ? "," : "", p->name);
+        }
+    }
+    buf_put_u8(&from, 0);
+    log_info(m->log, "node", "part-refilled", "part=%s size=%" PRIu64 " from=%s fetched=%" PRIu64,
+             part_of(r), r->parts[r->at].file.size, from.size > 1 ? (const char *)from.data : "-",
+             totals.size_fetched);
+    buf_deinit(&from);
+}
+
+static void fetch_range(struct member *m)
+{
+    struct part_repair *r = m->part_repair;
+    struct replica_request wanted = replica_ranges_wanted(part_rebuild_ranges(r->rebuild));
+    CHECK(wanted.replica < r->peer_count);
+    r->state = PART_FETCHING;
+    r->fetch = (struct member_fetch){
+        .peer_id = r->peer_ids[wanted.replica], .offset = wanted.offset, .size = wanted.size};
+    memcpy(r->fetch.part, part_of(r), sizeof r->fetch.part);
+    member_fetch_start(m, &r->fetch);
+}
+
+static void work_rebuild(struct job *job)
 {
     struct part_job *j = (struct part_job *)job;
-    struct part_repair *r = j->refill;
-    j->code = tsdb_install_chunk(r->files, r->file.name, r->offset, buf_bytes(&j->data), &j->err);
-    j->bad = j->code == ERR_CORRUPT;
-    if (j->code == ERR_OK || j->bad) {
-        j->code = ERR_OK;
-        j->more = tsdb_install_next(r->files, &r->file, &r->offset);
-    }
-    if (j->code == ERR_OK && !j->more) {
-        finish_files(j);
-    }
+    j->code = part_rebuild_step(j->refill->rebuild, &j->progress, &j->err);
 }
 
-static void done_chunk(struct job *job)
+static void done_rebuild(struct job *job)
 {
     struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
     if (part_job_ended(j)) {
-        struct part_repair *r = m->part_repair;
-        r->answered_ms = m->now_ms; /* nobody was asked meanwhile */
+        report_corrupt_replicas(m);
         if (j->code != ERR_OK) {
             fail_part(m, j);
-        } else if (j->bad) { /* that node's is damaged too: it should look */
-            r->gone = false;
-            ask_peer(m, true);
-            ask_next(m);
-        } else if (j->more && !has_space(m)) {
-            drop_part(m);
-        } else if (j->more) {
-            ask_peer(m, false);
-        } else {
-            log_info(m->log, "node", "part-refilled", "part=%s size=%" PRIu64 " from=%s",
-                     part_of(r), r->parts[r->at].file.size, m->peers.items[r->peer_at].name);
+        } else if (j->progress == REBUILD_DONE) {
+            if (m->part_repair->was_corrupt) {
+                log_repaired(m);
+            }
             use_part(m);
+        } else if (!has_space(m)) {
+            drop_part(m);
+        } else if (j->progress == REBUILD_STUCK) {
+            give_up_part(m);
+        } else if (j->progress == REBUILD_NEEDS_RANGE) {
+            fetch_range(m);
+        } else {
+            continue_rebuild(m);
         }
     }
-    free_job(j);
+    mem_free(j);
+}
+
+static void continue_rebuild(struct member *m)
+{
+    m->part_repair->state = PART_REBUILDING;
+    member_submit(m, &new_job(m)->job, LANE_POOL, work_rebuild, done_rebuild);
+}
+
+static void drop_replica(struct member *m, bool gone)
+{
+    m->part_repair->gone &= gone;
+    replica_ranges_drop(part_rebuild_ranges(m->part_repair->rebuild));
+    continue_rebuild(m);
 }
 
 bool member_part_repair_response(struct member *m, uint64_t peer_id,
                                  const Tidemark__Peer__V1__FetchAnswer *answer)
 {
     struct part_repair *r = m->part_repair;
-    if (r == NULL || r->state != PART_FETCHING || r->token == 0 || answer->token != r->token ||
-        m->peers.items[r->peer_at].id != peer_id) {
-        return false;
+    enum fetch_outcome outcome =
+        r == NULL ? FETCH_NOT_OURS : member_fetch_take(m, &r->fetch, peer_id, answer);
+    if (outcome == FETCH_ENDED && answer->gone) {
+        drop_replica(m, true);
+    } else if (outcome == FETCH_ENDED) {
+        replica_ranges_give(part_rebuild_ranges(r->rebuild),
+                            bytes_of(answer->data.data, answer->data.len));
+        continue_rebuild(m);
     }
-    if (answer->wait_ms > 0) {
-        r->token = 0;
-        r->ask_ms = m->now_ms + answer->wait_ms;
-        r->answered_ms = r->ask_ms;
-        return true;
-    }
-    struct bytes data = bytes_of(answer->data.data, answer->data.len);
-    if (answer->gone || answer->file_size != r->file.size) {
-        r->gone &= answer->gone != 0;
-        ask_next(m);
-        return true;
-    }
-    r->token = 0;
-    if (crc32c_bytes(data) != answer->crc || data.size == 0 || answer->offset != r->offset) {
-        return true; /* asked again by the tick */
-    }
-    struct part_job *j = new_job(m);
-    buf_put_bytes(&j->data, data);
-    member_submit(m, &j->job, LANE_POOL, work_chunk, done_chunk);
-    return true;
+    return outcome != FETCH_NOT_OURS;
 }
 
 /* --- using it --- */
@@ -601,7 +583,7 @@ static void done_use(struct job *job)
             fail_part(m, j);
         }
     }
-    free_job(j);
+    mem_free(j);
 }
 
 static void use_part(struct member *m)
@@ -612,19 +594,6 @@ static void use_part(struct member *m)
 }
 
 /* --- time --- */
-
-static void fetch_tick(struct member *m)
-{
-    struct part_repair *r = m->part_repair;
-    const struct peer *p = &m->peers.items[r->peer_at];
-    uint64_t time_ms = member_peer_time_ms(m, p->id, r->token);
-    if (!p->connected || time_ms >= r->answered_ms + ASK_LIMIT_MS) {
-        r->gone = false;
-        ask_next(m);
-    } else if (time_ms >= r->ask_ms) {
-        ask_peer(m, false);
-    }
-}
 
 void member_part_repair_tick(struct member *m)
 {
@@ -646,10 +615,13 @@ void member_part_repair_tick(struct member *m)
         }
         break;
     case PART_FETCHING:
-        fetch_tick(m);
+        if (!member_fetch_tick(m, &r->fetch)) {
+            drop_replica(m, false);
+        }
         break;
     case PART_LISTING:
     case PART_CHECKING:
+    case PART_REBUILDING:
     case PART_USING:
         break;
     }
