@@ -56,6 +56,7 @@ struct wal_inspection {
     size_t position;           /* in the table, of the next entry to give */
     struct file *file;         /* of the last entry given, NULL: none */
     bool in_side;              /* it is a side file */
+    bool has_loss;             /* a slot of this segment is lost */
     bool stopped;
     bool replayed; /* the table is complete: slots are shown now */
 };
@@ -297,6 +298,7 @@ static void show(struct wal_inspection *s, const struct wal_found *found)
     view.segment = s->segment;
     view.state = found->verdict == WAL_UNKNOWN ? state_of_unknown(s, &view) : state_of(s, found);
     s->state = view.state;
+    s->has_loss = s->has_loss || view.state == WAL_SLOT_LOST;
     if (s->visitor->slot == NULL || s->stopped) {
         return;
     }
@@ -364,6 +366,11 @@ static void show_rest(struct wal_inspection *s, const struct wal_scan *scan)
 {
     CHECK(s->replayed);
     CHECK(scan->segment == s->segment);
+    /* A repair does not lengthen the file: what counts is whether its entries are still missing. */
+    if (!wal_reader_complete(&s->reader)) {
+        show_segment(s, scan->segment, "segment short",
+                     s->has_loss ? WAL_SLOT_LOST : WAL_SLOT_SETTLED);
+    }
     if (s->end.torn) {
         const struct wal_found torn = {
             .verdict = WAL_TORN, .lsn = wal_lsn_of(&scan->layout, scan->segment, s->end.offset)};
@@ -383,6 +390,7 @@ static enum err_code scan_segment(struct wal_inspection *s, uint64_t segment,
     struct file *file;
     s->segment = segment;
     s->known = 0;
+    s->has_loss = false;
     enum err_code code = open_segment(s, segment, &file, e);
     if (code != ERR_OK) {
         return code;
@@ -405,9 +413,6 @@ static enum err_code scan_segment(struct wal_inspection *s, uint64_t segment,
             show_segment(s, segment, "segment missing", s->state);
         }
         return ERR_OK;
-    }
-    if (s->replayed && !wal_reader_complete(&s->reader)) {
-        show_segment(s, segment, "segment short", WAL_SLOT_LOST);
     }
     wal_scan_segment(&scan, &s->end);
     if (s->replayed) {
