@@ -54,6 +54,7 @@ static struct scan_queue *queue_of(const struct scan_task *t)
 static void set_state(struct scan_task *t, enum scan_task_state next)
 {
     CHECK(((allowed[t->state] | 1U << SCAN_TASK_RELEASED) & 1U << next) != 0);
+    CHECK(t->runner != NULL);
     struct scan_queue *from = queue_of(t);
     if (from != NULL) {
         TAILQ_REMOVE(from, t, queue_entry);

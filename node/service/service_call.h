@@ -11,6 +11,7 @@
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_CALL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_CALL_H
 
+#include <protobuf-c/protobuf-c.h>
 #include <stdatomic.h>
 
 #include "node/member/member.h"
@@ -19,7 +20,6 @@ struct call;
 struct grpc_call;
 struct http_request;
 struct service;
-struct ProtobufCMessageDescriptor;
 
 /* At most one of the two is called, once. */
 struct call_transport {
@@ -50,7 +50,7 @@ struct call {
     /* For the gRPC and HTTP transports; NULL after the transport has finished the call. */
     struct grpc_call *grpc;
     struct http_request *http;
-    const struct ProtobufCMessageDescriptor *json; /* HTTP: the type of call_reply()'s message */
+    const ProtobufCMessageDescriptor *json; /* HTTP: the type of call_reply()'s message */
 };
 
 /* 'c' must be zeroed. */

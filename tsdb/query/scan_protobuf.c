@@ -13,6 +13,8 @@ static unsigned read_enum(struct cursor *c, const struct wire_field *f)
     return number < INT8_MAX ? (unsigned)number : INT8_MAX;
 }
 
+/* NOLINTBEGIN(clang-analyzer-optin.core.EnumCastOutOfRange): the scan refuses unknown values. */
+
 /* --- nested messages --- */
 
 /* A malformed bucket gets the width 0, which the scan refuses. */
@@ -169,6 +171,8 @@ static void read_scan_field(struct cursor *c, const struct wire_field *f, struct
         return;
     }
 }
+
+/* NOLINTEND(clang-analyzer-optin.core.EnumCastOutOfRange) */
 
 static enum err_code read_lists(struct bytes message, struct arena *arena, struct tsdb_query *q,
                                 struct err *e)

@@ -10,6 +10,7 @@ static struct err err;
 static enum err_code read_aggregate(struct aggregate *a, const struct table *t, struct arena *arena,
                                     int function, const char *column)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): also invalid ones. */
     struct query_aggregate wanted = {(enum aggregate_function)function, bytes_str(column)};
     return aggregate_init(a, t, &wanted, arena, &err);
 }

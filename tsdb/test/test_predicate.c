@@ -10,6 +10,7 @@ static struct err err;
 static enum err_code read_condition(struct predicate *p, const struct table *t, struct arena *arena,
                                     const char *column, int comparison, const char *value)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): also invalid ones. */
     struct query_column_filter filter = {bytes_str(column), (enum comparison)comparison,
                                          bytes_str(value)};
     return predicate_init(p, t, &filter, arena, &err);

@@ -16,6 +16,7 @@ static const char *read_text(struct fixture *f, int comparison, const char *valu
     put_condition(&b, "x", comparison, value);
     struct tsdb_view *v = tsdb_view_pin(f->db);
     REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f->err));
+    CHECK(r.table != NULL);
     EXPECT_UINT(r.place_count, 1);
     EXPECT_UINT(r.read_count, 2);
     rows_init(&rows, r.table, r.places, r.read_count);
