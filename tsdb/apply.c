@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "proto/packed.h"
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
@@ -165,9 +166,9 @@ static enum err_code apply_open_session(struct run *r, struct err *e)
     struct cursor c = cursor_of(r->command->body);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_OPEN_SESSION_CLOSE_SESSION) {
             close_session = wire_uint(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_OPEN_SESSION_NONCE) {
             nonce = wire_fixed64(&c, &f);
         }
     }
@@ -272,7 +273,7 @@ static enum err_code apply_expire(struct run *r, struct err *e)
     struct cursor c = cursor_of(r->command->body);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        now_ms = f.number == 1 ? wire_uint(&c, &f) : now_ms;
+        now_ms = f.number == PB_EXPIRE_TIME_MS ? wire_uint(&c, &f) : now_ms;
     }
     if (c.bad) {
         return err_set(e, ERR_INVALID, "the time that rows expire at is malformed");
@@ -537,11 +538,11 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
     struct cursor c = cursor_of(checkpoint);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_CHECKPOINT_MERGE_GOES_ON) {
             order.merge_goes_on = wire_bool(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_CHECKPOINT_LOST_PARTS) {
             read_lost(&c, &f, &order.lost);
-        } else if (f.number == 3) {
+        } else if (f.number == PB_CHECKPOINT_MERGE_INDEX) {
             order.merge_index = wire_uint(&c, &f);
         }
     }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/db.h"
 
@@ -13,16 +14,16 @@ static void put_setting(const struct settings *s, size_t i, struct buf *b)
     const struct setting *x = settings_at(i);
     char range[SETTING_RANGE_SIZE];
     settings_range(x, range);
-    wire_put_str(b, 1, x->name);
-    wire_put_str(b, 2, settings_text(s, i));
-    wire_put_str(b, 3, x->initial);
-    wire_put_str(b, 4, settings_type_name(x->type));
-    wire_put_str(b, 5, x->unit);
-    wire_put_str(b, 6, range);
-    wire_put_str(b, 7, x->scope);
-    wire_put_uint(b, 8, x->restart ? 1 : 0);
-    wire_put_str(b, 9, x->description);
-    wire_put_uint(b, 10, settings_changed(s, i));
+    wire_put_str(b, PB_SETTING_NAME, x->name);
+    wire_put_str(b, PB_SETTING_VALUE, settings_text(s, i));
+    wire_put_str(b, PB_SETTING_DEFAULT_VALUE, x->initial);
+    wire_put_str(b, PB_SETTING_TYPE, settings_type_name(x->type));
+    wire_put_str(b, PB_SETTING_UNIT, x->unit);
+    wire_put_str(b, PB_SETTING_RANGE, range);
+    wire_put_str(b, PB_SETTING_SCOPE, x->scope);
+    wire_put_uint(b, PB_SETTING_RESTART, x->restart ? 1 : 0);
+    wire_put_str(b, PB_SETTING_DESCRIPTION, x->description);
+    wire_put_uint(b, PB_SETTING_CHANGED_INDEX, settings_changed(s, i));
 }
 
 static enum err_code malformed(struct err *e)
@@ -38,9 +39,9 @@ static enum err_code list_settings(const struct settings *s, struct bytes reques
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_LIST_SETTINGS_REQUEST_PATTERN) {
             pattern = wire_bytes(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_LIST_SETTINGS_REQUEST_CHANGED_ONLY) {
             changed_only = wire_bool(&c, &f);
         }
     }
@@ -53,7 +54,7 @@ static enum err_code list_settings(const struct settings *s, struct bytes reques
             name.size >= pattern.size && bytes_equal(bytes_of(name.data, pattern.size), pattern);
         bool changed = strcmp(settings_text(s, i), settings_at(i)->initial) != 0;
         if (named && (changed || !changed_only)) {
-            size_t mark = wire_begin(answer, 1);
+            size_t mark = wire_begin(answer, PB_LIST_SETTINGS_RESPONSE_SETTINGS);
             put_setting(s, i, answer);
             wire_end(answer, mark);
         }
@@ -68,7 +69,7 @@ static enum err_code get_setting(const struct settings *s, struct bytes request,
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_GET_SETTING_REQUEST_NAME) {
             name = wire_bytes(&c, &f);
         }
     }
@@ -153,10 +154,10 @@ static enum err_code list_tables(const struct version *v, struct bytes request, 
     for (size_t i = first; i < end; i++) {
         const struct tsdb_storage *s = &tables[i].held;
         table_put_definition(catalog_table(v->catalog, i), answer, 1);
-        size_t mark = wire_begin(answer, 2);
-        wire_put_uint(answer, 1, s->parts);
-        wire_put_uint(answer, 2, s->rows);
-        wire_put_uint(answer, 3, s->size);
+        size_t mark = wire_begin(answer, PB_LIST_TABLES_RESPONSE_STORAGE);
+        wire_put_uint(answer, PB_TABLE_STORAGE_PARTS, s->parts);
+        wire_put_uint(answer, PB_TABLE_STORAGE_ROWS, s->rows);
+        wire_put_uint(answer, PB_TABLE_STORAGE_BYTES, s->size);
         wire_end(answer, mark);
     }
     mem_free(tables);

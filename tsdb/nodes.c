@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 
 void nodes_deinit(struct nodes *n)
@@ -69,22 +70,22 @@ enum err_code nodes_read_start(struct bytes request, struct tsdb_node *out, stru
     struct wire_field f;
     while (wire_next(&c, &f)) {
         switch (f.number) {
-        case 1:
+        case PB_NODE_START_DIRECTORY_ID:
             out->directory_id = wire_fixed64(&c, &f);
             break;
-        case 2:
+        case PB_NODE_START_START_COUNTER:
             out->start_counter = wire_uint(&c, &f);
             break;
-        case 3:
+        case PB_NODE_START_NONCE:
             out->nonce = wire_fixed64(&c, &f);
             break;
-        case 4:
+        case PB_NODE_START_NAME:
             wire_str(&c, &f, out->name, sizeof out->name);
             break;
-        case 5:
+        case PB_NODE_START_PEER_ADDRESS:
             wire_str(&c, &f, out->peer_address, sizeof out->peer_address);
             break;
-        case 6:
+        case PB_NODE_START_CLIENT_ADDRESS:
             wire_str(&c, &f, out->client_address, sizeof out->client_address);
             break;
         default:
@@ -157,7 +158,7 @@ enum err_code nodes_read_removal(struct bytes request, uint64_t *directory_id, s
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_NODE_REMOVED_DIRECTORY_ID) {
             *directory_id = wire_fixed64(&c, &f);
         }
     }
@@ -194,7 +195,7 @@ enum err_code nodes_form(struct nodes *n, struct bytes request, struct err *e)
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_CLUSTER_FORMED_CLUSTER_ID) {
             id = wire_fixed64(&c, &f);
         }
     }

@@ -6,13 +6,10 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
-
-/* Fields of tidemark.v1.SetTagsRequest that a DeleteRequest hasn't, and of TagValue. */
-enum { FIELD_VALUES = 9 };
-enum { VALUE_TAG = 1, VALUE_TEXT = 2, VALUE_NULL = 3 };
 
 /* What becomes of one tag of the table. */
 struct new_value {
@@ -68,11 +65,11 @@ static enum err_code read_value(struct change *c, struct bytes message, struct e
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == VALUE_TAG) {
+        if (f.number == PB_TAG_VALUE_TAG) {
             name = wire_bytes(&in, &f);
-        } else if (f.number == VALUE_TEXT) {
+        } else if (f.number == PB_TAG_VALUE_VALUE) {
             text = wire_bytes(&in, &f);
-        } else if (f.number == VALUE_NULL) {
+        } else if (f.number == PB_TAG_VALUE_NULL) {
             null = wire_bool(&in, &f);
         }
     }
@@ -101,7 +98,8 @@ static enum err_code open_change(struct change *c, const struct catalog *catalog
     struct cursor in = cursor_of(request);
     struct wire_field f;
     while (code == ERR_OK && wire_next(&in, &f)) {
-        code = f.number == FIELD_VALUES ? read_value(c, wire_bytes(&in, &f), e) : ERR_OK;
+        code =
+            f.number == PB_SET_TAGS_REQUEST_VALUES ? read_value(c, wire_bytes(&in, &f), e) : ERR_OK;
     }
     if (code != ERR_OK) {
         close_change(c);

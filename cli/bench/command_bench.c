@@ -12,7 +12,9 @@
 #include "cli/client/retry.h"
 #include "cli/commands.h"
 #include "io/io_posix.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 
@@ -163,13 +165,12 @@ static bool rate_allows(const struct bench *b, uint64_t now)
 
 static void put_request(struct bench *b, size_t rows, struct buf *out)
 {
-    enum { LINES_DATABASE = 1, LINES_LINES }; /* fields of tidemark.v1.WriteLinesRequest */
     if (!b->as_lines) {
         fleet_put_request(b->fleet, b->name.database, b->name.table, rows, out);
         return;
     }
-    wire_put_str(out, LINES_DATABASE, b->name.database);
-    size_t mark = wire_begin(out, LINES_LINES);
+    wire_put_str(out, PB_WRITE_LINES_REQUEST_DATABASE, b->name.database);
+    size_t mark = wire_begin(out, PB_WRITE_LINES_REQUEST_LINES);
     fleet_put_lines(b->fleet, b->name.table, rows, out);
     wire_end(out, mark);
 }
@@ -243,9 +244,6 @@ static enum err_code call(struct bench *b, const char *path, struct bytes messag
     return code;
 }
 
-/* Fields of tidemark.v1.CreateTableRequest. */
-enum { CREATE_DEFINITION = 1, CREATE_IF_NOT_EXISTS };
-
 static enum err_code make_table(struct bench *b, struct err *e)
 {
     Tidemark__V1__CreateDatabaseRequest database;
@@ -257,10 +255,11 @@ static enum err_code make_table(struct bench *b, struct err *e)
     enum err_code code = call(b, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
     buf_reset(&message);
     if (code == ERR_OK) {
-        size_t definition = wire_begin(&message, CREATE_DEFINITION);
+        size_t definition = wire_begin(&message, PB_CREATE_TABLE_REQUEST_DEFINITION);
         fleet_put_definition(b->name.database, b->name.table, &message);
         wire_end(&message, definition);
-        wire_put_uint(&message, CREATE_IF_NOT_EXISTS, flag_switch(b->cli->flags, "keep"));
+        wire_put_uint(&message, PB_CREATE_TABLE_REQUEST_IF_NOT_EXISTS,
+                      flag_switch(b->cli->flags, "keep"));
         code = call(b, "/tidemark.v1.Admin/CreateTable", buf_bytes(&message), e);
         /* Also after an attempt whose answer was lost: nothing tells a table that it made from
          * one that was there before, with rows that are not ours to drop. */
@@ -380,7 +379,6 @@ static void print_load(struct bench *b, struct json_writer *json)
 /* Again and again, each time about another host and other hours. */
 static enum err_code ask(struct bench *b, size_t question, struct record_writer *w, struct err *e)
 {
-    enum { SCAN_DATABASE = 1, SCAN_TABLE }; /* fields of tidemark.v1.ScanRequest */
     uint64_t times = flag_uint(b->cli->flags, "queries");
     struct latency_histogram latency = {0};
     uint64_t rows = 0;
@@ -389,8 +387,8 @@ static enum err_code ask(struct bench *b, size_t question, struct record_writer 
     for (uint64_t i = 0; i < times && code == ERR_OK; i++) {
         uint64_t found = 0;
         buf_reset(&scan);
-        wire_put_str(&scan, SCAN_DATABASE, b->name.database);
-        wire_put_str(&scan, SCAN_TABLE, b->name.table);
+        wire_put_str(&scan, PB_SCAN_REQUEST_DATABASE, b->name.database);
+        wire_put_str(&scan, PB_SCAN_REQUEST_TABLE, b->name.table);
         fleet_query_put(question, b->hosts, b->row_count / b->hosts, &b->choice, &scan);
         uint64_t started_us = io_monotonic_us(io_posix());
         code = cluster_count_rows(b->cli->cluster, buf_bytes(&scan), &found, e);

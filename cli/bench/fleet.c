@@ -4,21 +4,10 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/random.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
-
-/* Fields of the messages of tidemark.v1. */
-enum { TABLE_DATABASE = 1, TABLE_NAME, TABLE_COLUMNS, TABLE_TAGS, TABLE_PRECISION };
-enum { DEFINITION_NAME = 1, DEFINITION_TYPE, COLUMN_NOT_NULL, TAG_PRIMARY = 3, TAG_NOT_NULL };
-enum {
-    WRITE_DATABASE = 2,
-    WRITE_TABLE,
-    WRITE_TAG_NAMES,
-    WRITE_SERIES,
-    WRITE_SERIES_OF_ROW,
-    WRITE_COLUMNS,
-};
-enum { COLUMN_NAME = 1, COLUMN_INT64, COLUMN_DOUBLE };
 
 /* Figures are kept in hundredths. A step is the difference of two numbers of 8
  * bits: mostly less than 1.00, never more than 2.55. */
@@ -165,25 +154,25 @@ static void put_tag_value(const struct fleet *f, uint64_t host, size_t i, struct
 
 void fleet_put_definition(const char *database, const char *table, struct buf *out)
 {
-    wire_put_str(out, TABLE_DATABASE, database);
-    wire_put_str(out, TABLE_NAME, table);
+    wire_put_str(out, PB_TABLE_DEFINITION_DATABASE, database);
+    wire_put_str(out, PB_TABLE_DEFINITION_TABLE, table);
     for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
-        size_t mark = wire_begin(out, TABLE_COLUMNS);
-        wire_put_str(out, DEFINITION_NAME, i == 0 ? "ts" : figure_names[i - 1]);
-        wire_put_uint(out, DEFINITION_TYPE,
+        size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
+        wire_put_str(out, PB_COLUMN_DEFINITION_NAME, i == 0 ? "ts" : figure_names[i - 1]);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE,
                       i == 0 ? TIDEMARK__V1__TYPE__TIMESTAMP : TIDEMARK__V1__TYPE__DOUBLE);
-        wire_put_uint(out, COLUMN_NOT_NULL, i == 0);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, i == 0);
         wire_end(out, mark);
     }
     for (size_t i = 0; i < FLEET_TAGS; i++) {
-        size_t mark = wire_begin(out, TABLE_TAGS);
-        wire_put_str(out, DEFINITION_NAME, tags[i].name);
-        wire_put_uint(out, DEFINITION_TYPE, TIDEMARK__V1__TYPE__STRING);
-        wire_put_uint(out, TAG_PRIMARY, i == 0);
-        wire_put_uint(out, TAG_NOT_NULL, i == 0);
+        size_t mark = wire_begin(out, PB_TABLE_DEFINITION_TAGS);
+        wire_put_str(out, PB_TAG_DEFINITION_NAME, tags[i].name);
+        wire_put_uint(out, PB_TAG_DEFINITION_TYPE, TIDEMARK__V1__TYPE__STRING);
+        wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, i == 0);
+        wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, i == 0);
         wire_end(out, mark);
     }
-    wire_put_uint(out, TABLE_PRECISION, PRECISION);
+    wire_put_uint(out, PB_TABLE_DEFINITION_PRECISION, PRECISION);
 }
 
 /* The hosts of the next rows: 'count' of them one after the other, round and round. */
@@ -191,15 +180,15 @@ static void put_series(const struct fleet *f, uint64_t count, struct buf *out)
 {
     size_t tag_count = f->row_next < f->host_count ? FLEET_TAGS : 1;
     for (size_t i = 0; i < tag_count; i++) {
-        wire_put_str(out, WRITE_TAG_NAMES, tags[i].name);
+        wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, tags[i].name);
     }
     struct buf value = {0};
     for (uint64_t k = 0; k < count; k++) {
-        size_t mark = wire_begin(out, WRITE_SERIES);
+        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
         for (size_t i = 0; i < tag_count; i++) {
             buf_reset(&value);
             put_tag_value(f, (f->row_next + k) % f->host_count, i, &value);
-            wire_put_item(out, 1, buf_bytes(&value));
+            wire_put_item(out, PB_SERIES_TAGS_VALUES, buf_bytes(&value));
         }
         wire_end(out, mark);
     }
@@ -230,13 +219,13 @@ void fleet_put_request(struct fleet *f, const char *database, const char *table,
 {
     CHECK(count > 0);
     uint64_t series_count = count < f->host_count ? count : f->host_count;
-    wire_put_str(out, WRITE_DATABASE, database);
-    wire_put_str(out, WRITE_TABLE, table);
+    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, database);
+    wire_put_str(out, PB_WRITE_REQUEST_TABLE, table);
     put_series(f, series_count, out);
     for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
         buf_reset(&f->columns[i]);
     }
-    size_t mark = wire_begin(out, WRITE_SERIES_OF_ROW);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
     for (uint64_t k = 0; k < series_count; k++) {
         uint64_t rows = make_rows(f, f->row_next + k, f->row_next + count);
         for (uint64_t i = 0; i < rows; i++) {
@@ -245,9 +234,10 @@ void fleet_put_request(struct fleet *f, const char *database, const char *table,
     }
     wire_end(out, mark);
     for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
-        mark = wire_begin(out, WRITE_COLUMNS);
-        wire_put_str(out, COLUMN_NAME, i == 0 ? "ts" : figure_names[i - 1]);
-        wire_put_bytes(out, i == 0 ? COLUMN_INT64 : COLUMN_DOUBLE, buf_bytes(&f->columns[i]));
+        mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
+        wire_put_str(out, PB_COLUMN_NAME, i == 0 ? "ts" : figure_names[i - 1]);
+        wire_put_bytes(out, i == 0 ? PB_COLUMN_INT64_VALUES : PB_COLUMN_DOUBLE_VALUES,
+                       buf_bytes(&f->columns[i]));
         wire_end(out, mark);
     }
     f->row_next += count;

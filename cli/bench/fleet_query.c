@@ -6,24 +6,9 @@
 #include "base/check.h"
 #include "cli/bench/fleet.h"
 #include "cli/client/scan_query.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.ScanRequest, TagFilter and TimeBucket. */
-enum {
-    REQUEST_HAS_FROM = 4,
-    REQUEST_FROM,
-    REQUEST_HAS_UNTIL,
-    REQUEST_UNTIL,
-    REQUEST_TAGS,
-    REQUEST_LIMIT,
-    REQUEST_GROUP_BY = 15,
-    REQUEST_BUCKET,
-    REQUEST_ORDER,
-    REQUEST_NEWEST,
-};
-enum { FILTER_TAG = 1, FILTER_ANY_OF };
-enum { BUCKET_WIDTH = 1 };
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
@@ -69,20 +54,20 @@ static void put_times(const struct question *q, uint64_t steps, struct random *c
     count = count < steps ? count : steps;
     uint64_t first = random_below(choice, steps - count + 1);
     if (q->newest == 0) {
-        wire_put_uint(out, REQUEST_HAS_FROM, 1);
-        wire_put_fixed64(out, REQUEST_FROM, FLEET_START_MS + first * FLEET_STEP_MS);
+        wire_put_uint(out, PB_SCAN_REQUEST_HAS_FROM, 1);
+        wire_put_fixed64(out, PB_SCAN_REQUEST_FROM, FLEET_START_MS + first * FLEET_STEP_MS);
     }
-    wire_put_uint(out, REQUEST_HAS_UNTIL, 1);
-    wire_put_fixed64(out, REQUEST_UNTIL, FLEET_START_MS + (first + count) * FLEET_STEP_MS);
+    wire_put_uint(out, PB_SCAN_REQUEST_HAS_UNTIL, 1);
+    wire_put_fixed64(out, PB_SCAN_REQUEST_UNTIL, FLEET_START_MS + (first + count) * FLEET_STEP_MS);
 }
 
 static void put_host(uint64_t host, struct buf *out)
 {
     struct buf name = {0};
     buf_printf(&name, "host-%" PRIu64, host);
-    size_t mark = wire_begin(out, REQUEST_TAGS);
-    wire_put_str(out, FILTER_TAG, "hostname");
-    wire_put_item(out, FILTER_ANY_OF, buf_bytes(&name));
+    size_t mark = wire_begin(out, PB_SCAN_REQUEST_TAGS);
+    wire_put_str(out, PB_TAG_FILTER_TAG, "hostname");
+    wire_put_item(out, PB_TAG_FILTER_ANY_OF, buf_bytes(&name));
     wire_end(out, mark);
     buf_deinit(&name);
 }
@@ -94,10 +79,10 @@ static void put_groups(const struct question *q, struct buf *out)
     enum err_code code = scan_put_aggregate(out, &aggregate, &name, NULL);
     CHECK(code == ERR_OK);
     if (q->group_by != NULL) {
-        wire_put_str(out, REQUEST_GROUP_BY, q->group_by);
+        wire_put_str(out, PB_SCAN_REQUEST_GROUP_BY, q->group_by);
     }
-    size_t mark = wire_begin(out, REQUEST_BUCKET);
-    wire_put_uint(out, BUCKET_WIDTH, q->bucket_ms);
+    size_t mark = wire_begin(out, PB_SCAN_REQUEST_BUCKET);
+    wire_put_uint(out, PB_TIME_BUCKET_WIDTH, q->bucket_ms);
     wire_end(out, mark);
 }
 
@@ -110,7 +95,7 @@ void fleet_query_put(size_t question, uint64_t hosts, uint64_t steps, struct ran
     if (q->span_ms > 0) {
         put_times(q, steps, choice, out);
     } else {
-        wire_put_uint(out, REQUEST_NEWEST, 1);
+        wire_put_uint(out, PB_SCAN_REQUEST_NEWEST, 1);
     }
     if (q->one_host) {
         put_host(random_below(choice, hosts), out);
@@ -123,7 +108,7 @@ void fleet_query_put(size_t question, uint64_t hosts, uint64_t steps, struct ran
         put_groups(q, out);
     }
     if (q->newest > 0) {
-        wire_put_uint(out, REQUEST_ORDER, TIDEMARK__V1__ORDER__TIME_DESCENDING);
-        wire_put_uint(out, REQUEST_LIMIT, q->newest);
+        wire_put_uint(out, PB_SCAN_REQUEST_ORDER, TIDEMARK__V1__ORDER__TIME_DESCENDING);
+        wire_put_uint(out, PB_SCAN_REQUEST_LIMIT, q->newest);
     }
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/client/retry.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
 enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000 };
@@ -321,14 +322,13 @@ struct row_count {
 
 static enum cluster_wish take_count(void *context, struct bytes message)
 {
-    enum { DONE = 8, ROWS_TOTAL = 9 }; /* fields of tidemark.v1.ScanResponse */
     struct row_count count = {0};
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == DONE) {
+        if (f.number == PB_SCAN_RESPONSE_DONE) {
             count.done = wire_bool(&in, &f);
-        } else if (f.number == ROWS_TOTAL) {
+        } else if (f.number == PB_SCAN_RESPONSE_ROWS_TOTAL) {
             count.rows = wire_uint(&in, &f);
         }
     }
@@ -400,7 +400,7 @@ static enum err_code open_session(struct cluster *c, uint64_t *session, struct e
     struct wire_field f;
     *session = 0;
     while (code == ERR_OK && wire_next(&in, &f)) {
-        *session = f.number == 1 ? wire_uint(&in, &f) : *session;
+        *session = f.number == PB_OPEN_SESSION_RESPONSE_SESSION ? wire_uint(&in, &f) : *session;
     }
     buf_deinit(&reply);
     if (code == ERR_OK && *session == 0) {
@@ -421,10 +421,10 @@ enum err_code cluster_ask_once(struct cluster *c, const struct cluster_request *
     }
     struct buf message = {0};
     struct buf reply = {0};
-    size_t id = wire_begin(&message, 1);
-    wire_put_uint(&message, 1, session);
-    wire_put_uint(&message, 2, 1);
-    wire_put_uint(&message, 3, 1);
+    size_t id = wire_begin(&message, PB_WRITE_REQUEST_ID);
+    wire_put_uint(&message, PB_REQUEST_ID_SESSION, session);
+    wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE, 1);
+    wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE_OPEN, 1);
     wire_end(&message, id);
     buf_put_bytes(&message, request->message);
     struct cluster_request call = *request;

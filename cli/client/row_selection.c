@@ -4,11 +4,8 @@
 #include <string.h>
 
 #include "csv/time_text.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
-
-/* Fields of both requests, and of TagFilter. */
-enum { HAS_FROM = 4, FROM, HAS_UNTIL, UNTIL, TAGS, TABLE_ID = 20 };
-enum { FILTER_TAG = 1, FILTER_ANY_OF };
 
 /* Who names a year means no second of 1970, and would delete all rows. */
 static const struct time_format time_format = {.kind = TIME_AUTO, .short_dates = true};
@@ -48,12 +45,12 @@ static enum err_code put_filter(const char *text, struct buf *out, struct err *e
     if (equals == NULL || equals == text) {
         return err_set(e, ERR_INVALID, "--tags: '%.80s' is not TAG=VALUE,...", text);
     }
-    size_t mark = wire_begin(out, TAGS);
-    wire_put_bytes(out, FILTER_TAG, bytes_of(text, (size_t)(equals - text)));
+    size_t mark = wire_begin(out, PB_SCAN_REQUEST_TAGS);
+    wire_put_bytes(out, PB_TAG_FILTER_TAG, bytes_of(text, (size_t)(equals - text)));
     struct buf value = {0};
     for (const char *p = equals + 1; *p != '\0';) {
         p = take_value(p, &value);
-        wire_put_item(out, FILTER_ANY_OF, buf_bytes(&value));
+        wire_put_item(out, PB_TAG_FILTER_ANY_OF, buf_bytes(&value));
     }
     buf_deinit(&value);
     wire_end(out, mark);
@@ -92,10 +89,10 @@ enum err_code row_selection_put(const struct flag_set *flags,
                                 struct err *e)
 {
     unsigned precision = table->precision == 0 ? 3 : table->precision;
-    wire_put_fixed64(request, TABLE_ID, table->id);
-    enum err_code code = put_time(flags, "from", HAS_FROM, precision, request, e);
+    wire_put_fixed64(request, PB_SCAN_REQUEST_TABLE_ID, table->id);
+    enum err_code code = put_time(flags, "from", PB_SCAN_REQUEST_HAS_FROM, precision, request, e);
     if (code == ERR_OK) {
-        code = put_time(flags, "until", HAS_UNTIL, precision, request, e);
+        code = put_time(flags, "until", PB_SCAN_REQUEST_HAS_UNTIL, precision, request, e);
     }
     return code == ERR_OK ? row_selection_put_tags(flags, request, e) : code;
 }

@@ -3,35 +3,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 
-/* Fields of tidemark.v1.ScanResponse, SeriesTags and Column. */
-enum {
-    SCAN_TAG_NAMES = 1,
-    SCAN_TAG_TYPES,
-    SCAN_INDEX,
-    SCAN_SERIES,
-    SCAN_SERIES_OF_ROW,
-    SCAN_COLUMNS,
-    SCAN_ROWS,
-    SCAN_DONE,
-    SCAN_ROWS_TOTAL,
-    SCAN_AGE_MS,
-};
-enum { SERIES_VALUES = 1, SERIES_NULLS };
-enum {
-    COLUMN_NAME = 1,
-    COLUMN_INT64,
-    COLUMN_DOUBLE,
-    COLUMN_BOOL,
-    COLUMN_STRING,
-    COLUMN_NULLS,
-    COLUMN_TYPE,
-    COLUMN_FLOAT,
-    COLUMN_UINT64,
-    COLUMN_FIELDS,
-};
+enum { FIELD_LIMIT = PB_COLUMN_UINT64_VALUES + 1 }; /* above all known fields of a Column */
 
 void scan_message_deinit(struct scan_message *m)
 {
@@ -51,18 +27,18 @@ static uint32_t field_of_type(int type)
     case TIDEMARK__V1__TYPE__INT64:
     case TIDEMARK__V1__TYPE__INT32:
     case TIDEMARK__V1__TYPE__INT16:
-        return COLUMN_INT64;
+        return PB_COLUMN_INT64_VALUES;
     case TIDEMARK__V1__TYPE__UINT64:
-        return COLUMN_UINT64;
+        return PB_COLUMN_UINT64_VALUES;
     case TIDEMARK__V1__TYPE__FLOAT:
-        return COLUMN_FLOAT;
+        return PB_COLUMN_FLOAT_VALUES;
     case TIDEMARK__V1__TYPE__DOUBLE:
-        return COLUMN_DOUBLE;
+        return PB_COLUMN_DOUBLE_VALUES;
     case TIDEMARK__V1__TYPE__BOOL:
-        return COLUMN_BOOL;
+        return PB_COLUMN_BOOL_VALUES;
     case TIDEMARK__V1__TYPE__STRING:
     case TIDEMARK__V1__TYPE__BYTES:
-        return COLUMN_STRING;
+        return PB_COLUMN_STRING_VALUES;
     default:
         return 0;
     }
@@ -79,28 +55,28 @@ static void read_column(struct scan_message *m, struct cursor *outer, struct byt
     m->columns = mem_grow(m->columns, &m->column_capacity, m->column_count + 1, sizeof *m->columns);
     struct scan_column *c = &m->columns[m->column_count++];
     *c = (struct scan_column){.strings_at = m->string_count};
-    struct bytes values[COLUMN_FIELDS] = {0};
+    struct bytes values[FIELD_LIMIT] = {0};
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {
         switch (f.number) {
-        case COLUMN_NAME:
+        case PB_COLUMN_NAME:
             wire_str(&in, &f, c->name, sizeof c->name);
             break;
-        case COLUMN_INT64:
-        case COLUMN_UINT64:
-        case COLUMN_DOUBLE:
-        case COLUMN_BOOL:
-        case COLUMN_FLOAT:
+        case PB_COLUMN_INT64_VALUES:
+        case PB_COLUMN_UINT64_VALUES:
+        case PB_COLUMN_DOUBLE_VALUES:
+        case PB_COLUMN_BOOL_VALUES:
+        case PB_COLUMN_FLOAT_VALUES:
             values[f.number] = wire_bytes(&in, &f); /* packed, in one piece */
             break;
-        case COLUMN_STRING:
+        case PB_COLUMN_STRING_VALUES:
             add_string(m, wire_bytes(&in, &f));
             break;
-        case COLUMN_NULLS:
+        case PB_COLUMN_NULLS:
             c->nulls = wire_bytes(&in, &f);
             break;
-        case COLUMN_TYPE:
+        case PB_COLUMN_TYPE:
             c->type = (int)wire_uint32(&in, &f) & 0xffff;
             break;
         default:
@@ -109,7 +85,7 @@ static void read_column(struct scan_message *m, struct cursor *outer, struct byt
     }
     uint32_t field = field_of_type(c->type);
     outer->bad = outer->bad || in.bad || field == 0;
-    c->values = field == 0 || field == COLUMN_STRING ? (struct bytes){0} : values[field];
+    c->values = field == 0 || field == PB_COLUMN_STRING_VALUES ? (struct bytes){0} : values[field];
 }
 
 static void read_series(struct scan_message *m, struct cursor *outer, struct bytes message)
@@ -124,10 +100,10 @@ static void read_series(struct scan_message *m, struct cursor *outer, struct byt
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == SERIES_VALUES) {
+        if (f.number == PB_SERIES_TAGS_VALUES) {
             add_string(m, wire_bytes(&in, &f));
             s->count++;
-        } else if (f.number == SERIES_NULLS) {
+        } else if (f.number == PB_SERIES_TAGS_NULLS) {
             s->nulls = wire_bytes(&in, &f);
         }
     }
@@ -161,31 +137,31 @@ static void read_tag_name(struct scan_message *m, struct cursor *in, const struc
 static void read_field(struct scan_message *m, struct cursor *in, const struct wire_field *f)
 {
     switch (f->number) {
-    case SCAN_TAG_NAMES:
+    case PB_SCAN_RESPONSE_TAG_NAMES:
         read_tag_name(m, in, f);
         break;
-    case SCAN_INDEX:
+    case PB_SCAN_RESPONSE_INDEX:
         m->index = wire_uint(in, f);
         break;
-    case SCAN_SERIES:
+    case PB_SCAN_RESPONSE_SERIES:
         read_series(m, in, wire_bytes(in, f));
         break;
-    case SCAN_SERIES_OF_ROW:
+    case PB_SCAN_RESPONSE_SERIES_OF_ROW:
         read_series_of_row(m, in, wire_bytes(in, f));
         break;
-    case SCAN_COLUMNS:
+    case PB_SCAN_RESPONSE_COLUMNS:
         read_column(m, in, wire_bytes(in, f));
         break;
-    case SCAN_ROWS:
+    case PB_SCAN_RESPONSE_ROWS:
         m->rows = (size_t)wire_uint(in, f);
         break;
-    case SCAN_DONE:
+    case PB_SCAN_RESPONSE_DONE:
         m->done = wire_bool(in, f);
         break;
-    case SCAN_ROWS_TOTAL:
+    case PB_SCAN_RESPONSE_ROWS_TOTAL:
         m->rows_total = wire_uint(in, f);
         break;
-    case SCAN_AGE_MS:
+    case PB_SCAN_RESPONSE_AGE_MS:
         m->age_ms = wire_uint(in, f);
         break;
     default:
@@ -206,11 +182,11 @@ static bool column_fits(const struct scan_message *m, size_t i)
         return false;
     }
     switch (field_of_type(c->type)) {
-    case COLUMN_STRING:
+    case PB_COLUMN_STRING_VALUES:
         return next_string - c->strings_at >= m->rows;
-    case COLUMN_BOOL:
+    case PB_COLUMN_BOOL_VALUES:
         return c->values.size == m->rows;
-    case COLUMN_FLOAT:
+    case PB_COLUMN_FLOAT_VALUES:
         return c->values.size == m->rows * 4;
     default:
         return c->values.size == m->rows * 8;
@@ -323,7 +299,7 @@ bool scan_bool(const struct scan_message *m, size_t column, size_t row)
 struct bytes scan_string(const struct scan_message *m, size_t column, size_t row)
 {
     CHECK(column < m->column_count);
-    CHECK(field_of_type(m->columns[column].type) == COLUMN_STRING);
+    CHECK(field_of_type(m->columns[column].type) == PB_COLUMN_STRING_VALUES);
     CHECK(row < m->rows);
     return m->strings[m->columns[column].strings_at + row];
 }

@@ -4,12 +4,9 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
-
-enum { REQUEST_WHERE = 13, REQUEST_AGGREGATES = 14 };
-enum { WHERE_COLUMN = 1, WHERE_COMPARISON, WHERE_VALUE };
-enum { AGGREGATE_FUNCTION = 1, AGGREGATE_COLUMN };
 
 static struct bytes trim(struct bytes b)
 {
@@ -69,10 +66,10 @@ static struct bytes unquote(struct bytes b)
 static void put_condition(struct buf *request, struct bytes column,
                           Tidemark__V1__Comparison comparison, struct bytes value)
 {
-    size_t mark = wire_begin(request, REQUEST_WHERE);
-    wire_put_bytes(request, WHERE_COLUMN, trim(column));
-    wire_put_uint(request, WHERE_COMPARISON, (uint64_t)comparison);
-    wire_put_bytes(request, WHERE_VALUE, value);
+    size_t mark = wire_begin(request, PB_SCAN_REQUEST_WHERE);
+    wire_put_bytes(request, PB_COLUMN_FILTER_COLUMN, trim(column));
+    wire_put_uint(request, PB_COLUMN_FILTER_COMPARISON, (uint64_t)comparison);
+    wire_put_bytes(request, PB_COLUMN_FILTER_VALUE, value);
     wire_end(request, mark);
 }
 
@@ -153,9 +150,9 @@ enum err_code scan_put_aggregate(struct buf *request, const char **text,
     }
     (void)snprintf(name->text, sizeof name->text, "%s(%.*s)", functions[function],
                    rows ? 1 : (int)column.size, rows ? "*" : (const char *)column.data);
-    size_t mark = wire_begin(request, REQUEST_AGGREGATES);
-    wire_put_uint(request, AGGREGATE_FUNCTION, function);
-    wire_put_bytes(request, AGGREGATE_COLUMN, rows ? (struct bytes){0} : column);
+    size_t mark = wire_begin(request, PB_SCAN_REQUEST_AGGREGATES);
+    wire_put_uint(request, PB_AGGREGATE_FUNCTION, function);
+    wire_put_bytes(request, PB_AGGREGATE_COLUMN, rows ? (struct bytes){0} : column);
     wire_end(request, mark);
     *text = p + size + (p[size] == ',' ? 1 : 0);
     return ERR_OK;

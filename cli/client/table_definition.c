@@ -6,25 +6,8 @@
 #include "base/mem.h"
 #include "base/suggestion.h"
 #include "csv/value_text.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.TableDefinition, ColumnDefinition and TagDefinition. */
-enum { TABLE_COLUMNS = 3, TABLE_TAGS = 4 };
-enum { COLUMN_NAME = 1, COLUMN_TYPE, COLUMN_NOT_NULL, COLUMN_SIZE_MAX };
-enum { TAG_NAME = 1, TAG_TYPE, TAG_PRIMARY, TAG_NOT_NULL, TAG_SIZE_MAX };
-
-/* Of tidemark.v1.AlterTableRequest. */
-enum {
-    ALTER_ADD_COLUMN = 4,
-    ALTER_ADD_TAG,
-    ALTER_DROP,
-    ALTER_RENAME,
-    ALTER_RENAME_TO,
-    ALTER_WIDEN,
-    ALTER_WIDEN_TYPE,
-    ALTER_WIDEN_SIZE_MAX,
-    ALTER_RETENTION,
-};
 
 static enum err_code no_table(const struct cli_table *name,
                               const Tidemark__V1__ListTablesResponse *answer, struct err *e)
@@ -165,10 +148,10 @@ static enum err_code put_column(struct buf *out, uint32_t field, const char *tex
         return code;
     }
     size_t mark = wire_begin(out, field);
-    wire_put_bytes(out, COLUMN_NAME, parts.items[0]);
-    wire_put_uint(out, COLUMN_TYPE, (uint64_t)parts.type);
-    wire_put_uint(out, COLUMN_NOT_NULL, has_word(&parts, "not_null") ? 1 : 0);
-    wire_put_uint(out, COLUMN_SIZE_MAX, parts.size_max);
+    wire_put_bytes(out, PB_COLUMN_DEFINITION_NAME, parts.items[0]);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, (uint64_t)parts.type);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, has_word(&parts, "not_null") ? 1 : 0);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_SIZE_MAX, parts.size_max);
     wire_end(out, mark);
     return ERR_OK;
 }
@@ -186,23 +169,23 @@ static enum err_code put_tag(struct buf *out, uint32_t field, const char *text, 
     bool primary = has_word(&parts, "primary");
     bool not_null = primary && !added && !has_word(&parts, "nullable");
     size_t mark = wire_begin(out, field);
-    wire_put_bytes(out, TAG_NAME, parts.items[0]);
-    wire_put_uint(out, TAG_TYPE, (uint64_t)parts.type);
-    wire_put_uint(out, TAG_PRIMARY, primary ? 1 : 0);
-    wire_put_uint(out, TAG_NOT_NULL, not_null ? 1 : 0);
-    wire_put_uint(out, TAG_SIZE_MAX, parts.size_max);
+    wire_put_bytes(out, PB_TAG_DEFINITION_NAME, parts.items[0]);
+    wire_put_uint(out, PB_TAG_DEFINITION_TYPE, (uint64_t)parts.type);
+    wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, primary ? 1 : 0);
+    wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, not_null ? 1 : 0);
+    wire_put_uint(out, PB_TAG_DEFINITION_SIZE_MAX, parts.size_max);
     wire_end(out, mark);
     return ERR_OK;
 }
 
 enum err_code table_put_column(struct buf *definition, const char *text, struct err *e)
 {
-    return put_column(definition, TABLE_COLUMNS, text, e);
+    return put_column(definition, PB_TABLE_DEFINITION_COLUMNS, text, e);
 }
 
 enum err_code table_put_tag(struct buf *definition, const char *text, struct err *e)
 {
-    return put_tag(definition, TABLE_TAGS, text, false, e);
+    return put_tag(definition, PB_TABLE_DEFINITION_TAGS, text, false, e);
 }
 
 /* --- changes in flags --- */
@@ -213,8 +196,8 @@ static enum err_code put_rename(struct buf *out, const char *text, struct err *e
     if (size == 0 || text[size] == '\0' || text[size + 1] == '\0') {
         return err_set(e, ERR_INVALID, "'%.100s' is not NAME=NEW_NAME", text);
     }
-    wire_put_bytes(out, ALTER_RENAME, bytes_of(text, size));
-    wire_put_str(out, ALTER_RENAME_TO, text + size + 1);
+    wire_put_bytes(out, PB_ALTER_TABLE_REQUEST_RENAME, bytes_of(text, size));
+    wire_put_str(out, PB_ALTER_TABLE_REQUEST_RENAME_TO, text + size + 1);
     return ERR_OK;
 }
 
@@ -225,9 +208,9 @@ static enum err_code put_widen(struct buf *out, const char *text, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    wire_put_bytes(out, ALTER_WIDEN, parts.items[0]);
-    wire_put_uint(out, ALTER_WIDEN_TYPE, (uint64_t)parts.type);
-    wire_put_uint(out, ALTER_WIDEN_SIZE_MAX, parts.size_max);
+    wire_put_bytes(out, PB_ALTER_TABLE_REQUEST_WIDEN, parts.items[0]);
+    wire_put_uint(out, PB_ALTER_TABLE_REQUEST_WIDEN_TYPE, (uint64_t)parts.type);
+    wire_put_uint(out, PB_ALTER_TABLE_REQUEST_WIDEN_SIZE_MAX, parts.size_max);
     return ERR_OK;
 }
 
@@ -249,8 +232,8 @@ static enum err_code put_retention(struct buf *out, const char *text, struct err
     if (code != ERR_OK) {
         return code;
     }
-    size_t mark = wire_begin(out, ALTER_RETENTION);
-    wire_put_uint(out, 1, ms);
+    size_t mark = wire_begin(out, PB_ALTER_TABLE_REQUEST_RETENTION);
+    wire_put_uint(out, PB_RETENTION_MS, ms);
     wire_end(out, mark);
     return ERR_OK;
 }
@@ -258,15 +241,15 @@ static enum err_code put_retention(struct buf *out, const char *text, struct err
 static enum err_code put_change(struct buf *out, uint32_t field, const char *text, struct err *e)
 {
     switch (field) {
-    case ALTER_ADD_COLUMN:
+    case PB_ALTER_TABLE_REQUEST_ADD_COLUMN:
         return put_column(out, field, text, e);
-    case ALTER_ADD_TAG:
+    case PB_ALTER_TABLE_REQUEST_ADD_TAG:
         return put_tag(out, field, text, true, e);
-    case ALTER_RENAME:
+    case PB_ALTER_TABLE_REQUEST_RENAME:
         return put_rename(out, text, e);
-    case ALTER_WIDEN:
+    case PB_ALTER_TABLE_REQUEST_WIDEN:
         return put_widen(out, text, e);
-    case ALTER_RETENTION:
+    case PB_ALTER_TABLE_REQUEST_RETENTION:
         return put_retention(out, text, e);
     default:
         wire_put_str(out, field, text);
@@ -282,9 +265,12 @@ enum err_code table_put_change(struct buf *request, const struct flag_set *flags
         uint32_t field;
         enum err_code echo;
     } changes[] = {
-        {"add-column", ALTER_ADD_COLUMN, ERR_EXISTS}, {"add-tag", ALTER_ADD_TAG, ERR_EXISTS},
-        {"drop", ALTER_DROP, ERR_NOT_FOUND},          {"rename", ALTER_RENAME, ERR_NOT_FOUND},
-        {"widen", ALTER_WIDEN, ERR_EXISTS},           {"retention", ALTER_RETENTION, ERR_EXISTS},
+        {"add-column", PB_ALTER_TABLE_REQUEST_ADD_COLUMN, ERR_EXISTS},
+        {"add-tag", PB_ALTER_TABLE_REQUEST_ADD_TAG, ERR_EXISTS},
+        {"drop", PB_ALTER_TABLE_REQUEST_DROP, ERR_NOT_FOUND},
+        {"rename", PB_ALTER_TABLE_REQUEST_RENAME, ERR_NOT_FOUND},
+        {"widen", PB_ALTER_TABLE_REQUEST_WIDEN, ERR_EXISTS},
+        {"retention", PB_ALTER_TABLE_REQUEST_RETENTION, ERR_EXISTS},
     };
     size_t count = 0;
     enum err_code code = ERR_OK;

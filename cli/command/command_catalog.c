@@ -7,23 +7,9 @@
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
 #include "csv/value_text.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.TableDefinition and CreateTableRequest. */
-enum {
-    TABLE_DATABASE = 1,
-    TABLE_NAME,
-    TABLE_COLUMNS,
-    TABLE_TAGS,
-    TABLE_PRECISION,
-    TABLE_RETENTION = 9,
-    TABLE_JOINS_ROWS,
-};
-enum { CREATE_DEFINITION = 1, CREATE_IF_NOT_EXISTS, CREATE_OWN_RETENTION };
-enum { COLUMN_NAME = 1, COLUMN_TYPE, COLUMN_NOT_NULL };
-
-enum { ALTER_DATABASE = 1, ALTER_TABLE, ALTER_VERSION };
 
 /* 'echo' is what the answer is when an earlier, lost attempt of this very command
  * has already done it. */
@@ -44,7 +30,7 @@ static enum cli_exit change(struct cli *cli, const char *path, struct bytes mess
         struct cursor c = cursor_of(buf_bytes(&reply));
         struct wire_field f;
         while (wire_next(&c, &f)) {
-            index = f.number == 1 ? wire_uint(&c, &f) : index;
+            index = f.number == PB_CHANGE_RESPONSE_INDEX ? wire_uint(&c, &f) : index;
         }
     }
     buf_deinit(&reply);
@@ -168,12 +154,12 @@ static enum err_code make_definition(struct cli *cli, const struct cli_table *na
                                      struct err *e)
 {
     const struct flag_set *flags = cli->flags;
-    wire_put_str(out, TABLE_DATABASE, name->database);
-    wire_put_str(out, TABLE_NAME, name->table);
-    size_t mark = wire_begin(out, TABLE_COLUMNS);
-    wire_put_str(out, COLUMN_NAME, flag_text(flags, "timestamp"));
-    wire_put_uint(out, COLUMN_TYPE, TIDEMARK__V1__TYPE__TIMESTAMP);
-    wire_put_uint(out, COLUMN_NOT_NULL, 1);
+    wire_put_str(out, PB_TABLE_DEFINITION_DATABASE, name->database);
+    wire_put_str(out, PB_TABLE_DEFINITION_TABLE, name->table);
+    size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
+    wire_put_str(out, PB_COLUMN_DEFINITION_NAME, flag_text(flags, "timestamp"));
+    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, TIDEMARK__V1__TYPE__TIMESTAMP);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, 1);
     wire_end(out, mark);
     enum err_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < flag_list_count(flags, "column"); i++) {
@@ -188,13 +174,14 @@ static enum err_code make_definition(struct cli *cli, const struct cli_table *na
     if (code != ERR_OK) {
         return err_wrap(e, "--tag");
     }
-    wire_put_uint(out, TABLE_PRECISION, (uint64_t)(flag_text(flags, "precision")[0] - '0'));
+    wire_put_uint(out, PB_TABLE_DEFINITION_PRECISION,
+                  (uint64_t)(flag_text(flags, "precision")[0] - '0'));
     uint64_t retention_ms = 0;
     if (flag_is_set(flags, "retention")) {
         code = table_read_retention(flag_text(flags, "retention"), &retention_ms, e);
     }
-    wire_put_uint(out, TABLE_RETENTION, retention_ms);
-    wire_put_uint(out, TABLE_JOINS_ROWS, flag_switch(flags, "join-rows") ? 1 : 0);
+    wire_put_uint(out, PB_TABLE_DEFINITION_RETENTION_MS, retention_ms);
+    wire_put_uint(out, PB_TABLE_DEFINITION_JOINS_ROWS, flag_switch(flags, "join-rows") ? 1 : 0);
     return code == ERR_OK ? ERR_OK : err_wrap(e, "--retention");
 }
 
@@ -205,12 +192,13 @@ static enum cli_exit run_table_create(struct cli *cli)
     struct buf message = {0};
     enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, &e);
     if (code == ERR_OK) {
-        size_t mark = wire_begin(&message, CREATE_DEFINITION);
+        size_t mark = wire_begin(&message, PB_CREATE_TABLE_REQUEST_DEFINITION);
         code = make_definition(cli, &name, &message, &e);
         wire_end(&message, mark);
-        wire_put_uint(&message, CREATE_IF_NOT_EXISTS,
+        wire_put_uint(&message, PB_CREATE_TABLE_REQUEST_IF_NOT_EXISTS,
                       flag_switch(cli->flags, "if-not-exists") ? 1 : 0);
-        wire_put_uint(&message, CREATE_OWN_RETENTION, flag_is_set(cli->flags, "retention") ? 1 : 0);
+        wire_put_uint(&message, PB_CREATE_TABLE_REQUEST_OWN_RETENTION,
+                      flag_is_set(cli->flags, "retention") ? 1 : 0);
     }
     enum cli_exit exit = code != ERR_OK ? cli_usage(cli, "%s", e.text)
                                         : change(cli, "/tidemark.v1.Admin/CreateTable",
@@ -227,9 +215,9 @@ static enum cli_exit run_table_alter(struct cli *cli)
     enum err_code echo = ERR_OK;
     enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, &e);
     if (code == ERR_OK) {
-        wire_put_str(&message, ALTER_DATABASE, name.database);
-        wire_put_str(&message, ALTER_TABLE, name.table);
-        wire_put_uint(&message, ALTER_VERSION,
+        wire_put_str(&message, PB_ALTER_TABLE_REQUEST_DATABASE, name.database);
+        wire_put_str(&message, PB_ALTER_TABLE_REQUEST_TABLE, name.table);
+        wire_put_uint(&message, PB_ALTER_TABLE_REQUEST_VERSION,
                       flag_is_set(cli->flags, "version") ? flag_uint(cli->flags, "version") : 0);
         code = table_put_change(&message, cli->flags, &echo, &e);
     }

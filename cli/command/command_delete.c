@@ -6,12 +6,9 @@
 #include "cli/client/row_selection.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.ScanRequest and DeleteRequest. */
-enum { SCAN_DATABASE = 1, SCAN_TABLE = 2, SCAN_COUNT_ONLY = 12 };
-enum { DELETE_DATABASE = 2, DELETE_TABLE = 3 };
 
 struct deletion {
     struct cli *cli;
@@ -37,10 +34,10 @@ static enum err_code read_selection(struct deletion *d, struct err *e)
 static enum err_code count_rows(struct deletion *d, struct err *e)
 {
     struct buf message = {0};
-    wire_put_str(&message, SCAN_DATABASE, d->name.database);
-    wire_put_str(&message, SCAN_TABLE, d->name.table);
+    wire_put_str(&message, PB_SCAN_REQUEST_DATABASE, d->name.database);
+    wire_put_str(&message, PB_SCAN_REQUEST_TABLE, d->name.table);
     buf_put_bytes(&message, buf_bytes(&d->selection));
-    wire_put_uint(&message, SCAN_COUNT_ONLY, 1);
+    wire_put_uint(&message, PB_SCAN_REQUEST_COUNT_ONLY, 1);
     enum err_code code = cluster_count_rows(d->cli->cluster, buf_bytes(&message), &d->rows, e);
     d->counted = code == ERR_OK;
     buf_deinit(&message);
@@ -52,8 +49,8 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
     static const char *const columns[] = {"done", "rows", "series", "index"};
     struct buf fields = {0};
     ProtobufCMessage *message = NULL;
-    wire_put_str(&fields, DELETE_DATABASE, d->name.database);
-    wire_put_str(&fields, DELETE_TABLE, d->name.table);
+    wire_put_str(&fields, PB_DELETE_REQUEST_DATABASE, d->name.database);
+    wire_put_str(&fields, PB_DELETE_REQUEST_TABLE, d->name.table);
     buf_put_bytes(&fields, buf_bytes(&d->selection));
     struct cluster_request request = {.path = "/tidemark.v1.Data/Delete",
                                       .message = buf_bytes(&fields)};

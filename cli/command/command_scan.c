@@ -12,29 +12,8 @@
 #include "cli/commands.h"
 #include "csv/time_text.h"
 #include "csv/value_text.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.ScanRequest and TagFilter. */
-enum {
-    REQUEST_DATABASE = 1,
-    REQUEST_TABLE,
-    REQUEST_COLUMNS,
-    REQUEST_HAS_FROM,
-    REQUEST_FROM,
-    REQUEST_HAS_UNTIL,
-    REQUEST_UNTIL,
-    REQUEST_TAGS,
-    REQUEST_LIMIT,
-    REQUEST_STALE,
-    REQUEST_INDEX_MIN,
-    REQUEST_COUNT_ONLY,
-    REQUEST_GROUP_BY = 15,
-    REQUEST_BUCKET,
-    REQUEST_ORDER,
-    REQUEST_NEWEST,
-    REQUEST_FILL,
-};
-enum { BUCKET_WIDTH = 1 };
 
 #define BUCKET_MS_MAX UINT64_C(3155760000000) /* a century: fits also in nanoseconds */
 
@@ -85,20 +64,20 @@ static void put_groups(const struct scan *s, struct buf *out)
     for (unsigned digits = 3; digits < s->precision; digits++) {
         width *= 10;
     }
-    put_words(out, REQUEST_GROUP_BY, flag_text(flags, "group-by"));
+    put_words(out, PB_SCAN_REQUEST_GROUP_BY, flag_text(flags, "group-by"));
     if (width > 0) {
-        size_t mark = wire_begin(out, REQUEST_BUCKET);
-        wire_put_uint(out, BUCKET_WIDTH, width);
+        size_t mark = wire_begin(out, PB_SCAN_REQUEST_BUCKET);
+        wire_put_uint(out, PB_TIME_BUCKET_WIDTH, width);
         wire_end(out, mark);
     }
     if (order != NULL) {
-        wire_put_uint(out, REQUEST_ORDER,
+        wire_put_uint(out, PB_SCAN_REQUEST_ORDER,
                       (uint64_t)(order[0] == '-' ? TIDEMARK__V1__ORDER__TIME_DESCENDING
                                                  : TIDEMARK__V1__ORDER__TIME_ASCENDING));
     }
-    wire_put_uint(out, REQUEST_NEWEST, flag_switch(flags, "last") ? 1 : 0);
+    wire_put_uint(out, PB_SCAN_REQUEST_NEWEST, flag_switch(flags, "last") ? 1 : 0);
     if (fill != NULL) {
-        wire_put_uint(out, REQUEST_FILL,
+        wire_put_uint(out, PB_SCAN_REQUEST_FILL,
                       (uint64_t)(fill[0] == 'n'   ? TIDEMARK__V1__FILL__NULL_VALUE
                                  : fill[0] == 'p' ? TIDEMARK__V1__FILL__PREVIOUS_VALUE
                                                   : TIDEMARK__V1__FILL__LINEAR_VALUE));
@@ -108,16 +87,16 @@ static void put_groups(const struct scan *s, struct buf *out)
 static enum err_code make_request(const struct scan *s, struct buf *out, struct err *e)
 {
     const struct flag_set *flags = s->cli->flags;
-    wire_put_str(out, REQUEST_DATABASE, s->name.database);
-    wire_put_str(out, REQUEST_TABLE, s->name.table);
+    wire_put_str(out, PB_SCAN_REQUEST_DATABASE, s->name.database);
+    wire_put_str(out, PB_SCAN_REQUEST_TABLE, s->name.table);
     /* The time as well: no name would mean all columns. */
     for (size_t i = 0; flag_text(flags, "columns") != NULL && i <= s->value_count; i++) {
-        wire_put_str(out, REQUEST_COLUMNS, s->columns[i]);
+        wire_put_str(out, PB_SCAN_REQUEST_COLUMNS, s->columns[i]);
     }
     enum err_code code = row_selection_put(flags, s->lookup.table, out, e);
-    wire_put_uint(out, REQUEST_LIMIT, flag_uint(flags, "limit"));
-    wire_put_uint(out, REQUEST_STALE, flag_switch(flags, "stale") ? 1 : 0);
-    wire_put_uint(out, REQUEST_COUNT_ONLY, s->count_only ? 1 : 0);
+    wire_put_uint(out, PB_SCAN_REQUEST_LIMIT, flag_uint(flags, "limit"));
+    wire_put_uint(out, PB_SCAN_REQUEST_STALE, flag_switch(flags, "stale") ? 1 : 0);
+    wire_put_uint(out, PB_SCAN_REQUEST_COUNT_ONLY, s->count_only ? 1 : 0);
     buf_put_bytes(out, buf_bytes(&s->question));
     put_groups(s, out);
     return code;

@@ -5,12 +5,9 @@
 
 #include "cli/client/row_selection.h"
 #include "cli/commands.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.SetTagsRequest and TagValue. */
-enum { SET_DATABASE = 2, SET_TABLE = 3, SET_VALUES = 9 };
-enum { VALUE_TAG = 1, VALUE_TEXT, VALUE_NULL };
 
 /* "TAG=VALUE"; "TAG=": no value from now on. */
 static enum err_code put_value(const char *text, struct buf *out, struct err *e)
@@ -19,10 +16,10 @@ static enum err_code put_value(const char *text, struct buf *out, struct err *e)
     if (equals == NULL || equals == text) {
         return err_set(e, ERR_INVALID, "'%.80s' is not TAG=VALUE", text);
     }
-    size_t mark = wire_begin(out, SET_VALUES);
-    wire_put_bytes(out, VALUE_TAG, bytes_of(text, (size_t)(equals - text)));
-    wire_put_str(out, VALUE_TEXT, equals + 1);
-    wire_put_uint(out, VALUE_NULL, equals[1] == '\0' ? 1 : 0);
+    size_t mark = wire_begin(out, PB_SET_TAGS_REQUEST_VALUES);
+    wire_put_bytes(out, PB_TAG_VALUE_TAG, bytes_of(text, (size_t)(equals - text)));
+    wire_put_str(out, PB_TAG_VALUE_VALUE, equals + 1);
+    wire_put_uint(out, PB_TAG_VALUE_NULL, equals[1] == '\0' ? 1 : 0);
     wire_end(out, mark);
     return ERR_OK;
 }
@@ -32,8 +29,8 @@ static enum err_code make_request(const struct cli *cli, struct buf *out, struct
     struct cli_table name;
     enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, e);
     if (code == ERR_OK) {
-        wire_put_str(out, SET_DATABASE, name.database);
-        wire_put_str(out, SET_TABLE, name.table);
+        wire_put_str(out, PB_SET_TAGS_REQUEST_DATABASE, name.database);
+        wire_put_str(out, PB_SET_TAGS_REQUEST_TABLE, name.table);
         code = row_selection_put_tags(cli->flags, out, e);
     }
     for (size_t i = 1; code == ERR_OK && cli_argument(cli, i) != NULL; i++) {

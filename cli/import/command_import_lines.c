@@ -14,6 +14,7 @@
 #include "cli/import/import_window.h"
 #include "io/io_posix.h"
 #include "proto/line_protocol.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
 #include "rpc/byte_queue.h"
@@ -104,10 +105,10 @@ static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLine
 static enum err_code send_lines(struct import *m, struct bytes lines, struct err *e)
 {
     struct buf request = {0};
-    wire_put_str(&request, 1, m->database);
-    wire_put_bytes(&request, 2, lines);
-    wire_put_str(&request, 3, m->precision);
-    wire_put_fixed64(&request, 4, (uint64_t)io_wall_us(io_posix()) * 1000);
+    wire_put_str(&request, PB_WRITE_LINES_REQUEST_DATABASE, m->database);
+    wire_put_bytes(&request, PB_WRITE_LINES_REQUEST_LINES, lines);
+    wire_put_str(&request, PB_WRITE_LINES_REQUEST_PRECISION, m->precision);
+    wire_put_fixed64(&request, PB_WRITE_LINES_REQUEST_NOW, (uint64_t)io_wall_us(io_posix()) * 1000);
     struct cluster_request call = {.path = "/tidemark.v1.Data/WriteLines",
                                    .message = buf_bytes(&request),
                                    .manner = CLUSTER_SLOW};

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "cli/import/import_window.h"
 #include "cli/import/row_set.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
 /* One attempt that is out; in the place of its slot. */
@@ -42,7 +43,7 @@ static enum err_code open_session(struct import_sender *s, struct err *e)
 {
     struct buf message = {0};
     struct buf answer = {0};
-    wire_put_uint(&message, 1, s->session);
+    wire_put_uint(&message, PB_OPEN_SESSION_REQUEST_CLOSE_SESSION, s->session);
     struct cluster_request request = {
         .path = "/tidemark.v1.Data/OpenSession",
         .message = buf_bytes(&message),
@@ -53,7 +54,8 @@ static enum err_code open_session(struct import_sender *s, struct err *e)
         struct wire_field f;
         s->session = 0;
         while (wire_next(&c, &f)) {
-            s->session = f.number == 1 ? wire_uint(&c, &f) : s->session;
+            s->session =
+                f.number == PB_OPEN_SESSION_RESPONSE_SESSION ? wire_uint(&c, &f) : s->session;
         }
         if (c.bad || s->session == 0) {
             code = err_set(e, ERR_CORRUPT, "the answer names no session");
@@ -177,14 +179,13 @@ static void end_attempt(struct attempt *a, const struct window_end *end)
 
 static void on_message(void *context, struct bytes message)
 {
-    enum { DURABILITY = 3, START }; /* fields of tidemark.v1.WriteResponse */
     struct attempt *a = context;
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == DURABILITY) {
+        if (f.number == PB_WRITE_RESPONSE_DURABILITY) {
             a->durability = (int)wire_uint(&c, &f);
-        } else if (f.number == START) {
+        } else if (f.number == PB_WRITE_RESPONSE_START) {
             a->start = wire_fixed64(&c, &f);
         }
     }

@@ -2,22 +2,9 @@
 #include "tsdb/catalog/alteration.h"
 
 #include "base/check.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
-
-/* Fields of tidemark.v1.AlterTableRequest. */
-enum {
-    FIELD_VERSION = 3,
-    FIELD_ADD_COLUMN = 4,
-    FIELD_ADD_TAG = 5,
-    FIELD_DROP = 6,
-    FIELD_RENAME = 7,
-    FIELD_RENAME_TO = 8,
-    FIELD_WIDEN = 9,
-    FIELD_WIDEN_TYPE = 10,
-    FIELD_WIDEN_SIZE_MAX = 11,
-    FIELD_RETENTION = 12,
-};
 
 struct change {
     uint32_t cluster_version;
@@ -43,26 +30,26 @@ static enum err_code read_change(struct bytes request, struct change *out, struc
     struct wire_field f;
     while (wire_next(&c, &f)) {
         switch (f.number) {
-        case FIELD_VERSION:
+        case PB_ALTER_TABLE_REQUEST_VERSION:
             out->version = wire_uint32(&c, &f);
             break;
-        case FIELD_ADD_COLUMN:
-        case FIELD_ADD_TAG:
-        case FIELD_DROP:
-        case FIELD_RENAME:
-        case FIELD_WIDEN:
-        case FIELD_RETENTION:
+        case PB_ALTER_TABLE_REQUEST_ADD_COLUMN:
+        case PB_ALTER_TABLE_REQUEST_ADD_TAG:
+        case PB_ALTER_TABLE_REQUEST_DROP:
+        case PB_ALTER_TABLE_REQUEST_RENAME:
+        case PB_ALTER_TABLE_REQUEST_WIDEN:
+        case PB_ALTER_TABLE_REQUEST_RETENTION:
             out->kind = f.number;
             out->kinds++;
             out->subject = wire_bytes(&c, &f);
             break;
-        case FIELD_RENAME_TO:
+        case PB_ALTER_TABLE_REQUEST_RENAME_TO:
             out->name_new = wire_bytes(&c, &f);
             break;
-        case FIELD_WIDEN_TYPE:
+        case PB_ALTER_TABLE_REQUEST_WIDEN_TYPE:
             out->type = wire_uint(&c, &f);
             break;
-        case FIELD_WIDEN_SIZE_MAX:
+        case PB_ALTER_TABLE_REQUEST_WIDEN_SIZE_MAX:
             out->size_max = wire_uint32(&c, &f);
             break;
         default:
@@ -260,7 +247,7 @@ static enum err_code retain(const struct table *t, const struct change *c, struc
     struct wire_field f;
     n->retention_ms = 0;
     while (wire_next(&in, &f)) {
-        n->retention_ms = f.number == 1 ? wire_uint(&in, &f) : n->retention_ms;
+        n->retention_ms = f.number == PB_RETENTION_MS ? wire_uint(&in, &f) : n->retention_ms;
     }
     if (in.bad) {
         return err_set(e, ERR_INVALID, "the retention is malformed");
@@ -278,17 +265,17 @@ static enum err_code carry_out(const struct table *t, const struct change *c, st
                                struct err *e)
 {
     switch (c->kind) {
-    case FIELD_ADD_COLUMN:
+    case PB_ALTER_TABLE_REQUEST_ADD_COLUMN:
         return add_column(t, c, n, e);
-    case FIELD_ADD_TAG:
+    case PB_ALTER_TABLE_REQUEST_ADD_TAG:
         return add_tag(t, c, n, e);
-    case FIELD_DROP:
+    case PB_ALTER_TABLE_REQUEST_DROP:
         return drop(t, c, n, e);
-    case FIELD_RENAME:
+    case PB_ALTER_TABLE_REQUEST_RENAME:
         return change_name(t, c, n, e);
-    case FIELD_WIDEN:
+    case PB_ALTER_TABLE_REQUEST_WIDEN:
         return widen(t, c, n, e);
-    case FIELD_RETENTION:
+    case PB_ALTER_TABLE_REQUEST_RETENTION:
         return retain(t, c, n, e);
     default:
         PANIC("change %u", c->kind);

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/alteration.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -208,11 +209,11 @@ static enum err_code read_request(struct bytes message, bool has_table, struct r
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_DROP_TABLE_REQUEST_DATABASE) {
             r->database = wire_bytes(&c, &f);
-        } else if (f.number == 2 && has_table) {
+        } else if (f.number == PB_DROP_TABLE_REQUEST_TABLE && has_table) {
             r->table = wire_bytes(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_DROP_DATABASE_REQUEST_CASCADE) {
             r->flag = wire_bool(&c, &f);
         }
     }
@@ -448,11 +449,12 @@ enum err_code catalog_create_table(struct catalog *c, struct bytes request, uint
     struct cursor in = cursor_of(request);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_CREATE_TABLE_REQUEST_DEFINITION) {
             definition = wire_bytes(&in, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_CREATE_TABLE_REQUEST_IF_NOT_EXISTS) {
             if_not_exists = wire_bool(&in, &f);
-        } else if (f.number == 3 && c->cluster_version >= CLUSTER_VERSION_2) {
+        } else if (f.number == PB_CREATE_TABLE_REQUEST_OWN_RETENTION &&
+                   c->cluster_version >= CLUSTER_VERSION_2) {
             own_retention = wire_bool(&in, &f);
         }
     }
@@ -561,10 +563,11 @@ struct catalog *catalog_expire(struct catalog *c, uint64_t now_ms)
 void catalog_list_databases(const struct catalog *c, struct buf *answer)
 {
     for (size_t i = 0; i < c->database_count; i++) {
-        wire_put_item(answer, 1, bytes_str(c->databases[i].name));
+        wire_put_item(answer, PB_LIST_DATABASES_RESPONSE_DATABASES,
+                      bytes_str(c->databases[i].name));
     }
     if (c->cluster_version >= CLUSTER_VERSION_2 && c->database_count > 0) {
-        size_t mark = wire_begin(answer, 2);
+        size_t mark = wire_begin(answer, PB_LIST_DATABASES_RESPONSE_RETENTION_MS);
         for (size_t i = 0; i < c->database_count; i++) {
             buf_put_varint(answer, c->databases[i].retention_ms);
         }
@@ -580,9 +583,9 @@ enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
     struct cursor in = cursor_of(request);
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_LIST_TABLES_REQUEST_DATABASE) {
             database = wire_bytes(&in, &f);
-        } else if (f.number == 3) {
+        } else if (f.number == PB_LIST_TABLES_REQUEST_TABLE) {
             table = wire_bytes(&in, &f);
         }
     }

@@ -2,6 +2,7 @@
 /* A table (table.h) as bytes: read from a request, written into a response, and stored in the
  * manifest of a checkpoint. */
 #include "base/mem.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table.h"
@@ -110,16 +111,16 @@ enum err_code table_read_column(struct bytes message, size_t place, uint32_t clu
     enum err_code code = ERR_OK;
     while (code == ERR_OK && wire_next(&c, &f)) {
         switch (f.number) {
-        case 1:
+        case PB_COLUMN_DEFINITION_NAME:
             code = read_name(&c, &f, "column", cluster_version, column->name, e);
             break;
-        case 2:
+        case PB_COLUMN_DEFINITION_TYPE:
             code = read_type(&c, &f, cluster_version, &column->type, e);
             break;
-        case 3:
+        case PB_COLUMN_DEFINITION_NOT_NULL:
             column->not_null = wire_bool(&c, &f);
             break;
-        case 4:
+        case PB_COLUMN_DEFINITION_SIZE_MAX:
             column->size_max = wire_uint32(&c, &f);
             break;
         default:
@@ -147,19 +148,19 @@ enum err_code table_read_tag(struct bytes message, size_t place, uint32_t cluste
     enum err_code code = ERR_OK;
     while (code == ERR_OK && wire_next(&c, &f)) {
         switch (f.number) {
-        case 1:
+        case PB_TAG_DEFINITION_NAME:
             code = read_name(&c, &f, "tag", cluster_version, tag->name, e);
             break;
-        case 2:
+        case PB_TAG_DEFINITION_TYPE:
             code = read_type(&c, &f, cluster_version, &tag->type, e);
             break;
-        case 3:
+        case PB_TAG_DEFINITION_PRIMARY:
             tag->primary = wire_bool(&c, &f);
             break;
-        case 4:
+        case PB_TAG_DEFINITION_NOT_NULL:
             tag->not_null = wire_bool(&c, &f);
             break;
-        case 5:
+        case PB_TAG_DEFINITION_SIZE_MAX:
             tag->size_max = wire_uint32(&c, &f);
             break;
         default:
@@ -187,28 +188,28 @@ static enum err_code parse_fields(struct bytes definition, struct draft *d, stru
     enum err_code code = ERR_OK;
     while (code == ERR_OK && wire_next(&c, &f)) {
         switch (f.number) {
-        case 1:
+        case PB_TABLE_DEFINITION_DATABASE:
             code = read_name(&c, &f, "database", d->cluster_version, d->table->database, e);
             break;
-        case 2:
+        case PB_TABLE_DEFINITION_TABLE:
             code = read_name(&c, &f, "table", d->cluster_version, d->table->name, e);
             break;
-        case 3:
+        case PB_TABLE_DEFINITION_COLUMNS:
             code = parse_column(wire_bytes(&c, &f), d, e);
             break;
-        case 4:
+        case PB_TABLE_DEFINITION_TAGS:
             code = parse_tag(wire_bytes(&c, &f), d, e);
             break;
-        case 5:
+        case PB_TABLE_DEFINITION_PRECISION:
             d->table->precision = wire_uint32(&c, &f);
             break;
-        case 8:
+        case PB_TABLE_DEFINITION_TAGS_OPTIONAL:
             d->tags_optional = wire_bool(&c, &f);
             break;
-        case 9:
+        case PB_TABLE_DEFINITION_RETENTION_MS:
             d->table->retention_ms = wire_uint(&c, &f);
             break;
-        case 10:
+        case PB_TABLE_DEFINITION_JOINS_ROWS:
             d->table->joins_rows = wire_bool(&c, &f);
             break;
         default:
@@ -254,31 +255,31 @@ enum err_code table_parse(struct bytes definition, uint32_t cluster_version, str
 void table_put_definition(const struct table *t, struct buf *b, uint32_t field)
 {
     size_t definition = wire_begin(b, field);
-    wire_put_str(b, 1, t->database);
-    wire_put_str(b, 2, t->name);
+    wire_put_str(b, PB_TABLE_DEFINITION_DATABASE, t->database);
+    wire_put_str(b, PB_TABLE_DEFINITION_TABLE, t->name);
     for (size_t i = 0; i < t->column_count; i++) {
-        size_t column = wire_begin(b, 3);
-        wire_put_str(b, 1, t->columns[i].name);
-        wire_put_uint(b, 2, (uint64_t)t->columns[i].type);
-        wire_put_uint(b, 3, t->columns[i].not_null ? 1 : 0);
-        wire_put_uint(b, 4, t->columns[i].size_max);
+        size_t column = wire_begin(b, PB_TABLE_DEFINITION_COLUMNS);
+        wire_put_str(b, PB_COLUMN_DEFINITION_NAME, t->columns[i].name);
+        wire_put_uint(b, PB_COLUMN_DEFINITION_TYPE, (uint64_t)t->columns[i].type);
+        wire_put_uint(b, PB_COLUMN_DEFINITION_NOT_NULL, t->columns[i].not_null ? 1 : 0);
+        wire_put_uint(b, PB_COLUMN_DEFINITION_SIZE_MAX, t->columns[i].size_max);
         wire_end(b, column);
     }
     for (size_t i = 0; i < t->tag_count; i++) {
-        size_t tag = wire_begin(b, 4);
-        wire_put_str(b, 1, t->tags[i].name);
-        wire_put_uint(b, 2, (uint64_t)t->tags[i].type);
-        wire_put_uint(b, 3, t->tags[i].primary ? 1 : 0);
-        wire_put_uint(b, 4, t->tags[i].not_null ? 1 : 0);
-        wire_put_uint(b, 5, t->tags[i].size_max);
+        size_t tag = wire_begin(b, PB_TABLE_DEFINITION_TAGS);
+        wire_put_str(b, PB_TAG_DEFINITION_NAME, t->tags[i].name);
+        wire_put_uint(b, PB_TAG_DEFINITION_TYPE, (uint64_t)t->tags[i].type);
+        wire_put_uint(b, PB_TAG_DEFINITION_PRIMARY, t->tags[i].primary ? 1 : 0);
+        wire_put_uint(b, PB_TAG_DEFINITION_NOT_NULL, t->tags[i].not_null ? 1 : 0);
+        wire_put_uint(b, PB_TAG_DEFINITION_SIZE_MAX, t->tags[i].size_max);
         wire_end(b, tag);
     }
-    wire_put_uint(b, 5, t->precision);
-    wire_put_fixed64(b, 6, t->id);
-    wire_put_uint(b, 7, t->version);
-    wire_put_uint(b, 8, may_lack_all_tags(t) ? 1 : 0);
-    wire_put_uint(b, 9, t->retention_ms);
-    wire_put_uint(b, 10, t->joins_rows ? 1 : 0);
+    wire_put_uint(b, PB_TABLE_DEFINITION_PRECISION, t->precision);
+    wire_put_fixed64(b, PB_TABLE_DEFINITION_ID, t->id);
+    wire_put_uint(b, PB_TABLE_DEFINITION_VERSION, t->version);
+    wire_put_uint(b, PB_TABLE_DEFINITION_TAGS_OPTIONAL, may_lack_all_tags(t) ? 1 : 0);
+    wire_put_uint(b, PB_TABLE_DEFINITION_RETENTION_MS, t->retention_ms);
+    wire_put_uint(b, PB_TABLE_DEFINITION_JOINS_ROWS, t->joins_rows ? 1 : 0);
     wire_end(b, definition);
 }
 

@@ -2,6 +2,7 @@
 #include "tsdb/lines/line_batch.h"
 
 #include "base/mem.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/lines/line_fields.h"
@@ -221,8 +222,8 @@ static void put_changes(struct line_batch *b, const struct row_draft *d)
 {
     if (b->changes.count == 0 && !catalog_has_database(b->tables.catalog, d->database)) {
         struct buf *out = add_command(&b->changes, COMMAND_CREATE_DATABASE);
-        wire_put_bytes(out, 1, d->database);
-        wire_put_uint(out, 2, 1); /* if_not_exists */
+        wire_put_bytes(out, PB_CREATE_DATABASE_REQUEST_DATABASE, d->database);
+        wire_put_uint(out, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
     }
     struct buf body = {0};
     size_t at = 0;

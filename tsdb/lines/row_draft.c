@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/store/memtable.h"
 
@@ -345,35 +347,35 @@ static void encode_words(struct buf *out, uint32_t field, const uint64_t *words,
 static void encode_values(const struct draft_column *c, struct buf *out)
 {
     if (c->type == VALUE_DOUBLE) {
-        encode_words(out, 3, c->words, c->count);
+        encode_words(out, PB_COLUMN_DOUBLE_VALUES, c->words, c->count);
     } else if (c->type == VALUE_UINT64) {
-        encode_words(out, 9, c->words, c->count);
+        encode_words(out, PB_COLUMN_UINT64_VALUES, c->words, c->count);
     } else if (c->type == VALUE_BOOL) {
-        size_t mark = wire_begin(out, 4);
+        size_t mark = wire_begin(out, PB_COLUMN_BOOL_VALUES);
         for (size_t i = 0; i < c->count; i++) {
             buf_put_u8(out, (uint8_t)c->words[i]);
         }
         wire_end(out, mark);
     } else if (c->type == VALUE_FLOAT) {
-        size_t mark = wire_begin(out, 8);
+        size_t mark = wire_begin(out, PB_COLUMN_FLOAT_VALUES);
         for (size_t i = 0; i < c->count; i++) {
             buf_put_u32(out, (uint32_t)c->words[i]);
         }
         wire_end(out, mark);
     } else if (value_is_long(c->type)) {
         for (size_t i = 0; i < c->count; i++) {
-            wire_put_item(out, 5, c->texts[i]);
+            wire_put_item(out, PB_COLUMN_STRING_VALUES, c->texts[i]);
         }
     } else {
-        encode_words(out, 2, c->words, c->count);
+        encode_words(out, PB_COLUMN_INT64_VALUES, c->words, c->count);
     }
 }
 
 static void encode_columns(struct row_draft *d, struct buf *out)
 {
-    size_t mark = wire_begin(out, 7);
-    wire_put_bytes(out, 1, d->time_name);
-    encode_words(out, 2, d->times, d->row_count);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
+    wire_put_bytes(out, PB_COLUMN_NAME, d->time_name);
+    encode_words(out, PB_COLUMN_INT64_VALUES, d->times, d->row_count);
     wire_end(out, mark);
     for (size_t i = 0; i < d->column_count; i++) {
         struct draft_column *c = d->columns[i];
@@ -384,11 +386,11 @@ static void encode_columns(struct row_draft *d, struct buf *out)
             grow_column(d, c, d->row_count);
         }
         put_nulls(c, d->row_count);
-        mark = wire_begin(out, 7);
-        wire_put_bytes(out, 1, c->name);
+        mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
+        wire_put_bytes(out, PB_COLUMN_NAME, c->name);
         encode_values(c, out);
         if (c->any_null) {
-            wire_put_bytes(out, 6, bytes_of(c->nulls, (d->row_count + 7) / 8));
+            wire_put_bytes(out, PB_COLUMN_NULLS, bytes_of(c->nulls, (d->row_count + 7) / 8));
         }
         wire_end(out, mark);
     }
@@ -399,15 +401,16 @@ static void encode_series(const struct row_draft *d, const struct draft_series *
     uint8_t nulls[LIMIT_TAGS_MAX / 8] = {0};
     bool any_null = false;
     size_t next = 0;
-    size_t mark = wire_begin(out, 5);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
     for (size_t i = 0; i < d->tag_named; i++) {
         bool null = next == s->count || s->values[next].place != i;
-        wire_put_item(out, 1, null ? (struct bytes){0} : s->values[next++].text);
+        wire_put_item(out, PB_SERIES_TAGS_VALUES,
+                      null ? (struct bytes){0} : s->values[next++].text);
         nulls[i / 8] = (uint8_t)(nulls[i / 8] | (null ? 1U << (i % 8) : 0));
         any_null = any_null || null;
     }
     if (any_null) {
-        wire_put_bytes(out, 2, bytes_of(nulls, (d->tag_named + 7) / 8));
+        wire_put_bytes(out, PB_SERIES_TAGS_NULLS, bytes_of(nulls, (d->tag_named + 7) / 8));
     }
     wire_end(out, mark);
 }
@@ -416,16 +419,16 @@ void row_draft_encode(struct row_draft *d, struct buf *out)
 {
     CHECK(d->row_count > 0);
     CHECK(d->tag_named <= LIMIT_TAGS_MAX);
-    wire_put_bytes(out, 2, d->database);
-    wire_put_bytes(out, 3, d->name);
+    wire_put_bytes(out, PB_WRITE_REQUEST_DATABASE, d->database);
+    wire_put_bytes(out, PB_WRITE_REQUEST_TABLE, d->name);
     for (size_t i = 0; i < d->tag_named; i++) {
-        wire_put_item(out, 4, d->tags[i].name);
+        wire_put_item(out, PB_WRITE_REQUEST_TAG_NAMES, d->tags[i].name);
     }
     for (size_t i = 0; i < d->series_count; i++) {
         encode_series(d, d->series[i], out);
     }
     if (d->series_count > 1) {
-        size_t mark = wire_begin(out, 6);
+        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
         for (size_t i = 0; i < d->row_count; i++) {
             buf_put_varint(out, d->series_of_row[i]);
         }
@@ -433,7 +436,7 @@ void row_draft_encode(struct row_draft *d, struct buf *out)
     }
     encode_columns(d, out);
     /* Times are in the unit of this very table, and its tags tell series apart. */
-    wire_put_fixed64(out, 8, d->table == NULL ? 0 : d->table->id);
+    wire_put_fixed64(out, PB_WRITE_REQUEST_TABLE_ID, d->table == NULL ? 0 : d->table->id);
     begin_request(d);
 }
 
@@ -442,37 +445,37 @@ void row_draft_encode(struct row_draft *d, struct buf *out)
 static void put_column(struct buf *out, uint32_t field, const struct draft_column *c)
 {
     size_t mark = wire_begin(out, field);
-    wire_put_bytes(out, 1, c->name);
-    wire_put_uint(out, 2, c->type);
-    wire_put_uint(out, 3, c->not_null ? 1 : 0);
+    wire_put_bytes(out, PB_COLUMN_DEFINITION_NAME, c->name);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, c->type);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, c->not_null ? 1 : 0);
     wire_end(out, mark);
 }
 
 static void put_tag(struct buf *out, uint32_t field, const struct draft_tag *tag)
 {
     size_t mark = wire_begin(out, field);
-    wire_put_bytes(out, 1, tag->name);
-    wire_put_uint(out, 2, tag->type);
-    wire_put_uint(out, 3, 1); /* primary */
+    wire_put_bytes(out, PB_TAG_DEFINITION_NAME, tag->name);
+    wire_put_uint(out, PB_TAG_DEFINITION_TYPE, tag->type);
+    wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, 1);
     wire_end(out, mark);
 }
 
 static void put_new_table(const struct row_draft *d, struct buf *out)
 {
     struct draft_column time = {.name = d->time_name, .type = VALUE_TIMESTAMP, .not_null = true};
-    size_t definition = wire_begin(out, 1);
-    wire_put_bytes(out, 1, d->database);
-    wire_put_bytes(out, 2, d->name);
-    put_column(out, 3, &time);
+    size_t definition = wire_begin(out, PB_CREATE_TABLE_REQUEST_DEFINITION);
+    wire_put_bytes(out, PB_TABLE_DEFINITION_DATABASE, d->database);
+    wire_put_bytes(out, PB_TABLE_DEFINITION_TABLE, d->name);
+    put_column(out, PB_TABLE_DEFINITION_COLUMNS, &time);
     for (size_t i = 0; i < d->column_count && out->size < NEW_COLUMNS_SIZE_MAX; i++) {
-        put_column(out, 3, d->columns[i]);
+        put_column(out, PB_TABLE_DEFINITION_COLUMNS, d->columns[i]);
     }
     for (size_t i = 0; i < d->tag_count; i++) {
-        put_tag(out, 4, &d->tags[i]);
+        put_tag(out, PB_TABLE_DEFINITION_TAGS, &d->tags[i]);
     }
-    wire_put_uint(out, 5, ROW_DRAFT_PRECISION);
-    wire_put_uint(out, 8, 1);  /* tags_optional */
-    wire_put_uint(out, 10, 1); /* joins_rows */
+    wire_put_uint(out, PB_TABLE_DEFINITION_PRECISION, ROW_DRAFT_PRECISION);
+    wire_put_uint(out, PB_TABLE_DEFINITION_TAGS_OPTIONAL, 1);
+    wire_put_uint(out, PB_TABLE_DEFINITION_JOINS_ROWS, 1);
     wire_end(out, definition);
 }
 
@@ -483,12 +486,12 @@ static bool put_alteration(const struct row_draft *d, size_t at, struct buf *out
     if (c != NULL ? !c->fresh : !tag->fresh) {
         return false;
     }
-    wire_put_bytes(out, 1, d->database);
-    wire_put_bytes(out, 2, d->name);
+    wire_put_bytes(out, PB_ALTER_TABLE_REQUEST_DATABASE, d->database);
+    wire_put_bytes(out, PB_ALTER_TABLE_REQUEST_TABLE, d->name);
     if (c != NULL) {
-        put_column(out, 4, c);
+        put_column(out, PB_ALTER_TABLE_REQUEST_ADD_COLUMN, c);
     } else {
-        put_tag(out, 5, tag);
+        put_tag(out, PB_ALTER_TABLE_REQUEST_ADD_TAG, tag);
     }
     return true;
 }

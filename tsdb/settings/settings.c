@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 
 enum { NAME_SIZE_MAX = 64, KIB = 1024, FRACTION_ONE = 1000, FRACTION_DIGITS = 3 };
@@ -531,11 +532,11 @@ enum err_code settings_read_change(struct bytes request, struct setting_change *
     struct cursor c = cursor_of(request);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_SET_SETTING_NAME) {
             out->name = wire_bytes(&c, &f);
-        } else if (f.number == 2) {
+        } else if (f.number == PB_SET_SETTING_VALUE) {
             out->value = wire_bytes(&c, &f);
-        } else if (f.number == 3) {
+        } else if (f.number == PB_SET_SETTING_RESET) {
             out->reset = wire_bool(&c, &f);
         }
     }

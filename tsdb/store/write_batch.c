@@ -11,17 +11,6 @@
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/store/memtable.h"
 
-/* Fields of tidemark.v1.WriteRequest. */
-enum {
-    FIELD_DATABASE = 2,
-    FIELD_TABLE = 3,
-    FIELD_TAG_NAMES = 4,
-    FIELD_SERIES = 5,
-    FIELD_SERIES_OF_ROW = 6,
-    FIELD_COLUMNS = 7,
-    FIELD_TABLE_ID = 8,
-};
-
 /* What the request holds, before any of it is looked at closely. */
 struct outline {
     struct bytes database;
@@ -170,28 +159,28 @@ static enum err_code read_outline(struct bytes request, uint32_t cluster_version
     struct wire_field f;
     while (wire_next(&c, &f)) {
         switch (f.number) {
-        case FIELD_DATABASE:
+        case PB_WRITE_REQUEST_DATABASE:
             o->database = wire_bytes(&c, &f);
             break;
-        case FIELD_TABLE:
+        case PB_WRITE_REQUEST_TABLE:
             o->table = wire_bytes(&c, &f);
             break;
-        case FIELD_TAG_NAMES:
+        case PB_WRITE_REQUEST_TAG_NAMES:
             (void)wire_bytes(&c, &f);
             o->tag_count++;
             break;
-        case FIELD_SERIES:
+        case PB_WRITE_REQUEST_SERIES:
             (void)wire_bytes(&c, &f);
             o->series_count++;
             break;
-        case FIELD_SERIES_OF_ROW:
+        case PB_WRITE_REQUEST_SERIES_OF_ROW:
             o->series_of_row_count++;
             break;
-        case FIELD_COLUMNS:
+        case PB_WRITE_REQUEST_COLUMNS:
             (void)wire_bytes(&c, &f);
             o->column_count++;
             break;
-        case FIELD_TABLE_ID:
+        case PB_WRITE_REQUEST_TABLE_ID:
             o->table_id = wire_fixed64(&c, &f);
             break;
         default:
@@ -482,7 +471,7 @@ static enum err_code read_columns(struct write_batch *w, struct bytes request,
     struct wire_field f;
     size_t i = 0;
     while (wire_next(&c, &f)) {
-        if (f.number == FIELD_COLUMNS) {
+        if (f.number == PB_WRITE_REQUEST_COLUMNS) {
             enum err_code code = read_column(w, f.bytes, i++, e);
             if (code != ERR_OK) {
                 return code;
@@ -532,7 +521,7 @@ static enum err_code read_tag_names(struct write_batch *w, struct bytes request,
     struct wire_field f;
     size_t i = 0;
     while (wire_next(&c, &f)) {
-        if (f.number != FIELD_TAG_NAMES) {
+        if (f.number != PB_WRITE_REQUEST_TAG_NAMES) {
             continue;
         }
         size_t place = table_find_tag(w->table, f.bytes, i);
@@ -561,13 +550,13 @@ static enum err_code read_tag_values(struct bytes message, struct tag_order *t, 
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        if (f.number == 1) {
+        if (f.number == PB_SERIES_TAGS_VALUES) {
             struct bytes value = wire_bytes(&c, &f);
             if (count < t->count) {
                 t->values[count] = value;
             }
             count++;
-        } else if (f.number == 2) {
+        } else if (f.number == PB_SERIES_TAGS_NULLS) {
             *nulls = wire_bytes(&c, &f);
         }
     }
@@ -659,7 +648,7 @@ static enum err_code read_all_series(struct write_batch *w, struct bytes request
     struct wire_field f;
     size_t i = 0;
     while (code == ERR_OK && wire_next(&c, &f)) {
-        if (f.number == FIELD_SERIES) {
+        if (f.number == PB_WRITE_REQUEST_SERIES) {
             code = read_series(w, f.bytes, &t, &w->series[i++], scratch, e);
         }
     }
@@ -724,7 +713,7 @@ static enum err_code read_row_series(struct write_batch *w, struct bytes request
     struct wire_field f;
     enum err_code code = ERR_OK;
     while (code == ERR_OK && wire_next(&c, &f)) {
-        if (f.number == FIELD_SERIES_OF_ROW) {
+        if (f.number == PB_WRITE_REQUEST_SERIES_OF_ROW) {
             code = read_row_series_field(&r, &f, e);
         }
     }

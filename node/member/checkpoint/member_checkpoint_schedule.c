@@ -4,6 +4,7 @@
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 
 #include "node/member/member_internal.h"
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 
 enum {
@@ -14,12 +15,12 @@ enum {
 void member_checkpoint_body(const struct member *m, struct buf *out)
 {
     uint64_t compaction_index = member_compaction_that_joins(m);
-    wire_put_uint(out, 1, compaction_index == 0 ? 1 : 0);
-    wire_put_uint(out, 3, compaction_index);
+    wire_put_uint(out, PB_CHECKPOINT_MERGE_GOES_ON, compaction_index == 0 ? 1 : 0);
+    wire_put_uint(out, PB_CHECKPOINT_MERGE_INDEX, compaction_index);
     struct tsdb_damage lost[TSDB_DAMAGE_MAX];
     size_t count = member_part_repair_lost(m, lost);
     for (size_t i = 0; i < count; i++) {
-        wire_put_str(out, 2, lost[i].file.name);
+        wire_put_str(out, PB_CHECKPOINT_LOST_PARTS, lost[i].file.name);
     }
 }
 
