@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One change of a table's columns or tags: its next version.
+/* ALTER TABLE: derives the next version of a table from one change to its columns, tags or
+ * retention.
  *
- * Versions share their series. Columns and tags keep their ids through all of
- * them, and what was written through one version is read through another by id:
- * null where it has no such column, wider where its type was widened. What is
- * dropped is left behind when parts are merged; its id does not come back, so that
- * a new column of the same name is empty.
+ * All versions of a table share its series. Columns and tags keep their ids, and rows written
+ * under one version are read under another by id. A column that did not exist reads as null,
+ * and a widened column is converted. Compaction discards the data of a dropped column. Its id
+ * is never reused, so a new column of the same name starts empty.
  *
- * A longer retention, or none, takes the table's floor away: who puts the new version in
- * place keeps hidden what had expired (tombstones_add_expired()).
+ * Extending or removing the retention clears the table's retention cutoff (time_floor). The
+ * caller that installs the new version must keep the expired rows hidden, with
+ * tombstones_add_expired().
  *
- * Keys of series hold only the primary tags that are set, so that one more changes
- * none of them. Primary tags can't be dropped: series would become one. */
+ * A series key holds only the primary tags that are not null, so adding a primary tag changes
+ * no key. A primary tag cannot be dropped, because distinct series would get the same key. */
 #ifndef TIDEMARK_TSDB_CATALOG_ALTERATION_H
 #define TIDEMARK_TSDB_CATALOG_ALTERATION_H
 

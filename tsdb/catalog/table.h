@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One table: its names, columns and tags, immutable once it is in a catalog;
- * and the set of its series, which grows.
+/* A table: its name, columns and tags, and the growing set of its series. The definition is
+ * immutable once it is in a catalog. Any thread.
  *
  *   encoded:  id varint | version varint | index_created varint | next column id varint
  *             | next tag id varint | database str | name str | precision and flags u8
@@ -9,12 +9,12 @@
  *             | tags varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *   flags:    1 not null, 2 primary; of the table, above the precision: 16 joins rows
  *
- * Column and tag ids are never used again within a table.
+ * Column ids and tag ids are never reused within a table.
  *
- * Rows before the floor have expired: no reader sees them, checkpoints leave them
- * out. It rises with each command that carries the time (log.v1.Expire), so that all
- * nodes agree on what is there, and never sinks. It goes when the retention becomes longer
- * or none (alteration.h). Any thread. */
+ * The floor is the retention cutoff. Rows before it have expired: readers do not see them, and
+ * checkpoints omit them. The cutoff advances only with a log command that carries the time
+ * (log.v1.Expire), so that all nodes agree on it. It never moves back, but is cleared when the
+ * retention is extended or removed (alteration.h). */
 #ifndef TIDEMARK_TSDB_CATALOG_TABLE_H
 #define TIDEMARK_TSDB_CATALOG_TABLE_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Types of values, as the public API numbers them, and what they have in common. */
+/* The value types of columns and tags, numbered as in the public API. Also validates names, and
+ * converts tag values between their text form and their stored form. */
 #ifndef TIDEMARK_TSDB_CORE_VALUE_H
 #define TIDEMARK_TSDB_CORE_VALUE_H
 
