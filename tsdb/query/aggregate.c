@@ -50,7 +50,7 @@ static uint64_t word_of_real(enum value_type type, double v)
 
 /* --- reading --- */
 
-/* The type of the answer; VALUE_TYPE_END: there is none. */
+/* The type of the result; VALUE_TYPE_END: there is none. */
 static enum value_type result_of(enum aggregate_function function, enum value_type type)
 {
     bool number = is_real(type) || type == VALUE_INT64 || type == VALUE_INT32 ||
@@ -84,11 +84,11 @@ enum err_code aggregate_init(struct aggregate *a, const struct table *table,
     }
     *a = (struct aggregate){.function = function};
     bool rows = column.size == 0 && a->function == AGGREGATE_COUNT;
-    enum err_code code = rows ? ERR_OK : table_need_column(table, column, &a->place, e);
+    enum err_code code = rows ? ERR_OK : table_need_column(table, column, &a->position, e);
     if (code != ERR_OK) {
         return code;
     }
-    const struct column *of = &table->columns[a->place];
+    const struct column *of = &table->columns[a->position];
     a->column_id = of->id;
     a->type = of->type;
     a->type_result = result_of(a->function, a->type);
@@ -247,7 +247,7 @@ static void take_end(const struct aggregate *a, struct aggregate_state *s, int64
     }
 }
 
-/* The place of the first or last value among rows [from, to), or 'to'. */
+/* The position of the first or last value among rows [from, to), or 'to'. */
 static size_t find_end(const uint8_t *nulls, size_t from, size_t to, bool first)
 {
     for (size_t i = 0; i < to - from; i++) {
@@ -289,8 +289,8 @@ void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const s
 {
     CHECK(from < to);
     CHECK(to <= rows->count);
-    const struct rows_column *c = a->place == 0 ? NULL : &rows->columns[a->column];
-    CHECK(c == NULL || c->place == a->place);
+    const struct rows_column *c = a->position == 0 ? NULL : &rows->columns[a->column];
+    CHECK(c == NULL || c->place == a->position);
     const void *times = rows->times;
     const uint64_t *words = c == NULL ? times : c->words;
     bool any_null = c != NULL && c->any_null;

@@ -18,18 +18,18 @@
 struct aggregate {
     enum aggregate_function function;
     uint32_t column_id;          /* of the column */
-    size_t place;                /* of the column in the table; 0: the timestamp */
+    size_t position;             /* of the column in the table; 0: the timestamp */
     size_t column;               /* the same among those of the rows; set by the caller */
     enum value_type type;        /* of the column */
-    enum value_type type_result; /* of the answer */
+    enum value_type type_result; /* of the result */
     const char *name;            /* "avg(x)"; in the arena */
 };
 
 struct aggregate_state {
     uint64_t count; /* values */
-    uint64_t word;  /* MIN, MAX, FIRST, LAST: the value; sum of whole numbers: lower half;
+    uint64_t word;  /* MIN, MAX, FIRST, LAST: the value; sum of integers: lower half;
                      * STDDEV: the first value */
-    uint64_t high;  /* sum of whole numbers: upper half; FIRST, LAST: the series' id */
+    uint64_t high;  /* sum of integers: upper half; FIRST, LAST: the series' id */
     double sum;     /* of floating-point numbers; STDDEV: the mean less the first value */
     double squares; /* STDDEV: of the distances from the mean */
     int64_t time;   /* FIRST, LAST: of the value */
@@ -58,7 +58,7 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
 MUST_CHECK enum err_code aggregate_result(const struct aggregate *a,
                                           const struct aggregate_state *s, uint64_t *word,
                                           bool *null, struct err *e);
-/* What lies 'at' of so many steps on the way between two results; whole numbers are rounded. */
+/* What lies 'at' of so many steps on the way between two results; integers are rounded. */
 uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to, size_t at,
                            size_t steps);
 

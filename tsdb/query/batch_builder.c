@@ -24,13 +24,13 @@ void batch_builder_init(struct batch_builder *b, const struct scan_request *r)
         .index = r->index,
         .tag_positions = grouped ? r->group_tags : b->all_tags,
         .tag_count = grouped ? r->group_tag_count : t->tag_count,
-        .columns = mem_array(1 + r->place_count + r->aggregate_count, sizeof(struct batch_column)),
+        .columns = mem_array(1 + r->result_count + r->aggregate_count, sizeof(struct batch_column)),
     };
     if (grouped ? r->scale.width > 0 : !r->count_only) {
         add_column(&b->batch, t->columns[0].name, VALUE_TIMESTAMP);
     }
-    for (size_t i = 0; i < r->place_count; i++) {
-        add_column(&b->batch, t->columns[r->places[i]].name, t->columns[r->places[i]].type);
+    for (size_t i = 0; i < r->result_count; i++) {
+        add_column(&b->batch, t->columns[r->positions[i]].name, t->columns[r->positions[i]].type);
     }
     for (size_t i = 0; i < r->aggregate_count; i++) {
         add_column(&b->batch, r->aggregates[i].name, r->aggregates[i].type_result);

@@ -96,8 +96,8 @@ static size_t slot_of(const struct buckets *b, const struct bucket *wanted)
 static uint32_t *find_slot(const struct buckets *b, const struct bucket *wanted)
 {
     for (size_t i = slot_of(b, wanted);; i = (i + 1) & (b->slot_count - 1)) {
-        uint32_t place = b->slots[i];
-        if (place == 0 || by_group(&b->items[place - 1], wanted) == 0) {
+        uint32_t position = b->slots[i];
+        if (position == 0 || by_group(&b->items[position - 1], wanted) == 0) {
             return &b->slots[i];
         }
     }
@@ -140,12 +140,12 @@ static bool is_at(const struct buckets *b, size_t i, const struct bucket *wanted
     return i < b->count && by_group(&b->items[i], wanted) == 0;
 }
 
-/* Its place, or the count. While all came in order, they are searched as they stand. */
+/* Its position, or the count. While all came in order, they are searched as they stand. */
 static size_t find_place(struct buckets *b, const struct bucket *wanted)
 {
     if (b->hashed) {
-        uint32_t place = *find_slot(b, wanted);
-        return place == 0 ? b->count : place - 1;
+        uint32_t position = *find_slot(b, wanted);
+        return position == 0 ? b->count : position - 1;
     }
     if (b->count == 0 || by_group(&b->items[b->count - 1], wanted) < 0) {
         return b->count;
@@ -176,15 +176,15 @@ static enum err_code find_bucket(struct buckets *b, size_t group, int64_t start,
         b->recent++;
         return ERR_OK;
     }
-    size_t place = find_place(b, &wanted);
-    if (place == b->count) {
+    size_t position = find_place(b, &wanted);
+    if (position == b->count) {
         enum err_code code = add_bucket(b, group, start, e);
         if (code != ERR_OK) {
             return code;
         }
         take_slot(b);
     }
-    b->recent = place;
+    b->recent = position;
     return ERR_OK;
 }
 
@@ -303,7 +303,7 @@ enum err_code buckets_merge(struct buckets *b, size_t group, const struct bucket
     return code;
 }
 
-/* --- giving --- */
+/* --- returning results --- */
 
 static int by_time(const void *a, const void *b)
 {

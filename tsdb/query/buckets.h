@@ -30,9 +30,9 @@ struct buckets {
     struct aggregate_state *states;
     size_t states_capacity;
     bool hashed;     /* they don't stand by group and time any more: found by slots */
-    uint32_t *slots; /* hash table: 1 + place in items, 0: free */
+    uint32_t *slots; /* hash table: 1 + position in items, 0: free */
     size_t slot_count;
-    size_t recent; /* place of the one that was used last */
+    size_t recent; /* position of the one that was used last */
 };
 
 void buckets_init(struct buckets *b, const struct aggregate *aggregates, size_t aggregate_count,

@@ -11,11 +11,11 @@
 
 enum { RANGE_SIZE = 16 * LIMIT_MIB }; /* more than an item for each aggregate there may be */
 
-enum state { READING, GIVING, ENDED };
+enum state { READING, RETURNING, ENDED };
 
 static const unsigned allowed[] = {
-    [READING] = 1U << GIVING,
-    [GIVING] = 1U << READING | 1U << ENDED,
+    [READING] = 1U << RETURNING,
+    [RETURNING] = 1U << READING | 1U << ENDED,
     [ENDED] = 0,
 };
 
@@ -33,9 +33,9 @@ struct group_scan {
     bool gave;                   /* the last range had buckets */
     struct group_range range;
     struct buckets buckets; /* of all shares */
-    /* Giving. */
-    size_t given;           /* of the buckets */
-    uint32_t *group_places; /* of each group in a message: 1 + place of its tags, 0: not there */
+    /* Returning. */
+    size_t given;              /* of the buckets */
+    uint32_t *group_positions; /* of each group: 1 + its position in the batch, or 0 */
 };
 
 static void set_state(struct group_scan *g, enum state next)
@@ -63,7 +63,7 @@ void group_scan_close(struct group_scan *g)
     }
     series_groups_deinit(&g->groups);
     buckets_deinit(&g->buckets);
-    mem_free(g->group_places);
+    mem_free(g->group_positions);
     mem_free(g);
 }
 
@@ -180,7 +180,7 @@ static void prepare(struct group_scan *g)
     const struct scan_request *r = g->request;
     bool has[VGROUP_COUNT] = {false};
     series_groups_init(&g->groups, g->view, r);
-    g->group_places = mem_array(g->groups.count + 1, sizeof *g->group_places);
+    g->group_positions = mem_array(g->groups.count + 1, sizeof *g->group_positions);
     for (size_t i = 0; i < g->groups.series_count; i++) {
         has[g->groups.series[i]->vgroup] = true;
     }
@@ -199,7 +199,7 @@ static void prepare(struct group_scan *g)
 
 /* --- reading --- */
 
-/* In the order of the VGroups, so that the answer does not depend on who was first. */
+/* In the order of the VGroups, so that the result does not depend on who was first. */
 static enum err_code gather(struct group_scan *g, struct err *e)
 {
     const struct scan_request *r = g->request;
@@ -219,7 +219,7 @@ static enum err_code gather(struct group_scan *g, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    set_state(g, GIVING);
+    set_state(g, RETURNING);
     buckets_sort(&g->buckets, r->order);
     return r->fill > BUCKET_FILL_NULL ? buckets_bridge(&g->buckets, r->fill, e) : ERR_OK;
 }
@@ -250,7 +250,7 @@ static enum err_code read_on(struct group_scan *g, struct err *e)
     return done ? gather(g, e) : ERR_OK;
 }
 
-/* --- giving --- */
+/* --- returning results --- */
 
 /* The group's tags are those of its first series. */
 static struct bytes tags_of(const struct group_scan *g, size_t group)
@@ -271,16 +271,16 @@ static size_t add_groups(struct group_scan *g, size_t count, size_t size_max,
     size_t fit = 0;
     while (fit < count && (fit == 0 || size < size_max)) {
         size_t group = items[fit].group;
-        uint32_t *place = &g->group_places[group];
-        if (*place == 0) {
+        uint32_t *position = &g->group_positions[group];
+        if (*position == 0) {
             size +=
                 batch_builder_add_series(out, (struct batch_series){group, tags_of(g, group), fit});
-            *place = (uint32_t)out->batch.series_count;
+            *position = (uint32_t)out->batch.series_count;
         }
-        group_of_row[fit++] = *place - 1;
+        group_of_row[fit++] = *position - 1;
     }
     for (size_t i = 0; i < fit; i++) {
-        g->group_places[items[i].group] = 0;
+        g->group_positions[items[i].group] = 0;
     }
     return fit;
 }
@@ -314,8 +314,8 @@ static enum err_code set_results(const struct group_scan *g, size_t at, struct b
     return ERR_OK;
 }
 
-static enum err_code give(struct group_scan *g, size_t max, size_t size_max,
-                          struct batch_builder *out, struct err *e)
+static enum err_code fill_batch(struct group_scan *g, size_t max, size_t size_max,
+                                struct batch_builder *out, struct err *e)
 {
     uint64_t left = g->request->limit - g->total;
     size_t count = g->buckets.count - g->given;
@@ -351,8 +351,8 @@ enum err_code group_scan_next(struct group_scan *g, size_t row_count_max, size_t
         prepare(g);
     }
     enum err_code code = g->state == READING ? read_on(g, e) : ERR_OK;
-    if (code == ERR_OK && g->state == GIVING) {
-        code = give(g, row_count_max, size_max, out, e);
+    if (code == ERR_OK && g->state == RETURNING) {
+        code = fill_batch(g, row_count_max, size_max, out, e);
     }
     out->batch.done = g->state == ENDED;
     out->batch.rows_total = g->total;

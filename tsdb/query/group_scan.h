@@ -2,8 +2,8 @@
 /* The scan of aggregates. It reads a few groups of series at a time, and returns their buckets
  * as soon as they are complete.
  *
- *   READING ── a few groups are read ──► GIVING ── all are returned ──► READING ...
- *                                          └────── no group is left ──► ENDED
+ *   READING ── a few groups are read ──► RETURNING ── all are returned ──► READING ...
+ *                                            └───── no group is left ──► ENDED
  *
  * In time order it reads all groups, one time window after the other (time_windows.h).
  *
@@ -26,7 +26,7 @@ size_t group_scan_size(const struct group_scan *g); /* bytes of memory, about */
 MUST_CHECK enum err_code group_scan_next(struct group_scan *g, size_t row_count_max,
                                          size_t size_max, struct batch_builder *out, struct err *e);
 
-/* How many shares there are to read, after a message; 0: the next one needs no more. */
+/* How many shares there are to read, after a batch; 0: the next one needs no more. */
 size_t group_scan_share_count(const struct group_scan *g);
 /* Reads on in one of them, for a step. Errors as above. */
 MUST_CHECK enum err_code group_scan_read_share(struct group_scan *g, size_t share, struct err *e);

@@ -33,7 +33,7 @@ struct group_share *group_share_new(const struct tsdb_view *v, const struct scan
     for (size_t i = 0; i < r->aggregate_count; i++) {
         s->may_take_blocks = s->may_take_blocks && aggregate_may_know_blocks(&r->aggregates[i]);
     }
-    rows_init(&s->rows, r->table, r->places, r->read_count);
+    rows_init(&s->rows, r->table, r->positions, r->read_count);
     buckets_init(&s->buckets, r->aggregates, r->aggregate_count, &r->scale);
     s->buckets.size_max /= 2;
     return s;

@@ -97,18 +97,18 @@ enum err_code predicate_init(struct predicate *p, const struct table *table,
     if (filter->comparison < COMPARISON_EQUAL || filter->comparison > COMPARISON_IS_NOT_NULL) {
         return err_set(e, ERR_INVALID, "a column filter of the scan request is malformed");
     }
-    size_t place = 0;
-    enum err_code code = table_need_column(table, filter->column, &place, e);
+    size_t position = 0;
+    enum err_code code = table_need_column(table, filter->column, &position, e);
     if (code != ERR_OK) {
         return code;
     }
-    const struct column *column = &table->columns[place];
-    if (place == 0) {
+    const struct column *column = &table->columns[position];
+    if (position == 0) {
         return err_set(e, ERR_INVALID, "the time is chosen by its range, not by a filter of \"%s\"",
                        column->name);
     }
     *p = (struct predicate){.column_id = column->id,
-                            .place = place,
+                            .position = position,
                             .type = column->type,
                             .comparison = filter->comparison};
     return has_value(p->comparison) ? read_value(p, column, filter->value, arena, e) : ERR_OK;
@@ -177,7 +177,7 @@ void predicate_judge(const struct predicate *p, const struct rows *rows, size_t 
 {
     CHECK(to <= rows->count);
     const struct rows_column *c = &rows->columns[p->column];
-    CHECK(c->place == p->place);
+    CHECK(c->place == p->position);
     uint8_t null = p->comparison == COMPARISON_IS_NULL ? 1 : 0;
     for (size_t i = from; i < to && (c->any_null || null == 1); i++) {
         keep[i - from] &= c->nulls[i] == null ? 1 : 0;

@@ -13,12 +13,12 @@
 
 struct predicate {
     uint32_t column_id;
-    size_t place;  /* of the column in the table */
-    size_t column; /* the same among those of the rows that are judged; set by the caller */
+    size_t position; /* of the column in the table */
+    size_t column;   /* the same among those of the rows that are judged; set by the caller */
     enum value_type type;
     enum comparison comparison;
     /* Both ends included; low > high: nothing is. */
-    int64_t low, high;          /* whole numbers, BOOL, TIMESTAMP */
+    int64_t low, high;          /* integers, BOOL, TIMESTAMP */
     double real_low, real_high; /* DOUBLE, FLOAT */
     struct bytes text;          /* STRING, BYTES: the value itself; in the arena */
 };
@@ -27,11 +27,11 @@ struct predicate {
 MUST_CHECK enum err_code predicate_init(struct predicate *p, const struct table *table,
                                         const struct query_column_filter *filter,
                                         struct arena *arena, struct err *e);
-/* Whether a row of a block may fulfil it, as far as the statistics of the column say; NULL: it
+/* Whether a row of a block may satisfy it, as far as the statistics of the column say; NULL: it
  * has no value there. */
 bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
                         const struct block_column *c);
-/* Clears keep[i] of each row from + i, up to 'to', that does not fulfil it. */
+/* Clears keep[i] of each row from + i, up to 'to', that does not satisfy it. */
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep);
 

@@ -28,7 +28,7 @@ struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_requ
     s->view = v;
     s->request = r;
     s->reader = series_reader_new(v, r);
-    rows_init(&s->rows, r->table, r->places, r->read_count);
+    rows_init(&s->rows, r->table, r->positions, r->read_count);
     series_search_init(&s->search, v, r);
     return s;
 }

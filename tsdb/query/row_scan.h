@@ -11,12 +11,12 @@ struct row_scan;
 
 struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_request *r);
 void row_scan_close(struct row_scan *s); /* NULL is fine */
-/* Whether the first message may take long: there are many series to look at, or rows to sort. */
+/* Whether the first batch may take long: there are many series to look at, or rows to sort. */
 bool row_scan_is_long(const struct row_scan *s);
 /* Whether rows that it wants may be in parts. Looks at each series: for one that is not long. */
 bool row_scan_reads_parts(const struct row_scan *s);
 /* Fills the next batch, of at most row_count_max rows and about size_max bytes of
- * strings and tags. It has none while a step finds none that fulfil the column filters. ERR_CORRUPT, ERR_IO: a block can't be read. */
+ * strings and tags. It has none while a step finds none that satisfy the column filters. ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code row_scan_next(struct row_scan *s, size_t row_count_max, size_t size_max,
                                        struct batch_builder *out, struct err *e);
 

@@ -94,7 +94,7 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
                                    const struct scan_batch **out, struct err *e)
 {
     const struct scan_request *r = &s->request;
-    size_t row_size = 8 + 9 * (r->aggregate_count > 0 ? r->aggregate_count : r->place_count);
+    size_t row_size = 8 + 9 * (r->aggregate_count > 0 ? r->aggregate_count : r->result_count);
     size_t max = size_max / row_size < s->batch_rows ? size_max / row_size : s->batch_rows;
     max = max > 0 ? max : 1;
     batch_builder_clear(&s->builder);

@@ -41,34 +41,36 @@ enum err_code scan_request_check_value_count(size_t count, struct err *e)
     return ERR_OK;
 }
 
-/* The timestamp is always in the answer: naming it changes nothing. */
+/* The timestamp is always in the result: naming it changes nothing. */
 static enum err_code add_column(struct scan_request *r, struct bytes name, struct err *e)
 {
-    size_t place = 0;
-    enum err_code code = table_need_column(r->table, name, &place, e);
+    size_t position = 0;
+    enum err_code code = table_need_column(r->table, name, &position, e);
     if (code != ERR_OK) {
         return code;
     }
-    for (size_t i = 0; i < r->place_count; i++) {
-        if (r->places[i] == place) {
+    for (size_t i = 0; i < r->result_count; i++) {
+        if (r->positions[i] == position) {
             return err_set(e, ERR_INVALID, "column \"%s\" is asked for twice",
-                           r->table->columns[place].name);
+                           r->table->columns[position].name);
         }
     }
-    if (place > 0) {
-        r->places[r->place_count++] = (uint32_t)place;
+    if (position > 0) {
+        r->positions[r->result_count++] = (uint32_t)position;
     }
     return ERR_OK;
 }
 
 static enum err_code add_columns(struct scan_request *r, const struct tsdb_query *q, struct err *e)
 {
-    r->places = arena_array(&r->arena, r->table->column_count + q->column_count, sizeof *r->places);
+    r->positions =
+        arena_array(&r->arena, r->table->column_count + q->column_count, sizeof *r->positions);
     if (q->count_only || q->aggregate_count > 0) {
         return ERR_OK;
     }
-    for (size_t place = 1; place < r->table->column_count && q->column_count == 0; place++) {
-        r->places[r->place_count++] = (uint32_t)place;
+    for (size_t position = 1; position < r->table->column_count && q->column_count == 0;
+         position++) {
+        r->positions[r->result_count++] = (uint32_t)position;
     }
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < q->column_count && code == ERR_OK; i++) {
@@ -87,7 +89,7 @@ static int compare_values(const void *a, const void *b)
 static enum err_code add_value(struct scan_request *r, struct scan_filter *filter,
                                struct bytes text, struct err *e)
 {
-    const struct tag *tag = &r->table->tags[filter->place];
+    const struct tag *tag = &r->table->tags[filter->position];
     struct buf stored = {0};
     enum err_code code = value_parse_tag(tag->type, tag->size_max, text, &stored, e);
     if (code == ERR_OK) {
@@ -103,7 +105,7 @@ enum err_code scan_request_add_tag_filter(struct scan_request *r,
                                           const struct query_tag_filter *wanted, struct err *e)
 {
     struct scan_filter *filter = &r->filters[r->filter_count++];
-    enum err_code code = table_need_tag(r->table, wanted->tag, &filter->place, e);
+    enum err_code code = table_need_tag(r->table, wanted->tag, &filter->position, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -132,16 +134,16 @@ static enum err_code add_tag_filters(struct scan_request *r, const struct tsdb_q
 
 /* --- conditions and groups --- */
 
-/* The place of a column among those that are read; one more of them, if it is new. */
-static size_t read_too(struct scan_request *r, size_t place)
+/* The position of a column among those that are read; one more of them, if it is new. */
+static size_t read_too(struct scan_request *r, size_t position)
 {
     size_t i = 0;
-    while (i < r->read_count && r->places[i] != place) {
+    while (i < r->read_count && r->positions[i] != position) {
         i++;
     }
     if (i == r->read_count) {
         CHECK(r->read_count + 1 < r->table->column_count);
-        r->places[r->read_count++] = (uint32_t)place;
+        r->positions[r->read_count++] = (uint32_t)position;
     }
     return i;
 }
@@ -152,7 +154,7 @@ static enum err_code add_predicate(struct scan_request *r, const struct query_co
     struct predicate *p = &r->predicates[r->predicate_count];
     enum err_code code = predicate_init(p, r->table, filter, &r->arena, e);
     if (code == ERR_OK) {
-        p->column = read_too(r, p->place);
+        p->column = read_too(r, p->position);
         r->predicate_count++;
     }
     return code;
@@ -164,7 +166,7 @@ static enum err_code add_aggregate(struct scan_request *r, const struct query_ag
     struct aggregate *a = &r->aggregates[r->aggregate_count];
     enum err_code code = aggregate_init(a, r->table, wanted, &r->arena, e);
     if (code == ERR_OK) {
-        a->column = a->place == 0 ? 0 : read_too(r, a->place);
+        a->column = a->position == 0 ? 0 : read_too(r, a->position);
         r->aggregate_count++;
     }
     return code;
@@ -172,16 +174,16 @@ static enum err_code add_aggregate(struct scan_request *r, const struct query_ag
 
 static enum err_code add_group_tag(struct scan_request *r, struct bytes name, struct err *e)
 {
-    size_t place = 0;
-    enum err_code code = table_need_tag(r->table, name, &place, e);
+    size_t position = 0;
+    enum err_code code = table_need_tag(r->table, name, &position, e);
     for (size_t i = 0; i < r->group_tag_count && code == ERR_OK; i++) {
-        if (r->group_tags[i] == place) {
+        if (r->group_tags[i] == position) {
             code = err_set(e, ERR_INVALID, "tag \"%s\" is grouped by twice",
-                           r->table->tags[place].name);
+                           r->table->tags[position].name);
         }
     }
     if (code == ERR_OK) {
-        r->group_tags[r->group_tag_count++] = (uint32_t)place;
+        r->group_tags[r->group_tag_count++] = (uint32_t)position;
     }
     return code;
 }
@@ -242,7 +244,7 @@ static enum err_code add_groups(struct scan_request *r, const struct tsdb_query 
     r->predicates = arena_array(&r->arena, q->column_filter_count + 1, sizeof *r->predicates);
     r->aggregates = arena_array(&r->arena, q->aggregate_count + 1, sizeof *r->aggregates);
     r->group_tags = arena_array(&r->arena, q->group_by_count + 1, sizeof *r->group_tags);
-    r->read_count = r->place_count;
+    r->read_count = r->result_count;
     for (size_t i = 0; i < q->column_filter_count && code == ERR_OK; i++) {
         code = add_predicate(r, &q->column_filters[i], e);
     }
@@ -314,7 +316,7 @@ bool scan_request_matches(const struct scan_request *r, const struct series *s)
     for (size_t i = 0; i < r->filter_count; i++) {
         const struct scan_filter *f = &r->filters[i];
         struct bytes value;
-        bool set = tags_find(series_tags(s, r->index), r->table->tags[f->place].id, &value);
+        bool set = tags_find(series_tags(s, r->index), r->table->tags[f->position].id, &value);
         if (set != (f->count > 0)) {
             return false;
         }
@@ -327,10 +329,10 @@ bool scan_request_matches(const struct scan_request *r, const struct series *s)
 }
 
 /* The first filter that leaves at most one value of a tag; NULL: there is none. */
-static const struct scan_filter *exact_filter(const struct scan_request *r, size_t place)
+static const struct scan_filter *exact_filter(const struct scan_request *r, size_t position)
 {
     for (size_t i = 0; i < r->filter_count; i++) {
-        if (r->filters[i].place == place && r->filters[i].count <= 1) {
+        if (r->filters[i].position == position && r->filters[i].count <= 1) {
             return &r->filters[i];
         }
     }
@@ -340,12 +342,12 @@ static const struct scan_filter *exact_filter(const struct scan_request *r, size
 bool scan_request_key(const struct scan_request *r, struct buf *key)
 {
     buf_reset(key);
-    for (size_t place = 0; place < r->table->tag_count; place++) {
-        const struct tag *tag = &r->table->tags[place];
+    for (size_t position = 0; position < r->table->tag_count; position++) {
+        const struct tag *tag = &r->table->tags[position];
         if (!tag->primary) {
             continue;
         }
-        const struct scan_filter *f = exact_filter(r, place);
+        const struct scan_filter *f = exact_filter(r, position);
         if (f == NULL) {
             return false;
         }

@@ -19,26 +19,26 @@
 #include "tsdb/query/predicate.h"
 
 struct scan_filter {
-    size_t place;         /* of the tag in the table */
+    size_t position;      /* of the tag in the table */
     struct bytes *any_of; /* stored form, sorted; none: only null matches */
     size_t count;
 };
 
 struct scan_request {
     struct table *table; /* borrowed from the catalog */
-    uint32_t *places;    /* columns that are read, without the timestamp */
+    uint32_t *positions; /* columns that are read, without the timestamp */
     size_t read_count;
-    size_t place_count; /* the first ones: those of the answer */
-    bool empty;         /* the time range holds nothing */
+    size_t result_count; /* the first ones: those of the result */
+    bool empty;          /* the time range holds nothing */
     int64_t from;
     int64_t until; /* both included */
     struct scan_filter *filters;
     size_t filter_count;
     struct predicate *predicates; /* all must hold */
     size_t predicate_count;
-    struct aggregate *aggregates; /* none: the answer is rows as they are */
+    struct aggregate *aggregates; /* none: the result is rows as they are */
     size_t aggregate_count;
-    uint32_t *group_tags; /* places of tags in the table */
+    uint32_t *group_tags; /* positions of tags in the table */
     size_t group_tag_count;
     struct bucket_scale scale; /* of time buckets */
     enum bucket_fill fill;

@@ -29,14 +29,14 @@ enum { SERIES_WORK = 16, BLOCK_WORK = 512 };
 struct series_reader *series_reader_new(const struct tsdb_view *v, const struct scan_request *r)
 {
     struct series_reader *reader = mem_zalloc(sizeof *reader);
-    struct row_range range = {r->table, r->places, r->read_count, r->from, r->until};
+    struct row_range range = {r->table, r->positions, r->read_count, r->from, r->until};
     reader->view = v;
     reader->request = r;
     reader->merge = row_merge_new(&range);
     row_merge_keep_last(reader->merge, v->last_rows);
     reader->keep = mem_array(LIMIT_BLOCK_ROWS_MAX, 1);
-    rows_init(&reader->rows, r->table, r->places, r->read_count);
-    rows_init(&reader->last, r->table, r->places, r->read_count);
+    rows_init(&reader->rows, r->table, r->positions, r->read_count);
+    rows_init(&reader->last, r->table, r->positions, r->read_count);
     return reader;
 }
 
@@ -174,7 +174,7 @@ static enum err_code next_newest(struct series_reader *r, struct rows *out, bool
     if (code != ERR_OK) {
         return code;
     }
-    if (r->rows.count > 0) { /* in place of the one before */
+    if (r->rows.count > 0) { /* replaces the previous row */
         rows_clear(&r->last);
         rows_append(&r->last, &r->rows, r->rows.count - 1, r->rows.count);
     }

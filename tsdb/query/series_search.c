@@ -11,7 +11,8 @@ enum { FEW = 8 }; /* worth a list: at most one series of so many */
 static const struct tag_value *find_tagged(const struct scan_request *r,
                                            const struct scan_filter *f, size_t i)
 {
-    return series_set_tagged(r->table->series, r->index, r->table->tags[f->place].id, f->any_of[i]);
+    return series_set_tagged(r->table->series, r->index, r->table->tags[f->position].id,
+                             f->any_of[i]);
 }
 
 /* How many series have one of the values, about: some may be newer than the view, or have
@@ -62,7 +63,7 @@ static void list_tagged(struct series_search *x, uint64_t index, const struct sc
             }
         }
     }
-    if (f->count > 1 || !x->request->table->tags[f->place].primary) {
+    if (f->count > 1 || !x->request->table->tags[f->position].primary) {
         arrange(x);
     }
 }

@@ -20,7 +20,7 @@ struct series_search {
 void series_search_init(struct series_search *x, const struct tsdb_view *v,
                         const struct scan_request *r);
 void series_search_deinit(struct series_search *x); /* one of zeros is fine */
-/* The one at a place before 'end', whether it matches or not. */
+/* The one at a position before 'end', whether it matches or not. */
 const struct series *series_search_at(const struct series_search *x, size_t at);
 const struct series *series_search_next(struct series_search *x); /* NULL: that was all */
 

@@ -17,11 +17,11 @@ static void add_times(struct series_span *x, int64_t first, int64_t last, uint64
 static size_t find_memory(const struct tsdb_view *v, const struct series *s,
                           const struct memory_series *out[2])
 {
-    const struct memory *places[] = {v->version->active, v->version->frozen};
+    const struct memory *positions[] = {v->version->active, v->version->frozen};
     size_t count = 0;
     for (size_t i = 0; i < 2; i++) {
         const struct memory_series *rows =
-            places[i] == NULL ? NULL : memtable_find(places[i]->tables[s->vgroup], s);
+            positions[i] == NULL ? NULL : memtable_find(positions[i]->tables[s->vgroup], s);
         if (rows != NULL) {
             out[count++] = rows;
         }

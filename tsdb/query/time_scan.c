@@ -13,16 +13,16 @@
 
 enum { FEW_ROWS = 1024 }; /* a first window for fewer would cost as much */
 
-enum state { READING, GIVING, ENDED };
+enum state { READING, RETURNING, ENDED };
 
 static const unsigned allowed[] = {
-    [READING] = 1U << GIVING,
-    [GIVING] = 1U << READING | 1U << ENDED,
+    [READING] = 1U << RETURNING,
+    [RETURNING] = 1U << READING | 1U << ENDED,
     [ENDED] = 0,
 };
 
 /* A row of the window, in the order of series, then of time. */
-struct place {
+struct sort_key {
     int64_t time;
     uint32_t row;
     uint32_t series;
@@ -43,11 +43,11 @@ struct time_scan {
     bool begun;
     struct rows batch;
     struct rows rows;
-    struct place *places; /* of the rows; sorted when all are there */
+    struct sort_key *keys; /* of the rows; sorted when all are there */
     size_t capacity;
-    /* Giving. */
+    /* Returning. */
     size_t given;
-    uint32_t *series_places; /* of each series in a message: 1 + its place, 0: not there */
+    uint32_t *series_positions; /* of each series in a batch: 1 + its position, 0: not there */
 };
 
 static void set_state(struct time_scan *s, enum state next)
@@ -61,8 +61,8 @@ struct time_scan *time_scan_open(const struct tsdb_view *v, const struct scan_re
     struct time_scan *s = mem_zalloc(sizeof *s);
     s->view = v;
     s->request = r;
-    rows_init(&s->batch, r->table, r->places, r->read_count);
-    rows_init(&s->rows, r->table, r->places, r->read_count);
+    rows_init(&s->batch, r->table, r->positions, r->read_count);
+    rows_init(&s->rows, r->table, r->positions, r->read_count);
     return s;
 }
 
@@ -75,22 +75,22 @@ void time_scan_close(struct time_scan *s)
     series_groups_deinit(&s->groups);
     rows_deinit(&s->batch);
     rows_deinit(&s->rows);
-    mem_free(s->places);
-    mem_free(s->series_places);
+    mem_free(s->keys);
+    mem_free(s->series_positions);
     mem_free(s);
 }
 
 size_t time_scan_size(const struct time_scan *s)
 {
-    return sizeof *s + rows_size(&s->rows) + rows_size(&s->batch) +
-           s->capacity * sizeof *s->places + series_groups_size(&s->groups);
+    return sizeof *s + rows_size(&s->rows) + rows_size(&s->batch) + s->capacity * sizeof *s->keys +
+           series_groups_size(&s->groups);
 }
 
 /* --- reading --- */
 
 static size_t row_size(const struct time_scan *s)
 {
-    return sizeof(struct place) + 8 + 9 * s->request->read_count;
+    return sizeof(struct sort_key) + 8 + 9 * s->request->read_count;
 }
 
 /* Wide enough for the rows that are wanted, if those that there are lie evenly. */
@@ -166,11 +166,11 @@ static enum err_code narrow(struct time_scan *s, struct err *e)
     return ERR_OK;
 }
 
-static void add_places(struct time_scan *s, size_t from)
+static void add_keys(struct time_scan *s, size_t from)
 {
-    s->places = mem_grow(s->places, &s->capacity, s->rows.count, sizeof *s->places);
+    s->keys = mem_grow(s->keys, &s->capacity, s->rows.count, sizeof *s->keys);
     for (size_t row = from; row < s->rows.count; row++) {
-        s->places[row] = (struct place){s->rows.times[row], (uint32_t)row, (uint32_t)s->series};
+        s->keys[row] = (struct sort_key){s->rows.times[row], (uint32_t)row, (uint32_t)s->series};
     }
 }
 
@@ -192,7 +192,7 @@ static enum err_code read_batch(struct time_scan *s, struct err *e)
         return narrow(s, e);
     }
     if (s->rows.count > before) {
-        add_places(s, before);
+        add_keys(s, before);
     }
     if (done) {
         s->begun = false;
@@ -203,8 +203,8 @@ static enum err_code read_batch(struct time_scan *s, struct err *e)
 
 static int compare_up(const void *a, const void *b)
 {
-    const struct place *x = a;
-    const struct place *y = b;
+    const struct sort_key *x = a;
+    const struct sort_key *y = b;
     if (x->time != y->time) {
         return x->time < y->time ? -1 : 1;
     }
@@ -213,8 +213,8 @@ static int compare_up(const void *a, const void *b)
 
 static int compare_down(const void *a, const void *b)
 {
-    const struct place *x = a;
-    const struct place *y = b;
+    const struct sort_key *x = a;
+    const struct sort_key *y = b;
     return x->time != y->time ? -compare_up(a, b) : compare_up(a, b);
 }
 
@@ -223,10 +223,10 @@ static void sort(struct time_scan *s)
     int (*compare)(const void *, const void *) = s->windows.down ? compare_down : compare_up;
     bool sorted = true;
     for (size_t i = 1; i < s->rows.count && sorted; i++) {
-        sorted = compare(&s->places[i - 1], &s->places[i]) < 0;
+        sorted = compare(&s->keys[i - 1], &s->keys[i]) < 0;
     }
     if (!sorted) {
-        qsort(s->places, s->rows.count, sizeof *s->places, compare);
+        qsort(s->keys, s->rows.count, sizeof *s->keys, compare);
     }
 }
 
@@ -240,35 +240,35 @@ static enum err_code read_window(struct time_scan *s, struct err *e)
         }
     }
     sort(s);
-    set_state(s, GIVING);
+    set_state(s, RETURNING);
     return ERR_OK;
 }
 
-/* --- giving --- */
+/* --- returning results --- */
 
 /* Adds the series of the next 'count' rows. Stops early, after at least one row, when tags
  * and strings reach size_max bytes. Returns the number of rows. */
 static size_t add_series(struct time_scan *s, size_t count, size_t size_max,
                          struct batch_builder *out)
 {
-    const struct place *places = s->places + s->given;
+    const struct sort_key *keys = s->keys + s->given;
     uint32_t *series_of_row = batch_builder_series_of_row(out, count);
     size_t size = 0;
     size_t fit = 0;
     while (fit < count && (fit == 0 || size < size_max)) {
-        const struct place *p = &places[fit];
-        uint32_t *place = &s->series_places[p->series];
-        if (*place == 0) {
+        const struct sort_key *p = &keys[fit];
+        uint32_t *position = &s->series_positions[p->series];
+        if (*position == 0) {
             const struct series *series = s->groups.series[p->series];
             struct bytes tags = series_tags(series, s->view->index);
             size += batch_builder_add_series(out, (struct batch_series){series->id, tags, fit});
-            *place = (uint32_t)out->batch.series_count;
+            *position = (uint32_t)out->batch.series_count;
         }
-        series_of_row[fit++] = *place - 1;
+        series_of_row[fit++] = *position - 1;
         size += s->rows.heap.size > 0 ? rows_string_size(&s->rows, p->row) : 0;
     }
     for (size_t i = 0; i < fit; i++) {
-        s->series_places[places[i].series] = 0;
+        s->series_positions[keys[i].series] = 0;
     }
     return fit;
 }
@@ -276,25 +276,25 @@ static size_t add_series(struct time_scan *s, size_t count, size_t size_max,
 /* The batch borrows the strings. They stay intact until the next window is read. */
 static void set_columns(const struct time_scan *s, size_t count, struct batch_builder *out)
 {
-    const struct place *places = s->places + s->given;
+    const struct sort_key *keys = s->keys + s->given;
     batch_builder_set_row_count(out, count);
     out->batch.strings = buf_bytes(&s->rows.heap);
     uint64_t *times = batch_builder_column(out, 0).words;
     for (size_t i = 0; i < count; i++) {
-        times[i] = (uint64_t)places[i].time;
+        times[i] = (uint64_t)keys[i].time;
     }
     for (size_t column = 1; column < out->batch.column_count; column++) {
         const struct rows_column *c = &s->rows.columns[column - 1];
         struct column_buffer sorted = batch_builder_column(out, column);
         for (size_t i = 0; i < count; i++) {
-            sorted.words[i] = c->words[places[i].row];
-            sorted.nulls[i] = c->nulls[places[i].row];
+            sorted.words[i] = c->words[keys[i].row];
+            sorted.nulls[i] = c->nulls[keys[i].row];
         }
         out->batch.columns[column].nulls = c->any_null ? sorted.nulls : NULL;
     }
 }
 
-static void give(struct time_scan *s, size_t max, size_t size_max, struct batch_builder *out)
+static void fill_batch(struct time_scan *s, size_t max, size_t size_max, struct batch_builder *out)
 {
     uint64_t left = s->request->limit - s->total;
     size_t count = s->rows.count - s->given;
@@ -318,7 +318,7 @@ static void begin_reading(struct time_scan *s)
 {
     s->reader = series_reader_new(s->view, s->request);
     series_groups_init(&s->groups, s->view, s->request);
-    s->series_places = mem_array(s->groups.series_count + 1, sizeof *s->series_places);
+    s->series_positions = mem_array(s->groups.series_count + 1, sizeof *s->series_positions);
     set_windows(s);
     if (!next_window(s)) {
         s->series = s->groups.series_count;
@@ -336,8 +336,8 @@ enum err_code time_scan_next(struct time_scan *s, size_t row_count_max, size_t s
     if (s->state == READING) {
         code = read_window(s, e);
     }
-    if (s->state == GIVING) {
-        give(s, row_count_max, size_max, out);
+    if (s->state == RETURNING) {
+        fill_batch(s, row_count_max, size_max, out);
     }
     out->batch.done = s->state == ENDED;
     out->batch.rows_total = s->total;

@@ -2,8 +2,8 @@
 /* The scan that returns the rows of all series in time order. It reads one time window after
  * the other (time_windows.h), and sorts only the rows of that window.
  *
- *   READING ── the window is read ──► GIVING ── all rows are returned ──► READING ...
- *      │ ▲                              └──── no window is left ──► ENDED
+ *   READING ── the window is read ──► RETURNING ── all rows are returned ──► READING ...
+ *      │ ▲                                └──── no window is left ──► ENDED
  *      └─┘ too many rows: the window is split and read again
  *
  * Memory is limited to LIMIT_SORTED_SIZE_MAX. One thread at a time. The view and the request

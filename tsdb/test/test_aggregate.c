@@ -113,7 +113,7 @@ static struct aggregate_state state_of(const struct aggregate *a, const struct t
 {
     struct aggregate_state s = {0};
     for (size_t i = from; i < to; i++) {
-        struct rows rows = number_rows(t, (uint32_t)a->place, &words[i], 1);
+        struct rows rows = number_rows(t, (uint32_t)a->position, &words[i], 1);
         rows.series_id = 10 - i;
         aggregate_add(a, &s, &rows, 0, 1);
         rows_deinit(&rows);

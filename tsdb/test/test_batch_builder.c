@@ -6,7 +6,7 @@
 TEST(batch_builder, columns_keep_their_memory_until_the_batch_is_cleared)
 {
     uint32_t positions[] = {1};
-    struct scan_request r = {.table = example_table(), .places = positions, .place_count = 1};
+    struct scan_request r = {.table = example_table(), .positions = positions, .result_count = 1};
     struct batch_builder b;
     batch_builder_init(&b, &r);
     REQUIRE_UINT(b.batch.column_count, 2);

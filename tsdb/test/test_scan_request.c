@@ -61,8 +61,8 @@ TEST(scan_request, defaults_are_all_columns_all_time_all_rows)
     open_catalog();
     scan_of(&b, "m");
     EXPECT_STR(read_bytes(&b), "ok");
-    EXPECT_UINT(request.place_count, 4);
-    EXPECT_UINT(request.places[0], 1);
+    EXPECT_UINT(request.result_count, 4);
+    EXPECT_UINT(request.positions[0], 1);
     EXPECT_INT(request.from, INT64_MIN);
     EXPECT_INT(request.until, INT64_MAX);
     EXPECT(request.limit == UINT64_MAX);
@@ -92,14 +92,14 @@ TEST(scan_request, columns_come_in_the_order_asked_for)
     wire_put_str(&b, 3, "time"); /* always there: changes nothing */
     wire_put_str(&b, 3, "i");
     EXPECT_STR(read_bytes(&b), "ok");
-    REQUIRE_UINT(request.place_count, 2);
-    EXPECT_UINT(request.places[0], 4);
-    EXPECT_UINT(request.places[1], 1);
+    REQUIRE_UINT(request.result_count, 2);
+    EXPECT_UINT(request.positions[0], 4);
+    EXPECT_UINT(request.positions[1], 1);
     scan_of(&b, "m");
     wire_put_str(&b, 3, "i");
     wire_put_uint(&b, 12, 1);
     EXPECT_STR(read_bytes(&b), "ok");
-    EXPECT_UINT(request.place_count, 0);
+    EXPECT_UINT(request.result_count, 0);
     close_all(&b);
 }
 
@@ -175,7 +175,7 @@ TEST(scan_request, columns_are_read_once_for_all_who_need_them)
     put_condition(&b, "i", COMPARISON_IS_NOT_NULL, "");
     put_condition(&b, "x", COMPARISON_GREATER, "0");
     EXPECT_STR(read_bytes(&b), "ok");
-    EXPECT_UINT(request.place_count, 1);
+    EXPECT_UINT(request.result_count, 1);
     EXPECT_UINT(request.read_count, 2);
     EXPECT_UINT(request.predicates[1].column, 0);
     EXPECT_UINT(request.predicates[2].column, 1);
@@ -184,7 +184,7 @@ TEST(scan_request, columns_are_read_once_for_all_who_need_them)
     put_aggregate(&b, AGGREGATE_MAX, "x");
     put_aggregate(&b, AGGREGATE_MIN, "x");
     EXPECT_STR(read_bytes(&b), "ok");
-    EXPECT_UINT(request.place_count, 0);
+    EXPECT_UINT(request.result_count, 0);
     EXPECT_UINT(request.read_count, 1);
     close_all(&b);
 }

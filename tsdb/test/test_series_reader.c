@@ -17,9 +17,9 @@ static const char *read_text(struct fixture *f, int comparison, const char *valu
     struct tsdb_view *v = tsdb_view_pin(f->db);
     REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f->err));
     CHECK(r.table != NULL);
-    EXPECT_UINT(r.place_count, 1);
+    EXPECT_UINT(r.result_count, 1);
     EXPECT_UINT(r.read_count, 2);
-    rows_init(&rows, r.table, r.places, r.read_count);
+    rows_init(&rows, r.table, r.positions, r.read_count);
     struct series_reader *reader = series_reader_new(v, &r);
     series_reader_begin(reader, series_set_at(r.table->series, 0));
     uint64_t work = series_reader_work(reader);
@@ -112,7 +112,7 @@ TEST(series_reader, the_newest_row_is_looked_for_in_longer_and_longer_steps)
     put_condition(&b, "x", COMPARISON_GREATER, "1");
     struct tsdb_view *v = tsdb_view_pin(f.db);
     REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f.err));
-    rows_init(&rows, r.table, r.places, r.read_count);
+    rows_init(&rows, r.table, r.positions, r.read_count);
     struct series_reader *reader = series_reader_new(v, &r);
     series_reader_begin(reader, series_set_at(r.table->series, 0));
     for (bool done = false; !done;) {
