@@ -16,7 +16,7 @@ enum {
     KEEP_ALIVE_MS = 1000,
 };
 
-static const char installing[] = "this node takes a checkpoint from a peer: retry";
+static const char installing[] = "this node is installing a snapshot from a peer; retry";
 
 /* Every state may also go to RELEASED. */
 static const unsigned allowed[] = {
@@ -107,7 +107,9 @@ static void fail_with_error(struct scan_task *t)
         member_damage_seen(m);
         if (member_has_others(m)) {
             code = ERR_UNAVAILABLE;
-            (void)err_wrap(&t->err, "being refilled from another node: ask one, or retry");
+            (void)err_wrap(
+                &t->err,
+                "a corrupt part is being repaired from a replica; use another node or retry");
         }
     }
     call_fail(&t->call, code, t->err.text, NULL);
@@ -142,7 +144,7 @@ static void grant_memory(struct scan_runner *r)
 static void wait_for_memory(struct scan_task *t)
 {
     if (t->runner->memory_queue_count == LIMIT_SCANS_WAITING) {
-        call_fail(&t->call, ERR_FULL, "too many scans wait for memory: retry later", NULL);
+        call_fail(&t->call, ERR_FULL, "too many scans are waiting for memory; retry later", NULL);
         return;
     }
     set_state(t, SCAN_TASK_MEMORY_QUEUED);
@@ -161,10 +163,11 @@ static enum err_code account_memory(struct scan_task *t, struct err *e)
     if (r->size <= r->size_max || size <= LIMIT_SCAN_SIZE_BEGIN) {
         return ERR_OK;
     }
-    return err_set(e, ERR_FULL,
-                   "all scans take more than %u MiB of memory, this one %u: ask for less time, "
-                   "wider buckets or fewer series at once, or retry later",
-                   (unsigned)(r->size_max / LIMIT_MIB), (unsigned)(size / LIMIT_MIB));
+    return err_set(
+        e, ERR_FULL,
+        "scan aborted: all scans together exceed %u MiB of memory, and this one uses %u MiB; "
+        "request a shorter time range, wider buckets or fewer series, or retry later",
+        (unsigned)(r->size_max / LIMIT_MIB), (unsigned)(size / LIMIT_MIB));
 }
 
 /* --- steps --- */
@@ -400,7 +403,8 @@ static bool evict_if_stalled(struct scan_task *t)
         return false;
     }
     char text[64];
-    (void)snprintf(text, sizeof text, "the answer was not read for %u s", timeout_ms / 1000);
+    (void)snprintf(text, sizeof text, "scan aborted: the response was not read for %u s",
+                   timeout_ms / 1000);
     call_fail(&t->call, ERR_DEADLINE, text, NULL);
     return true;
 }
@@ -435,8 +439,8 @@ static void evict_oldest_view(struct scan_runner *r, struct member *m)
         interrupt(oldest);
     } else if (oldest != NULL) {
         call_fail(&oldest->call, ERR_FULL,
-                  "the state that it reads is over, and keeps memory that is needed: read faster, "
-                  "or ask for less at once",
+                  "scan aborted: its snapshot is old and holds too much memory; read the results "
+                  "faster or request less data",
                   NULL);
     }
 }

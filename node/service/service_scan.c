@@ -114,12 +114,11 @@ static enum err_code admit_hash(struct scan_task *t, struct err *e)
         return err_set(e, ERR_UNAVAILABLE, "the node is stopping");
     }
     if (service->hashing) {
-        return err_set(e, ERR_FULL, "another state hash is being made: retry later");
+        return err_set(e, ERR_FULL, "another state hash is being computed; retry later");
     }
     if (!member_long_read_begin(service->member)) {
         return err_set(e, ERR_FULL,
-                       "this node reads all rows to compare its checkpoint with those of others: "
-                       "retry later");
+                       "this node is running a divergence check over all rows; retry later");
     }
     service->hashing = true;
     ((struct hash_call *)t)->admitted = true;
@@ -133,7 +132,8 @@ static enum err_code compute_hash(struct scan_task *t, struct err *e)
     if (code == ERR_CANCELLED) {
         return err_set(
             e, ERR_UNAVAILABLE,
-            "the node stops, takes a checkpoint from a peer, or needs the memory: retry");
+            "state hash aborted: the node is stopping, is installing a snapshot, or needs "
+            "the memory; retry");
     }
     return code;
 }

@@ -381,7 +381,7 @@ TEST(host, a_scan_that_nobody_reads_is_ended)
     struct grpc_reader reader = {.message = take_a_break, .context = &seen};
     f.client.timeout_ms = 120000; /* it asks much in its break */
     EXPECT_INT(live_stream(&f.client, "Data/Scan", &request.base, &reader), GRPC_DEADLINE_EXCEEDED);
-    EXPECT_TEXT(&f, "the answer was not read for 600 s");
+    EXPECT_TEXT(&f, "the response was not read for 600 s");
     buf_deinit(&seen.answer);
     live_service_close(&f);
 }
