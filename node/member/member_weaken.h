@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rules that a member can be told to break, one bit each, so that tests can show
- * that the rule is needed: a run that holds with it must fail without it. 0 in
- * production; only tests and the simulator set it. docs/internals/safety-tests.md names
- * the test of each. */
+/* Test switches. Each bit disables one safety rule, so that a test can show
+ * that the rule is needed: a run that passes with the rule must fail without
+ * it. docs/internals/safety-tests.md names the test of each rule.
+ *
+ * Only debug builds (TIDEMARK_VERIFY) have the switches. In a release build
+ * is_weakened() is constant false, and the compiler drops the code behind it. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_WEAKEN_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_WEAKEN_H
 
@@ -31,9 +33,15 @@ enum member_weaken {
     WEAKEN_ALONE = 1U << 18,       /* F1: a leader leaves Raft whoever else is a member */
 };
 
+#ifdef TIDEMARK_VERIFY
+enum { MEMBER_CAN_WEAKEN = 1 };
+#else
+enum { MEMBER_CAN_WEAKEN = 0 };
+#endif
+
 static inline bool is_weakened(unsigned weaken, enum member_weaken rule)
 {
-    return (weaken & (unsigned)rule) != 0;
+    return MEMBER_CAN_WEAKEN != 0 && (weaken & (unsigned)rule) != 0;
 }
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 
@@ -227,6 +228,9 @@ TEST(member, a_checkpoint_that_can_not_be_written_ends_the_node_with_the_reason)
     EXPECT_CONTAINS(s.reason, "checkpoint");
     solo_end(&s);
     solo_close(&s);
+    if (weaken_skip()) {
+        return;
+    }
     fail_a_checkpoint(&s, WEAKEN_FAIL_STOP);
     EXPECT(!s.stopped);
     fake_disk_clear_faults(s.disk);

@@ -2,6 +2,7 @@
 /* Applying committed entries. */
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
 
@@ -49,6 +50,9 @@ TEST(member_apply, what_was_valid_when_it_was_proposed_is_validated_when_it_is_a
     EXPECT_OK(solo_make_table(&s));
     solo_close(&s);
 
+    if (weaken_skip()) {
+        return;
+    }
     solo_open(&s, (struct solo_options){.wal_level = 3, .weaken = WEAKEN_REFUSALS});
     solo_run(&s, 1500);
     for (unsigned starts = 0; starts < 3; starts++) {

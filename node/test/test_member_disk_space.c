@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "proto/wire.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
@@ -400,6 +401,9 @@ TEST(member_disk_space, a_log_that_was_not_cut_before_a_crash_goes_from_a_full_d
 TEST(member_disk_space, without_the_rule_a_full_disk_stops_the_node)
 {
     struct solo s;
+    if (weaken_skip()) {
+        return;
+    }
     open_with_room(&s, 3, WEAKEN_ROOM);
     (void)fill(&s, 0);
     EXPECT(s.stopped);
@@ -412,6 +416,9 @@ TEST(member_disk_space, without_the_rule_a_full_disk_stops_the_node)
 TEST(member_disk_space, a_node_alone_with_room_again_does_not_say_that_its_disk_is_full)
 {
     struct solo s;
+    if (weaken_skip()) {
+        return;
+    }
     open_with_room(&s, 2, WEAKEN_ROOM);
     long rows = fill(&s, 0);
     EXPECT_INT(s.reply.code, ERR_NO_SPACE);
@@ -465,6 +472,9 @@ static bool survives_a_checkpoint_without_room(unsigned weaken)
 TEST(member_disk_space, a_checkpoint_waits_for_room)
 {
     EXPECT(survives_a_checkpoint_without_room(0));
+    if (weaken_skip()) {
+        return;
+    }
     EXPECT(!survives_a_checkpoint_without_room(WEAKEN_ROOM));
 }
 

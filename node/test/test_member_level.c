@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "testkit/test.h"
 
 enum {
@@ -429,6 +430,9 @@ TEST(member_level, f2_the_control_file_names_the_log_that_is_replayed)
 {
     EXPECT_INT(rows_after_change(3, 1, 0), BEFORE + 1);
     EXPECT_INT(rows_after_change(1, 3, 0), BEFORE + 1);
+    if (weaken_skip()) {
+        return;
+    }
     EXPECT_INT(rows_after_change(3, 1, WEAKEN_ERAS), BEFORE);
     EXPECT_INT(rows_after_change(1, 3, WEAKEN_ERAS), BEFORE);
 }

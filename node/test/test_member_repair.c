@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "proto/wire.h"
 #include "raft/repair_wire.h"
 #include "testkit/test.h"
@@ -85,6 +86,9 @@ static bool tells_early(unsigned weaken)
 TEST(member_repair, no_term_is_told_that_a_power_failure_takes_back)
 {
     EXPECT(!tells_early(0));
+    if (weaken_skip()) {
+        return;
+    }
     EXPECT(tells_early(WEAKEN_PROMISES));
 }
 
@@ -120,6 +124,9 @@ static enum slot_kind tell_of_last(unsigned weaken)
 TEST(member_repair, a_node_that_raises_its_term_tells_of_its_whole_log)
 {
     EXPECT(tell_of_last(0) == SLOT_WHOLE);
+    if (weaken_skip()) {
+        return;
+    }
     EXPECT(tell_of_last(WEAKEN_TOLD) == SLOT_NEVER_HAD);
 }
 

@@ -2,6 +2,7 @@
 /* Clean shutdown. */
 #include "node/member/member_weaken.h"
 #include "node/test/solo.h"
+#include "node/test/weaken_skip.h"
 #include "testkit/test.h"
 
 enum { ROWS = 20 };
@@ -28,6 +29,9 @@ static uint64_t replayed_after_stop(unsigned weaken)
 TEST(member_stop, a_clean_stop_of_a_node_alone_leaves_nothing_to_replay)
 {
     EXPECT_UINT(replayed_after_stop(0), 0);
+    if (weaken_skip()) {
+        return;
+    }
     EXPECT(replayed_after_stop(WEAKEN_CLEAN_STOP) >= ROWS);
 }
 

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "node/test/weaken_skip.h"
 #include "proto/wire.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
@@ -79,6 +80,9 @@ static bool wait_until_says(struct world *w, const struct node *n, const char *p
 /* Two agree: the third stops, takes their state, and is one of them again. */
 TEST(divergence, a_node_that_differs_from_a_majority_is_refilled)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         test_context("seed %" PRIu64, seed);
         struct world *w = open_scene(&(struct world_options){.seed = seed});
@@ -105,6 +109,9 @@ TEST(divergence, a_node_that_differs_from_a_majority_is_refilled)
  * and makes the same checkpoint from its log, it decides. */
 TEST(divergence, a_third_node_decides_between_two)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         test_context("seed %" PRIu64, seed);
         struct world *w = open_scene(&(struct world_options){.seed = seed});
@@ -189,6 +196,9 @@ static bool keeps_what_was_acknowledged(uint64_t seed, unsigned weaken)
 /* Without the rule both give up what they have, and what only they had is gone. */
 TEST(divergence, e4_one_against_one_nobody_is_refilled)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         test_context("seed %" PRIu64, seed);
         EXPECT(keeps_what_was_acknowledged(seed, 0));
@@ -242,6 +252,9 @@ static void on_disk_call(void *context)
 /* Of a large database that takes hours, and the process would be killed for it. */
 TEST(divergence, a_stop_does_not_wait_for_a_checkpoint_to_be_read)
 {
+    if (weaken_skip()) {
+        return;
+    }
     struct world *w = open_scene(&(struct world_options){.seed = 1});
     struct reader whole = {.node = follower(w, 0)};
     struct reader stopped = {.node = follower(w, 2), .stop = true};
@@ -262,6 +275,9 @@ TEST(divergence, a_stop_does_not_wait_for_a_checkpoint_to_be_read)
 /* Admin.StateHash is the other one: both would take all threads of the pool. */
 TEST(divergence, a_checkpoint_is_not_read_beside_another_long_read)
 {
+    if (weaken_skip()) {
+        return;
+    }
     struct world *w = open_scene(&(struct world_options){.seed = 1});
     struct node *a = follower(w, 0);
     w->long_read_us = 100 * WORLD_MS;
@@ -376,6 +392,9 @@ TEST(divergence, a_node_that_words_an_answer_differently_goes_on_cutting_its_log
 /* ... and a state that is another one is found all the same. */
 TEST(divergence, a_difference_is_found_that_takes_longer_to_read_than_a_checkpoint_lasts)
 {
+    if (weaken_skip()) {
+        return;
+    }
     struct world *w = open_scene(&(struct world_options){.seed = 1});
     struct node *n = follower(w, 1);
     w->long_read_us = 8 * WORLD_SECOND;

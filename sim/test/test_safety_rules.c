@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "node/test/weaken_skip.h"
 #include "sim/test/change_case.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
@@ -70,31 +71,49 @@ static void expect_needed(unsigned rule, uint64_t first, uint64_t count, const c
 
 TEST(safety_rules, b1_entries_are_synced_before_they_are_acknowledged)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_APPENDS, 14, 30, "applied entry");
 }
 
 TEST(safety_rules, d1_a_start_applies_only_what_is_known_as_committed)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_APPLY, 11, 30, "applied entry");
 }
 
 TEST(safety_rules, d2_the_local_wal_of_level_byrl_holds_no_data)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_COPIES, 8, 30, "the local WAL holds a write");
 }
 
 TEST(safety_rules, e1_a_checkpoint_holds_the_sessions_too)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_SESSIONS, 7, 30, "stale read");
 }
 
 TEST(safety_rules, e2_a_slow_node_skips_no_checkpoint)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_CHECKPOINTS, 1, 30, "has another checkpoint");
 }
 
 TEST(safety_rules, e3_a_log_is_cut_only_where_a_majority_has_a_checkpoint)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed(WEAKEN_CUTS, 1, 10, "has cut its log");
 }
 
@@ -448,6 +467,9 @@ static void expect_needed_in(void (*scene)(const struct world_options *), unsign
 
 TEST(safety_rules, b1_a_vote_is_durable_before_it_is_given)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed_in(play_vote, WEAKEN_VOTES, "two leaders");
 }
 
@@ -463,12 +485,18 @@ TEST(safety_rules, b3_a_wiped_directory_does_not_keep_its_id)
 
 TEST(safety_rules, b4_clients_are_served_when_all_founders_have_adopted)
 {
+    if (weaken_skip()) {
+        return;
+    }
     /* The table that they made is gone. */
     expect_needed_in(play_forming, WEAKEN_FORMING, "was refused: NOT_FOUND");
 }
 
 TEST(safety_rules, c6_a_leader_that_finds_damage_stops_and_repairs_it)
 {
+    if (weaken_skip()) {
+        return;
+    }
     enum { SEEDS = 12, ENOUGH = 2 }; /* in some of them another checkpoint saves the entry */
     char text[TEXT_SIZE];
     unsigned needed = 0;
@@ -578,6 +606,9 @@ static void play_level(const struct world_options *options)
 
 TEST(safety_rules, f1_a_cluster_commits_through_raft_at_every_level)
 {
+    if (weaken_skip()) {
+        return;
+    }
     expect_needed_in(play_level, WEAKEN_ALONE, "stale read");
 }
 
@@ -623,6 +654,9 @@ static uint64_t gap_when_stopped(uint64_t seed, unsigned weaken)
  * moment split the vote; then one of them needs a timeout after all. */
 TEST(safety_rules, i_a_killed_leader_is_replaced_at_once)
 {
+    if (weaken_skip()) {
+        return;
+    }
     unsigned at_once = 0;
     for (uint64_t seed = 1; seed <= GAPS; seed++) {
         test_context("seed %" PRIu64, seed);
@@ -637,6 +671,9 @@ TEST(safety_rules, i_a_killed_leader_is_replaced_at_once)
 
 TEST(safety_rules, e6_a_leader_that_stops_hands_over_first)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= GAPS; seed++) {
         test_context("seed %" PRIu64, seed);
         uint64_t with = gap_when_stopped(seed, WEAKEN_LEADER_GONE);
@@ -675,6 +712,9 @@ static uint64_t stops_when_full(uint64_t seed, unsigned weaken, uint64_t *gap_ms
 
 TEST(safety_rules, h1_a_full_disk_stops_no_node)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= SCENES; seed++) {
         test_context("seed %" PRIu64, seed);
         uint64_t gap_ms = 0;
@@ -738,6 +778,9 @@ static uint64_t gap_when_hung(uint64_t seed, unsigned weaken)
 
 TEST(safety_rules, h2_a_leader_whose_disk_hangs_is_replaced)
 {
+    if (weaken_skip()) {
+        return;
+    }
     for (uint64_t seed = 1; seed <= SCENES; seed++) {
         test_context("seed %" PRIu64, seed);
         uint64_t with = gap_when_hung(seed, 0);
