@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The state machine of the bootstrap protocol, and the record that it leaves in
+ * the hard state. */
 #include "node/cluster/bootstrap.h"
 
 #include <inttypes.h>

@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Founding happens once (safety.md B4): nodes with empty directories and the
- * same list of peers find out whether a cluster is there. If any holds one,
- * they adopt or join it; only if every listed peer answers "empty" does the
- * first address of the list found a new one. Events in, actions out; no io.
+/* Cluster bootstrap, which happens once (safety.md B4). Nodes with empty
+ * directories and the same list of peers find out whether a cluster exists. If
+ * any peer has one, they adopt or join it. The first address of the list
+ * creates a new cluster only if every listed peer responds "empty". The module
+ * takes events, returns actions and does no I/O.
  *
  *   bootstrap_open ──► ASKING ── FOUND / ADOPT / JOIN ──► DECIDED
  *        │                                                  │ bootstrap_settle()
  *        └── the directory is not empty ─────────────► SETTLED ──► bootstrap_close
  *
- * DECIDED answers nobody: its answer would be "empty" and no longer true, or
- * name a cluster that is not yet durable here. The caller makes the decision durable
- * in ONE write of hard state (cluster_id and 'founding' together; that is the
- * moment at which the directory stops being empty) and then calls
- * bootstrap_settle(). Entry 1 of the log is bootstrap_record.configuration, term
- * 1; a start that finds 'founding' in hard state and no entry 1 writes it then.
+ * In DECIDED the node responds to nobody: "empty" is no longer true, and the
+ * cluster is not yet durable here. The caller stores cluster_id and 'bootstrap'
+ * in ONE write of the hard state, which ends the directory's emptiness, and
+ * then calls bootstrap_settle(). Entry 1 of the log is
+ * bootstrap_record.configuration, with term 1. A start that finds the record
+ * but no entry 1 writes that entry.
  *
- * An answer counts only for the question it was asked with. A question is void
- * when the peer's link is lost, and when we answer "empty" to the founder: else
- * a late answer about a cluster that is gone could take us elsewhere after the
- * founder has counted us.
+ * A response counts only for the request that it belongs to. A request is void
+ * once the peer's link is lost, or once we respond "empty" to the first node.
+ * Otherwise a late response about a cluster that no longer exists could divert
+ * this node after the first node has counted it.
  *
  * Belongs to one thread. */
 #ifndef TIDEMARK_NODE_CLUSTER_BOOTSTRAP_H

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts bootstrap messages to and from protobuf, checking every field. */
 #include "node/cluster/bootstrap_wire.h"
 
 #include "base/check.h"

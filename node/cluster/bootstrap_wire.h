@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The messages of bootstrap.h as bytes: FoundQuestion, FoundAnswer and Founding
- * of proto/tidemark/peer/v1/peer.proto.
+/* Encodes the messages of bootstrap.h as FoundQuestion, FoundAnswer and
+ * Founding of proto/tidemark/peer/v1/peer.proto.
  *
- * Decoders take bytes from a peer or the disk: ERR_CORRUPT (a text too long, too many
- * nodes, an id or number missing), never a crash. What they give borrows from 'b'. */
+ * The decoders accept any bytes from a peer or the disk. They return
+ * ERR_CORRUPT for a text that is too long, too many nodes, or a missing id or
+ * number. Their results borrow from 'b'. */
 #ifndef TIDEMARK_NODE_CLUSTER_BOOTSTRAP_WIRE_H
 #define TIDEMARK_NODE_CLUSTER_BOOTSTRAP_WIRE_H
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The table of steps for each change of the WAL level. */
 #include "node/cluster/level.h"
 
 #include "base/check.h"

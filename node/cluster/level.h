@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a change of ts.wal.wal_level takes: a table of all of them.
+/* The steps that each change of ts.wal.wal_level requires.
  *
- * Raft runs if the level is 3 or there is more than one member (safety.md F1). So
- * a node alone changes the way it commits between 3 and the others, and a
- * cluster never does: there a level only adds or removes local copies. */
+ * Raft runs if the level is 3 or the cluster has several members (safety.md
+ * F1). A single node therefore switches its commit path when it enters or
+ * leaves level 3. In a cluster the level only adds or removes copies in the
+ * local WAL. */
 #ifndef TIDEMARK_NODE_CLUSTER_LEVEL_H
 #define TIDEMARK_NODE_CLUSTER_LEVEL_H
 

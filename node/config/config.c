@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Reads a node's options from flags, environment and file, and checks them
+ * against each other. */
 #include "node/config/config.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Formats the option table as Markdown. */
 #include "node/config/options_doc.h"
 
 #include "node/config/config_option.h"

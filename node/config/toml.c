@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The parser for the subset of TOML that toml.h describes. */
 #include "node/config/toml.h"
 
 #include <inttypes.h>

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, validates and writes the control file, and maintains its list of
+ * eras. */
 #include "node/disk/control.h"
 
 #include <inttypes.h>

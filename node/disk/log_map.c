@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Converts between log records and Raft entries, and builds the map of a log. */
 #include "node/disk/log_map.h"
 
 #include <string.h>

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Entries as a log has them and as raft/ has them, and a picture of what a log holds: which indexes, of which terms, and where its
- * holes are. Taken on LANE_LOG, read on the loop: the log itself belongs to the
- * lane. Small: terms are kept as runs. */
+/* Conversion between log records (wal/) and Raft entries (raft/), and a summary
+ * of a log: its indexes, terms and holes.
+ *
+ * The log belongs to LANE_LOG, so the summary is made there and read on the
+ * loop. It stays small because terms are stored as runs. */
 #ifndef TIDEMARK_NODE_DISK_LOG_MAP_H
 #define TIDEMARK_NODE_DISK_LOG_MAP_H
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Computes the rate and the remaining time of startup recovery. */
 #include "node/disk/recovery.h"
 
 #include "base/check.h"

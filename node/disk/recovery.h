@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How far the recovery of a node is, and what it was when it has ended: for the log
- * and for NodeStatus. Plain data of the loop thread.
+/* The progress of startup recovery, for the log and for NodeStatus. Plain data
+ * of the loop thread.
  *
- *   ANALYSIS   control file, logs, slots (storage_open(), see struct storage_progress)
- *   LOAD       a member of a cluster: its Raft log is read
- *   REDO       entries behind the checkpoint are applied. A node alone: those of its local
- *              WAL. In a cluster: those of the Raft log, as they are known to be committed
- *   DONE       a large change of which the last parts never came is undone (safety.md
- *              G2): it never took effect. The figures of REDO stay until the next start
+ *   ANALYSIS   storage_open() checks the control file and the logs
+ *   LOAD       in a cluster: the Raft log is read
+ *   REDO       the entries after the checkpoint are applied: those of the local
+ *              WAL, or those of the Raft log once they are known to be committed
+ *   DONE       a large change whose last fragments are missing is discarded
+ *              (safety.md G2). The statistics of REDO stay until the next start.
  *
  *   ANALYSIS ── recovery_begin ──► LOAD ── recovery_redo ──► REDO ── recovery_end ──► DONE
- *                      └──────────────── alone ───────────────┘ */
+ *                      └───────────── standalone ─────────────┘ */
 #ifndef TIDEMARK_NODE_DISK_RECOVERY_H
 #define TIDEMARK_NODE_DISK_RECOVERY_H
 

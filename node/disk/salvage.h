@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemarkd salvage SRC NEWDIR: what still checks in the directory of a node that
- * can't be helped any more, as the directory of a new node alone in a new cluster.
+/* tidemarkd salvage SRC NEWDIR: builds a new single-node cluster from the
+ * intact data of a node that cannot be repaired. It takes:
  *
- *   SRC/tsdb  the newest checkpoint whose manifest checks, with the parts that check
- *   SRC/raft  then the entries that the Raft log holds whole, without members,
- *   SRC/wal   and those of the local WAL, which was written after they were committed
+ *   SRC/tsdb  the newest checkpoint with an intact manifest, and its intact parts
+ *   SRC/raft  the intact entries after it, except membership changes
+ *   SRC/wal   the intact entries of the local WAL, which are known to be committed
  *
- * in order of index, whatever is missing between them: the rule of
- * skip_any_corrupted_records, for both logs. An index that both logs hold is the local
- * WAL's. Entries that nobody knows to be committed are kept too.
+ * Entries are kept in index order and gaps are skipped, as with
+ * skip_any_corrupted_records. If both logs hold an index, the local WAL wins.
+ * Entries that are not known to be committed are kept too.
  *
- * With 'until' the state is that of an earlier moment, before a mistake: SRC then has the
- * checkpoint of a backup, and logs that go on from there.
+ * With 'until' the result is the state at an earlier point. SRC then needs the
+ * checkpoint of a backup and logs that continue from it.
  *
- * SRC is never written to; a running node keeps its directory. NEWDIR must be empty
- * or not there. Its cluster id and directory id are new: it is another cluster,
- * and the old one must not be started beside it for the same clients. Until
- * salvage_run() returns ERR_OK, NEWDIR is of no use; remove it and run again. */
+ * SRC is never written to, and a running node keeps its directory. NEWDIR must
+ * be empty or absent. It gets a new cluster id and node id, so the old cluster
+ * must not serve the same clients again. NEWDIR is unusable unless
+ * salvage_run() returns ERR_OK: remove it and run again. */
 #ifndef TIDEMARK_NODE_DISK_SALVAGE_H
 #define TIDEMARK_NODE_DISK_SALVAGE_H
 

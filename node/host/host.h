@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The production host of a member: one loop thread (libuv) for the member and
- * all sockets, one thread per lane, two for the pool.
+/* Runs a member in production. One libuv thread runs the member and all
+ * sockets. Each lane has a thread, and the pool has two.
  *
  *   host_run ──► serving ── SIGTERM, SIGINT ──► draining ──► returns
  *                 ▲ └────── the member stops by itself ──────► returns
- *                 └──────── ... to begin again, as a newcomer
+ *                 └──────── ... to restart as a new node
  *
- * Turn of the loop: sockets and finished jobs give events to the member; before
- * the loop waits again member_flush() proposes what has gathered, in one entry. */
+ * In each turn of the loop, sockets and completed jobs pass events to the
+ * member. Before the loop waits again, member_flush() proposes the batched
+ * commands as one entry. */
 #ifndef TIDEMARK_NODE_HOST_HOST_H
 #define TIDEMARK_NODE_HOST_HOST_H
 

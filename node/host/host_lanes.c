@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The worker threads, their queues, and the return of completed jobs to the
+ * loop. */
 #include "node/host/host_lanes.h"
 
 #include <uv.h>

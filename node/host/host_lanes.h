@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The threads behind the lanes (lane.h).
+/* The threads that run the lanes (node/member/lane.h).
  *
- * A lane's thread takes everything that waits, works on it in order, and gives
- * it back in one piece; LANE_LOG syncs once in between: group commit. (A log syncs by
- * itself in the middle of a very large group: wal_options.watched.) */
+ * A lane's thread takes all queued jobs, runs them in order and returns them
+ * together. LANE_LOG syncs once before it returns them (group commit). In a
+ * very large group a log also syncs on its own; see wal_options.watched. */
 #ifndef TIDEMARK_NODE_HOST_HOST_LANES_H
 #define TIDEMARK_NODE_HOST_HOST_LANES_H
 

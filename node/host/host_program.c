@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The commands of tidemarkd and their exit codes. */
 #include "node/host/host_program.h"
 
 #include <signal.h>

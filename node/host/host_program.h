@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* All of the program tidemarkd but its main(): reads the configuration and does what it
- * asks for. Shared with the build for tests that puts another disk under the node.
+/* The program tidemarkd without its main(): reads the configuration and runs
+ * the command. The test build that injects disk faults shares it.
  *
  *   tidemarkd [OPTIONS]                        runs a node
  *   tidemarkd salvage SRC NEWDIR [OPTIONS]     node/disk/salvage.h; the report goes to

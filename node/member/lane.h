@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Work that must not run on the loop thread, and the lanes that run it.
+/* Jobs that must not run on the loop thread, and the worker queues ("lanes")
+ * that run them.
  *
  *   loop:  host->submit(job) ─────────► lane: job->work(job), in order, one thread
  *   loop:  job->done(job)    ◄───────── the lane's whole queue at once
  *
- * LANE_LOG    hard state, control file and both logs. All jobs that wait when the lane
- *             wakes are worked on, then storage_sync() runs once: group commit.
- *             A job that needed the sync is done only after it.
- * LANE_APPLY  owns the struct tsdb. No scan reads a file here: while the disk holds one up, no
- *             write would be acknowledged
- * LANE_READ   the first rows of scans that find them in a few blocks, apart from what takes long
- * LANE_POOL   files that nobody else changes: checkpoints, snapshots, long scans. What the
- *             member does goes before what clients ask for: memory that is full, and peers
- *             that lag, wait for it, and it is little at a time (but for reads of all rows,
- *             which are not job.first either)
+ *   LANE_LOG    Hard state, control file and both logs. The lane runs all queued
+ *               jobs and then calls storage_sync() once (group commit). A job
+ *               that needs the sync completes after it.
+ *   LANE_APPLY  Owns the struct tsdb. Scans read no files here, because a stalled
+ *               read would delay the acknowledgement of all writes.
+ *   LANE_READ   The first rows of short scans, kept apart from long work.
+ *   LANE_POOL   Checkpoints, snapshots and long scans. The member's jobs are short
+ *               and run before those of clients, because stalled writes and
+ *               lagging peers wait for them. Reads of all rows get no priority.
  *
- * A job belongs to the lane between submit and done; its memory is its
- * submitter's. done() always runs on the loop thread, also when work failed. */
+ * A job belongs to the lane from submit until done(). The submitter owns its
+ * memory. done() always runs on the loop thread, also after a failure. */
 #ifndef TIDEMARK_NODE_MEMBER_LANE_H
 #define TIDEMARK_NODE_MEMBER_LANE_H
 

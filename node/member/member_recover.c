@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How far the recovery of this start is (recovery.h). In a cluster the Raft log was read
- * before the first of its entries is known to be committed: where they stand was noted
- * then, step by step, and a step counts once its last entry is applied. */
+/* Tracks the progress of startup recovery.
+ *
+ * In a cluster the Raft log is read before any of its entries is known to be
+ * committed. The loader therefore records the log positions in steps, and a
+ * step counts as done when its last entry is applied. */
 #include "node/member/member_recover.h"
 
 #include <inttypes.h>

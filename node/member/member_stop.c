@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The ways to an end: asked for, failed, or to begin again without the checkpoint or the
- * identity. */
+/* Stops and closes the member. A clean shutdown first transfers leadership or
+ * writes a last checkpoint, and drains open requests. */
 #include "node/member/member_stop.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The arithmetic of the rate limiter. The caller supplies the time. */
 #include "node/member/rate_limiter.h"
 
 #include "base/check.h"

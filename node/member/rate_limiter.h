@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* So many bytes a second, over any tenth of a second: who has taken more than that
- * waits until it is paid off. The rate may change between two calls; 0: no limit, and
- * what is taken then is not owed later. */
+/* Limits a stream to a number of bytes per second, measured over a tenth of a
+ * second. A caller that has exceeded the rate waits until the excess is made
+ * up.
+ *
+ * The rate may change between calls. 0 means no limit, and bytes taken then do
+ * not count later. */
 #ifndef TIDEMARK_NODE_MEMBER_RATE_LIMITER_H
 #define TIDEMARK_NODE_MEMBER_RATE_LIMITER_H
 

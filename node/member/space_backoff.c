@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The delays between attempts to write a file to a full disk. */
 #include "node/member/space_backoff.h"
 
 #include "base/check.h"

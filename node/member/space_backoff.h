@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When to write a file anew that found no room before it was whole. What there was of it is
- * removed each time: tried each second, it would keep the disk busy without end, and full for
- * everybody else again and again.
+/* Exponential backoff for rewriting a file after the disk filled up.
  *
- * So the pauses grow from a second to ten minutes, each twice as long as the one before. One ends
- * early when there is clearly more free than after the last try; but not every limit shows there,
- * a quota may not. */
+ * A failed attempt deletes its partial file. A retry every second would keep
+ * the disk busy and refill it for all other writers, so the delay doubles from
+ * 1 s to 10 min.
+ *
+ * A delay ends early when free space has clearly grown since the last attempt.
+ * That signal alone is not enough, because a quota may not show in the free
+ * space. */
 #ifndef TIDEMARK_NODE_MEMBER_SPACE_BACKOFF_H
 #define TIDEMARK_NODE_MEMBER_SPACE_BACKOFF_H
 

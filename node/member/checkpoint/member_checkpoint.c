@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checkpoints. The leader proposes the command; every node freezes its memory
- * at that entry and then, on its own:
+/* Writes checkpoints. The leader proposes a CHECKPOINT entry. Every node
+ * freezes its rows in memory when it applies that entry, and then runs these
+ * jobs on its own:
  *
- *   pool:   parts and manifest, durable; step by step, with pauses between them
- *           (checkpoint_completion_target), unless somebody waits
- *   log:    the control file names the checkpoint; the start counter is raised
- *   apply:  the frozen memory goes, files that nobody needs are removed
- *   log:    entries that a majority no longer needs are cut away (safety.md E3) */
+ *   pool:   write and sync the parts and the manifest, in steps. Pauses spread
+ *           them over checkpoint_completion_target unless something is waiting.
+ *   log:    record the checkpoint in the control file; raise the start counter
+ *   apply:  free the frozen rows; remove obsolete files
+ *   log:    truncate the logs (member_truncate.c) */
 #include "node/member/checkpoint/member_checkpoint.h"
 
 #include <inttypes.h>

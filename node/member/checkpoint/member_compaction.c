@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Merging parts in the background (tsdb_compaction_step()). Every node does it on its own; the
- * leader says in the command of a checkpoint whether the result is to be in it: once it has
- * it itself. So nobody waits for a merge, but a node that is slower than the leader. One that
- * has no room for it says so, and is waited for, though not for ever.
+/* Background compaction of parts (tsdb_compaction_step()).
  *
- *   pool:  a step at a time, beside those of a checkpoint that leaves the merge out
+ * Every node compacts on its own, one step at a time in the pool. Once the
+ * leader has finished a compaction, its next CHECKPOINT command includes the
+ * result. So only a node that is slower than the leader ever waits for one. If
+ * a node reports that it lacks the disk space, the leader waits for it, up to
+ * CHECKPOINTS_MAX checkpoints.
  *
- * It takes as much of the time between two checkpoints as they do (checkpoint_completion_target):
- * under load that is less than their interval. It makes no more pauses when another one has
- * come and gone meanwhile. */
+ * A compaction is spread over checkpoint_completion_target of the time between
+ * two checkpoints, which under load is shorter than the configured interval. It
+ * stops pausing once another checkpoint has completed. */
 #include "node/member/checkpoint/member_compaction.h"
 
 #include <inttypes.h>

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What time it is, said in the log so that rows expire on all nodes at once
- * (safety.md E5). No single clock decides: it is the median of the voters' clocks,
- * where one that is out of reach counts as far behind, so that rows stay rather too
- * long than not long enough.
+/* Puts the current time into the log, so that rows expire at the same entry on
+ * all nodes (safety.md E5).
  *
- * The leader says it only when rows are in the way: a cluster without retention, or
- * whose old rows are gone, writes nothing. */
+ * The time is the median of the voters' clocks. An unreachable voter counts as
+ * far behind, so rows are kept too long rather than dropped early. The leader
+ * proposes the time only when rows are due to expire. */
 #include "node/member/checkpoint/member_retention.h"
 
 #include <stdlib.h>

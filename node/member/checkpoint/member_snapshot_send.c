@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Giving files of our checkpoints to nodes that ask for them, a chunk for a question.
- * Nothing is kept between two questions, so that a transfer costs no more memory than
- * the chunks that are being read: at most CHUNKS_MAX, whoever asks. Who asks while
- * there are so many, or faster than ts.snapshot.rate, is told to ask again. */
+/* Sends files of our checkpoints to peers, one chunk per request.
+ *
+ * No state is kept between requests, so all transfers together hold at most
+ * CHUNKS_MAX chunks in memory. A peer that exceeds this limit or
+ * ts.snapshot.rate is told to retry. */
 #include "node/member/checkpoint/member_snapshot_send.h"
 
 #include <stdio.h>

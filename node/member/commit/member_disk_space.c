@@ -1,17 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A disk that is full (safety.md H1). A write is taken only while there is room left for
- * what must go on without it: a segment of each log, for barriers, memberships, checkpoints
- * and drops; the parts of the rows that are in memory; and manifests, each of which lists all
- * series anew. So a full disk refuses writes, and never stops a node that a checkpoint would help.
+/* Handles a full disk (safety.md H1).
  *
- * A follower takes no more than its log has space for already, the last eighth of a segment only
- * for what elects, or frees space. What else it is sent it drops before libraft sees it, and
- * serves no reads that wait for it. (Free space alone is no promise: a node that is fed a long
- * log writes more between two looks than the disk may still have.)
+ * A write is accepted only if a reserve remains. The reserve covers one segment
+ * of each log (for barriers, membership changes, checkpoints and drops), the
+ * parts for the rows in memory, and the manifests. So a full disk refuses
+ * writes but does not stop a node that a checkpoint could help.
  *
- * The log lane is asked how much room there is, and prepares the next segments on that
- * occasion: each second, and when an eighth of a segment was appended. What was given to the
- * lane since then is counted here. */
+ * A follower accepts only entries that fit into space its log has already
+ * allocated. Free space is no guarantee, because a follower that catches up can
+ * write more between two measurements than the disk has left. The last eighth
+ * of a segment is reserved for elections and for entries that free space. Other
+ * entries are dropped before libraft sees them, and reads that wait for them
+ * fail.
+ *
+ * The log lane measures the space and prepares the next segments, every second
+ * and after each eighth of a segment. Appends since the last measurement are
+ * counted here. */
 #include "node/member/commit/member_disk_space.h"
 
 #include <inttypes.h>

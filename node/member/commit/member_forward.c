@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests that one node hands to another: commands and reads to the leader,
- * questions for a status; and answering those that were handed to us. */
+/* Sends commands and reads to the leader and status requests to any peer, and
+ * serves the same requests from other nodes. */
 #include "node/member/commit/member_forward.h"
 
 #include "node/member/member_internal.h"

@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Changing ts.wal.wal_level (level.h says what each change takes). Writes that
- * come meanwhile wait here; what was open ends first, then:
+/* Changes ts.wal.wal_level. node/cluster/level.h lists what each change
+ * requires. New writes wait here while the change goes through these phases:
  *
  *   PREPARE ──► CHECKPOINT ──┬───────────────────────► SETTING ──► (done)
  *                            └─► ERA ─┬──────────────────▲
  *                                     └─► STARTING ──────┘
  *
- *   PREPARE     nothing is open any more; what Raft starts from is in the state
- *   CHECKPOINT  everything is in parts, by a checkpoint that this node holds
- *   ERA         the control file names the new era (safety.md F2), in one write
- *   STARTING    Raft leads, alone
- *   SETTING     the setting is applied: the first change of the new era
+ *   PREPARE     wait until nothing is in flight and the state holds what Raft
+ *               needs to start
+ *   CHECKPOINT  write all rows to parts, in a checkpoint on this node
+ *   ERA         record the new era in the control file, atomically (safety.md F2)
+ *   STARTING    start Raft and wait until this node leads
+ *   SETTING     apply the setting as the first change of the new era
  *
- * Until the control file has named the era, or the setting is committed, the old
- * level is in force, after a crash too. A crash between the two leaves an era
- * whose setting is missing: the next start proposes it.
+ * The old level stays in force, also after a crash, until the era is recorded
+ * or the setting is committed. A crash between the two leaves an era without
+ * its setting, and the next start proposes the setting.
  *
- * No write is lost or doubled by waiting: what waits was not proposed yet, and
- * is proposed in the order in which it came, or refused. */
+ * Waiting writes have not been proposed, so none is lost or duplicated. They
+ * are proposed in order of arrival, or refused. */
 #include "node/member/commit/member_level.h"
 
 #include <inttypes.h>

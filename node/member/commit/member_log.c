@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What settings say about how the logs write (wal_sync_method, wal_buffers,
- * wal_compression), the sync in the background of what was answered without one
- * (wal_writer_delay), and marks. */
+/* Passes the write settings (wal_sync_method, wal_buffers, min_wal_size) to the
+ * logs, syncs acknowledged writes after wal_writer_delay, and appends MARK
+ * records when the logs go idle. */
 #include "node/member/commit/member_log.h"
 
 #include "node/member/member_internal.h"

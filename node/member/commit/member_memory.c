@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes while the rows in memory have reached ts.mem_segment_size.max_limit: they wait
- * for the checkpoint that makes room, and are proposed then in the order in which they came.
- * Who comes later stands behind them, so that nobody waits for ever; who has
- * waited for MEMBER_MEMORY_WAIT_MS is told why. */
+/* Stalls writes while the rows in memory are at ts.mem_segment_size.max_limit.
+ *
+ * Stalled writes wait for the checkpoint that frees memory and are then
+ * proposed in order of arrival. A write that has waited MEMBER_MEMORY_WAIT_MS
+ * fails with the reason. */
 #include "node/member/commit/member_memory.h"
 
 #include <inttypes.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Handing over the lead. The replica tries one voter for two election timeouts,
- * and takes no entries meanwhile: it had better be one that is there. */
+/* Reports who leads, and transfers leadership.
+ *
+ * The replica tries one successor for two election timeouts and accepts no
+ * entries meanwhile, so the successor must be chosen with care. */
 #include "node/member/membership/member_leadership.h"
 
 #include <stdio.h>

@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Membership, one server and one step at a time (safety.md B3, B5). A change is
- * a goal; at each tick the leader compares it with the configuration that is
- * committed and proposes the next step towards it:
+/* Carries out membership changes, one server and one step at a time (safety.md
+ * B3, B5). A change is a goal. At each tick the leader compares the goal with
+ * the committed configuration and proposes the next step:
  *
  *   add      ─► spare
  *   promote  spare ─► standby ─(has caught up)─► voter
- *   remove   ─► gone
- *   replace  remove the old directory of a name and promote its new one, in the order
+ *   remove   ─► removed
+ *   replace  remove the old node of a name and promote its new one, in the order
  *            in which no majority grows (docs/decisions/0022)
  *
- * To catch up can take hours, a goal lives for a minute: a standby stays one, and
- * whoever leads when it has caught up makes it a voter. That it replaces a node that
- * is not silent, or with node.replace = manual, only the leader that was asked knows. */
+ * Catching up can take hours, but a goal lasts only a minute. A standby
+ * therefore stays a standby, and whichever node leads when it has caught up
+ * promotes it. Only the leader that received the request knows that a standby
+ * is to replace a node that is still running, or any node with node.replace =
+ * manual. */
 #include "node/member/membership/member_manage.h"
 
 #include <inttypes.h>

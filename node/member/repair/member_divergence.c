@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whether all nodes made the same checkpoint. Each tells the hash of its manifest, which
- * names everything, with its progress. Where two differ at one index, all read their
- * checkpoint of that index, however many are made meanwhile, and tell the hash of what it
- * says, decoded: two encoders are no divergence (safety.md E2). All begin with the same one:
- * who sees a difference waits for those that are still reading another, and who hears that
- * one is read that it has, too, reads it.
+/* Checks that all nodes wrote the same checkpoint.
  *
- *   ours is that of a majority    the others are named in the log
- *   another is a majority's       we have diverged: our checkpoint is given up, and with
- *                                 it all that was applied; we start again from our log,
- *                                 or from a checkpoint of the others (E4)
- *   neither                       one against one: nobody is refilled, both say so, and
- *                                 nobody is given a checkpoint of ours */
+ * Each node reports the hash of its manifest with its progress. If two hashes
+ * differ at one index, the nodes read that checkpoint and report a hash of its
+ * decoded content, because different encodings are no divergence (safety.md
+ * E2). All nodes read the same checkpoint, even if newer ones are made
+ * meanwhile. A node waits for peers that still read another one, and joins a
+ * read that a peer has begun. The outcome depends on who has a majority:
+ *
+ *   ours     the nodes that differ are logged
+ *   another  this node has diverged. It drops its checkpoint and restarts from
+ *            its log or from a peer's snapshot (safety.md E4).
+ *   nobody   both sides report the difference, and this node sends its
+ *            checkpoint to no peer */
 #include "node/member/repair/member_divergence.h"
 
 #include <inttypes.h>

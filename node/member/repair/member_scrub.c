@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The scrubber: reads logs and parts in the background, at ts.scrub.rate, also when
- * nothing else happens, so that damage is found while others still have what was lost.
+/* The scrubber reads logs and parts in the background at ts.scrub.rate, also on
+ * an idle node. It finds corruption while replicas still have intact copies.
  *
- *   tick ── enough may be read by now ──► one step: the log lane (Raft log, local WAL in
- *           turn) or the pool (parts), each round and round, a pause between rounds
+ * Each step reads from a log on the log lane or from the parts in the pool.
+ * There is a pause between rounds. The remedy depends on what is corrupt:
  *
- *   a part is damaged         member_part_repair.c
- *   the manifest              a checkpoint replaces it, when the next one is proposed here
- *   a label of a log          written anew at once (wal/wal_labels.h)
- *   a slot of the Raft log    filled with the entry from memory, or from another node
- *                             (safety.md C1, C6): its identity is known, because it
- *                             was whole when the log was opened or written; who
- *                             votes alone makes a checkpoint, as for the local WAL
- *   a slot of the local WAL   a checkpoint makes it needless; in a cluster it is a
- *                             second copy, which the next checkpoint cuts away */
+ *   a part                member_part_repair.c fetches it
+ *   the manifest          the next checkpoint proposed here replaces it
+ *   segment metadata      rewritten at once (wal/wal_labels.h)
+ *   a Raft log entry      restored from memory or from a peer (safety.md C1, C6).
+ *                         Its term is known, because it was intact earlier. A
+ *                         sole voter makes a checkpoint instead.
+ *   a local WAL entry     a checkpoint makes it obsolete. In a cluster it is only
+ *                         a second copy. */
 #include "node/member/repair/member_scrub.h"
 
 #include <inttypes.h>
