@@ -22,6 +22,7 @@ static const struct {
     {HTTP_URI_TOO_LONG, "URI Too Long"},
     {HTTP_UNSUPPORTED_MEDIA_TYPE, "Unsupported Media Type"},
     {HTTP_EXPECTATION_FAILED, "Expectation Failed"},
+    {HTTP_UNPROCESSABLE, "Unprocessable Content"},
     {HTTP_HEADERS_TOO_LARGE, "Request Header Fields Too Large"},
     {HTTP_INTERNAL_ERROR, "Internal Server Error"},
     {HTTP_NOT_IMPLEMENTED, "Not Implemented"},
@@ -50,6 +51,7 @@ const char *http_status_error_code(enum http_status status)
         {HTTP_NOT_FOUND, "not found"},
         {HTTP_METHOD_NOT_ALLOWED, "method not allowed"},
         {HTTP_CONFLICT, "conflict"},
+        {HTTP_UNPROCESSABLE, "conflict"}, /* sent only for a bucket that exists */
         {HTTP_CONTENT_TOO_LARGE, "request too large"},
         {HTTP_UNSUPPORTED_MEDIA_TYPE, "unsupported media type"},
         {HTTP_NOT_IMPLEMENTED, "not implemented"},

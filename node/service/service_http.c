@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Opens the node's HTTP server, and serves the liveness and readiness probes and the routes
  * that identify the server. */
+#include <inttypes.h>
+
+#include "base/calendar.h"
 #include "base/json_text.h"
 #include "base/version.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 
-enum { ROUTES_MAX = 16 };
+enum { ROUTES_MAX = 32 };
+
+#define INFLUXDB_VERSION "1.8.10" /* whose API the routes for InfluxDB's clients follow */
 
 static const char text_type[] = "text/plain; charset=utf-8";
 
@@ -61,11 +66,41 @@ static void on_health(struct http_request *r, struct bytes body, void *context)
 /* Clients of InfluxDB look for the first header, and some for a number in it. */
 static void on_ping(struct http_request *r, struct bytes body, void *context)
 {
+    const char *verbose = http_request_parameter(r, "verbose");
     (void)body;
     (void)context;
-    http_request_put_header(r, "X-Influxdb-Version", "1.8.10");
+    http_request_put_header(r, "X-Influxdb-Version", INFLUXDB_VERSION);
     http_request_put_header(r, "X-Influxdb-Build", "tidemark " TIDEMARK_VERSION);
-    http_request_answer(r, HTTP_NO_CONTENT, NULL, (struct bytes){0});
+    if (verbose == NULL || verbose[0] == '\0' || strcmp(verbose, "0") == 0 ||
+        strcmp(verbose, "false") == 0) {
+        http_request_answer(r, HTTP_NO_CONTENT, NULL, (struct bytes){0});
+        return;
+    }
+    http_request_answer(r, HTTP_OK, "application/json",
+                        bytes_str("{\"version\":\"" INFLUXDB_VERSION "\"}\n"));
+}
+
+/* The readiness probe of InfluxDB 2. */
+static void on_ready(struct http_request *r, struct bytes body, void *context)
+{
+    const struct service *s = context;
+    struct readiness ready = judge(s);
+    (void)body;
+    if (!ready.ready) {
+        http_request_refuse(r, HTTP_UNAVAILABLE, readiness_why(&ready));
+        return;
+    }
+    int64_t started_s = (int64_t)(s->started_wall_us / 1000000);
+    struct calendar_date date = calendar_date_of(started_s / CALENDAR_DAY_S);
+    int second = (int)(started_s % CALENDAR_DAY_S);
+    struct buf text = {0};
+    buf_printf(&text,
+               "{\"status\":\"ready\",\"started\":\"%04" PRId64 "-%02u-%02uT%02d:%02d:%02dZ\","
+               "\"up\":\"%" PRIu64 "s\"}\n",
+               date.year, date.month, date.day, second / 3600, second / 60 % 60, second % 60,
+               (io_monotonic_us(s->io) - s->started_us) / 1000000);
+    http_request_answer(r, HTTP_OK, "application/json", buf_bytes(&text));
+    buf_deinit(&text);
 }
 
 static size_t add_probes(struct service *s, struct http_route *routes)
@@ -74,7 +109,8 @@ static size_t add_probes(struct service *s, struct http_route *routes)
     routes[1] = (struct http_route){"GET", "/readyz", 0, on_readyz, s};
     routes[2] = (struct http_route){"GET", "/health", 0, on_health, s};
     routes[3] = (struct http_route){"GET", "/ping", 0, on_ping, s};
-    return 4;
+    routes[4] = (struct http_route){"GET", "/ready", 0, on_ready, s};
+    return 5;
 }
 
 static void add_routes(struct service *s)

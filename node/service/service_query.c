@@ -1,90 +1,192 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GET and POST /query: the statements that InfluxDB 1 clients send before they write
- * (influx_query.h). The statement is the parameter q, in the URL or in a form body. */
+/* The HTTP routes with which InfluxDB's clients manage databases: /query for version 1
+ * (proto/influx_query.h), and /api/v2/buckets and /api/v2/orgs for version 2 (influx_bucket.h).
+ *
+ *   parse all statements ──► read ──► plan ──► propose its commands ──► respond
+ *                             ▲                    │
+ *                             └── next statement ──┘
+ *
+ * The read makes this node's catalog current before a statement is planned (influx_plan.h). A
+ * request that only lists databases skips it, so that it works without a leader. */
 #include <stdio.h>
+#include <stdlib.h>
 
-#include "node/service/influx_query.h"
+#include "base/json_text.h"
+#include "node/service/influx_bucket.h"
+#include "node/service/influx_plan.h"
 #include "node/service/service_internal.h"
 #include "rpc/http_pairs.h"
-#include "tsdb/catalog/catalog.h"
 
-enum { FORM_SIZE_MAX = 64 * LIMIT_KIB };
+enum { FORM_SIZE_MAX = 64 * LIMIT_KIB, STATEMENTS_MAX = 100 };
 
-struct create {
-    struct member_request request; /* first */
-    struct service *service;
-    struct http_request *http;
+static const char json_type[] = "application/json";
+
+struct query {
+    struct call call; /* first */
+    struct influx_query *statements;
+    size_t count;
+    size_t capacity;
+    size_t next;    /* the statement that is running */
+    bool of_bucket; /* the one statement creates a bucket */
+    bool stale;     /* the statements only list databases */
+    struct influx_plan plan;
+    struct cursor commands; /* of the plan, not proposed yet */
+    enum command_kind kind; /* of the last one that was */
 };
 
-static void answer_json(struct http_request *r, struct buf *json)
+static void release(struct call *c)
 {
-    http_request_answer(r, HTTP_OK, "application/json", buf_bytes(json));
-    buf_deinit(json);
+    struct query *q = (struct query *)c;
+    mem_free(q->statements);
+    buf_deinit(&q->plan.commands);
+    buf_deinit(&q->plan.result);
+    mem_free(q);
 }
 
-static void done_create(struct member_request *r, const struct member_reply *reply)
+/* --- running statements --- */
+
+static void fail(struct query *q, enum err_code code, const char *text)
 {
-    struct create *c = (struct create *)r;
-    if (reply->code == ERR_OK) {
-        struct buf json = {0};
-        buf_printf(&json, "{\"results\":[{\"statement_id\":0}]}\n");
-        answer_json(c->http, &json);
-    } else {
-        struct err e;
-        (void)err_set(&e, reply->code, "%s", reply->text);
-        http_request_fail(c->http, &e);
+    char full[ERR_TEXT_SIZE + 100];
+    if (q->next > 0) {
+        (void)snprintf(full, sizeof full, "statement %zu: %s (the statements before it have run)",
+                       q->next + 1, text);
     }
-    mem_free(c);
+    call_fail(&q->call, code, q->next > 0 ? full : text, NULL);
 }
 
-/* The client has left. */
-static void on_cancelled(struct http_request *http, void *user)
+static void respond(struct query *q)
 {
-    struct create *c = user;
-    CHECK(c->http == http);
-    member_cancel(c->service->member, &c->request);
-    http_request_answer(http, HTTP_UNAVAILABLE, NULL, (struct bytes){0});
-    mem_free(c);
+    struct buf *json = &q->plan.result;
+    if (q->of_bucket) {
+        buf_reset(json);
+        influx_bucket_put(json, q->statements[0].database, q->statements[0].duration_ms);
+    }
+    buf_printf(json, q->of_bucket ? "\n" : "]}\n");
+    call_answer(&q->call, q->of_bucket ? HTTP_CREATED : HTTP_OK, json_type, buf_bytes(json));
 }
 
-static void create_database(struct service *s, struct http_request *r, struct bytes name)
-{
-    struct buf body = {0};
-    wire_put_bytes(&body, 1, name);
-    wire_put_uint(&body, 2, 1); /* if_not_exists */
-    struct command command = {.kind = COMMAND_CREATE_DATABASE, .body = buf_bytes(&body)};
-    struct create *c = mem_zalloc(sizeof *c);
-    c->request.done = done_create;
-    c->service = s;
-    c->http = r;
-    http_request_watch(r, on_cancelled, c);
-    member_propose(s->member, &command, &c->request);
-    buf_deinit(&body);
-}
-
-static void show_databases(struct service *s, struct http_request *r)
+/* NULL: the node is starting. */
+static struct catalog *catalog_of(struct service *s)
 {
     struct tsdb *db = member_tsdb(s->member);
-    if (db == NULL) {
-        struct err e;
-        (void)err_set(&e, ERR_UNAVAILABLE, "the node is starting");
-        http_request_fail(r, &e);
-        return;
-    }
-    struct catalog *c = tsdb_catalog(db);
-    struct buf json = {0};
-    buf_printf(&json, "{\"results\":[{\"statement_id\":0,\"series\":[{\"name\":\"databases\","
-                      "\"columns\":[\"name\"],\"values\":[");
-    for (size_t i = 0; i < catalog_database_count(c); i++) {
-        buf_printf(&json, "%s[\"%s\"]", i > 0 ? "," : "", catalog_database(c, i));
-    }
-    buf_printf(&json, "]}]}]}\n");
-    catalog_unref(c);
-    answer_json(r, &json);
+    return db == NULL ? NULL : tsdb_catalog(db);
 }
 
-/* Any page can make a browser send a GET, to this machine's own addresses, too, but can't
- * make it hide what it is. */
+/* NULL: the client has left. */
+static struct query *resume(struct job *job)
+{
+    struct call *c = call_of_job(job);
+    (void)call_job_ended(c);
+    return call_is_over(c) ? NULL : (struct query *)c;
+}
+
+static void begin_statement(struct query *q);
+static void propose_next(struct job *job);
+
+static void done_command(struct member_request *r, const struct member_reply *reply)
+{
+    struct query *q = (struct query *)r;
+    call_answered(&q->call);
+    /* Another client may have dropped or changed the same thing since the plan was made. */
+    bool overtaken = (reply->code == ERR_NOT_FOUND || reply->code == ERR_EXISTS) &&
+                     q->kind != COMMAND_ALTER_DATABASE;
+    if (reply->code == ERR_OK || overtaken) {
+        call_defer(&q->call, propose_next);
+    } else {
+        fail(q, reply->code, reply->text);
+    }
+}
+
+static void continue_statement(struct query *q)
+{
+    if (q->commands.size == 0) {
+        buf_printf(&q->plan.result, "}");
+        q->next++;
+        begin_statement(q);
+        return;
+    }
+    struct command command;
+    enum err_code code = command_next(&q->commands, &command, NULL);
+    CHECK(code == ERR_OK);
+    q->kind = command.kind;
+    q->call.request = (struct member_request){.done = done_command};
+    q->call.asked = true;
+    member_propose(q->call.member, &command, &q->call.request);
+}
+
+static void propose_next(struct job *job)
+{
+    struct query *q = resume(job);
+    if (q != NULL) {
+        continue_statement(q);
+    }
+}
+
+static void refuse_existing_bucket(struct query *q)
+{
+    char text[ERR_TEXT_SIZE];
+    struct http_request *http = q->call.http;
+    (void)snprintf(text, sizeof text, "bucket with name %s already exists",
+                   q->statements[0].database);
+    q->call.http = NULL;
+    http_request_refuse(http, HTTP_UNPROCESSABLE, text);
+    call_end(&q->call);
+}
+
+static void plan_statement(struct job *job)
+{
+    struct query *q = resume(job);
+    if (q == NULL) {
+        return;
+    }
+    struct catalog *c = catalog_of(q->call.service);
+    if (c == NULL) {
+        fail(q, ERR_UNAVAILABLE, "the node is starting");
+        return;
+    }
+    struct err e;
+    buf_reset(&q->plan.commands);
+    buf_printf(&q->plan.result, "%s{\"statement_id\":%zu", q->next > 0 ? "," : "", q->next);
+    enum err_code code = influx_plan_make(c, &q->statements[q->next], &q->plan, &e);
+    catalog_unref(c);
+    q->commands = cursor_of(buf_bytes(&q->plan.commands));
+    if (code != ERR_OK) {
+        fail(q, code, e.text);
+    } else if (q->of_bucket && q->commands.size == 0) {
+        refuse_existing_bucket(q);
+    } else {
+        continue_statement(q);
+    }
+}
+
+static void done_read(struct member_request *r, const struct member_reply *reply)
+{
+    struct query *q = (struct query *)r;
+    call_answered(&q->call);
+    if (reply->code == ERR_OK) {
+        call_defer(&q->call, plan_statement);
+    } else {
+        fail(q, reply->code, reply->text);
+    }
+}
+
+static void begin_statement(struct query *q)
+{
+    if (q->next == q->count) {
+        respond(q);
+    } else if (q->stale) {
+        call_defer(&q->call, plan_statement);
+    } else {
+        q->call.request = (struct member_request){.done = done_read};
+        q->call.asked = true;
+        member_read(q->call.member, false, 0, &q->call.request);
+    }
+}
+
+/* --- who may do what --- */
+
+/* A web page can make a browser send requests to this machine, but cannot hide the browser. */
 static bool is_from_browser(const struct http_request *r)
 {
     static const char mozilla[] = "Mozilla/";
@@ -94,28 +196,81 @@ static bool is_from_browser(const struct http_request *r)
            (agent != NULL && strncmp(agent, mozilla, sizeof mozilla - 1) == 0);
 }
 
-static bool may_change(const struct http_request *r)
+static enum err_code check_sender(const struct http_request *r, const struct influx_query *s,
+                                  struct err *e)
 {
     const char *method = http_request_method(r);
-    return strcmp(method, "POST") == 0 || (strcmp(method, "GET") == 0 && !is_from_browser(r));
+    if (influx_plan_deletes(s) && is_from_browser(r)) {
+        return err_set(e, ERR_PERMISSION,
+                       "DROP DATABASE and retention changes are refused from a browser: send "
+                       "them with curl or the tidemark client");
+    }
+    if (influx_plan_changes(s) && strcmp(method, "POST") != 0 &&
+        (strcmp(method, "GET") != 0 || is_from_browser(r))) {
+        return err_set(e, ERR_INVALID, "changes are taken by POST only from a browser");
+    }
+    return ERR_OK;
 }
 
-static void answer_statement(struct service *s, struct http_request *r, const char *text)
+static struct query *begin(struct service *s, struct http_request *r)
 {
-    struct influx_query query;
-    struct err e;
-    if (text == NULL) {
-        http_request_refuse(r, HTTP_BAD_REQUEST, "the statement is missing: q");
-    } else if (influx_query_read(bytes_str(text), &query, &e) != ERR_OK) {
-        http_request_fail(r, &e);
-    } else if (query.statement == INFLUX_SHOW_DATABASES) {
-        show_databases(s, r);
-    } else if (!may_change(r)) {
-        http_request_refuse(r, HTTP_BAD_REQUEST,
-                            "CREATE DATABASE is taken by POST only from a browser");
-    } else {
-        create_database(s, r, query.database);
+    struct query *q = mem_zalloc(sizeof *q);
+    call_begin_http(&q->call, s, r, release);
+    return q;
+}
+
+static struct influx_query *add_statement(struct query *q)
+{
+    q->statements = mem_grow(q->statements, &q->capacity, q->count + 1, sizeof *q->statements);
+    return &q->statements[q->count++];
+}
+
+/* No statement runs unless all of them were parsed and are allowed. 'e' is the parser's. */
+static void start(struct query *q, struct err *e)
+{
+    q->stale = true;
+    for (size_t i = 0; i < q->count && e->code == ERR_OK; i++) {
+        q->stale = q->stale && q->statements[i].statement == INFLUX_SHOW_DATABASES;
+        (void)check_sender(q->call.http, &q->statements[i], e);
     }
+    if (e->code != ERR_OK) {
+        fail(q, e->code, e->text);
+        return;
+    }
+    buf_printf(&q->plan.result, "{\"results\":[");
+    begin_statement(q);
+}
+
+/* --- /query --- */
+
+static enum err_code parse(struct query *q, const char *statements, const char *database,
+                           struct err *e)
+{
+    if (statements == NULL) {
+        return err_set(e, ERR_INVALID, "the statement is missing: q");
+    }
+    struct bytes text = bytes_str(statements);
+    do {
+        if (q->count == STATEMENTS_MAX) {
+            return err_set(e, ERR_RANGE, "at most %d statements are allowed", STATEMENTS_MAX);
+        }
+        struct influx_query *s = add_statement(q);
+        if (influx_query_read(&text, s, e) != ERR_OK) {
+            return q->count == 1 ? e->code : err_wrap(e, "statement %zu (none has run)", q->count);
+        }
+        if (s->database[0] == '\0' && database != NULL && strlen(database) < sizeof s->database) {
+            (void)snprintf(s->database, sizeof s->database, "%s", database);
+        }
+    } while (influx_query_has_more(&text));
+    return ERR_OK;
+}
+
+/* Of the URL, or else of the form in the body. */
+static const char *parameter(const struct http_request *r, const struct http_pairs *form,
+                             const char *name)
+{
+    const char *value = http_request_parameter(r, name);
+    return value != NULL ? value : http_pairs_find(form, name);
 }
 
 static void on_query(struct http_request *r, struct bytes body, void *context)
@@ -123,24 +278,102 @@ static void on_query(struct http_request *r, struct bytes body, void *context)
     if (!service_http_is_ready(context, r)) {
         return;
     }
-    const char *text = http_request_parameter(r, "q");
-    if (text != NULL || body.size == 0) {
-        answer_statement(context, r, text);
+    char *form_text = mem_alloc(http_pairs_room(body.size));
+    struct http_pairs form = {0};
+    size_t written = 0;
+    if (body.size > 0 && !http_pairs_decode(body, form_text, &form, &written)) {
+        form = (struct http_pairs){0};
+    }
+    struct query *q = begin(context, r);
+    struct err e = {.code = ERR_OK};
+    (void)parse(q, parameter(r, &form, "q"), parameter(r, &form, "db"), &e);
+    mem_free(form_text);
+    start(q, &e);
+}
+
+/* --- /api/v2 --- */
+
+static void on_create_bucket(struct http_request *r, struct bytes body, void *context)
+{
+    if (!service_http_is_ready(context, r)) {
         return;
     }
-    char *pairs_text = mem_alloc(http_pairs_room(body.size));
-    struct http_pairs pairs = {0};
-    size_t written = 0;
-    if (http_pairs_decode(body, pairs_text, &pairs, &written)) {
-        text = http_pairs_find(&pairs, "q");
+    struct query *q = begin(context, r);
+    struct err e = {.code = ERR_OK};
+    e.code = influx_bucket_read(body, add_statement(q), &e);
+    q->of_bucket = true;
+    start(q, &e);
+}
+
+static bool is_listed(const struct http_request *r, const char *database)
+{
+    char own_id[INFLUX_BUCKET_ID_SIZE];
+    const char *name = http_request_parameter(r, "name");
+    const char *id = http_request_parameter(r, "id");
+    return (name == NULL || bytes_equal(bytes_of(name, strcspn(name, "/")), bytes_str(database))) &&
+           (id == NULL || strcmp(id, influx_bucket_id(database, own_id)) == 0);
+}
+
+static size_t count_of(const struct http_request *r, const char *name, size_t absent)
+{
+    const char *text = http_request_parameter(r, name);
+    return text == NULL ? absent : strtoul(text, NULL, 10);
+}
+
+static void on_list_buckets(struct http_request *r, struct bytes body, void *context)
+{
+    (void)body;
+    if (!service_http_is_ready(context, r)) {
+        return;
     }
-    answer_statement(context, r, text);
-    mem_free(pairs_text);
+    struct catalog *c = catalog_of(context);
+    if (c == NULL) {
+        http_request_refuse(r, HTTP_UNAVAILABLE, "the node is starting");
+        return;
+    }
+    size_t offset = count_of(r, "offset", 0);
+    size_t limit = count_of(r, "limit", SIZE_MAX);
+    size_t found = 0;
+    struct buf json = {0};
+    buf_printf(&json, "{\"links\":{\"self\":\"/api/v2/buckets\"},\"buckets\":[");
+    for (size_t i = 0; i < catalog_database_count(c); i++) {
+        const struct database *d = catalog_find_database(c, bytes_str(catalog_database(c, i)));
+        if (!is_listed(r, d->name)) {
+            continue;
+        }
+        if (found >= offset && found - offset < limit) {
+            buf_printf(&json, "%s", found > offset ? "," : "");
+            influx_bucket_put(&json, d->name, d->retention_ms);
+        }
+        found++;
+    }
+    buf_printf(&json, "]}\n");
+    catalog_unref(c);
+    http_request_answer(r, HTTP_OK, json_type, buf_bytes(&json));
+    buf_deinit(&json);
+}
+
+/* Clients look up the id of their organization before they create a bucket. */
+static void on_list_orgs(struct http_request *r, struct bytes body, void *context)
+{
+    const char *name = http_request_parameter(r, "org");
+    struct buf json = {0};
+    (void)body;
+    (void)context;
+    buf_printf(&json, "{\"links\":{\"self\":\"/api/v2/orgs\"},\"orgs\":[{\"id\":\"" INFLUX_ORG_ID
+                      "\",\"name\":");
+    json_text_put(&json, bytes_str(name == NULL ? "tidemark" : name));
+    buf_printf(&json, "}]}\n");
+    http_request_answer(r, HTTP_OK, json_type, buf_bytes(&json));
+    buf_deinit(&json);
 }
 
 size_t service_query_add(struct service *s, struct http_route *routes)
 {
     routes[0] = (struct http_route){"GET", "/query", 0, on_query, s};
     routes[1] = (struct http_route){"POST", "/query", FORM_SIZE_MAX, on_query, s};
-    return 2;
+    routes[2] = (struct http_route){"GET", "/api/v2/buckets", 0, on_list_buckets, s};
+    routes[3] = (struct http_route){"POST", "/api/v2/buckets", FORM_SIZE_MAX, on_create_bucket, s};
+    routes[4] = (struct http_route){"GET", "/api/v2/orgs", 0, on_list_orgs, s};
+    return 5;
 }

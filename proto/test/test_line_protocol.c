@@ -383,3 +383,33 @@ TEST(line_protocol, units_of_time_are_those_of_the_protocol)
     }
     EXPECT(!line_precision(bytes_str("d"), &got));
 }
+
+/* The specification: a trailing u, no sign, from 0 to 2^64-1. */
+TEST(line_protocol, unsigned_values_have_the_range_of_the_specification)
+{
+    static const struct {
+        const char *line;
+        enum line_step step;
+        uint64_t word;
+    } cases[] = {
+        {"m v=0u", LINE_FIELD, 0},
+        {"m v=9223372036854775808u", LINE_FIELD, UINT64_C(1) << 63},
+        {"m v=18446744073709551615u", LINE_FIELD, UINT64_MAX},
+        {"m v=18446744073709551616u", LINE_BAD, 0},
+        {"m v=-1u", LINE_BAD, 0},
+        {"m v=1.5u", LINE_BAD, 0},
+        {"m v=1U", LINE_BAD, 0},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct line_reader r;
+        struct line_field f = {.type = LINE_FLOAT};
+        test_context("%s", cases[i].line);
+        line_reader_init(&r, bytes_str(cases[i].line));
+        REQUIRE(line_next(&r));
+        EXPECT_INT(line_step(&r, &f), cases[i].step);
+        if (cases[i].step == LINE_FIELD) {
+            EXPECT_INT(f.type, LINE_UNSIGNED);
+            EXPECT_UINT(f.word, cases[i].word);
+        }
+    }
+}

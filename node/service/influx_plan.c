@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/service/influx_plan.h"
+
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/json_text.h"
+#include "proto/cluster_version.h"
+#include "proto/command.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire.h"
+#include "tsdb/catalog/schema_rules.h"
+
+bool influx_plan_changes(const struct influx_query *q)
+{
+    return q->statement != INFLUX_SHOW_DATABASES && q->statement != INFLUX_SHOW_POLICIES;
+}
+
+bool influx_plan_deletes(const struct influx_query *q)
+{
+    return q->statement == INFLUX_CREATE_DATABASE ? q->duration_ms > 0 : influx_plan_changes(q);
+}
+
+/* --- commands --- */
+
+/* Frees 'body'. */
+static void add_command(struct influx_plan *plan, enum command_kind kind, struct buf *body)
+{
+    command_put(&plan->commands, &(struct command){.kind = kind, .body = buf_bytes(body)});
+    buf_deinit(body);
+}
+
+static void alter_database(struct influx_plan *plan, const struct influx_query *q)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_POLICY, q->policy);
+    add_command(plan, COMMAND_ALTER_DATABASE, &body);
+}
+
+static void alter_table(struct influx_plan *plan, const struct table *t, uint64_t retention_ms)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_TABLE_REQUEST_DATABASE, t->database);
+    wire_put_str(&body, PB_ALTER_TABLE_REQUEST_TABLE, t->name);
+    size_t mark = wire_begin(&body, PB_ALTER_TABLE_REQUEST_RETENTION);
+    wire_put_uint(&body, PB_RETENTION_MS, retention_ms);
+    wire_end(&body, mark);
+    add_command(plan, COMMAND_ALTER_TABLE, &body);
+}
+
+/* --- changes --- */
+
+static void warn(struct influx_plan *plan, const char *text)
+{
+    buf_printf(&plan->result, ",\"messages\":[{\"level\":\"warning\",\"text\":\"%s\"}]", text);
+}
+
+static enum err_code check_retention(const struct catalog *c, uint64_t retention_ms, struct err *e)
+{
+    if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
+        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_2, "a database's retention");
+    }
+    return table_check_retention(retention_ms, e);
+}
+
+static enum err_code create_database(const struct catalog *c, const struct influx_query *q,
+                                     struct influx_plan *plan, struct err *e)
+{
+    uint32_t version = catalog_cluster_version(c);
+    enum err_code code = schema_check_database(version, bytes_str(q->database), e);
+    if (code == ERR_OK && q->duration_ms > 0) {
+        code = check_retention(c, q->duration_ms, e);
+    }
+    if (code == ERR_OK && catalog_database_count(c) >= LIMIT_DATABASES_MAX) {
+        code = err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct buf body = {0};
+    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
+    if (version >= CLUSTER_VERSION_2) {
+        wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
+        wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_POLICY, q->policy);
+    }
+    add_command(plan, COMMAND_CREATE_DATABASE, &body);
+    return ERR_OK;
+}
+
+static void drop_database(const struct influx_query *q, struct influx_plan *plan)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_DROP_DATABASE_REQUEST_DATABASE, q->database);
+    wire_put_uint(&body, PB_DROP_DATABASE_REQUEST_CASCADE, 1);
+    add_command(plan, COMMAND_DROP_DATABASE, &body);
+}
+
+static bool has_tables(const struct catalog *c, const struct database *d)
+{
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        if (strcmp(catalog_table(c, i)->database, d->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum err_code create_policy(const struct catalog *c, const struct database *d,
+                                   const struct influx_query *q, struct influx_plan *plan,
+                                   struct err *e)
+{
+    if (strcmp(q->policy, database_policy(d)) == 0) {
+        return q->duration_ms == d->retention_ms
+                   ? ERR_OK
+                   : err_set(e, ERR_EXISTS,
+                             "retention policy already exists: use ALTER RETENTION POLICY");
+    }
+    if (q->is_default) {
+        enum err_code code = check_retention(c, q->duration_ms, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        alter_database(plan, q);
+        if (has_tables(c, d)) {
+            warn(plan, "the policy applies to new tables; existing tables keep their retention");
+        }
+        return ERR_OK;
+    }
+    if (d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms)) {
+        return err_set(e, ERR_INVALID,
+                       "a database has one retention, and rows of this policy would expire with "
+                       "the shorter default policy: write them to another database");
+    }
+    warn(plan, "only a DEFAULT policy has an effect; rows of this policy follow the default");
+    return ERR_OK;
+}
+
+static enum err_code alter_policy(const struct catalog *c, const struct database *d,
+                                  const struct influx_query *q, struct influx_plan *plan,
+                                  struct err *e)
+{
+    if (strcmp(q->policy, database_policy(d)) != 0) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "retention policy not found: %.100s; only the default policy, %.100s, is "
+                       "kept: replace it with CREATE RETENTION POLICY ... DEFAULT",
+                       q->policy, database_policy(d));
+    }
+    if (!q->has_duration || q->duration_ms == d->retention_ms) {
+        return ERR_OK;
+    }
+    enum err_code code = check_retention(c, q->duration_ms, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        if (strcmp(t->database, d->name) == 0 && t->retention_ms == d->retention_ms) {
+            alter_table(plan, t, q->duration_ms);
+        }
+    }
+    alter_database(plan, q); /* last, so that a retry finds the tables that are left */
+    return ERR_OK;
+}
+
+/* --- results --- */
+
+static void show_databases(const struct catalog *c, struct buf *json)
+{
+    buf_printf(json, ",\"series\":[{\"name\":\"databases\",\"columns\":[\"name\"],\"values\":[");
+    for (size_t i = 0; i < catalog_database_count(c); i++) {
+        buf_printf(json, "%s[", i > 0 ? "," : "");
+        json_text_put(json, bytes_str(catalog_database(c, i)));
+        buf_printf(json, "]");
+    }
+    buf_printf(json, "]}]");
+}
+
+/* In the form that InfluxDB prints: 720h0m0s, 1m30s, 0s. */
+static void put_duration(struct buf *json, uint64_t ms)
+{
+    uint64_t minutes = ms / 60000;
+    if (minutes >= 60) {
+        buf_printf(json, "%" PRIu64 "h", minutes / 60);
+    }
+    if (minutes > 0) {
+        buf_printf(json, "%" PRIu64 "m", minutes % 60);
+    }
+    buf_printf(json, "%" PRIu64, ms / 1000 % 60);
+    if (ms % 1000 != 0) {
+        buf_printf(json, ".%03" PRIu64, ms % 1000);
+    }
+    buf_printf(json, "s");
+}
+
+/* Clients expect all five columns. Shard duration and replication have InfluxDB's defaults. */
+static void show_policy(const struct database *d, struct buf *json)
+{
+    buf_printf(json, ",\"series\":[{\"columns\":[\"name\",\"duration\",\"shardGroupDuration\","
+                     "\"replicaN\",\"default\"],\"values\":[[");
+    json_text_put(json, bytes_str(database_policy(d)));
+    buf_printf(json, ",\"");
+    put_duration(json, d->retention_ms);
+    buf_printf(json, "\",\"168h0m0s\",1,true]]}]");
+}
+
+static enum err_code plan_for_existing(const struct catalog *c, const struct database *d,
+                                       const struct influx_query *q, struct influx_plan *plan,
+                                       struct err *e)
+{
+    switch (q->statement) {
+    case INFLUX_CREATE_DATABASE:
+        if (q->has_duration && q->duration_ms != d->retention_ms) {
+            warn(plan, "the database exists and keeps its retention; use ALTER RETENTION POLICY");
+        }
+        return ERR_OK;
+    case INFLUX_DROP_DATABASE:
+        drop_database(q, plan);
+        return ERR_OK;
+    case INFLUX_CREATE_POLICY:
+        return create_policy(c, d, q, plan, e);
+    case INFLUX_ALTER_POLICY:
+        return alter_policy(c, d, q, plan, e);
+    case INFLUX_SHOW_POLICIES:
+        show_policy(d, &plan->result);
+        return ERR_OK;
+    case INFLUX_SHOW_DATABASES:
+        break;
+    }
+    PANIC("statement %d names no database", (int)q->statement);
+}
+
+enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
+                               struct influx_plan *plan, struct err *e)
+{
+    if (q->statement == INFLUX_SHOW_DATABASES) {
+        show_databases(c, &plan->result);
+        return ERR_OK;
+    }
+    if (q->database[0] == '\0') {
+        return err_set(e, ERR_INVALID, "database name required: add ON name, or the parameter db");
+    }
+    const struct database *d = catalog_find_database(c, bytes_str(q->database));
+    if (d != NULL) {
+        return plan_for_existing(c, d, q, plan, e);
+    }
+    if (q->statement == INFLUX_CREATE_DATABASE) {
+        return create_database(c, q, plan, e);
+    }
+    return q->statement == INFLUX_DROP_DATABASE
+               ? ERR_OK
+               : err_set(e, ERR_NOT_FOUND, "database not found: %s", q->database);
+}

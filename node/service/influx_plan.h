@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a statement of InfluxQL (proto/influx_query.h) means here: the commands to propose, and
+ * the result to send once they are applied.
+ *
+ * A database has one retention, which InfluxDB's clients see as its default retention policy.
+ *
+ *   CREATE DATABASE ... WITH DURATION    sets it, unless the database exists
+ *   CREATE RETENTION POLICY ... DEFAULT  replaces it for new tables; stored rows stay
+ *   ALTER RETENTION POLICY ... DURATION  changes it, and every table that has it
+ *   CREATE RETENTION POLICY              has no effect. It is refused if rows that are written
+ *                                        to that policy would expire earlier than it promises.
+ *
+ * The functions depend only on their arguments. */
+#ifndef TIDEMARK_NODE_SERVICE_INFLUX_PLAN_H
+#define TIDEMARK_NODE_SERVICE_INFLUX_PLAN_H
+
+#include "proto/influx_query.h"
+#include "tsdb/catalog/catalog.h"
+
+struct influx_plan {
+    struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
+    struct buf result;   /* JSON members that follow "statement_id", each after a comma */
+};
+
+/* Appends to both buffers. No error is one that a retry could fix. */
+MUST_CHECK enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
+                                          struct influx_plan *plan, struct err *e);
+
+bool influx_plan_changes(const struct influx_query *q);
+/* Whether the statement can cause rows to be deleted, now or later. */
+bool influx_plan_deletes(const struct influx_query *q);
+
+#endif
