@@ -37,3 +37,6 @@ tidemark_add_ctest(unit.bench.scan_load unit 120 sh -c
     "rm -rf bench-state && mkdir bench-state && bin/scan_load bench-state 1 small && rm -rf bench-state")
 set_tests_properties(unit.bench.scan_load PROPERTIES
     PASS_REGULAR_EXPRESSION "\"rows of 1 host of 10,000\".*\"value\": [1-9]")
+
+tidemark_add_ctest(unit.bench.baseline unit 120
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/test/test_baseline.py")

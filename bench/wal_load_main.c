@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wal_load DIR ROUNDS [small]: the loads, one line of JSON per figure. */
+/* wal_load DIR ROUNDS [small|full [no-rocksdb]]: the loads, one line of JSON per figure. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,12 +10,16 @@
 
 enum { NAME_SIZE = 64 };
 
+static bool with_rocksdb;
+
 /* --- writing --- */
 
 static void add_rocksdb(struct load *load, size_t outstanding, size_t batches)
 {
 #ifdef BENCH_ROCKSDB
-    load_add(load, load_rocksdb.name, &load_rocksdb, outstanding, batches);
+    if (with_rocksdb) {
+        load_add(load, load_rocksdb.name, &load_rocksdb, outstanding, batches);
+    }
 #else
     (void)load;
     (void)outstanding;
@@ -105,8 +109,10 @@ static void replaying(const char *dir, size_t size, uint64_t count, size_t round
     load_make_dir(of_load, load_ours.name, own);
     load_ours.fill(own, size, count);
 #ifdef BENCH_ROCKSDB
-    load_make_dir(of_load, load_rocksdb.name, rocks);
-    load_rocksdb.fill(rocks, size, count);
+    if (with_rocksdb) {
+        load_make_dir(of_load, load_rocksdb.name, rocks);
+        load_rocksdb.fill(rocks, size, count);
+    }
 #else
     (void)rocks;
 #endif
@@ -124,7 +130,9 @@ static void replaying(const char *dir, size_t size, uint64_t count, size_t round
         print_replay(name, size, "bare reads", bare);
         print_replay(read_name, size, load_ours.name, (double)read / seconds);
 #ifdef BENCH_ROCKSDB
-        print_replay(name, size, load_rocksdb.name, replay_rate(&load_rocksdb, rocks, count));
+        if (with_rocksdb) {
+            print_replay(name, size, load_rocksdb.name, replay_rate(&load_rocksdb, rocks, count));
+        }
 #endif
     }
 }
@@ -132,11 +140,12 @@ static void replaying(const char *dir, size_t size, uint64_t count, size_t round
 int main(int argc, char **argv)
 {
     if (argc < 3) {
-        (void)fprintf(stderr, "usage: wal_load DIR ROUNDS [small]\n");
+        (void)fprintf(stderr, "usage: wal_load DIR ROUNDS [small|full [no-rocksdb]]\n");
         return 2;
     }
     size_t rounds = (size_t)strtoul(argv[2], NULL, 10);
     size_t scale = argc > 3 && strcmp(argv[3], "small") == 0 ? 16 : 1;
+    with_rocksdb = argc < 5 || strcmp(argv[4], "no-rocksdb") != 0;
     writing(argv[1], rounds, scale);
     settings(argv[1], rounds, scale);
     replaying(argv[1], 1000, 256 * 1024 / scale, rounds);

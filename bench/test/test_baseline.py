@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the order of the rounds and the arithmetic of scripts/bench --baseline."""
+
+import pathlib
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "scripts")]
+
+import baseline  # noqa: E402
+
+RATE = ("write", "1/s")
+
+
+class Baseline(unittest.TestCase):
+    def test_the_builds_take_turns_in_going_first(self):
+        calls = []
+
+        def trial(programs, _folder):
+            calls.append(programs)
+            return {RATE: len(calls)}
+
+        ours, theirs = baseline.run_rounds(trial, ["new", "old"], 2)
+        self.assertEqual(calls, ["new", "old", "old", "new"])
+        self.assertEqual((ours, theirs), ([{RATE: 1}, {RATE: 4}], [{RATE: 2}, {RATE: 3}]))
+
+    def test_the_change_is_the_median_of_the_rounds(self):
+        ours = [{RATE: value, ("new case", "s"): 1} for value in (90, 300, 380)]
+        theirs = [{RATE: value} for value in (100, 200, 400)]
+        self.assertEqual(baseline.compare(ours, theirs), [{
+            "case": "write", "unit": "1/s", "ours": 300, "baseline": 200, "change_percent": -5,
+            "change_percent_min": -10, "change_percent_max": 50, "rounds": 3}])
+
+    def test_builds_without_a_common_figure_are_a_failure(self):
+        with self.assertRaises(baseline.Failure):
+            baseline.compare([{RATE: 1}], [{}])
+
+
+if __name__ == "__main__":
+    unittest.main()
