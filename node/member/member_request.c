@@ -250,3 +250,35 @@ void member_requests_open(struct member *m)
     /* A response to the previous process must not match a request of this one. */
     m->requests.token_next = random_u64(&m->random) >> 1 | 1;
 }
+
+/* --- invariants --- */
+
+static void check_list(const struct member *m, const struct request_list *list)
+{
+    const struct member_request *previous = NULL;
+    size_t count = 0;
+    size_t held_size = 0;
+    for (const struct member_request *r = list->first; r != NULL; r = r->next) {
+        CHECK(r->member == m);
+        CHECK(r->list == list);
+        CHECK(r->phase == REQUEST_LISTED);
+        CHECK(r->prev == previous);
+        /* Otherwise member_expire() would miss it. */
+        CHECK(r->deadline_ms == 0 || m->requests.deadline_ms != 0);
+        CHECK(r->deadline_ms == 0 || m->requests.deadline_ms <= r->deadline_ms);
+        previous = r;
+        count++;
+        held_size += r->held.size;
+    }
+    CHECK(list->last == previous);
+    CHECK(list->count == count);
+    CHECK(list->held_size == held_size);
+    CHECK(m->state != MEMBER_STOPPED || count == 0);
+}
+
+void member_requests_check(const struct member *m)
+{
+    for (size_t i = 0; i < LIST_COUNT; i++) {
+        check_list(m, (const void *)((const char *)m + lists[i].offset));
+    }
+}

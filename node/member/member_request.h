@@ -66,4 +66,7 @@ void member_propose_held(struct member *m, struct request_list *list);
 uint64_t member_next_token(struct member *m);
 void member_requests_open(struct member *m);
 
+/* The invariants of all lists. */
+void member_requests_check(const struct member *m);
+
 #endif
