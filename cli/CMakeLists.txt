@@ -9,6 +9,8 @@ foreach(test cluster_client import_sender)
 endforeach()
 
 # The program itself, run as a user would.
+target_sources(test_import_csv PRIVATE ${fake} test/program.c ../csv/test/random_file.c)
+add_dependencies(test_import_csv tidemark)
 foreach(part import admin scan delete wal usage)
     tidemark_test(NAME program_${part} LABEL unit CUNIT DEPS cli TIMEOUT 120
         SOURCES test/program/${part}.c test/program.c ${fake})

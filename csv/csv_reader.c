@@ -1,48 +1,60 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "csv/csv_reader.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "base/mem.h"
 
 _Static_assert(CSV_RECORD_SIZE_MAX == 3 * LIMIT_MIB, "as the messages say");
 
-/* Of what one look at the input can find. */
-enum verdict { WHOLE, SHORT, BROKEN };
+enum byte_kind { ORDINARY, SEPARATOR, QUOTE, LINE_FEED, RETURN, ZERO };
+
+/* Where the search for the end of a record stands.
+ *
+ *   FIELD_START ─ other ─► BARE ─ separator ─► FIELD_START
+ *        └─ quote ─► QUOTED ◄─ quote ─► QUOTE_SEEN ─ other ─► BARE
+ *
+ * A line end in any state but QUOTED ends the record. */
+enum state { FIELD_START, BARE, QUOTED, QUOTE_SEEN };
+
+/* The search resumes where the input ran out, so it reads each byte once. */
+struct search {
+    enum state state;
+    size_t seen;       /* bytes from the record's start */
+    size_t quoted_end; /* of the line on which the open quote stands; 0: still on that line */
+};
 
 struct csv_reader {
-    char separator;
-    struct buf input;         /* fed and not yet consumed, from 'at' on */
-    size_t at;                /* where the next record begins */
-    uint64_t line;            /* of 'at' */
-    bool ended;               /* nothing more will be fed */
-    bool started;             /* the byte order mark was looked for */
-    bool skipping;            /* to the end of a line that is too long to hold */
-    size_t seen;              /* bytes from 'at' on known to hold no end of the record... */
-    bool seen_quoted;         /* ...and whether they end inside quotes */
-    struct buf text;          /* of the record's fields, unquoted */
-    struct csv_field *fields; /* owned */
-    size_t *places;           /* owned: where in 'text' each field begins */
-    size_t capacity, place_capacity;
+    struct csv_syntax syntax;
+    uint8_t kinds[256];
+    struct buf input; /* fed and not yet consumed, from 'at' on */
+    size_t at;        /* where the next record begins */
+    uint64_t line;    /* of 'at' */
+    bool ended;       /* nothing more will be fed */
+    bool started;     /* the byte order mark was looked for */
+    bool skipping;    /* to the end of a line that is too long to hold */
+    bool after_cr;    /* the last line ended with CR, so an LF belongs to it */
+    struct search search;
+    struct buf text;          /* of the record's quoted fields */
+    struct csv_field *fields; /* owned; CSV_FIELDS_MAX of them at most */
+    size_t capacity;
     size_t count;
 };
 
-/* Where a record is being cut into fields. */
-struct split {
-    const uint8_t *data;
-    size_t size; /* of what is there */
-    size_t at;
-    bool final;      /* nothing comes after 'size' */
-    uint64_t lines;  /* line ends inside the record so far */
-    const char *why; /* BROKEN */
-};
-
-struct csv_reader *csv_reader_open(char separator)
+struct csv_reader *csv_reader_open(struct csv_syntax syntax)
 {
-    CHECK(separator != '"');
-    CHECK(separator != '\n');
-    CHECK(separator != '\r');
+    CHECK(syntax.separator != '"');
+    CHECK(syntax.separator != '\n');
+    CHECK(syntax.separator != '\r');
     struct csv_reader *r = mem_zalloc(sizeof *r);
-    r->separator = separator;
+    r->syntax = syntax;
+    r->syntax.trims = syntax.trims && syntax.separator != ' ';
+    r->kinds[0] = ZERO;
+    r->kinds['"'] = QUOTE;
+    r->kinds['\n'] = LINE_FEED;
+    r->kinds['\r'] = syntax.cr_ends_lines ? LINE_FEED : RETURN;
+    r->kinds[(uint8_t)syntax.separator] = SEPARATOR;
     r->line = 1;
     return r;
 }
@@ -55,7 +67,6 @@ void csv_reader_close(struct csv_reader *r)
     buf_deinit(&r->input);
     buf_deinit(&r->text);
     mem_free(r->fields);
-    mem_free(r->places);
     mem_free(r);
 }
 
@@ -75,161 +86,183 @@ void csv_reader_end(struct csv_reader *r)
     r->ended = true;
 }
 
-/* --- one record --- */
+/* --- finding the end of a record --- */
 
-static void begin_field(struct csv_reader *r, bool quoted)
+/* Whether only blanks stand between the start of a field and the byte at 'at'. */
+static bool starts_field(const struct csv_reader *r, const uint8_t *data, size_t at)
 {
-    r->fields = mem_grow(r->fields, &r->capacity, r->count + 1, sizeof *r->fields);
-    r->places = mem_grow(r->places, &r->place_capacity, r->count + 1, sizeof *r->places);
-    r->fields[r->count].quoted = quoted;
-    r->places[r->count] = r->text.size;
-    r->count++;
+    while (r->syntax.trims && at > 0 && data[at - 1] == ' ') {
+        at--;
+    }
+    return at == 0 || r->kinds[data[at - 1]] == SEPARATOR || r->kinds[data[at - 1]] == LINE_FEED;
 }
 
-static enum verdict broken(struct split *s, const char *why)
+/* The size of the record without its last line end. False: it does not end within 'size'. */
+static bool find_end(struct csv_reader *r, const uint8_t *data, size_t size, size_t *end)
 {
-    s->why = why;
-    return BROKEN;
-}
-
-/* Bytes up to a quote; bare ones end at separators, line ends and zero bytes too. */
-static struct bytes take_span(struct split *s, uint8_t separator, bool bare)
-{
-    size_t first = s->at;
-    while (s->at < s->size) {
-        uint8_t c = s->data[s->at];
-        if (c == '"' || (bare && (c == separator || c == '\n' || c == '\r' || c == '\0'))) {
-            break;
+    struct search *s = &r->search;
+    for (; s->seen < size; s->seen++) {
+        enum byte_kind kind = r->kinds[data[s->seen]];
+        bool blank = r->syntax.trims && data[s->seen] == ' ';
+        if (s->state == QUOTED) {
+            s->state = kind == QUOTE ? QUOTE_SEEN : QUOTED;
+            s->quoted_end = kind == LINE_FEED && s->quoted_end == 0 ? s->seen : s->quoted_end;
+        } else if (kind == LINE_FEED) {
+            *end = s->seen;
+            return true;
+        } else if (kind == SEPARATOR) {
+            s->state = FIELD_START;
+            s->quoted_end = 0;
+        } else if (kind == QUOTE && s->state != BARE) {
+            s->state = QUOTED;
+        } else if (s->state == QUOTE_SEEN && s->quoted_end > 0 && kind != RETURN && !blank &&
+                   starts_field(r, data, s->seen - 1)) {
+            *end = s->quoted_end; /* the quote was a stray one */
+            return true;
+        } else if (s->state != FIELD_START || !blank) {
+            s->state = BARE;
         }
-        s->lines += c == '\n' ? 1 : 0;
-        s->at++;
     }
-    return bytes_of(s->data + first, s->at - first);
+    return false;
 }
 
-/* The text between quotes; s->at is behind the opening one, and then behind the
- * closing one. */
-static enum verdict take_quoted(struct csv_reader *r, struct split *s)
+/* --- splitting a record --- */
+
+static inline void add_field(struct csv_reader *r, const uint8_t *start, const uint8_t *end,
+                             bool quoted)
 {
-    begin_field(r, true);
-    for (;;) {
-        buf_put_bytes(&r->text, take_span(s, 0, false));
-        if (s->at == s->size) {
-            return s->final ? broken(s, "a quote is not closed") : SHORT;
+    while (!quoted && start < end && (start[0] == ' ' || end[-1] == ' ') && r->syntax.trims) {
+        if (start[0] == ' ') {
+            start++;
+        } else {
+            end--;
         }
-        if (s->at + 1 == s->size && !s->final) {
-            return SHORT; /* the next byte says whether it is a doubled quote */
-        }
-        s->at++;
-        if (s->at == s->size || s->data[s->at] != '"') {
-            return WHOLE;
-        }
-        buf_put_u8(&r->text, '"');
-        s->at++;
     }
+    if (r->count == r->capacity) {
+        r->fields = mem_grow(r->fields, &r->capacity, r->count + 1, sizeof *r->fields);
+    }
+    r->fields[r->count++] = (struct csv_field){bytes_of(start, (size_t)(end - start)), quoted};
 }
 
-static enum verdict take_bare(struct csv_reader *r, struct split *s)
+static const uint8_t *skip_blanks(const struct csv_reader *r, const uint8_t *p, const uint8_t *end)
 {
-    begin_field(r, false);
-    buf_put_bytes(&r->text, take_span(s, (uint8_t)r->separator, true));
-    if (s->at == s->size) {
-        return s->final ? WHOLE : SHORT;
+    while (p < end && *p == ' ' && r->syntax.trims) {
+        p++;
     }
-    if (s->data[s->at] == '\0') {
-        return broken(s, "a zero byte outside quotes");
-    }
-    return s->data[s->at] == '"' ? broken(s, "a quote inside a field that is not quoted") : WHOLE;
+    return p;
 }
 
-/* Behind a field: a separator (*more), or the end of the record. */
-static enum verdict take_end(struct csv_reader *r, struct split *s, bool *more)
+/* 'p' is after the opening quote. Returns the place after the closing one, NULL without one. */
+static const uint8_t *take_quoted(struct csv_reader *r, const uint8_t *p, const uint8_t *end)
 {
-    *more = false;
-    if (s->at == s->size) {
-        return s->final ? WHOLE : SHORT;
-    }
-    if (s->data[s->at] == (uint8_t)r->separator) {
-        s->at++;
-        *more = true;
-        return r->count < CSV_FIELDS_MAX ? WHOLE : broken(s, "too many fields");
-    }
-    size_t end = s->at + (s->data[s->at] == '\r' ? 1 : 0);
-    if (end == s->size) {
-        if (!s->final) {
-            return SHORT;
+    uint8_t *start = r->text.data + r->text.size;
+    uint8_t *out = start;
+    for (; p < end; p++) {
+        bool quote = *p == '"';
+        p += quote ? 1 : 0;
+        if (quote && (p == end || *p != '"')) {
+            r->text.size += (size_t)(out - start);
+            add_field(r, start, out, true);
+            return p;
         }
-        s->at = end;
-        return WHOLE;
+        *out++ = *p;
     }
-    if (s->data[end] != '\n') {
-        return broken(s, s->data[s->at] == '\r' ? "a carriage return inside a line"
-                                                : "text after a closing quote");
-    }
-    s->at = end + 1;
-    s->lines++;
-    return WHOLE;
+    return NULL;
 }
 
-static enum verdict split_record(struct csv_reader *r, struct split *s)
+static const char *fault_of(enum byte_kind kind, bool quoted)
 {
+    if (kind == RETURN) {
+        return "a carriage return inside a line";
+    }
+    if (quoted) {
+        return "text after a closing quote";
+    }
+    return kind == ZERO ? "a zero byte outside quotes"
+                        : "a quote inside a field that is not quoted";
+}
+
+/* Splits a complete record. Returns its fault, or NULL. */
+static const char *split(struct csv_reader *r, const uint8_t *p, const uint8_t *end)
+{
+    end -= p < end && end[-1] == '\r' ? 1 : 0;
     r->count = 0;
     buf_reset(&r->text);
-    bool more = true;
-    while (more) {
-        bool quoted = s->at < s->size && s->data[s->at] == '"';
-        s->at += quoted ? 1 : 0;
-        enum verdict verdict = quoted ? take_quoted(r, s) : take_bare(r, s);
-        if (verdict == WHOLE) {
-            verdict = take_end(r, s, &more);
+    buf_reserve(&r->text, (size_t)(end - p) + 1); /* fields point into it */
+    for (;; p++) {
+        const uint8_t *start = skip_blanks(r, p, end);
+        bool quoted = start < end && *start == '"';
+        if (quoted) {
+            p = take_quoted(r, start + 1, end);
+            if (p == NULL) {
+                return "a quote is not closed";
+            }
+            p = skip_blanks(r, p, end);
+        } else {
+            for (p = start; p < end && r->kinds[*p] == ORDINARY; p++) {
+            }
+            add_field(r, start, p, false);
         }
-        if (verdict != WHOLE) {
-            return verdict;
+        if (p == end) {
+            return NULL;
+        }
+        if (r->kinds[*p] != SEPARATOR) {
+            return fault_of(r->kinds[*p], quoted);
+        }
+        if (r->count == CSV_FIELDS_MAX) {
+            return "too many fields";
         }
     }
-    return WHOLE;
 }
 
-/* --- finding records --- */
-
-/* Whether a look at the record is worth it: it ends in what is there, or there
- * will be no more, or it is too long. Each byte is looked at once. */
-static bool record_is_there(struct csv_reader *r)
+/* The common case in one pass: a line without quotes. Returns its size with the line end,
+ * or 0 if the line needs split(). */
+static size_t split_plain(struct csv_reader *r, const uint8_t *data, size_t size)
 {
-    const uint8_t *data = r->input.data + r->at;
-    size_t size = r->input.size - r->at;
-    size_t limit = size < CSV_RECORD_SIZE_MAX ? size : CSV_RECORD_SIZE_MAX;
-    while (r->seen < limit) {
-        uint8_t c = data[r->seen];
-        if (c == '\n' && !r->seen_quoted) {
-            return true;
-        }
-        r->seen_quoted = r->seen_quoted != (c == '"');
-        r->seen++;
+    if (r->search.seen > 0 || r->syntax.cr_ends_lines || memchr(data, '\n', size) == NULL) {
+        return 0;
     }
-    return r->ended || size >= CSV_RECORD_SIZE_MAX;
+    r->count = 0;
+    for (const uint8_t *p = data; r->count < CSV_FIELDS_MAX; p++) {
+        const uint8_t *start = p;
+        while (r->kinds[*p] == ORDINARY) { /* stops at the line feed at the latest */
+            p++;
+        }
+        add_field(r, start, p, false);
+        if (r->kinds[*p] != SEPARATOR) {
+            p += *p == '\r' ? 1 : 0;
+            return *p == '\n' ? (size_t)(p - data) + 1 : 0;
+        }
+    }
+    return 0;
 }
 
-static void advance(struct csv_reader *r, size_t size, uint64_t lines)
+/* --- moving on --- */
+
+static void advance(struct csv_reader *r, size_t size)
 {
     CHECK(size <= r->input.size - r->at);
+    for (size_t i = 0; i < size; i++) {
+        uint8_t c = r->input.data[r->at + i];
+        r->line += r->kinds[c] == LINE_FEED && !(c == '\n' && r->after_cr) ? 1 : 0;
+        r->after_cr = c == '\r' && r->syntax.cr_ends_lines;
+    }
     r->at += size;
-    r->line += lines;
-    r->seen = 0;
-    r->seen_quoted = false;
+    r->search = (struct search){0};
 }
 
-/* Behind the next line end; if there is none here, the rest is skipped as it comes. */
+/* Past the next line end. If it is not here yet, the rest is skipped as it comes. */
 static void skip_line(struct csv_reader *r)
 {
-    const uint8_t *data = r->input.data + r->at;
-    size_t size = r->input.size - r->at;
-    const uint8_t *end = size == 0 ? NULL : memchr(data, '\n', size);
-    r->skipping = end == NULL;
-    advance(r, end == NULL ? size : (size_t)(end - data) + 1, end == NULL ? 0 : 1);
+    size_t end = r->at;
+    while (end < r->input.size && r->kinds[r->input.data[end]] != LINE_FEED) {
+        end++;
+    }
+    r->skipping = end == r->input.size;
+    advance(r, end - r->at + (r->skipping ? 0 : 1));
 }
 
-/* Byte order mark, the rest of a long line, empty lines. False: feed more first. */
+/* Past the byte order mark and all lines that are no records. False: feed more first. */
 static bool skip_to_record(struct csv_reader *r)
 {
     static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
@@ -239,66 +272,67 @@ static bool skip_to_record(struct csv_reader *r)
         }
         r->started = true;
         if (r->input.size >= sizeof mark && memcmp(r->input.data, mark, sizeof mark) == 0) {
-            advance(r, sizeof mark, 0);
+            advance(r, sizeof mark);
         }
     }
-    if (r->skipping) {
-        skip_line(r);
-    }
-    while (!r->skipping && r->at < r->input.size) {
+    while (r->at < r->input.size) {
         const uint8_t *data = r->input.data + r->at;
-        size_t size = r->input.size - r->at;
-        if (data[0] == '\n') {
-            advance(r, 1, 1);
-        } else if (data[0] == '\r' && size > 1 && data[1] == '\n') {
-            advance(r, 2, 1);
-        } else {
+        bool empty = r->kinds[data[0]] == LINE_FEED ||
+                     (data[0] == '\r' && r->input.size - r->at > 1 && data[1] == '\n');
+        if (!empty && !r->skipping && r->line >= r->syntax.line_first) {
             return true;
         }
+        skip_line(r);
     }
     return false;
 }
 
-static enum csv_result give(struct csv_reader *r, const struct split *s, struct csv_record *record)
+static enum csv_result refuse_long(struct csv_reader *r, struct err *e)
 {
-    const uint8_t *text = r->text.data;
-    for (size_t i = 0; i < r->count; i++) {
-        size_t end = i + 1 < r->count ? r->places[i + 1] : r->text.size;
-        r->fields[i].text = bytes_of(text == NULL ? NULL : text + r->places[i], end - r->places[i]);
-    }
-    *record = (struct csv_record){r->line, r->fields, r->count};
-    advance(r, s->at, s->lines);
-    return CSV_RECORD;
-}
-
-static enum csv_result refuse(struct csv_reader *r, const char *why, struct csv_record *record,
-                              struct err *e)
-{
-    *record = (struct csv_record){.line = r->line};
-    (void)err_set(e, ERR_INVALID, "%s", why);
+    bool quoted = r->search.state == QUOTED;
+    advance(r, quoted && r->search.quoted_end > 0 ? r->search.quoted_end : r->search.seen);
     skip_line(r);
+    (void)err_set(e, ERR_INVALID, "%s",
+                  quoted ? "a quote is not closed within 3 MiB" : "longer than 3 MiB");
     return CSV_BAD;
 }
 
 enum csv_result csv_reader_next(struct csv_reader *r, struct csv_record *record, struct err *e)
 {
-    if (!skip_to_record(r) || !record_is_there(r)) {
+    if (!skip_to_record(r)) {
         return r->ended ? CSV_END : CSV_MORE;
     }
+    const uint8_t *data = r->input.data + r->at;
     size_t size = r->input.size - r->at;
-    bool too_long = size >= CSV_RECORD_SIZE_MAX;
-    struct split s = {.data = r->input.data + r->at,
-                      .size = too_long ? CSV_RECORD_SIZE_MAX : size,
-                      .final = r->ended && !too_long};
-    switch (split_record(r, &s)) {
-    case WHOLE:
-        return give(r, &s, record);
-    case SHORT:
-        break;
-    case BROKEN:
-        return refuse(r, s.why, record, e);
+    size = size < CSV_RECORD_SIZE_MAX ? size : CSV_RECORD_SIZE_MAX;
+    size_t end = split_plain(r, data, size);
+    if (end > 0) {
+        *record = (struct csv_record){r->line++, r->fields, r->count};
+        r->at += end;
+        return CSV_RECORD;
     }
-    CHECK(too_long); /* record_is_there() saw the end of any other */
-    return refuse(r, r->seen_quoted ? "a quote is not closed within 3 MiB" : "longer than 3 MiB",
-                  record, e);
+    *record = (struct csv_record){.line = r->line};
+    if (!find_end(r, data, size, &end)) {
+        if (size == CSV_RECORD_SIZE_MAX) {
+            return refuse_long(r, e);
+        }
+        if (!r->ended) {
+            return CSV_MORE;
+        }
+        end = r->search.state == QUOTED && r->search.quoted_end > 0 ? r->search.quoted_end : size;
+    }
+    const char *fault = split(r, data, data + end);
+    advance(r, end);
+    uint64_t line_last = r->line;
+    advance(r, end < size ? 1 : 0);
+    if (fault == NULL) {
+        *record = (struct csv_record){record->line, r->fields, r->count};
+        return CSV_RECORD;
+    }
+    if (line_last > record->line) {
+        (void)err_set(e, ERR_INVALID, "%s (the record ends on line %" PRIu64 ")", fault, line_last);
+    } else {
+        (void)err_set(e, ERR_INVALID, "%s", fault);
+    }
+    return CSV_BAD;
 }

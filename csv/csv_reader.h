@@ -5,15 +5,17 @@
  *                                      └──► CSV_MORE: feed, or csv_reader_end
  *                                      └──► CSV_END
  *
- * Fields may be quoted; a quoted field may hold commas, line breaks and doubled
- * quotes. Lines end with LF or CRLF; a byte order mark at the start is skipped;
- * lines without any character are no records.
+ * Fields may be quoted. A quoted field may hold separators, line breaks and doubled
+ * quotes. Lines end with LF or CRLF. A byte order mark at the start is skipped, and
+ * so are empty lines.
  *
  * CSV_BAD is one malformed record: text after a closing quote, a quote or a zero byte
- * inside an unquoted field, a quote that is never closed, a record over
- * CSV_RECORD_SIZE_MAX or CSV_FIELDS_MAX. Reading goes on with the line after the one
- * where the bad record began (so that one stray quote costs one line, not all that
- * follow). A line too long to hold is skipped to its end.
+ * inside an unquoted field, a quote that is never closed, or a record over
+ * CSV_RECORD_SIZE_MAX or CSV_FIELDS_MAX. The whole record is skipped, so that the lines
+ * inside a quoted field never become records.
+ *
+ * A stray quote costs only its own line. A quote counts as stray if it is never closed,
+ * or if the quote that would close it on a later line opens a field there.
  *
  * Memory is bounded by CSV_RECORD_SIZE_MAX and the size of one piece. */
 #ifndef TIDEMARK_CSV_CSV_READER_H
@@ -47,8 +49,14 @@ struct csv_record {
 
 struct csv_reader;
 
-/* 'separator' is a printable character or a tab, not a quote. */
-struct csv_reader *csv_reader_open(char separator);
+struct csv_syntax {
+    char separator;      /* a printable character or a tab, not a quote */
+    bool trims;          /* blanks outside quotes are dropped at both ends of a field */
+    bool cr_ends_lines;  /* a carriage return ends a line even without a line feed */
+    uint64_t line_first; /* earlier lines are skipped unread */
+};
+
+struct csv_reader *csv_reader_open(struct csv_syntax syntax);
 void csv_reader_close(struct csv_reader *r); /* NULL is fine */
 
 /* The next bytes of the input; copied. */

@@ -11,7 +11,9 @@
 
 enum {
     PRECISION_MAX = 9,
-    YEAR_DIGITS_MAX = 9,
+    SERIAL_OF_1970 = 25569,
+    SERIAL_MIN = 61,      /* 1900-03-01: spreadsheets disagree about earlier days */
+    SERIAL_MAX = 2958465, /* 9999-12-31 */
     NANOS = 1000 * 1000 * 1000,
     DATE_SIZE = sizeof "0000-01-01T00:00:00.000",
 };
@@ -20,269 +22,12 @@ static const int64_t scales[PRECISION_MAX + 1] = {
     1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000,
 };
 
-/* A moment, as it is read. */
-struct moment {
-    int64_t year;
-    unsigned month; /* from 1 */
-    unsigned day;   /* from 1 */
-    unsigned hour, minute, second;
-    uint32_t nanos;
-    unsigned digits; /* written of them */
-    int offset_s;    /* east of Greenwich */
-};
-
-struct reader {
-    const uint8_t *text;
-    size_t size;
-    size_t at;
-};
-
-/* --- the calendar (proleptic Gregorian) --- */
-
-static bool is_leap(int64_t year)
-{
-    return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-}
-
-static unsigned days_in_month(int64_t year, unsigned month)
-{
-    static const uint8_t days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    CHECK(month >= 1);
-    CHECK(month <= 12);
-    return days[month - 1] + (month == 2 && is_leap(year) ? 1U : 0U);
-}
-
-static int64_t floor_div(int64_t a, int64_t b)
-{
-    return a / b - (a % b < 0 ? 1 : 0);
-}
-
-static int64_t floor_rest(int64_t a, int64_t b)
-{
-    return a % b + (a % b < 0 ? b : 0);
-}
-
-/* Years are counted from March, so that the leap day comes last; 400 years are
- * 146,097 days; day 0 is 1970-01-01. */
-static int64_t days_from_date(int64_t year, unsigned month, unsigned day)
-{
-    int64_t y = month <= 2 ? year - 1 : year;
-    int64_t era = floor_div(y, 400);
-    int64_t of_era = y - era * 400;
-    int64_t month_from_march = month > 2 ? (int64_t)month - 3 : (int64_t)month + 9;
-    int64_t of_year = (153 * month_from_march + 2) / 5 + (int64_t)day - 1;
-    return era * 146097 + of_era * 365 + of_era / 4 - of_era / 100 + of_year - 719468;
-}
-
-static void date_from_days(int64_t days, struct moment *m)
-{
-    int64_t z = days + 719468;
-    int64_t era = floor_div(z, 146097);
-    int64_t of_era = z - era * 146097;
-    int64_t year = (of_era - of_era / 1460 + of_era / 36524 - of_era / 146096) / 365;
-    int64_t of_year = of_era - (365 * year + year / 4 - year / 100);
-    int64_t march = (5 * of_year + 2) / 153;
-    m->day = (unsigned)(of_year - (153 * march + 2) / 5 + 1);
-    m->month = (unsigned)(march < 10 ? march + 3 : march - 9);
-    m->year = year + era * 400 + (m->month <= 2 ? 1 : 0);
-}
-
-/* --- reading pieces --- */
-
 static bool is_digit(uint8_t c)
 {
     return c >= '0' && c <= '9';
 }
 
-static bool take(struct reader *r, char c)
-{
-    if (r->at < r->size && r->text[r->at] == (uint8_t)c) {
-        r->at++;
-        return true;
-    }
-    return false;
-}
-
-/* Between min and max digits. */
-static bool take_number(struct reader *r, unsigned min, unsigned max, int64_t *out)
-{
-    int64_t v = 0;
-    unsigned count = 0;
-    while (count < max && r->at < r->size && is_digit(r->text[r->at])) {
-        v = v * 10 + (r->text[r->at++] - '0');
-        count++;
-    }
-    *out = v;
-    return count >= min;
-}
-
-static bool take_part(struct reader *r, unsigned low, unsigned high, unsigned *out)
-{
-    int64_t v = 0;
-    if (!take_number(r, 2, 2, &v) || v < low || v > high) {
-        return false;
-    }
-    *out = (unsigned)v;
-    return true;
-}
-
-static bool take_year(struct reader *r, struct moment *m)
-{
-    bool negative = take(r, '-');
-    bool signed_year = negative || take(r, '+');
-    if (!take_number(r, signed_year ? 5 : 4, signed_year ? YEAR_DIGITS_MAX : 4, &m->year)) {
-        return false;
-    }
-    m->year = negative ? -m->year : m->year;
-    return true;
-}
-
-static bool take_date(struct reader *r, struct moment *m)
-{
-    return take_year(r, m) && take(r, '-') && take_part(r, 1, 12, &m->month) && take(r, '-') &&
-           take_part(r, 1, 31, &m->day);
-}
-
-/* Digits of a second; those after the ninth must be zero. */
-static bool take_fraction(struct reader *r, struct moment *m)
-{
-    uint32_t nanos = 0;
-    unsigned count = 0;
-    while (r->at < r->size && is_digit(r->text[r->at])) {
-        uint32_t digit = (uint32_t)(r->text[r->at++] - '0');
-        if (count < PRECISION_MAX) {
-            nanos += digit * (uint32_t)scales[PRECISION_MAX - 1 - count];
-        } else if (digit != 0) {
-            return false;
-        }
-        count++;
-    }
-    m->nanos = nanos;
-    m->digits = count < PRECISION_MAX ? count : PRECISION_MAX;
-    return count > 0;
-}
-
-static bool take_clock(struct reader *r, struct moment *m)
-{
-    if (!take_part(r, 0, 23, &m->hour) || !take(r, ':') || !take_part(r, 0, 59, &m->minute)) {
-        return false;
-    }
-    if (!take(r, ':')) {
-        return true;
-    }
-    if (!take_part(r, 0, 60, &m->second)) { /* 60: a leap second counts as the next */
-        return false;
-    }
-    return !take(r, '.') || take_fraction(r, m);
-}
-
-static bool take_zone(struct reader *r, struct moment *m)
-{
-    if (take(r, 'Z') || take(r, 'z')) {
-        return true;
-    }
-    bool west = take(r, '-');
-    if (!west && !take(r, '+')) {
-        return false;
-    }
-    unsigned hour = 0;
-    unsigned minute = 0;
-    if (!take_part(r, 0, 23, &hour)) {
-        return false;
-    }
-    if ((take(r, ':') || r->at < r->size) && !take_part(r, 0, 59, &minute)) {
-        return false;
-    }
-    int offset = (int)(hour * 3600 + minute * 60);
-    m->offset_s = west ? -offset : offset;
-    return true;
-}
-
-static bool take_rfc3339(struct reader *r, struct moment *m)
-{
-    if (!take_date(r, m)) {
-        return false;
-    }
-    if (r->at == r->size) {
-        return true;
-    }
-    if (!take(r, 'T') && !take(r, 't') && !take(r, ' ')) {
-        return false;
-    }
-    if (!take_clock(r, m)) {
-        return false;
-    }
-    (void)take(r, ' '); /* "14:30:00 +0100" */
-    return r->at == r->size || take_zone(r, m);
-}
-
-static bool take_month_name(struct reader *r, struct moment *m)
-{
-    static const char names[] = "janfebmaraprmayjunjulaugsepoctnovdec";
-    if (r->size - r->at < 3) {
-        return false;
-    }
-    for (unsigned i = 0; i < 12; i++) {
-        if (strncasecmp((const char *)r->text + r->at, names + (size_t)3 * i, 3) == 0) {
-            m->month = i + 1;
-            r->at += 3;
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool take_directive(struct reader *r, char directive, struct moment *m)
-{
-    switch (directive) {
-    case 'Y':
-        return take_year(r, m);
-    case 'm':
-        return take_part(r, 1, 12, &m->month);
-    case 'b':
-        return take_month_name(r, m);
-    case 'd':
-        return take_part(r, 1, 31, &m->day);
-    case 'H':
-        return take_part(r, 0, 23, &m->hour);
-    case 'M':
-        return take_part(r, 0, 59, &m->minute);
-    case 'S':
-        return take_part(r, 0, 60, &m->second);
-    case 'f':
-        return take_fraction(r, m);
-    case 'z':
-        return take_zone(r, m);
-    case 'F':
-        return take_date(r, m);
-    case 'T':
-        return take_part(r, 0, 23, &m->hour) && take(r, ':') && take_part(r, 0, 59, &m->minute) &&
-               take(r, ':') && take_part(r, 0, 60, &m->second);
-    case '%':
-        return take(r, '%');
-    default:
-        return false;
-    }
-}
-
-static bool take_pattern(struct reader *r, const char *pattern, struct moment *m)
-{
-    for (const char *p = pattern; *p != '\0'; p++) {
-        if (*p != '%') {
-            if (!take(r, *p)) {
-                return false;
-            }
-            continue;
-        }
-        p++;
-        if (!take_directive(r, *p, m)) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* --- from pieces to a time --- */
+/* --- from text to a time --- */
 
 static enum err_code scale(int64_t seconds, uint32_t nanos, unsigned precision, int64_t *out,
                            struct err *e)
@@ -306,14 +51,32 @@ static enum err_code scale(int64_t seconds, uint32_t nanos, unsigned precision, 
     return ERR_OK;
 }
 
-static enum err_code from_moment(const struct moment *m, unsigned precision, int64_t *out,
-                                 struct err *e)
+/* *seconds is a local time before, and UTC afterwards. */
+static enum err_code from_local(const struct time_format *format, int64_t *seconds, struct err *e)
 {
-    if (m->day > days_in_month(m->year, m->month)) {
-        return err_set(e, ERR_INVALID, "that month has no day %u", m->day);
+    struct time_zone_utc utc = time_zone_to_utc(format->zone, *seconds);
+    if (utc.match != TIME_ZONE_UNIQUE && format->choice == TIME_CHOICE_REFUSE) {
+        return err_set(e, ERR_STATE, "this local time %s in %s, because the clocks %s",
+                       utc.match == TIME_ZONE_SKIPPED ? "does not exist" : "occurs twice",
+                       time_zone_name(format->zone),
+                       utc.match == TIME_ZONE_SKIPPED ? "went forward" : "went back");
     }
-    int64_t seconds = days_from_date(m->year, m->month, m->day) * 86400 + (int64_t)m->hour * 3600 +
+    bool before = (utc.before_s < utc.after_s) == (format->choice == TIME_CHOICE_EARLIER);
+    *seconds = before ? utc.before_s : utc.after_s;
+    return ERR_OK;
+}
+
+static enum err_code from_moment(const struct time_format *format, const struct time_moment *m,
+                                 unsigned precision, int64_t *out, struct err *e)
+{
+    if (m->date.day > 28 && m->date.day > calendar_month_days(m->date.year, m->date.month)) {
+        return err_set(e, ERR_INVALID, "that month has no day %u", m->date.day);
+    }
+    int64_t seconds = calendar_days(m->date) * CALENDAR_DAY_S + (int64_t)m->hour * 3600 +
                       (int64_t)m->minute * 60 + (int64_t)m->second - m->offset_s;
+    if (format->zone != NULL && !m->has_offset && from_local(format, &seconds, e) != ERR_OK) {
+        return ERR_STATE;
+    }
     return scale(seconds, m->nanos, precision, out, e);
 }
 
@@ -338,13 +101,18 @@ static enum time_kind guess_epoch(int64_t v)
     return size < UINT64_C(100000000000000000) ? TIME_EPOCH_US : TIME_EPOCH_NS;
 }
 
-static enum err_code from_epoch(int64_t v, enum time_kind kind, unsigned precision, int64_t *out,
-                                struct err *e)
+/* 'fraction' is in nanoseconds, less than one unit of 'kind', and has the number's sign. */
+static enum err_code from_epoch(int64_t v, int64_t fraction, enum time_kind kind,
+                                unsigned precision, int64_t *out, struct err *e)
 {
     int64_t per_second = scales[kind_digits(kind)];
-    int64_t seconds = floor_div(v, per_second);
-    uint32_t nanos = (uint32_t)(floor_rest(v, per_second) * (NANOS / per_second));
-    return scale(seconds, nanos, precision, out, e);
+    int64_t seconds = calendar_floor_div(v, per_second);
+    int64_t nanos = calendar_floor_rest(v, per_second) * (NANOS / per_second) + fraction;
+    if (nanos < 0 && seconds > INT64_MIN) {
+        nanos += NANOS;
+        seconds--;
+    }
+    return scale(seconds, (uint32_t)nanos, precision, out, e);
 }
 
 static bool is_whole_number(struct bytes text)
@@ -364,20 +132,90 @@ static enum err_code bad_time(struct bytes text, const char *what, struct err *e
     return err_set(e, ERR_INVALID, "'%.*s' is not %s", shown, (const char *)text.data, what);
 }
 
-static bool read_moment(const struct time_format *format, struct bytes text, struct moment *out)
+/* Splits "12.5" or "12,5" at its decimal mark. False: the text is no such number. */
+static bool split_number(struct bytes text, struct bytes *whole, struct bytes *fraction)
 {
-    *out = (struct moment){.year = 1970, .month = 1, .day = 1};
-    struct reader r = {text.data, text.size, 0};
-    bool good = format->kind == TIME_PATTERN ? take_pattern(&r, format->pattern, out)
-                                             : take_rfc3339(&r, out);
-    return good && r.at == r.size;
+    size_t mark = 0;
+    while (mark < text.size && text.data[mark] != '.' && text.data[mark] != ',') {
+        mark++;
+    }
+    *whole = bytes_of(text.data, mark);
+    *fraction = (struct bytes){0};
+    if (mark < text.size) {
+        *fraction = bytes_of(text.data + mark + 1, text.size - mark - 1);
+    }
+    return is_whole_number(*whole) &&
+           (mark == text.size || (is_whole_number(*fraction) && fraction->data[0] != '-'));
+}
+
+/* The first 'count' digits as a number, padded with zeros. False: a later digit is not zero. */
+static bool read_fraction(struct bytes fraction, size_t count, int64_t *out)
+{
+    bool exact = true;
+    *out = 0;
+    for (size_t i = 0; i < count; i++) {
+        *out = *out * 10 + (i < fraction.size ? fraction.data[i] - '0' : 0);
+    }
+    for (size_t i = count; i < fraction.size; i++) {
+        exact = exact && fraction.data[i] == '0';
+    }
+    return exact;
+}
+
+/* A fraction of a day is rarely exact. It means the whole second that rounds to the digits
+ * written, if there is one, and otherwise the nearest millisecond. */
+static bool read_serial(struct bytes text, struct time_moment *out)
+{
+    enum { DIGITS = 11 };
+    const int64_t one = INT64_C(100000000000);
+    struct bytes whole;
+    struct bytes fraction;
+    int64_t days = 0;
+    int64_t part = 0;
+    if (!split_number(text, &whole, &fraction) || !value_text_int64(whole, &days) ||
+        days < SERIAL_MIN || days > SERIAL_MAX) {
+        return false;
+    }
+    (void)read_fraction(fraction, DIGITS, &part);
+    int64_t step = 1; /* of the last digit written */
+    for (size_t i = fraction.size; i < DIGITS; i++) {
+        step *= 10;
+    }
+    int64_t exact = part * CALENDAR_DAY_S; /* seconds, times 'one' */
+    int64_t seconds = (exact + one / 2) / one;
+    int64_t distance = exact > seconds * one ? exact - seconds * one : seconds * one - exact;
+    int64_t ms = 2 * distance <= step * CALENDAR_DAY_S ? seconds * 1000
+                                                       : (exact + one / 2000) / (one / 1000);
+    *out = (struct time_moment){
+        .date = calendar_date_of(days - SERIAL_OF_1970),
+        .hour = (unsigned)(ms / 3600000),
+        .minute = (unsigned)(ms / 60000 % 60),
+        .second = (unsigned)(ms / 1000 % 60),
+        .nanos = (uint32_t)(ms % 1000 * 1000000),
+        .digits = 3,
+    };
+    return true;
+}
+
+static bool read_moment(const struct time_format *format, struct bytes text,
+                        struct time_moment *out)
+{
+    if (format->kind == TIME_AUTO || format->kind == TIME_RFC3339) {
+        return time_moment_rfc3339(text, out);
+    }
+    if (format->kind == TIME_PATTERN) {
+        return time_moment_pattern(format->pattern, text, out);
+    }
+    if (format->kind == TIME_SERIAL) {
+        return read_serial(text, out);
+    }
+    return time_moment_written((enum time_order)(format->kind - TIME_YMD), text, out, NULL);
 }
 
 /* 20260101: a date to people, an hour of August 1970 to us; and so with the time of day behind
  * it. 'date' gets how to write it. */
 static bool may_be_date(const struct time_format *format, struct bytes text, char date[DATE_SIZE])
 {
-    static const struct time_format rfc3339 = {.kind = TIME_RFC3339};
     static const uint8_t places[] = {0, 1, 2, 3, 5, 6, 8, 9, 11, 12, 14, 15, 17, 18, 20, 21, 22};
     size_t count = text.size;
     bool short_date = format->short_dates && (count == 4 || count == 6);
@@ -389,8 +227,8 @@ static bool may_be_date(const struct time_format *format, struct bytes text, cha
         date[places[i]] = (char)text.data[i];
     }
     date[count <= 8 ? strlen("0000-01-01") : places[count - 1] + 1U] = '\0';
-    struct moment m;
-    return read_moment(&rfc3339, bytes_str(date), &m) && m.year >= 1900 && m.year < 3000;
+    struct time_moment m;
+    return time_moment_rfc3339(bytes_str(date), &m) && m.date.year >= 1900 && m.date.year < 3000;
 }
 
 static enum err_code parse_epoch(const struct time_format *format, struct bytes text,
@@ -398,11 +236,15 @@ static enum err_code parse_epoch(const struct time_format *format, struct bytes 
 {
     int64_t v = 0;
     char date[DATE_SIZE];
-    if (!is_whole_number(text)) {
-        return bad_time(text, "a whole number", e);
-    }
+    struct bytes whole = text;
+    struct bytes fraction = {0};
     if (!value_text_int64(text, &v)) {
-        return err_set(e, ERR_RANGE, "further from 1970 than a number can say");
+        if (!split_number(text, &whole, &fraction)) {
+            return bad_time(text, "a number", e);
+        }
+        if (!value_text_int64(whole, &v)) {
+            return err_set(e, ERR_RANGE, "further from 1970 than a number can say");
+        }
     }
     enum time_kind kind = format->kind == TIME_AUTO ? guess_epoch(v) : format->kind;
     if (format->kind == TIME_AUTO && may_be_date(format, text, date)) {
@@ -413,37 +255,44 @@ static enum err_code parse_epoch(const struct time_format *format, struct bytes 
                        time_text_print(v, kind_digits(kind), time),
                        format->short_dates ? "" : "; --time-format says it for a whole file");
     }
-    return from_epoch(v, kind, precision, out, e);
+    int64_t nanos = 0;
+    if (fraction.size > 0 && !read_fraction(fraction, PRECISION_MAX - kind_digits(kind), &nanos)) {
+        return err_set(e, ERR_RANGE, "finer than a nanosecond");
+    }
+    return from_epoch(v, text.data[0] == '-' ? -nanos : nanos, kind, precision, out, e);
 }
 
 static bool is_epoch(const struct time_format *format, struct bytes text)
 {
-    bool may_be = format->kind != TIME_RFC3339 && format->kind != TIME_PATTERN;
-    return may_be && (format->kind != TIME_AUTO || is_whole_number(text));
+    return format->kind == TIME_AUTO ? is_whole_number(text) : format->kind <= TIME_EPOCH_NS;
 }
 
 enum err_code time_text_parse(const struct time_format *format, struct bytes text,
                               unsigned precision, int64_t *out, struct err *e)
 {
     CHECK(precision <= PRECISION_MAX);
-    struct moment m;
+    struct time_moment m;
     if (is_epoch(format, text)) {
         return parse_epoch(format, text, precision, out, e);
     }
-    return read_moment(format, text, &m) ? from_moment(&m, precision, out, e)
+    return read_moment(format, text, &m) ? from_moment(format, &m, precision, out, e)
                                          : bad_time(text, "a time of the expected form", e);
 }
 
 unsigned time_text_digits(const struct time_format *format, struct bytes text)
 {
-    struct moment m;
+    struct time_moment m;
     int64_t v = 0;
     if (is_epoch(format, text)) {
         bool guess = format->kind == TIME_AUTO;
         if (guess && !value_text_int64(text, &v)) {
             return 0; /* it is no time */
         }
-        return kind_digits(guess ? guess_epoch(v) : format->kind);
+        struct bytes whole;
+        struct bytes fraction;
+        size_t digits = kind_digits(guess ? guess_epoch(v) : format->kind);
+        digits += split_number(text, &whole, &fraction) ? (fraction.size + 2) / 3 * 3 : 0;
+        return digits < PRECISION_MAX ? (unsigned)digits : PRECISION_MAX;
     }
     return read_moment(format, text, &m) ? (m.digits + 2) / 3 * 3 : 0;
 }
@@ -465,7 +314,7 @@ static bool pattern_is_usable(const char *pattern)
             continue;
         }
         p++;
-        if (*p == '\0' || strchr("YmbdHMSfzFT%", *p) == NULL) {
+        if (*p == '\0' || strchr(TIME_MOMENT_DIRECTIVES, *p) == NULL) {
             return false;
         }
         some = some || *p != '%';
@@ -473,12 +322,20 @@ static bool pattern_is_usable(const char *pattern)
     return some;
 }
 
+static const char *const names[] = {
+    [TIME_AUTO] = "auto",         [TIME_EPOCH_S] = "epoch_s",   [TIME_EPOCH_MS] = "epoch_ms",
+    [TIME_EPOCH_US] = "epoch_us", [TIME_EPOCH_NS] = "epoch_ns", [TIME_RFC3339] = "rfc3339",
+    [TIME_YMD] = "ymd",           [TIME_DMY] = "dmy",           [TIME_MDY] = "mdy",
+    [TIME_SERIAL] = "serial",
+};
+
+const char *time_text_format_name(const struct time_format *format)
+{
+    return format->kind == TIME_PATTERN ? format->pattern : names[format->kind];
+}
+
 enum err_code time_text_format(const char *text, struct time_format *out, struct err *e)
 {
-    static const char *const names[] = {
-        [TIME_AUTO] = "auto",         [TIME_EPOCH_S] = "epoch_s",   [TIME_EPOCH_MS] = "epoch_ms",
-        [TIME_EPOCH_US] = "epoch_us", [TIME_EPOCH_NS] = "epoch_ns", [TIME_RFC3339] = "rfc3339",
-    };
     *out = (struct time_format){0};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcmp(text, names[i]) == 0) {
@@ -487,9 +344,15 @@ enum err_code time_text_format(const char *text, struct time_format *out, struct
         }
     }
     if (strlen(text) >= TIME_TEXT_PATTERN_SIZE || !pattern_is_usable(text)) {
-        return err_set(e, ERR_INVALID,
-                       "'%s' is no time format: use auto, epoch_s, epoch_ms, epoch_us, epoch_ns, "
-                       "rfc3339, or a pattern of %%Y %%m %%b %%d %%H %%M %%S %%f %%z %%F %%T",
+        return err_set(
+            e, ERR_INVALID,
+            "'%s' is no time format: use auto, epoch_s, epoch_ms, epoch_us, epoch_ns, "
+            "rfc3339, ymd, dmy, mdy, serial, or a pattern of %%Y %%y %%m %%b %%d %%j %%a "
+            "%%H %%I %%p %%M %%S %%f %%z %%Z %%F %%T",
+            text);
+    }
+    if (strstr(text, "%I") != NULL && strstr(text, "%p") == NULL) {
+        return err_set(e, ERR_INVALID, "'%s' has a 12-hour clock (%%I) without AM or PM (%%p)",
                        text);
     }
     out->kind = TIME_PATTERN;
@@ -501,12 +364,11 @@ const char *time_text_print(int64_t time, unsigned precision, char dst[TIME_TEXT
 {
     CHECK(precision <= PRECISION_MAX);
     int64_t per_second = scales[precision];
-    int64_t seconds = floor_div(time, per_second);
-    int64_t fraction = floor_rest(time, per_second);
-    int64_t days = floor_div(seconds, 86400);
-    int64_t of_day = floor_rest(seconds, 86400);
-    struct moment m = {0};
-    date_from_days(days, &m);
+    int64_t seconds = calendar_floor_div(time, per_second);
+    int64_t fraction = calendar_floor_rest(time, per_second);
+    int64_t days = calendar_floor_div(seconds, 86400);
+    int64_t of_day = calendar_floor_rest(seconds, 86400);
+    struct calendar_date m = calendar_date_of(days);
 
     char year[24];
     if (m.year >= 0 && m.year <= 9999) {

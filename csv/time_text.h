@@ -5,10 +5,14 @@
  *   auto      a whole number: seconds, or milli-, micro-, nanoseconds, by its size;
  *             else as rfc3339. What may be a date without its signs, 20260101 or
  *             20260101143000, is refused
- *   epoch_s, epoch_ms, epoch_us, epoch_ns    a whole number in that unit
+ *   epoch_s, epoch_ms, epoch_us, epoch_ns    a number in that unit; it may have a fraction
  *   rfc3339   2014-02-14T14:30:00.5+01:00; a blank for the T, no seconds, no time
- *             and no zone (then UTC) are fine too
- *   a pattern "%d/%b/%Y %H:%M:%S": %Y %m %b %d %H %M %S %f (fraction) %z %F %T %%
+ *             and no zone are fine too
+ *   ymd, dmy, mdy    the common spellings (time_moment.h), with the date in that order
+ *   serial    days since 1899-12-30, as spreadsheets count; rounded to milliseconds
+ *   a pattern such as "%d/%b/%Y %H:%M:%S" (time_moment.h)
+ *
+ * A date without an offset is local time in the format's zone, which is UTC by default.
  *
  * Years may have a sign and more than four digits, so that every time that can be
  * stored can be printed and read back. A time finer than the precision is
@@ -22,8 +26,10 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "csv/time_moment.h"
+#include "io/time_zone.h"
 
-enum { TIME_TEXT_PATTERN_SIZE = 64, TIME_TEXT_SIZE = 48 };
+enum { TIME_TEXT_PATTERN_SIZE = TIME_MOMENT_PATTERN_SIZE, TIME_TEXT_SIZE = 48 };
 
 enum time_kind {
     TIME_AUTO,
@@ -32,20 +38,32 @@ enum time_kind {
     TIME_EPOCH_US,
     TIME_EPOCH_NS,
     TIME_RFC3339,
+    TIME_YMD, /* these three are in the order of enum time_order */
+    TIME_DMY,
+    TIME_MDY,
+    TIME_SERIAL,
     TIME_PATTERN,
 };
+
+/* Which of its two readings a local time gets when a clock change skips or repeats it. */
+enum time_choice { TIME_CHOICE_REFUSE, TIME_CHOICE_EARLIER, TIME_CHOICE_LATER };
 
 struct time_format {
     enum time_kind kind;
     char pattern[TIME_TEXT_PATTERN_SIZE];
     bool short_dates; /* auto: 2026 and 202601 are refused, too; in a file they are small numbers */
+    const struct time_zone *zone; /* borrowed; NULL: UTC */
+    enum time_choice choice;
 };
 
 /* ERR_INVALID: neither a name of the list above nor a usable pattern. */
 MUST_CHECK enum err_code time_text_format(const char *text, struct time_format *out, struct err *e);
 
+/* The text that time_text_format() reads as this format. */
+const char *time_text_format_name(const struct time_format *format);
+
 /* ERR_INVALID: not such a time; ERR_RANGE: it can't be held, or is finer than the
- * precision. */
+ * precision; ERR_STATE: a clock change skips or repeats it, and the choice is to refuse. */
 MUST_CHECK enum err_code time_text_parse(const struct time_format *format, struct bytes text,
                                          unsigned precision, int64_t *out, struct err *e);
 

@@ -238,6 +238,13 @@ static bool is_tag_number(const struct import_plan *p, const struct import_colum
     return c->tag && !unit_is_said && value_text_int64(text, time);
 }
 
+/* Dates in further columns may be spelled like those of the time column. */
+static bool is_like_time_column(const struct import_plan *p, struct bytes text, int64_t *time)
+{
+    return p->time_format_detected.kind >= TIME_YMD &&
+           time_text_parse(&p->time_format_detected, text, p->precision, time, NULL) == ERR_OK;
+}
+
 static enum err_code read_text(const struct import_plan *p, struct bytes text,
                                const struct import_column *c, const char *kind, struct value *out,
                                struct err *e)
@@ -257,7 +264,8 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
             out->bits = (uint64_t)time;
             return ERR_OK;
         }
-        if (time_text_parse(&p->time_format, text, p->precision, &time, e) != ERR_OK) {
+        if (time_text_parse(&p->time_format, text, p->precision, &time, e) != ERR_OK &&
+            !is_like_time_column(p, text, &time)) {
             return err_wrap(e, "%s '%s'", kind, c->name);
         }
         out->bits = (uint64_t)time;
@@ -272,19 +280,6 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
         return err_set(e, ERR_UNSUPPORTED, "%s '%s' has a type that this program does not know",
                        kind, c->name);
     }
-}
-
-static enum err_code check_guess(struct bytes text, const struct import_column *c, struct err *e)
-{
-    if (import_guess_keeps(c->type, text)) {
-        return ERR_OK;
-    }
-    return err_set(
-        e, ERR_INVALID,
-        "column '%s': '%.*s' would be changed by the type %s, which was guessed: drop the "
-        "table, and name a type with --types",
-        c->name, text.size > 40 ? 40 : (int)text.size, (const char *)text.data,
-        value_text_type_name(c->type));
 }
 
 /* A field without anything is no value; "" is an empty text. */
@@ -304,8 +299,7 @@ static enum err_code read_value(const struct import_plan *p, const struct csv_re
         there = true;
     }
     if (there) {
-        enum err_code code = read_text(p, text, c, kind, out, e);
-        return code == ERR_OK && c->guessed ? check_guess(text, c, e) : code;
+        return read_text(p, text, c, kind, out, e);
     }
     out->null = true;
     if (c->not_null) {
@@ -331,18 +325,10 @@ static enum err_code check_tag(const struct import_column *c, const struct value
 }
 
 static enum err_code read_record(struct import_batch *b, const struct csv_record *record,
-                                 int64_t *time, struct err *e)
+                                 struct err *e)
 {
     const struct import_plan *p = b->plan;
-    if (record->count != p->field_count) {
-        return err_set(e, ERR_INVALID, "%zu fields, the header has %zu", record->count,
-                       p->field_count);
-    }
-    enum err_code code =
-        time_text_parse(&p->time_format, record->fields[p->time_field].text, p->precision, time, e);
-    if (code != ERR_OK) {
-        return err_wrap(e, "time");
-    }
+    enum err_code code = ERR_OK;
     for (size_t i = 0; i < p->column_count && code == ERR_OK; i++) {
         code = read_value(p, record, &p->columns[i], "column", &b->values[i], e);
     }
@@ -474,12 +460,11 @@ static void put_value(struct import_batch *b, const struct import_column *plan, 
 }
 
 enum err_code import_batch_add(struct import_batch *b, const struct csv_record *record,
-                               struct err *e)
+                               int64_t time, struct err *e)
 {
     CHECK(b->body.size == 0);
     CHECK(b->row_count < b->rows_max);
-    int64_t time = 0;
-    enum err_code code = read_record(b, record, &time, e);
+    enum err_code code = read_record(b, record, e);
     if (code != ERR_OK) {
         return code;
     }

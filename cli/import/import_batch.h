@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rows of a CSV file on their way into one tidemark.v1.WriteRequest: each record
- * is checked whole and added, or refused with the reason and no trace.
+/* Collects rows of a CSV file into one tidemark.v1.WriteRequest.
  *
- * What could make the server refuse a batch is refused here, per row: wrong types,
- * missing values, text that is not UTF-8 or too long, a wrong number of fields.
+ * Each row is either added or refused with a reason, and a refused row leaves no trace. The
+ * batch refuses whatever would make the server refuse the whole request: a wrong type, a
+ * missing value, or text that is too long or not UTF-8.
  *
- * Encoded once; only the request id differs between attempts. One thread. */
+ * The request is encoded once. Only its id differs between attempts. One thread. */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_BATCH_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_BATCH_H
 
@@ -27,9 +27,9 @@ struct import_batch *import_batch_open(const struct import_plan *plan, size_t ro
 void import_batch_close(struct import_batch *b); /* NULL is fine */
 void import_batch_reset(struct import_batch *b); /* empty again, keeps its memory */
 
-/* ERR_INVALID, ERR_RANGE: the row is refused, 'e' says why; the batch is as before. */
+/* 'record' has every field that the plan names. ERR_INVALID, ERR_RANGE: the row is refused. */
 MUST_CHECK enum err_code import_batch_add(struct import_batch *b, const struct csv_record *record,
-                                          struct err *e);
+                                          int64_t time, struct err *e);
 
 size_t import_batch_rows(const struct import_batch *b);
 bool import_batch_is_full(const struct import_batch *b);

@@ -30,7 +30,6 @@ static struct import_plan plan = {
     .table_id = 77,
     .precision = 3,
     .time_name = (char *)(uintptr_t)"ts",
-    .field_count = 7,
     .columns = columns,
     .column_count = 4,
     .tags = tags,
@@ -40,13 +39,15 @@ static struct import_plan plan = {
 static enum err_code add_line(struct import_batch *b, uint64_t line, const char *text,
                               struct err *e)
 {
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open((struct csv_syntax){.separator = ','});
     struct csv_record record;
     csv_reader_feed(r, bytes_str(text));
     csv_reader_end(r);
     REQUIRE_INT(csv_reader_next(r, &record, e), CSV_RECORD);
     record.line = line;
-    enum err_code code = import_batch_add(b, &record, e);
+    int64_t time = 0;
+    REQUIRE_OK(time_text_parse(&(struct time_format){0}, record.fields[0].text, 3, &time, e));
+    enum err_code code = import_batch_add(b, &record, time, e);
     csv_reader_close(r);
     return code;
 }
@@ -110,11 +111,6 @@ TEST(import_batch, a_refused_row_leaves_no_trace)
     static const struct {
         const char *line, *why;
     } cases[] = {
-        {"1,2,3", "3 fields, the header has 7"},
-        {"then,1,1,1,x,web,1", "time: 'then' is not a time of the expected form"},
-        {",1,1,1,x,web,1", "time: '' is not a time of the expected form"},
-        {"1970-01-01T00:00:00.0001,1,1,1,x,web,1",
-         "time: finer than the table's precision (3 digits of a second)"},
         {"1,one,1,1,x,web,1", "column 'd': 'one' is no double"},
         {"1,1,1.5,1,x,web,1", "column 'i': '1.5' is no int64"},
         {"1,1,1,maybe,x,web,1", "column 'b': 'maybe' is no bool"},
@@ -239,7 +235,6 @@ TEST(import_batch, what_the_node_takes_for_one_tag_is_one_series)
                                     .primary = true,
                                     .field = 1};
         struct import_plan p = plan;
-        p.field_count = 2;
         p.column_count = 0;
         p.tags = &tag;
         p.tag_count = 1;
@@ -294,7 +289,6 @@ TEST(import_batch, a_time_in_a_tag_is_a_number_in_the_tables_unit)
                                     .field = 1};
         struct import_plan p = plan;
         p.time_format.kind = cases[i].kind;
-        p.field_count = 2;
         p.column_count = 0;
         p.tags = &tag;
         p.tag_count = 1;
@@ -332,7 +326,6 @@ static struct import_plan narrow_plan = {
     .table = (char *)(uintptr_t)"t",
     .precision = 3,
     .time_name = (char *)(uintptr_t)"ts",
-    .field_count = 7,
     .columns = narrow_columns,
     .column_count = 5,
     .tags = narrow_tags,

@@ -17,7 +17,6 @@ static const struct import_plan plan = {
     .precision = 3,
     .time_name = (char *)(uintptr_t)"ts",
     .time_format = {.kind = TIME_EPOCH_MS},
-    .field_count = 3,
     .columns = &column,
     .column_count = 1,
     .tags = &tag,
@@ -67,7 +66,7 @@ static void add_row(struct import_batch *b, uint64_t line, int64_t time, int64_t
         {bytes_str(text[0]), false}, {bytes_str(text[1]), false}, {bytes_str("a"), false}};
     struct csv_record record = {line, fields, 3};
     struct err e = {0};
-    REQUIRE_OK(import_batch_add(b, &record, &e));
+    REQUIRE_OK(import_batch_add(b, &record, time, &e));
 }
 
 /* 'batches' of two rows: one of its own time, one of time 0, which the last must win. */

@@ -24,7 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     size_t piece = size == 0 ? 1 : (size_t)data[0] % 61 + 1;
     size_t at = size == 0 ? 0 : 1;
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open((struct csv_syntax){.separator = ','});
     uint64_t line = 0;
     for (size_t steps = 0;; steps++) {
         struct csv_record record;

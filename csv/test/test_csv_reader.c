@@ -4,11 +4,13 @@
 #include "csv/csv_reader.h"
 #include "testkit/test.h"
 
+static struct csv_syntax syntax = {.separator = ','};
+
 /* Everything a reader says about 'text', as one line per result, fed in pieces of
  * 'piece' bytes: "1:[a][b]" a record, "2!why" a bad one; quoted fields in "". */
 static void read_all(struct bytes text, size_t piece, struct buf *said)
 {
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open(syntax);
     size_t fed = 0;
     for (;;) {
         struct csv_record record;
@@ -110,7 +112,7 @@ TEST(csv_reader, reads_zero_bytes_in_quotes_and_several_of_the_longest_values)
         buf_put_u8(&text, '"');
     }
     buf_put_u8(&text, '\n');
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open(syntax);
     csv_reader_feed(r, buf_bytes(&text));
     struct csv_record record;
     struct err e = {0};
@@ -124,7 +126,7 @@ TEST(csv_reader, reads_zero_bytes_in_quotes_and_several_of_the_longest_values)
 
 TEST(csv_reader, a_line_too_long_is_skipped_in_bounded_memory)
 {
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open(syntax);
     static uint8_t piece[64 * 1024];
     memset(piece, 'x', sizeof piece);
     struct csv_record record;
@@ -149,7 +151,7 @@ TEST(csv_reader, a_line_too_long_is_skipped_in_bounded_memory)
 
 TEST(csv_reader, a_quote_never_closed_is_given_up_after_the_limit)
 {
-    struct csv_reader *r = csv_reader_open(',');
+    struct csv_reader *r = csv_reader_open(syntax);
     csv_reader_feed(r, bytes_str("\"open\n"));
     struct csv_record record;
     struct err e = {0};
@@ -182,7 +184,7 @@ TEST(csv_reader, refuses_more_fields_than_a_table_can_have)
 
 TEST(csv_reader, another_separator_leaves_commas_alone)
 {
-    struct csv_reader *r = csv_reader_open('\t');
+    struct csv_reader *r = csv_reader_open((struct csv_syntax){.separator = '\t'});
     csv_reader_feed(r, bytes_str("a,b\tc\n"));
     struct csv_record record;
     struct err e = {0};
@@ -212,4 +214,20 @@ TEST(csv_reader, pieces_do_not_change_what_is_read)
         buf_deinit(&whole);
         buf_deinit(&pieces);
     }
+}
+
+TEST(csv_reader, lines_inside_a_malformed_record_are_no_records)
+{
+    expect_read("1,\"a\n2,b\nc\"x,3\n4\n",
+                "1!text after a closing quote (the record ends on line 3)\n4:[4]\n");
+    expect_read("1\"1,\"a\n2,b\nc\"\n4\n",
+                "1!a quote inside a field that is not quoted (the record ends on line 3)\n4:[4]\n");
+    expect_read("1,\"stray\n2,b\n3,\"c\"\n", "1!a quote is not closed\n2:[2][b]\n3:[3][\"c\"]\n");
+}
+
+TEST(csv_reader, the_syntax_trims_blanks_ends_lines_with_cr_and_skips_lines)
+{
+    syntax = (struct csv_syntax){',', .trims = true, .cr_ends_lines = true, .line_first = 2};
+    expect_read("\"title\r a b , \" c \" ,  \r\n\rd\ne", "2:[a b][\" c \"][]\n4:[d]\n5:[e]\n");
+    syntax = (struct csv_syntax){.separator = ','};
 }

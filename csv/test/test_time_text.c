@@ -188,3 +188,18 @@ TEST(time_text, refuses_unusable_formats)
         ERR_INVALID);
     EXPECT_CONTAINS(e.text, "rfc3339");
 }
+
+TEST(time_text, reads_fractional_epochs_and_serial_numbers)
+{
+    expect_time("epoch_s", "1392388200.25", 3, INT64_C(1392388200250));
+    expect_time("epoch_s", "-0.25", 3, -250);
+    expect_time("epoch_ms", "-1,5", 6, -1500);
+    expect_refused("epoch_s", "1.0005", 3, ERR_RANGE);
+    expect_refused("epoch_ns", "1.5", 9, ERR_RANGE);
+    expect_time("serial", "25569", 3, 0);
+    expect_time("serial", "25569.41667", 3, 36000000);
+    expect_time("serial", "25569.416666666664", 3, 36000000);
+    expect_time("serial", "25569.0000057870", 3, 500);
+    expect_time("serial", "25569.99999999999", 3, 86400000);
+    expect_refused("serial", "60", 3, ERR_INVALID);
+}

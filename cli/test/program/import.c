@@ -27,7 +27,8 @@ TEST(program_import, makes_the_table_and_stores_the_rows)
     EXPECT_CONTAINS(r->out, "\"rows_distinct\": 3");
     EXPECT_CONTAINS(r->out, "\"rows_rejected\": 0");
     EXPECT_CONTAINS(r->out, "\"complete\": true");
-    EXPECT_STR(r->err, "");
+    EXPECT_CONTAINS(r->err, "tidemark: columns: value (double)\n");
+    EXPECT_CONTAINS(r->err, "tidemark: warning: 1 of 4 rows replace an earlier row");
     fake_stop(f);
     EXPECT_UINT(fake_row_count(f), 3);
     EXPECT_STR(fake_find_row(f, "a", INT64_C(1392388200000)), "9.25");
@@ -210,7 +211,7 @@ TEST(program_import, stops_at_a_refused_line_unless_told_to_go_on)
     EXPECT_CONTAINS(r->err, "tidemark: stopped after 1 refused lines (--max-rejects 0)");
     const char *rejects = program_new_file();
     r = RUN(fake_endpoints(f), "import", "--table", "db.t", "--max-rejects", "3", "--rejects",
-            rejects, "--format", "json", file);
+            rejects, "--format", "json", "--quiet", file);
     EXPECT_INT(r->code, 0);
     EXPECT_CONTAINS(r->out, "\"rows_read\": 5");
     EXPECT_CONTAINS(r->out, "\"rows_acknowledged\": 2");
@@ -261,8 +262,8 @@ TEST(program_import, refuses_what_a_guessed_type_would_change)
     fake_start(f);
     struct buf text = {0};
     buf_printf(&text, "ts,host,v,on,w\n");
-    for (int i = 0; i < 1000; i++) {
-        buf_printf(&text, "%d,a,12345,true,1\n", i);
+    for (int i = 0; i < 1000; i++) { /* the blanks fill the sample */
+        buf_printf(&text, "%d,a,12345,true,1%1200s\n", i, "");
     }
     buf_printf(&text, "1000,a,01234,true,1\n1001,a,9007199254740993,true,1\n"
                       "1002,a,1,NO,1\n1003,a,0.5,false,007\n");

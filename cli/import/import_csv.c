@@ -1,0 +1,537 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/import/import_csv.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "cli/client/table_definition.h"
+#include "cli/import/import_batch.h"
+#include "cli/import/import_input.h"
+#include "cli/import/import_plan.h"
+#include "cli/import/import_preview.h"
+#include "cli/import/import_report.h"
+#include "cli/import/import_sender.h"
+#include "cli/import/row_set.h"
+#include "csv/csv_source.h"
+
+enum {
+    INPUT_POLL_MS = 20,    /* between checks of an input that has nothing yet */
+    SAMPLE_WAIT_MS = 1000, /* for more of a slow input, before detection tries what is there */
+    PATIENCE_MS = 60 * 1000,
+};
+
+/* Why reading stopped for now. */
+enum fill { FILL_BATCH, FILL_NO_INPUT, FILL_END, FILL_REJECTED };
+
+struct import {
+    struct cli *cli;
+    const struct cli_table *name;
+    struct import_request request;
+    struct csv_options options;
+    struct table_lookup lookup; /* without a table until it exists */
+    struct csv_target *targets; /* owned; their names point into 'lookup' */
+    struct import_input input;
+    struct csv_source *source;
+    struct import_plan plan;
+    struct import_sender *sender;
+    struct import_batch *batch; /* the sender's; NULL: none taken */
+    struct import_rejects rejects;
+    struct import_progress progress;
+    uint64_t rows_read;
+    uint64_t line; /* of the last refused row */
+    uint64_t started_ms, shown_ms;
+};
+
+/* What a pass over the sample does, and what it has found. */
+struct trial {
+    bool stops_at_first_row;
+    bool reports_rejects;
+    struct record_writer *preview; /* NULL: none */
+    uint64_t accepted, rejected;
+    struct row_set distinct;
+};
+
+/* --- messages --- */
+
+/* Prints the lines of 'text' as notes, and frees it. */
+static void say(struct import *m, struct buf *text)
+{
+    bool line_start = true;
+    for (size_t i = 0; i < text->size && !m->cli->quiet;) {
+        size_t size = 0;
+        while (i + size < text->size && text->data[i + size] >= ' ') {
+            size++;
+        }
+        bool ends = i + size == text->size || text->data[i + size] == '\n';
+        (void)fprintf(m->cli->err, "%s%.*s%c", line_start ? "tidemark: " : "", (int)size,
+                      (const char *)text->data + i, ends ? '\n' : '?');
+        line_start = ends;
+        i += size + 1;
+    }
+    buf_deinit(text);
+}
+
+static void report_rows(struct import *m, uint64_t accepted, uint64_t distinct)
+{
+    struct buf text = {0};
+    csv_source_report(m->source, &text);
+    if (distinct < accepted) {
+        buf_printf(&text,
+                   "warning: %" PRIu64 " of %" PRIu64 " rows replace an earlier row of the file, "
+                   "because they have its time and tags. If another field tells them apart, create "
+                   "the table with that field in --tags. If it is a part of the time, add it to "
+                   "--time-column\n",
+                   accepted - distinct, accepted);
+    }
+    say(m, &text);
+}
+
+/* --- detection --- */
+
+/* Feeds the next piece to the source. Waits for input. */
+static enum err_code read_piece(struct import *m, struct err *e)
+{
+    struct bytes piece = {0};
+    enum err_code code = import_input_read(&m->input, &piece, e);
+    if (code == ERR_OK && m->input.ended) {
+        csv_source_end(m->source);
+    } else if (code == ERR_OK) {
+        m->progress.read += piece.size;
+        csv_source_feed(m->source, piece);
+    }
+    return code;
+}
+
+/* A slow pipe must not hold its rows back until a whole sample has arrived. If the table
+ * exists, detection therefore tries what is there. The types of a new table need the sample. */
+static enum err_code detect(struct import *m, struct err *e)
+{
+    bool may_hurry = m->lookup.table != NULL && !m->input.regular;
+    bool explained = false;
+    uint64_t tried_ms = cluster_now_ms(m->cli->cluster);
+    uint64_t tried_size = 0;
+    while (!csv_source_has_sample(m->source)) {
+        if (import_input_is_ready(&m->input, may_hurry ? INPUT_POLL_MS : -1) &&
+            read_piece(m, e) != ERR_OK) {
+            return e->code;
+        }
+        uint64_t now_ms = cluster_now_ms(m->cli->cluster);
+        if (!may_hurry || now_ms - tried_ms < SAMPLE_WAIT_MS || tried_size == m->progress.read ||
+            csv_source_has_sample(m->source)) {
+            continue;
+        }
+        tried_ms = now_ms;
+        tried_size = m->progress.read;
+        struct err why = {0};
+        if (csv_source_detect(m->source, &why) == ERR_OK) {
+            return ERR_OK;
+        }
+        if (!explained) {
+            cli_note(m->cli, "waiting for more input: %s", why.text);
+        }
+        explained = true;
+    }
+    return csv_source_detect(m->source, e);
+}
+
+/* --- the table --- */
+
+static enum err_code find_table(struct import *m, struct err *e)
+{
+    enum err_code code = table_lookup(m->cli, m->name, false, &m->lookup, e);
+    if (code == ERR_NOT_FOUND) {
+        return flag_switch(m->cli->flags, "create") ? ERR_OK
+                                                    : err_wrap(e, "use --create to have it made");
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    unsigned given = m->options.precision;
+    code = import_plan_targets(m->lookup.table, &m->options, &m->targets, e);
+    if (code == ERR_OK && given != 0 && given != m->options.precision) {
+        cli_note(m->cli, "--precision is ignored: the table exists, with %u digits of a second",
+                 m->options.precision);
+    }
+    return code;
+}
+
+static enum err_code create(struct import *m, const char *path, struct bytes message, struct err *e)
+{
+    struct cluster_request request = {.path = path, .message = message};
+    struct buf answer = {0};
+    enum err_code code = cluster_call(m->cli->cluster, &request, &answer, NULL, e);
+    buf_deinit(&answer);
+    return code;
+}
+
+static enum err_code create_table(struct import *m, Tidemark__V1__TableDefinition *definition,
+                                  struct err *e)
+{
+    struct buf message = {0};
+    Tidemark__V1__CreateDatabaseRequest database;
+    tidemark__v1__create_database_request__init(&database);
+    database.database = definition->database;
+    database.if_not_exists = 1;
+    cluster_pack(&database.base, &message);
+    enum err_code code = create(m, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
+    if (code == ERR_OK) {
+        Tidemark__V1__CreateTableRequest table;
+        tidemark__v1__create_table_request__init(&table);
+        table.definition = definition;
+        table.if_not_exists = 1;
+        buf_reset(&message);
+        cluster_pack(&table.base, &message);
+        code = create(m, "/tidemark.v1.Admin/CreateTable", buf_bytes(&message), e);
+    }
+    buf_deinit(&message);
+    if (code != ERR_OK) {
+        return err_wrap(e, "create %s.%s", m->name->database, m->name->table);
+    }
+    code = table_lookup(m->cli, m->name, false, &m->lookup, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    /* Another client may have been first, so the plan follows the table that exists now. */
+    import_plan_deinit(&m->plan);
+    return import_plan_init(&m->plan, &m->request, csv_source_layout(m->source), m->lookup.table,
+                            e);
+}
+
+/* --- trying the sample --- */
+
+static void try_sample(struct import *m, struct trial *t)
+{
+    struct import_batch *batch = import_batch_open(&m->plan, 1);
+    csv_source_hold(m->source);
+    while (t->rejected <= m->rejects.count_max && !(t->stops_at_first_row && t->accepted > 0)) {
+        struct csv_row row;
+        struct err why = {0};
+        enum csv_result result = csv_source_next(m->source, &row, &why);
+        if (result == CSV_MORE || result == CSV_END) {
+            break;
+        }
+        import_batch_reset(batch);
+        if (result == CSV_BAD || import_batch_add(batch, &row.record, row.time, &why) != ERR_OK) {
+            t->rejected++;
+            if (t->reports_rejects) {
+                (void)import_rejects_add(&m->rejects, row.record.line, why.text);
+            }
+            continue;
+        }
+        row_set_add(&t->distinct, import_batch_row_hashes(batch)[0], ROW_SET_MAX);
+        if (t->accepted++ < IMPORT_PREVIEW_ROWS && t->preview != NULL) {
+            import_preview_row(&m->plan, &row, t->preview);
+        }
+    }
+    if (t->reports_rejects) {
+        report_rows(m, t->accepted, t->distinct.count);
+    }
+    row_set_deinit(&t->distinct);
+    csv_source_release(m->source);
+    import_batch_close(batch);
+}
+
+/* Fails if the import would store no row of a sample that has some. */
+static enum err_code check_first_row(struct import *m, struct err *e)
+{
+    struct trial t = {.stops_at_first_row = true};
+    try_sample(m, &t);
+    if (t.accepted > 0 || t.rejected == 0) {
+        return ERR_OK;
+    }
+    t = (struct trial){.reports_rejects = true};
+    try_sample(m, &t);
+    return err_set(e, ERR_INVALID,
+                   "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
+                   ") and no accepted row; the table was not created",
+                   t.rejected, m->rejects.count_max);
+}
+
+static enum err_code dry_run(struct import *m, struct err *e)
+{
+    size_t count = 0;
+    const char **names = import_preview_names(&m->plan, &count);
+    struct trial t = {.reports_rejects = true, .preview = cli_list(m->cli, "rows", names, count)};
+    try_sample(m, &t);
+    record_close(t.preview);
+    mem_free(names);
+    if (t.rejected > m->rejects.count_max) {
+        return err_set(e, ERR_INVALID,
+                       "dry run: the import would stop after %" PRIu64
+                       " refused lines (--max-rejects %" PRIu64 "); nothing was stored",
+                       t.rejected, m->rejects.count_max);
+    }
+    cli_note(m->cli, "dry run: checked the first %" PRIu64 " rows; nothing was stored",
+             t.accepted + t.rejected);
+    return ERR_OK;
+}
+
+/* --- rows --- */
+
+static enum err_code open_sender(struct import *m, struct err *e)
+{
+    const struct flag_set *flags = m->cli->flags;
+    struct import_sender_options options = {
+        .cluster = m->cli->cluster,
+        .plan = &m->plan,
+        .in_flight = (unsigned)flag_uint(flags, "in-flight"),
+        .batch_rows = (size_t)flag_uint(flags, "batch-rows"),
+        .patience_ms = flag_is_set(flags, "timeout") ? m->cli->timeout_ms : PATIENCE_MS,
+    };
+    return import_sender_open(&options, &m->sender, e);
+}
+
+static void send_batch(struct import *m)
+{
+    if (m->batch != NULL && import_batch_rows(m->batch) > 0 && import_sender_has_room(m->sender)) {
+        import_sender_add(m->sender, m->batch);
+        m->batch = NULL;
+    }
+}
+
+/* False: one refused line too many. */
+static bool take_row(struct import *m, enum csv_result result, const struct csv_row *row,
+                     struct err *why)
+{
+    m->rows_read++;
+    if (m->batch == NULL) {
+        m->batch = import_sender_take(m->sender);
+    }
+    if (result == CSV_RECORD &&
+        import_batch_add(m->batch, &row->record, row->time, why) == ERR_OK) {
+        return true;
+    }
+    m->line = row->record.line;
+    return import_rejects_add(&m->rejects, m->line, why->text);
+}
+
+/* Reads until a batch is full; then there is room for it. */
+static enum err_code fill_batch(struct import *m, enum fill *fill, struct err *e)
+{
+    struct err why = {0};
+    for (;;) {
+        struct csv_row row;
+        enum csv_result result = csv_source_next(m->source, &row, &why);
+        if (result == CSV_END) {
+            *fill = FILL_END;
+            return ERR_OK;
+        }
+        if (result == CSV_MORE) {
+            if (!import_input_is_ready(&m->input, 0)) {
+                *fill = FILL_NO_INPUT;
+                return ERR_OK;
+            }
+            enum err_code code = read_piece(m, e);
+            if (code != ERR_OK) {
+                return code;
+            }
+            continue;
+        }
+        if (!take_row(m, result, &row, &why)) {
+            *fill = FILL_REJECTED;
+            return ERR_OK;
+        }
+        if (import_batch_is_full(m->batch)) {
+            *fill = FILL_BATCH;
+            return ERR_OK;
+        }
+    }
+}
+
+static void show_progress(struct import *m, bool last)
+{
+    if (!m->cli->progress) {
+        return;
+    }
+    uint64_t now = cluster_now_ms(m->cli->cluster);
+    if (!last && now - m->shown_ms < IMPORT_PROGRESS_EVERY_MS) {
+        return;
+    }
+    m->shown_ms = now;
+    struct import_counts counts = import_sender_counts(m->sender);
+    m->progress.rows = counts.rows_acknowledged;
+    m->progress.retries = counts.retries;
+    m->progress.elapsed_ms = now - m->started_ms;
+    char text[IMPORT_PROGRESS_SIZE];
+    (void)fprintf(m->cli->err, "\r\x1b[K%s%s", import_progress_text(&m->progress, text),
+                  last ? "\n" : "");
+    (void)fflush(m->cli->err);
+}
+
+static uint64_t wait_after(enum fill fill, const struct import *m)
+{
+    if (fill == FILL_NO_INPUT) {
+        return INPUT_POLL_MS;
+    }
+    return fill == FILL_BATCH && import_sender_has_room(m->sender) ? 0 : IMPORT_PROGRESS_EVERY_MS;
+}
+
+/* All rows, until they are acknowledged. */
+static enum err_code pump(struct import *m, struct err *e)
+{
+    enum fill fill = FILL_BATCH;
+    for (;;) {
+        bool reading = fill == FILL_BATCH || fill == FILL_NO_INPUT;
+        if (reading && import_sender_has_room(m->sender)) {
+            enum err_code code = fill_batch(m, &fill, e);
+            if (code != ERR_OK) {
+                return code;
+            }
+        }
+        /* A slow input does not hold rows back: what is here goes when nothing is out. */
+        if (fill != FILL_NO_INPUT || import_sender_is_empty(m->sender)) {
+            send_batch(m);
+        }
+        enum err_code code = import_sender_run(m->sender, wait_after(fill, m), e);
+        show_progress(m, false);
+        if (code != ERR_OK) {
+            return code;
+        }
+        bool left = m->batch != NULL && import_batch_rows(m->batch) > 0;
+        if ((fill == FILL_END || fill == FILL_REJECTED) && !left &&
+            import_sender_is_empty(m->sender)) {
+            break;
+        }
+    }
+    uint64_t stored = import_sender_counts(m->sender).rows_acknowledged;
+    if (fill == FILL_REJECTED) {
+        return err_set(e, ERR_INVALID,
+                       "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
+                       "); the rows before are stored: %" PRIu64 " up to line %" PRIu64,
+                       m->rejects.count, m->rejects.count_max, stored, m->line - 1);
+    }
+    struct err fault = {0};
+    if (csv_source_status(m->source, &fault) != ERR_OK) {
+        return err_set(e, fault.code, "%s; the rows before are stored: %" PRIu64, fault.text,
+                       stored);
+    }
+    return ERR_OK;
+}
+
+/* --- the whole import --- */
+
+static void print_summary(struct import *m, bool complete)
+{
+    static const char *const columns[] = {
+        "rows_read",     "rows_sent",       "rows_acknowledged", "rows_distinct",
+        "rows_rejected", "retries",         "sessions",          "gap_ms_max",
+        "duration_ms",   "rows_per_second", "complete",
+    };
+    struct import_counts counts = import_sender_counts(m->sender);
+    uint64_t duration = cluster_now_ms(m->cli->cluster) - m->started_ms;
+    struct record_writer *w = cli_single(m->cli, columns, sizeof columns / sizeof columns[0]);
+    record_uint(w, m->rows_read);
+    record_uint(w, counts.rows_sent);
+    record_uint(w, counts.rows_acknowledged);
+    if (counts.distinct_known) {
+        record_uint(w, counts.rows_distinct);
+    } else {
+        record_null(w);
+    }
+    record_uint(w, m->rejects.count);
+    record_uint(w, counts.retries);
+    record_uint(w, counts.sessions);
+    record_uint(w, counts.gap_ms_max);
+    record_uint(w, duration);
+    record_uint(w, counts.rows_acknowledged * 1000 / (duration == 0 ? 1 : duration));
+    record_bool(w, complete);
+    record_close(w);
+}
+
+static enum err_code send_rows(struct import *m, struct err *e)
+{
+    enum err_code code = open_sender(m, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    m->started_ms = cluster_now_ms(m->cli->cluster);
+    code = pump(m, e);
+    show_progress(m, true);
+    struct import_counts counts = import_sender_counts(m->sender);
+    report_rows(m, counts.rows_acknowledged,
+                counts.distinct_known ? counts.rows_distinct : counts.rows_acknowledged);
+    struct err closing = {0};
+    if (import_rejects_close(&m->rejects, &closing) != ERR_OK && code == ERR_OK) {
+        code = err_set(e, closing.code, "%s", closing.text);
+    }
+    print_summary(m, code == ERR_OK);
+    return code;
+}
+
+static enum err_code plan_and_send(struct import *m, Tidemark__V1__TableDefinition *guessed,
+                                   struct err *e)
+{
+    enum err_code code = import_plan_init(&m->plan, &m->request, csv_source_layout(m->source),
+                                          guessed != NULL ? guessed : m->lookup.table, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct buf text = {0};
+    csv_source_describe(m->source, &text);
+    say(m, &text);
+    if (flag_switch(m->cli->flags, "dry-run")) {
+        return dry_run(m, e);
+    }
+    if (guessed != NULL) {
+        code = check_first_row(m, e);
+        code = code == ERR_OK ? create_table(m, guessed, e) : code;
+    }
+    return code == ERR_OK ? send_rows(m, e) : code;
+}
+
+static enum err_code import_all(struct import *m, struct err *e)
+{
+    enum err_code code = find_table(m, e);
+    if (code == ERR_OK) {
+        m->source = csv_source_open(&m->options);
+        code = detect(m, e);
+    }
+    Tidemark__V1__TableDefinition *guessed = NULL;
+    if (code == ERR_OK && m->lookup.table == NULL) {
+        code = import_guess_table(&m->request, csv_source_layout(m->source), &guessed, e);
+    }
+    if (code == ERR_OK) {
+        code = plan_and_send(m, guessed, e);
+    }
+    if (guessed != NULL) {
+        tidemark__v1__table_definition__free_unpacked(guessed, NULL);
+    }
+    return code;
+}
+
+enum err_code import_csv_run(struct cli *cli, const struct cli_table *table,
+                             const struct csv_options *options, struct err *e)
+{
+    size_t count = flag_list_count(cli->flags, "tag-value");
+    const char **constants = mem_array(count + 1, sizeof *constants);
+    for (size_t i = 0; i < count; i++) {
+        constants[i] = flag_list_item(cli->flags, "tag-value", i);
+    }
+    struct import *m = mem_zalloc(sizeof *m);
+    m->cli = cli;
+    m->name = table;
+    m->options = *options;
+    m->request = (struct import_request){table->database, table->table, constants, count,
+                                         options->time_format};
+    enum err_code code = import_input_open(&m->input, cli_argument(cli, 0), e);
+    m->progress.size = m->input.size;
+    if (code == ERR_OK) {
+        code = import_rejects_open(&m->rejects, flag_text(cli->flags, "rejects"),
+                                   options->rejects_max, cli->err, e);
+    }
+    if (code == ERR_OK) {
+        code = import_all(m, e);
+    }
+    struct err ignored = {0};
+    enum err_code closed = import_rejects_close(&m->rejects, code == ERR_OK ? e : &ignored);
+    import_sender_close(m->sender);
+    import_plan_deinit(&m->plan);
+    csv_source_close(m->source);
+    mem_free(m->targets);
+    table_lookup_deinit(&m->lookup);
+    import_input_close(&m->input);
+    mem_free(constants);
+    mem_free(m);
+    return code == ERR_OK ? closed : code;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/import/import_preview.h"
+
+#include "base/mem.h"
+#include "csv/value_text.h"
+
+const char **import_preview_names(const struct import_plan *plan, size_t *count)
+{
+    const char **names = mem_array(1 + plan->tag_count + plan->column_count, sizeof *names);
+    *count = 0;
+    names[(*count)++] = plan->time_name;
+    for (size_t i = 0; i < plan->tag_count; i++) {
+        names[(*count)++] = plan->tags[i].name;
+    }
+    for (size_t i = 0; i < plan->column_count; i++) {
+        names[(*count)++] = plan->columns[i].name;
+    }
+    return names;
+}
+
+static void put_value(const struct import_column *c, const struct csv_record *record,
+                      struct record_writer *w)
+{
+    struct csv_field field = {.text = bytes_str(c->constant == NULL ? "" : c->constant),
+                              .quoted = c->constant != NULL};
+    if (c->field != IMPORT_NO_FIELD) {
+        field = record->fields[c->field];
+    }
+    bool is_text = value_text_type_is_long(c->type) || c->type == TIDEMARK__V1__TYPE__TIMESTAMP;
+    bool is_real = c->type == TIDEMARK__V1__TYPE__DOUBLE || c->type == TIDEMARK__V1__TYPE__FLOAT;
+    bool truth = false;
+    double real = 0;
+    int64_t whole = 0;
+    if (field.text.size == 0 && !(field.quoted && c->type == TIDEMARK__V1__TYPE__STRING)) {
+        record_null(w);
+    } else if (c->type == TIDEMARK__V1__TYPE__BOOL && value_text_bool(field.text, &truth)) {
+        record_bool(w, truth);
+    } else if (is_real && value_text_double(field.text, &real)) {
+        record_double(w, real);
+    } else if (!is_text && value_text_int64(field.text, &whole)) {
+        record_int(w, whole);
+    } else {
+        record_text(w, field.text);
+    }
+}
+
+void import_preview_row(const struct import_plan *plan, const struct csv_row *row,
+                        struct record_writer *w)
+{
+    char time[TIME_TEXT_SIZE];
+    record_str(w, time_text_print(row->time, plan->precision, time));
+    for (size_t i = 0; i < plan->tag_count; i++) {
+        put_value(&plan->tags[i], &row->record, w);
+    }
+    for (size_t i = 0; i < plan->column_count; i++) {
+        put_value(&plan->columns[i], &row->record, w);
+    }
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One field of a CSV file as a column: detects its type and decimal mark, and rewrites its
+ * values in the plain form that value_text.h reads.
+ *
+ * Numbers are double, so that a later 1.5 fits. Whole numbers that a double would round are
+ * int64. The words true and false are bool. A number that would lose a digit (007) makes the
+ * column text. Markers such as NA are null in every column that is not text. A column that
+ * holds mostly numbers and some other text is refused.
+ *
+ * A column's own numbers show its decimal mark. If they do not (1,234), the other columns
+ * decide. If those do not either, a point is a decimal point if the separator is a comma or
+ * was given by the user. All other cases are refused. */
+#ifndef TIDEMARK_CSV_CSV_COLUMN_H
+#define TIDEMARK_CSV_CSV_COLUMN_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "csv/csv_name.h"
+#include "csv/csv_number.h"
+#include "csv/csv_options.h"
+#include "csv/csv_rows.h"
+#include "csv/csv_sample.h"
+
+enum csv_role {
+    CSV_ROLE_VALUE,
+    CSV_ROLE_TAG,
+    CSV_ROLE_TIME, /* the time, or a part of it */
+    CSV_ROLE_SKIPPED,
+    CSV_ROLE_EMPTY, /* it has neither a name nor, so far, a value */
+};
+
+struct csv_column {
+    char *name; /* owned */
+    enum csv_role role;
+    int type;       /* tidemark.v1.Type; 0: to be detected, or the table lacks the column */
+    bool guessed;   /* the type comes from the sample */
+    bool has_empty; /* in the sample */
+    enum csv_decimal decimal;
+    struct csv_tally markers; /* that were read as null so far */
+    struct csv_shown marker;  /* the first of them */
+};
+
+struct csv_column_input {
+    const struct csv_sample *sample;
+    const struct csv_options *options;
+    char separator;
+};
+
+/* Completes the columns that are values or tags. Types are guessed only for a new table.
+ * Appends lines to 'notes'. ERR_INVALID names a cell and the flag that settles it. */
+MUST_CHECK enum err_code csv_column_detect(struct csv_column *columns, size_t count,
+                                           struct csv_column_input input, struct buf *notes,
+                                           struct err *e);
+
+/* Rewrites a field that is not empty, of a column that is not text. The new text may point
+ * into 'dst'. A text that is no value of the type may stay for the caller to refuse.
+ * ERR_INVALID: the value contradicts what was detected. */
+MUST_CHECK enum err_code csv_column_clean(struct csv_column *c, const struct csv_options *options,
+                                          uint64_t line, struct csv_field *field,
+                                          char dst[CSV_NUMBER_SIZE], struct err *e);
+
+#endif

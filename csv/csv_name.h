@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Names of fields: lists of them ("a,b,c"), comparison, and their form in messages. */
+#ifndef TIDEMARK_CSV_CSV_NAME_H
+#define TIDEMARK_CSV_CSV_NAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+#define CSV_NO_FIELD SIZE_MAX
+
+enum { CSV_SHOWN_SIZE_MAX = 48 };
+
+/* The next item without the blanks around it; it may be empty. False at the end, and for NULL. */
+bool csv_name_next(const char **list, struct bytes *item);
+/* These ignore the case of ASCII letters. */
+bool csv_name_equal(struct bytes a, struct bytes b);
+bool csv_name_is_in(const char *list, struct bytes name);
+
+/* The place of the name that is spelled exactly so. Otherwise, unless 'exact', that of the
+ * only name that differs in letter case. Otherwise CSV_NO_FIELD. */
+size_t csv_name_find(char *const *names, size_t count, struct bytes name, bool exact);
+/* ERR_INVALID: the file has no such field. The message suggests a name or lists the names. */
+MUST_CHECK enum err_code csv_name_unknown(char *const *names, size_t count, const char *flag,
+                                          struct bytes name, struct err *e);
+
+/* A user's text for a message: shortened, and with '?' for control characters. */
+struct csv_shown {
+    char text[CSV_SHOWN_SIZE_MAX + sizeof "..."];
+};
+struct csv_shown csv_name_shown(struct bytes text);
+
+#endif

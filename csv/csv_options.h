@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the user says about a CSV file. Whatever is zero or NULL is detected.
+ *
+ * All pointers are borrowed. Lists are written "a,b,c". Each option is named after the flag
+ * of `tidemark import` that sets it, and error messages name those flags. */
+#ifndef TIDEMARK_CSV_CSV_OPTIONS_H
+#define TIDEMARK_CSV_CSV_OPTIONS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "csv/csv_decoder.h"
+#include "csv/time_text.h"
+
+enum csv_line_ends { CSV_LINE_ENDS_AUTO, CSV_LINE_ENDS_LF, CSV_LINE_ENDS_CR };
+
+/* A column or tag of the table that receives the rows. */
+struct csv_target {
+    const char *name;
+    int type; /* tidemark.v1.Type */
+    bool tag;
+};
+
+struct csv_options {
+    enum csv_compression compression;
+    enum csv_encoding encoding;
+    enum csv_line_ends line_ends;
+    char separator;
+    char decimal;         /* '.' or ',' */
+    uint64_t header_line; /* from 1 */
+    uint64_t data_line;   /* from 1 */
+    bool no_header;       /* needs 'names' */
+    const char *names;    /* replace those of the header, in order */
+    bool exact_names;     /* letter case counts */
+    bool keep_blanks;
+    bool keep_rows; /* blank rows, comments, units, totals and repeated headers are data */
+    bool no_annotations;
+    const char *missing; /* more markers for a missing value; "" turns the built-in ones off */
+
+    const char *time_column;        /* one field, or a list of the time's parts */
+    struct time_format time_format; /* with the zone; TIME_AUTO is detected */
+    bool time_by_order;             /* the order of rows settles a repeated hour */
+    unsigned precision;             /* 3, 6 or 9 */
+
+    const char *tags;
+    const char *types; /* "a:double,b:int64" */
+    const char *skip;
+    uint64_t rejects_max; /* so many rows may contradict the rest of the sample */
+
+    const struct csv_target *targets; /* the time column first; none for a new table */
+    size_t target_count;
+};
+
+#endif
