@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Databases and tables: names, columns, tags.
+/* The catalog: the definitions of all databases and tables.
  *
- * A catalog is immutable once made: each change makes a new one that shares the
- * tables that did not change, so that a scan keeps the one it began with. Any
- * thread.
+ * A catalog is immutable. A change creates a new catalog that shares the unchanged tables, so a
+ * scan keeps the catalog with which it started. Any thread.
  *
  *   encoded:  table_id_next varint | databases varint | database ...
  *             | tables varint | table ...
  *
- * Table ids start at 1 and are never used again.
+ * Table ids start at 1 and are never reused.
  *
  * The catalog also holds the cluster version (proto/cluster_version.h), because the version
  * decides which definitions and writes are valid. From version 2 on, the encoding begins with
