@@ -215,23 +215,30 @@ static const char *split(struct csv_reader *r, const uint8_t *p, const uint8_t *
     }
 }
 
-/* The common case in one pass: a line without quotes. Returns its size with the line end,
- * or 0 if the line needs split(). */
+/* The common case in one pass and without copies: one line whose quoted fields hold no quotes.
+ * Returns its size with the line end, or 0 if the record needs split(). */
 static size_t split_plain(struct csv_reader *r, const uint8_t *data, size_t size)
 {
-    if (r->search.seen > 0 || r->syntax.cr_ends_lines || memchr(data, '\n', size) == NULL) {
-        return 0;
-    }
+    bool may_be = r->search.seen == 0 && !r->syntax.cr_ends_lines;
+    const uint8_t *end = may_be ? memchr(data, '\n', size) : NULL;
     r->count = 0;
-    for (const uint8_t *p = data; r->count < CSV_FIELDS_MAX; p++) {
+    for (const uint8_t *p = data; end != NULL && r->count < CSV_FIELDS_MAX; p++) {
         const uint8_t *start = p;
-        while (r->kinds[*p] == ORDINARY) { /* stops at the line feed at the latest */
-            p++;
+        if (*p == '"') {
+            p = memchr(start + 1, '"', (size_t)(end - start) - 1);
+            if (p == NULL) {
+                return 0;
+            }
+            add_field(r, start + 1, p++, true);
+        } else {
+            while (r->kinds[*p] == ORDINARY) { /* stops at the line feed at the latest */
+                p++;
+            }
+            add_field(r, start, p, false);
         }
-        add_field(r, start, p, false);
         if (r->kinds[*p] != SEPARATOR) {
             p += *p == '\r' ? 1 : 0;
-            return *p == '\n' ? (size_t)(p - data) + 1 : 0;
+            return p == end ? (size_t)(p - data) + 1 : 0;
         }
     }
     return 0;
@@ -242,11 +249,14 @@ static size_t split_plain(struct csv_reader *r, const uint8_t *data, size_t size
 static void advance(struct csv_reader *r, size_t size)
 {
     CHECK(size <= r->input.size - r->at);
+    const uint8_t *data = r->input.data + r->at;
     for (size_t i = 0; i < size; i++) {
-        uint8_t c = r->input.data[r->at + i];
-        r->line += r->kinds[c] == LINE_FEED && !(c == '\n' && r->after_cr) ? 1 : 0;
-        r->after_cr = c == '\r' && r->syntax.cr_ends_lines;
+        if (r->kinds[data[i]] == LINE_FEED) {
+            bool after_cr = i == 0 ? r->after_cr : data[i - 1] == '\r' && r->syntax.cr_ends_lines;
+            r->line += data[i] == '\n' && after_cr ? 0 : 1;
+        }
     }
+    r->after_cr = size == 0 ? r->after_cr : data[size - 1] == '\r' && r->syntax.cr_ends_lines;
     r->at += size;
     r->search = (struct search){0};
 }

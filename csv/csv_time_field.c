@@ -7,7 +7,7 @@
 
 enum { PROBE_ROWS = 64 };
 
-#define CLOCK_NAMES "time,time of day,clock,uhrzeit,zeit,heure,hora,ora,tijd,tid"
+#define CLOCK_NAMES "time,time of day,clock,uhrzeit,zeit,heure,hora,tijd"
 
 /* From the year to the second. */
 static const char *const part_names[CSV_TIME_PARTS_MAX] = {
@@ -280,7 +280,7 @@ enum err_code csv_time_field_find(const struct csv_time_search *s, struct csv_ti
         return take_named(s, out, e);
     }
     size_t field = find_by_name(s, WANT_TIMES);
-    if (field == CSV_NO_FIELD && find_parts(s, out)) {
+    if (field == CSV_NO_FIELD && !is_wanted(s, 0, WANT_TIMES) && find_parts(s, out)) {
         return ERR_OK;
     }
     field = field == CSV_NO_FIELD ? find_by_name(s, WANT_NUMBERS) : field;

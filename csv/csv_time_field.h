@@ -5,7 +5,7 @@
  *
  *   1. the fields that the user named
  *   2. a field that is named like the table's time column or "time", and holds times
- *   3. fields named year, month, day, hour and so on
+ *   3. fields named year, month, day, hour and so on, unless the first field holds times
  *   4. a field with such a name as in rule 2 that holds any numbers
  *   5. the field whose values are dates, or epoch times between 1990 and 2100
  *

@@ -15,6 +15,7 @@ TEST(csv_time_field, the_time_is_found_by_its_values_and_in_parts)
         {"YY,MM,DD,hh,mm,v\n26,02,01,03,04,1\n", "2026-02-01T03:04:00|1\n"},
         {"year,month,v\n2026,2,1\n", "2026-02-01T00:00:00|1\n"},
         {"year,month,day,hour,min,max\n2026,2,1,3,4,9\n", "2026-02-01T03:00:00|4|9\n"},
+        {"seen,year,month\n2026-02-03,2026,2\n", "2026-02-03T00:00:00|2026|2\n"},
         {"date,sunrise\n2026-02-01,07:48\n", "2026-02-01T00:00:00|07:48\n"},
         {"start,end\n2026-02-01,2026-02-02\n", "2026-02-01T00:00:00|2026-02-02\n"},
     };
