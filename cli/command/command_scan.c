@@ -292,6 +292,9 @@ static void begin_output(struct scan *s)
     size_t first = s->timeless ? 1 : 0;
     s->writer =
         cli_list(s->cli, "rows", s->columns + first, 1 - first + s->value_count + s->tag_count);
+    if (flag_switch(s->cli->flags, "escape-formulas")) {
+        record_escape_formulas(s->writer);
+    }
     struct json_writer *json = record_json(s->writer);
     if (json != NULL) {
         json_put_str(json, "database", s->name.database);
@@ -531,6 +534,9 @@ static const struct flag_definition flags[] = {
      .type = FLAG_SWITCH,
      .help = "what the asked node has now, without making sure that nothing newer was stored"},
     {.name = "count", .type = FLAG_SWITCH, .help = "only how many rows there are"},
+    {.name = "escape-formulas",
+     .type = FLAG_SWITCH,
+     .help = "in CSV, put ' before text that a spreadsheet would run as a formula"},
     {.name = "time-format",
      .type = FLAG_CHOICE,
      .choices = "rfc3339|epoch",

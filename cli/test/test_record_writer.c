@@ -181,3 +181,21 @@ TEST(record_writer, a_long_table_is_not_held)
     text_sink_deinit(&out);
     (void)fclose(file);
 }
+
+TEST(record_writer, escaped_formulas_stay_text_and_numbers_stay_numbers)
+{
+    static const char *const names[] = {"=name", "n"};
+    static const char *const texts[] = {"=1+1", "+1", "-a,\"b\"", "@x", "\t=1", "a=b", ""};
+    struct text_sink out;
+    text_sink_init(&out, NULL);
+    struct record_writer *w =
+        record_open(&out, &(struct record_style){.format = FORMAT_CSV}, names, 2);
+    record_escape_formulas(w);
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        record_str(w, texts[i]);
+        record_int(w, -1);
+    }
+    expect_out(
+        &out, w,
+        "'=name,n\n'=1+1,-1\n'+1,-1\n\"'-a,\"\"b\"\"\",-1\n'@x,-1\n'\t=1,-1\na=b,-1\n\"\",-1\n");
+}

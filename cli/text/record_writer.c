@@ -27,6 +27,7 @@ struct record_writer {
     enum part part; /* json */
     struct json_writer json;
     bool mark;
+    bool escapes_formulas;
     /* Table: */
     bool sampled; /* widths are known and the header is written */
     size_t *widths;
@@ -52,6 +53,13 @@ struct record_writer *record_open(struct text_sink *out, const struct record_sty
         json_begin_object(&w->json);
     }
     return w;
+}
+
+void record_escape_formulas(struct record_writer *w)
+{
+    CHECK(w->count == 0);
+    CHECK(w->column == 0);
+    w->escapes_formulas = true;
 }
 
 /* --- table --- */
@@ -198,13 +206,27 @@ static bool needs_quotes(struct bytes text)
     return text.data[0] == ' ' || text.data[text.size - 1] == ' ';
 }
 
-static void put_csv_text(struct text_sink *out, struct bytes text)
+/* A spreadsheet skips a leading tab or carriage return before it looks for a formula. */
+static bool may_be_formula(struct bytes text)
 {
-    if (!needs_quotes(text)) {
+    static const char starts[] = "=+-@\t\r";
+    return text.size > 0 && memchr(starts, text.data[0], sizeof starts - 1) != NULL;
+}
+
+static void put_csv_text(const struct record_writer *w, struct bytes text)
+{
+    struct text_sink *out = w->out;
+    bool quoted = needs_quotes(text);
+    if (quoted) {
+        text_sink_char(out, '"');
+    }
+    if (w->escapes_formulas && may_be_formula(text)) {
+        text_sink_char(out, '\'');
+    }
+    if (!quoted) {
         text_sink_put(out, text);
         return;
     }
-    text_sink_char(out, '"');
     for (size_t i = 0; i < text.size; i++) {
         if (text.data[i] == '"') {
             text_sink_char(out, '"');
@@ -220,7 +242,7 @@ static void put_csv_header(const struct record_writer *w)
         if (c > 0) {
             text_sink_char(w->out, ',');
         }
-        put_csv_text(w->out, bytes_str(w->columns[c]));
+        put_csv_text(w, bytes_str(w->columns[c]));
     }
     text_sink_char(w->out, '\n');
 }
@@ -321,7 +343,7 @@ static void begin_value(struct record_writer *w, struct bytes text, bool number)
         if (number) {
             text_sink_put(w->out, text);
         } else {
-            put_csv_text(w->out, text);
+            put_csv_text(w, text);
         }
         break;
     case FORMAT_JSON:

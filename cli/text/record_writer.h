@@ -46,6 +46,10 @@ struct record_writer *record_open(struct text_sink *out, const struct record_sty
                                   const char *const *columns, size_t column_count);
 void record_close(struct record_writer *w);
 
+/* Before the first value. In CSV, a text or column name that a spreadsheet would run as a formula
+ * then gets an apostrophe in front. Numbers and the other formats do not change. */
+void record_escape_formulas(struct record_writer *w);
+
 /* The next value of the current record. */
 void record_text(struct record_writer *w, struct bytes text);
 void record_str(struct record_writer *w, const char *text);

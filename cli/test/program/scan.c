@@ -184,3 +184,14 @@ TEST(program_scan, a_database_with_a_dot_is_named_by_a_flag)
     EXPECT_INT(RUN(fake_endpoints(f), "scan", "site.eu.net.eth0")->code, 1);
     fake_close(f);
 }
+
+TEST(program_scan, escapes_formulas_only_on_request)
+{
+    struct fake *f = fake_with_rows(1, 0);
+    fake_row(f, "=A1", 0, "-1.5");
+    fake_start(f);
+    EXPECT_CONTAINS(RUN(fake_endpoints(f), "scan", "db.t")->out, "Z,-1.5,=A1\n");
+    EXPECT_CONTAINS(RUN(fake_endpoints(f), "scan", "db.t", "--escape-formulas")->out,
+                    "Z,-1.5,'=A1\n");
+    fake_close(f);
+}
