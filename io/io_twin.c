@@ -8,7 +8,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 
-enum { COPIES = 2, FORMAT = 1, OFFSET_CRC = 20 };
+enum { COPIES = 2, OFFSET_CRC = 20 };
 
 _Static_assert(OFFSET_CRC + 4 == IO_TWIN_HEADER_SIZE, "the crc ends the header");
 
@@ -22,6 +22,7 @@ static const unsigned allowed[] = {
 struct io_twin {
     enum state state;
     uint32_t magic;
+    uint32_t format;
     uint64_t sequence;          /* of the payload; 1 for the first */
     struct buf payload;         /* what both copies hold */
     struct buf image;           /* scratch: header, payload, zeros */
@@ -34,6 +35,7 @@ enum verdict { MISSING, UNREADABLE, BAD, NEWER_FORMAT, WHOLE };
 
 struct copy {
     enum verdict verdict;
+    uint32_t format;      /* when WHOLE */
     uint64_t sequence;    /* when WHOLE */
     struct bytes payload; /* when WHOLE; borrowed from 'image' */
     struct buf image;
@@ -68,7 +70,7 @@ static void encode(const struct io_twin *t, size_t size, struct buf *image)
     CHECK(size <= IO_TWIN_SIZE);
     buf_reset(image);
     buf_put_u32(image, t->magic);
-    buf_put_u32(image, FORMAT);
+    buf_put_u32(image, t->format);
     buf_put_u64(image, t->sequence);
     buf_put_u32(image, (uint32_t)t->payload.size);
     buf_put_u32(image, copy_crc(image->data, buf_bytes(&t->payload)));
@@ -82,6 +84,7 @@ static enum verdict judge(struct copy *copy, uint32_t magic)
     struct cursor c = cursor_of(buf_bytes(&copy->image));
     uint32_t magic_found = cursor_u32(&c);
     uint32_t format = cursor_u32(&c);
+    copy->format = format;
     copy->sequence = cursor_u64(&c);
     uint32_t size = cursor_u32(&c);
     uint32_t crc = cursor_u32(&c);
@@ -101,12 +104,13 @@ static enum verdict judge(struct copy *copy, uint32_t magic)
                       magic_found, magic);
         return BAD;
     }
-    if (format > FORMAT) {
-        (void)err_set(&copy->why, ERR_UNSUPPORTED, "format %" PRIu32 ", this program knows %d",
-                      format, FORMAT);
+    if (format > IO_TWIN_FORMAT_MAX) {
+        (void)err_set(&copy->why, ERR_UNSUPPORTED,
+                      "format %" PRIu32 ", this program knows %d: run a newer tidemarkd", format,
+                      IO_TWIN_FORMAT_MAX);
         return NEWER_FORMAT;
     }
-    if (format != FORMAT || copy->sequence == 0 || copy->sequence == UINT64_MAX) {
+    if (format == 0 || copy->sequence == 0 || copy->sequence == UINT64_MAX) {
         (void)err_set(&copy->why, ERR_CORRUPT, "format %" PRIu32 ", sequence %" PRIu64, format,
                       copy->sequence);
         return BAD;
@@ -175,6 +179,7 @@ static struct io_twin *twin_new(uint32_t magic, uint64_t sequence, struct bytes 
     struct io_twin *t = mem_zalloc(sizeof *t);
     t->state = ACTIVE;
     t->magic = magic;
+    t->format = 1;
     t->sequence = sequence;
     buf_put_bytes(&t->payload, payload);
     return t;
@@ -273,6 +278,7 @@ static enum err_code open_newest(const struct place *place, const struct copy co
     }
     CHECK(newest != NULL);
     struct io_twin *t = twin_new(place->magic, newest->sequence, newest->payload);
+    t->format = newest->format;
     for (size_t i = 0; i < COPIES; i++) {
         t->bad_copies += copies[i].verdict != WHOLE;
     }
@@ -389,6 +395,18 @@ enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err 
     }
     check_invariants(t);
     return ERR_OK;
+}
+
+uint32_t io_twin_format(const struct io_twin *t)
+{
+    return t->format;
+}
+
+enum err_code io_twin_raise_format(struct io_twin *t, uint32_t format, struct err *e)
+{
+    CHECK(format >= t->format);
+    t->format = format;
+    return io_twin_write(t, io_twin_payload(t), e);
 }
 
 struct bytes io_twin_payload(const struct io_twin *t)

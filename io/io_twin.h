@@ -8,13 +8,16 @@
  * are written in place (fixed area of IO_TWIN_SIZE bytes, zeros behind the payload),
  * so that no directory entry can be lost. Both bad is never guessed around.
  *
+ * Formats 1 and 2 have the same layout. A program checks the format before it
+ * writes anything, so an owner raises it to keep older programs away.
+ *
  * A twin belongs to one thread. */
 #ifndef TIDEMARK_IO_IO_TWIN_H
 #define TIDEMARK_IO_IO_TWIN_H
 
 #include "io/io.h"
 
-enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24 };
+enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 2 };
 
 struct io_twin;
 
@@ -40,6 +43,10 @@ MUST_CHECK enum err_code io_twin_create(struct io *io, const char *dir, const ch
 /* Durable in both copies on return. After an error the twin refuses further
  * writes (ERR_STATE): the process has to stop. At most IO_TWIN_SIZE - IO_TWIN_HEADER_SIZE bytes. */
 MUST_CHECK enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err *e);
+/* A new twin has format 1. */
+uint32_t io_twin_format(const struct io_twin *t);
+/* Writes the payload again in a higher format, as io_twin_write() does. The format never falls. */
+MUST_CHECK enum err_code io_twin_raise_format(struct io_twin *t, uint32_t format, struct err *e);
 /* The current payload; borrowed until the next write or close. */
 struct bytes io_twin_payload(const struct io_twin *t);
 /* Copies found bad at open (0 or 1), for the operator's report. */

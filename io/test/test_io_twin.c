@@ -310,11 +310,25 @@ TEST(io_twin, a_newer_format_is_unsupported_not_damage)
 {
     for (unsigned copy = 0; copy < 2; copy++) {
         struct fixture f = fixture_open(text("one"));
-        forge(&f, paths[copy], MAGIC, 2, 7, "future");
+        forge(&f, paths[copy], MAGIC, 3, 7, "future");
         EXPECT_ERR(reopen(&f), ERR_UNSUPPORTED);
-        EXPECT_CONTAINS(f.err.text, "format 2, this program knows 1");
+        EXPECT_CONTAINS(f.err.text, "format 3, this program knows 2");
         fixture_close(&f);
     }
+}
+
+TEST(io_twin, a_raised_format_stays_and_wins_after_a_crash_between_the_copies)
+{
+    struct fixture f = fixture_open(text("one"));
+    EXPECT_UINT(io_twin_format(f.twin), 1);
+    EXPECT_OK(io_twin_raise_format(f.twin, 2, &f.err));
+    forge(&f, "hard.1", MAGIC, 1, 1, "one");
+    EXPECT_OK(reopen(&f));
+    EXPECT(holds(&f, text("one")));
+    EXPECT_OK(io_twin_write(f.twin, text("two"), &f.err));
+    EXPECT_OK(reopen(&f));
+    EXPECT_UINT(io_twin_format(f.twin), 2);
+    fixture_close(&f);
 }
 
 /* Sequences that no twin writes, and that could not be followed by another. */

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
+#include "proto/cluster_version.h"
 #include "raft/configuration.h"
 
 enum {
@@ -24,6 +25,9 @@ _Static_assert((int)HARD_STATE_SEEN_MAX > (int)LIMIT_NODES_MAX,
                "every member's start can be remembered");
 _Static_assert((int)HARD_STATE_STARTS_MAX - (int)STARTS_LATEST > 2 * ((int)LIMIT_NODES_MAX - 1),
                "every other member can pin two of our older starts");
+
+_Static_assert((int)IO_TWIN_FORMAT_MAX == (int)CLUSTER_VERSION_MAX,
+               "the format of the twin is the cluster version");
 
 struct hard_state_file {
     struct io *io;        /* borrowed */
@@ -346,6 +350,20 @@ enum err_code hard_state_renew(struct hard_state_file *f, struct err *e)
                               .seen = {{.directory_id = f->state.directory_id, .removed = true}}};
     memcpy(next.name, f->state.name, sizeof next.name);
     return put(f, &next, e);
+}
+
+uint32_t hard_state_cluster_version(const struct hard_state_file *f)
+{
+    return io_twin_format(f->twin);
+}
+
+enum err_code hard_state_require_version(struct hard_state_file *f, uint32_t version, struct err *e)
+{
+    enum err_code code = io_twin_raise_format(f->twin, version, e);
+    if (code != ERR_OK) {
+        (void)err_wrap(e, "hard state");
+    }
+    return code;
 }
 
 unsigned hard_state_bad_copies(const struct hard_state_file *f)

@@ -14,6 +14,9 @@
  *
  * little-endian; a blob is a varint size and its bytes. wal_promise.h reads it up to the extent.
  *
+ * The format of the twin itself is the cluster version that a program must support to open the
+ * directory. Every release opens this twin first, and refuses a format that it does not know.
+ *
  *   hard_state_create ─┐
  *   hard_state_open  ──┴► hard_state_start ──► get, write ... ──┬──► hard_state_close
  *                                                 hard_state_renew ┘
@@ -116,6 +119,10 @@ MUST_CHECK enum err_code hard_state_write(struct hard_state_file *f, const struc
 /* The directory gives up its id (safety.md B3): durably another one, which has promised nothing
  * and was never started, in the same cluster, and sees the old one as removed. */
 MUST_CHECK enum err_code hard_state_renew(struct hard_state_file *f, struct err *e);
+/* The cluster version that the directory requires. It never falls, not even with a new id. */
+uint32_t hard_state_cluster_version(const struct hard_state_file *f);
+MUST_CHECK enum err_code hard_state_require_version(struct hard_state_file *f, uint32_t version,
+                                                    struct err *e);
 /* Copies found bad at open, for the operator's report. */
 unsigned hard_state_bad_copies(const struct hard_state_file *f);
 void hard_state_close(struct hard_state_file *f); /* NULL is fine */

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/io_twin.h"
 #include "node/disk/storage.h"
 #include "proto/command.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
@@ -68,6 +69,22 @@ static enum err_code lock_source(struct salvage *s, struct err *e)
         return err_wrap(e, "a node runs in %s", s->options->from);
     }
     return code == ERR_NOT_FOUND ? ERR_OK : code;
+}
+
+/* Hard state may be corrupt or missing. If it is intact and of a newer program, that program has
+ * to salvage the directory: this one would drop all that it cannot read. */
+static enum err_code check_version(const struct salvage *s, struct err *e)
+{
+    struct buf payload = {0};
+    struct hard_state *hard = mem_alloc(sizeof *hard);
+    enum err_code code =
+        io_twin_read(s->options->io, s->options->from, "hard-state", HARD_STATE_MAGIC, &payload, e);
+    if (code == ERR_OK) {
+        code = hard_state_decode(buf_bytes(&payload), hard, e);
+    }
+    mem_free(hard);
+    buf_deinit(&payload);
+    return code == ERR_UNSUPPORTED ? err_wrap(e, "%s", s->options->from) : ERR_OK;
 }
 
 static enum err_code check_target(struct salvage *s, struct err *e)
@@ -510,6 +527,9 @@ static enum err_code found(struct salvage *s, struct err *e)
     s->figures->directory_id = hard->directory_id;
     enum err_code code = control_add_era(&control, &era, e);
     if (code == ERR_OK) {
+        code = storage_require_version(s->storage, tsdb_cluster_version(s->db), e);
+    }
+    if (code == ERR_OK) {
         code = storage_put_hard(s->storage, hard, e);
     }
     if (code == ERR_OK) {
@@ -600,6 +620,9 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
 static enum err_code salvage(struct salvage *s, struct err *e)
 {
     enum err_code code = lock_source(s, e);
+    if (code == ERR_OK) {
+        code = check_version(s, e);
+    }
     if (code == ERR_OK) {
         code = check_target(s, e);
     }

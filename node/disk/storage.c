@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "raft/configuration.h"
 
 enum {
@@ -50,6 +51,7 @@ struct storage {
     uint64_t analysis_ms;
     enum storage_log opening;          /* the log that is being opened ... */
     struct storage_progress *progress; /* ... and who wants to know; NULL: nobody */
+    _Atomic uint32_t cluster_version;  /* that of hard state */
     atomic_uint pulse;                 /* calls of LANE_LOG that have ended */
     atomic_bool failed;                /* set once, after failure was written */
     struct err failure;
@@ -429,6 +431,7 @@ enum err_code storage_open(const struct storage_options *options, struct storage
         release(s);
         return code;
     }
+    s->cluster_version = hard_state_cluster_version(s->hard);
     *out = s;
     return ERR_OK;
 }
@@ -556,6 +559,36 @@ enum err_code storage_put_hard(struct storage *s, const struct hard_state *h, st
     code = hard_state_write(s->hard, next, e);
     mem_free(next);
     return code;
+}
+
+uint32_t storage_cluster_version(const struct storage *s)
+{
+    return s->cluster_version;
+}
+
+enum err_code storage_require_version(struct storage *s, uint32_t version, struct err *e)
+{
+    enum err_code code = refuse_failed(s, e);
+    if (code != ERR_OK || version <= storage_cluster_version(s)) {
+        return code;
+    }
+    code = hard_state_require_version(s->hard, version, e);
+    if (code == ERR_OK) {
+        s->cluster_version = version;
+    }
+    return code;
+}
+
+enum err_code storage_admit(struct storage *s, const struct wal_entry *records, size_t count,
+                            struct err *e)
+{
+    uint32_t needed = 0;
+    for (size_t i = 0; i < count; i++) {
+        bool command = records[i].type == WAL_COMMAND || records[i].type == WAL_METADATA;
+        uint32_t version = command ? cluster_version_of_entry(records[i].payload) : 0;
+        needed = version > needed ? version : needed;
+    }
+    return needed == 0 ? ERR_OK : storage_require_version(s, needed, e);
 }
 
 enum err_code storage_raise_counter(struct storage *s, struct err *e)

@@ -83,6 +83,16 @@ void storage_rotate(struct storage *s, enum storage_log log);
 /* Durable on return. The Raft log's extent and the starts in it stay the storage's own. */
 MUST_CHECK enum err_code storage_put_hard(struct storage *s, const struct hard_state *h,
                                           struct err *e);
+/* Any thread. The cluster version that a program must support to open the directory. It is ahead
+ * of the replicated state while the entry that raises the version is logged and not applied. */
+uint32_t storage_cluster_version(const struct storage *s);
+/* Raises that version durably, if it is lower. Call it before the directory gets a log entry or a
+ * checkpoint of that version, so that an older program never reads one. */
+MUST_CHECK enum err_code storage_require_version(struct storage *s, uint32_t version,
+                                                 struct err *e);
+/* The same for the version that any of these records raises the cluster to. */
+MUST_CHECK enum err_code storage_admit(struct storage *s, const struct wal_entry *records,
+                                       size_t count, struct err *e);
 /* A new start counter, durable on return; see storage_hard(). */
 MUST_CHECK enum err_code storage_raise_counter(struct storage *s, struct err *e);
 /* Durable on return. The local WAL's extent in it stays the storage's own. */

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "io/io_twin.h"
+#include "proto/command.h"
 #include "raft/configuration.h"
 #include "testkit/fake_disk.h"
 #include "testkit/fake_disk_damage.h"
@@ -433,5 +435,73 @@ TEST(storage, an_identity_is_given_up_whole_without_a_place_for_what_is_lost)
     EXPECT(storage_hard(s)->directory_id != old);
     EXPECT(!storage_has(s, STORAGE_RAFT));
     EXPECT_OK(storage_close(s, false, NULL));
+    fake_disk_destroy(d);
+}
+
+/* --- the cluster version of the directory --- */
+
+/* Release 0.1.0 refuses any format but 1. */
+static uint32_t hard_state_format(struct fake_disk *d)
+{
+    struct buf copy = {0};
+    REQUIRE_OK(io_read_file(fake_disk_io(d), "/var/data/hard-state.1", IO_TWIN_SIZE, &copy, NULL));
+    uint32_t format = bytes_get_u32(copy.data + 4);
+    buf_deinit(&copy);
+    return format;
+}
+
+TEST(storage, only_the_entry_that_raises_the_cluster_version_changes_the_format)
+{
+    static const uint8_t raise[] = {COMMAND_CLUSTER_VERSION, 0, 0, 0, 2, 0x08, 2};
+    struct wal_entry records[] = {
+        {.type = WAL_CHANGE, .payload = bytes_of(raise, sizeof raise)},
+        {.type = WAL_COMMAND, .payload = bytes_of("\x01\0\0\0\0", 5)},
+        {.type = WAL_COMMAND, .payload = bytes_of(raise, sizeof raise)},
+    };
+    struct fake_disk *d = new_disk();
+    struct storage *s = open_on(d);
+    found(s);
+    EXPECT_OK(storage_admit(s, records, 2, NULL));
+    EXPECT_UINT(storage_cluster_version(s), 1);
+    EXPECT_UINT(hard_state_format(d), 1);
+    EXPECT_OK(storage_admit(s, records, 3, NULL));
+    EXPECT_UINT(storage_cluster_version(s), 2);
+    EXPECT_UINT(hard_state_format(d), 2);
+    struct wal_extent extent;
+    EXPECT_OK(wal_promise_read(fake_disk_io(d), "/var/data", WAL_RAFT, &extent, NULL));
+    EXPECT_UINT(extent.segment_last, 1);
+    EXPECT_OK(storage_close(s, false, NULL));
+    fake_disk_destroy(d);
+}
+
+TEST(storage, the_cluster_version_survives_older_hard_state_a_restart_and_a_new_identity)
+{
+    struct fake_disk *d = new_disk();
+    struct storage *s = open_on(d);
+    found(s);
+    struct hard_state *before = mem_dup(storage_hard(s), sizeof *before);
+    EXPECT_OK(storage_require_version(s, 2, NULL));
+    EXPECT_OK(storage_require_version(s, 1, NULL));
+    EXPECT_OK(storage_put_hard(s, before, NULL));
+    EXPECT_OK(storage_give_up_identity(s, NULL));
+    EXPECT_OK(storage_close(s, false, NULL));
+    s = open_on(d);
+    EXPECT(storage_hard(s)->directory_id != before->directory_id);
+    EXPECT_UINT(storage_cluster_version(s), 2);
+    EXPECT_OK(storage_close(s, false, NULL));
+    mem_free(before);
+    fake_disk_destroy(d);
+}
+
+TEST(storage, a_directory_of_a_later_cluster_version_is_refused)
+{
+    struct fake_disk *d = new_disk();
+    struct storage *s = open_on(d);
+    struct storage_options options = options_on(d);
+    struct err e;
+    EXPECT_OK(storage_require_version(s, 99, NULL));
+    EXPECT_OK(storage_close(s, false, NULL));
+    EXPECT_ERR(storage_open(&options, &s, &e), ERR_UNSUPPORTED);
+    EXPECT_CONTAINS(e.text, "format 99, this program knows 2: run a newer tidemarkd");
     fake_disk_destroy(d);
 }
