@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 
 _Static_assert((int)IDENTITY_TEXT_SIZE <= (int)sizeof((struct peer_refusal *)0)->reason,
                "a judgement's text fits in a refusal");
@@ -50,6 +51,8 @@ void identity_hello_make(const struct identity_self *self, uint64_t ask_nonce_of
     copy_text(out->peer_address, sizeof out->peer_address, self->peer_address);
     copy_text(out->client_address, sizeof out->client_address, self->client_address);
     copy_text(out->version, sizeof out->version, self->version);
+    out->cluster_version_min = CLUSTER_VERSION_MIN;
+    out->cluster_version_max = CLUSTER_VERSION_MAX;
 }
 
 /* --- the hearer --- */
@@ -201,6 +204,31 @@ void identity_judge(const struct identity_view *view, const struct peer_hello *h
         out->seen = (struct hard_state_seen){.directory_id = hello->directory_id,
                                              .counter = hello->start_counter,
                                              .nonce = hello->nonce};
+    }
+}
+
+uint32_t identity_version_max(const struct peer_hello *hello)
+{
+    return hello->cluster_version_max == 0 ? CLUSTER_VERSION_1 : hello->cluster_version_max;
+}
+
+void identity_judge_version(uint32_t cluster_version, const struct peer_hello *hello,
+                            struct identity_judgement *judgement)
+{
+    enum identity_verdict verdict = judgement->verdict;
+    if (verdict == IDENTITY_BAD || verdict == IDENTITY_OWN_ID || verdict == IDENTITY_FOREIGN) {
+        return;
+    }
+    if (identity_version_max(hello) < cluster_version) {
+        judge_as(judgement, IDENTITY_BAD,
+                 "%s runs tidemarkd %s, which does not support cluster version %" PRIu32
+                 ": upgrade that node",
+                 hello->name, hello->version, cluster_version);
+    } else if (hello->cluster_version_min > CLUSTER_VERSION_MAX) {
+        judge_as(judgement, IDENTITY_BAD,
+                 "%s runs tidemarkd %s, which needs cluster version %" PRIu32
+                 " or later: upgrade one release at a time",
+                 hello->name, hello->version, hello->cluster_version_min);
     }
 }
 

@@ -59,7 +59,7 @@ enum identity_verdict {
     IDENTITY_FOREIGN,     /* of another cluster */
     IDENTITY_REMOVED,     /* that id was removed from the cluster */
     IDENTITY_OWN_ID,      /* says it is us */
-    IDENTITY_BAD,         /* protocol version, missing id */
+    IDENTITY_BAD,         /* protocol or cluster version, missing id */
 };
 
 struct identity_judgement {
@@ -78,6 +78,14 @@ struct identity_view {
 
 void identity_judge(const struct identity_view *view, const struct peer_hello *hello,
                     struct identity_judgement *out);
+
+/* The highest cluster version that the sender supports. */
+uint32_t identity_version_max(const struct peer_hello *hello);
+/* After identity_judge(): refuses a sender whose program cannot run at 'cluster_version'. This
+ * replaces the verdicts that make a node set its data aside, because a program that is too old
+ * must change nothing. */
+void identity_judge_version(uint32_t cluster_version, const struct peer_hello *hello,
+                            struct identity_judgement *judgement);
 
 /* The newest start known of a directory, from hard state and replicated state;
  * of two with one counter that of hard state counts. False: none. */

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/duration.h"
 #include "base/suggestion.h"
+#include "proto/cluster_version.h"
 #include "rpc/net_address.h"
 
 enum {
@@ -76,6 +77,9 @@ static const struct config_option options[] = {
      .help = "of the lines on standard error"},
     {"test-small-segments", OPTION_SWITCH, FIELD(test_small_segments), .fallback = "false",
      .help = "lets wal-segment-size go down to 64KiB", .hidden = true},
+    {"test-cluster-version", OPTION_NUMBER, FIELD(test_cluster_version), .min = CLUSTER_VERSION_MIN,
+     .max = CLUSTER_VERSION_MAX, .fallback_help = "the highest",
+     .help = "cluster version of a new cluster or standalone node", .hidden = true},
     {"until", OPTION_NUMBER, FIELD(until), .min = 1, .max = UINT64_MAX, .fallback_help = "all",
      .help = "the last entry that salvage takes", .hidden = true, .flag_only = true},
     {"config", OPTION_TEXT, FIELD(file), .fallback_help = "none", .value_help = "FILE",

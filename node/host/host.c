@@ -15,6 +15,7 @@
 #include "node/host/host_lanes.h"
 #include "node/member/member.h"
 #include "node/service/service.h"
+#include "proto/cluster_version.h"
 #include "rpc/grpc_server.h"
 #include "rpc/peer_net.h"
 
@@ -448,6 +449,8 @@ static void open_member(struct host *h, const struct member_host *ops)
         .peers = peers,
         .peer_count = c->peers.count,
         .wal_level = c->wal_level,
+        .cluster_version_new =
+            c->test_cluster_version != 0 ? (uint32_t)c->test_cluster_version : CLUSTER_VERSION_MAX,
         .seed = io_entropy_u64(h->options->io),
     };
     h->member = member_open(&options, now_ms(h));

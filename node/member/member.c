@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
 
 enum { MEMBER_CACHE_SIZE = 32 << 20 }; /* bytes of applied entries cached for followers */
 
@@ -161,6 +162,7 @@ void member_load_state(struct member *m)
     }
     m->compaction.progress = (struct tsdb_compaction){0}; /* was of the state before */
     member_load_settings(m);
+    member_upgrade_applied(m, tsdb_cluster_version(m->db));
     size_t count = 0;
     const struct tsdb_node *nodes = tsdb_nodes(m->db, &count);
     m->peers.nodes.items =
@@ -238,6 +240,10 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
     m->options.checkpoint_step = o->checkpoint_step;
     m->options.weaken = o->weaken;
+    m->options.cluster_version_max =
+        o->cluster_version_max != 0 ? o->cluster_version_max : CLUSTER_VERSION_MAX;
+    m->options.cluster_version_new = o->cluster_version_new;
+    CHECK(m->options.cluster_version_new <= m->options.cluster_version_max);
     m->random = random_seeded(o->seed);
 }
 
@@ -278,6 +284,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_bootstrap_tick(m);
         member_repair_tick(m);
         member_raft_tick(m);
+        member_upgrade_tick(m);
         member_peer_tick(m);
         member_install_tick(m);
         member_snapshot_send_tick(m);

@@ -81,6 +81,11 @@ struct member_options {
     size_t checkpoint_step;   /* bytes of a checkpoint written at a time; 0: 1 MiB */
     uint64_t seed;            /* of election timeouts and random waits */
     unsigned weaken;          /* rules that a test takes out (member_weaken.h); 0 in production */
+    /* A new cluster or standalone node starts at this cluster version, if all initial members
+     * support it. 0: version 1. */
+    uint32_t cluster_version_new;
+    /* The simulator plays an older program with this. 0: CLUSTER_VERSION_MAX. */
+    uint32_t cluster_version_max;
 };
 
 enum member_state {
@@ -198,6 +203,11 @@ void member_transfer(struct member *m, const char *name, struct member_request *
  * lead, or no longer. */
 void member_checkpoint(struct member *m, struct member_request *r);
 
+/* Raises the cluster version to the highest that this program supports. reply->index is 0 if this
+ * node is at that version already. ERR_NOT_LEADER names the leader. ERR_STATE names the members
+ * that are unreachable or run an older program. */
+void member_finalize(struct member *m, struct member_request *r);
+
 /* 'status' is this node's encoded tidemark.v1.NodeStatusResponse. */
 void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, struct bytes status);
 /* The status of a connected peer. done(): reply->data is its encoded
@@ -237,6 +247,7 @@ struct member_status {
     uint64_t checkpoint_ms, checkpoint_bytes; /* how long it took and how much it wrote */
     char raft_retained_by[200]; /* for whom the Raft log keeps what the checkpoint holds; "" */
     unsigned wal_level;
+    uint32_t cluster_version; /* as applied; 0: not known yet */
     bool formed;
     bool healthy;
     bool disk_full;    /* writes are refused, or a checkpoint waits for room */

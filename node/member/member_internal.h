@@ -44,6 +44,7 @@
 #include "node/member/membership/member_bootstrap.h"
 #include "node/member/membership/member_leadership.h"
 #include "node/member/membership/member_manage.h"
+#include "node/member/membership/member_upgrade.h"
 #include "node/member/repair/member_divergence.h"
 #include "node/member/repair/member_part_repair.h"
 #include "node/member/repair/member_repair.h"
@@ -56,6 +57,8 @@ struct member_config {
     char **peers; /* addresses of the initial members, sorted; owned */
     size_t peer_count;
     unsigned wal_level; /* of a new directory */
+    uint32_t cluster_version_new;
+    uint32_t cluster_version_max;
     uint64_t log_keep;
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;
@@ -109,6 +112,7 @@ struct member {
     struct member_bootstrap bootstrap;
     struct member_membership membership;
     struct member_leadership leadership;
+    struct member_upgrade upgrade;
 
     /* checkpoint/ */
     struct member_schedule schedule;

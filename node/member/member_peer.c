@@ -132,6 +132,7 @@ void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct pee
         .version = TIDEMARK_VERSION,
     };
     identity_hello_make(&self, ask_nonce_of, out);
+    out->cluster_version_max = m->options.cluster_version_max;
 }
 
 static void note_peer(struct peer *p, const struct peer_hello *hello)
@@ -139,6 +140,8 @@ static void note_peer(struct peer *p, const struct peer_hello *hello)
     p->counter = hello->start_counter;
     p->nonce = hello->nonce;
     p->cluster_id = hello->cluster_id;
+    p->cluster_version_max = identity_version_max(hello);
+    memcpy(p->version, hello->version, sizeof p->version);
     memcpy(p->name, hello->name, sizeof p->name);
     memcpy(p->peer_address, hello->peer_address, sizeof p->peer_address);
     memcpy(p->client_address, hello->client_address, sizeof p->client_address);
@@ -301,6 +304,7 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
     struct identity_view view = view_of(m);
     struct identity_judgement judgement;
     identity_judge(&view, hello, &judgement);
+    identity_judge_version(storage_cluster_version(m->storage), hello, &judgement);
     switch (judgement.verdict) {
     case IDENTITY_ACCEPT:
     case IDENTITY_BOOTSTRAP:

@@ -49,6 +49,8 @@ struct peer {
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     char name[LIMIT_NAME_SIZE_MAX + 1];
+    char version[PEER_VERSION_SIZE_MAX + 1]; /* of its program */
+    uint32_t cluster_version_max;
 
     /* From its last progress report. */
     uint64_t checkpoint_index; /* its newest durable checkpoint */

@@ -63,7 +63,7 @@ static bool is_healthy(const struct member *m)
         return false;
     }
     if (m->state == MEMBER_STANDALONE) {
-        return m->standalone.ready; /* the local WAL is replayed */
+        return m->standalone.ready && !member_upgrade_is_starting(m);
     }
     if (member_level_reads_here(m)) {
         return true;
@@ -135,6 +135,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->checkpoint_ms = member_control(m)->checkpoint_duration_ms;
     s->checkpoint_bytes = member_control(m)->checkpoint_bytes;
     s->wal_level = m->settings.wal_level;
+    s->cluster_version = m->upgrade.version;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
     s->disk_full = m->disk_space.low || member_checkpoint_lacks_space(m);

@@ -118,6 +118,7 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
 size_t service_data_add(struct service *s, struct grpc_method *methods);
 size_t service_scan_add(struct service *s, struct grpc_method *methods);
 size_t service_admin_add(struct service *s, struct grpc_method *methods);
+size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);
 /* Calls that would never end by themselves. */
 void service_end_watches(struct service *s);

@@ -49,7 +49,7 @@ struct node_values {
     uint64_t disk_full, disk_free;
     uint64_t term, commit_index, applied_index, last_index;
     uint64_t checkpoint_index, checkpoint_time_us, checkpoint_us, checkpoint_size;
-    uint64_t wal_level, starts;
+    uint64_t wal_level, cluster_version, starts;
     uint64_t writes, rows, reads;
     uint64_t parts_found, parts_refilled, parts_dropped, parts_waiting;
     uint64_t scrubbed, rounds_parts, rounds_logs;
@@ -84,6 +84,8 @@ static const struct metric node_metrics[] = {
      OF(checkpoint_size), false},
     {"tidemark_wal_level", METRICS_GAUGE, "ts.wal.wal_level: 0 off, 1 sync, 2 flush, 3 byrl.",
      OF(wal_level), false},
+    {"tidemark_cluster_version", METRICS_GAUGE, "The cluster version that this node has applied.",
+     OF(cluster_version), false},
     {"tidemark_starts_total", METRICS_COUNTER, "Starts of this data directory.", OF(starts), false},
     {"tidemark_writes_total", METRICS_COUNTER, "Write requests acknowledged.", OF(writes), false},
     {"tidemark_rows_written_total", METRICS_COUNTER, "Rows of these requests.", OF(rows), false},
@@ -132,6 +134,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .checkpoint_us = s->checkpoint_ms * 1000,
         .checkpoint_size = s->checkpoint_bytes,
         .wal_level = s->wal_level,
+        .cluster_version = s->cluster_version,
         .starts = s->start_counter,
         .writes = s->writes,
         .rows = s->rows_written,

@@ -9,6 +9,7 @@
 #include "base/version.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
+#include "proto/cluster_version.h"
 
 static char *copy_text(struct arena *a, const char *text)
 {
@@ -284,6 +285,13 @@ static void add_logs(struct arena *a, const struct figures *f, const struct memb
     }
 }
 
+static void describe_program(struct arena *a, Tidemark__V1__NodeStatusResponse *r)
+{
+    r->version = copy_text(a, TIDEMARK_VERSION);
+    r->cluster_version_min = CLUSTER_VERSION_MIN;
+    r->cluster_version_max = CLUSTER_VERSION_MAX;
+}
+
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a)
 {
     const struct service *service = f->service;
@@ -304,9 +312,10 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->last_index = s.replica.last_index;
     r->checkpoint_index = s.checkpoint_index;
     r->wal_level = s.wal_level;
+    r->cluster_version = s.cluster_version;
     r->memory_bytes = f->process.resident_size;
     r->uptime_ms = (io_monotonic_us(service->io) - service->started_us) / 1000;
-    r->version = copy_text(a, TIDEMARK_VERSION);
+    describe_program(a, r);
     r->message = copy_text(a, s.message);
     r->healthy = readiness_is_healthy(&s, service->draining);
     r->start_counter = s.start_counter;
@@ -342,7 +351,7 @@ Tidemark__V1__NodeStatusResponse *service_opening_status(const struct service *s
                        v.bytes_per_second, v.remaining_ms);
     }
     r->uptime_ms = (now_us - s->started_us) / 1000;
-    r->version = copy_text(a, TIDEMARK_VERSION);
+    describe_program(a, r);
     r->message = copy_text(a, text);
     return r;
 }

@@ -151,6 +151,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .peers = peers,
         .peer_count = s->options.peer_count,
         .wal_level = s->options.wal_level,
+        .cluster_version_new = s->options.cluster_version_new,
         .seed = 1,
         .part_size = s->options.part_size,
         .cache_size_max = s->options.cache_size,

@@ -13,13 +13,14 @@ enum { SOLO_ROWS_MAX = 32 }; /* of one write */
 
 struct solo_options {
     unsigned wal_level;
-    size_t peer_count;         /* 0: alone */
-    size_t part_size;          /* of a piece of a large write; 0: as in production */
-    uint64_t segment_size;     /* of the logs; 0: 64 KiB, too small for a large change */
-    size_t cache_size;         /* of applied entries in memory; 0: as in production */
-    size_t checkpoint_step;    /* bytes of a checkpoint written at a time; 0: as in production */
-    unsigned weaken;           /* node/member/member_weaken.h */
-    bool hold_apply_when_open; /* once the state is open, the apply lane stands still */
+    uint32_t cluster_version_new; /* 0: version 1 */
+    size_t peer_count;            /* 0: alone */
+    size_t part_size;             /* of a piece of a large write; 0: as in production */
+    uint64_t segment_size;        /* of the logs; 0: 64 KiB, too small for a large change */
+    size_t cache_size;            /* of applied entries in memory; 0: as in production */
+    size_t checkpoint_step;       /* bytes of a checkpoint written at a time; 0: as in production */
+    unsigned weaken;              /* node/member/member_weaken.h */
+    bool hold_apply_when_open;    /* once the state is open, the apply lane stands still */
 };
 
 /* A request, and its answer. */

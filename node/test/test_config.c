@@ -119,6 +119,7 @@ static const struct sample samples[] = {
     {"log-level", {"debug", "warn", "error"}, false},
     {"log-format", {"json", "text", "json"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
+    {"test-cluster-version", {"1", "2", "1"}, true},
 };
 
 enum { SAMPLE_COUNT = sizeof samples / sizeof samples[0] };

@@ -72,6 +72,8 @@ TEST(identity, a_hello_says_the_start_in_force_and_proves_the_one_asked_for)
     struct peer_hello h;
     identity_hello_make(&self, 0, &h);
     EXPECT_UINT(h.protocol, PEER_PROTOCOL);
+    EXPECT_UINT(h.cluster_version_min, 1);
+    EXPECT_UINT(h.cluster_version_max, 2);
     EXPECT_UINT(h.cluster_id, CLUSTER);
     EXPECT_UINT(h.directory_id, OWN);
     EXPECT_UINT(h.start_counter, 3);
@@ -519,4 +521,46 @@ TEST(identity, the_gate_is_open_for_who_does_not_vote_or_votes_alone)
     EXPECT(identity_gate_is_open(&g, 0));
     identity_gate_init(&g, OWN, voters, 1, DEADLINE);
     EXPECT(identity_gate_is_open(&g, 0));
+}
+
+/* --- cluster versions --- */
+
+static enum identity_verdict judge_at(struct fixture *f, uint32_t cluster_version)
+{
+    (void)judge(f);
+    identity_judge_version(cluster_version, &f->hello, &f->judged);
+    return f->judged.verdict;
+}
+
+TEST(identity, a_program_is_refused_once_it_does_not_support_the_cluster_version)
+{
+    struct fixture *f = fixture_open();
+    memcpy(f->hello.version, "0.1.0", 6);
+    EXPECT_INT(judge_at(f, 1), IDENTITY_STORE);
+    EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
+    EXPECT_STR(f->judged.text, "n2 runs tidemarkd 0.1.0, which does not support cluster version 2: "
+                               "upgrade that node");
+    f->hello.cluster_id = 0; /* with an empty directory too */
+    EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
+    f->hello.cluster_version_max = 2;
+    EXPECT_INT(judge_at(f, 2), IDENTITY_BOOTSTRAP);
+    f->hello.cluster_version_min = f->hello.cluster_version_max = 99;
+    EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
+    EXPECT_CONTAINS(f->judged.text, "needs cluster version 99 or later");
+    fixture_close(f);
+}
+
+/* It would set its data aside if it were told that it is rolled back. */
+TEST(identity, a_program_that_is_too_old_is_not_condemned)
+{
+    struct fixture *f = fixture_open();
+    struct peer_refusal refusal;
+    see(f, 9, 0x999);
+    EXPECT_INT(judge_at(f, 1), IDENTITY_ROLLED_BACK);
+    EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
+    identity_refusal_make(&f->hello, &f->judged, &refusal);
+    EXPECT(!refusal.rolled_back && !refusal.removed);
+    f->hello.cluster_id = CLUSTER + 1;
+    EXPECT_INT(judge_at(f, 2), IDENTITY_FOREIGN);
+    fixture_close(f);
 }

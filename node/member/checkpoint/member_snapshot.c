@@ -18,6 +18,7 @@
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
+#include "tsdb/checkpoint/manifest.h"
 
 enum {
     ASK_AGAIN_MS = 1000,
@@ -440,7 +441,11 @@ static enum err_code swap_log(struct install_job *j, struct err *e)
     struct wal *w = storage_wal(s, STORAGE_RAFT);
     uint64_t index = j->control.checkpoint_index;
     uint64_t term = j->control.checkpoint_term;
-    enum err_code code = storage_put_control(s, &j->control, e);
+    uint32_t version = manifest_cluster_version(buf_bytes(&j->install->manifest));
+    enum err_code code = storage_require_version(s, version, e);
+    if (code == ERR_OK) {
+        code = storage_put_control(s, &j->control, e);
+    }
     if (code != ERR_OK) {
         return code;
     }

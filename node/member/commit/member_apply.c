@@ -167,6 +167,8 @@ static void take_command(struct member *m, const struct command *command, uint64
         take_node_start(m, command);
     } else if (command->kind == COMMAND_NODE_REMOVED) {
         take_node_removed(m, command);
+    } else if (command->kind == COMMAND_CLUSTER_VERSION) {
+        member_upgrade_applied(m, tsdb_cluster_version(m->db));
     }
 }
 

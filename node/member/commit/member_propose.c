@@ -277,6 +277,7 @@ static void propose_here(struct member *m, const struct command *command, struct
 
 void member_propose(struct member *m, const struct command *command, struct member_request *r)
 {
+    struct err e;
     member_start_request(m, r);
     size_t limit =
         command->kind == COMMAND_WRITE ? (size_t)LIMIT_MESSAGE_SIZE_MAX : (size_t)COMMANDS_SIZE_MAX;
@@ -294,6 +295,8 @@ void member_propose(struct member *m, const struct command *command, struct memb
     } else if (!member_serves_clients(m) || (m->state != MEMBER_STANDALONE && m->replica == NULL) ||
                (m->state == MEMBER_STANDALONE && !m->standalone.ready)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
+    } else if (member_upgrade_allows(m, command->kind, &e) != ERR_OK) {
+        member_reply_error(r, e.code, "%s", e.text);
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {
         propose_here(m, command, r);
     } else {

@@ -106,7 +106,8 @@ static void work_append(struct job *job)
         records[i] = log_map_record(a->entries[i]);
     }
     struct err e;
-    if (wal_append(storage_wal(s, STORAGE_RAFT), records, a->count, a->commit, &e) != ERR_OK) {
+    if (storage_admit(s, records, a->count, &e) != ERR_OK ||
+        wal_append(storage_wal(s, STORAGE_RAFT), records, a->count, a->commit, &e) != ERR_OK) {
         (void)storage_fail(s, &e);
     } else if (!is_weakened(a->member->options.weaken, WEAKEN_APPENDS)) {
         storage_want_sync(s, STORAGE_RAFT);

@@ -108,6 +108,7 @@ void member_standalone_applied(struct member *m)
     tsdb_expect_gaps(m->db, 0);
     member_recovery_end(m);
     member_standalone_first(m);
+    member_upgrade_standalone(m);
     member_set_message(m, "%s", "");
     if (storage_report(m->storage, STORAGE_LOCAL)->loss_found) {
         /* Nothing has to be read across the damage again (safety.md A9). */
@@ -181,6 +182,9 @@ static void work_commit(struct job *job)
     struct storage *s = c->member->storage;
     struct wal_entry record = log_map_record(c->entry);
     record.type = c->type;
+    if (storage_admit(s, &record, 1, &c->err) != ERR_OK) {
+        (void)storage_fail(s, &c->err);
+    }
     if (c->append && storage_failed(s) == NULL) {
         enum err_code code =
             wal_append(storage_wal(s, STORAGE_LOCAL), &record, 1, record.index - 1, &c->err);

@@ -29,7 +29,8 @@ struct bootstrap_job {
     struct hard_state hard;
     struct control control;
     bool raft;
-    struct buf entry; /* payload of entry 1; empty: none to write */
+    uint32_t cluster_version; /* of a standalone node; else 0 */
+    struct buf entry;         /* payload of entry 1; empty: none to write */
     bool refused;
     struct err why;
 };
@@ -74,7 +75,10 @@ static enum err_code write_first_entry(struct storage *s, struct bytes payload, 
 static enum err_code found(struct bootstrap_job *f, struct err *e)
 {
     struct storage *s = f->member->storage;
-    enum err_code code = storage_put_hard(s, &f->hard, e);
+    enum err_code code = storage_require_version(s, f->cluster_version, e);
+    if (code == ERR_OK) {
+        code = storage_put_hard(s, &f->hard, e);
+    }
     if (code == ERR_OK && f->raft && storage_wal(s, STORAGE_RAFT) == NULL) {
         code = storage_make_log(s, STORAGE_RAFT, 0, 0, e);
     }
@@ -151,6 +155,7 @@ static void submit_bootstrap(struct member *m, bool raft, struct bytes entry)
     f->hard = *member_hard(m);
     f->control = *member_control(m);
     f->raft = raft;
+    f->cluster_version = raft ? 0 : m->options.cluster_version_new;
     buf_put_bytes(&f->entry, entry);
     member_submit(m, &f->job, LANE_LOG, work_bootstrap, done_bootstrap);
 }
@@ -434,7 +439,8 @@ static void join_tick(struct member *m)
 
 bool member_serves_clients(const struct member *m)
 {
-    return m->formed || is_weakened(m->options.weaken, WEAKEN_FORMING);
+    return (m->formed && !member_upgrade_is_starting(m)) ||
+           is_weakened(m->options.weaken, WEAKEN_FORMING);
 }
 
 void member_put_level(struct buf *body, unsigned level)
@@ -489,7 +495,8 @@ void member_formed_tick(struct member *m)
     }
     char text[BOOTSTRAP_TEXT_SIZE];
     bool open = member_is_open(m, m->bootstrap.formed_proposed);
-    if (bootstrap_is_formed(voters, count, text) && !open && status.leader_ready) {
+    if (bootstrap_is_formed(voters, count, text) && !open && status.leader_ready &&
+        member_upgrade_new_cluster(m)) {
         /* Refused while the lead is being handed over: then it is not open, and said again. */
         propose_level(m, WAL_LEVEL_BYRL);
         member_propose_formed(m);

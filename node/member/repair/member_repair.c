@@ -36,8 +36,8 @@ static enum err_code write_entries(struct repair_job *r, struct wal *w, struct e
             records[count++] = log_map_record(r->entries[i]);
         }
     }
-    enum err_code code = ERR_OK;
-    if (count > 0) {
+    enum err_code code = storage_admit(r->member->storage, records, count, e);
+    if (code == ERR_OK && count > 0) {
         code = r->type == REPAIR_FILL ? wal_repair(w, records, count, e)
                                       : wal_replace(w, records, count, r->commit, e);
     }

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/membership/member_upgrade.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
+
+/* --- the mark of the directory --- */
+
+struct mark_job {
+    struct job job;
+    struct member *member;
+    uint32_t version;
+};
+
+static void work_mark(struct job *job)
+{
+    struct mark_job *j = (struct mark_job *)job;
+    struct err e;
+    if (storage_require_version(j->member->storage, j->version, &e) != ERR_OK) {
+        (void)storage_fail(j->member->storage, &e);
+    }
+}
+
+static void done_mark(struct job *job)
+{
+    struct mark_job *j = (struct mark_job *)job;
+    (void)member_job_ended(j->member, job);
+    mem_free(j);
+}
+
+void member_upgrade_applied(struct member *m, uint32_t version)
+{
+    if (version <= m->upgrade.version) {
+        return;
+    }
+    if (m->upgrade.version != 0) {
+        log_info(m->log, "node", "cluster-version", "from=%" PRIu32 " to=%" PRIu32,
+                 m->upgrade.version, version);
+    }
+    m->upgrade.version = version;
+    /* The mark is missing only if an older program has logged the entry, and stopped at it. */
+    if (version > storage_cluster_version(m->storage)) {
+        struct mark_job *j = mem_zalloc(sizeof *j);
+        j->member = m;
+        j->version = version;
+        member_submit(m, &j->job, LANE_LOG, work_mark, done_mark);
+    }
+}
+
+void member_upgrade_tick(struct member *m)
+{
+    uint32_t required = storage_cluster_version(m->storage);
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
+        if (p->connected && p->cluster_version_max < required) {
+            m->host.disconnect(m->host.context, p->id, "it does not support the cluster version");
+        }
+    }
+}
+
+enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind, struct err *e)
+{
+    uint32_t needed = command_cluster_version(kind);
+    if (needed > CLUSTER_VERSION_1 && needed > m->upgrade.version) {
+        return cluster_version_refuse(e, ERR_STATE, needed, "this request");
+    }
+    return ERR_OK;
+}
+
+/* --- raising the version --- */
+
+static void propose_own(struct member *m, uint32_t version)
+{
+    struct buf body = {0};
+    cluster_version_put(&body, version);
+    member_propose_own(m, COMMAND_CLUSTER_VERSION, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+bool member_upgrade_new_cluster(struct member *m)
+{
+    const struct control *control = member_control(m);
+    /* A standalone node that switches to Raft forms a cluster too, but keeps its version. */
+    if (control->era_count != 1 || control->eras[0].index_first != 1) {
+        return true;
+    }
+    uint32_t version = m->options.cluster_version_new;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        uint64_t id = m->configuration.servers[i].id;
+        const struct peer *p = member_peer_find(m, id);
+        uint32_t supported = p == NULL ? CLUSTER_VERSION_1 : p->cluster_version_max;
+        if (id != member_hard(m)->directory_id && supported < version) {
+            version = supported;
+        }
+    }
+    if (version <= m->upgrade.version) {
+        return true;
+    }
+    /* A node that joined an existing cluster takes it for forming until it has applied the log. */
+    if (m->applied_index < replica_status(m->replica).commit_index) {
+        return false;
+    }
+    propose_own(m, version);
+    return true;
+}
+
+void member_upgrade_standalone(struct member *m)
+{
+    CHECK(m->state == MEMBER_STANDALONE);
+    uint32_t marked = storage_cluster_version(m->storage);
+    if (marked > m->upgrade.version) {
+        propose_own(m, marked);
+        m->upgrade.first_index = member_last_proposed(m);
+    }
+}
+
+bool member_upgrade_is_starting(const struct member *m)
+{
+    return m->upgrade.version < storage_cluster_version(m->storage) &&
+           member_is_open(m, m->upgrade.first_index);
+}
+
+/* Lists the members that are not known to support the version now. A member that is not connected
+ * may have gone back to an older program since its last hello. Spares count, because they can
+ * become voters. */
+static void list_blockers(const struct member *m, uint32_t version, struct buf *text)
+{
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        const struct peer *p = member_peer_find(m, s->id);
+        bool connected = p != NULL && p->connected;
+        if (s->id == member_hard(m)->directory_id ||
+            (connected && p->cluster_version_max >= version)) {
+            continue;
+        }
+        buf_printf(text, "%s%.*s ", text->size == 0 ? "" : ", ", (int)strcspn(s->address, "@"),
+                   s->address);
+        if (connected) {
+            buf_printf(text, "runs tidemarkd %s", p->version);
+        } else {
+            buf_printf(text, "is unreachable");
+        }
+    }
+}
+
+static void finalize_here(struct member *m, uint32_t version, struct member_request *r)
+{
+    struct buf text = {0};
+    list_blockers(m, version, &text);
+    if (text.size > 0) {
+        member_start_request(m, r);
+        member_reply_error(r, ERR_STATE,
+                           "cannot raise the cluster version to %" PRIu32
+                           ": %.*s; upgrade and start every member, then retry",
+                           version, (int)text.size, (const char *)text.data);
+    } else {
+        cluster_version_put(&text, version);
+        struct command command = {.kind = COMMAND_CLUSTER_VERSION, .body = buf_bytes(&text)};
+        member_propose(m, &command, r);
+    }
+    buf_deinit(&text);
+}
+
+void member_finalize(struct member *m, struct member_request *r)
+{
+    uint32_t version = m->options.cluster_version_max;
+    if (m->upgrade.version < version && member_may_propose(m)) {
+        finalize_here(m, version, r);
+        return;
+    }
+    member_start_request(m, r);
+    if (m->upgrade.version >= version) {
+        member_reply_ok(r, 0);
+    } else if (m->replica == NULL || member_is_leader(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "the node is starting; retry");
+    } else {
+        member_reply_error(r, ERR_NOT_LEADER, "%s",
+                           member_why_not_here(m, "only the leader raises the cluster version"));
+    }
+}

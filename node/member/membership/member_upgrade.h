@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Raises the cluster version (proto/cluster_version.h), and keeps programs that do not support it
+ * away from the cluster and from the data directory.
+ *
+ *   version 1 ── the raising entry, or a snapshot after it, arrives ──► directory marked
+ *   directory marked ── the entry is applied, or the snapshot installed ──► version 2
+ *
+ * The mark (storage_require_version()) is durable before the entry or the snapshot is. From then
+ * on an older program cannot open the directory, and the node refuses peers that run one. The
+ * mark stays if the entry is never committed. The operator then finalizes again.
+ *
+ * member_finalize() in member.h is the public entry. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_UPGRADE_H
+#define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_UPGRADE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "node/member/member.h"
+
+struct member_upgrade {
+    uint32_t version;     /* as applied; 0: the state is not open yet */
+    uint64_t first_index; /* of the entry that raises a starting standalone node; 0: none */
+};
+
+/* The state was opened or replaced, or a CLUSTER_VERSION command was applied. */
+void member_upgrade_applied(struct member *m, uint32_t version);
+/* Closes the links to peers whose program is too old for the directory's mark. */
+void member_upgrade_tick(struct member *m);
+/* ERR_STATE: commands of this kind need a higher cluster version. */
+MUST_CHECK enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind,
+                                               struct err *e);
+
+/* The leader of a cluster that is forming: proposes the highest version that all initial members
+ * support. False: it cannot decide yet. */
+bool member_upgrade_new_cluster(struct member *m);
+/* STANDALONE, after the replay: proposes the version that the directory is marked with. A new
+ * directory is marked when it is created. */
+void member_upgrade_standalone(struct member *m);
+/* That proposal is open. Clients wait, so that a new node never serves at version 1. */
+bool member_upgrade_is_starting(const struct member *m);
+
+#endif

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The cluster version on a single node. sim/test/test_upgrade.c has whole clusters. */
+#include "node/member/membership/member_upgrade.h"
+
+#include <stdio.h>
+
+#include "node/disk/salvage.h"
+#include "node/test/solo.h"
+#include "proto/cluster_version.h"
+#include "testkit/test.h"
+#include "wal/wal_inspect.h"
+
+enum { SETTLE_MS = 1500, CALLS_MAX = 200 };
+
+static void on_answer(struct member_request *r, const struct member_reply *reply)
+{
+    struct solo_ask *ask = (struct solo_ask *)r;
+    ask->answered = true;
+    ask->reply = *reply;
+    (void)snprintf(ask->text, sizeof ask->text, "%s", reply->text);
+}
+
+static enum err_code finalize(struct solo *s, struct solo_ask *ask)
+{
+    *ask = (struct solo_ask){.request = {.done = on_answer}};
+    member_finalize(s->member, &ask->request);
+    solo_run(s, 0);
+    REQUIRE(ask->answered);
+    return ask->reply.code;
+}
+
+static void open_at_version_1(struct solo *s, unsigned level)
+{
+    solo_open(s, (struct solo_options){.wal_level = level});
+    solo_run(s, SETTLE_MS);
+    EXPECT_OK(solo_make_table(s));
+    EXPECT_OK(solo_write(s, 1));
+    EXPECT_UINT(member_status(s->member).cluster_version, 1);
+}
+
+static bool note_raise(void *context, const struct wal_view *view)
+{
+    *(bool *)context |= cluster_version_of_entry(view->payload) != 0;
+    return true;
+}
+
+static bool has_logged_raise(struct solo *s, unsigned level)
+{
+    bool found = false;
+    struct wal_visitor visitor = {.slot = note_raise, .context = &found};
+    struct wal_report report;
+    const char *dir = level == WAL_LEVEL_BYRL ? "/data/raft" : "/data/wal";
+    REQUIRE_OK(wal_inspect(fake_disk_io(s->disk), dir, &visitor, &report, NULL));
+    return found;
+}
+
+TEST(member_upgrade, a_new_node_never_serves_at_version_1)
+{
+    for (unsigned level = 0; level <= WAL_LEVEL_BYRL; level++) {
+        struct solo s;
+        test_context("level %u", level);
+        solo_open(&s, (struct solo_options){.wal_level = level,
+                                            .cluster_version_new = 2,
+                                            .hold_apply_when_open = true});
+        solo_run(&s, SETTLE_MS);
+        EXPECT(!member_status(s.member).healthy);
+        EXPECT_ERR(solo_make_table(&s), ERR_UNAVAILABLE);
+        s.hold[LANE_APPLY] = false;
+        solo_run(&s, SETTLE_MS);
+        EXPECT(member_status(s.member).healthy);
+        EXPECT_UINT(member_status(s.member).cluster_version, 2);
+        solo_close(&s);
+    }
+}
+
+TEST(member_upgrade, a_node_that_switches_to_raft_keeps_its_version)
+{
+    struct solo s;
+    open_at_version_1(&s, WAL_LEVEL_FLUSH);
+    solo_crash(&s, false);
+    s.options.cluster_version_new = 2;
+    solo_start(&s);
+    EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "3"));
+    solo_crash(&s, false);
+    solo_start(&s);
+    solo_run(&s, SETTLE_MS);
+    EXPECT_INT(member_state(s.member), MEMBER_RUNNING);
+    EXPECT_UINT(storage_cluster_version(s.storage), 1);
+    solo_close(&s);
+}
+
+/* False: the finalization needed no more than that many disk calls. */
+static bool crash_in_finalization(unsigned level, uint64_t calls)
+{
+    struct solo s;
+    struct solo_ask ask = {.request = {.done = on_answer}};
+    test_context("level %u, %u calls", level, (unsigned)calls);
+    open_at_version_1(&s, level);
+    fake_disk_stop_after(s.disk, calls);
+    member_finalize(s.member, &ask.request);
+    solo_run(&s, 0);
+    bool done = ask.answered && ask.reply.code == ERR_OK;
+    solo_crash(&s, false);
+    bool logged = has_logged_raise(&s, level);
+    struct hard_state_file *hard = NULL;
+    REQUIRE_OK(hard_state_open(fake_disk_io(s.disk), "/data", &hard, NULL));
+    uint32_t marked = hard_state_cluster_version(hard);
+    hard_state_close(hard);
+    solo_start(&s);
+    solo_run(&s, SETTLE_MS);
+    EXPECT(!logged || marked == 2);
+    EXPECT(!done || member_status(s.member).cluster_version == 2);
+    EXPECT_OK(finalize(&s, &ask));
+    EXPECT_UINT(member_status(s.member).cluster_version, 2);
+    EXPECT_INT(solo_count(&s), 1);
+    solo_close(&s);
+    return !done;
+}
+
+TEST(member_upgrade, a_finalization_survives_a_crash_at_every_disk_call)
+{
+    static const unsigned levels[] = {WAL_LEVEL_FLUSH, WAL_LEVEL_BYRL};
+    for (size_t i = 0; i < 2; i++) {
+        uint64_t calls = 0;
+        while (calls < CALLS_MAX && crash_in_finalization(levels[i], calls)) {
+            calls++;
+        }
+        EXPECT(calls > 4);
+        EXPECT(calls < CALLS_MAX);
+    }
+}
+
+TEST(member_upgrade, finalize_names_a_member_that_is_old_or_unreachable)
+{
+    struct solo s;
+    struct solo_ask ask;
+    open_at_version_1(&s, WAL_LEVEL_BYRL);
+    solo_add_standby(&s);
+    EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
+    EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 2: n2 runs tidemarkd");
+    member_peer_down(s.member, 2);
+    EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
+    EXPECT_CONTAINS(ask.text, "n2 is unreachable");
+    EXPECT_UINT(storage_cluster_version(s.storage), 1);
+    solo_close(&s);
+}
+
+TEST(member_upgrade, the_link_to_an_old_node_that_is_no_member_is_closed)
+{
+    struct solo s;
+    struct solo_ask ask;
+    open_at_version_1(&s, WAL_LEVEL_BYRL);
+    solo_connect(&s, 7, "n7");
+    solo_run(&s, SETTLE_MS);
+    EXPECT_UINT(s.disconnects, 0);
+    EXPECT_OK(finalize(&s, &ask));
+    EXPECT_UINT(ask.reply.index, tsdb_cluster_version_index(member_tsdb(s.member)));
+    solo_run(&s, SETTLE_MS);
+    EXPECT(s.disconnects > 0);
+    EXPECT_OK(finalize(&s, &ask));
+    EXPECT_UINT(ask.reply.index, 0);
+    solo_close(&s);
+}
+
+/* An old program logs the entry without understanding it, and so without the mark. */
+TEST(member_upgrade, an_entry_that_an_old_program_logged_marks_the_directory_when_applied)
+{
+    static const uint8_t raise[] = {COMMAND_CLUSTER_VERSION, 0, 0, 0, 2, 0x08, 2};
+    struct solo s;
+    open_at_version_1(&s, WAL_LEVEL_SYNC);
+    struct wal *log = storage_wal(s.storage, STORAGE_LOCAL);
+    struct wal_entry entry = {.index = wal_index_last(log) + 1,
+                              .term = 1,
+                              .type = WAL_METADATA,
+                              .payload = bytes_of(raise, sizeof raise)};
+    REQUIRE_OK(wal_append(log, &entry, 1, entry.index - 1, NULL));
+    REQUIRE_OK(wal_sync(log, NULL));
+    solo_crash(&s, false);
+    solo_start(&s);
+    EXPECT_UINT(member_status(s.member).cluster_version, 2);
+    EXPECT_UINT(storage_cluster_version(s.storage), 2);
+    solo_close(&s);
+}
+
+TEST(member_upgrade, salvage_refuses_a_directory_of_a_later_version)
+{
+    struct solo s;
+    struct salvage_figures figures;
+    struct buf report = {0};
+    struct err e;
+    bool made = true;
+    open_at_version_1(&s, WAL_LEVEL_SYNC);
+    REQUIRE_OK(storage_require_version(s.storage, CLUSTER_VERSION_MAX + 1, NULL));
+    solo_crash(&s, false);
+    struct salvage_options options = {.io = fake_disk_io(s.disk),
+                                      .from = "/data",
+                                      .to = "/new",
+                                      .name = "n9",
+                                      .segment_size = 64 * 1024};
+    EXPECT_ERR(salvage_run(&options, &figures, &report, &e), ERR_UNSUPPORTED);
+    EXPECT_CONTAINS(e.text, "run a newer tidemarkd");
+    EXPECT_OK(io_exists(options.io, "/new", &made, NULL));
+    EXPECT(!made);
+    buf_deinit(&report);
+    solo_close(&s);
+}
