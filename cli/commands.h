@@ -22,6 +22,7 @@ struct cli_commands commands_of_scan(void);
 struct cli_commands commands_of_delete(void);
 struct cli_commands commands_of_tags(void);
 struct cli_commands commands_of_nodes(void);
+struct cli_commands commands_of_upgrade(void);
 struct cli_commands commands_of_state(void);
 struct cli_commands commands_of_wal(void);
 struct cli_commands commands_of_bench(void);

@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The commands of a rolling upgrade: tidemark upgrade status, tidemark upgrade finalize. */
+#include <inttypes.h>
+
+#include "cli/commands.h"
+#include "proto/cluster_version.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
+
+/* What the statuses of all members mean together. */
+struct summary {
+    uint32_t version; /* the highest that a member has applied */
+    uint32_t newest;  /* the highest that a member supports */
+    /* Members that keep the cluster from 'newest', as text that ends with a zero; or empty. */
+    struct buf blockers;
+};
+
+/* Release 0.1.0 sends no versions. */
+static uint32_t or_first(uint32_t version)
+{
+    return version == 0 ? CLUSTER_VERSION_1 : version;
+}
+
+static bool is_reachable(const Tidemark__V1__NodeStatusResponse *n)
+{
+    return n->role != TIDEMARK__V1__ROLE__ROLE_UNREACHABLE;
+}
+
+static const char *name_of(const Tidemark__V1__NodeStatusResponse *n)
+{
+    return n->self == NULL ? "" : n->self->name;
+}
+
+static enum err_code ask_status(struct cli *cli, Tidemark__V1__ClusterStatusResponse **out,
+                                struct err *e)
+{
+    Tidemark__V1__ClusterStatusRequest request;
+    tidemark__v1__cluster_status_request__init(&request);
+    ProtobufCMessage *message = NULL;
+    enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ClusterStatus", &request.base,
+                                 &tidemark__v1__cluster_status_response__descriptor, &message, e);
+    *out = (Tidemark__V1__ClusterStatusResponse *)message;
+    return code;
+}
+
+/* 'newest' starts at the version given. */
+static struct summary summarize(const Tidemark__V1__ClusterStatusResponse *status, uint32_t newest)
+{
+    struct summary s = {.version = CLUSTER_VERSION_1, .newest = newest};
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Tidemark__V1__NodeStatusResponse *n = status->nodes[i];
+        s.version = n->cluster_version > s.version ? n->cluster_version : s.version;
+        s.newest = n->cluster_version_max > s.newest ? n->cluster_version_max : s.newest;
+    }
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Tidemark__V1__NodeStatusResponse *n = status->nodes[i];
+        const char *separator = s.blockers.size == 0 ? "" : ", ";
+        if (!is_reachable(n)) {
+            buf_printf(&s.blockers, "%s%s is unreachable", separator, name_of(n));
+        } else if (or_first(n->cluster_version_max) < s.newest) {
+            buf_printf(&s.blockers, "%s%s runs tidemarkd %s", separator, name_of(n), n->version);
+        }
+    }
+    if (s.blockers.size > 0) {
+        buf_put_u8(&s.blockers, 0);
+    }
+    return s;
+}
+
+/* --- upgrade status --- */
+
+static void put_node(struct record_writer *w, const Tidemark__V1__NodeStatusResponse *n)
+{
+    record_str(w, name_of(n));
+    if (!is_reachable(n)) {
+        for (int i = 0; i < 4; i++) {
+            record_null(w);
+        }
+        return;
+    }
+    record_str(w, n->version);
+    record_uint(w, or_first(n->cluster_version_min));
+    record_uint(w, or_first(n->cluster_version_max));
+    if (n->cluster_version == 0 && n->cluster_version_max != 0) {
+        record_null(w); /* the node is still opening its directory */
+    } else {
+        record_uint(w, or_first(n->cluster_version));
+    }
+}
+
+static void advise(struct cli *cli, const struct summary *s)
+{
+    if (s->version >= s->newest) {
+        cli_note(cli, "the cluster is at version %" PRIu32 ", the highest that its nodes support",
+                 s->version);
+    } else if (s->blockers.size > 0) {
+        cli_note(cli,
+                 "the cluster is at version %" PRIu32 " and not ready for version %" PRIu32 ": %s",
+                 s->version, s->newest, (const char *)s->blockers.data);
+    } else {
+        cli_note(cli,
+                 "the cluster is at version %" PRIu32 " and ready for version %" PRIu32
+                 ": run `tidemark upgrade finalize`",
+                 s->version, s->newest);
+    }
+}
+
+static enum cli_exit run_status(struct cli *cli)
+{
+    static const char *const columns[] = {"name", "binary", "supports_min", "supports_max",
+                                          "cluster_version"};
+    Tidemark__V1__ClusterStatusResponse *status = NULL;
+    struct err e = {0};
+    if (ask_status(cli, &status, &e) != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    struct summary s = summarize(status, CLUSTER_VERSION_1);
+    struct record_writer *w = cli_list(cli, "nodes", columns, 5);
+    struct json_writer *json = record_json(w);
+    if (json != NULL) {
+        json_put_uint(json, "cluster_version", s.version);
+        json_put_bool(json, "can_finalize", s.version < s.newest && s.blockers.size == 0);
+    }
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        put_node(w, status->nodes[i]);
+    }
+    record_close(w);
+    enum cli_exit exit = cli_done(cli);
+    advise(cli, &s);
+    buf_deinit(&s.blockers);
+    tidemark__v1__cluster_status_response__free_unpacked(status, NULL);
+    return exit;
+}
+
+/* --- upgrade finalize --- */
+
+/* A node of release 0.1.0 does not know the method, so the client names the members itself. */
+static void explain_old_node(struct cli *cli, struct err *e)
+{
+    Tidemark__V1__ClusterStatusResponse *status = NULL;
+    struct err unused;
+    if (ask_status(cli, &status, &unused) != ERR_OK) {
+        return;
+    }
+    struct summary s = summarize(status, CLUSTER_VERSION_2);
+    if (s.blockers.size > 0) {
+        (void)err_set(e, ERR_STATE,
+                      "cannot raise the cluster version to %" PRIu32
+                      ": %s; upgrade and start every member, then retry",
+                      s.newest, (const char *)s.blockers.data);
+    }
+    buf_deinit(&s.blockers);
+    tidemark__v1__cluster_status_response__free_unpacked(status, NULL);
+}
+
+static enum cli_exit run_finalize(struct cli *cli)
+{
+    static const char *const columns[] = {"cluster_version", "index"};
+    if (!flag_switch(cli->flags, "yes") &&
+        !cli_confirm(cli, "Finalize the upgrade? No node can return to the previous release.")) {
+        cli_note(cli, "the cluster version is unchanged");
+        return CLI_FAILED;
+    }
+    Tidemark__V1__FinalizeUpgradeRequest request;
+    tidemark__v1__finalize_upgrade_request__init(&request);
+    ProtobufCMessage *message = NULL;
+    struct err e = {0};
+    enum err_code code =
+        cli_ask(cli, "/tidemark.v1.Admin/FinalizeUpgrade", &request.base,
+                &tidemark__v1__finalize_upgrade_response__descriptor, &message, &e);
+    if (code == ERR_UNSUPPORTED) {
+        explain_old_node(cli, &e);
+    }
+    if (code != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    Tidemark__V1__FinalizeUpgradeResponse *response =
+        (Tidemark__V1__FinalizeUpgradeResponse *)message;
+    struct record_writer *w = cli_single(cli, columns, 2);
+    record_uint(w, response->cluster_version);
+    record_uint(w, response->index);
+    record_close(w);
+    enum cli_exit exit = cli_done(cli);
+    if (!response->raised) {
+        cli_note(cli, "the cluster was already at version %" PRIu32, response->cluster_version);
+    }
+    tidemark__v1__finalize_upgrade_response__free_unpacked(response, NULL);
+    return exit;
+}
+
+static const struct flag_definition finalize_flags[] = {
+    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask (only a terminal is asked)"},
+};
+
+static const struct cli_command commands[] = {
+    {.path = "upgrade status",
+     .arguments = "",
+     .summary = "show each node's release and the cluster versions that it supports",
+     .run = run_status},
+    {.path = "upgrade finalize",
+     .arguments = "",
+     .summary = "raise the cluster version after every node was upgraded",
+     .details =
+         "  This enables the features of the new release and cannot be undone. Every member\n"
+         "  must be running the new release. Running the command again changes nothing.",
+     .flags = finalize_flags,
+     .flag_count = 1,
+     .run = run_finalize},
+};
+
+struct cli_commands commands_of_upgrade(void)
+{
+    return (struct cli_commands){commands, sizeof commands / sizeof commands[0]};
+}
