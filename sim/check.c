@@ -174,6 +174,7 @@ void check_step(struct node *n)
         check_leader(n, &s);
     }
     check_applied(n);
+    upgrader_check_step(n);
     check_cut(n, &s);
     note_repaired(n, &s);
 }

@@ -14,6 +14,10 @@
 
 enum { SEEDS_DEFAULT = 500 };
 
+/* Five, so that the choice is independent of those that depend on a seed's low bits. */
+static const enum world_versions versions[] = {WORLD_VERSION_2, WORLD_UPGRADE, WORLD_MIXED,
+                                               WORLD_VERSION_2, WORLD_UPGRADE};
+
 static void add(struct world_counts *total, const struct world_counts *one)
 {
     total->commits += one->commits;
@@ -40,22 +44,25 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->aging_writes += one->aging_writes;
     total->tag_changes += one->tag_changes;
     total->expiries += one->expiries;
+    total->finalizations += one->finalizations;
+    total->crossing_snapshots += one->crossing_snapshots;
 }
 
 static void print(const char *label, const struct world_counts *c)
 {
-    (void)printf("%s: commits %" PRIu64 " acked %" PRIu64 " (large %" PRIu64 ") deletes %" PRIu64
-                 " reads %" PRIu64 " unknown %" PRIu64 " elections %" PRIu64 " crashes %" PRIu64
-                 " (power %" PRIu64 ") damages %" PRIu64 " repaired %" PRIu64 " (running %" PRIu64
-                 " repaired %" PRIu64 ") wipes %" PRIu64 " rollbacks %" PRIu64
-                 " partitions %" PRIu64 " checkpoints %" PRIu64 " (merges %" PRIu64
-                 ") fail-stops %" PRIu64 " full disks %" PRIu64 " levels %" PRIu64 " aging %" PRIu64
-                 " (tags %" PRIu64 " expiries %" PRIu64 ")\n",
-                 label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes,
-                 c->acked_reads, c->unknown, c->elections, c->crashes, c->power_failures,
-                 c->damages, c->repairs, c->hurts, c->hurts_repaired, c->wipes, c->rollbacks,
-                 c->partitions, c->checkpoints, c->merges, c->fail_stops, c->full_disks,
-                 c->level_changes, c->aging_writes, c->tag_changes, c->expiries);
+    (void)printf(
+        "%s: commits %" PRIu64 " acked %" PRIu64 " (large %" PRIu64 ") deletes %" PRIu64
+        " reads %" PRIu64 " unknown %" PRIu64 " elections %" PRIu64 " crashes %" PRIu64
+        " (power %" PRIu64 ") damages %" PRIu64 " repaired %" PRIu64 " (running %" PRIu64
+        " repaired %" PRIu64 ") wipes %" PRIu64 " rollbacks %" PRIu64 " partitions %" PRIu64
+        " checkpoints %" PRIu64 " (merges %" PRIu64 ") fail-stops %" PRIu64 " full disks %" PRIu64
+        " levels %" PRIu64 " aging %" PRIu64 " (tags %" PRIu64 " expiries %" PRIu64
+        ") finalized %" PRIu64 " (crossed by snapshot %" PRIu64 ")\n",
+        label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes, c->acked_reads,
+        c->unknown, c->elections, c->crashes, c->power_failures, c->damages, c->repairs, c->hurts,
+        c->hurts_repaired, c->wipes, c->rollbacks, c->partitions, c->checkpoints, c->merges,
+        c->fail_stops, c->full_disks, c->level_changes, c->aging_writes, c->tag_changes,
+        c->expiries, c->finalizations, c->crossing_snapshots);
 }
 
 static uint64_t number_of(const char *text)
@@ -127,6 +134,7 @@ int main(int argc, char **argv)
     uint64_t run = 0;
     for (uint64_t seed = a.first + a.share; seed < a.first + a.seeds; seed += a.shares) {
         struct world_options options = {
+            .versions = versions[seed % (sizeof versions / sizeof versions[0])],
             .seed = seed,
             .weaken = a.weaken,
             .verbose = a.verbose,

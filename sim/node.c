@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "io/io_twin.h"
 #include "node/member/member_weaken.h"
+#include "proto/cluster_version.h"
 #include "sim/world.h"
 
 #define HELLO_US (2 * WORLD_SECOND)
@@ -327,6 +328,8 @@ static void open_member(struct node *n)
         .checkpoint_step = w->checkpoint_step,
         .seed = random_u64(&w->random),
         .weaken = w->weaken,
+        .cluster_version_new = w->versions == WORLD_VERSION_2 ? CLUSTER_VERSION_2 : 0,
+        .cluster_version_max = n->old_program ? CLUSTER_VERSION_1 : 0,
     };
     n->member = member_open(&options, now_ms(n));
 }
@@ -396,6 +399,7 @@ void node_start(struct node *n)
     if ((w->weaken & WORLD_WEAKEN_REPAIR) != 0) {
         cut_at_hole(n);
     }
+    upgrader_choose_program(n);
     n->up = true;
     n->diverted = false;
     n->stopped = false;

@@ -132,6 +132,7 @@ struct world *world_create(const struct world_options *options)
     w->random = random_seeded(w->seed * 2654435761U + 17);
     w->verbose = options->verbose;
     w->calm = options->calm;
+    w->versions = options->versions;
     w->discards = !w->calm && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
     w->now_us = WORLD_SECOND;
@@ -145,6 +146,7 @@ struct world *world_create(const struct world_options *options)
     w->log_keep = w->seed % 8 == 4 ? 0 : w->log_keep; /* then few need a checkpoint of another */
     struct fake_net_options net = w->calm ? calm_network : draw_network(&w->random);
     w->net = fake_net_create(w->node_count, random_u64(&w->random), &net);
+    upgrader_open(w);
     for (size_t i = 0; i < w->node_count; i++) {
         node_open(w, i);
     }
@@ -165,6 +167,7 @@ void world_destroy(struct world *w)
     }
     clients_close(w);
     leveler_close(w);
+    upgrader_close(w);
     aging_close(w);
     fake_net_destroy(w->net);
     mem_free(w->leader_of_term);
@@ -213,6 +216,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, clients_next_us(w));
     at = earliest(at, chaos_next_us(w));
     at = earliest(at, leveler_next_us(w));
+    at = earliest(at, upgrader_next_us(w));
     at = earliest(at, aging_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
@@ -245,6 +249,7 @@ static void extend(struct world *w)
 static void check_all(struct world *w)
 {
     check_end(w);
+    upgrader_check_end(w);
     clients_check(w);
 }
 
@@ -305,6 +310,7 @@ void world_run(struct world *w)
         if (!healed && world_is_healing(w)) {
             healed = true;
             chaos_heal(w);
+            upgrader_heal(w);
             continue;
         }
         if (healed && w->now_us >= w->end_us && clients_are_settled(w) && check_is_converged(w)) {
@@ -323,6 +329,7 @@ void world_run(struct world *w)
         if (!healed) {
             chaos_run(w);
             leveler_run(w);
+            upgrader_run(w);
             aging_run(w);
         }
     }

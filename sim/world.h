@@ -10,6 +10,7 @@
  *   chaos.c   when what breaks, within what the cluster must survive
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
+ *   upgrader.c old and new programs, and the finalization of an upgrade
  *   aging.c   rows that expire, tags that change
  *   check.c   what must hold at every step, and at the end
  *
@@ -47,7 +48,7 @@ struct world_counts {
     uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
-        aging_writes, tag_changes, expiries;
+        aging_writes, tag_changes, expiries, finalizations, crossing_snapshots;
 };
 
 /* What one side of a link knows. */
@@ -70,6 +71,8 @@ struct node {
     struct log log;
 
     /* the process */
+    bool old_program;         /* it supports only cluster version 1 */
+    uint32_t cluster_version; /* as last seen; 0: not yet */
     bool up;
     bool losing_power; /* its disk has gone, or is about to */
     bool paused;
@@ -119,7 +122,16 @@ enum world_weaken {
     WORLD_WEAKEN_ANSWERS = 1U << 30,   /* G1: a repeated write does not say that it is one */
 };
 
+/* What happens to the cluster version. */
+enum world_versions {
+    WORLD_SCENE,     /* it starts at 1; the test sets node.old_program, and may finalize */
+    WORLD_VERSION_2, /* it starts at 2 */
+    WORLD_MIXED,     /* it stays at 1, and each start is of the old or the new program */
+    WORLD_UPGRADE,   /* as MIXED at first; then the nodes are upgraded and it is finalized */
+};
+
 struct world_options {
+    enum world_versions versions;
     uint64_t seed;
     unsigned weaken; /* rules that every node breaks */
     bool verbose;
@@ -156,6 +168,8 @@ struct world {
     uint64_t chaos_us;      /* when the next fault is due */
     struct client *clients;
     struct leveler *leveler;
+    enum world_versions versions;
+    struct upgrader *upgrader;
     struct aging *aging;
     struct world_counts counts;
     uint64_t leader_of_term_count;
@@ -215,6 +229,19 @@ uint64_t leveler_next_us(const struct world *w);
 void leveler_set(struct world *w, struct node *n, unsigned level);
 /* Whether the cluster keeps what it acknowledged at that level, as crashes are here. */
 bool world_may_be_level(const struct world *w, unsigned level);
+
+/* --- upgrader.c --- */
+
+void upgrader_open(struct world *w);
+void upgrader_close(struct world *w);
+void upgrader_run(struct world *w);
+uint64_t upgrader_next_us(const struct world *w);
+/* Sets n->old_program for this start, once the directory is open. */
+void upgrader_choose_program(struct node *n);
+/* Replaces the old programs that an upgrade has left. */
+void upgrader_heal(struct world *w);
+void upgrader_check_step(struct node *n);
+void upgrader_check_end(struct world *w);
 
 /* --- aging.c --- */
 
