@@ -33,6 +33,13 @@ tidemark_test_executable(cluster_life CUNIT scenarios/life.c cluster-tests)
 tidemark_add_ctest(cluster.life cluster ${SECONDS_MAX} cluster_life)
 set_tests_properties(cluster.life PROPERTIES RESOURCE_LOCK cluster COST 1000)
 add_dependencies(cluster_life tidemarkd)
+# Upgrades from release 0.1.0, which it builds from the git history at its first run.
+tidemark_test_executable(cluster_upgrade CUNIT scenarios/upgrade.c cluster-tests)
+target_compile_definitions(cluster_upgrade PRIVATE "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
+tidemark_add_ctest(cluster.upgrade cluster ${SECONDS_MAX} cluster_upgrade)
+set_tests_properties(cluster.upgrade PROPERTIES
+    RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
+add_dependencies(cluster_upgrade tidemarkd tidemark)
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 "${CMAKE_SOURCE_DIR}/scripts/demo.py" "${CMAKE_BINARY_DIR}/bin")

@@ -41,6 +41,7 @@ struct node {
     char data_dir[IO_PATH_MAX];
     char output[IO_PATH_MAX];
     struct port client_port, peer_port, http_port;
+    const char *program; /* NULL: this build's */
     struct process process;
     bool expected; /* to run */
     struct node_client client, patient;
@@ -86,6 +87,7 @@ static void open_node(struct cluster *c, size_t i)
     struct node *n = &c->nodes[i];
     char file[32];
     (void)snprintf(n->name, sizeof n->name, "n%zu", i + 1);
+    n->program = c->options.program;
     workdir_path(c->workdir, n->name, n->data_dir);
     (void)snprintf(file, sizeof file, "%s.out", n->name);
     workdir_path(c->workdir, file, n->output);
@@ -278,12 +280,20 @@ static struct arguments *arguments_of(const struct cluster *c, const struct node
     return a;
 }
 
+void cluster_set_program(struct cluster *c, size_t node, const char *program)
+{
+    node_of(c, node)->program = program;
+}
+
 void cluster_start(struct cluster *c, size_t node, const char *const *extra)
 {
     struct node *n = node_of(c, node);
     struct arguments *a = arguments_of(c, n);
     struct err e;
     put_all(a, extra);
+    if (n->program != NULL) {
+        a->list[0] = n->program;
+    }
     REQUIRE_OK(process_start(&n->process, a->list, n->output, &e));
     n->expected = true;
     mem_free(a);

@@ -24,9 +24,10 @@ enum { CLUSTER_NODES_MAX = 5, CLUSTER_FLAGS_MAX = 8, CLUSTER_WAIT_MS = 30000 };
 
 struct cluster_options {
     const char *name;
-    size_t founders; /* nodes 0 .. founders - 1 found it; 0: one node alone, without peers */
-    size_t nodes;    /* 0: as many as founders, at least one */
-    bool faulty;     /* kill -9 loses what was not synced */
+    size_t founders;     /* nodes 0 .. founders - 1 found it; 0: one node alone, without peers */
+    size_t nodes;        /* 0: as many as founders, at least one */
+    bool faulty;         /* kill -9 loses what was not synced */
+    const char *program; /* path of another tidemarkd for all nodes; NULL: this build's */
     const char *flags[CLUSTER_FLAGS_MAX]; /* for every node, besides the usual; NULL at the end */
 };
 
@@ -53,6 +54,8 @@ size_t cluster_find(const struct cluster *c, const char *client_address);
 
 /* --- processes --- */
 
+/* The path of the tidemarkd that the node runs from its next start on; borrowed. */
+void cluster_set_program(struct cluster *c, size_t node, const char *program);
 /* 'extra': flags for this start only, NULL at the end; may be NULL. */
 void cluster_start(struct cluster *c, size_t node, const char *const *extra);
 void cluster_start_all(struct cluster *c);
