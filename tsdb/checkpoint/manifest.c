@@ -369,6 +369,13 @@ enum err_code manifest_decode_parts(struct bytes file, struct manifest *out, str
     return decode(file, true, out, e);
 }
 
+uint32_t manifest_cluster_version(struct bytes file)
+{
+    CHECK(file.size >= HEADER_SIZE);
+    return bytes_get_u16(file.data + FORMAT_AT) == MANIFEST_FORMAT_MIN ? CLUSTER_VERSION_1
+                                                                       : CLUSTER_VERSION_2;
+}
+
 enum err_code manifest_read(struct io *io, const char *dir, uint64_t index, bool only_parts,
                             struct manifest *out, struct err *e)
 {

@@ -59,6 +59,8 @@ MUST_CHECK enum err_code manifest_decode(struct bytes file, struct manifest *out
 /* Only index, term and parts; checks the whole all the same. */
 MUST_CHECK enum err_code manifest_decode_parts(struct bytes file, struct manifest *out,
                                                struct err *e);
+/* The cluster version of a file that manifest_decode() accepts. */
+uint32_t manifest_cluster_version(struct bytes file);
 /* Reads the file of that index. ERR_NOT_FOUND, ERR_CORRUPT; names the file. */
 MUST_CHECK enum err_code manifest_read(struct io *io, const char *dir, uint64_t index,
                                        bool only_parts, struct manifest *out, struct err *e);
