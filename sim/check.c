@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "node/member/member_invariants.h"
 #include "proto/wire.h"
 #include "sim/world.h"
 #include "tsdb/tsdb_install.h"
@@ -168,6 +169,7 @@ void check_step(struct node *n)
     if (!n->up || n->stopped) {
         return;
     }
+    member_check_invariants(n->member);
     struct member_status s;
     member_status_poll(n->member, &s);
     if (s.state == MEMBER_RUNNING) {
