@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "node/member/member_weaken.h"
 #include "sim/world.h"
 
 enum { SEEDS_DEFAULT = 500 };
@@ -106,7 +107,8 @@ static bool parse(int argc, char **argv, struct arguments *a)
             seeds = value;
         } else if (strcmp(argv[i], "--nodes") == 0) {
             a->nodes = number_of(value);
-        } else if (strcmp(argv[i], "--weaken") == 0 && world_weaken_named(value) != 0) {
+        } else if (strcmp(argv[i], "--weaken") == 0 && MEMBER_CAN_WEAKEN != 0 &&
+                   world_weaken_named(value) != 0) {
             a->weaken |= world_weaken_named(value);
         } else if (strcmp(argv[i], "--share") == 0 && strchr(value, '/') != NULL) {
             a->shares = number_of(strchr(value, '/') + 1);
@@ -127,7 +129,7 @@ int main(int argc, char **argv)
     struct arguments a;
     if (!parse(argc, argv, &a)) {
         (void)fprintf(stderr, "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] "
-                              "[--weaken RULE] [--verbose]\n");
+                              "[--weaken RULE (debug builds)] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
