@@ -287,8 +287,8 @@ static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hel
         m->peers.claimed_ms = m->now_ms;
         m->peers.refused_ms = m->now_ms;
     }
-    if (judgement->verdict == IDENTITY_ROLLED_BACK && m->loader.gate_ready) {
-        identity_gate_answered(&m->loader.gate, hello->directory_id); /* it can't witness for us */
+    if (judgement->verdict == IDENTITY_ROLLED_BACK) {
+        member_loader_peer_answered(m, hello->directory_id); /* it can't witness for us */
     }
     if (offer == 0) {
         m->host.disconnect(m->host.context, hello->directory_id, judgement->text);
@@ -456,9 +456,7 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     member_repair_peers(m);
     m->peers.progress_ms = m->now_ms;
     propose_start(m, hello);
-    if (m->loader.gate_ready) {
-        identity_gate_answered(&m->loader.gate, p->id);
-    }
+    member_loader_peer_answered(m, p->id);
     member_raft_try_start(m);
 }
 
@@ -476,10 +474,7 @@ void member_peer_down(struct member *m, uint64_t peer_id)
         member_bootstrap_peer(m, p->peer_address, false);
     }
     member_repair_peers(m);
-    if (m->loader.gate_ready) {
-        identity_gate_out_of_reach(&m->loader.gate, peer_id);
-        member_raft_try_start(m);
-    }
+    member_loader_peer_down(m, peer_id);
 }
 
 /* --- sending --- */

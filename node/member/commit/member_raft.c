@@ -323,3 +323,11 @@ void member_raft_tick(struct member *m)
         leader_gone_tick(m);
     }
 }
+
+enum err_code member_raft_start(struct member *m, const struct replica_options *options,
+                                const struct replica_state *state, struct err *e)
+{
+    CHECK(m->replica == NULL);
+    m->raft.generation++;
+    return replica_start(options, state, m->now_ms, &m->replica, &m->raft.actions, e);
+}

@@ -30,5 +30,8 @@ void member_raft_tick(struct member *m);
 bool member_raft_stop(struct member *m);
 void member_raft_close(struct member *m);
 void member_configuration_changed(struct member *m, const struct configuration *c);
+/* Starts a new replica from what was loaded. member_run_actions() must follow. */
+MUST_CHECK enum err_code member_raft_start(struct member *m, const struct replica_options *options,
+                                           const struct replica_state *state, struct err *e);
 
 #endif

@@ -176,9 +176,7 @@ static bool load_again(struct member *m, const struct load_job *l)
 static void take_load(struct member *m, struct load_job *l)
 {
     member_disk_space_forget(m);
-    log_map_deinit(&m->loader.map);
-    m->loader.map = l->map;
-    l->map = (struct log_map){0};
+    member_loader_set_map(m, &l->map);
     struct log_view view = log_map_view(&m->loader.map);
     if (repair_is_needed(&view, member_control(m)->checkpoint_index)) {
         member_set_state(m, MEMBER_REPAIRING);
@@ -331,8 +329,7 @@ void member_raft_try_start(struct member *m)
         state.snapshot_configuration = m->checkpointer.durable_configuration;
     }
     struct err e;
-    enum err_code code =
-        replica_start(&options, &state, m->now_ms, &m->replica, &m->raft.actions, &e);
+    enum err_code code = member_raft_start(m, &options, &state, &e);
     mem_free(older);
     if (code == ERR_OK && is_weakened(m->options.weaken, WEAKEN_APPLY)) {
         apply_loaded(m);
@@ -343,7 +340,6 @@ void member_raft_try_start(struct member *m)
         member_fail(m, "the Raft log can't be started from: %s", e.text);
         return;
     }
-    m->raft.generation++;
     member_set_state(m, MEMBER_RUNNING);
     member_set_message(m, "%s", m->formed ? "" : "cluster is forming");
     member_schedule_restart(m);
@@ -412,4 +408,26 @@ void member_raft_read_log(struct member *m, const struct action *a)
     r->load.next = a->index;
     r->load.size_max = a->size;
     member_submit(m, &r->load.job, LANE_LOG, work_read, done_read);
+}
+
+void member_loader_set_map(struct member *m, struct log_map *map)
+{
+    log_map_deinit(&m->loader.map);
+    m->loader.map = *map;
+    *map = (struct log_map){0};
+}
+
+void member_loader_peer_answered(struct member *m, uint64_t peer_id)
+{
+    if (m->loader.gate_ready) {
+        identity_gate_answered(&m->loader.gate, peer_id);
+    }
+}
+
+void member_loader_peer_down(struct member *m, uint64_t peer_id)
+{
+    if (m->loader.gate_ready) {
+        identity_gate_out_of_reach(&m->loader.gate, peer_id);
+        member_raft_try_start(m);
+    }
 }

@@ -37,5 +37,11 @@ void member_loader_close(struct member *m);
 void member_raft_read_log(struct member *m, const struct action *a);
 /* Releases each entry and frees the array. */
 void member_free_entries(struct entry **entries, size_t count);
+/* Replaces the map of the Raft log. Takes the new one and empties *map. */
+void member_loader_set_map(struct member *m, struct log_map *map);
+/* The peer has accepted this start, or cannot vouch for it. The gate no longer
+ * waits for it. */
+void member_loader_peer_answered(struct member *m, uint64_t peer_id);
+void member_loader_peer_down(struct member *m, uint64_t peer_id);
 
 #endif

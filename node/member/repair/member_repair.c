@@ -112,9 +112,7 @@ static void done_repair(struct job *job)
         return;
     }
     if (go) {
-        log_map_deinit(&m->loader.map);
-        m->loader.map = r->map;
-        r->map = (struct log_map){0};
+        member_loader_set_map(m, &r->map);
         if (r->type == REPAIR_SNAPSHOT) {
             member_repair_installed(m, r->index, r->term);
         } else {
