@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Makes hellos, verifies those of peers against their known starts, and gates
+ * this node's own start. */
 #include "node/cluster/identity.h"
 
 #include <inttypes.h>

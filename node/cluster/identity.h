@@ -1,27 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A directory is a member, a name is not (safety.md B2): decides, from what is
- * known of a directory's starts, whether a hello is that of the directory
- * itself or of an older image of it. Pure: no io, no clock.
+/* Node identity. A member is identified by its data directory, not by its name
+ * (safety.md B2). From the known starts of a directory, this module decides
+ * whether a hello comes from that directory or from an older image of it. It
+ * does no I/O and reads no clock.
  *
- * The protocol on a link, both ways (rpc/peer_net.h):
+ * The protocol on a link, in both directions (rpc/peer_net.h):
  *
- *   Hello ──► identity_judge() ─┬─ ACCEPT, FOUNDING ─► Welcome{accepted}
+ *   Hello ──► identity_judge() ─┬─ ACCEPT, BOOTSTRAP ► Welcome{accepted}
  *                               ├─ STORE ─► identity_store(), hard state written
  *                               │           ─► Welcome{accepted}
  *                               ├─ ASK ───► Welcome{ask_nonce_of} ─► Hello again,
  *                               │           with the nonce of that start
  *                               └─ REFUSE_* ─► Welcome{reason ...}, link closed
  *
- * Nothing that arrives on a link is used before its Welcome{accepted} was sent,
- * that is, before the start is durable in the hearer's own hard state (there may
- * be no leader to store it anywhere else: docs/decisions/0001). Either side
- * sends its Hello again on an open link when its start, its cluster id or its
- * addresses change (PeerMessage.hello); once a newer start is accepted, links that
- * said an older one are closed: judge them again.
+ * A node uses no message of a link before it has sent Welcome{accepted}, that
+ * is, before the peer's start is durable in its own hard state. There may be no
+ * leader to store it elsewhere (docs/decisions/0001). Each side repeats its
+ * Hello on an open link when its start, cluster id or addresses change
+ * (PeerMessage.hello). Once a newer start is accepted, links with an older one
+ * must be judged again and closed.
  *
- * An image draws its own nonces from the moment it starts, so it either has a
- * counter that is too low or can't give the nonce of a start that the original
- * made after the image was taken. */
+ * An image draws its own nonces once it starts. So either its counter is too
+ * low, or it cannot give the nonce of a start that the original made after the
+ * image was taken. */
 #ifndef TIDEMARK_NODE_CLUSTER_IDENTITY_H
 #define TIDEMARK_NODE_CLUSTER_IDENTITY_H
 

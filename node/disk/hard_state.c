@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes, validates and writes the hard state, and maintains its lists of
+ * starts. */
 #include "node/disk/hard_state.h"
 
 #include <inttypes.h>

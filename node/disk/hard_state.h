@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What this directory has promised, durable before any message that rests on
- * it leaves (safety.md B1): who it is, which starts it made, the term and the
- * vote, how far its Raft log reaches, the configurations, and which starts of
- * other directories it has seen.
+/* The hard state: the node's identity and starts, the term and vote, the extent
+ * of its Raft log, the configurations, and the starts that it has seen of other
+ * nodes. It is durable before any message that depends on it is sent (safety.md
+ * B1).
  *
  * Kept in the io_twin "hard-state" of the data directory:
  *
  *   payload: format u32 | cluster_id u64 | directory_id u64 | name blob
  *          | start_counter u64 | start_count u16 | { counter u64, nonce u64 } ...
  *          | term u64 | voted_for u64 | repair_term u64 | flags u8 | extent 8 x u64
- *          | committed | pending | founding      each: index u64, blob
+ *          | committed | pending | bootstrap     each: index u64, blob
  *          | seen_count u16 | { directory_id u64, counter u64, nonce u64, welcomed u64, flags u8 } ...
  *
  * little-endian; a blob is a varint size and its bytes. wal_promise.h reads it up to the extent.

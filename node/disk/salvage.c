@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Copies the intact checkpoint and log entries of a corrupt data directory into
+ * a new one. */
 #include "node/disk/salvage.h"
 
 #include <inttypes.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Committed entries on their way through the apply lane: one batch at a time,
- * in order. Then the local copies that the level asks for, then the answers. */
+/* Applies committed entries in order, one batch at a time. After each batch it
+ * copies entries to the local WAL if the level requires that, and then replies
+ * to the requests. */
 #include "node/member/commit/member_apply.h"
 
 #include <inttypes.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Commands on their way into the log, and the requests that wait for them. */
+/* Validates commands, batches those of one loop turn into an entry, and keeps
+ * their requests until the entry is applied or lost. */
 #include "node/member/commit/member_propose.h"
 
 #include <inttypes.h>

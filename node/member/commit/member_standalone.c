@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Commit without Raft: one node, the local WAL decides. What a reply waits for
- * is the level's promise (design, levels): off nothing, sync the group sync,
- * flush the write into the file system. Metadata is synced at every level. */
+/* Commits without Raft, through the local WAL of a single node.
+ *
+ * The level decides what a reply waits for: nothing (off), the group sync
+ * (sync), or the write into the file system (flush). Metadata is synced at
+ * every level. */
 #include "node/member/commit/member_standalone.h"
 
 #include <inttypes.h>

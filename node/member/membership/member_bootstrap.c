@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a directory gets into a cluster: founds one alone, founds or adopts one
- * with the peers of the list, or joins one that is there (bootstrap.h). */
+/* Makes an empty data directory part of a cluster. The node creates a cluster
+ * alone, bootstraps one with the peers of its list, or joins an existing one. */
 #include "node/member/membership/member_bootstrap.h"
 
 #include <inttypes.h>
