@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark bench: loads a fleet of hosts as fast as the cluster takes it and asks about it, or
- * prints it. */
+/* The command `tidemark bench`. It writes generated metrics (fleet.h) as fast as the cluster
+ * accepts them, then times queries on them (fleet_query.h). With --lines it only prints the data. */
 #include <inttypes.h>
 #include <string.h>
 

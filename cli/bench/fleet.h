@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows that a bench writes: a fleet of hosts, each of which reports ten figures
- * of its processor every ten seconds. A figure walks between 0 and 100, with two
- * decimals. Everything follows from the seed: a host's tags and walks do not
- * depend on how many others there are.
+/* Generates the data of `tidemark bench`: simulated hosts that each report ten CPU metrics
+ * every ten seconds.
  *
- * Row k is of host k % hosts, k / hosts steps after FLEET_START_MS. Rows are made in
- * this order, once, as a request of tidemark.v1 or as line protocol. In a request
- * they stand host by host.
+ * Each metric is a random walk between 0 and 100 with two decimals. The seed determines all
+ * data, and a host's tags and values do not depend on the number of hosts.
  *
- * The table has the ten tags of a host; the name alone is primary, and the others
- * stand only in requests that hold first rows of hosts. These requests must be
- * answered before later ones are sent, or a series begins without its tags. */
+ * Row k belongs to host k % hosts, at k / hosts steps after FLEET_START_MS. The rows are
+ * generated once and in that order, as tidemark.v1 requests or as line protocol. Within a
+ * request they are grouped by host.
+ *
+ * The table has ten tags, of which only the host name is primary. The other tags appear only in
+ * requests that hold the first rows of hosts. The caller must wait for the responses to those
+ * requests before it sends later ones, or a series could be created without its tags. */
 #ifndef TIDEMARK_CLI_BENCH_FLEET_H
 #define TIDEMARK_CLI_BENCH_FLEET_H
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a bench asks about its fleet (fleet.h), as bench/fleet_queries.py does to compare the
- * answers with another database's:
+/* Builds the queries that `tidemark bench` runs on the data of fleet.h. The script
+ * bench/fleet_queries.py runs the same queries to compare the results with another database's.
  *
  *   last-point               the newest row of each host
- *   single-group-by          of one host and an hour, the most of each minute
- *   double-group-by          of all hosts and 12 hours, the mean of each host and hour
- *   high-cpu                 of all hosts and 12 hours, the rows above 90
- *   group-by-order-by-limit  of all hosts, the most of each minute, the newest 5 before some time
+ *   single-group-by          the maximum per minute, for one host over one hour
+ *   double-group-by          the mean per host and hour, for all hosts over 12 hours
+ *   high-cpu                 the rows above 90, for all hosts over 12 hours
+ *   group-by-order-by-limit  the maximum per minute over all hosts, for the last 5 before a time
  *
- * Host and hours are chosen anew each time. Of data that spans less, all is asked for. */
+ * Each query picks a new host and time range. If the data spans less time, it covers all of it. */
 #ifndef TIDEMARK_CLI_BENCH_FLEET_QUERY_H
 #define TIDEMARK_CLI_BENCH_FLEET_QUERY_H
 

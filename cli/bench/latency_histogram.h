@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts times by size, so that percentiles of millions of them cost little memory
- * and are right within 1/64 (1.6 %): 64 steps for each power of two. */
+/* A histogram of latencies, which gives percentiles of millions of samples in little memory.
+ * Each power of two has 64 buckets, so a percentile is accurate to 1/64 (1.6 %). */
 #ifndef TIDEMARK_CLI_BENCH_LATENCY_HISTOGRAM_H
 #define TIDEMARK_CLI_BENCH_LATENCY_HISTOGRAM_H
 

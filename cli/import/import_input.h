@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is imported, read in pieces: a file, or what comes in through a pipe.
+/* Reads the input of an import in pieces, from a file or from a pipe.
  *
- *   import_input_open ──► (pieces) ── 'ended' ──► import_input_close
+ *   import_input_open ──► import_input_read ... until 'ended' ──► import_input_close
  */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_INPUT_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_INPUT_H

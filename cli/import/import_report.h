@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What an import tells while it runs: refused lines, and a progress line.
+/* Reports the refused lines of an import, and formats its progress line.
  *
- * Refused lines go as CSV (line,reason) to the file that the user named, else the
- * first IMPORT_REJECTS_SHOWN of them to standard error. */
+ * If the user named a file with --rejects, every refused line is written there as CSV
+ * (line,reason). Otherwise the first IMPORT_REJECTS_SHOWN go to standard error. */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_REPORT_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_REPORT_H
 

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Carries the batches of an import to the cluster: one session, several writes
- * in flight, retries that follow the leader. What is sent when is decided by
- * import_window.h; this module has the calls, the sessions and the counts.
+/* Sends the batches of a CSV import to the cluster, several at a time, and retries them at
+ * the current leader.
+ *
+ * import_window.h decides which batch may be sent when. This module makes the calls, opens
+ * the sessions and keeps the counts.
  *
  *   import_sender_open ──► [ has_room ──► take ──► (fill) ──► add ] ... run ... until empty
  *
- * import_sender_run() must be called often: all callbacks run in it. One thread. */
+ * The caller must call import_sender_run() often, because all callbacks run in it. One thread. */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_SENDER_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_SENDER_H
 

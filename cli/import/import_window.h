@@ -1,36 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which batch of an import is sent next, and what the end of each attempt means.
- * Pure: it knows no network and no clock but the now_ms passed in.
+/* Decides which batch of an import is sent next, and what the outcome of each attempt means.
+ * The module does no I/O and reads no clock: the caller passes now_ms.
  *
- * What it promises: when every batch is acknowledged, each row has taken effect, and
- * where rows of the file override each other (same series and time) the last in
- * the order of the file is what is stored; whatever was lost, repeated, late or
- * answered by a new leader on the way. How:
+ * Once every batch is acknowledged, every row has taken effect. Of rows with the same series
+ * and time, the last in the file is stored. This holds despite lost, repeated or late messages
+ * and leader changes, by these rules:
  *
- *  1. Batches that share a row key are never out at the same time: the later one is
- *     held until the earlier is acknowledged, so that no retry of the earlier can come
- *     after it. Batches without a common key may take effect in any order: the result
- *     is the same. So several can be in flight, and one that fails holds up only
- *     those that override it.
- *  2. Every attempt of a batch carries the same request id (session, sequence): the
- *     replicated state applies it once and repeats the first answer. An attempt
- *     that is still under way when its batch is acknowledged finds that answer, or is
- *     below sequence_open and refused; it never takes effect after a later batch. Only
- *     an answer that there is no room, which is repeated too, makes it a new request.
- *  3. At most WINDOW_BATCHES_MAX sequences are open, half of the answers that the
- *     state keeps for a session, so that no answer is forgotten that a retry asks for.
- *  4. When the session is not known any more (too many others were opened, or a
- *     single node lost its last moments) nobody can say whether attempts that were not
- *     answered took effect. If no open batch has any such attempt, a new session, which
- *     closes the old one, is safe, and all open batches are sent again in it.
- *     Otherwise the import stops and names the lines; so it does when a batch was
- *     acknowledged before any disk had it: it may be gone with the session.
- *  5. It may be gone without the session, too, which is older. So the import also stops
- *     when a node alone that had acknowledged such a batch has started again since.
+ *  1. Two batches that share a row key are never in flight together. The later one is held
+ *     until the earlier one is acknowledged, so a retry of the earlier one cannot overtake it.
+ *     Batches without a common key give the same result in any order. Several can therefore be
+ *     in flight, and a failing batch delays only those that override it.
+ *  2. Every attempt of a batch carries the same request id (session, sequence). The replicated
+ *     state applies the batch once and repeats its first response. An attempt that arrives
+ *     after the acknowledgement gets that response, or is refused as below sequence_open. It
+ *     never takes effect after a later batch. An out-of-space response is repeated too, so
+ *     only that response makes the batch a new request.
+ *  3. At most WINDOW_BATCHES_MAX sequences are open. That is half of the responses that the
+ *     state keeps for a session, so the state never forgets one that a retry asks for.
+ *  4. The cluster can forget a session, because too many others were opened or because a
+ *     standalone node lost its latest writes. The outcome of unanswered attempts is then
+ *     unknown. If no open batch has such an attempt, all open batches are sent again in a new
+ *     session, which closes the old one. Otherwise the import stops and names the lines. It
+ *     also stops if a batch was acknowledged before it reached a disk, because that batch may
+ *     have been lost with the session.
+ *  5. Such a batch can be lost even though the session survives, because the session is older.
+ *     The import therefore also stops if the standalone node that acknowledged it has restarted.
  *
  * A batch:   HELD ─► READY ─► SENT ─► (acknowledged, gone)
  *                      ▲        │
- *                      └─ wait ─┘ lost, refused for now
+ *                      └─ wait ─┘ lost, or refused temporarily
  *
  * The window: OPEN ─► SESSION_LOST ─► SESSION_NEEDED ─► OPEN
  *               └───────────┴──────► FAILED */

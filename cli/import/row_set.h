@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts how many different rows there are among those it is shown, by 64-bit
- * hashes of series and time. Two different rows count as one with a probability of
- * n * n / 2^65: one in a billion for 200,000 rows, 1 in 10^5 for 16 million.
+/* Counts the distinct rows of an import, so that it can report rows that replace each other.
  *
- * Memory is bounded: after ROW_SET_MAX different rows it lets go of everything and no
- * longer knows. */
+ * A row is identified by a 64-bit hash of its series and time. Among n rows, two collide with
+ * a probability of n * n / 2^65: one in a billion for 200,000 rows, 1 in 10^5 for 16 million.
+ *
+ * Memory is bounded. Past ROW_SET_MAX distinct rows, the set frees its memory and reports the
+ * count as unknown. */
 #ifndef TIDEMARK_CLI_IMPORT_ROW_SET_H
 #define TIDEMARK_CLI_IMPORT_ROW_SET_H
 

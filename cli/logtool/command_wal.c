@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark wal dump, verify: the logs of a node, read from its disk. */
+/* The commands `tidemark wal dump` and `tidemark wal verify`. They read a node's log files
+ * directly from its disk, to print the records or to check them for corruption. */
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What an entry of a log does, for people: its commands and the tables that they
- * are about (proto/command.h). */
+/* Summarizes a log entry for `tidemark wal dump`: its commands (proto/command.h) and the tables
+ * that they affect. */
 #ifndef TIDEMARK_CLI_LOGTOOL_ENTRY_CONTENT_H
 #define TIDEMARK_CLI_LOGTOOL_ENTRY_CONTENT_H
 

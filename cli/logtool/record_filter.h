@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which records of a log to show: tidemark wal dump --index 7..20 --table a.b.
+/* Selects the log records that `tidemark wal dump` prints, as in --index 7..20 --table a.b.
  *
  *   range:  N | FIRST..LAST | FIRST.. | ..LAST        both ends included
  *
- * A record is shown when it passes every part that was given. */
+ * A record is printed if it meets every condition that was given. */
 #ifndef TIDEMARK_CLI_LOGTOOL_RECORD_FILTER_H
 #define TIDEMARK_CLI_LOGTOOL_RECORD_FILTER_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes one JSON document as it becomes known, in bounded memory.
+/* Writes one JSON document as a stream, in bounded memory.
  *
  *   json_begin_object(&j);
  *   json_key(&j, "rows");
@@ -7,9 +7,9 @@
  *   ...
  *   json_end(&j);  json_end(&j);  json_finish(&j);
  *
- * The two outer levels are laid out in lines, what is inside them stays on one line.
- * Text that is not UTF-8 has its bad bytes replaced by U+FFFD. Numbers are numbers;
- * those that JSON can't say (NaN, Infinity) are strings.
+ * Each item of the two outer levels gets a line of its own. Deeper levels stay on that line.
+ * Bytes that are not UTF-8 become U+FFFD. NaN and the infinities are written as strings,
+ * because JSON has no numbers for them.
  *
  * Wrong nesting is a bug and stops the process. */
 #ifndef TIDEMARK_CLI_TEXT_JSON_WRITER_H

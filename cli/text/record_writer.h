@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Records as people (table) or programs (csv, json) want them. One writer gives
- * one answer, in bounded memory however many records there are.
+/* Prints the result of a command as a table, as CSV or as JSON, in bounded memory.
  *
- *   table  columns in line, a header; numbers to the right. The widths come from
- *          the first RECORD_SAMPLE records; wider cells later push their line out.
- *          Control characters are shown as '?', so that no value can steer a terminal.
- *   csv    RFC 4180 with a header line; no value is an empty field, empty text is ""
+ *   table  Aligned columns under a header, with numbers aligned right. The widths come from
+ *          the first RECORD_SAMPLE records, and a wider cell later shifts the rest of its line.
+ *          Control characters are shown as '?', so that no value can control the terminal.
+ *   csv    RFC 4180 with a header line. Null is an empty field, and empty text is "".
  *   json   {"<extra fields>": ..., "<name>": [{...}, ...], "<closing fields>": ...}
  *
- * Of a single record (RECORD_SINGLE) a table is lines of "name  value", json is
- * {...}.
+ * A single record (RECORD_SINGLE) is printed as lines of "name  value", or as one JSON object.
  *
- *   record_open ──► [extra fields] ──► record_text ... per column, again and again
- *               ──► record_close
+ *   record_open ──► [extra fields] ──► one value per column, for each record ──► record_close
  *
- * Every record must have a value for every column; the writer counts. */
+ * Every record needs a value for every column. The writer counts values to find its end. */
 #ifndef TIDEMARK_CLI_TEXT_RECORD_WRITER_H
 #define TIDEMARK_CLI_TEXT_RECORD_WRITER_H
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a command's output goes: gathered, then written to a file in large
- * pieces. With file == NULL it only gathers, for tests.
+/* Buffers the output of a command and writes it to a file in large pieces. Tests pass no file
+ * and read the buffer.
  *
- * A write that fails (the reader of a pipe left) is remembered; later output is
- * thrown away, so that whoever produces it can look now and then.
+ * The sink remembers a failed write, such as to a closed pipe, and discards all later output.
+ * The producer therefore needs to check for failure only occasionally.
  *
  * One thread. */
 #ifndef TIDEMARK_CLI_TEXT_TEXT_SINK_H
