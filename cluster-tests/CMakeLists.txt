@@ -44,6 +44,13 @@ add_dependencies(cluster_upgrade tidemarkd tidemark)
 tidemark_add_ctest(cluster.demo cluster 300
     python3 "${CMAKE_SOURCE_DIR}/scripts/demo.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.demo PROPERTIES RESOURCE_LOCK cluster COST 1000)
+# What InfluxDB's users send, and generated lines compared with InfluxDB itself.
+foreach(part Inputs Comparison)
+    string(TOLOWER cluster.influxdb.${part} name)
+    tidemark_add_ctest(${name} cluster ${SECONDS_MAX}
+        python3 "${CMAKE_CURRENT_SOURCE_DIR}/influxdb.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+endforeach()
 foreach(name lines python)
     target_compile_definitions(cluster_cluster-tests_${name} PRIVATE
         "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
