@@ -391,7 +391,9 @@ static bool is_escaped(enum line_part part, uint8_t c)
 {
     switch (part) {
     case LINE_MEASUREMENT: /* some clients escape '=' there, too */
-    case LINE_NAME:
+    case LINE_FIELD_NAME:
+        return c == ',' || c == ' ' || c == '=' || c == '"';
+    case LINE_TAG:
         return c == ',' || c == ' ' || c == '=';
     case LINE_TEXT:
         return c == '"' || c == '\\';

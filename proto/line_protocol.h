@@ -8,8 +8,9 @@
  *           t T true True TRUE f F false False FALSE
  *
  *   escaped by a backslash                        elsewhere a backslash is itself
- *     measurement              comma, blank
- *     tag, its value, field    comma, blank, =
+ *     measurement              comma, blank, =, quote
+ *     tag, its value           comma, blank, =
+ *     field                    comma, blank, =, quote
  *     "text"                   quote, backslash
  *
  * Text in quotes may hold newlines. A byte order mark at the start of the text, blanks, a
@@ -97,7 +98,7 @@ MUST_CHECK enum err_code line_take_tag(struct bytes *left, struct bytes *name, s
 
 /* --- escapes --- */
 
-enum line_part { LINE_MEASUREMENT, LINE_NAME, LINE_TEXT };
+enum line_part { LINE_MEASUREMENT, LINE_TAG, LINE_FIELD_NAME, LINE_TEXT };
 
 /* What was meant by 'written': itself, or put into 'scratch' (its old content is gone). */
 struct bytes line_unescape(enum line_part part, struct bytes written, struct buf *scratch);

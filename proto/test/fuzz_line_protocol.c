@@ -30,7 +30,7 @@ static void check_series(struct bytes series, struct buf *scratch)
         at = check_behind(at, end, value);
         CHECK(name.size > 0);
         CHECK(value.size > 0);
-        CHECK(line_unescape(LINE_NAME, value, scratch).size <= value.size);
+        CHECK(line_unescape(LINE_TAG, value, scratch).size <= value.size);
     }
 }
 

@@ -28,15 +28,15 @@ static void put_series(struct buf *out, struct bytes series, struct buf *scratch
             buf_printf(out, "!%s", e.text);
             return;
         }
-        put(out, view(name, LINE_NAME, scratch));
+        put(out, view(name, LINE_TAG, scratch));
         buf_printf(out, "=");
-        put(out, view(value, LINE_NAME, scratch));
+        put(out, view(value, LINE_TAG, scratch));
     }
 }
 
 static void put_field(struct buf *out, const struct line_field *f, struct buf *scratch)
 {
-    put(out, view(f->name, LINE_NAME, scratch));
+    put(out, view(f->name, LINE_FIELD_NAME, scratch));
     double v = 0;
     memcpy(&v, &f->word, sizeof v);
     switch (f->type) {
@@ -337,10 +337,10 @@ TEST(line_protocol, what_is_written_with_escapes_comes_back)
         REQUIRE(bytes_equal(view(got, LINE_MEASUREMENT, &scratch), names[0]));
         struct bytes value;
         REQUIRE_OK(line_take_tag(&left, &got, &value, NULL));
-        REQUIRE(bytes_equal(view(got, LINE_NAME, &scratch), names[1]));
-        REQUIRE(bytes_equal(view(value, LINE_NAME, &scratch), names[2]));
+        REQUIRE(bytes_equal(view(got, LINE_TAG, &scratch), names[1]));
+        REQUIRE(bytes_equal(view(value, LINE_TAG, &scratch), names[2]));
         REQUIRE(line_step(&r, &f) == LINE_FIELD);
-        REQUIRE(bytes_equal(view(f.name, LINE_NAME, &scratch), names[3]));
+        REQUIRE(bytes_equal(view(f.name, LINE_FIELD_NAME, &scratch), names[3]));
         REQUIRE(bytes_equal(view(f.text, LINE_TEXT, &scratch), names[4]));
         REQUIRE(line_step(&r, &f) == LINE_DONE);
         REQUIRE(!line_next(&r));

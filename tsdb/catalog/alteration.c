@@ -139,9 +139,7 @@ static enum err_code add_tag(const struct table *t, const struct change *c, stru
         code = refuse_not_null(tag.name, e);
     }
     n->tags[n->tag_count++] = tag;
-    return code == ERR_OK
-               ? schema_check_primary_count(c->cluster_version, table_count_primary(n), e)
-               : code;
+    return code;
 }
 
 static enum err_code drop(const struct table *t, const struct change *c, struct table *n,
@@ -302,6 +300,9 @@ enum err_code alteration_make(const struct table *t, struct bytes request, uint3
     }
     struct table *n = table_next_version(t);
     code = carry_out(t, &c, n, e);
+    if (code == ERR_OK) {
+        code = table_check_rules(n, cluster_version, e);
+    }
     if (code == ERR_OK) {
         code = table_finish(n, e);
     }

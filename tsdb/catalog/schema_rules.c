@@ -19,10 +19,22 @@ enum err_code schema_check_name_size(uint32_t cluster_version, const char *what,
     return ERR_OK;
 }
 
+/* 'name' is not empty. */
+static bool has_quote_or_outer_blank(struct bytes name)
+{
+    return name.data[0] == ' ' || name.data[name.size - 1] == ' ' ||
+           memchr(name.data, '"', name.size) != NULL;
+}
+
 enum err_code schema_check_name(uint32_t cluster_version, const char *what, struct bytes name,
                                 struct err *e)
 {
     enum err_code code = value_check_name(what, name, e);
+    if (code == ERR_OK && cluster_version < CLUSTER_VERSION_2 && has_quote_or_outer_blank(name)) {
+        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_2,
+                                      "a %s name with a quote, or with a blank at either end,",
+                                      what);
+    }
     return code == ERR_OK ? schema_check_name_size(cluster_version, what, name.size, e) : code;
 }
 
@@ -40,9 +52,13 @@ static bool is_identifier(struct bytes name)
 
 enum err_code schema_check_database(uint32_t cluster_version, struct bytes name, struct err *e)
 {
-    enum err_code code = schema_check_name(cluster_version, "database", name, e);
+    enum err_code code = value_check_name("database", name, e);
     if (code != ERR_OK) {
         return code;
+    }
+    if (has_quote_or_outer_blank(name)) {
+        return err_set(e, ERR_INVALID,
+                       "the name of the database holds a quote, or a blank at either end");
     }
     /* InfluxDB forbids both, and its bucket names end at a slash. */
     if (memchr(name.data, '/', name.size) != NULL || memchr(name.data, '\\', name.size) != NULL) {
@@ -53,7 +69,7 @@ enum err_code schema_check_database(uint32_t cluster_version, struct bytes name,
                                       "a database name that is not lower-case letters, digits "
                                       "and _, or that begins with a digit,");
     }
-    return ERR_OK;
+    return schema_check_name_size(cluster_version, "database", name.size, e);
 }
 
 enum err_code schema_check_type(uint32_t cluster_version, enum value_type type, struct err *e)

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rules for names, tags and types that depend on the cluster version.
  *
- *                       version 1             version 2
- *   bytes of a name     63                    255
- *   database names      [a-z_][a-z0-9_]*      as other names, but without a slash or backslash
- *   tags of a table     128, 32 primary       512, all may be primary
- *   type uint64         no                    yes
+ *                                          version 1           version 2
+ *   bytes of a name                        63                  255
+ *   quote in a name, blank at either end   no                  yes, except for a database
+ *   database names                         [a-z_][a-z0-9_]*    no slash or backslash
+ *   tags of a table                        128, 32 primary     512, all may be primary
+ *   type uint64                            no                  yes
  *
  * At version 1 each function returns the error code of release 0.1.0. The text says if version 2
  * would accept the request. */

@@ -195,7 +195,7 @@ static enum err_code check_columns(const struct table *t, struct err *e)
     return ERR_OK;
 }
 
-size_t table_count_primary(const struct table *t)
+static size_t count_primary(const struct table *t)
 {
     size_t count = 0;
     for (size_t i = 0; i < t->tag_count; i++) {
@@ -212,19 +212,19 @@ enum err_code table_check_retention(uint64_t retention_ms, struct err *e)
                          retention_ms, RETENTION_MS_MAX);
 }
 
-static enum err_code check_names(const struct table *t, struct err *e)
+enum err_code table_check_rules(const struct table *t, uint32_t cluster_version, struct err *e)
 {
-    enum err_code code = schema_check_database(CLUSTER_VERSION_MAX, bytes_str(t->database), e);
+    enum err_code code = schema_check_database(cluster_version, bytes_str(t->database), e);
     if (code == ERR_OK) {
-        code = value_check_name("table", bytes_str(t->name), e);
+        code = schema_check_name(cluster_version, "table", bytes_str(t->name), e);
     }
     for (size_t i = 0; i < t->column_count && code == ERR_OK; i++) {
-        code = value_check_name("column", bytes_str(t->columns[i].name), e);
+        code = schema_check_name(cluster_version, "column", bytes_str(t->columns[i].name), e);
     }
     for (size_t i = 0; i < t->tag_count && code == ERR_OK; i++) {
-        code = value_check_name("tag", bytes_str(t->tags[i].name), e);
+        code = schema_check_name(cluster_version, "tag", bytes_str(t->tags[i].name), e);
     }
-    return code;
+    return code == ERR_OK ? schema_check_primary_count(cluster_version, count_primary(t), e) : code;
 }
 
 /* 0 of a value of many bytes means as many as there may be. */
@@ -277,7 +277,7 @@ static void place_columns(struct table *t)
 
 enum err_code table_finish(struct table *t, struct err *e)
 {
-    enum err_code code = check_names(t, e);
+    enum err_code code = table_check_rules(t, CLUSTER_VERSION_MAX, e);
     if (code == ERR_OK) {
         code = check_columns(t, e);
     }
@@ -297,7 +297,7 @@ enum err_code table_finish(struct table *t, struct err *e)
         code = index_names(t, e);
     }
     if (code == ERR_OK) {
-        t->primary_count = table_count_primary(t);
+        t->primary_count = count_primary(t);
         place_columns(t);
         t->series = t->series == NULL ? series_set_new() : t->series;
     }

@@ -87,9 +87,10 @@ MUST_CHECK enum err_code table_read_column(struct bytes definition, size_t place
                                            struct err *e);
 MUST_CHECK enum err_code table_read_tag(struct bytes definition, size_t place,
                                         uint32_t cluster_version, struct tag *out, struct err *e);
-/* Counts them in 'tags'; table_finish() then sets primary_count. */
-size_t table_count_primary(const struct table *t);
-/* Checks the rules that hold at every cluster version, and builds the indexes. */
+/* The names, and the number of primary tags (schema_rules.h). ERR_INVALID. */
+MUST_CHECK enum err_code table_check_rules(const struct table *t, uint32_t cluster_version,
+                                           struct err *e);
+/* Checks the rules of the newest cluster version, and builds the indexes. */
 MUST_CHECK enum err_code table_finish(struct table *t, struct err *e);
 
 /* --- retention --- */

@@ -230,10 +230,7 @@ enum err_code table_parse(struct bytes definition, uint32_t cluster_version, str
     d.cluster_version = cluster_version;
     enum err_code code = parse_fields(definition, &d, e);
     if (code == ERR_OK) {
-        code = schema_check_database(cluster_version, bytes_str(d.table->database), e);
-    }
-    if (code == ERR_OK) {
-        code = schema_check_primary_count(cluster_version, table_count_primary(d.table), e);
+        code = table_check_rules(d.table, cluster_version, e);
     }
     if (code == ERR_OK) {
         d.table->precision = d.table->precision == 0 ? PRECISION_DEFAULT : d.table->precision;

@@ -53,16 +53,10 @@ enum err_code value_check_name(const char *what, struct bytes name, struct err *
     if (!utf8_is_valid(name)) {
         return err_set(e, ERR_INVALID, "the name of the %s is not UTF-8", what);
     }
-    bool blank = name.data[0] == ' ' || name.data[name.size - 1] == ' ';
     for (size_t i = 0; i < name.size; i++) {
-        uint8_t c = name.data[i];
-        if (c < 0x20 || c == 0x7f || c == '"') {
-            return err_set(e, ERR_INVALID,
-                           "the name of the %s holds a quote or a control character", what);
+        if (name.data[i] < 0x20 || name.data[i] == 0x7f) {
+            return err_set(e, ERR_INVALID, "the name of the %s holds a control character", what);
         }
-    }
-    if (blank) {
-        return err_set(e, ERR_INVALID, "the name of the %s begins or ends with a blank", what);
     }
     return ERR_OK;
 }

@@ -51,9 +51,8 @@ bool value_can_widen(enum value_type from, enum value_type to);
 /* A word of the narrow type as one of the wide; bit by bit, also of NaN. */
 uint64_t value_widen(enum value_type from, enum value_type to, uint64_t word);
 
-/* A name in the schema: 1 to 255 bytes of UTF-8 without control characters
- * and quotes, no blank at either end. ERR_INVALID names 'what'.
- * schema_rules.h adds the rules for databases and for cluster version 1. */
+/* A name in the schema: 1 to 255 bytes of UTF-8 without control characters. ERR_INVALID names
+ * 'what'. schema_rules.h adds the rules for databases and for cluster version 1. */
 MUST_CHECK enum err_code value_check_name(const char *what, struct bytes name, struct err *e);
 
 /* A tag's value from the text form of the API to the bytes that are kept, appended.

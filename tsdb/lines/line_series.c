@@ -73,8 +73,8 @@ static enum err_code read_tag(struct line_tables *set, struct line_table *t, str
     if (code != ERR_OK) {
         return code;
     }
-    name = line_tables_unescape(set, LINE_NAME, name);
-    value = line_tables_unescape(set, LINE_NAME, value);
+    name = line_tables_unescape(set, LINE_TAG, name);
+    value = line_tables_unescape(set, LINE_TAG, value);
     size_t place = row_draft_find_tag(&t->draft, name, i);
     while (place == SIZE_MAX && line_table_has_column(t, name)) {
         name = line_tables_suffixed(set, name, "_tag");

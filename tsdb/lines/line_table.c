@@ -122,7 +122,11 @@ struct line_column *line_table_column(struct line_tables *set, struct line_table
         return k;
     }
     const struct table *table = t->draft.table;
-    struct bytes name = line_tables_unescape(set, LINE_NAME, written);
+    struct bytes name = line_tables_unescape(set, LINE_FIELD_NAME, written);
+    k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
+    if (k != NULL) { /* a quote may be written with or without a backslash */
+        return k;
+    }
     struct draft_column column = {.name = name, .fresh = true, .size_max = LIMIT_STRING_SIZE_MAX};
     size_t place = table == NULL ? SIZE_MAX : table_find_column(table, name, 0);
     if (place != SIZE_MAX && place > 0) { /* no field is stored in the timestamp column */

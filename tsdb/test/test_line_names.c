@@ -81,3 +81,15 @@ TEST(line_names, the_widest_table_is_created_in_commands_that_fit_the_log)
     buf_deinit(&text);
     end(&l);
 }
+
+TEST(line_names, quotes_and_outer_blanks_need_version_2)
+{
+    static const char text[] = "m,\\ t=x a\"b=1,c\\ =2 1\nm a\\\"b=3 2";
+    struct lines l = begin();
+    EXPECT_CONTAINS(read_lines(&l, text), "tidemark upgrade finalize");
+    EXPECT_STR(changes(&l), "");
+    raise_version(&l);
+    EXPECT_STR(read_lines(&l, text), "");
+    EXPECT_STR(rows(&l), "m  t=x time=1 a\"b=1 c =2;m time=2 a\"b=3 c =-;");
+    end(&l);
+}

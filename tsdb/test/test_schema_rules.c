@@ -63,6 +63,21 @@ static enum err_code create(uint32_t version, struct shape s)
     return code;
 }
 
+TEST(schema_rules, version_1_adds_no_column_with_a_quote)
+{
+    struct catalog *c = line_catalog();
+    struct line_command alter = {.kind = COMMAND_ALTER_TABLE};
+    wire_put_str(&alter.body, 1, "plant");
+    wire_put_str(&alter.body, 2, "strict");
+    line_put_definition(&alter.body, 4, "5\"", (uint64_t[]){VALUE_DOUBLE, 0, 0, 0});
+    EXPECT_ERR(line_change(&c, &alter, &err), ERR_INVALID);
+    struct catalog *raised = catalog_with_cluster_version(c, 2);
+    EXPECT_OK(line_change(&raised, &alter, &err));
+    catalog_unref(raised);
+    catalog_unref(c);
+    buf_deinit(&alter.body);
+}
+
 /* The codes at version 1 are those of release 0.1.0, also for a request with two faults. */
 TEST(schema_rules, tables_follow_the_limits_of_their_version)
 {

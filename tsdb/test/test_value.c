@@ -34,11 +34,9 @@ TEST(value, names_are_short_text_without_control_characters)
                           "e"),
                "ok");
     EXPECT_STR(check_name(""), "the column has no name");
-    EXPECT_STR(check_name("a\nb"), "the name of the column holds a quote or a control character");
-    EXPECT_STR(check_name("a\"b"), "the name of the column holds a quote or a control character");
-    EXPECT_STR(check_name("a\x7f"), "the name of the column holds a quote or a control character");
-    EXPECT_STR(check_name(" a"), "the name of the column begins or ends with a blank");
-    EXPECT_STR(check_name("a "), "the name of the column begins or ends with a blank");
+    EXPECT_STR(check_name(" \"a\" "), "ok");
+    EXPECT_STR(check_name("a\nb"), "the name of the column holds a control character");
+    EXPECT_STR(check_name("a\x7f"), "the name of the column holds a control character");
     EXPECT_STR(check_name("\xff"), "the name of the column is not UTF-8");
     char longest[LIMIT_SCHEMA_NAME_SIZE_MAX + 2];
     memset(longest, 'x', sizeof longest);
