@@ -83,6 +83,12 @@ size_t line_swallowed(struct line_reader *r)
     return count;
 }
 
+const uint8_t *line_end(struct line_reader *r)
+{
+    (void)skip_rest(r);
+    return r->newline;
+}
+
 static void leave_line(struct line_reader *r)
 {
     if (r->newline == NULL) {

@@ -77,6 +77,8 @@ enum line_step line_step(struct line_reader *r, struct line_field *field);
 /* How many lines more than one the text takes that was just found BAD: a quote that is missing
  * in one line makes all up to the next quote one text. */
 size_t line_swallowed(struct line_reader *r);
+/* The newline that ends the current line, after any quoted text; or the end of the text. */
+const uint8_t *line_end(struct line_reader *r);
 
 /* --- a text that comes in pieces --- */
 

@@ -134,6 +134,9 @@ static enum cli_exit run_import(struct cli *cli)
     if (flag_text(cli->flags, "lines") != NULL) {
         return run_lines(cli);
     }
+    if (flag_list_count(cli->flags, "map") > 0) {
+        return cli_usage(cli, "--map applies to --lines, not to CSV files");
+    }
     struct csv_options options = {0};
     struct cli_table table;
     struct time_zone *zone = NULL;
@@ -160,6 +163,11 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "DATABASE",
      .help = "the file is line protocol; its measurements are tables of this database"},
+    {.name = "map",
+     .type = FLAG_LIST,
+     .value_name = "DB[/POLICY]=NAME",
+     .help =
+         "with --lines: the database for one database or retention policy of an InfluxDB export"},
     {.name = "create",
      .type = FLAG_SWITCH,
      .help = "make database and table if they are missing, guessing types from the first rows"},
@@ -309,8 +317,9 @@ static const struct cli_command commands[] = {
          "  when nothing was acknowledged for --timeout (here one minute by default).\n\n"
          "  With --lines the node reads the lines as it does over HTTP, and makes tables and "
          "columns;\n"
-         "  of the flags --time-format (epoch_s, epoch_ms, epoch_us; else nanoseconds), --rejects\n"
-         "  and --max-rejects count.\n\n"
+         "  of the flags --time-format (epoch_s, epoch_ms, epoch_us; else nanoseconds), --map,\n"
+         "  --rejects and --max-rejects count. An InfluxDB export of several databases keeps\n"
+         "  their names.\n\n"
          "  Examples:\n"
          "    tidemark import --create --table metrics.cpu --tags host,core cpu.csv\n"
          "    tidemark import --lines metrics cpu.lines",

@@ -1,19 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark import --lines: the node reads the lines; here they are cut into requests.
+/* tidemark import --lines: cuts a file of line protocol into requests, which the node parses.
+ * The file may be compressed, in UTF-16, or an export of InfluxDB (line_export.h).
  *
- * One request after the other, so that of rows with the same series and time the last in the
- * file is what stays. One that is sent again has the same rows in it, also those of
- * lines without a time. */
+ * Requests go out one at a time, so the last row of a series and time in the file is the one that
+ * stays. A retried request holds the same rows, also for lines without a time. */
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/mem.h"
 #include "cli/commands.h"
 #include "cli/import/import_input.h"
 #include "cli/import/import_report.h"
 #include "cli/import/import_window.h"
+#include "cli/import/line_export.h"
+#include "csv/csv_decoder.h"
 #include "io/io_posix.h"
 #include "proto/line_protocol.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
@@ -21,15 +25,19 @@
 
 enum {
     TEXT_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX - LIMIT_MIB, /* read ahead */
+    SURVEY_LINES = 1000, /* an export has a marker line among its first lines */
     PATIENCE_MS = 60 * 1000,
     ROW_PAUSE_MS = 1000, /* between two lines of a row, at most */
 };
 
 struct import {
     struct cli *cli;
-    const char *database;
+    struct line_export *export;
+    bool surveying; /* the first pass over an export, which stores nothing */
     const char *precision;
     struct import_input input;
+    struct csv_decoder *decoder;
+    bool ended; /* all text of the file is in the queue, or has been */
     struct byte_queue text;
     uint64_t line_next; /* number of the first line in it */
     uint64_t lines;     /* that hold something */
@@ -39,19 +47,40 @@ struct import {
     uint64_t started_ms, shown_ms;
 };
 
-/* Something at least, and then what is there without waiting. */
+/* Passes the next piece of the file to the decoder. Waits for it. */
+static enum err_code feed_decoder(struct import *m, struct err *e)
+{
+    struct bytes piece = {0};
+    enum err_code code = import_input_read(&m->input, &piece, e);
+    m->progress.read += piece.size;
+    if (code == ERR_OK && m->input.ended) {
+        csv_decoder_end(m->decoder);
+    } else if (code == ERR_OK) {
+        csv_decoder_feed(m->decoder, piece);
+    }
+    return code;
+}
+
+/* Waits for some text, and then takes what is there without waiting. */
 static enum err_code read_text(struct import *m, struct err *e)
 {
+    size_t before = byte_queue_size(&m->text);
     enum err_code code = ERR_OK;
-    do {
+    while (code == ERR_OK && !m->ended && byte_queue_size(&m->text) < TEXT_SIZE_MAX) {
         struct bytes piece = {0};
-        code = import_input_read(&m->input, &piece, e);
-        byte_queue_push(&m->text, piece);
-        m->progress.read += piece.size;
-    } while (code == ERR_OK && !m->input.ended && byte_queue_size(&m->text) < TEXT_SIZE_MAX &&
-             import_input_is_ready(&m->input, 0));
+        code = csv_decoder_next(m->decoder, &piece, e);
+        if (code != ERR_OK || piece.size > 0) {
+            byte_queue_push(&m->text, piece);
+        } else if (m->input.ended) {
+            m->ended = true;
+        } else if (byte_queue_size(&m->text) == before || import_input_is_ready(&m->input, 0)) {
+            code = feed_decoder(m, e);
+        } else {
+            break;
+        }
+    }
     struct bytes text = byte_queue_view(&m->text);
-    if (code == ERR_OK && m->input.ended && text.size > 0 && text.data[text.size - 1] != '\n') {
+    if (code == ERR_OK && m->ended && text.size > 0 && text.data[text.size - 1] != '\n') {
         byte_queue_push(&m->text, bytes_str("\n")); /* the last line belongs to its row, too */
     }
     return code;
@@ -62,14 +91,14 @@ static enum err_code read_text(struct import *m, struct err *e)
 static enum err_code cut_lines(const struct import *m, struct bytes *out, struct err *e)
 {
     struct bytes text = byte_queue_view(&m->text);
-    size_t size = line_whole(text, LINE_REFUSALS_MAX, !m->input.ended);
+    size_t size = line_whole(text, LINE_REFUSALS_MAX, !m->ended);
     /* The next line may be one of the last row. It may also never come. */
-    if (size == 0 && !m->input.ended && !import_input_is_ready(&m->input, ROW_PAUSE_MS)) {
+    if (size == 0 && !m->ended && !import_input_is_ready(&m->input, ROW_PAUSE_MS)) {
         size = line_whole(text, LINE_REFUSALS_MAX, false);
     }
-    if (size == 0 && (m->input.ended || text.size >= TEXT_SIZE_MAX)) {
+    if (size == 0 && (m->ended || text.size >= TEXT_SIZE_MAX)) {
         size = text.size;
-        while (!m->input.ended && size > 0 && text.data[size - 1] != '\n') {
+        while (!m->ended && size > 0 && text.data[size - 1] != '\n') {
             size--;
         }
         if (size == 0) {
@@ -77,8 +106,18 @@ static enum err_code cut_lines(const struct import *m, struct bytes *out, struct
                            TEXT_SIZE_MAX);
         }
     }
-    *out = bytes_of(text.data, size);
+    *out = bytes_of(text.data, line_export_rows_size(bytes_of(text.data, size)));
     return ERR_OK;
+}
+
+static enum err_code check_rejects(const struct import *m, struct err *e)
+{
+    return m->rejects.count <= m->rejects.count_max
+               ? ERR_OK
+               : err_set(e, ERR_INVALID,
+                         "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
+                         "); the other lines before are stored, and some after the last one",
+                         m->rejects.count, m->rejects.count_max);
 }
 
 static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLinesResponse *r,
@@ -94,18 +133,14 @@ static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLine
     if (import_promise_add(&m->promise, (int)r->durability, r->start, e) != ERR_OK) {
         return e->code;
     }
-    return m->rejects.count <= m->rejects.count_max
-               ? ERR_OK
-               : err_set(e, ERR_INVALID,
-                         "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
-                         "); the other lines before are stored, and some behind the last one",
-                         m->rejects.count, m->rejects.count_max);
+    return check_rejects(m, e);
 }
 
-static enum err_code send_lines(struct import *m, struct bytes lines, struct err *e)
+static enum err_code send_lines(struct import *m, const char *database, struct bytes lines,
+                                struct err *e)
 {
     struct buf request = {0};
-    wire_put_str(&request, PB_WRITE_LINES_REQUEST_DATABASE, m->database);
+    wire_put_str(&request, PB_WRITE_LINES_REQUEST_DATABASE, database);
     wire_put_bytes(&request, PB_WRITE_LINES_REQUEST_LINES, lines);
     wire_put_str(&request, PB_WRITE_LINES_REQUEST_PRECISION, m->precision);
     wire_put_fixed64(&request, PB_WRITE_LINES_REQUEST_NOW, (uint64_t)io_wall_us(io_posix()) * 1000);
@@ -146,7 +181,8 @@ static void drop_lines(struct import *m, struct bytes lines)
 static void show_progress(struct import *m, bool last)
 {
     uint64_t now = cluster_now_ms(m->cli->cluster);
-    if (!m->cli->progress || (!last && now - m->shown_ms < IMPORT_PROGRESS_EVERY_MS)) {
+    if (!m->cli->progress || m->surveying ||
+        (!last && now - m->shown_ms < IMPORT_PROGRESS_EVERY_MS)) {
         return;
     }
     m->shown_ms = now;
@@ -157,22 +193,143 @@ static void show_progress(struct import *m, bool last)
     (void)fflush(m->cli->err);
 }
 
-static enum err_code import_all(struct import *m, struct err *e)
+/* --- exports --- */
+
+/* Creates the database with the retention that the file states, unless the database exists. */
+static enum err_code create_target(struct import *m, const struct line_target *t, struct err *e)
+{
+    Tidemark__V1__CreateDatabaseRequest request = TIDEMARK__V1__CREATE_DATABASE_REQUEST__INIT;
+    request.database = (char *)(uintptr_t)t->database;
+    request.policy = (char *)(uintptr_t)t->source_policy;
+    request.retention_ms = t->retention_ms;
+    ProtobufCMessage *answer = NULL;
+    enum err_code code = cli_ask(m->cli, "/tidemark.v1.Admin/CreateDatabase", &request.base,
+                                 &tidemark__v1__change_response__descriptor, &answer, e);
+    char retention[DURATION_TEXT_SIZE];
+    (void)duration_print(t->retention_ms, retention);
+    if (code == ERR_OK) {
+        protobuf_c_message_free_unpacked(answer, NULL);
+        cli_note(m->cli, "created database '%s' with the file's retention, %s: older rows expire",
+                 t->database, retention);
+    } else if (code == ERR_EXISTS) {
+        cli_note(m->cli, "database '%s' exists and keeps its retention; the file states %s",
+                 t->database, retention);
+    }
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+static enum err_code store_lines(struct import *m, struct bytes lines, struct err *e)
+{
+    struct line_target target;
+    enum err_code code = line_export_target(m->export, &target, e);
+    if (code != ERR_OK) {
+        return err_wrap(e, "line %" PRIu64 " (%" PRIu64 " rows before it are stored)", m->line_next,
+                        m->progress.rows);
+    }
+    if (target.first && target.source_database[0] != '\0') {
+        cli_note(m->cli, "rows of '%s/%s' go to database '%s'", target.source_database,
+                 target.source_policy, target.database);
+    }
+    if (target.first && target.retention_ms > 0) {
+        code = create_target(m, &target, e);
+    }
+    return code == ERR_OK ? send_lines(m, target.database, lines, e) : code;
+}
+
+/* Takes the next line if it is no row: a comment, or part of the structure of an export. */
+static enum err_code take_other_line(struct import *m, bool *taken, struct err *e)
+{
+    struct bytes text = byte_queue_view(&m->text);
+    const uint8_t *newline = text.size == 0 ? NULL : memchr(text.data, '\n', text.size);
+    *taken = false;
+    if (newline == NULL) {
+        return ERR_OK;
+    }
+    size_t size = (size_t)(newline - text.data);
+    enum line_export_kind kind = line_export_take(m->export, bytes_of(text.data, size), e);
+    if (kind == LINE_EXPORT_FATAL) {
+        return err_wrap(e, "line %" PRIu64, m->line_next);
+    }
+    if (kind == LINE_EXPORT_REFUSED && !m->surveying) {
+        m->lines++;
+        (void)import_rejects_add(&m->rejects, m->line_next, e->text);
+    }
+    *taken = kind != LINE_EXPORT_ROW;
+    if (*taken) {
+        drop_lines(m, bytes_of(text.data, size + 1));
+    }
+    return check_rejects(m, e);
+}
+
+/* --- passes over the file --- */
+
+static enum err_code take_rows(struct import *m, struct err *e)
+{
+    struct bytes lines = {0};
+    enum err_code code = cut_lines(m, &lines, e);
+    if (code != ERR_OK || lines.size == 0) {
+        return code == ERR_OK ? read_text(m, e) : code;
+    }
+    code = m->surveying ? line_export_note_rows(m->export, e) : store_lines(m, lines, e);
+    drop_lines(m, lines);
+    return code;
+}
+
+/* A survey ends early in a file that does not begin like an export. */
+static bool is_done(const struct import *m)
+{
+    return (m->ended && byte_queue_size(&m->text) == 0) ||
+           (m->surveying && m->line_next > SURVEY_LINES && !line_export_is_export(m->export));
+}
+
+static enum err_code read_all(struct import *m, struct err *e)
 {
     enum err_code code = ERR_OK;
-    while (code == ERR_OK && (!m->input.ended || byte_queue_size(&m->text) > 0)) {
-        struct bytes lines = {0};
-        code = cut_lines(m, &lines, e);
-        if (code == ERR_OK && lines.size == 0) {
-            code = read_text(m, e);
-        } else if (code == ERR_OK) {
-            code = send_lines(m, lines, e);
-            drop_lines(m, lines);
+    while (code == ERR_OK && !is_done(m)) {
+        bool taken = false;
+        code = take_other_line(m, &taken, e);
+        if (code == ERR_OK && !taken) {
+            code = take_rows(m, e);
         }
         show_progress(m, false);
     }
     show_progress(m, true);
     return code;
+}
+
+static enum err_code open_input(struct import *m, struct err *e)
+{
+    m->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);
+    m->line_next = 1;
+    enum err_code code = import_input_open(&m->input, cli_argument(m->cli, 0), e);
+    m->progress.size = m->input.size;
+    return code;
+}
+
+static void close_import(struct import *m)
+{
+    import_input_close(&m->input);
+    csv_decoder_close(m->decoder);
+    byte_queue_deinit(&m->text);
+    mem_free(m);
+}
+
+/* Finds all databases and policies of a file before any row is stored. */
+static enum err_code survey(const struct import *real, struct err *e)
+{
+    struct import *m = mem_zalloc(sizeof *m);
+    m->cli = real->cli;
+    m->export = real->export;
+    m->surveying = true;
+    enum err_code code = open_input(m, e);
+    if (code == ERR_OK) {
+        code = read_all(m, e);
+    }
+    if (code == ERR_OK) {
+        code = line_export_end_survey(m->export, e);
+    }
+    close_import(m);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "nothing was stored");
 }
 
 static void print_summary(struct import *m, bool complete)
@@ -208,8 +365,10 @@ static const char *precision_of(const char *time_format)
 static enum err_code run(struct import *m, struct err *e)
 {
     const struct flag_set *flags = m->cli->flags;
-    enum err_code code = import_input_open(&m->input, cli_argument(m->cli, 0), e);
-    m->progress.size = m->input.size;
+    enum err_code code = open_input(m, e);
+    if (code == ERR_OK && m->input.regular && strcmp(cli_argument(m->cli, 0), "-") != 0) {
+        code = survey(m, e);
+    }
     if (code == ERR_OK) {
         code = import_rejects_open(&m->rejects, flag_text(flags, "rejects"),
                                    flag_uint(flags, "max-rejects"), m->cli->err, e);
@@ -218,7 +377,7 @@ static enum err_code run(struct import *m, struct err *e)
         return code;
     }
     m->started_ms = cluster_now_ms(m->cli->cluster);
-    code = import_all(m, e);
+    code = read_all(m, e);
     struct err closing = {0};
     if (import_rejects_close(&m->rejects, &closing) != ERR_OK && code == ERR_OK) {
         code = err_set(e, closing.code, "%s", closing.text);
@@ -238,21 +397,29 @@ enum cli_exit command_import_lines(struct cli *cli)
     if (flag_text(cli->flags, "table") != NULL) {
         return cli_usage(cli, "--table: the lines themselves name their tables");
     }
+    if (flag_text(cli->flags, "database") != NULL) {
+        return cli_usage(cli, "--database: the value of --lines names the database");
+    }
     if (!flag_is_set(cli->flags, "timeout")) {
         cli->timeout_ms = PATIENCE_MS;
     }
     if (cli_cluster(cli, &exit) == NULL) {
         return exit;
     }
-    struct import *m = mem_zalloc(sizeof *m);
+    struct line_export *export = line_export_open(flag_text(cli->flags, "lines"));
     struct err e = {0};
+    for (size_t i = 0; i < flag_list_count(cli->flags, "map"); i++) {
+        if (line_export_map(export, flag_list_item(cli->flags, "map", i), &e) != ERR_OK) {
+            line_export_close(export);
+            return cli_usage(cli, "--map: %s", e.text);
+        }
+    }
+    struct import *m = mem_zalloc(sizeof *m);
     m->cli = cli;
-    m->database = flag_text(cli->flags, "lines");
+    m->export = export;
     m->precision = precision;
-    m->line_next = 1;
     exit = run(m, &e) == ERR_OK ? cli_done(cli) : cli_fail(cli, &e);
-    import_input_close(&m->input);
-    byte_queue_deinit(&m->text);
-    mem_free(m);
+    close_import(m);
+    line_export_close(export);
     return exit;
 }

@@ -413,3 +413,26 @@ TEST(line_protocol, unsigned_values_have_the_range_of_the_specification)
         }
     }
 }
+
+TEST(line_protocol, a_line_ends_after_its_quoted_text)
+{
+    struct bytes text = bytes_str("m s=\"a\nb\" 1\nm v=2");
+    struct line_reader r;
+    line_reader_init(&r, text);
+    REQUIRE(line_next(&r));
+    EXPECT_UINT((size_t)(line_end(&r) - text.data), strlen("m s=\"a\nb\" 1"));
+    REQUIRE(line_next(&r));
+    EXPECT_UINT(r.number, 3);
+    EXPECT(line_end(&r) == text.data + text.size);
+}
+
+/* As in InfluxDB. */
+TEST(line_protocol, a_backslash_escapes_a_quote_everywhere_but_in_tags)
+{
+    struct buf scratch = {0};
+    struct bytes written = bytes_str("a\\\"b");
+    EXPECT(bytes_equal(view(written, LINE_MEASUREMENT, &scratch), bytes_str("a\"b")));
+    EXPECT(bytes_equal(view(written, LINE_FIELD_NAME, &scratch), bytes_str("a\"b")));
+    EXPECT(bytes_equal(view(written, LINE_TAG, &scratch), written));
+    buf_deinit(&scratch);
+}
