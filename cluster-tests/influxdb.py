@@ -221,7 +221,8 @@ class Generator:
         tags = sorted({self.word() for _ in range(tag_count)})
         names = sorted({self.word() for _ in range(5)} | set(tags[:1]))
         kinds = {name: r.choice(["float", "integer", "boolean", "string"]) for name in names}
-        values = [self.word() for _ in range(2)]
+        # InfluxDB's GROUP BY confuses series if a tag's value is the name of another tag.
+        values = ["v" + self.word() for _ in range(2)]
         times = [r.randrange(-10**12, 10**14) for _ in range(6)]
         for _ in range(count):
             series = [f"{tag}={r.choice(values)}"
@@ -243,6 +244,7 @@ def is_within_limits(name):
 
 
 class Comparison(WithNode):
+    maxDiff = None
     TYPES = {"float": "double", "integer": "int64", "boolean": "bool", "string": "string"}
 
     @classmethod
@@ -275,13 +277,14 @@ class Comparison(WithNode):
         self.assertNotIn("error", result)
         return result.get("series", [])
 
-    def peer_points(self, database):
-        """measurement -> {(tags, time): fields}"""
+    def peer_points(self, database, table):
+        """{(tags, time): fields}. A query over several measurements would convert types."""
+        quoted = table.replace("\\", "\\\\").replace('"', '\\"')
         points = {}
-        for series in self.ask_peer(database, "SELECT * FROM /.*/ GROUP BY *"):
+        for series in self.ask_peer(database, f'SELECT * FROM "{quoted}" GROUP BY *'):
             tags = frozenset(item for item in series.get("tags", {}).items() if item[1] != "")
             for moment, *values in series["values"]:
-                points.setdefault(series["name"], {})[tags, moment] = {
+                points[tags, moment] = {
                     name: value for name, value in zip(series["columns"][1:], values)
                     if value is not None}
         return points
@@ -307,31 +310,38 @@ class Comparison(WithNode):
         types = {series["name"]: dict(series["values"])
                  for series in self.ask_peer(database, "SHOW FIELD KEYS")}
         count = 0
-        for table, points in self.peer_points(database).items():
-            kinds = types[table]
+        for table, kinds in types.items():
+            if table[:5] not in sent:  # InfluxDB stored a fragment of a line that it refused
+                continue
+            points = self.peer_points(database, table)
             names = {table, *kinds, *(name for tags, _ in points for name, _ in tags)}
-            if not all(map(is_within_limits, names)):
+            if not points or not all(map(is_within_limits, names)):
                 continue
             count += 1
-            with self.subTest(database=database, sent=sent.get(table[:5], table)):
+            with self.subTest(database=database, sent=sent[table[:5]]):
                 own = self.own_points(database, table, kinds)
-                self.assertEqual(typed(own, kinds), typed(points, kinds))
+                self.assertEqual(set(own), set(points))
+                for key, fields in points.items():
+                    self.assertEqual(typed(own[key], kinds), typed(fields, kinds), key)
         return count
 
     def run_seed(self, seed):
         generator = Generator(seed)
         database = f"Seed-{seed}.x"
         self.ask_peer(database, f'CREATE DATABASE "{database}"')
+        sent = {}
         for i, tag_count in enumerate([0, 1, 2, 3, 5, 8, 40, 400]):
             lines = list(generator.lines(f"v{i:04}", 240, tag_count))
+            sent[f"v{i:04}"] = f"valid lines with {tag_count} tags"
             for start in range(0, len(lines), 80):
                 body = "\n".join(lines[start:start + 80])
                 status, text = post(self.peer, "/write", body.encode(), db=database)
                 self.assertEqual(status, 204, text)
                 self.write(database, body)
-        sent = {}
         for i in range(150):
             line = generator.changed(f"c{i:04}")
+            if "\\\\=" in line:  # InfluxDB accepts it, and stores two fields as one
+                continue
             if post(self.peer, "/write", line.encode(), db=database)[0] == 204:
                 sent[line[:5]] = line, post(self.node.https[0], "/write", line.encode(),
                                             db=database)
@@ -347,10 +357,10 @@ class Comparison(WithNode):
             self.run_seed(seed)
 
 
-def typed(points, kinds):
+def typed(fields, kinds):
     """Both servers print some floats like integers, each with its own digits."""
-    return {key: {name: float(value) if kinds[name] == "float" else value
-                  for name, value in fields.items()} for key, fields in points.items()}
+    return {name: float(value) if kinds[name] == "float" else value
+            for name, value in fields.items()}
 
 
 if __name__ == "__main__":
