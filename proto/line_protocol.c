@@ -382,7 +382,10 @@ enum err_code line_take_tag(struct bytes *left, struct bytes *name, struct bytes
     bool has_value = left->size > 0 && left->data[0] == '=';
     if (has_value) {
         (void)take(left, 1);
-        *value = take(left, find_stop(*left, '=', ','));
+        /* InfluxDB accepts an unescaped '=' as the first byte of a value. */
+        size_t skipped = left->size > 0 && left->data[0] == '=' ? 1 : 0;
+        struct bytes rest = bytes_of(left->data + skipped, left->size - skipped);
+        *value = take(left, skipped + find_stop(rest, '=', ','));
     }
     if (!has_value || name->size == 0 || value->size == 0 ||
         (left->size > 0 && left->data[0] == '=')) {

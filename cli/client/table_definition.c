@@ -42,7 +42,7 @@ static enum err_code ask_for(struct cli *cli, const struct cli_table *name, bool
     if (code == ERR_NOT_FOUND && strchr(name->table, '.') != NULL &&
         !flag_is_set(cli->flags, "database")) {
         struct err cause = *e;
-        return err_set(e, code, "%s; name a database that has a dot with --database", cause.text);
+        (void)err_set(e, code, "%s; name a database that has a dot with --database", cause.text);
     }
     if (code != ERR_OK) {
         return code;

@@ -436,3 +436,13 @@ TEST(line_protocol, a_backslash_escapes_a_quote_everywhere_but_in_tags)
     EXPECT(bytes_equal(view(written, LINE_TAG, &scratch), written));
     buf_deinit(&scratch);
 }
+
+TEST(line_protocol, a_tag_value_may_begin_with_an_equals_sign)
+{
+    struct bytes left = bytes_str(",op==x,bad=a=b");
+    struct bytes name;
+    struct bytes value;
+    EXPECT_OK(line_take_tag(&left, &name, &value, NULL));
+    EXPECT(bytes_equal(value, bytes_str("=x")));
+    EXPECT_ERR(line_take_tag(&left, &name, &value, NULL), ERR_INVALID);
+}
