@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds operators and predicates. Comparisons of rows are expanded into those of their fields. */
+#include "sql/binder/binder.h"
+
+static uint8_t comparison_of(const char *name)
+{
+    static const char *const names[] = {"", "<", "=", "<=", ">", "<>", ">="};
+    for (size_t i = 1; i < SQL_COUNT(names); i++) {
+        if (strcmp(name, names[i]) == 0) {
+            return (uint8_t)i;
+        }
+    }
+    return 0;
+}
+
+static struct sql_expr *logic(struct sql_binder *b, enum sql_expr_kind kind, struct sql_expr *first,
+                              struct sql_expr *second)
+{
+    return sql_expr_new(b->program, kind, SQL_BOOL, sql_list_of(b->program, first, second));
+}
+
+static enum sql_type comparable_type(struct sql_binder *b, enum sql_type left, enum sql_type right,
+                                     const char *name, uint32_t position)
+{
+    enum sql_type type = sql_operand_type(left, right);
+    if (type == SQL_NONE || type == SQL_JSON) {
+        sql_fail_at(b->context, position, "42883", "operator does not exist: %s %s %s",
+                    sql_type_name(left), name, sql_type_name(right));
+        sql_hint(b->context, "Add an explicit type cast.");
+    }
+    return type == SQL_UNKNOWN || type == SQL_NONE ? SQL_TEXT : type;
+}
+
+static bool are_rows(struct sql_binder *b, const struct sql_expr *left,
+                     const struct sql_expr *right, uint32_t position)
+{
+    if (!sql_is_call(left, "row of") || !sql_is_call(right, "row of")) {
+        return false;
+    }
+    return left->args.count == right->args.count ||
+           sql_fail_at(b->context, position, "42601",
+                       "unequal number of entries in row expressions");
+}
+
+static struct sql_expr *compare_rows(struct sql_binder *b, const char *name, struct sql_list left,
+                                     struct sql_list right, uint32_t position)
+{
+    uint8_t comparison = comparison_of(name);
+    if (comparison == SQL_EQUAL || comparison == (SQL_LESS | SQL_GREATER)) {
+        struct sql_list fields = {0};
+        for (uint32_t i = 0; i < left.count; i++) {
+            sql_list_add(b->arena, &fields,
+                         sql_bind_operator(b, name, left.items[i], right.items[i], position));
+        }
+        return sql_expr_new(b->program, comparison == SQL_EQUAL ? SQL_EXPR_AND : SQL_EXPR_OR,
+                            SQL_BOOL, fields);
+    }
+    if (left.count > SQL_SIGNATURE_SIZE) {
+        sql_fail_at(b->context, position, "0A000",
+                    "ordering rows of more than %d fields is not supported", SQL_SIGNATURE_SIZE);
+    }
+    struct sql_expr *e = sql_bind_operator(b, name, left.items[left.count - 1],
+                                           right.items[left.count - 1], position);
+    for (uint32_t i = left.count - 1; i-- > 0 && !sql_failed(b->context);) {
+        struct sql_expr *decides = sql_bind_operator(b, (comparison & SQL_LESS) != 0 ? "<" : ">",
+                                                     left.items[i], right.items[i], position);
+        e = logic(b, SQL_EXPR_OR, decides,
+                  logic(b, SQL_EXPR_AND,
+                        sql_bind_operator(b, "=", left.items[i], right.items[i], position), e));
+    }
+    return e;
+}
+
+struct sql_expr *sql_bind_operator(struct sql_binder *b, const char *name, struct sql_expr *left,
+                                   struct sql_expr *right, uint32_t position)
+{
+    uint8_t comparison = comparison_of(name);
+    if (comparison == 0) {
+        if (name[1] == 0 && sql_operand_type(left->type, right->type) == SQL_FLOAT8) {
+            left = sql_coerce(b, left, SQL_FLOAT8, SQL_CAST_IMPLICIT);
+            right = sql_coerce(b, right, SQL_FLOAT8, SQL_CAST_IMPLICIT);
+        }
+        return sql_resolve(b, name, sql_list_of(b->program, left, right), NULL, position);
+    }
+    if (are_rows(b, left, right, position)) {
+        return compare_rows(b, name, left->args, right->args, position);
+    }
+    enum sql_type type = comparable_type(b, left->type, right->type, name, position);
+    left = sql_coerce(b, left, type, SQL_CAST_IMPLICIT);
+    right = sql_coerce(b, right, type, SQL_CAST_IMPLICIT);
+    /* The side that varies comes first, which is the form that the optimizer looks for. */
+    bool swap = (left->traits & SQL_HAS_COLUMN) == 0 && (right->traits & SQL_HAS_COLUMN) != 0;
+    struct sql_expr *e = logic(b, SQL_EXPR_COMPARE, swap ? right : left, swap ? left : right);
+    e->comparison =
+        swap ? (uint8_t)((comparison & SQL_EQUAL) | (comparison & SQL_LESS) << 2 | comparison >> 2)
+             : comparison;
+    return e;
+}
+
+/* The fields of a row constructor keep the type unknown until they meet the other operand. */
+static struct sql_expr *bind_operand(struct sql_binder *b, struct sql_scope *scope,
+                                     const struct sql_node *node)
+{
+    if (node->kind != SQL_NODE_ROW || node->args.count == 0) {
+        return sql_bind_expression(b, scope, node);
+    }
+    return sql_call_new(b->program, sql_function_named("row of"), SQL_RECORD,
+                        sql_bind_list(b, scope, node->args));
+}
+
+static struct sql_expr *bind_distinct(struct sql_binder *b, struct sql_expr *left,
+                                      struct sql_expr *right, uint32_t position)
+{
+    if (are_rows(b, left, right, position)) {
+        struct sql_list fields = {0};
+        for (uint32_t i = 0; i < left->args.count; i++) {
+            sql_list_add(b->arena, &fields,
+                         bind_distinct(b, left->args.items[i], right->args.items[i], position));
+        }
+        return sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, fields);
+    }
+    enum sql_type type = comparable_type(b, left->type, right->type, "=", position);
+    return sql_resolve(b, "is distinct",
+                       sql_list_of(b->program, sql_coerce(b, left, type, SQL_CAST_IMPLICIT),
+                                   sql_coerce(b, right, type, SQL_CAST_IMPLICIT)),
+                       NULL, position);
+}
+
+static struct sql_expr *bind_is(struct sql_binder *b, struct sql_expr *value,
+                                const struct sql_node *node)
+{
+    if (node->text[0] == 'n' && sql_is_call(value, "row of")) {
+        sql_fail_at(b->context, node->position, "0A000", "IS NULL of a row is not supported");
+    }
+    if (node->text[0] == 'n') {
+        return logic(b, SQL_EXPR_IS_NULL, value, NULL);
+    }
+    value = sql_require(b, value, SQL_BOOL, "IS");
+    if (node->text[0] == 'u') {
+        return logic(b, SQL_EXPR_IS_NULL, value, NULL);
+    }
+    return logic(b, SQL_EXPR_COALESCE,
+                 node->text[0] == 't' ? value : logic(b, SQL_EXPR_NOT, value, NULL),
+                 sql_bind_integer(b, SQL_BOOL, 0));
+}
+
+static struct sql_expr *between(struct sql_binder *b, struct sql_expr *value, struct sql_expr *low,
+                                struct sql_expr *high, uint32_t position)
+{
+    return logic(b, SQL_EXPR_AND, sql_bind_operator(b, ">=", value, low, position),
+                 sql_bind_operator(b, "<=", value, high, position));
+}
+
+static struct sql_expr *quantify(struct sql_binder *b, const struct sql_node *node,
+                                 struct sql_expr *left, struct sql_expr *array)
+{
+    const char *name = node->text != NULL ? node->text : "=";
+    enum sql_type element =
+        array->type == SQL_UNKNOWN ? SQL_UNKNOWN : sql_type_element(array->type);
+    const struct sql_function *function = NULL;
+    if (element == SQL_NONE || left->type >= SQL_ARRAY) {
+        sql_fail_at(b->context, node->position, "42809",
+                    "ANY and ALL need a value on the left and an array on the right");
+    }
+    if (comparison_of(name) != 0) {
+        element = comparable_type(b, left->type, element, name, node->position);
+        left = sql_coerce(b, left, element, SQL_CAST_IMPLICIT);
+    } else {
+        struct sql_expr *call =
+            sql_resolve(b, name, sql_list_of(b->program, left, sql_bind_null(b, element)), NULL,
+                        node->position);
+        if (call->kind != SQL_EXPR_CALL || call->type != SQL_BOOL) {
+            sql_fail_at(b->context, node->position, "42809",
+                        "ANY and ALL need an operator that yields boolean");
+            return call;
+        }
+        function = call->function;
+        left = call->args.items[0];
+        element = sql_expr_at(call->args, 1)->type;
+    }
+    array = sql_type_element(array->type) == element
+                ? array
+                : sql_coerce(b, array, SQL_ARRAY_OF(element), SQL_CAST_IMPLICIT);
+    struct sql_expr *e = logic(b, node->flag ? SQL_EXPR_ALL : SQL_EXPR_ANY, left, array);
+    e->comparison = comparison_of(name);
+    e->function = function;
+    return e;
+}
+
+static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *node,
+                                struct sql_list args)
+{
+    struct sql_expr *left = args.items[0];
+    struct sql_list items = {args.items + 1, args.count - 1, args.count - 1};
+    enum sql_type type = left->type;
+    for (uint32_t i = 0; i < items.count && type != SQL_NONE; i++) {
+        type = sql_common_type(type, sql_expr_at(items, i)->type);
+    }
+    if (type == SQL_NONE || sql_type_storage(type) == SQL_AS_ARRAY || items.count == 1) {
+        for (uint32_t i = 0; i < items.count; i++) {
+            items.items[i] = sql_bind_operator(b, "=", left, items.items[i], node->position);
+        }
+        return items.count == 1 ? items.items[0]
+                                : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, items);
+    }
+    for (uint32_t i = 0; i < items.count; i++) {
+        items.items[i] =
+            sql_coerce(b, items.items[i], type == SQL_UNKNOWN ? SQL_TEXT : type, SQL_CAST_IMPLICIT);
+    }
+    return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
+}
+
+/* The rows of the subquery become an array, of records if there are several columns. */
+static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                          const struct sql_node *node, struct sql_expr *left)
+{
+    struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
+    struct sql_result result = sql_bind_subquery(b, scope, node->select, subquery);
+    struct sql_list fields =
+        sql_is_call(left, "row of") ? left->args : sql_list_of(b->program, left, NULL);
+    if (fields.count != result.columns.count) {
+        sql_fail_at(b->context, node->position, "42601", "subquery has too %s columns",
+                    fields.count < result.columns.count ? "many" : "few");
+    }
+    if (sql_failed(b->context)) {
+        return sql_bind_null(b, SQL_BOOL);
+    }
+    subquery->kind = SQL_SUBQUERY_ARRAY;
+    subquery->column = result.columns.items[0];
+    left = fields.items[0];
+    if (fields.count > 1) {
+        struct sql_list values = {0};
+        for (uint32_t i = 0; i < fields.count; i++) {
+            enum sql_type type =
+                comparable_type(b, sql_expr_at(fields, i)->type,
+                                sql_expr_at(result.columns, i)->type, node->text, node->position);
+            fields.items[i] = sql_coerce(b, fields.items[i], type, SQL_CAST_IMPLICIT);
+            sql_list_add(b->arena, &values,
+                         sql_coerce(b, result.columns.items[i], type, SQL_CAST_IMPLICIT));
+        }
+        left = sql_resolve(b, "row of", fields, NULL, node->position);
+        result = sql_project(
+            b, result.plan,
+            sql_list_of(b->program, sql_resolve(b, "row of", values, NULL, node->position), NULL),
+            (struct sql_list){0});
+        subquery->plan = result.plan;
+        subquery->column = result.columns.items[0];
+    }
+    if (subquery->column->type >= SQL_ARRAY) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "ANY and ALL over a column of arrays are not supported");
+    }
+    return quantify(b, node, left,
+                    sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type)));
+}
+
+struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_node *node)
+{
+    struct sql_list args =
+        sql_list_of(b->program, bind_operand(b, scope, node->args.items[0]), NULL);
+    for (uint32_t i = 1; i < node->args.count; i++) {
+        sql_list_add(b->arena, &args, bind_operand(b, scope, node->args.items[i]));
+    }
+    struct sql_expr *left = args.items[0];
+    if (node->kind == SQL_NODE_IS) {
+        return bind_is(b, left, node);
+    }
+    if (node->kind == SQL_NODE_IN) {
+        return bind_in(b, node, args);
+    }
+    if (args.count == 1) {
+        return node->kind == SQL_NODE_OPERATOR
+                   ? sql_resolve(b, node->text, args, NULL, node->position)
+                   : quantify_subquery(b, scope, node, left);
+    }
+    struct sql_expr *right = args.items[1];
+    if (node->kind == SQL_NODE_OPERATOR) {
+        return sql_bind_operator(b, node->text, left, right, node->position);
+    }
+    if (node->kind == SQL_NODE_DISTINCT) {
+        return bind_distinct(b, left, right, node->position);
+    }
+    if (node->kind == SQL_NODE_QUANTIFIED) {
+        return quantify(b, node, left, right);
+    }
+    struct sql_expr *e = between(b, left, right, args.items[2], node->position);
+    return node->flag
+               ? logic(b, SQL_EXPR_OR, e, between(b, left, args.items[2], right, node->position))
+               : e;
+}

@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds expressions, except predicates and calls. */
+#include <stdlib.h>
+
+#include "sql/binder/binder.h"
+#include "sql/types/sql_numeric.h"
+
+typedef struct sql_expr *node_binder(struct sql_binder *b, struct sql_scope *scope,
+                                     const struct sql_node *node);
+
+struct sql_list sql_bind_list(struct sql_binder *b, struct sql_scope *scope, struct sql_list nodes)
+{
+    struct sql_list list = {0};
+    for (uint32_t i = 0; i < nodes.count; i++) {
+        sql_list_add(b->arena, &list, sql_bind_expression(b, scope, nodes.items[i]));
+    }
+    return list;
+}
+
+static struct sql_expr *bind_leaf(struct sql_binder *b, struct sql_scope *scope,
+                                  const struct sql_node *node)
+{
+    (void)scope;
+    if (node->kind == SQL_NODE_NULL) {
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    if (node->kind == SQL_NODE_BOOL) {
+        return sql_bind_integer(b, SQL_BOOL, node->text[0] == 't');
+    }
+    if (node->kind == SQL_NODE_PARAMETER) {
+        return sql_bind_parameter(b, node);
+    }
+    if (node->kind == SQL_NODE_STRING) {
+        return sql_constant(
+            b->program, SQL_UNKNOWN,
+            (struct sql_datum){.value = sql_text_ref(b->arena, bytes_str(node->text))});
+    }
+    const struct sql_numeric *number = sql_numeric_parse(b->arena, bytes_str(node->text));
+    int64_t integer = 0;
+    if (strpbrk(node->text, ".eE") == NULL && sql_numeric_integer(number, &integer)) {
+        return sql_bind_integer(b, integer == (int32_t)integer ? SQL_INT4 : SQL_INT8, integer);
+    }
+    sql_locate(b->context, node->position);
+    return sql_constant(b->program, SQL_NUMERIC, (struct sql_datum){.value.numeric = number});
+}
+
+static struct sql_expr *bind_logic(struct sql_binder *b, struct sql_scope *scope,
+                                   const struct sql_node *node)
+{
+    static const char *const names[] = {"AND", "OR", "NOT"};
+    static const enum sql_expr_kind kinds[] = {SQL_EXPR_AND, SQL_EXPR_OR, SQL_EXPR_NOT};
+    size_t which = node->kind - SQL_NODE_AND;
+    struct sql_list args = sql_bind_list(b, scope, node->args);
+    for (uint32_t i = 0; i < args.count; i++) {
+        args.items[i] = sql_require(b, args.items[i], SQL_BOOL, names[which]);
+    }
+    return sql_expr_new(b->program, kinds[which], SQL_BOOL, args);
+}
+
+static struct sql_expr *bind_case(struct sql_binder *b, struct sql_scope *scope,
+                                  const struct sql_node *node)
+{
+    struct sql_list parts = sql_bind_list(b, scope, node->args);
+    struct sql_expr *operand = node->flag ? sql_settle(b, parts.items[0]) : NULL;
+    uint32_t first = node->flag ? 1 : 0;
+    if (operand != NULL && (operand->traits & SQL_HAS_VOLATILE) != 0) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "CASE with a volatile operand is not supported");
+    }
+    struct sql_list results = sql_list_of(b->program, parts.items[parts.count - 1], NULL);
+    for (uint32_t i = first + 1; i < parts.count; i += 2) {
+        sql_list_add(b->arena, &results, parts.items[i]);
+    }
+    enum sql_type type = sql_unify(b, results, "CASE");
+    struct sql_list args = {0};
+    for (uint32_t i = 1; i < results.count; i++) {
+        struct sql_expr *test = parts.items[first + (2 * (i - 1))];
+        test = operand != NULL ? sql_bind_operator(b, "=", operand, test, test->position) : test;
+        sql_list_add(b->arena, &args, sql_require(b, test, SQL_BOOL, "CASE/WHEN"));
+        sql_list_add(b->arena, &args, results.items[i]);
+    }
+    sql_list_add(b->arena, &args, results.items[0]);
+    struct sql_expr *e = sql_expr_new(b->program, SQL_EXPR_CASE, type, args);
+    if ((e->traits & SQL_HAS_SET) != 0) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "set-returning functions are not allowed in CASE");
+    }
+    return e;
+}
+
+static struct sql_expr *bind_array_as(struct sql_binder *b, struct sql_scope *scope,
+                                      const struct sql_node *node, enum sql_type type)
+{
+    struct sql_list items = sql_bind_list(b, scope, node->args);
+    for (uint32_t i = 0; type != SQL_NONE && i < items.count; i++) {
+        items.items[i] = sql_coerce(b, items.items[i], sql_type_element(type), SQL_CAST_EXPLICIT);
+    }
+    if (items.count > 0) {
+        sql_unify(b, items, "ARRAY");
+        return sql_resolve(b, "array of", items, NULL, node->position);
+    }
+    if (type == SQL_NONE) {
+        sql_fail_at(b->context, node->position, "42P18", "cannot determine type of empty array");
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    return sql_constant(
+        b->program, type,
+        (struct sql_datum){.value.array = sql_array_new(b->arena, sql_type_element(type), 0)});
+}
+
+static struct sql_expr *bind_cast(struct sql_binder *b, struct sql_scope *scope,
+                                  const struct sql_node *node)
+{
+    static const char unsupported[] = " jsonb uuid inet cidr macaddr money xml bit varbit timetz "
+                                      "point geometry tsvector tsquery ";
+    const struct sql_node *operand = node->args.items[0];
+    struct sql_type_name type = *node->type;
+    if (type.type == SQL_NONE) {
+        const char *found = strstr(unsupported, type.name);
+        bool known = found != NULL && found > unsupported && found[-1] == ' ' &&
+                     found[strlen(type.name)] == ' ';
+        sql_fail_at(b->context, node->position, known ? "0A000" : "42704", "type \"%s\" %s",
+                    type.name, known ? "is not supported" : "does not exist");
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    bool constructs =
+        operand->kind == SQL_NODE_ARRAY && operand->select == NULL && type.type >= SQL_ARRAY;
+    struct sql_expr *e = constructs ? bind_array_as(b, scope, operand, type.type)
+                                    : sql_bind_expression(b, scope, operand);
+    e = sql_coerce(b, e, type.type, SQL_CAST_EXPLICIT);
+    if (type.modifier >= 0) {
+        e = sql_call_new(b->program, &sql_cast_function, type.type,
+                         sql_list_of(b->program, e, NULL));
+        e->modifier = type.modifier;
+    }
+    return e;
+}
+
+struct sql_result sql_bind_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_select *select, struct sql_subquery *subquery)
+{
+    scope->capture = &subquery->correlation;
+    b->repeat_level++;
+    struct sql_result result =
+        sql_coerce_result(b, sql_bind_select(b, scope, select), NULL, SQL_CAST_IMPLICIT);
+    b->repeat_level--;
+    scope->capture = NULL;
+    subquery->plan = result.plan;
+    return result;
+}
+
+struct sql_expr *sql_subquery_expr(struct sql_binder *b, struct sql_subquery *subquery,
+                                   enum sql_type type)
+{
+    struct sql_expr pattern = {
+        .kind = SQL_EXPR_SUBQUERY, .type = type, .modifier = -1, .subquery = subquery};
+    return sql_expr_with(b->program, &pattern, subquery->correlation.args);
+}
+
+static struct sql_expr *bind_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                      const struct sql_node *node)
+{
+    if (node->select == NULL) {
+        return bind_array_as(b, scope, node, SQL_NONE);
+    }
+    struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
+    struct sql_result result = sql_bind_subquery(b, scope, node->select, subquery);
+    if (node->kind == SQL_NODE_EXISTS) {
+        subquery->kind = SQL_SUBQUERY_EXISTS;
+        return sql_subquery_expr(b, subquery, SQL_BOOL);
+    }
+    if (result.columns.count != 1) {
+        sql_fail_at(b->context, node->position, "42601", "subquery must return only one column");
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    subquery->column = result.columns.items[0];
+    if (node->kind == SQL_NODE_SUBQUERY) {
+        return sql_subquery_expr(b, subquery, subquery->column->type);
+    }
+    if (subquery->column->type >= SQL_ARRAY) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "an array of several dimensions is not supported");
+    }
+    subquery->kind = SQL_SUBQUERY_ARRAY;
+    return sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type));
+}
+
+static struct sql_expr *bind_row(struct sql_binder *b, struct sql_scope *scope,
+                                 const struct sql_node *node)
+{
+    return sql_resolve(b, "row of", sql_bind_list(b, scope, node->args), NULL, node->position);
+}
+
+static struct sql_expr *bind_subscript(struct sql_binder *b, struct sql_scope *scope,
+                                       const struct sql_node *node)
+{
+    struct sql_list args = sql_bind_list(b, scope, node->args);
+    enum sql_type type = sql_expr_at(args, 0)->type;
+    if (sql_type_element(type) == SQL_NONE) {
+        sql_fail_at(b->context, node->position, "42804",
+                    "cannot subscript type %s because it is not an array", sql_type_name(type));
+    }
+    for (uint32_t i = 1; i < args.count; i++) {
+        args.items[i] = sql_require(b, args.items[i], SQL_INT4, "a subscript");
+    }
+    return sql_resolve(b, args.count == 2 ? "item of" : "slice of", args, NULL, node->position);
+}
+
+static struct sql_expr *bind_field(struct sql_binder *b, struct sql_scope *scope,
+                                   const struct sql_node *node)
+{
+    struct sql_expr *record = sql_bind_expression(b, scope, node->args.items[0]);
+    const struct sql_column *fields =
+        record->kind == SQL_EXPR_COLUMN ? sql_info(b->program, record)->fields : NULL;
+    for (int64_t i = 0; fields != NULL && fields[i].name != NULL; i++) {
+        if (strcmp(fields[i].name, node->text) == 0) {
+            return sql_call_new(
+                b->program, sql_function_named("item of"), fields[i].type,
+                sql_list_of(b->program, record, sql_bind_integer(b, SQL_INT4, i + 1)));
+        }
+    }
+    sql_fail_at(b->context, node->position, fields != NULL ? "42703" : "0A000",
+                "cannot select the field \"%s\" of this value", node->text);
+    return record;
+}
+
+struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *scope,
+                                     const struct sql_node *node)
+{
+    static node_binder *const binders[SQL_NODE_GROUPING + 1] = {
+        [SQL_NODE_NULL] = bind_leaf,
+        [SQL_NODE_BOOL] = bind_leaf,
+        [SQL_NODE_NUMBER] = bind_leaf,
+        [SQL_NODE_STRING] = bind_leaf,
+        [SQL_NODE_PARAMETER] = bind_leaf,
+        [SQL_NODE_NAME] = sql_bind_name,
+        [SQL_NODE_OPERATOR] = sql_bind_predicate,
+        [SQL_NODE_AND] = bind_logic,
+        [SQL_NODE_OR] = bind_logic,
+        [SQL_NODE_NOT] = bind_logic,
+        [SQL_NODE_IS] = sql_bind_predicate,
+        [SQL_NODE_DISTINCT] = sql_bind_predicate,
+        [SQL_NODE_BETWEEN] = sql_bind_predicate,
+        [SQL_NODE_IN] = sql_bind_predicate,
+        [SQL_NODE_QUANTIFIED] = sql_bind_predicate,
+        [SQL_NODE_CASE] = bind_case,
+        [SQL_NODE_CAST] = bind_cast,
+        [SQL_NODE_CALL] = sql_bind_call,
+        [SQL_NODE_ROW] = bind_row,
+        [SQL_NODE_ARRAY] = bind_subquery,
+        [SQL_NODE_SUBSCRIPT] = bind_subscript,
+        [SQL_NODE_FIELD] = bind_field,
+        [SQL_NODE_SUBQUERY] = bind_subquery,
+        [SQL_NODE_EXISTS] = bind_subquery,
+    };
+    if (node->kind == SQL_NODE_STAR) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "a reference to a whole row is not supported");
+    } else if (binders[node->kind] == NULL) {
+        sql_fail_at(b->context, node->position, "42601", "%s is not allowed in this context",
+                    node->kind == SQL_NODE_DEFAULT ? "DEFAULT" : "this syntax");
+    }
+    if (binders[node->kind] == NULL ||
+        (node->args.count > 0 ? !sql_continue(b->context) : sql_failed(b->context))) {
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    struct sql_expr *e = binders[node->kind](b, scope, node);
+    e->position = e->position != 0 ? e->position : node->position;
+    return e;
+}
+
+struct sql_expr *sql_bind_clause(struct sql_binder *b, struct sql_scope *scope,
+                                 const struct sql_node *node, const char *clause)
+{
+    struct sql_block *own = scope->block;
+    struct sql_block restricted = {.clause = clause};
+    scope->block = &restricted;
+    struct sql_expr *e = sql_bind_expression(b, scope, node);
+    scope->block = own;
+    return e;
+}

@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds the FROM clause. */
+#include "sql/binder/binder.h"
+
+/* What an item of FROM can see outside itself. */
+struct surroundings {
+    struct sql_scope *outer;   /* the queries around this SELECT */
+    struct sql_scope *lateral; /* those, and the items to its left */
+};
+
+static struct sql_source bind_item(struct sql_binder *b, struct surroundings around,
+                                   const struct sql_from *from);
+
+struct sql_plan *sql_one_row(struct sql_binder *b)
+{
+    struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_VALUES, NULL, NULL);
+    plan->row_count = 1;
+    return plan;
+}
+
+static void add_name(struct sql_binder *b, struct sql_list *names, struct sql_name name)
+{
+    sql_list_add(b->arena, names, memcpy(sql_take(b->arena, sizeof name), &name, sizeof name));
+}
+
+static struct sql_source source_of(struct sql_binder *b, struct sql_result result,
+                                   const char *table)
+{
+    struct sql_source source = {.plan = result.plan};
+    for (uint32_t i = 0; i < result.columns.count; i++) {
+        struct sql_expr *column = result.columns.items[i];
+        add_name(b, &source.names,
+                 (struct sql_name){
+                     .table = table, .name = sql_info(b->program, column)->name, .value = column});
+    }
+    return source;
+}
+
+static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scope,
+                                    struct sql_table_name name)
+{
+    struct sql_result result = {0};
+    struct sql_relation relation;
+    if (sql_bind_shared(b, scope, name, &result)) {
+        return result;
+    }
+    if (!sql_relation_find(b->context, name, &relation)) {
+        return (struct sql_result){.plan = sql_one_row(b)};
+    }
+    const struct table *t = relation.stored;
+    struct sql_plan *plan =
+        sql_plan_new(b->program, t != NULL ? SQL_PLAN_SCAN : SQL_PLAN_VIRTUAL, NULL, NULL);
+    plan->scan.table = t;
+    plan->virtual = relation.virtual;
+    size_t count = t != NULL ? t->column_count + t->tag_count : relation.virtual->column_count;
+    for (size_t i = 0; i < count; i++) {
+        struct sql_column c = t != NULL ? sql_stored_column(t, i) : relation.virtual->columns[i];
+        struct sql_expr *column = sql_plan_define(b->program, plan, c.name, c.type);
+        sql_info(b->program, column)->time = t != NULL ? plan->defined.items[0] : NULL;
+    }
+    if (t != NULL) {
+        sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
+    }
+    return (struct sql_result){plan, plan->defined};
+}
+
+struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls)
+{
+    struct sql_plan *plan = input;
+    for (uint32_t i = 0; i < calls.count; i++) {
+        struct sql_plan_call *call = calls.items[i];
+        if (i == 0) {
+            plan = sql_plan_new(b->program, SQL_PLAN_EXPAND, input, NULL);
+        } else if ((call->call->traits & SQL_HAS_SET) != 0) {
+            sql_fail_at(b->context, call->call->position, "0A000",
+                        "nested set-returning functions are not supported");
+        }
+        sql_list_add(b->arena, &plan->calls, call);
+        sql_list_extend(b->arena, &plan->columns, call->results);
+    }
+    return plan;
+}
+
+static struct sql_result bind_function(struct sql_binder *b, struct sql_scope *lateral,
+                                       const struct sql_from *from)
+{
+    struct sql_block block = {.clause = "functions in FROM", .allowed = SQL_HAS_SET};
+    struct sql_scope scope = {.parent = lateral, .block = &block};
+    struct sql_expr *value = sql_settle(b, sql_bind_expression(b, &scope, from->function));
+    struct sql_plan *plan = sql_plan_sets(b, sql_one_row(b), block.sets);
+    const struct sql_column *fields =
+        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->fields : NULL;
+    struct sql_list values = {0};
+    struct sql_list labels = {0};
+    for (int64_t i = 0; fields != NULL && fields[i].name != NULL; i++) {
+        struct sql_list args = sql_list_of(b->program, value, sql_bind_integer(b, SQL_INT4, i + 1));
+        sql_list_add(b->arena, &values,
+                     sql_call_new(b->program, sql_function_named("item of"), fields[i].type, args));
+        sql_list_add(b->arena, &labels, (void *)(uintptr_t)fields[i].name);
+    }
+    if (fields == NULL) {
+        sql_list_add(b->arena, &values, value);
+        sql_list_add(b->arena, &labels,
+                     (void *)(uintptr_t)(from->alias != NULL ? from->alias
+                                                             : sql_column_label(from->function)));
+    }
+    if (from->ordinality) {
+        if (plan->kind == SQL_PLAN_EXPAND) {
+            plan->counter = sql_plan_define(b->program, plan, "ordinality", SQL_INT8);
+        }
+        sql_list_add(b->arena, &values,
+                     plan->counter != NULL ? plan->counter : sql_bind_integer(b, SQL_INT8, 1));
+        sql_list_add(b->arena, &labels, (void *)(uintptr_t)"ordinality");
+    }
+    return sql_project(b, plan, values, labels);
+}
+
+static struct sql_name *find_using(struct sql_binder *b, struct sql_list names, const char *name,
+                                   uint32_t position)
+{
+    struct sql_name *found = NULL;
+    for (uint32_t i = 0; i < names.count; i++) {
+        struct sql_name *n = names.items[i];
+        if (n->needs_table || strcmp(n->name, name) != 0) {
+            continue;
+        }
+        if (found != NULL) {
+            sql_fail_at(b->context, position, "42702",
+                        "common column name \"%s\" appears more than once in one side of the join",
+                        name);
+        }
+        found = n;
+    }
+    return found;
+}
+
+static struct sql_list common_names(struct sql_binder *b, struct sql_list left,
+                                    struct sql_list right, uint32_t position)
+{
+    struct sql_list common = {0};
+    for (uint32_t i = 0; i < left.count; i++) {
+        const struct sql_name *n = left.items[i];
+        if (!n->needs_table && find_using(b, right, n->name, position) != NULL) {
+            sql_list_add(b->arena, &common, (void *)(uintptr_t)n->name);
+        }
+    }
+    return common;
+}
+
+/* Adds the conditions of USING or NATURAL to the join, and returns the merged columns. */
+static struct sql_list bind_using(struct sql_binder *b, const struct sql_from *from,
+                                  struct sql_plan *join, struct sql_list left,
+                                  struct sql_list right)
+{
+    struct sql_list using =
+        from->natural ? common_names(b, left, right, from->position) : from->using;
+    struct sql_list merged = {0};
+    for (uint32_t i = 0; i < using.count; i++) {
+        const char *name = using.items[i];
+        struct sql_name *x = find_using(b, left, name, from->position);
+        struct sql_name *y = find_using(b, right, name, from->position);
+        if (x == NULL || y == NULL) {
+            sql_fail_at(b->context, from->position, "42703",
+                        "column \"%s\" specified in USING clause does not exist in %s table", name,
+                        x == NULL ? "left" : "right");
+            break;
+        }
+        struct sql_list pair = sql_list_of(b->program, x->value, y->value);
+        enum sql_type type = sql_unify(b, pair, "JOIN/USING");
+        sql_list_add(b->arena, &join->conditions,
+                     sql_bind_operator(b, "=", x->value, y->value, from->position));
+        struct sql_expr *value = from->join == SQL_JOIN_FULL
+                                     ? sql_expr_new(b->program, SQL_EXPR_COALESCE, type, pair)
+                                     : pair.items[from->join == SQL_JOIN_RIGHT ? 1 : 0];
+        add_name(b, &merged, (struct sql_name){.name = name, .value = value});
+        x->needs_table = true;
+        y->needs_table = true;
+    }
+    return merged;
+}
+
+static void check_table_names(struct sql_binder *b, struct sql_list left, struct sql_list right,
+                              uint32_t position)
+{
+    const char *checked = NULL;
+    for (uint32_t i = 0; i < right.count; i++) {
+        const char *table = ((const struct sql_name *)right.items[i])->table;
+        for (uint32_t j = 0; table != NULL && table != checked && j < left.count; j++) {
+            const char *other = ((const struct sql_name *)left.items[j])->table;
+            if (other != NULL && strcmp(other, table) == 0) {
+                sql_fail_at(b->context, position, "42712",
+                            "table name \"%s\" specified more than once", table);
+            }
+        }
+        checked = table;
+    }
+}
+
+static struct sql_source bind_join(struct sql_binder *b, struct surroundings around,
+                                   const struct sql_from *from)
+{
+    struct sql_correlation correlation = {0};
+    struct sql_source left = bind_item(b, around, from->left);
+    struct sql_scope beside = {
+        .parent = around.lateral, .names = left.names, .capture = &correlation};
+    struct sql_source right =
+        bind_item(b, (struct surroundings){around.outer, &beside}, from->right);
+    struct sql_plan *join = sql_plan_new(b->program, SQL_PLAN_JOIN, left.plan, right.plan);
+    join->join = from->join;
+    join->correlation = correlation;
+    if (correlation.args.count > 0 && from->join >= SQL_JOIN_RIGHT) {
+        sql_fail_at(b->context, from->position, "42P10",
+                    "the join must be INNER or LEFT for a LATERAL reference");
+    }
+    check_table_names(b, left.names, right.names, from->position);
+    struct sql_scope scope = {.parent = around.outer,
+                              .names = bind_using(b, from, join, left.names, right.names)};
+    sql_list_extend(b->arena, &scope.names, left.names);
+    sql_list_extend(b->arena, &scope.names, right.names);
+    if (from->on != NULL) {
+        sql_split_conjuncts(b->program,
+                            sql_require(b, sql_bind_clause(b, &scope, from->on, "JOIN conditions"),
+                                        SQL_BOOL, "JOIN/ON"),
+                            &join->conditions);
+    }
+    return (struct sql_source){join, scope.names};
+}
+
+static struct sql_list apply_alias(struct sql_binder *b, const struct sql_from *from,
+                                   struct sql_list names)
+{
+    struct sql_list renamed = {0};
+    for (uint32_t i = 0; i < names.count; i++) {
+        const struct sql_name *n = names.items[i];
+        const char *name = renamed.count < from->column_aliases.count
+                               ? from->column_aliases.items[renamed.count]
+                               : n->name;
+        if (!n->needs_table) {
+            add_name(b, &renamed,
+                     (struct sql_name){.table = from->alias, .name = name, .value = n->value});
+        }
+    }
+    if (from->column_aliases.count > renamed.count) {
+        sql_fail_at(b->context, from->position, "42P10",
+                    "table \"%s\" has %u columns available but %u columns specified", from->alias,
+                    renamed.count, from->column_aliases.count);
+    }
+    return renamed;
+}
+
+static struct sql_source bind_item(struct sql_binder *b, struct surroundings around,
+                                   const struct sql_from *from)
+{
+    struct sql_source source = {0};
+    if (!sql_continue(b->context)) {
+        return (struct sql_source){.plan = sql_one_row(b)};
+    }
+    if (from->kind == SQL_FROM_JOIN) {
+        source = bind_join(b, around, from);
+    } else if (from->kind == SQL_FROM_TABLE) {
+        source = source_of(b, bind_table(b, around.outer, from->table), from->table.name);
+    } else if (from->kind == SQL_FROM_FUNCTION) {
+        source =
+            source_of(b, bind_function(b, around.lateral, from), sql_column_label(from->function));
+    } else {
+        b->repeat_level += from->lateral ? 1 : 0;
+        struct sql_result result =
+            sql_bind_select(b, from->lateral ? around.lateral : around.outer, from->select);
+        b->repeat_level -= from->lateral ? 1 : 0;
+        source = source_of(b, sql_coerce_result(b, result, NULL, SQL_CAST_IMPLICIT), NULL);
+    }
+    if (from->alias != NULL) {
+        source.names = apply_alias(b, from, source.names);
+    }
+    return source;
+}
+
+struct sql_source sql_bind_from(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_from *from)
+{
+    return from != NULL ? bind_item(b, (struct surroundings){outer, outer}, from)
+                        : (struct sql_source){.plan = sql_one_row(b)};
+}

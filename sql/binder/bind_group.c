@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds GROUP BY, and rewrites the later clauses to read the result of the grouping. */
+#include "sql/binder/binder.h"
+
+struct key_binder {
+    struct sql_binder *binder;
+    struct sql_scope *scope;
+    struct sql_plan *plan;
+    struct sql_list targets;
+    struct sql_list labels;
+};
+
+/* A grouping set is a list of key columns, and the result of an item is a list of such lists. */
+static void add_set(struct key_binder *k, struct sql_list *sets, struct sql_list first,
+                    struct sql_list second)
+{
+    struct sql_binder *b = k->binder;
+    if (sets->count >= SQL_LIMIT_GROUPING_SETS) {
+        sql_fail(b->context, "54001", "too many grouping sets present (maximum %d)",
+                 SQL_LIMIT_GROUPING_SETS);
+        return;
+    }
+    struct sql_list *set = sql_new(b->arena, 1, sizeof *set);
+    sql_list_extend(b->arena, set, first);
+    sql_list_extend(b->arena, set, second);
+    sql_list_add(b->arena, sets, set);
+}
+
+static struct sql_list set_at(struct sql_list sets, size_t index)
+{
+    return *(struct sql_list *)sets.items[index];
+}
+
+static void bind_keys(struct key_binder *k, const struct sql_node *node, struct sql_list *keys)
+{
+    struct sql_binder *b = k->binder;
+    if (node->kind == SQL_NODE_ROW) {
+        for (uint32_t i = 0; i < node->args.count; i++) {
+            bind_keys(k, node->args.items[i], keys);
+        }
+        return;
+    }
+    bool is_input = node->kind == SQL_NODE_NAME && sql_scope_has(k->scope, node->text);
+    size_t target =
+        is_input ? SIZE_MAX : sql_find_target(b, node, k->targets, k->labels, "GROUP BY");
+    struct sql_expr *value =
+        sql_settle(b, target != SIZE_MAX ? k->targets.items[target]
+                                         : sql_bind_clause(b, k->scope, node, "GROUP BY"));
+    if (target != SIZE_MAX) {
+        k->targets.items[target] = value;
+    }
+    if ((value->traits & SQL_HAS_AGGREGATE) != 0) {
+        sql_fail_at(b->context, value->position, "42803",
+                    "aggregate functions are not allowed in GROUP BY");
+    }
+    if ((value->traits & SQL_HAS_WINDOW) != 0) {
+        sql_fail_at(b->context, value->position, "42P20",
+                    "window functions are not allowed in GROUP BY");
+    }
+    if ((value->traits & SQL_HAS_SET) != 0) {
+        sql_fail_at(b->context, value->position, "0A000",
+                    "set-returning functions in GROUP BY are not supported");
+    }
+    size_t index = sql_expr_find(k->plan->values, value);
+    if (index == SIZE_MAX) {
+        index = k->plan->values.count;
+        sql_list_add(b->arena, &k->plan->values, value);
+        sql_plan_define(b->program, k->plan,
+                        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->name : "key",
+                        value->type);
+    }
+    sql_list_add(b->arena, keys, k->plan->defined.items[index]);
+}
+
+static struct sql_list bind_item(struct key_binder *k, const struct sql_node *node)
+{
+    const struct sql_list none = {0};
+    struct sql_list sets = {0};
+    struct sql_list keys = {0};
+    if (node->kind != SQL_NODE_GROUPING) {
+        bind_keys(k, node, &keys);
+        add_set(k, &sets, keys, none);
+        return sets;
+    }
+    bool listed = strcmp(node->text, "sets") == 0;
+    if (!listed) {
+        add_set(k, &sets, none, none);
+    }
+    for (uint32_t i = 0; i < node->args.count && !sql_failed(k->binder->context); i++) {
+        struct sql_list inner = bind_item(k, node->args.items[i]);
+        for (uint32_t j = 0; listed && j < inner.count; j++) {
+            add_set(k, &sets, set_at(inner, j), none);
+        }
+        /* ROLLUP extends its longest set by the item, and CUBE extends every set. */
+        uint32_t end = listed ? 0 : sets.count;
+        for (uint32_t j = node->text[0] == 'r' ? end - 1 : 0; j < end; j++) {
+            add_set(k, &sets, set_at(sets, j), set_at(inner, 0));
+        }
+    }
+    return sets;
+}
+
+struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *scope,
+                                      struct sql_plan *input, struct sql_list targets,
+                                      struct sql_list labels)
+{
+    struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_AGGREGATE, input, NULL);
+    struct key_binder k = {b, scope, plan, targets, labels};
+    struct sql_list group = scope->block->select->group;
+    struct sql_list sets = {0};
+    add_set(&k, &sets, sets, sets);
+    for (uint32_t i = 0; i < group.count && !sql_failed(b->context); i++) {
+        struct sql_list item = bind_item(&k, group.items[i]);
+        struct sql_list product = {0};
+        for (size_t j = 0; j < (size_t)sets.count * item.count && !sql_failed(b->context); j++) {
+            add_set(&k, &product, set_at(sets, j / item.count), set_at(item, j % item.count));
+        }
+        sets = product;
+    }
+    for (uint32_t i = sets.count; sets.count > 1 && i-- > 0;) {
+        bool *present = sql_new(b->arena, plan->values.count, sizeof *present);
+        for (uint32_t j = 0; j < set_at(sets, i).count; j++) {
+            present[sql_info(b->program, set_at(sets, i).items[j])->source] = true;
+        }
+        sql_list_add(b->arena, &plan->sets, present);
+    }
+    if (sets.count > 1) {
+        plan->counter = sql_column_new(b->program, "grouping set", SQL_INT4);
+        sql_list_add(b->arena, &plan->columns, plan->counter);
+    }
+    plan->calls = scope->block->aggregates;
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        sql_list_extend(b->arena, &plan->columns,
+                        ((struct sql_plan_call *)plan->calls.items[i])->results);
+    }
+    return (struct sql_grouping){b, plan};
+}
+
+/* grouping(a, b) looks its result up by the number of the grouping set. */
+static struct sql_expr *bind_grouping_call(const struct sql_grouping *g, const struct sql_expr *e)
+{
+    struct sql_binder *b = g->binder;
+    struct sql_array *results = sql_array_new(b->arena, SQL_INT4, g->plan->sets.count);
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        size_t key = sql_expr_find(g->plan->values, e->args.items[i]);
+        if (key == SIZE_MAX || i >= 31) {
+            sql_fail_at(b->context, e->position, "42803",
+                        "arguments to GROUPING must be at most 31 grouping expressions");
+            break;
+        }
+        for (size_t set = 0; set < results->count; set++) {
+            results->values[set].integer = (results->values[set].integer * 2) +
+                                           (((const bool *)g->plan->sets.items[set])[key] ? 0 : 1);
+        }
+    }
+    if (g->plan->counter == NULL) {
+        return sql_bind_integer(b, SQL_INT4, 0);
+    }
+    struct sql_expr *table = sql_constant(b->program, SQL_ARRAY_OF(SQL_INT4),
+                                          (struct sql_datum){.value.array = results});
+    return sql_resolve(b, "item of", sql_list_of(b->program, table, g->plan->counter), NULL,
+                       e->position);
+}
+
+void sql_regroup(void *grouping, struct sql_expr **at)
+{
+    const struct sql_grouping *g = grouping;
+    struct sql_binder *b = g->binder;
+    struct sql_expr *e = *at;
+    size_t key = sql_expr_find(g->plan->values, e);
+    if (key != SIZE_MAX) {
+        *at = g->plan->defined.items[key];
+    } else if (sql_is_call(e, "grouping")) {
+        *at = bind_grouping_call(g, e);
+    } else if (e->kind == SQL_EXPR_COLUMN && sql_expr_find(g->plan->left->columns, e) != SIZE_MAX) {
+        sql_fail_at(
+            b->context, e->position, "42803",
+            "column \"%s\" must appear in the GROUP BY clause or be used in an aggregate function",
+            sql_info(b->program, e)->name);
+    } else if (e->args.count > 0 && !sql_failed(b->context)) {
+        struct sql_list args = {0};
+        for (uint32_t i = 0; i < e->args.count; i++) {
+            struct sql_expr *arg = e->args.items[i];
+            sql_regroup(grouping, &arg);
+            sql_list_add(b->arena, &args, arg);
+        }
+        *at = sql_expr_with(b->program, e, args);
+    }
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the columns that names refer to, and derives the names of result columns. */
+#include "base/suggestion.h"
+#include "sql/binder/binder.h"
+
+static bool same(const char *a, const char *b)
+{
+    return a != NULL && a[0] == b[0] && strcmp(a, b) == 0;
+}
+
+static bool matches(const struct sql_name *n, const char *table, const char *name)
+{
+    return (name == NULL || same(n->name, name)) &&
+           (table != NULL ? same(n->table, table) : !n->needs_table);
+}
+
+static bool has_match(const struct sql_scope *scope, const char *table, const char *name)
+{
+    for (uint32_t i = 0; i < scope->names.count; i++) {
+        if (matches(scope->names.items[i], table, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_scope_has(const struct sql_scope *scope, const char *name)
+{
+    return has_match(scope, NULL, name);
+}
+
+static struct sql_expr *find_in(struct sql_binder *b, const struct sql_scope *scope,
+                                const char *table, const struct sql_node *node)
+{
+    struct sql_expr *found = NULL;
+    for (uint32_t i = 0; i < scope->names.count; i++) {
+        const struct sql_name *n = scope->names.items[i];
+        if (!matches(n, table, node->text)) {
+            continue;
+        }
+        if (found != NULL) {
+            sql_fail_at(b->context, node->position, "42702", "column reference \"%s\" is ambiguous",
+                        node->text);
+        }
+        found = n->value;
+    }
+    return found;
+}
+
+/* The slot through which scopes inside 'owner' read one of its values. */
+static struct sql_expr *capture(struct sql_binder *b, struct sql_scope *inner,
+                                const struct sql_scope *owner, struct sql_expr *value)
+{
+    for (struct sql_scope *between = inner; between != owner; between = between->parent) {
+        if (between->capture != NULL) {
+            between->capture->dependent = true;
+        }
+    }
+    struct sql_correlation *c = owner->capture;
+    size_t index = sql_expr_find(c->args, value);
+    if (index != SIZE_MAX) {
+        return c->slots.items[index];
+    }
+    struct sql_expr *slot =
+        sql_expr_new(b->program, SQL_EXPR_OUTER, value->type, (struct sql_list){0});
+    slot->id = b->program->slot_count++;
+    slot->traits = SQL_HAS_OUTER;
+    sql_list_add(b->arena, &c->args, value);
+    sql_list_add(b->arena, &c->slots, slot);
+    return slot;
+}
+
+static void fail_no_table(struct sql_binder *b, const char *table, uint32_t position)
+{
+    sql_fail_at(b->context, position, "42P01", "missing FROM-clause entry for table \"%s\"", table);
+}
+
+static void fail_no_column(struct sql_binder *b, const struct sql_scope *scope, const char *table,
+                           const struct sql_node *node)
+{
+    bool table_exists = false;
+    for (const struct sql_scope *s = scope; s != NULL; s = s->parent) {
+        table_exists |= has_match(s, table != NULL ? table : node->text, NULL);
+    }
+    if (table != NULL && !table_exists) {
+        fail_no_table(b, table, node->position);
+    }
+    if (table == NULL && table_exists) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "a reference to the whole row of \"%s\" is not supported", node->text);
+    }
+    sql_fail_at(b->context, node->position, "42703", "column \"%s\" does not exist", node->text);
+    const char **words = sql_new(b->arena, scope->names.count, sizeof *words);
+    for (uint32_t i = 0; i < scope->names.count; i++) {
+        words[i] = ((const struct sql_name *)scope->names.items[i])->name;
+    }
+    const char *similar = suggestion_find(node->text, words, scope->names.count);
+    if (similar != NULL) {
+        sql_hint(b->context, "Did you mean the column \"%s\"?", similar);
+    }
+}
+
+struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
+                               const struct sql_node *node)
+{
+    const char *table = node->args.count > 1 ? node->args.items[node->args.count - 2] : NULL;
+    const struct sql_scope *s = scope;
+    do {
+        struct sql_expr *value =
+            s == scope || s->capture != NULL ? find_in(b, s, table, node) : NULL;
+        if (value != NULL) {
+            struct sql_expr *reference = sql_take(b->arena, sizeof *reference);
+            *reference = *value;
+            reference->position = node->position;
+            return s == scope ? reference : capture(b, scope, s, reference);
+        }
+        s = table != NULL && has_match(s, table, NULL) ? NULL : s->parent;
+    } while (s != NULL);
+    fail_no_column(b, scope, table, node);
+    return sql_bind_null(b, SQL_UNKNOWN);
+}
+
+struct sql_list sql_expand_star(struct sql_binder *b, const struct sql_scope *scope,
+                                const struct sql_node *node)
+{
+    const char *table = node->args.count > 0 ? node->args.items[node->args.count - 1] : NULL;
+    struct sql_list names = {0};
+    for (uint32_t i = 0; i < scope->names.count; i++) {
+        if (matches(scope->names.items[i], table, NULL)) {
+            sql_list_add(b->arena, &names, scope->names.items[i]);
+        }
+    }
+    if (names.count == 0 && table != NULL) {
+        fail_no_table(b, table, node->position);
+    }
+    if (scope->block->select->from == NULL) {
+        sql_fail_at(b->context, node->position, "42601",
+                    "SELECT * with no tables specified is not valid");
+    }
+    return names;
+}
+
+static const char *label_of_select(const struct sql_select *select)
+{
+    while (select->left != NULL) {
+        select = select->left;
+    }
+    if (select->targets.count == 0) {
+        return "column1";
+    }
+    const struct sql_target *first = select->targets.items[0];
+    return first->alias != NULL ? first->alias : sql_column_label(first->value);
+}
+
+/* The name of a column or function in the expression; NULL if only its form can name it. */
+static const char *proper_label(const struct sql_node *node)
+{
+    if (node->kind == SQL_NODE_NAME || node->kind == SQL_NODE_CALL ||
+        node->kind == SQL_NODE_FIELD) {
+        return node->text;
+    }
+    if (node->kind == SQL_NODE_CAST || node->kind == SQL_NODE_SUBSCRIPT) {
+        return proper_label(node->args.items[0]);
+    }
+    if (node->kind == SQL_NODE_CASE) {
+        return proper_label(node->args.items[node->args.count - 1]);
+    }
+    if (node->kind == SQL_NODE_SUBQUERY) {
+        return label_of_select(node->select);
+    }
+    if (node->kind == SQL_NODE_ARRAY) {
+        return "array";
+    }
+    if (node->kind == SQL_NODE_ROW) {
+        return "row";
+    }
+    return node->kind == SQL_NODE_EXISTS ? "exists" : NULL;
+}
+
+const char *sql_column_label(const struct sql_node *node)
+{
+    const char *label = proper_label(node);
+    if (label != NULL) {
+        return label;
+    }
+    if (node->kind == SQL_NODE_CAST) {
+        return node->type->name;
+    }
+    return node->kind == SQL_NODE_CASE ? "case" : "?column?";
+}

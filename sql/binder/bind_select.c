@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Binds one SELECT. Its plan has these steps, each only if it is needed:
+ *
+ *   FROM, WHERE, grouping, HAVING, gap fill, windows, set-returning functions, the select list,
+ *   DISTINCT, ORDER BY, DISTINCT ON, LIMIT */
+#include <stdlib.h>
+
+#include "sql/binder/binder.h"
+
+/* The select list, followed by the other expressions that ORDER BY and DISTINCT ON need. */
+struct outputs {
+    struct sql_list values;
+    struct sql_list labels; /* only of the select list */
+    size_t *order;          /* for each item of ORDER BY: its index in 'values' */
+    size_t *distinct_on;
+};
+
+size_t sql_find_target(struct sql_binder *b, const struct sql_node *node, struct sql_list targets,
+                       struct sql_list labels, const char *clause)
+{
+    if (node->kind <= SQL_NODE_STRING) {
+        char *end = NULL;
+        long long number = node->kind == SQL_NODE_NUMBER ? strtoll(node->text, &end, 10) : 0;
+        if (end == NULL || *end != 0) {
+            sql_fail_at(b->context, node->position, "42601", "non-integer constant in %s", clause);
+        } else if (number < 1 || number > labels.count) {
+            sql_fail_at(b->context, node->position, "42P10",
+                        "%s position %lld is not in select list", clause, number);
+        }
+        return sql_failed(b->context) ? SIZE_MAX : (size_t)number - 1;
+    }
+    size_t found = SIZE_MAX;
+    for (uint32_t i = 0; node->kind == SQL_NODE_NAME && node->args.count == 1 && i < labels.count;
+         i++) {
+        if (strcmp(labels.items[i], node->text) != 0) {
+            continue;
+        }
+        if (found != SIZE_MAX && !sql_expr_equal(targets.items[found], targets.items[i])) {
+            sql_fail_at(b->context, node->position, "42702", "%s \"%s\" is ambiguous", clause,
+                        node->text);
+        }
+        found = found == SIZE_MAX ? i : found;
+    }
+    return found;
+}
+
+static void add_target(struct sql_binder *b, struct outputs *o, struct sql_expr *value,
+                       const char *label)
+{
+    sql_list_add(b->arena, &o->values, value);
+    sql_list_add(b->arena, &o->labels, (void *)(uintptr_t)label);
+    if (o->values.count > SQL_LIMIT_COLUMNS) {
+        sql_fail(b->context, "54011", "a select list may have at most %d columns",
+                 SQL_LIMIT_COLUMNS);
+    }
+}
+
+static void bind_targets(struct sql_binder *b, struct sql_scope *scope, struct sql_list targets,
+                         struct outputs *o)
+{
+    for (uint32_t i = 0; i < targets.count && !sql_failed(b->context); i++) {
+        const struct sql_target *t = targets.items[i];
+        if (t->value->kind != SQL_NODE_STAR) {
+            add_target(b, o, sql_bind_expression(b, scope, t->value),
+                       t->alias != NULL ? t->alias : sql_column_label(t->value));
+            continue;
+        }
+        struct sql_list names = sql_expand_star(b, scope, t->value);
+        for (uint32_t j = 0; j < names.count; j++) {
+            const struct sql_name *n = names.items[j];
+            add_target(b, o, n->value, n->name);
+        }
+    }
+}
+
+static size_t bind_output(struct sql_binder *b, struct sql_scope *scope,
+                          const struct sql_node *node, struct outputs *o, const char *clause)
+{
+    size_t index = sql_find_target(b, node, o->values, o->labels, clause);
+    if (index == SIZE_MAX) {
+        struct sql_expr *value = sql_bind_expression(b, scope, node);
+        index = sql_expr_find(o->values, value);
+        if (index == SIZE_MAX) {
+            index = o->values.count;
+            sql_list_add(b->arena, &o->values, value);
+        }
+    }
+    o->values.items[index] = sql_settle(b, o->values.items[index]);
+    return index;
+}
+
+static void bind_ordering(struct sql_binder *b, struct sql_scope *scope, const struct sql_select *s,
+                          struct outputs *o)
+{
+    o->order = sql_new(b->arena, s->order.count, sizeof *o->order);
+    o->distinct_on = sql_new(b->arena, s->distinct_on.count, sizeof *o->distinct_on);
+    for (uint32_t i = 0; i < s->order.count; i++) {
+        const struct sql_node *node = ((const struct sql_order *)s->order.items[i])->value;
+        o->order[i] = bind_output(b, scope, node, o, "ORDER BY");
+        if (s->distinct && o->order[i] >= o->labels.count) {
+            sql_fail_at(b->context, node->position, "42P10",
+                        "for SELECT DISTINCT, ORDER BY expressions must appear in select list");
+        }
+    }
+    for (uint32_t i = 0; i < s->distinct_on.count; i++) {
+        o->distinct_on[i] = bind_output(b, scope, s->distinct_on.items[i], o, "DISTINCT ON");
+    }
+    for (uint32_t i = 0; s->distinct && i < o->values.count; i++) {
+        o->values.items[i] = sql_settle(b, o->values.items[i]);
+    }
+}
+
+static struct sql_plan *plan_distinct_on(struct sql_binder *b, const struct sql_select *s,
+                                         const struct outputs *o, struct sql_result input)
+{
+    struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_DISTINCT, input.plan, NULL);
+    for (uint32_t i = 0; i < s->distinct_on.count; i++) {
+        struct sql_expr *column = input.columns.items[o->distinct_on[i]];
+        if (sql_expr_find(plan->values, column) == SIZE_MAX) {
+            sql_list_add(b->arena, &plan->values, column);
+        }
+    }
+    for (uint32_t i = 0; i < s->order.count && i < plan->values.count; i++) {
+        if (sql_expr_find(plan->values, input.columns.items[o->order[i]]) == SIZE_MAX) {
+            sql_fail_at(b->context, ((const struct sql_node *)s->distinct_on.items[0])->position,
+                        "42P10",
+                        "SELECT DISTINCT ON expressions must match initial ORDER BY expressions");
+        }
+    }
+    return plan;
+}
+
+static struct sql_expr *bind_count(struct sql_binder *b, struct sql_scope *outer,
+                                   const struct sql_node *node, const char *clause)
+{
+    struct sql_scope scope = {.parent = outer};
+    return node != NULL ? sql_require(b, sql_bind_clause(b, &scope, node, clause), SQL_INT8, clause)
+                        : NULL;
+}
+
+static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_select *s, const struct outputs *o,
+                                struct sql_plan *input)
+{
+    struct sql_result r = sql_project(b, input, o->values, o->labels);
+    struct sql_list order = {0};
+    if (s->distinct) {
+        r.plan = sql_plan_new(b->program, SQL_PLAN_DISTINCT, r.plan, NULL);
+        sql_list_extend(b->arena, &r.plan->values, r.columns);
+    }
+    for (uint32_t i = 0; i < s->order.count; i++) {
+        const struct sql_order *item = s->order.items[i];
+        struct sql_sort_key *key = sql_take(b->arena, sizeof *key);
+        *key = (struct sql_sort_key){r.columns.items[o->order[i]], item->descending,
+                                     item->nulls_first};
+        sql_list_add(b->arena, &order, key);
+    }
+    if (order.count > 0) {
+        r.plan = sql_plan_new(b->program, SQL_PLAN_SORT, r.plan, NULL);
+        r.plan->order = order;
+    }
+    if (s->distinct_on.count > 0) {
+        r.plan = plan_distinct_on(b, s, o, r);
+    }
+    if (s->limit != NULL || s->offset != NULL) {
+        r.plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, r.plan, NULL);
+        r.plan->limit = bind_count(b, outer, s->limit, "LIMIT");
+        r.plan->offset = bind_count(b, outer, s->offset, "OFFSET");
+        r.plan->order = s->with_ties ? order : (struct sql_list){0};
+    }
+    r.columns.count = o->labels.count;
+    return r;
+}
+
+static struct sql_plan *plan_filter(struct sql_binder *b, struct sql_plan *input,
+                                    struct sql_expr *condition)
+{
+    struct sql_list conditions = {0};
+    if (condition != NULL) {
+        sql_split_conjuncts(b->program, condition, &conditions);
+    }
+    return sql_plan_filter(b->program, input, conditions);
+}
+
+static bool is_grouped(const struct sql_block *block, const struct outputs *o)
+{
+    unsigned traits = 0;
+    for (uint32_t i = 0; i < o->values.count; i++) {
+        traits |= sql_expr_at(o->values, i)->traits;
+    }
+    return block->select->group.count > 0 || block->select->having != NULL ||
+           block->aggregates.count + block->fills.count > 0 || (traits & SQL_HAS_AGGREGATE) != 0;
+}
+
+static struct sql_plan *plan_grouping(struct sql_binder *b, struct sql_scope *scope,
+                                      struct outputs *o, struct sql_plan *input)
+{
+    struct sql_block *block = scope->block;
+    const struct sql_node *clause = block->select->having;
+    block->allowed = SQL_HAS_AGGREGATE;
+    block->clause = "HAVING";
+    struct sql_expr *having =
+        clause != NULL ? sql_require(b, sql_bind_expression(b, scope, clause), SQL_BOOL, "HAVING")
+                       : NULL;
+    struct sql_grouping grouping = sql_bind_grouping(b, scope, input, o->values, o->labels);
+    if (having != NULL) {
+        sql_regroup(&grouping, &having);
+    }
+    for (uint32_t i = 0; i < o->values.count; i++) {
+        struct sql_expr *value = o->values.items[i];
+        sql_regroup(&grouping, &value);
+        o->values.items[i] = value;
+    }
+    for (uint32_t i = 0; i < block->windows.count; i++) {
+        sql_call_visit(block->windows.items[i], sql_regroup, &grouping);
+    }
+    for (uint32_t i = 0; i < block->sets.count; i++) {
+        sql_call_visit(block->sets.items[i], sql_regroup, &grouping);
+    }
+    return sql_plan_gap_fill(b, block, grouping.plan, plan_filter(b, grouping.plan, having));
+}
+
+struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
+                                 const struct sql_select *select)
+{
+    struct sql_source source = sql_bind_from(b, outer, select->from);
+    struct sql_block block = {.select = select,
+                              .clause = "the select list",
+                              .allowed = SQL_HAS_AGGREGATE | SQL_HAS_WINDOW | SQL_HAS_SET};
+    struct sql_scope scope = {.parent = outer, .names = source.names, .block = &block};
+    struct outputs o = {0};
+    bind_targets(b, &scope, select->targets, &o);
+    struct sql_plan *plan = source.plan;
+    if (select->where != NULL) {
+        plan = plan_filter(
+            b, plan,
+            sql_require(b, sql_bind_clause(b, &scope, select->where, "WHERE"), SQL_BOOL, "WHERE"));
+    }
+    bind_ordering(b, &scope, select, &o);
+    if (is_grouped(&block, &o)) {
+        plan = plan_grouping(b, &scope, &o, plan);
+    }
+    plan = sql_plan_sets(b, sql_plan_windows(b, plan, block.windows), block.sets);
+    return finish(b, outer, select, &o, plan);
+}
+
+struct sql_result sql_bind_tail(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_select *select, struct sql_result input)
+{
+    if (select->order.count == 0 && select->limit == NULL && select->offset == NULL) {
+        return input;
+    }
+    input = sql_coerce_result(b, input, NULL, SQL_CAST_IMPLICIT);
+    struct sql_block block = {.select = select, .clause = "this ORDER BY"};
+    struct sql_scope scope = {.parent = outer, .block = &block};
+    struct outputs o = {0};
+    for (uint32_t i = 0; i < input.columns.count; i++) {
+        struct sql_name *n = sql_new(b->arena, 1, sizeof *n);
+        n->value = input.columns.items[i];
+        n->name = sql_info(b->program, n->value)->name;
+        sql_list_add(b->arena, &scope.names, n);
+        add_target(b, &o, n->value, n->name);
+    }
+    bind_ordering(b, &scope, select, &o);
+    return finish(b, outer, select, &o, input.plan);
+}

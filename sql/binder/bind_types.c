@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Conversions between types, and the inference of the types of literals and parameters. */
+#include <stdlib.h>
+
+#include "sql/binder/binder.h"
+
+struct sql_expr *sql_bind_null(struct sql_binder *b, enum sql_type type)
+{
+    return sql_constant(b->program, type, (struct sql_datum){.null = true});
+}
+
+struct sql_expr *sql_bind_integer(struct sql_binder *b, enum sql_type type, int64_t value)
+{
+    return sql_constant(b->program, type, (struct sql_datum){.value = sql_integer(value)});
+}
+
+struct sql_expr *sql_bind_parameter(struct sql_binder *b, const struct sql_node *node)
+{
+    unsigned long number = strtoul(node->text, NULL, 10);
+    if (number < 1 || number > SQL_LIMIT_PARAMETERS) {
+        sql_fail_at(b->context, node->position, "42P02", "there is no parameter $%s", node->text);
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    if (number > b->parameter_capacity) {
+        enum sql_type *grown = sql_new(b->arena, 2 * number, sizeof *grown);
+        memcpy(grown, b->parameters, b->parameter_count * sizeof *grown);
+        b->parameters = grown;
+        b->parameter_capacity = 2 * number;
+    }
+    b->parameter_count = number > b->parameter_count ? number : b->parameter_count;
+    enum sql_type type = b->parameters[number - 1];
+    struct sql_expr *e = sql_expr_new(b->program, SQL_EXPR_PARAMETER,
+                                      type != SQL_NONE ? type : SQL_UNKNOWN, (struct sql_list){0});
+    e->id = (uint32_t)number - 1;
+    return e;
+}
+
+static struct sql_expr *relabel(struct sql_binder *b, const struct sql_expr *e, enum sql_type type)
+{
+    struct sql_expr *copy = sql_take(b->arena, sizeof *copy);
+    *copy = *e;
+    copy->type = type;
+    return copy;
+}
+
+struct sql_expr *sql_coerce(struct sql_binder *b, struct sql_expr *e, enum sql_type type,
+                            enum sql_cast_level level)
+{
+    if (e->kind == SQL_EXPR_PARAMETER && e->type == SQL_UNKNOWN && type != SQL_UNKNOWN) {
+        enum sql_type *inferred = &b->parameters[e->id];
+        *inferred = *inferred == SQL_NONE ? type : *inferred;
+        e = relabel(b, e, *inferred);
+    }
+    if (e->type == type) {
+        return e;
+    }
+    if (sql_cast_level(e->type, type) > level) {
+        sql_fail_at(b->context, e->position, "42846", "cannot cast type %s to %s",
+                    sql_type_name(e->type), sql_type_name(type));
+    }
+    if (sql_failed(b->context)) {
+        return sql_bind_null(b, type);
+    }
+    /* A conversion of a literal is done now, so that a bad one is reported with its position. */
+    if (e->kind != SQL_EXPR_CONSTANT) {
+        return sql_call_new(b->program, &sql_cast_function, type, sql_list_of(b->program, e, NULL));
+    }
+    struct sql_expr *converted = relabel(b, e, type);
+    if (!e->constant.null && !sql_cast(b->arena, e->type, type, &converted->constant.value)) {
+        sql_locate(b->context, e->position);
+        converted->constant.null = true;
+    }
+    return converted;
+}
+
+struct sql_expr *sql_require(struct sql_binder *b, struct sql_expr *e, enum sql_type type,
+                             const char *clause)
+{
+    if (sql_cast_level(e->type, type) > SQL_CAST_ASSIGNMENT) {
+        sql_fail_at(b->context, e->position, "42804", "argument of %s must be type %s, not type %s",
+                    clause, sql_type_name(type), sql_type_name(e->type));
+    }
+    return sql_coerce(b, e, type, SQL_CAST_ASSIGNMENT);
+}
+
+struct sql_expr *sql_settle(struct sql_binder *b, struct sql_expr *e)
+{
+    if (e->type != SQL_UNKNOWN) {
+        return e;
+    }
+    bool inferred = e->kind == SQL_EXPR_PARAMETER && b->parameters[e->id] != SQL_NONE;
+    return sql_coerce(b, e, inferred ? b->parameters[e->id] : SQL_TEXT, SQL_CAST_IMPLICIT);
+}
+
+enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
+{
+    if (a == b || b == SQL_UNKNOWN) {
+        return a;
+    }
+    if (a == SQL_UNKNOWN) {
+        return b;
+    }
+    if (sql_type_category(a) != sql_type_category(b)) {
+        return SQL_NONE;
+    }
+    if (sql_type_category(a) == 'S') {
+        return SQL_TEXT;
+    }
+    if (sql_cast_level(b, a) == SQL_CAST_IMPLICIT) {
+        return a;
+    }
+    return sql_cast_level(a, b) == SQL_CAST_IMPLICIT ? b : SQL_NONE;
+}
+
+enum sql_type sql_operand_type(enum sql_type a, enum sql_type b)
+{
+    enum sql_type type = sql_common_type(a, b);
+    return type == SQL_FLOAT4 && a != b && a != SQL_UNKNOWN && b != SQL_UNKNOWN ? SQL_FLOAT8 : type;
+}
+
+enum sql_type sql_unify(struct sql_binder *b, struct sql_list list, const char *construct)
+{
+    enum sql_type type = SQL_UNKNOWN;
+    for (uint32_t i = 0; i < list.count; i++) {
+        const struct sql_expr *e = list.items[i];
+        enum sql_type common = sql_common_type(type, e->type);
+        if (common == SQL_NONE) {
+            sql_fail_at(b->context, e->position, "42804", "%s types %s and %s cannot be matched",
+                        construct, sql_type_name(type), sql_type_name(e->type));
+            return type;
+        }
+        type = common;
+    }
+    type = type == SQL_UNKNOWN ? SQL_TEXT : type;
+    for (uint32_t i = 0; i < list.count; i++) {
+        list.items[i] = sql_coerce(b, list.items[i], type, SQL_CAST_IMPLICIT);
+    }
+    return type;
+}

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The binder resolves the names and types of a syntax tree and builds the plan. This header joins
+ * its files.
+ *
+ * After an error the functions return placeholders, never NULL: a null constant, or a plan of one
+ * row. They do little work then, so that the binder ends soon. */
+#ifndef TIDEMARK_SQL_BINDER_BINDER_H
+#define TIDEMARK_SQL_BINDER_BINDER_H
+
+#include "sql/functions/sql_cast.h"
+#include "sql/planner/sql_plan.h"
+#include "sql/sql.h"
+
+/* A column that a FROM clause makes visible. */
+struct sql_name {
+    const char *table; /* may be NULL */
+    const char *name;
+    struct sql_expr *value;
+    bool needs_table; /* USING has merged it: only table.name finds it */
+};
+
+/* What the clauses of one SELECT collect while they are bound. */
+struct sql_block {
+    const struct sql_select *select;
+    const char *clause;         /* the clause that is being bound, for messages */
+    unsigned allowed;           /* SQL_HAS_AGGREGATE, SQL_HAS_WINDOW and SQL_HAS_SET */
+    struct sql_list aggregates; /* struct sql_plan_call, as are the next two */
+    struct sql_list windows;
+    struct sql_list sets;
+    struct sql_list fills; /* struct sql_plan_call: locf() and interpolate(), also in 'windows' */
+};
+
+/* A query of WITH that is in scope. */
+struct sql_with_entry {
+    const struct sql_with *with;
+    struct sql_shared *shared;
+    uint32_t repeat_level; /* of the binder at its definition */
+    uint32_t depth;        /* of its tree, with those of the queries of WITH that it reads */
+    bool defining;         /* a reference is recursive */
+    uint32_t working_references;
+};
+
+struct sql_scope {
+    struct sql_scope *parent;
+    struct sql_list names; /* struct sql_name */
+    /* Takes the names that an inner scope reads from this one. Set while that scope is bound. */
+    struct sql_correlation *capture;
+    struct sql_with_entry *with;
+    struct sql_block *block;
+};
+
+struct sql_binder {
+    struct sql_context *context;
+    struct sql_arena *arena;
+    struct sql_program *program;
+    enum sql_type *parameters; /* SQL_NONE: not known yet */
+    size_t parameter_count;
+    size_t parameter_capacity;
+    const struct sql_bind_options *options;
+    const struct sql_select *top;
+    uint32_t repeat_level; /* enclosing parts that may run once for each row of something */
+    uint32_t with_depth;   /* the greatest depth of the queries of WITH read so far */
+};
+
+/* A bound query. The names of its columns are in their struct sql_column_info. */
+struct sql_result {
+    struct sql_plan *plan;
+    struct sql_list columns;
+};
+
+/* A bound FROM item. */
+struct sql_source {
+    struct sql_plan *plan;
+    struct sql_list names; /* struct sql_name */
+};
+
+/* --- bind_types.c --- */
+
+struct sql_expr *sql_bind_null(struct sql_binder *b, enum sql_type type);
+struct sql_expr *sql_bind_integer(struct sql_binder *b, enum sql_type type, int64_t value);
+struct sql_expr *sql_bind_parameter(struct sql_binder *b, const struct sql_node *node);
+struct sql_expr *sql_coerce(struct sql_binder *b, struct sql_expr *e, enum sql_type type,
+                            enum sql_cast_level level);
+/* The same for the argument of a clause: fails with 42804 and the name of the clause. */
+struct sql_expr *sql_require(struct sql_binder *b, struct sql_expr *e, enum sql_type type,
+                             const char *clause);
+/* Makes an expression of type unknown text. */
+struct sql_expr *sql_settle(struct sql_binder *b, struct sql_expr *e);
+/* The type that both convert to; SQL_NONE if there is none. */
+enum sql_type sql_common_type(enum sql_type a, enum sql_type b);
+/* The same for operands, where real with another number gives double precision. */
+enum sql_type sql_operand_type(enum sql_type a, enum sql_type b);
+/* Converts the expressions to their common type, in place, and returns it. */
+enum sql_type sql_unify(struct sql_binder *b, struct sql_list list, const char *construct);
+
+/* --- bind_overload.c --- */
+
+/* Chooses among the entries of a name and converts the arguments. 'names' has the name of each
+ * argument or NULL, and may be NULL itself. The result is a call unless the binder has failed. */
+struct sql_expr *sql_resolve(struct sql_binder *b, const char *name, struct sql_list args,
+                             const char *const *names, uint32_t position);
+
+/* --- bind_expression.c, bind_comparison.c, bind_call.c, bind_window.c --- */
+
+struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *scope,
+                                     const struct sql_node *node);
+struct sql_list sql_bind_list(struct sql_binder *b, struct sql_scope *scope, struct sql_list nodes);
+/* Binds the expression of a clause that allows no aggregate, window or set. */
+struct sql_expr *sql_bind_clause(struct sql_binder *b, struct sql_scope *scope,
+                                 const struct sql_node *node, const char *clause);
+struct sql_expr *sql_subquery_expr(struct sql_binder *b, struct sql_subquery *subquery,
+                                   enum sql_type type);
+struct sql_result sql_bind_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_select *select, struct sql_subquery *subquery);
+struct sql_expr *sql_bind_operator(struct sql_binder *b, const char *name, struct sql_expr *left,
+                                   struct sql_expr *right, uint32_t position);
+/* Nodes of the kinds OPERATOR, DISTINCT, BETWEEN, IN, QUANTIFIED and IS. */
+struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_node *node);
+struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
+                               const struct sql_node *node);
+struct sql_list sql_bind_order(struct sql_binder *b, struct sql_scope *scope,
+                               struct sql_list order);
+/* Adds a call to a list of the block, unless an equal one is there, and returns its result. */
+struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
+                                  struct sql_plan_call *call, enum sql_trait kind);
+void sql_bind_window(struct sql_binder *b, struct sql_scope *scope, const struct sql_window *window,
+                     struct sql_plan_call *call);
+bool sql_orders_equal(struct sql_list a, struct sql_list b);
+struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
+                                  struct sql_list calls);
+
+/* --- bind_names.c, bind_from.c --- */
+
+struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
+                               const struct sql_node *node);
+bool sql_scope_has(const struct sql_scope *scope, const char *name);
+/* The names that * or table.* stands for. */
+struct sql_list sql_expand_star(struct sql_binder *b, const struct sql_scope *scope,
+                                const struct sql_node *node);
+const char *sql_column_label(const struct sql_node *node);
+struct sql_plan *sql_one_row(struct sql_binder *b);
+struct sql_source sql_bind_from(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_from *from);
+struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls);
+
+/* --- bind_group.c, bind_gap_fill.c --- */
+
+struct sql_grouping {
+    struct sql_binder *binder;
+    struct sql_plan *plan; /* of kind AGGREGATE */
+};
+
+/* 'targets' and 'labels' are the select list, to which GROUP BY may refer. */
+struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *scope,
+                                      struct sql_plan *input, struct sql_list targets,
+                                      struct sql_list labels);
+/* A visitor that replaces the group keys in an expression, and refuses other input columns. */
+void sql_regroup(void *grouping, struct sql_expr **e);
+struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
+                               const struct sql_node *node);
+/* Adds the missing buckets above 'input', if a key is a call of time_bucket_gapfill(). */
+struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
+                                   const struct sql_plan *aggregate, struct sql_plan *input);
+
+/* --- bind_select.c, bind_query.c --- */
+
+/* The index of the column of the select list that a number or a bare name means, or SIZE_MAX. */
+size_t sql_find_target(struct sql_binder *b, const struct sql_node *node, struct sql_list targets,
+                       struct sql_list labels, const char *clause);
+struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
+                                 const struct sql_select *select);
+/* Sorts and limits the result of VALUES or of a set operation. */
+struct sql_result sql_bind_tail(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_select *select, struct sql_result input);
+/* Columns may still have the type unknown. */
+struct sql_result sql_bind_select(struct sql_binder *b, struct sql_scope *outer,
+                                  const struct sql_select *select);
+struct sql_result sql_project(struct sql_binder *b, struct sql_plan *input, struct sql_list values,
+                              struct sql_list labels);
+/* Converts the columns to types[i]. Where 'types' or an item is missing, unknown becomes text. */
+struct sql_result sql_coerce_result(struct sql_binder *b, struct sql_result result,
+                                    const enum sql_type *types, enum sql_cast_level level);
+/* The type that a value of type 'from' gets as column 'index' of the statement, or SQL_NONE. */
+enum sql_type sql_target_type(struct sql_binder *b, size_t index, enum sql_type from,
+                              uint32_t position);
+/* Binds a reference to a query of WITH. False: none has that name. */
+bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_table_name name,
+                     struct sql_result *out);
+
+#endif

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/core/sql_context.h"
+
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/utf8.h"
+
+struct sql_cleanup {
+    struct sql_cleanup *next;
+    void (*release)(void *object);
+    void *object;
+};
+
+void sql_context_init(struct sql_context *c, const struct sql_settings *settings,
+                      const struct catalog *catalog)
+{
+    *c = (struct sql_context){.settings = settings, .catalog = catalog};
+}
+
+void sql_context_deinit(struct sql_context *c)
+{
+    while (c->cleanups != NULL) {
+        struct sql_cleanup *cleanup = c->cleanups;
+        c->cleanups = cleanup->next;
+        cleanup->release(cleanup->object);
+        mem_free(cleanup);
+    }
+}
+
+void sql_defer(struct sql_context *c, void (*release)(void *object), void *object)
+{
+    struct sql_cleanup cleanup = {c->cleanups, release, object};
+    c->cleanups = mem_dup(&cleanup, sizeof cleanup);
+}
+
+void *sql_find_deferred(const struct sql_context *c, void (*release)(void *object),
+                        bool (*matches)(const void *object, struct bytes key), struct bytes key)
+{
+    for (const struct sql_cleanup *at = c->cleanups; at != NULL; at = at->next) {
+        if (at->release == release && matches(at->object, key)) {
+            return at->object;
+        }
+    }
+    return NULL;
+}
+
+/* Clients decode messages as UTF-8, and truncation or quoted input can break a character. */
+static void repair_text(char *text)
+{
+    size_t size = strlen(text);
+    for (size_t i = 0; i < size;) {
+        size_t step = utf8_size(bytes_of(text + i, size - i));
+        if (step == 0) {
+            text[i++] = '?';
+        }
+        i += step;
+    }
+}
+
+ERR_FORMAT(4, 0)
+static void set_error(struct sql_context *c, uint32_t position, const char *state,
+                      const char *format, va_list arguments)
+{
+    CHECK(strlen(state) == 5);
+    if (sql_failed(c)) {
+        c->error.sealed = true;
+        return;
+    }
+    c->error = (struct sql_error){.position = position};
+    memcpy(c->error.state, state, sizeof c->error.state);
+    (void)vsnprintf(c->error.message, sizeof c->error.message, format, arguments);
+    repair_text(c->error.message);
+}
+
+bool sql_fail(struct sql_context *c, const char *state, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    set_error(c, 0, state, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+bool sql_fail_at(struct sql_context *c, uint32_t position, const char *state, const char *format,
+                 ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    set_error(c, position, state, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+bool sql_fail_with(struct sql_context *c, const struct err *e)
+{
+    static const char *const states[ERR_CODE_COUNT] = {
+        [ERR_INVALID] = "22023",    [ERR_NOT_FOUND] = "42704",   [ERR_EXISTS] = "42710",
+        [ERR_RANGE] = "22003",      [ERR_FULL] = "53200",        [ERR_NO_SPACE] = "53100",
+        [ERR_IO] = "58030",         [ERR_CORRUPT] = "XX001",     [ERR_STATE] = "55000",
+        [ERR_NOT_LEADER] = "57P03", [ERR_UNAVAILABLE] = "57P03", [ERR_UNKNOWN_OUTCOME] = "40003",
+        [ERR_DEADLINE] = "57014",   [ERR_CANCELLED] = "57014",   [ERR_UNSUPPORTED] = "0A000",
+        [ERR_PERMISSION] = "42501",
+    };
+    return sql_fail(c, states[e->code] != NULL ? states[e->code] : "XX000", "%s", e->text);
+}
+
+void sql_hint(struct sql_context *c, const char *format, ...)
+{
+    if (!sql_failed(c) || c->error.sealed) {
+        return;
+    }
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(c->error.hint, sizeof c->error.hint, format, arguments);
+    va_end(arguments);
+    repair_text(c->error.hint);
+}
+
+void sql_locate(struct sql_context *c, uint32_t position)
+{
+    if (sql_failed(c) && !c->error.sealed && c->error.position == 0) {
+        c->error.position = position;
+    }
+}
+
+uint32_t sql_error_character(const struct sql_error *error, struct bytes text)
+{
+    uint32_t character = error->position > 0 ? 1 : 0;
+    for (size_t i = 0; i + 1 < error->position && i < text.size; i++) {
+        character += (text.data[i] & 0xc0) != 0x80 ? 1 : 0;
+    }
+    return character;
+}
+
+bool sql_continue(struct sql_context *c)
+{
+    if (sql_failed(c)) {
+        return false;
+    }
+    const struct sql_settings *s = c->settings;
+    const char *reason = s->interrupted != NULL ? s->interrupted(s->session) : NULL;
+    return reason == NULL || sql_fail(c, "57014", "%s", reason);
+}
+
+bool sql_check_size(struct sql_context *c, uint64_t size)
+{
+    return size <= SQL_LIMIT_VALUE_SIZE ||
+           sql_fail(c, "54000", "a value may have at most %d bytes", SQL_LIMIT_VALUE_SIZE);
+}
+
+void sql_account(struct sql_context *c, size_t before, size_t after)
+{
+    struct sql_memory_pool *pool = c->settings->pool;
+    if (after <= before) {
+        c->memory_used -= before - after;
+        if (pool != NULL) {
+            atomic_fetch_sub(&pool->used, before - after);
+        }
+        return;
+    }
+    size_t more = after - before;
+    size_t limit =
+        c->settings->memory_limit > 0 ? c->settings->memory_limit : SQL_LIMIT_STATEMENT_MEMORY;
+    c->memory_used += more;
+    c->memory_peak = c->memory_used > c->memory_peak ? c->memory_used : c->memory_peak;
+    if (pool != NULL && atomic_fetch_add(&pool->used, more) + more > pool->limit) {
+        sql_fail(c, "53200", "out of memory: all statements together may use %zu MiB",
+                 pool->limit >> 20);
+        sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
+    }
+    if (c->memory_used > limit) {
+        sql_fail(c, "53200", "out of memory: one statement may use %zu MiB", limit >> 20);
+        sql_hint(c, "Select a shorter time range, or fewer groups or columns.");
+    }
+}
+
+void *sql_resize(struct sql_context *c, void *block, size_t before, size_t after)
+{
+    sql_account(c, before, after);
+    if (after == 0) {
+        mem_free(block);
+        return NULL;
+    }
+    return mem_resize(block, after);
+}
+
+void sql_arena_deinit(struct sql_arena *a)
+{
+    if (a->arena.size > 0) {
+        sql_account(a->context, a->arena.size, 0);
+    }
+    arena_deinit(&a->arena);
+    a->arena = (struct arena){0};
+}
+
+void sql_arena_reset(struct sql_arena *a)
+{
+    size_t before = a->arena.size;
+    arena_reset(&a->arena);
+    if (a->arena.size != before) {
+        sql_account(a->context, before, a->arena.size);
+    }
+}
+
+void *sql_take(struct sql_arena *a, size_t size)
+{
+    size_t before = a->arena.size;
+    void *piece = arena_take(&a->arena, size > 0 ? size : 1);
+    if (a->arena.size != before) {
+        sql_account(a->context, before, a->arena.size);
+    }
+    return piece;
+}
+
+void *sql_new(struct sql_arena *a, size_t count, size_t item_size)
+{
+    CHECK(item_size == 0 || count <= SIZE_MAX / item_size);
+    return memset(sql_take(a, count * item_size), 0, count * item_size);
+}
+
+char *sql_string(struct sql_arena *a, struct bytes text)
+{
+    char *copy = sql_take(a, text.size + 1);
+    if (text.size > 0) {
+        memcpy(copy, text.data, text.size);
+    }
+    copy[text.size] = 0;
+    return copy;
+}
+
+void sql_list_add(struct sql_arena *a, struct sql_list *list, void *item)
+{
+    if (list->count >= list->capacity) {
+        list->capacity = list->count < 2 ? 2 : list->count * 2;
+        void **items = sql_take(a, list->capacity * sizeof *items);
+        if (list->count > 0) {
+            memcpy(items, list->items, list->count * sizeof *items);
+        }
+        list->items = items;
+    }
+    list->items[list->count++] = item;
+}
+
+void sql_list_extend(struct sql_arena *a, struct sql_list *list, struct sql_list more)
+{
+    for (uint32_t i = 0; i < more.count; i++) {
+        sql_list_add(a, list, more.items[i]);
+    }
+}

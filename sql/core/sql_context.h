@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What every stage of a statement shares: session settings, the first error and the memory account.
+ *
+ * Errors are sticky. The first sql_fail() is kept and later calls are ignored, so a stage may
+ * continue with harmless placeholder values and test sql_failed() where it is convenient. Every
+ * loop whose length depends on data tests sql_continue().
+ *
+ * Allocation never returns NULL. An allocation that passes the limit succeeds and fails the
+ * statement with SQLSTATE 53200. Check a size that a user controls with sql_check_size() first.
+ *
+ * A context and its arenas belong to one thread at a time. */
+#ifndef TIDEMARK_SQL_CORE_SQL_CONTEXT_H
+#define TIDEMARK_SQL_CORE_SQL_CONTEXT_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "sql/limits.h"
+#include "tsdb/core/arena.h"
+
+#define SQL_COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+struct catalog;
+struct io;
+struct time_zone;
+
+enum { SQL_ERROR_TEXT_SIZE = 400 };
+
+struct sql_error {
+    char state[6];     /* SQLSTATE; empty: no error */
+    uint32_t position; /* 1 + the offset in bytes in the parsed text; 0: none */
+    char message[SQL_ERROR_TEXT_SIZE];
+    char hint[SQL_ERROR_TEXT_SIZE / 2]; /* may be empty */
+    bool sealed; /* a later error was ignored: so are its hint and position */
+};
+
+/* Memory that all statements of a node share. Any thread. */
+struct sql_memory_pool {
+    atomic_size_t used;
+    size_t limit;
+};
+
+struct sql_settings {
+    const char *database;
+    const char *user;
+    const struct time_zone *zone; /* NULL: UTC */
+    struct io *io;                /* reads the time zones that a statement names; may be NULL */
+    int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
+    uint64_t random_seed;         /* of random(); should differ between statements */
+    bool push_down_off;           /* the executor does all the work of the scans itself */
+    size_t memory_limit;          /* 0: SQL_LIMIT_STATEMENT_MEMORY */
+    struct sql_memory_pool *pool; /* may be NULL */
+
+    void *session; /* for the callbacks, each of which may be NULL */
+    /* Called at least once a batch. Returns the message of error 57014 to stop, else NULL. */
+    const char *(*interrupted)(void *session);
+    /* The value of a session setting; NULL: there is none of that name. */
+    const char *(*setting)(void *session, const char *name);
+    /* The name of the session setting with that index; NULL after the last. */
+    const char *(*setting_name)(void *session, size_t index);
+};
+
+struct sql_cleanup;
+
+struct sql_context {
+    const struct sql_settings *settings; /* borrowed */
+    const struct catalog *catalog;       /* borrowed; may be NULL for parsing */
+    struct sql_error error;
+    size_t memory_used;
+    size_t memory_peak;
+    uint64_t random_count; /* random numbers drawn */
+    bool all_digits;       /* sql_format() prints times with nanoseconds, not microseconds */
+    struct sql_cleanup *cleanups;
+};
+
+void sql_context_init(struct sql_context *c, const struct sql_settings *settings,
+                      const struct catalog *catalog);
+/* Runs the cleanups. The arenas of the context must be released first. */
+void sql_context_deinit(struct sql_context *c);
+/* Calls release(object) when the context ends. */
+void sql_defer(struct sql_context *c, void (*release)(void *object), void *object);
+/* The newest deferred object with that release function for which matches() holds, or NULL. */
+void *sql_find_deferred(const struct sql_context *c, void (*release)(void *object),
+                        bool (*matches)(const void *object, struct bytes key), struct bytes key);
+
+/* --- errors. The functions that set an error return false. --- */
+
+bool sql_fail(struct sql_context *c, const char *state, const char *format, ...) ERR_FORMAT(3, 4);
+bool sql_fail_at(struct sql_context *c, uint32_t position, const char *state, const char *format,
+                 ...) ERR_FORMAT(4, 5);
+/* Fails with an error of another component, under the SQLSTATE that fits its code. */
+bool sql_fail_with(struct sql_context *c, const struct err *e);
+/* Sets the hint or the position of the error, unless a second error was raised since. */
+void sql_hint(struct sql_context *c, const char *format, ...) ERR_FORMAT(2, 3);
+void sql_locate(struct sql_context *c, uint32_t position);
+/* The position as the protocol wants it: in characters of 'text', from 1. 0: none. */
+uint32_t sql_error_character(const struct sql_error *error, struct bytes text);
+
+static inline bool sql_failed(const struct sql_context *c)
+{
+    return c->error.state[0] != 0;
+}
+
+/* False after an error, and when the session interrupts the statement. */
+bool sql_continue(struct sql_context *c);
+
+/* --- memory --- */
+
+/* Fails with 54000 if one value of that size is too large. */
+bool sql_check_size(struct sql_context *c, uint64_t size);
+/* Records that something which held 'before' bytes now holds 'after' bytes. */
+void sql_account(struct sql_context *c, size_t before, size_t after);
+/* Resizes an accounted block. 'after' 0 frees it. */
+void *sql_resize(struct sql_context *c, void *block, size_t before, size_t after);
+
+/* Accounted memory that is released all at once. Starts as {.context = c}. */
+struct sql_arena {
+    struct sql_context *context;
+    struct arena arena;
+};
+
+void sql_arena_deinit(struct sql_arena *a);
+void sql_arena_reset(struct sql_arena *a);
+void *sql_take(struct sql_arena *a, size_t size);                   /* not cleared */
+void *sql_new(struct sql_arena *a, size_t count, size_t item_size); /* cleared */
+char *sql_string(struct sql_arena *a, struct bytes text);           /* a terminated copy */
+
+/* A growing list of pointers in an arena. Starts as {0}. */
+struct sql_list {
+    void **items;
+    uint32_t count;
+    uint32_t capacity;
+};
+
+void sql_list_add(struct sql_arena *a, struct sql_list *list, void *item);
+void sql_list_extend(struct sql_arena *a, struct sql_list *list, struct sql_list more);
+
+#endif

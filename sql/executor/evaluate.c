@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
+ * rows that the earlier ones leave open, so that a guarded division does not fail. */
+#include "sql/executor/executor.h"
+
+/* A vector under construction. */
+struct output {
+    union sql_value *values;
+    uint8_t *nulls;
+};
+
+static struct output output_new(struct sql_operator *op, size_t count)
+{
+    return (struct output){sql_new(&op->scratch, count, sizeof(union sql_value)),
+                           sql_new(&op->scratch, count, 1)};
+}
+
+static struct sql_vector output_finish(struct output o, size_t count)
+{
+    return (struct sql_vector){o.values, memchr(o.nulls, 1, count) != NULL ? o.nulls : NULL};
+}
+
+void sql_invocation_init(struct sql_invocation *v, struct sql_operator *op,
+                         const struct sql_expr *e, struct sql_arena *arena)
+{
+    struct sql_site *site = &op->run->states[e->id].site;
+    site->arena = &op->run->arena;
+    v->args = sql_new(arena, e->args.count, sizeof *v->args);
+    v->nulls = sql_new(arena, e->args.count, 1);
+    v->call = (struct sql_call){.context = op->run->context,
+                                .function = e->function,
+                                .arena = arena,
+                                .site = site,
+                                .count = e->args.count,
+                                .types = sql_types_of(arena, e->args),
+                                .args = v->args,
+                                .nulls = v->nulls,
+                                .result_type = e->type,
+                                .modifier = e->modifier};
+}
+
+bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args, size_t row)
+{
+    bool any_null = false;
+    for (size_t i = 0; i < v->call.count; i++) {
+        v->args[i] = args[i].values[row];
+        v->nulls[i] = sql_is_null(args[i], row);
+        any_null |= v->nulls[i] != 0;
+    }
+    v->call.result_null = false;
+    return !any_null || (v->call.function->flags & SQL_CALLED_ON_NULL) != 0;
+}
+
+struct sql_datum sql_invoke(struct sql_invocation *v)
+{
+    const struct sql_function *f = v->call.function;
+    const union sql_value *columns[SQL_SIGNATURE_SIZE];
+    for (size_t i = 0; f->call == NULL && i < v->call.count && i < SQL_SIGNATURE_SIZE; i++) {
+        columns[i] = &v->args[i];
+    }
+    bool ok =
+        f->call != NULL ? f->call(&v->call) : f->kernel(&v->call, columns, 1, &v->call.result);
+    return (struct sql_datum){v->call.result, !ok || v->call.result_null};
+}
+
+static struct sql_vector call_kernel(struct sql_operator *op, struct sql_invocation *v,
+                                     const struct sql_vector *args, size_t count)
+{
+    const union sql_value *columns[SQL_SIGNATURE_SIZE];
+    union sql_value *results = sql_take(&op->scratch, count * sizeof *results);
+    uint8_t *nulls = NULL;
+    for (size_t i = 0; i < v->call.count; i++) {
+        columns[i] = args[i].values;
+        nulls = nulls == NULL && args[i].nulls != NULL ? sql_new(&op->scratch, count, 1) : nulls;
+        for (size_t row = 0; args[i].nulls != NULL && row < count; row++) {
+            nulls[row] |= args[i].nulls[row];
+        }
+    }
+    if (nulls == NULL) {
+        v->call.function->kernel(&v->call, columns, count, results);
+        return (struct sql_vector){results, NULL};
+    }
+    /* The kernel gets the rows without nulls, and its results are spread out again. */
+    uint32_t *present = sql_take(&op->scratch, count * sizeof *present);
+    size_t kept = 0;
+    for (size_t row = 0; row < count; row++) {
+        present[kept] = (uint32_t)row;
+        kept += nulls[row] == 0 ? 1 : 0;
+    }
+    for (size_t i = 0; i < v->call.count; i++) {
+        columns[i] =
+            sql_gather(&op->scratch, (struct sql_vector){args[i].values, NULL}, present, kept)
+                .values;
+    }
+    if (kept > 0) {
+        v->call.function->kernel(&v->call, columns, kept, results);
+    }
+    for (size_t row = count; row-- > 0;) {
+        results[row] = nulls[row] == 0 ? results[--kept] : sql_integer(0);
+    }
+    return (struct sql_vector){results, nulls};
+}
+
+static bool repeats_previous(const struct sql_vector *args, size_t count, size_t row)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (args[i].values[row].integer != args[i].values[row - 1].integer ||
+            sql_is_null(args[i], row) != sql_is_null(args[i], row - 1)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static struct sql_vector eval_call(struct sql_operator *op, const struct sql_expr *e,
+                                   struct sql_selection s)
+{
+    struct sql_context *c = op->run->context;
+    struct sql_vector *args = sql_take(&op->scratch, e->args.count * sizeof *args);
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        args[i] = sql_eval(op, e->args.items[i], s);
+    }
+    struct sql_invocation v;
+    sql_invocation_init(&v, op, e, &op->scratch);
+    if (e->function->kernel != NULL) {
+        return call_kernel(op, &v, args, s.count);
+    }
+    struct output o = output_new(op, s.count);
+    bool stable = (e->function->flags & SQL_VOLATILE) == 0;
+    struct sql_datum result = {0};
+    for (size_t row = 0; row < s.count && !sql_failed(c); row++) {
+        /* Tags repeat from row to row, and so do the results of functions of them. */
+        if (row == 0 || !stable || !repeats_previous(args, e->args.count, row)) {
+            result = sql_invocation_load(&v, args, row) ? sql_invoke(&v)
+                                                        : (struct sql_datum){.null = true};
+        }
+        o.values[row] = result.value;
+        o.nulls[row] = result.null;
+    }
+    return output_finish(o, s.count);
+}
+
+static struct sql_vector eval_compare(struct sql_operator *op, const struct sql_expr *e,
+                                      struct sql_selection s)
+{
+    struct sql_vector pair[] = {sql_eval(op, e->args.items[0], s),
+                                sql_eval(op, e->args.items[1], s)};
+    const union sql_value *a = pair[0].values;
+    const union sql_value *b = pair[1].values;
+    enum sql_type type = sql_expr_at(e->args, 0)->type;
+    enum sql_storage storage = sql_type_storage(type);
+    struct output o = {sql_take(&op->scratch, s.count * sizeof *o.values),
+                       sql_new(&op->scratch, s.count, 1)};
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; pair[side].nulls != NULL && i < s.count; i++) {
+            o.nulls[i] |= pair[side].nulls[i];
+        }
+    }
+    unsigned holds = e->comparison;
+    for (size_t i = 0; storage == SQL_AS_INTEGER && i < s.count; i++) {
+        o.values[i].integer =
+            holds >> ((a[i].integer >= b[i].integer) + (a[i].integer > b[i].integer)) & 1;
+    }
+    for (size_t i = 0; storage == SQL_AS_REAL && i < s.count; i++) {
+        o.values[i].integer = holds >> (1 + sql_compare_reals(a[i].real, b[i].real)) & 1;
+    }
+    for (size_t i = 0; storage > SQL_AS_REAL && i < s.count; i++) {
+        if (i > 0 && repeats_previous(pair, 2, i)) {
+            o.values[i] = o.values[i - 1];
+        } else {
+            o.values[i].integer =
+                o.nulls[i] == 0 && (holds >> (1 + sql_compare(type, a[i], b[i])) & 1) != 0;
+        }
+    }
+    return output_finish(o, s.count);
+}
+
+static struct sql_vector eval_unary(struct sql_operator *op, const struct sql_expr *e,
+                                    struct sql_selection s)
+{
+    struct sql_vector v = sql_eval(op, e->args.items[0], s);
+    union sql_value *values = sql_take(&op->scratch, s.count * sizeof *values);
+    for (size_t i = 0; i < s.count; i++) {
+        values[i].integer = e->kind == SQL_EXPR_NOT ? v.values[i].integer == 0 : sql_is_null(v, i);
+    }
+    return (struct sql_vector){values, e->kind == SQL_EXPR_NOT ? v.nulls : NULL};
+}
+
+/* Rows whose result is still open: their numbers in the batch and their places in the output. */
+struct open_rows {
+    uint32_t *rows;
+    uint32_t *places;
+    size_t count;
+};
+
+static struct open_rows open_rows_new(struct sql_operator *op, struct sql_selection s)
+{
+    struct open_rows o = {sql_take(&op->scratch, s.count * sizeof *o.rows),
+                          sql_take(&op->scratch, s.count * sizeof *o.rows), s.count};
+    for (uint32_t i = 0; i < s.count; i++) {
+        o.rows[i] = s.rows != NULL ? s.rows[i] : i;
+        o.places[i] = i;
+    }
+    return o;
+}
+
+static void move_row(struct open_rows *to, const struct open_rows *from, size_t index)
+{
+    to->rows[to->count] = from->rows[index];
+    to->places[to->count++] = from->places[index];
+}
+
+/* Evaluates into a nested arena, so that a list of many arguments holds one vector at a time.
+ * Only for results that are not pointers. */
+static struct sql_vector eval_briefly(struct sql_operator *inner, const struct sql_expr *e,
+                                      struct open_rows open)
+{
+    sql_arena_reset(&inner->scratch);
+    return sql_eval(inner, e, (struct sql_selection){open.rows, open.count});
+}
+
+static struct sql_vector eval_logic(struct sql_operator *op, const struct sql_expr *e,
+                                    struct sql_selection s)
+{
+    int64_t decisive = e->kind == SQL_EXPR_OR;
+    struct sql_operator inner = {.run = op->run, .scratch = {.context = op->run->context}};
+    struct output o = output_new(op, s.count);
+    struct open_rows open = open_rows_new(op, s);
+    for (size_t i = 0; i < s.count; i++) {
+        o.values[i].integer = 1 - decisive;
+    }
+    for (uint32_t arg = 0; arg < e->args.count && open.count > 0; arg++) {
+        struct open_rows before = open;
+        struct sql_vector v = eval_briefly(&inner, e->args.items[arg], open);
+        open.count = 0;
+        for (size_t i = 0; i < before.count; i++) {
+            uint32_t place = before.places[i];
+            if (!sql_is_null(v, i) && v.values[i].integer == decisive) {
+                o.values[place].integer = decisive;
+                o.nulls[place] = 0;
+            } else {
+                o.nulls[place] |= sql_is_null(v, i) ? 1 : 0;
+                move_row(&open, &before, i);
+            }
+        }
+    }
+    sql_arena_deinit(&inner.scratch);
+    return output_finish(o, s.count);
+}
+
+static void eval_into(struct sql_operator *op, const struct sql_expr *e, struct open_rows rows,
+                      struct output o)
+{
+    struct sql_vector v = sql_eval(op, e, (struct sql_selection){rows.rows, rows.count});
+    for (size_t i = 0; i < rows.count; i++) {
+        o.values[rows.places[i]] = v.values[i];
+        o.nulls[rows.places[i]] = sql_is_null(v, i);
+    }
+}
+
+static struct sql_vector eval_case(struct sql_operator *op, const struct sql_expr *e,
+                                   struct sql_selection s)
+{
+    struct output o = output_new(op, s.count);
+    struct open_rows open = open_rows_new(op, s);
+    struct open_rows taken = open_rows_new(op, s);
+    for (uint32_t arg = 0; arg + 1 < e->args.count && open.count > 0; arg += 2) {
+        struct open_rows before = open;
+        struct sql_vector test =
+            sql_eval(op, e->args.items[arg], (struct sql_selection){open.rows, open.count});
+        open.count = 0;
+        taken.count = 0;
+        for (size_t i = 0; i < before.count; i++) {
+            move_row(!sql_is_null(test, i) && test.values[i].integer != 0 ? &taken : &open, &before,
+                     i);
+        }
+        eval_into(op, e->args.items[arg + 1], taken, o);
+    }
+    eval_into(op, e->args.items[e->args.count - 1], open, o);
+    return output_finish(o, s.count);
+}
+
+static struct sql_vector eval_coalesce(struct sql_operator *op, const struct sql_expr *e,
+                                       struct sql_selection s)
+{
+    struct output o = output_new(op, s.count);
+    struct open_rows open = open_rows_new(op, s);
+    for (uint32_t arg = 0; arg < e->args.count && open.count > 0; arg++) {
+        struct open_rows before = open;
+        eval_into(op, e->args.items[arg], open, o);
+        open.count = 0;
+        for (size_t i = 0; i < before.count; i++) {
+            if (o.nulls[before.places[i]] != 0) {
+                move_row(&open, &before, i);
+            }
+        }
+    }
+    return output_finish(o, s.count);
+}
+
+static struct sql_vector eval_rows(struct sql_operator *op, const struct sql_expr *e,
+                                   struct sql_selection s)
+{
+    static struct sql_vector (*const evaluators[])(struct sql_operator *, const struct sql_expr *,
+                                                   struct sql_selection) = {
+        [SQL_EXPR_CALL] = eval_call,
+        [SQL_EXPR_COMPARE] = eval_compare,
+        [SQL_EXPR_ANY] = sql_eval_quantified,
+        [SQL_EXPR_ALL] = sql_eval_quantified,
+        [SQL_EXPR_AND] = eval_logic,
+        [SQL_EXPR_OR] = eval_logic,
+        [SQL_EXPR_NOT] = eval_unary,
+        [SQL_EXPR_IS_NULL] = eval_unary,
+        [SQL_EXPR_CASE] = eval_case,
+        [SQL_EXPR_COALESCE] = eval_coalesce,
+        [SQL_EXPR_SUBQUERY] = sql_eval_subquery,
+    };
+    struct sql_context *c = op->run->context;
+    struct sql_vector v = sql_failed(c) ? (struct sql_vector){0} : evaluators[e->kind](op, e, s);
+    return sql_failed(c) || v.values == NULL
+               ? sql_repeat(&op->scratch, (struct sql_datum){.null = true}, s.count)
+               : v;
+}
+
+struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr *e)
+{
+    struct sql_run *run = op->run;
+    if (e->kind == SQL_EXPR_CONSTANT) {
+        return e->constant;
+    }
+    if (e->kind == SQL_EXPR_PARAMETER) {
+        return run->parameters[e->id];
+    }
+    if (e->kind == SQL_EXPR_OUTER) {
+        return run->slots[e->id];
+    }
+    struct sql_expr_state *state = &run->states[e->id];
+    if (state->known) {
+        return state->constant;
+    }
+    struct sql_datum datum = sql_datum_at(eval_rows(op, e, sql_all_rows(1)), 0);
+    if ((e->traits & SQL_VARIES) == 0) {
+        if (!datum.null) {
+            datum.value = sql_copy(&run->arena, e->type, datum.value);
+        }
+        state->known = true;
+        state->constant = datum;
+    }
+    return datum;
+}
+
+struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
+                           struct sql_selection s)
+{
+    if (e->kind == SQL_EXPR_COLUMN) {
+        struct sql_vector v = op->run->columns[e->id];
+        return s.rows != NULL ? sql_gather(&op->scratch, v, s.rows, s.count) : v;
+    }
+    if (s.count == 0) {
+        return sql_repeat(&op->scratch, (struct sql_datum){0}, 0);
+    }
+    return (e->traits & SQL_VARIES_BY_ROW) != 0
+               ? eval_rows(op, e, s)
+               : sql_repeat(&op->scratch, sql_eval_single(op, e), s.count);
+}
+
+struct sql_selection sql_eval_conditions(struct sql_operator *op, struct sql_list conditions,
+                                         size_t count)
+{
+    struct sql_selection s = sql_all_rows(count);
+    uint32_t *rows = conditions.count > 0 ? sql_take(&op->scratch, count * sizeof *rows) : NULL;
+    for (uint32_t c = 0; c < conditions.count && s.count > 0; c++) {
+        struct sql_vector v =
+            sql_eval(op, conditions.items[c], s.count == count ? sql_all_rows(count) : s);
+        size_t kept = 0;
+        for (uint32_t i = 0; i < s.count; i++) {
+            rows[kept] = s.rows != NULL ? s.rows[i] : i;
+            kept += !sql_is_null(v, i) && v.values[i].integer != 0 ? 1 : 0;
+        }
+        s = (struct sql_selection){rows, kept};
+    }
+    return s;
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The executor pulls batches of rows through a tree of operators, one for each plan node. This
+ * header joins its files.
+ *
+ * A batch is not passed as a value. An operator stores one vector for each of its output columns
+ * in run->columns, at the id of the column, and returns the number of rows. The vectors stay valid
+ * until the operator is pulled again. A reader may overwrite the entries, for example with the
+ * rows that pass a filter, so an operator that needs its input twice keeps copies of the entries.
+ *
+ * To run a part of the plan again, its operator is closed and opened. */
+#ifndef TIDEMARK_SQL_EXECUTOR_EXECUTOR_H
+#define TIDEMARK_SQL_EXECUTOR_EXECUTOR_H
+
+#include "sql/planner/sql_plan.h"
+
+struct tsdb_view;
+struct sql_store;
+
+/* The state of one expression. */
+struct sql_expr_state {
+    struct sql_site site;
+    bool known; /* the expression is constant, and 'constant' is its value */
+    struct sql_datum constant;
+};
+
+/* What EXPLAIN ANALYZE reports of a plan node. */
+struct sql_counts {
+    uint64_t rows;
+    uint64_t loops;
+};
+
+/* One execution of a program. */
+struct sql_run {
+    struct sql_context *context;
+    const struct sql_program *program;
+    struct tsdb_view *view;
+    const struct sql_datum *parameters;
+    struct sql_arena arena;
+    struct sql_vector *columns;      /* by column id */
+    struct sql_datum *slots;         /* by outer slot */
+    struct sql_expr_state *states;   /* by site */
+    struct sql_counts *counts;       /* by plan id */
+    struct sql_store **stores;       /* by the index of a query of WITH */
+    const struct sql_rows **working; /* the same: the previous repetition of a recursive one */
+};
+
+/* The first member of each operator's struct, which starts as zeros. */
+struct sql_operator {
+    struct sql_run *run;
+    const struct sql_plan *plan;
+    struct sql_operator *left;  /* opened by the first sql_pull_left() */
+    struct sql_operator *right; /* opened by the first sql_pull_right() */
+    struct sql_arena arena;     /* lives as long as the operator */
+    struct sql_arena scratch;   /* reset before each batch */
+    bool started;               /* next() was called before */
+    bool ended;
+};
+
+struct sql_operator_type {
+    size_t size;
+    size_t (*next)(struct sql_operator *op); /* returns 0 only at the end or after an error */
+    void (*close)(struct sql_operator *op);  /* may be NULL */
+};
+
+extern const struct sql_operator_type sql_scan_operator;
+extern const struct sql_operator_type sql_virtual_operator;
+extern const struct sql_operator_type sql_values_operator;
+extern const struct sql_operator_type sql_filter_operator;
+extern const struct sql_operator_type sql_project_operator;
+extern const struct sql_operator_type sql_expand_operator;
+extern const struct sql_operator_type sql_aggregate_operator;
+extern const struct sql_operator_type sql_distinct_operator;
+extern const struct sql_operator_type sql_sort_operator;
+extern const struct sql_operator_type sql_limit_operator;
+extern const struct sql_operator_type sql_join_operator;
+extern const struct sql_operator_type sql_append_operator;
+extern const struct sql_operator_type sql_match_operator;
+extern const struct sql_operator_type sql_recursive_operator;
+extern const struct sql_operator_type sql_working_operator;
+extern const struct sql_operator_type sql_with_operator;
+extern const struct sql_operator_type sql_shared_operator;
+extern const struct sql_operator_type sql_window_operator;
+extern const struct sql_operator_type sql_gap_fill_operator;
+
+/* --- operators.c --- */
+
+void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_program *program,
+                  struct tsdb_view *view, const struct sql_datum *parameters);
+struct sql_operator *sql_operator_open(struct sql_run *run, const struct sql_plan *plan);
+void sql_operator_close(struct sql_operator *op); /* NULL is fine */
+/* The rows of the next batch; 0 at the end and after an error. */
+size_t sql_pull(struct sql_operator *op);
+size_t sql_pull_left(struct sql_operator *op);
+size_t sql_pull_right(struct sql_operator *op);
+
+static inline size_t sql_batch_size(size_t rows_left)
+{
+    return rows_left < SQL_LIMIT_BATCH_ROWS ? rows_left : SQL_LIMIT_BATCH_ROWS;
+}
+
+/* The current vectors or the types of a list of columns or expressions, in the scratch arena. */
+struct sql_vector *sql_eval_all(struct sql_operator *op, struct sql_list list, size_t count);
+enum sql_type *sql_types_of(struct sql_arena *a, struct sql_list list);
+/* Rows with one column for each expression of the list. */
+void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sql_list list);
+/* Stores the selected rows of vectors[i] as columns[i]. */
+void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
+                       const struct sql_vector *vectors, const uint32_t *selection, size_t count);
+/* The same for the first columns of stored rows. */
+void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struct sql_rows *rows,
+                   const uint32_t *selection, size_t count);
+/* Outputs a copy of the next batch of rows, whose columns are plan->defined, and advances. */
+size_t sql_emit_defined(struct sql_operator *op, const struct sql_rows *rows, size_t *position);
+/* Limit plus offset of the operator's plan; SIZE_MAX: no limit. */
+size_t sql_rows_needed(struct sql_operator *op, size_t *offset);
+
+/* --- evaluate.c, quantified.c, subquery.c. Results are in op->scratch; after an error they are null. --- */
+
+/* Some rows of the current batch. */
+struct sql_selection {
+    const uint32_t *rows; /* ascending; NULL: the first 'count' */
+    size_t count;
+};
+
+static inline struct sql_selection sql_all_rows(size_t count)
+{
+    return (struct sql_selection){NULL, count};
+}
+
+/* One value for each selected row. */
+struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
+                           struct sql_selection s);
+/* Of an expression without columns. */
+struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr *e);
+/* The rows for which all conditions are true. 'rows' is NULL only if there is no condition. */
+struct sql_selection sql_eval_conditions(struct sql_operator *op, struct sql_list conditions,
+                                         size_t count);
+struct sql_vector sql_eval_quantified(struct sql_operator *op, const struct sql_expr *e,
+                                      struct sql_selection s);
+struct sql_vector sql_eval_subquery(struct sql_operator *op, const struct sql_expr *e,
+                                    struct sql_selection s);
+
+/* A call whose arguments are loaded row by row. */
+struct sql_invocation {
+    struct sql_call call;
+    union sql_value *args;
+    uint8_t *nulls;
+};
+
+void sql_invocation_init(struct sql_invocation *v, struct sql_operator *op,
+                         const struct sql_expr *e, struct sql_arena *arena);
+/* False: an argument is null, and the function is not to be called. */
+bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args, size_t row);
+/* Calls a scalar function for the loaded arguments. */
+struct sql_datum sql_invoke(struct sql_invocation *v);
+
+/* --- key_table.c: numbers the distinct rows, from 0. Nulls equal each other. --- */
+
+struct sql_key_table {
+    struct sql_rows keys;
+    uint64_t *entries; /* the upper half of the hash, and 1 + the number; 0: free */
+    size_t capacity;
+};
+
+void sql_key_table_deinit(struct sql_key_table *t); /* the caller initializes 'keys' */
+/* Sets numbers[i] for each row. A new key is added, or without 'add' gives SQL_NO_ROW. */
+void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
+                        bool add, uint32_t *numbers);
+
+/* --- sort.c --- */
+
+/* The order of the key columns of some rows. */
+struct sql_ordering {
+    const struct sql_rows *rows;
+    size_t first;         /* the column of the first key */
+    struct sql_list keys; /* struct sql_sort_key */
+};
+
+int sql_compare_datums(const struct sql_sort_key *key, struct sql_datum a, struct sql_datum b);
+int sql_compare_rows(const struct sql_ordering *o, uint32_t a, uint32_t b);
+/* Sorts row numbers. Equal rows keep their order. */
+void sql_sort_rows(const struct sql_ordering *o, uint32_t *rows, size_t count);
+/* Appends the expressions of sort keys to a list. */
+void sql_add_key_values(struct sql_arena *a, struct sql_list *list, struct sql_list keys);
+
+/* --- explain.c --- */
+
+void sql_explain(struct sql_run *run, struct sql_rows *lines);
+
+#endif

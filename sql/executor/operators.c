@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The life of operators, and the helpers that they share. */
+#include "base/check.h"
+#include "base/mem.h"
+#include "sql/executor/executor.h"
+
+static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
+    [SQL_PLAN_SCAN] = &sql_scan_operator,           [SQL_PLAN_VIRTUAL] = &sql_virtual_operator,
+    [SQL_PLAN_VALUES] = &sql_values_operator,       [SQL_PLAN_FILTER] = &sql_filter_operator,
+    [SQL_PLAN_PROJECT] = &sql_project_operator,     [SQL_PLAN_EXPAND] = &sql_expand_operator,
+    [SQL_PLAN_AGGREGATE] = &sql_aggregate_operator, [SQL_PLAN_DISTINCT] = &sql_distinct_operator,
+    [SQL_PLAN_SORT] = &sql_sort_operator,           [SQL_PLAN_LIMIT] = &sql_limit_operator,
+};
+
+void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_program *program,
+                  struct tsdb_view *view, const struct sql_datum *parameters)
+{
+    *run = (struct sql_run){.context = c,
+                            .program = program,
+                            .view = view,
+                            .parameters = parameters,
+                            .arena = {.context = c}};
+    run->columns = sql_new(&run->arena, program->infos.count, sizeof *run->columns);
+    run->slots = sql_new(&run->arena, program->slot_count, sizeof *run->slots);
+    run->states = sql_new(&run->arena, program->site_count, sizeof *run->states);
+    run->counts = sql_new(&run->arena, program->plan_count, sizeof *run->counts);
+    run->stores = sql_new(&run->arena, program->shared_count, sizeof(void *));
+    run->working = sql_new(&run->arena, program->shared_count, sizeof(void *));
+}
+
+struct sql_operator *sql_operator_open(struct sql_run *run, const struct sql_plan *plan)
+{
+    if (types[plan->kind] == NULL) {
+        sql_fail(run->context, "0A000", "this kind of query is not supported");
+        return NULL;
+    }
+    struct sql_operator *op = mem_zalloc(types[plan->kind]->size);
+    *op = (struct sql_operator){.run = run,
+                                .plan = plan,
+                                .arena = {.context = run->context},
+                                .scratch = {.context = run->context}};
+    run->counts[plan->id].loops++;
+    return op;
+}
+
+void sql_operator_close(struct sql_operator *op)
+{
+    if (op == NULL) {
+        return;
+    }
+    sql_operator_close(op->left);
+    sql_operator_close(op->right);
+    if (types[op->plan->kind]->close != NULL) {
+        types[op->plan->kind]->close(op);
+    }
+    sql_arena_deinit(&op->arena);
+    sql_arena_deinit(&op->scratch);
+    mem_free(op);
+}
+
+size_t sql_pull(struct sql_operator *op)
+{
+    if (op == NULL) {
+        return 0;
+    }
+    if (op->ended || !sql_continue(op->run->context)) {
+        return 0;
+    }
+    sql_arena_reset(&op->scratch);
+    size_t count = types[op->plan->kind]->next(op);
+    CHECK(count <= SQL_LIMIT_BATCH_ROWS);
+    count = sql_failed(op->run->context) ? 0 : count;
+    op->started = true;
+    op->ended = count == 0;
+    op->run->counts[op->plan->id].rows += count;
+    return count;
+}
+
+size_t sql_pull_left(struct sql_operator *op)
+{
+    op->left = op->left != NULL ? op->left : sql_operator_open(op->run, op->plan->left);
+    return sql_pull(op->left);
+}
+
+size_t sql_pull_right(struct sql_operator *op)
+{
+    op->right = op->right != NULL ? op->right : sql_operator_open(op->run, op->plan->right);
+    return sql_pull(op->right);
+}
+
+struct sql_vector *sql_eval_all(struct sql_operator *op, struct sql_list list, size_t count)
+{
+    struct sql_vector *vectors = sql_take(&op->scratch, list.count * sizeof *vectors);
+    for (uint32_t i = 0; i < list.count; i++) {
+        vectors[i] = sql_eval(op, list.items[i], sql_all_rows(count));
+    }
+    return vectors;
+}
+
+enum sql_type *sql_types_of(struct sql_arena *a, struct sql_list list)
+{
+    enum sql_type *result = sql_take(a, list.count * sizeof *result);
+    for (uint32_t i = 0; i < list.count; i++) {
+        result[i] = sql_expr_at(list, i)->type;
+    }
+    return result;
+}
+
+void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sql_list list)
+{
+    sql_rows_init(rows, op->run->context, sql_types_of(&op->scratch, list), list.count);
+}
+
+void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
+                       const struct sql_vector *vectors, const uint32_t *selection, size_t count)
+{
+    for (uint32_t i = 0; i < columns.count; i++) {
+        op->run->columns[sql_expr_at(columns, i)->id] =
+            selection != NULL ? sql_gather(&op->scratch, vectors[i], selection, count) : vectors[i];
+    }
+}
+
+void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struct sql_rows *rows,
+                   const uint32_t *selection, size_t count)
+{
+    for (uint32_t i = 0; i < columns.count; i++) {
+        op->run->columns[sql_expr_at(columns, i)->id] =
+            sql_gather(&op->scratch, sql_rows_vector(rows, i, 0), selection, count);
+    }
+}
+
+size_t sql_emit_defined(struct sql_operator *op, const struct sql_rows *rows, size_t *position)
+{
+    size_t count = sql_batch_size(rows->count - *position);
+    uint32_t *selection = sql_take(&op->scratch, count * sizeof *selection);
+    for (size_t i = 0; i < count; i++) {
+        selection[i] = (uint32_t)(*position + i);
+    }
+    *position += count;
+    for (uint32_t i = 0; i < op->plan->columns.count; i++) {
+        const struct sql_expr *column = op->plan->columns.items[i];
+        op->run->columns[column->id] = sql_gather(
+            &op->scratch, sql_rows_vector(rows, sql_info(op->run->program, column)->source, 0),
+            selection, count);
+    }
+    return count;
+}
+
+static size_t eval_count(struct sql_operator *op, const struct sql_expr *e, bool is_limit)
+{
+    struct sql_datum count = e != NULL ? sql_eval_single(op, e) : (struct sql_datum){.null = true};
+    if (count.null) {
+        return is_limit ? SIZE_MAX : 0;
+    }
+    if (count.value.integer >= 0) {
+        return (size_t)count.value.integer;
+    }
+    sql_fail(op->run->context, is_limit ? "2201W" : "2201X", "%s must not be negative",
+             is_limit ? "LIMIT" : "OFFSET");
+    return 0;
+}
+
+size_t sql_rows_needed(struct sql_operator *op, size_t *offset)
+{
+    *offset = eval_count(op, op->plan->offset, false);
+    size_t limit = eval_count(op, op->plan->limit, true);
+    return limit == SIZE_MAX ? limit : limit + *offset;
+}

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The operators that pass each batch on at once: filter, projection, DISTINCT and LIMIT. */
+#include "sql/executor/executor.h"
+
+static size_t emit_selection(struct sql_operator *op, struct sql_selection s, size_t count)
+{
+    if (s.count < count) {
+        sql_emit_selected(op, op->plan->columns, sql_eval_all(op, op->plan->columns, count), s.rows,
+                          s.count);
+    }
+    return s.count;
+}
+
+static size_t filter_next(struct sql_operator *op)
+{
+    for (size_t count = sql_pull_left(op); count > 0; count = sql_pull_left(op)) {
+        struct sql_selection s = sql_eval_conditions(op, op->plan->conditions, count);
+        if (s.count > 0) {
+            return emit_selection(op, s, count);
+        }
+        sql_arena_reset(&op->scratch);
+    }
+    return 0;
+}
+
+const struct sql_operator_type sql_filter_operator = {sizeof(struct sql_operator), filter_next,
+                                                      NULL};
+
+static size_t project_next(struct sql_operator *op)
+{
+    size_t count = sql_pull_left(op);
+    if (count > 0) {
+        sql_emit_selected(op, op->plan->defined, sql_eval_all(op, op->plan->values, count), NULL,
+                          count);
+    }
+    return count;
+}
+
+const struct sql_operator_type sql_project_operator = {sizeof(struct sql_operator), project_next,
+                                                       NULL};
+
+struct distinct {
+    struct sql_operator op;
+    struct sql_key_table seen;
+};
+
+static size_t distinct_next(struct sql_operator *op)
+{
+    struct distinct *d = (struct distinct *)op;
+    if (!op->started) {
+        sql_rows_init_for(op, &d->seen.keys, op->plan->values);
+    }
+    for (size_t count = sql_pull_left(op); count > 0; count = sql_pull_left(op)) {
+        uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
+        size_t known = d->seen.keys.count;
+        size_t kept = 0;
+        sql_key_table_find(&d->seen, sql_eval_all(op, op->plan->values, count), count, true, rows);
+        for (uint32_t i = 0; i < count; i++) {
+            if (rows[i] == known + kept) {
+                rows[kept++] = i;
+            }
+        }
+        if (kept > 0) {
+            return emit_selection(op, (struct sql_selection){rows, kept}, count);
+        }
+        sql_arena_reset(&op->scratch);
+    }
+    return 0;
+}
+
+static void distinct_close(struct sql_operator *op)
+{
+    sql_key_table_deinit(&((struct distinct *)op)->seen);
+}
+
+const struct sql_operator_type sql_distinct_operator = {sizeof(struct distinct), distinct_next,
+                                                        distinct_close};
+
+struct limit {
+    struct sql_operator op;
+    size_t offset;
+    size_t end;             /* the number of the input row after the last one to output */
+    size_t seen;            /* input rows before the current batch */
+    struct sql_datum *last; /* WITH TIES: the keys of the last row within the limit */
+    bool full;
+};
+
+/* Moves the end past the rows of the batch that tie with the last row within the limit. */
+static void extend_over_ties(struct limit *l, size_t count)
+{
+    struct sql_list order = l->op.plan->order;
+    struct sql_list values = {0};
+    sql_add_key_values(&l->op.scratch, &values, order);
+    const struct sql_vector *keys = sql_eval_all(&l->op, values, count);
+    if (l->last == NULL) {
+        l->last = sql_new(&l->op.arena, order.count, sizeof *l->last);
+        for (uint32_t i = 0; i < order.count; i++) {
+            l->last[i] = sql_datum_at(keys[i], l->end - 1 - l->seen);
+            if (!l->last[i].null) {
+                l->last[i].value =
+                    sql_copy(&l->op.arena, sql_expr_at(values, i)->type, l->last[i].value);
+            }
+        }
+    }
+    for (; l->end < l->seen + count; l->end++) {
+        for (uint32_t i = 0; i < order.count; i++) {
+            if (sql_compare_datums(order.items[i], l->last[i],
+                                   sql_datum_at(keys[i], l->end - l->seen)) != 0) {
+                return;
+            }
+        }
+    }
+}
+
+static size_t limit_next(struct sql_operator *op)
+{
+    struct limit *l = (struct limit *)op;
+    bool ties = op->plan->order.count > 0;
+    if (!op->started) {
+        l->end = sql_rows_needed(op, &l->offset);
+        l->full = l->end == l->offset;
+    }
+    while (!l->full) {
+        size_t count = sql_pull_left(op);
+        if (count == 0) {
+            break;
+        }
+        if (ties && l->seen + count >= l->end) {
+            extend_over_ties(l, count);
+        }
+        size_t first = l->offset > l->seen ? l->offset - l->seen : 0;
+        size_t end = l->end - l->seen < count ? l->end - l->seen : count;
+        l->seen += count;
+        l->full = ties ? l->seen > l->end : l->seen >= l->end;
+        for (uint32_t i = 0; first < end && i < op->plan->columns.count; i++) {
+            struct sql_vector *v = &op->run->columns[sql_expr_at(op->plan->columns, i)->id];
+            *v = (struct sql_vector){v->values + first, v->nulls != NULL ? v->nulls + first : NULL};
+        }
+        if (first < end) {
+            return end - first;
+        }
+    }
+    return 0;
+}
+
+const struct sql_operator_type sql_limit_operator = {sizeof(struct limit), limit_next, NULL};

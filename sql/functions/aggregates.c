@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The general aggregates: counts, sums, averages, extremes, first and last, and concatenations. */
+#include <math.h>
+
+#include "sql/functions/sql_function.h"
+#include "sql/types/sql_time.h"
+
+static bool count_step(struct sql_call *call, void *state)
+{
+    (void)call;
+    ++*(int64_t *)state;
+    return true;
+}
+
+static bool count_many(struct sql_call *call, void *state, const union sql_value *values,
+                       size_t count)
+{
+    (void)call;
+    (void)values;
+    *(int64_t *)state += (int64_t)count;
+    return true;
+}
+
+static bool count_finish(struct sql_call *call, void *state)
+{
+    call->result.integer = *(int64_t *)state;
+    return true;
+}
+
+/* Memory of a state that is replaced again and again. It grows by doubling. */
+struct space {
+    uint8_t *data;
+    size_t capacity;
+};
+
+static void *reserve(struct sql_call *call, struct space *s, size_t kept, size_t size)
+{
+    if (size > s->capacity || s->data == NULL) {
+        uint8_t *data = sql_take(call->arena, size + kept);
+        if (kept > 0 && s->data != NULL) {
+            memcpy(data, s->data, kept);
+        }
+        *s = (struct space){data, size + kept};
+    }
+    return s->data;
+}
+
+/* Copies a value into a space, so that a state does not grow with the number of rows. */
+static union sql_value keep(struct sql_call *call, struct space *s, enum sql_type type,
+                            union sql_value value)
+{
+    enum sql_storage storage = sql_type_storage(type);
+    if (storage == SQL_AS_TEXT) {
+        struct bytes *text = reserve(call, s, 0, sizeof *text + value.text->size);
+        *text = bytes_of(memcpy(text + 1, value.text->data, value.text->size), value.text->size);
+        return (union sql_value){.text = text};
+    }
+    if (storage == SQL_AS_NUMERIC) {
+        size_t size = sizeof *value.numeric + (value.numeric->count * sizeof(uint32_t));
+        return (union sql_value){.numeric =
+                                     memmove(reserve(call, s, 0, size), value.numeric, size)};
+    }
+    if (storage == SQL_AS_INTERVAL) {
+        return (union sql_value){.interval = memcpy(reserve(call, s, 0, sizeof *value.interval),
+                                                    value.interval, sizeof *value.interval)};
+    }
+    return sql_copy(call->arena, type, value);
+}
+
+struct sum {
+    int64_t count;
+    union sql_value total;
+    int64_t carry; /* of integers: the sum is carry * 2^64 + total */
+    struct space space;
+};
+
+static bool sum_integers(struct sum *s, const union sql_value *values, size_t count)
+{
+    sql_wide total = s->total.integer;
+    for (size_t i = 0; i < count; i++) {
+        total += values[i].integer;
+    }
+    s->total.integer = (int64_t)total;
+    s->carry += (int64_t)((total - s->total.integer) >> 64);
+    return true;
+}
+
+static bool sum_reals(struct sql_call *call, struct sum *s, const union sql_value *values,
+                      size_t count)
+{
+    double total = s->count > 0 || call->function->variant != 0 ? s->total.real : -0.0;
+    bool was_finite = isfinite(total);
+    for (size_t i = 0; call->result_type == SQL_FLOAT8 && i < count; i++) {
+        total += values[i].real;
+    }
+    for (size_t i = 0; call->result_type == SQL_FLOAT4 && i < count; i++) {
+        total = (float)(total + values[i].real);
+    }
+    s->total.real = total;
+    if (isfinite(total) || !was_finite) {
+        return true;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!isfinite(values[i].real)) {
+            return true;
+        }
+    }
+    return sql_fail(call->context, "22003", "value out of range: overflow");
+}
+
+static bool sum_objects(struct sql_call *call, struct sum *s, const union sql_value *values,
+                        size_t count)
+{
+    struct sql_arena scratch = {.context = call->context};
+    union sql_value total = s->count > 0 ? s->total : values[0];
+    struct sql_interval interval;
+    for (size_t i = s->count > 0 ? 0 : 1; i < count; i++) {
+        if (call->types[0] == SQL_NUMERIC) {
+            total.numeric = sql_numeric_add(&scratch, total.numeric, values[i].numeric);
+        } else {
+            const struct sql_interval *a = total.interval;
+            const struct sql_interval *b = values[i].interval;
+            interval = sql_interval_make(call->context, (int64_t)a->months + b->months,
+                                         (int64_t)a->days + b->days,
+                                         sql_interval_nanos(a) + sql_interval_nanos(b));
+            total.interval = &interval;
+        }
+    }
+    s->total = keep(call, &s->space, call->types[0], total);
+    sql_arena_deinit(&scratch);
+    return !sql_failed(call->context);
+}
+
+static bool sum_many(struct sql_call *call, void *state, const union sql_value *values,
+                     size_t count)
+{
+    struct sum *s = state;
+    enum sql_type type = call->types[0];
+    bool ok = false;
+    if (type == SQL_FLOAT8 || type == SQL_FLOAT4) {
+        ok = sum_reals(call, s, values, count);
+    } else {
+        ok =
+            type <= SQL_INT8 ? sum_integers(s, values, count) : sum_objects(call, s, values, count);
+    }
+    s->count += (int64_t)count;
+    return ok;
+}
+
+static bool sum_step(struct sql_call *call, void *state)
+{
+    return sum_many(call, state, call->args, 1);
+}
+
+/* 'variant' is 1 for an average. */
+static bool sum_finish(struct sql_call *call, void *state)
+{
+    const struct sum *s = state;
+    enum sql_type type = call->result_type;
+    if (s->count == 0) {
+        return sql_return_null(call);
+    }
+    if (call->types[0] <= SQL_INT8 && type == SQL_NUMERIC) {
+        call->result.numeric =
+            sql_numeric_of(call->arena, (s->carry * ((sql_wide)1 << 64)) + s->total.integer, 0);
+    } else {
+        call->result = sql_copy(call->arena, type, s->total);
+    }
+    if (call->function->variant == 0) {
+        return type != SQL_INT8 || s->carry == 0 ||
+               sql_fail(call->context, "22003", "bigint out of range");
+    }
+    if (type == SQL_NUMERIC) {
+        call->result.numeric = sql_numeric_divide(call->arena, call->result.numeric,
+                                                  sql_numeric_of(call->arena, s->count, 0));
+    } else if (type == SQL_INTERVAL) {
+        call->result = sql_interval_value(
+            call->arena, sql_interval_scale(call->context, s->total.interval, 1, (double)s->count));
+    } else {
+        call->result.real /= (double)s->count;
+    }
+    return !sql_failed(call->context);
+}
+
+/* A value that was chosen by its own order or by that of a key. 'variant' is the sign of the
+ * comparison that makes a later row win. */
+struct choice {
+    bool present;
+    bool null;
+    union sql_value value;
+    union sql_value key;
+    struct space value_space;
+    struct space key_space;
+};
+
+static bool extreme_many(struct sql_call *call, void *state, const union sql_value *values,
+                         size_t count)
+{
+    struct choice *c = state;
+    enum sql_type type = call->types[0];
+    enum sql_storage storage = sql_type_storage(type);
+    int sign = call->function->variant;
+    union sql_value best = c->present ? c->value : values[0];
+    for (size_t i = 0; storage == SQL_AS_INTEGER && i < count; i++) {
+        best = (values[i].integer > best.integer) == (sign > 0) ? values[i] : best;
+    }
+    for (size_t i = 0; storage == SQL_AS_REAL && i < count; i++) {
+        best = sql_compare_reals(values[i].real, best.real) != -sign ? values[i] : best;
+    }
+    for (size_t i = 0; storage > SQL_AS_REAL && i < count; i++) {
+        best = sql_compare(type, values[i], best) == sign ? values[i] : best;
+    }
+    if (!c->present || best.integer != c->value.integer) {
+        c->value = keep(call, &c->value_space, type, best);
+    }
+    c->present = true;
+    return true;
+}
+
+static bool extreme_step(struct sql_call *call, void *state)
+{
+    return extreme_many(call, state, call->args, 1);
+}
+
+static bool by_key_step(struct sql_call *call, void *state)
+{
+    struct choice *c = state;
+    if (call->nulls[1] != 0 || (c->present && sql_compare(call->types[1], call->args[1], c->key) !=
+                                                  call->function->variant)) {
+        return true;
+    }
+    c->present = true;
+    c->null = call->nulls[0] != 0;
+    c->key = keep(call, &c->key_space, call->types[1], call->args[1]);
+    if (!c->null) {
+        c->value = keep(call, &c->value_space, call->types[0], call->args[0]);
+    }
+    return true;
+}
+
+static bool choice_finish(struct sql_call *call, void *state)
+{
+    const struct choice *c = state;
+    if (!c->present || c->null) {
+        return sql_return_null(call);
+    }
+    call->result = sql_copy(call->arena, call->result_type, c->value);
+    return true;
+}
+
+static bool bits_step(struct sql_call *call, void *state)
+{
+    struct choice *c = state;
+    int64_t bits = call->args[0].integer;
+    const int64_t results[] = {c->value.integer & bits, c->value.integer | bits,
+                               c->value.integer ^ bits};
+    c->value.integer = c->present ? results[call->function->variant] : bits;
+    c->present = true;
+    return true;
+}
+
+struct collection {
+    struct space space;
+    size_t size; /* bytes used */
+};
+
+static bool collect(struct sql_call *call, struct collection *c, struct bytes more)
+{
+    if (!sql_check_size(call->context, c->size + more.size)) {
+        return false;
+    }
+    memcpy((uint8_t *)reserve(call, &c->space, c->size, c->size + more.size) + c->size, more.data,
+           more.size);
+    c->size += more.size;
+    return true;
+}
+
+static bool string_step(struct sql_call *call, void *state)
+{
+    struct collection *c = state;
+    if (call->nulls[0] != 0) {
+        return true;
+    }
+    return (c->space.data == NULL || call->nulls[1] != 0 ||
+            collect(call, c, *call->args[1].text)) &&
+           collect(call, c, *call->args[0].text);
+}
+
+static bool string_finish(struct sql_call *call, void *state)
+{
+    const struct collection *c = state;
+    call->result = sql_text_ref(call->arena, bytes_of(c->space.data, c->size));
+    call->result_null = c->space.data == NULL;
+    return true;
+}
+
+static bool array_step(struct sql_call *call, void *state)
+{
+    struct sql_datum item = {.null = call->nulls[0] != 0};
+    if (!item.null) {
+        item.value = sql_copy(call->arena, call->types[0], call->args[0]);
+    }
+    return collect(call, state, bytes_of(&item, sizeof item));
+}
+
+static bool array_finish(struct sql_call *call, void *state)
+{
+    const struct collection *c = state;
+    const struct sql_datum *items = (const void *)c->space.data;
+    struct sql_array *array = sql_array_new(call->arena, call->types[0], c->size / sizeof *items);
+    for (size_t i = 0; i < array->count; i++) {
+        array->values[i] = items[i].value;
+        array->nulls[i] = items[i].null;
+    }
+    call->result.array = array;
+    call->result_null = array->count == 0;
+    return true;
+}
+
+static const struct sql_aggregate counting = {sizeof(int64_t), count_step, count_finish,
+                                              count_many};
+static const struct sql_aggregate summing = {sizeof(struct sum), sum_step, sum_finish, sum_many};
+static const struct sql_aggregate extreme = {sizeof(struct choice), extreme_step, choice_finish,
+                                             extreme_many};
+static const struct sql_aggregate by_key = {sizeof(struct choice), by_key_step, choice_finish,
+                                            NULL};
+static const struct sql_aggregate bits = {sizeof(struct choice), bits_step, choice_finish, NULL};
+static const struct sql_aggregate strings = {sizeof(struct collection), string_step, string_finish,
+                                             NULL};
+static const struct sql_aggregate arrays = {sizeof(struct collection), array_step, array_finish,
+                                            NULL};
+
+#define SUM(type, sum_type, average_type)                                                          \
+    {"sum", sum_type, {type}, .aggregate = &summing},                                              \
+    {                                                                                              \
+        "avg", average_type, {type}, .variant = 1, .aggregate = &summing                           \
+    }
+#define BITS(type)                                                                                 \
+    {"bit_and", type, {type}, .variant = 0, .aggregate = &bits},                                   \
+        {"bit_or", type, {type}, .variant = 1, .aggregate = &bits},                                \
+    {                                                                                              \
+        "bit_xor", type, {type}, .variant = 2, .aggregate = &bits                                  \
+    }
+#define BY_KEY(name, sign, call_flags)                                                             \
+    {name,                                                                                         \
+     SQL_ANYELEMENT,                                                                               \
+     {SQL_ANYELEMENT, SQL_ANY},                                                                    \
+     .flags = (call_flags),                                                                        \
+     .variant = (sign),                                                                            \
+     .aggregate = &by_key}
+
+static const struct sql_function functions[] = {
+    {"count", SQL_INT8, {SQL_NONE}, .aggregate = &counting},
+    {"count", SQL_INT8, {SQL_ANY}, .aggregate = &counting},
+    SUM(SQL_INT2, SQL_INT8, SQL_NUMERIC),
+    SUM(SQL_INT4, SQL_INT8, SQL_NUMERIC),
+    SUM(SQL_INT8, SQL_NUMERIC, SQL_NUMERIC),
+    SUM(SQL_NUMERIC, SQL_NUMERIC, SQL_NUMERIC),
+    SUM(SQL_FLOAT4, SQL_FLOAT4, SQL_FLOAT8),
+    SUM(SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8),
+    SUM(SQL_INTERVAL, SQL_INTERVAL, SQL_INTERVAL),
+    {"min", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = -1, .aggregate = &extreme},
+    {"max", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = 1, .aggregate = &extreme},
+    {"bool_and", SQL_BOOL, {SQL_BOOL}, .variant = -1, .aggregate = &extreme},
+    {"every", SQL_BOOL, {SQL_BOOL}, .variant = -1, .aggregate = &extreme},
+    {"bool_or", SQL_BOOL, {SQL_BOOL}, .variant = 1, .aggregate = &extreme},
+    BITS(SQL_INT2),
+    BITS(SQL_INT4),
+    BITS(SQL_INT8),
+    BY_KEY("first", -1, SQL_CALLED_ON_NULL),
+    BY_KEY("last", 1, SQL_CALLED_ON_NULL),
+    /* The binder calls these for first(value) and last(value), which skip nulls. */
+    BY_KEY("first value", -1, 0),
+    BY_KEY("last value", 1, 0),
+    {"string_agg",
+     SQL_TEXT,
+     {SQL_TEXT, SQL_TEXT},
+     .flags = SQL_CALLED_ON_NULL,
+     .aggregate = &strings},
+    {"string_agg",
+     SQL_BYTEA,
+     {SQL_BYTEA, SQL_BYTEA},
+     .flags = SQL_CALLED_ON_NULL,
+     .aggregate = &strings},
+    {"array_agg",
+     SQL_ANYARRAY,
+     {SQL_ANYELEMENT},
+     .flags = SQL_CALLED_ON_NULL,
+     .aggregate = &arrays},
+};
+
+const struct sql_function_set sql_basic_aggregates = {functions, SQL_COUNT(functions)};

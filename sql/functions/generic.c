@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Functions for values of any type, and those that the binder calls for special syntax. The
+ * names of the latter contain a blank, so that a statement does not call them by accident. */
+#include "sql/functions/sql_function.h"
+
+static bool extreme(struct sql_call *call)
+{
+    call->result_null = true;
+    for (size_t i = 0; i < call->count; i++) {
+        if (call->nulls[i] == 0 &&
+            (call->result_null || sql_compare(call->result_type, call->args[i], call->result) ==
+                                      call->function->variant)) {
+            call->result = call->args[i];
+            call->result_null = false;
+        }
+    }
+    return true;
+}
+
+static bool null_if(struct sql_call *call)
+{
+    call->result = call->args[0];
+    call->result_null =
+        call->nulls[0] != 0 ||
+        (call->nulls[1] == 0 && sql_compare(call->types[0], call->args[0], call->args[1]) == 0);
+    return true;
+}
+
+static bool is_distinct(struct sql_call *call)
+{
+    call->result.integer =
+        call->nulls[0] != call->nulls[1] ||
+        (call->nulls[0] == 0 && sql_compare(call->types[0], call->args[0], call->args[1]) != 0);
+    return true;
+}
+
+static bool count_nulls(struct sql_call *call)
+{
+    call->result.integer = 0;
+    for (size_t i = 0; i < call->count; i++) {
+        call->result.integer += call->nulls[i] == call->function->variant;
+    }
+    return true;
+}
+
+static bool construct(struct sql_call *call)
+{
+    struct sql_array *array =
+        sql_array_new(call->arena, sql_type_element(call->result_type), call->count);
+    memcpy(array->values, call->args, call->count * sizeof *call->args);
+    memcpy(array->nulls, call->nulls, call->count);
+    if (call->result_type == SQL_RECORD) {
+        array->types = memcpy(sql_take(call->arena, call->count * sizeof *call->types), call->types,
+                              call->count * sizeof *call->types);
+    }
+    call->result.array = array;
+    return true;
+}
+
+static bool subscript(struct sql_call *call)
+{
+    const struct sql_array *array = call->args[0].array;
+    int64_t index = call->args[1].integer - array->lower;
+    if (index < 0 || index >= (int64_t)array->count || array->nulls[index] != 0) {
+        return sql_return_null(call);
+    }
+    call->result = array->values[index];
+    return true;
+}
+
+static bool slice(struct sql_call *call)
+{
+    const struct sql_array *array = call->args[0].array;
+    int64_t first = call->args[1].integer - array->lower;
+    int64_t end = call->args[2].integer - array->lower + 1;
+    first = first < 0 ? 0 : first;
+    end = end > (int64_t)array->count ? (int64_t)array->count : end;
+    struct sql_array *part = sql_array_new(call->arena, array->element, 0);
+    if (first < end) {
+        part->count = (size_t)(end - first);
+        part->values = array->values + first;
+        part->nulls = array->nulls + first;
+    }
+    call->result.array = part;
+    return true;
+}
+
+static bool type_of(struct sql_call *call)
+{
+    call->result.integer = sql_type_oid(call->types[0]);
+    return true;
+}
+
+enum { ANY_COUNT = SQL_CALLED_ON_NULL | SQL_VARIADIC };
+
+static const struct sql_function functions[] = {
+    {"greatest", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = 1},
+    {"least", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = -1},
+    {"nullif",
+     SQL_ANYELEMENT,
+     {SQL_ANYELEMENT, SQL_ANYELEMENT},
+     null_if,
+     .flags = SQL_CALLED_ON_NULL},
+    {"num_nulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 1},
+    {"num_nonnulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 0},
+    {"pg_typeof", SQL_REGTYPE, {SQL_ANY}, type_of, .flags = SQL_CALLED_ON_NULL},
+    {"is distinct",
+     SQL_BOOL,
+     {SQL_ANYELEMENT, SQL_ANYELEMENT},
+     is_distinct,
+     .flags = SQL_CALLED_ON_NULL},
+    {"array of", SQL_ANYARRAY, {SQL_ANYELEMENT}, construct, .flags = ANY_COUNT},
+    {"row of", SQL_RECORD, {SQL_ANY}, construct, .flags = ANY_COUNT},
+    {"item of", SQL_ANYELEMENT, {SQL_ANYARRAY, SQL_INT4}, .call = subscript},
+    {"slice of", SQL_ANYARRAY, {SQL_ANYARRAY, SQL_INT4, SQL_INT4}, .call = slice},
+};
+
+const struct sql_function_set sql_generic_functions = {functions, SQL_COUNT(functions)};

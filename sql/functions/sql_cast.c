@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/functions/sql_cast.h"
+
+#include <float.h>
+#include <math.h>
+
+#include "base/check.h"
+#include "sql/functions/sql_function.h"
+#include "sql/types/sql_text.h"
+#include "sql/types/sql_time.h"
+
+typedef bool converter(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                       union sql_value *v);
+
+static bool narrow_integer(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                           union sql_value *v)
+{
+    (void)from;
+    v->integer = to == SQL_BOOL ? v->integer != 0 : v->integer;
+    return sql_check_integer(a->context, to, v->integer);
+}
+
+static bool from_real(struct sql_arena *a, enum sql_type from, enum sql_type to, union sql_value *v)
+{
+    double real = v->real;
+    if (to == SQL_NUMERIC) {
+        v->numeric = sql_numeric_of_real(a, real, from == SQL_FLOAT4 ? FLT_DIG : DBL_DIG);
+        return true;
+    }
+    if (to == SQL_FLOAT4) {
+        v->real = (float)real;
+        return (isinf(v->real) == isinf(real) && (v->real == 0) == (real == 0)) ||
+               sql_fail(a->context, "22003", "value out of range for type real");
+    }
+    real = rint(real);
+    if (!(real >= -0x1p63 && real < 0x1p63)) {
+        return sql_fail(a->context, "22003", "%s out of range", sql_type_name(to));
+    }
+    v->integer = (int64_t)real;
+    return sql_check_integer(a->context, to, v->integer);
+}
+
+static bool from_integer(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                         union sql_value *v)
+{
+    (void)from;
+    if (to == SQL_NUMERIC) {
+        v->numeric = sql_numeric_of(a, v->integer, 0);
+    } else {
+        v->real = to == SQL_FLOAT4 ? (double)(float)v->integer : (double)v->integer;
+    }
+    return true;
+}
+
+static bool from_numeric(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                         union sql_value *v)
+{
+    const struct sql_numeric *x = v->numeric;
+    if (to >= SQL_FLOAT4) {
+        v->real = sql_numeric_real(x);
+        if (x->count > 0 && (isinf(v->real) || v->real == 0)) {
+            return sql_fail(a->context, "22003", "value out of range for type %s",
+                            sql_type_name(to));
+        }
+        return to == SQL_FLOAT8 || from_real(a, from, to, v);
+    }
+    if (x->kind != SQL_NUMERIC_FINITE) {
+        return sql_fail(a->context, "0A000", "cannot convert NaN or infinity to %s",
+                        sql_type_name(to));
+    }
+    if (!sql_numeric_integer(x, &v->integer)) {
+        return sql_fail(a->context, "22003", "%s out of range", sql_type_name(to));
+    }
+    return sql_check_integer(a->context, to, v->integer);
+}
+
+static bool between_times(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                          union sql_value *v)
+{
+    const struct time_zone *zone = a->context->settings->zone;
+    if (from == SQL_TIME) {
+        *v = sql_interval_value(a, sql_interval_make(a->context, 0, 0, v->integer));
+        return true;
+    }
+    if (from != SQL_INTERVAL && !sql_time_is_finite(v->integer)) {
+        return to != SQL_TIME ||
+               sql_fail(a->context, "22008", "an infinite timestamp has no time of day");
+    }
+    sql_wide local =
+        from == SQL_INTERVAL ? sql_interval_nanos(v->interval) : sql_time_nanos(v->integer);
+    local = from == SQL_DATE ? local * SQL_DAY : local;
+    local = from == SQL_TIMESTAMPTZ ? sql_to_local(zone, local) : local;
+    if (to == SQL_DATE || to == SQL_TIME) {
+        sql_wide days = sql_floor_divide(local, SQL_DAY);
+        v->integer = (int64_t)(to == SQL_DATE ? days : local - (days * SQL_DAY));
+    } else {
+        v->integer =
+            sql_time_make(a->context, to == SQL_TIMESTAMPTZ ? sql_to_utc(zone, local) : local);
+    }
+    return !sql_failed(a->context);
+}
+
+static bool from_text(struct sql_arena *a, enum sql_type from, enum sql_type to, union sql_value *v)
+{
+    (void)from;
+    return sql_input(a, to, *v->text, v);
+}
+
+static bool to_text(struct sql_arena *a, enum sql_type from, enum sql_type to, union sql_value *v)
+{
+    if (from == SQL_BOOL) {
+        return sql_input(a, to, bytes_str(v->integer != 0 ? "true" : "false"), v);
+    }
+    struct buf text = {0};
+    sql_format(a->context, from, *v, &text);
+    bool ok = sql_check_size(a->context, text.size) && sql_input(a, to, buf_bytes(&text), v);
+    buf_deinit(&text);
+    return ok;
+}
+
+static bool between_arrays(struct sql_arena *a, enum sql_type from, enum sql_type to,
+                           union sql_value *v)
+{
+    const struct sql_array *source = v->array;
+    struct sql_array *array = sql_array_new(a, sql_type_element(to), source->count);
+    array->lower = source->lower;
+    v->array = array;
+    for (size_t i = 0; i < source->count; i++) {
+        array->values[i] = source->values[i];
+        array->nulls[i] = source->nulls[i];
+        if (array->nulls[i] == 0 &&
+            !sql_cast(a, sql_type_element(from), array->element, &array->values[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Ranges of types, in the order of enum sql_type. The first row that matches counts. */
+static const struct conversion {
+    enum sql_type from_first;
+    enum sql_type from_last;
+    enum sql_type to_first;
+    enum sql_type to_last;
+    enum sql_cast_level level;
+    converter *convert; /* NULL: the value stays as it is */
+} conversions[] = {
+    {SQL_INT2, SQL_INT4, SQL_INT4, SQL_INT8, SQL_CAST_IMPLICIT, NULL},
+    {SQL_INT4, SQL_INT8, SQL_INT2, SQL_INT4, SQL_CAST_ASSIGNMENT, narrow_integer},
+    {SQL_INT2, SQL_INT8, SQL_NUMERIC, SQL_FLOAT8, SQL_CAST_IMPLICIT, from_integer},
+    {SQL_NUMERIC, SQL_NUMERIC, SQL_FLOAT4, SQL_FLOAT8, SQL_CAST_IMPLICIT, from_numeric},
+    {SQL_NUMERIC, SQL_NUMERIC, SQL_INT2, SQL_INT8, SQL_CAST_ASSIGNMENT, from_numeric},
+    {SQL_FLOAT4, SQL_FLOAT4, SQL_FLOAT8, SQL_FLOAT8, SQL_CAST_IMPLICIT, NULL},
+    {SQL_FLOAT4, SQL_FLOAT8, SQL_INT2, SQL_FLOAT4, SQL_CAST_ASSIGNMENT, from_real},
+    {SQL_BOOL, SQL_BOOL, SQL_INT4, SQL_INT4, SQL_CAST_EXPLICIT, NULL},
+    {SQL_INT4, SQL_INT4, SQL_BOOL, SQL_BOOL, SQL_CAST_EXPLICIT, narrow_integer},
+    {SQL_INT2, SQL_INT8, SQL_OID, SQL_REGROLE, SQL_CAST_IMPLICIT, narrow_integer},
+    {SQL_OID, SQL_OID, SQL_REGCLASS, SQL_REGROLE, SQL_CAST_IMPLICIT, NULL},
+    {SQL_REGCLASS, SQL_REGROLE, SQL_OID, SQL_OID, SQL_CAST_IMPLICIT, NULL},
+    {SQL_OID, SQL_REGROLE, SQL_INT4, SQL_INT8, SQL_CAST_ASSIGNMENT, narrow_integer},
+    {SQL_DATE, SQL_TIMESTAMP, SQL_TIMESTAMP, SQL_TIMESTAMPTZ, SQL_CAST_IMPLICIT, between_times},
+    {SQL_TIMESTAMP, SQL_TIMESTAMPTZ, SQL_DATE, SQL_TIME, SQL_CAST_ASSIGNMENT, between_times},
+    {SQL_TIME, SQL_TIME, SQL_INTERVAL, SQL_INTERVAL, SQL_CAST_IMPLICIT, between_times},
+    {SQL_INTERVAL, SQL_INTERVAL, SQL_TIME, SQL_TIME, SQL_CAST_ASSIGNMENT, between_times},
+    {SQL_TEXT, SQL_CHAR, SQL_TEXT, SQL_VARCHAR, SQL_CAST_IMPLICIT, NULL},
+    {SQL_TEXT, SQL_CHAR, SQL_BPCHAR, SQL_NAME, SQL_CAST_IMPLICIT, from_text},
+    {SQL_TEXT, SQL_NAME, SQL_CHAR, SQL_CHAR, SQL_CAST_ASSIGNMENT, from_text},
+    {SQL_TEXT, SQL_VARCHAR, SQL_REGCLASS, SQL_REGCLASS, SQL_CAST_IMPLICIT, from_text},
+    {SQL_UNKNOWN, SQL_UNKNOWN, SQL_BOOL, SQL_ARRAY_END, SQL_CAST_IMPLICIT, from_text},
+    {SQL_TEXT, SQL_NAME, SQL_BOOL, SQL_ARRAY_END, SQL_CAST_EXPLICIT, from_text},
+    {SQL_BOOL, SQL_ARRAY_END, SQL_TEXT, SQL_NAME, SQL_CAST_ASSIGNMENT, to_text},
+};
+
+static struct conversion find(enum sql_type from, enum sql_type to)
+{
+    if (from == to) {
+        return (struct conversion){.level = SQL_CAST_IMPLICIT};
+    }
+    if (to >= SQL_ARRAY && sql_type_element(from) != SQL_NONE) {
+        return (struct conversion){.level =
+                                       sql_cast_level(sql_type_element(from), sql_type_element(to)),
+                                   .convert = between_arrays};
+    }
+    for (size_t i = 0; i < SQL_COUNT(conversions); i++) {
+        const struct conversion *c = &conversions[i];
+        if (from >= c->from_first && from <= c->from_last && to >= c->to_first &&
+            to <= c->to_last) {
+            return *c;
+        }
+    }
+    return (struct conversion){.level = SQL_CAST_NEVER};
+}
+
+enum sql_cast_level sql_cast_level(enum sql_type from, enum sql_type to)
+{
+    return find(from, to).level;
+}
+
+bool sql_cast_is_free(enum sql_type from, enum sql_type to)
+{
+    struct conversion c = find(from, to);
+    return c.level != SQL_CAST_NEVER && c.convert == NULL;
+}
+
+bool sql_cast(struct sql_arena *a, enum sql_type from, enum sql_type to, union sql_value *value)
+{
+    struct conversion c = find(from, to);
+    CHECK(c.level != SQL_CAST_NEVER);
+    return c.convert == NULL || c.convert(a, from, to, value);
+}
+
+static bool limit_numeric(struct sql_arena *a, int32_t modifier, union sql_value *value)
+{
+    int32_t precision = (modifier - 4) >> 16;
+    int32_t scale = (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400;
+    const struct sql_numeric *x = sql_numeric_round(a, value->numeric, scale, SQL_ROUND_HALF_AWAY);
+    value->numeric = x;
+    if (x->kind == SQL_NUMERIC_INFINITE ||
+        (x->count > 0 && sql_numeric_magnitude(x) > precision - scale)) {
+        return sql_fail(a->context, "22003",
+                        "numeric field overflow: the value does not fit numeric(%d,%d)", precision,
+                        scale);
+    }
+    return true;
+}
+
+static sql_wide round_digits(sql_wide nanos, int32_t digits)
+{
+    sql_wide unit = 1;
+    for (; digits < 9; digits++) {
+        unit *= 10;
+    }
+    return (nanos + (nanos < 0 ? -unit / 2 : unit / 2)) / unit * unit;
+}
+
+bool sql_apply_modifier(struct sql_arena *a, enum sql_type type, int32_t modifier,
+                        union sql_value *value)
+{
+    if (modifier < 0) {
+        return true;
+    }
+    if (type == SQL_NUMERIC) {
+        return limit_numeric(a, modifier, value);
+    }
+    if (type == SQL_VARCHAR || type == SQL_BPCHAR) {
+        struct bytes text = *value->text;
+        size_t size = 0;
+        for (int32_t left = modifier - 4; size < text.size; size++) {
+            if ((text.data[size] & 0xc0) != 0x80 && left-- == 0) {
+                break;
+            }
+        }
+        return sql_input(a, type, bytes_of(text.data, size), value);
+    }
+    if (type == SQL_INTERVAL) {
+        const struct sql_interval *i = value->interval;
+        *value =
+            sql_interval_value(a, sql_interval_make(a->context, i->months, i->days,
+                                                    round_digits(sql_interval_nanos(i), modifier)));
+    } else if (type >= SQL_TIMESTAMP && type <= SQL_TIME && sql_time_is_finite(value->integer)) {
+        value->integer =
+            sql_time_make(a->context, round_digits(sql_time_nanos(value->integer), modifier));
+    } else if (type >= SQL_ARRAY) {
+        return sql_fail(a->context, "0A000", "a type modifier of an array is not supported");
+    }
+    return !sql_failed(a->context);
+}
+
+static bool cast_kernel(struct sql_call *call, const union sql_value *const *args, size_t count,
+                        union sql_value *results)
+{
+    enum sql_type from = call->types[0];
+    enum sql_type to = call->result_type;
+    converter *convert = find(from, to).convert;
+    if (convert == from_integer && to == SQL_FLOAT8) {
+        for (size_t i = 0; i < count; i++) {
+            results[i].real = (double)args[0][i].integer;
+        }
+        return true;
+    }
+    for (size_t i = 0; i < count && !sql_failed(call->context); i++) {
+        results[i] = args[0][i];
+        if ((convert == NULL || convert(call->arena, from, to, &results[i])) &&
+            call->modifier >= 0) {
+            sql_apply_modifier(call->arena, to, call->modifier, &results[i]);
+        }
+    }
+    return !sql_failed(call->context);
+}
+
+const struct sql_function sql_cast_function = {"cast", SQL_ANY, {SQL_ANY}, .kernel = cast_kernel};

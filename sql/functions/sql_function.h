@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The registry of functions, operators, aggregates and set-returning functions.
+ *
+ * A source file defines one struct sql_function_set, which is declared below and listed in
+ * sql_function.c. An operator is a function whose name is the operator. A name may have many
+ * entries: the binder chooses by PostgreSQL's rules, takes the first of equally good ones, and
+ * converts the arguments to the declared types.
+ *
+ *   static bool twice(struct sql_call *call)
+ *   {
+ *       call->result.real = 2 * call->args[0].real;
+ *       return true;
+ *   }
+ *   static const struct sql_function functions[] = {
+ *       {"twice", SQL_FLOAT8, {SQL_FLOAT8}, .call = twice},
+ *   };
+ *   const struct sql_function_set sql_example_functions = {functions, SQL_COUNT(functions)};
+ *
+ * An implementation fails with "return sql_fail(call->context, ...)". */
+#ifndef TIDEMARK_SQL_FUNCTIONS_SQL_FUNCTION_H
+#define TIDEMARK_SQL_FUNCTIONS_SQL_FUNCTION_H
+
+#include "sql/types/sql_type.h"
+
+enum { SQL_SIGNATURE_SIZE = 8 };
+
+enum sql_function_flag {
+    SQL_CALLED_ON_NULL = 1, /* else a null argument gives null, or skips the row of an aggregate */
+    SQL_VOLATILE = 2,       /* the same arguments may give another result within a statement */
+    SQL_VARIADIC = 4,       /* the last argument may be repeated */
+    SQL_RETURNS_SET = 8,
+    SQL_ORDERED_SET = 16, /* an aggregate whose last argument comes from WITHIN GROUP, sorted */
+    SQL_WINDOW_ONLY =
+        32, /* the executor implements it; 'variant' is its enum sql_window_function */
+};
+
+struct sql_function;
+
+/* What one call in the text of a statement keeps from row to row. */
+struct sql_site {
+    void *cache;             /* NULL at first. For example a compiled pattern; see sql_defer(). */
+    struct sql_arena *arena; /* lives as long as the statement */
+};
+
+struct sql_call {
+    struct sql_context *context;
+    const struct sql_function *function;
+    /* For results that are pointers; a result may also point into the arguments. The arena of a
+     * scalar call is reset between batches. That of an aggregate lives as long as its state. */
+    struct sql_arena *arena;
+    struct sql_site *site;
+    size_t count; /* of the arguments */
+    const enum sql_type *types;
+    const union sql_value *args; /* valid during the call: an aggregate must copy what it keeps */
+    const uint8_t *nulls;        /* of each argument; all 0 without SQL_CALLED_ON_NULL */
+    enum sql_type result_type;
+    int32_t modifier; /* of the result of a cast */
+
+    union sql_value result;
+    bool result_null; /* false at the start of each call */
+
+    /* A set-returning function is called with index 0, 1, 2, ... until it sets 'done' in place of
+     * a result. 'position' is zero at first and is its own. If the function has 'columns', it
+     * fills 'row' in place of 'result'. */
+    uint64_t index;
+    union sql_value position;
+    struct sql_datum *row;
+    bool done;
+};
+
+struct sql_aggregate {
+    size_t state_size; /* a state starts as zeros, aligned to 8 bytes */
+    bool (*step)(struct sql_call *call, void *state);
+    /* Sets the result. A window may call step() again afterwards. 'args' is not set. */
+    bool (*finish)(struct sql_call *call, void *state);
+    /* Optional and faster: step() for 'count' values of the only argument, none of them null. */
+    bool (*step_many)(struct sql_call *call, void *state, const union sql_value *values,
+                      size_t count);
+};
+
+struct sql_function {
+    const char *name;
+    enum sql_type result;
+    enum sql_type args[SQL_SIGNATURE_SIZE]; /* ends at the first SQL_NONE */
+    bool (*call)(struct sql_call *call);
+    unsigned flags;
+    int variant; /* lets several entries share one implementation */
+    /* In place of 'call', or beside it, and faster: computes 'count' results at once. args[i] has
+     * the values of argument i, none of which is null. No result can be null. */
+    bool (*kernel)(struct sql_call *call, const union sql_value *const *args, size_t count,
+                   union sql_value *results);
+    /* The names of the arguments, for name => value, with the texts of defaults: "a,b=0". */
+    const char *parameters;
+    const struct sql_aggregate *aggregate;
+    const struct sql_column *columns; /* of a set of SQL_RECORD; ends with a NULL name */
+};
+
+struct sql_function_set {
+    const struct sql_function *functions;
+    size_t count;
+};
+
+extern const struct sql_function_set sql_arithmetic_functions;
+extern const struct sql_function_set sql_time_operators;
+extern const struct sql_function_set sql_generic_functions;
+extern const struct sql_function_set sql_basic_aggregates;
+
+/* NULL after the last. */
+const struct sql_function_set *sql_function_set_at(size_t index);
+size_t sql_function_arity(const struct sql_function *f);
+/* The first entry of a name, or NULL. */
+const struct sql_function *sql_function_named(const char *name);
+
+/* Sets a result of text or bytea, as a copy. False: it is too large. */
+bool sql_return_text(struct sql_call *call, struct bytes text);
+/* The same, and releases the buffer. */
+bool sql_return_buf(struct sql_call *call, struct buf *text);
+bool sql_return_null(struct sql_call *call);
+
+#endif

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The operators + - * / of dates, times, timestamps and intervals. */
+#include "sql/functions/sql_function.h"
+#include "sql/types/sql_time.h"
+
+/* 'variant' is the position of the operand that is added or subtracted, or of the factor. */
+static union sql_value base_of(const struct sql_call *call)
+{
+    return call->args[1 - call->function->variant];
+}
+
+static union sql_value operand_of(const struct sql_call *call)
+{
+    return call->args[call->function->variant];
+}
+
+static int sign_of(const struct sql_call *call)
+{
+    return call->function->name[0] == '-' ? -1 : 1;
+}
+
+static bool shift_timestamp(struct sql_call *call)
+{
+    const struct time_zone *zone =
+        call->result_type == SQL_TIMESTAMPTZ ? call->context->settings->zone : NULL;
+    int64_t code = base_of(call).integer;
+    if (call->types[1 - call->function->variant] == SQL_DATE && sql_time_is_finite(code)) {
+        code = sql_time_make(call->context, (sql_wide)code * SQL_DAY);
+    }
+    struct sql_interval interval =
+        call->types[call->function->variant] == SQL_TIME
+            ? sql_interval_make(call->context, 0, 0, operand_of(call).integer)
+            : *operand_of(call).interval;
+    call->result.integer = sql_time_add(call->context, zone, code, &interval, sign_of(call));
+    return !sql_failed(call->context);
+}
+
+static bool shift_date(struct sql_call *call)
+{
+    int64_t date = base_of(call).integer;
+    call->result.integer =
+        sql_time_is_finite(date)
+            ? sql_date_make(call->context, date + (sign_of(call) * operand_of(call).integer))
+            : date;
+    return !sql_failed(call->context);
+}
+
+static bool shift_time(struct sql_call *call)
+{
+    sql_wide time =
+        base_of(call).integer + (sign_of(call) * sql_interval_nanos(operand_of(call).interval));
+    call->result.integer = (int64_t)(time - (sql_floor_divide(time, SQL_DAY) * SQL_DAY));
+    return true;
+}
+
+static bool return_interval(struct sql_call *call, struct sql_interval interval)
+{
+    call->result = sql_interval_value(call->arena, interval);
+    return !sql_failed(call->context);
+}
+
+static bool difference(struct sql_call *call)
+{
+    int64_t a = call->args[0].integer;
+    int64_t b = call->args[1].integer;
+    if (!sql_time_is_finite(a) || !sql_time_is_finite(b)) {
+        return sql_fail(call->context, "22008", "cannot subtract infinite dates or timestamps");
+    }
+    if (call->result_type == SQL_INT4) {
+        call->result.integer = a - b;
+        return true;
+    }
+    sql_wide nanos = sql_time_nanos(a) - sql_time_nanos(b);
+    int64_t days = call->types[0] == SQL_TIME || (nanos > -SQL_DAY && nanos < SQL_DAY)
+                       ? 0
+                       : (int64_t)(nanos / SQL_DAY);
+    return return_interval(
+        call, sql_interval_make(call->context, 0, days, nanos - ((sql_wide)days * SQL_DAY)));
+}
+
+static bool add_intervals(struct sql_call *call)
+{
+    static const struct sql_interval zero = {0};
+    const struct sql_interval *a = call->count == 2 ? call->args[0].interval : &zero;
+    const struct sql_interval *b = call->args[call->count - 1].interval;
+    int64_t sign = sign_of(call);
+    return return_interval(
+        call,
+        sql_interval_make(call->context, a->months + (sign * b->months), a->days + (sign * b->days),
+                          sql_interval_nanos(a) + (sign * sql_interval_nanos(b))));
+}
+
+static bool scale_interval(struct sql_call *call)
+{
+    double number = operand_of(call).real;
+    bool divide = call->function->name[0] == '/';
+    if (divide && number == 0) {
+        return sql_fail(call->context, "22012", "division by zero");
+    }
+    return return_interval(call, sql_interval_scale(call->context, base_of(call).interval,
+                                                    divide ? 1 : number, divide ? number : 1));
+}
+
+#define SHIFT(result, base, operand, implementation)                                               \
+    {"+", result, {base, operand}, implementation, .variant = 1},                                  \
+        {"+", result, {operand, base}, implementation, .variant = 0},                              \
+        {"-", result, {base, operand}, implementation, .variant = 1}
+
+static const struct sql_function functions[] = {
+    SHIFT(SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ, SQL_INTERVAL, shift_timestamp),
+    SHIFT(SQL_TIMESTAMP, SQL_TIMESTAMP, SQL_INTERVAL, shift_timestamp),
+    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_INTERVAL, shift_timestamp),
+    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_TIME, shift_timestamp),
+    SHIFT(SQL_DATE, SQL_DATE, SQL_INT4, shift_date),
+    SHIFT(SQL_TIME, SQL_TIME, SQL_INTERVAL, shift_time),
+    {"-", SQL_INTERVAL, {SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ}, .call = difference},
+    {"-", SQL_INTERVAL, {SQL_TIMESTAMP, SQL_TIMESTAMP}, .call = difference},
+    {"-", SQL_INTERVAL, {SQL_TIME, SQL_TIME}, .call = difference},
+    {"-", SQL_INT4, {SQL_DATE, SQL_DATE}, .call = difference},
+    {"+", SQL_INTERVAL, {SQL_INTERVAL, SQL_INTERVAL}, .call = add_intervals},
+    {"-", SQL_INTERVAL, {SQL_INTERVAL, SQL_INTERVAL}, .call = add_intervals},
+    {"-", SQL_INTERVAL, {SQL_INTERVAL}, .call = add_intervals},
+    {"*", SQL_INTERVAL, {SQL_INTERVAL, SQL_FLOAT8}, scale_interval, .variant = 1},
+    {"*", SQL_INTERVAL, {SQL_FLOAT8, SQL_INTERVAL}, scale_interval, .variant = 0},
+    {"/", SQL_INTERVAL, {SQL_INTERVAL, SQL_FLOAT8}, scale_interval, .variant = 1},
+};
+
+const struct sql_function_set sql_time_operators = {functions, SQL_COUNT(functions)};

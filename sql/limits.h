@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The limits of SQL. docs/reference/sql-queries.md lists the limits that users can reach. */
+#ifndef TIDEMARK_SQL_LIMITS_H
+#define TIDEMARK_SQL_LIMITS_H
+
+enum {
+    SQL_LIMIT_STATEMENT_SIZE = 64 * 1024 * 1024, /* bytes of the text of one request */
+    SQL_LIMIT_NAME_SIZE = 63,                    /* longer identifiers are truncated */
+    SQL_LIMIT_DEPTH = 400,                       /* levels of a syntax tree or plan */
+    SQL_LIMIT_EXPRESSION_NODES = 1000 * 1000,    /* of one expression, with repetitions */
+    SQL_LIMIT_PLAN_NODES = 4000,
+    SQL_LIMIT_PARAMETERS = 65535,
+    SQL_LIMIT_COLUMNS = 8192, /* of a select list */
+    SQL_LIMIT_GROUPING_SETS = 4096,
+    SQL_LIMIT_NUMERIC_DIGITS = 1000,                /* before and after the point, each */
+    SQL_LIMIT_VALUE_SIZE = 64 * 1024 * 1024,        /* bytes of one computed value */
+    SQL_LIMIT_STATEMENT_MEMORY = 512 * 1024 * 1024, /* the default for one statement */
+    SQL_LIMIT_BATCH_ROWS = 1024,                    /* rows that operators exchange at once */
+    SQL_LIMIT_STACK_SIZE = 4 * 1024 * 1024,         /* needed by a thread that runs statements */
+};
+
+#endif

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The FROM clause: tables, subqueries, functions and joins. */
+#include "sql/parser/grammar.h"
+
+static struct sql_from *parse_joins(struct sql_parser *p);
+
+static struct sql_from *from_new(struct sql_parser *p, enum sql_from_kind kind)
+{
+    struct sql_from *from = sql_new(p->arena, 1, sizeof *from);
+    from->kind = kind;
+    from->position = p->token.position;
+    return from;
+}
+
+static struct sql_from *parse_parenthesized(struct sql_parser *p)
+{
+    struct sql_from *from = from_new(p, SQL_FROM_SUBQUERY);
+    bool query = !sql_at(p, "( (") && sql_at_query(p);
+    sql_expect(p, "(");
+    if (query) {
+        from->select = sql_parse_select(p);
+    } else {
+        from = parse_joins(p);
+        if (from->kind == SQL_FROM_SUBQUERY && from->alias == NULL) {
+            from->select = sql_parse_select_after(p, from->select);
+        } else if (from->kind != SQL_FROM_JOIN) {
+            sql_syntax_error(p);
+        }
+    }
+    if (from->select != NULL) {
+        sql_deepen(p, &from->depth, from->select->depth);
+    }
+    sql_expect(p, ")");
+    return from;
+}
+
+static struct sql_from *parse_table_or_function(struct sql_parser *p)
+{
+    struct sql_from *from = from_new(p, SQL_FROM_TABLE);
+    if (sql_at(p, "rows from")) {
+        sql_unsupported(p, "ROWS FROM");
+    }
+    (void)sql_accept(p, "only");
+    struct sql_parser start = *p;
+    bool keyword = sql_at(p, "current_schema") || sql_at(p, "current_user");
+    if (!keyword) {
+        from->table = sql_parse_table_name(p);
+    }
+    if (keyword || sql_at(p, "(")) {
+        *p = start;
+        from->kind = SQL_FROM_FUNCTION;
+        from->function = sql_parse_primary(p);
+        from->ordinality = sql_accept(p, "with ordinality");
+        sql_deepen(p, &from->depth, from->function->depth);
+    }
+    return from;
+}
+
+static struct sql_from *parse_item(struct sql_parser *p)
+{
+    if (!sql_enter(p)) {
+        return from_new(p, SQL_FROM_TABLE);
+    }
+    bool lateral = sql_accept(p, "lateral");
+    struct sql_from *from = sql_at(p, "(") ? parse_parenthesized(p) : parse_table_or_function(p);
+    from->lateral = lateral;
+    if (sql_accept(p, "as") || sql_at_name(p)) {
+        from->alias = sql_parse_name(p);
+        if (sql_at(p, "(")) {
+            from->column_aliases = sql_parse_names(p);
+        }
+    }
+    if (sql_at(p, "tablesample")) {
+        sql_unsupported(p, "TABLESAMPLE");
+    }
+    sql_leave(p);
+    return from;
+}
+
+/* Consumes the keywords of a join, if there are any. */
+static bool parse_join_kind(struct sql_parser *p, enum sql_join_kind *kind)
+{
+    static const char *const words[] = {[SQL_JOIN_INNER] = "inner",
+                                        [SQL_JOIN_LEFT] = "left",
+                                        [SQL_JOIN_RIGHT] = "right",
+                                        [SQL_JOIN_FULL] = "full"};
+    for (size_t i = 0; i < SQL_COUNT(words); i++) {
+        if (sql_accept(p, words[i])) {
+            *kind = (enum sql_join_kind)i;
+            if (i != SQL_JOIN_INNER) {
+                (void)sql_accept(p, "outer");
+            }
+            sql_expect(p, "join");
+            return true;
+        }
+    }
+    return sql_accept(p, "join");
+}
+
+static struct sql_from *join_of(struct sql_parser *p, struct sql_from *left, struct sql_from *right)
+{
+    struct sql_from *join = from_new(p, SQL_FROM_JOIN);
+    join->position = right->position;
+    join->left = left;
+    join->right = right;
+    sql_deepen(p, &join->depth, left->depth);
+    sql_deepen(p, &join->depth, right->depth);
+    return join;
+}
+
+static struct sql_from *parse_joins(struct sql_parser *p)
+{
+    struct sql_from *left = parse_item(p);
+    for (;;) {
+        enum sql_join_kind kind = SQL_JOIN_INNER;
+        bool cross = sql_accept(p, "cross join");
+        bool natural = !cross && sql_accept(p, "natural");
+        if (!cross && !parse_join_kind(p, &kind)) {
+            if (natural) {
+                sql_syntax_error(p);
+            }
+            return left;
+        }
+        bool conditional = !cross && !natural;
+        if (!sql_enter(p)) {
+            return left;
+        }
+        left = join_of(p, left, conditional ? parse_joins(p) : parse_item(p));
+        sql_leave(p);
+        left->join = kind;
+        left->natural = natural;
+        if (conditional && sql_accept(p, "using")) {
+            left->using = sql_parse_names(p);
+        } else if (conditional) {
+            sql_expect(p, "on");
+            left->on = sql_parse_expression(p);
+            sql_deepen(p, &left->depth, left->on->depth);
+        }
+    }
+}
+
+struct sql_from *sql_parse_from(struct sql_parser *p)
+{
+    struct sql_from *from = parse_joins(p);
+    while (sql_accept(p, ",")) {
+        from = join_of(p, from, parse_joins(p));
+    }
+    return from;
+}

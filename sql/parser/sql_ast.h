@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The syntax tree of a query, as the parser builds it. Names are not resolved, and nothing has a
+ * type. The tree lives in the parser's arena, and later stages do not change it. */
+#ifndef TIDEMARK_SQL_PARSER_SQL_AST_H
+#define TIDEMARK_SQL_PARSER_SQL_AST_H
+
+#include "sql/types/sql_type.h"
+
+struct sql_select;
+
+enum sql_node_kind {
+    SQL_NODE_NULL,
+    SQL_NODE_BOOL,      /* text: "true" or "false" */
+    SQL_NODE_NUMBER,    /* text, with its sign */
+    SQL_NODE_STRING,    /* text */
+    SQL_NODE_PARAMETER, /* text: the digits */
+    SQL_NODE_DEFAULT,   /* the keyword, in VALUES */
+    SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings */
+    SQL_NODE_STAR,      /* args: the parts before .*, as strings */
+    SQL_NODE_OPERATOR,  /* text; one or two args. LIKE is ~~, ILIKE is ~~* */
+    SQL_NODE_AND,       /* any number of args */
+    SQL_NODE_OR,
+    SQL_NODE_NOT,
+    SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown" */
+    SQL_NODE_DISTINCT,   /* IS DISTINCT FROM */
+    SQL_NODE_BETWEEN,    /* value, low, high. flag: SYMMETRIC */
+    SQL_NODE_IN,         /* the value, then the list */
+    SQL_NODE_QUANTIFIED, /* args[0] text ANY (args[1] or select). flag: ALL */
+    SQL_NODE_CASE,       /* [operand,] when, then, ..., else. flag: it has an operand */
+    SQL_NODE_CAST,       /* type */
+    SQL_NODE_CALL,       /* text; call, which may be NULL */
+    SQL_NODE_NAMED,      /* text => args[0], as an argument */
+    SQL_NODE_ROW,
+    SQL_NODE_ARRAY,     /* args, or select */
+    SQL_NODE_SUBSCRIPT, /* array, index; or array, low, high */
+    SQL_NODE_FIELD,     /* (args[0]).text */
+    SQL_NODE_SUBQUERY,  /* select */
+    SQL_NODE_EXISTS,    /* select */
+    SQL_NODE_GROUPING,  /* in GROUP BY. text: "rollup", "cube" or "sets" */
+};
+
+struct sql_type_name {
+    enum sql_type type; /* SQL_NONE: no type has that name */
+    int32_t modifier;   /* PostgreSQL's typmod, or -1. Of a timestamp: the digits, up to 9 */
+    const char *name;   /* as written, without modifiers; of a known type, its name in pg_type */
+};
+
+struct sql_order {
+    struct sql_node *value;
+    bool descending;
+    bool nulls_first;
+};
+
+enum sql_frame_unit { SQL_FRAME_RANGE, SQL_FRAME_ROWS, SQL_FRAME_GROUPS };
+enum sql_frame_edge {
+    SQL_EDGE_FIRST,
+    SQL_EDGE_PRECEDING,
+    SQL_EDGE_CURRENT,
+    SQL_EDGE_FOLLOWING,
+    SQL_EDGE_LAST
+};
+enum sql_frame_exclusion {
+    SQL_EXCLUDE_NONE,
+    SQL_EXCLUDE_CURRENT,
+    SQL_EXCLUDE_GROUP,
+    SQL_EXCLUDE_TIES
+};
+
+struct sql_frame {
+    enum sql_frame_unit unit;
+    enum sql_frame_edge edges[2]; /* start, end */
+    enum sql_frame_exclusion exclusion;
+};
+
+struct sql_window {
+    const char *name; /* in a WINDOW clause */
+    const char *base; /* the window that it refers to, or NULL */
+    uint32_t position;
+    struct sql_list partition; /* struct sql_node */
+    struct sql_list order;     /* struct sql_order */
+    bool has_frame;
+    struct sql_frame frame;
+    struct sql_node *offsets[2];
+};
+
+/* The clauses that only calls of aggregates and window functions have. */
+struct sql_call_clauses {
+    bool star;
+    bool distinct;
+    bool within_group;
+    struct sql_list order; /* struct sql_order */
+    struct sql_node *filter;
+    struct sql_window *over;
+};
+
+struct sql_node {
+    enum sql_node_kind kind;
+    uint32_t position;
+    uint16_t depth;
+    bool flag;
+    const char *text;
+    struct sql_list args; /* struct sql_node, unless the kind says otherwise */
+    union {
+        struct sql_select *select;
+        struct sql_call_clauses *call;
+        struct sql_type_name *type;
+    };
+};
+
+struct sql_table_name {
+    const char *database; /* of a name with three parts, else NULL */
+    const char *schema;   /* a schema or a database; may be NULL */
+    const char *name;
+    uint32_t position;
+};
+
+enum sql_from_kind { SQL_FROM_TABLE, SQL_FROM_SUBQUERY, SQL_FROM_FUNCTION, SQL_FROM_JOIN };
+enum sql_join_kind { SQL_JOIN_INNER, SQL_JOIN_LEFT, SQL_JOIN_RIGHT, SQL_JOIN_FULL };
+
+/* A list with commas is a chain of inner joins without conditions. */
+struct sql_from {
+    enum sql_from_kind kind;
+    uint32_t position;
+    uint16_t depth;
+    const char *alias;
+    struct sql_list column_aliases; /* strings */
+    struct sql_table_name table;
+    struct sql_select *select;
+    struct sql_node *function;
+    bool lateral;
+    bool ordinality;
+    enum sql_join_kind join;
+    bool natural;
+    struct sql_from *left;
+    struct sql_from *right;
+    struct sql_node *on;
+    struct sql_list using; /* strings */
+};
+
+struct sql_target {
+    struct sql_node *value;
+    const char *alias; /* may be NULL */
+};
+
+struct sql_with {
+    const char *name;
+    uint32_t position;
+    struct sql_list columns; /* strings */
+    struct sql_select *select;
+};
+
+enum sql_select_kind {
+    SQL_SELECT_PLAIN,
+    SQL_SELECT_VALUES,
+    SQL_SELECT_NESTED, /* (left) with clauses of its own, where left has such clauses too */
+    SQL_SELECT_UNION,
+    SQL_SELECT_INTERSECT,
+    SQL_SELECT_EXCEPT,
+};
+
+struct sql_select {
+    enum sql_select_kind kind;
+    uint32_t position;
+    uint16_t depth;
+    struct sql_list with; /* struct sql_with */
+    bool recursive;
+
+    bool distinct;
+    struct sql_list distinct_on; /* struct sql_node */
+    struct sql_list targets;     /* struct sql_target */
+    struct sql_from *from;
+    struct sql_node *where;
+    struct sql_list group; /* struct sql_node */
+    struct sql_node *having;
+    struct sql_list windows; /* struct sql_window */
+
+    struct sql_list rows; /* VALUES: nodes of kind SQL_NODE_ROW */
+
+    struct sql_select *left;
+    struct sql_select *right;
+    bool all;
+
+    struct sql_list order; /* struct sql_order */
+    struct sql_node *limit;
+    struct sql_node *offset;
+    bool with_ties;
+};
+
+#endif

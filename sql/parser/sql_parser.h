@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A recursive-descent parser for queries, and the toolkit for parsers of other statements.
+ *
+ * After the first error the parser sees only the end of the text, and every function returns a
+ * harmless placeholder, never NULL. A rule therefore needs no error handling of its own, as long
+ * as each of its loops ends at the end of the text. No tree is deeper than SQL_LIMIT_DEPTH, so
+ * later stages may recurse. */
+#ifndef TIDEMARK_SQL_PARSER_SQL_PARSER_H
+#define TIDEMARK_SQL_PARSER_SQL_PARSER_H
+
+#include "sql/parser/sql_ast.h"
+#include "sql/parser/sql_lexer.h"
+
+struct sql_parser {
+    struct sql_arena *arena; /* holds the trees and the texts of tokens */
+    struct bytes text;
+    struct sql_token token; /* the next token. To backtrack, restore a copy of the parser. */
+    uint32_t previous_end;  /* the offset after the last token that was consumed */
+    uint16_t nesting;       /* of the rules that are running */
+    uint16_t deepest;       /* of the trees built in the current query */
+};
+
+/* Borrows 'text'. Fails if it is too long or not UTF-8. */
+void sql_parser_init(struct sql_parser *p, struct sql_arena *a, struct bytes text);
+
+/* --- tokens. 'words' is one or more keywords in lower case, symbols or operators, separated by
+ * single blanks: "if not exists", "(". --- */
+
+struct sql_token sql_advance(struct sql_parser *p); /* returns the consumed token */
+struct sql_token sql_peek_second(const struct sql_parser *p);
+bool sql_at(const struct sql_parser *p, const char *words);
+bool sql_accept(struct sql_parser *p, const char *words); /* consumes all words or none */
+void sql_expect(struct sql_parser *p, const char *words);
+bool sql_at_name(const struct sql_parser *p);
+bool sql_at_query(const struct sql_parser *p); /* SELECT, WITH, VALUES or TABLE, also after ( */
+
+/* Fails with 42601, or with 0A000 "<what> is not supported", at the next token. */
+void sql_syntax_error(struct sql_parser *p);
+void sql_unsupported(struct sql_parser *p, const char *what);
+
+/* --- rules --- */
+
+const char *sql_parse_name(struct sql_parser *p);  /* not a reserved word */
+const char *sql_parse_label(struct sql_parser *p); /* any word */
+const char *sql_parse_string(struct sql_parser *p);
+int32_t sql_parse_integer(struct sql_parser *p);       /* with an optional sign */
+struct sql_list sql_parse_names(struct sql_parser *p); /* (a, b): strings */
+struct sql_table_name sql_parse_table_name(struct sql_parser *p);
+/* Does not fail for a name that is no type: see struct sql_type_name. */
+struct sql_type_name sql_parse_type(struct sql_parser *p);
+struct sql_node *sql_parse_expression(struct sql_parser *p);
+struct sql_list sql_parse_expressions(struct sql_parser *p); /* a, b: struct sql_node */
+struct sql_select *sql_parse_select(struct sql_parser *p);
+
+/* --- building trees --- */
+
+/* A node with up to two arguments; NULL arguments are left out. */
+struct sql_node *sql_node_new(struct sql_parser *p, enum sql_node_kind kind, uint32_t position,
+                              const char *text, struct sql_node *first, struct sql_node *second);
+void sql_node_add(struct sql_parser *p, struct sql_node *node, struct sql_node *argument);
+/* SELECT values..., to bind and evaluate expressions outside a query. */
+struct sql_select *sql_select_of(struct sql_arena *a, struct sql_list values);
+
+#endif

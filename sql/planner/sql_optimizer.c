@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/planner/sql_optimizer.h"
+
+enum { SUBSTITUTE_SIZE_MAX = 64 };
+
+static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
+                                struct sql_list conditions);
+
+static bool reads_only(const struct sql_expr *e, struct sql_list columns)
+{
+    if (e->kind == SQL_EXPR_COLUMN) {
+        return sql_expr_find(columns, e) != SIZE_MAX;
+    }
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        if (!reads_only(e->args.items[i], columns)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool can_move(const struct sql_expr *e, struct sql_list columns)
+{
+    return (e->traits & SQL_HAS_VOLATILE) == 0 && reads_only(e, columns);
+}
+
+/* The expression with values[i] in place of columns[i]; NULL if it reads another column, or if
+ * a value should not be computed twice. */
+static struct sql_expr *substitute(struct sql_program *p, struct sql_expr *e,
+                                   struct sql_list columns, struct sql_list values)
+{
+    if (e->kind == SQL_EXPR_COLUMN) {
+        size_t index = sql_expr_find(columns, e);
+        struct sql_expr *value = index != SIZE_MAX ? values.items[index] : NULL;
+        return value != NULL && (value->traits & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0 &&
+                       value->size <= SUBSTITUTE_SIZE_MAX
+                   ? value
+                   : NULL;
+    }
+    if ((e->traits & SQL_HAS_COLUMN) == 0) {
+        return e;
+    }
+    struct sql_list args = {0};
+    size_t growth = 0;
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        struct sql_expr *arg = substitute(p, e->args.items[i], columns, values);
+        if (arg == NULL) {
+            return NULL;
+        }
+        growth += arg->size > sql_expr_at(e->args, i)->size ? arg->size : 0;
+        sql_list_add(p->arena, &args, arg);
+    }
+    return growth <= SUBSTITUTE_SIZE_MAX ? sql_expr_with(p, e, args) : NULL;
+}
+
+static void rewrite_subqueries(void *context, struct sql_expr **at)
+{
+    struct sql_expr *e = *at;
+    if ((e->traits & SQL_HAS_SUBQUERY) == 0) {
+        return;
+    }
+    if (e->kind == SQL_EXPR_SUBQUERY && !e->subquery->optimized) {
+        e->subquery->optimized = true;
+        e->subquery->plan = rewrite(context, e->subquery->plan, (struct sql_list){0});
+    }
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        struct sql_expr *arg = e->args.items[i];
+        rewrite_subqueries(context, &arg);
+    }
+}
+
+/* The conditions at a node, by where they are evaluated. */
+struct split {
+    struct sql_list left;
+    struct sql_list right;
+    struct sql_list above;
+};
+
+static bool take_join_key(struct sql_program *p, struct sql_plan *join, const struct sql_expr *e)
+{
+    if (e->kind != SQL_EXPR_COMPARE || e->comparison != SQL_EQUAL ||
+        (e->traits & SQL_HAS_VOLATILE) != 0 || join->correlation.args.count > 0) {
+        return false;
+    }
+    for (size_t side = 0; side < 2; side++) {
+        struct sql_expr *left = e->args.items[side];
+        struct sql_expr *right = e->args.items[1 - side];
+        if ((left->traits & right->traits & SQL_HAS_COLUMN) != 0 &&
+            reads_only(left, join->left->columns) && reads_only(right, join->right->columns)) {
+            sql_list_add(p->arena, &join->values, left);
+            sql_list_add(p->arena, &join->right_values, right);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A comparison of a key column with a constant also holds for the key of the other side. */
+static void derive_conditions(struct sql_program *p, struct sql_list from, struct sql_list keys,
+                              struct sql_list other_keys, struct sql_list *to)
+{
+    for (uint32_t i = 0; i < from.count; i++) {
+        struct sql_expr *e = from.items[i];
+        if ((e->kind != SQL_EXPR_COMPARE && e->kind != SQL_EXPR_ANY) ||
+            sql_expr_at(e->args, 0)->kind != SQL_EXPR_COLUMN || e->function != NULL ||
+            (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
+            continue;
+        }
+        struct sql_expr *derived = substitute(p, e, keys, other_keys);
+        if (derived != NULL && sql_expr_find(*to, derived) == SIZE_MAX) {
+            sql_list_add(p->arena, to, derived);
+        }
+    }
+}
+
+static void split_at_join(struct sql_program *p, struct sql_plan *join, struct sql_list conditions,
+                          struct split *s)
+{
+    bool keeps_left = join->join == SQL_JOIN_LEFT || join->join == SQL_JOIN_FULL;
+    bool keeps_right = join->join == SQL_JOIN_RIGHT || join->join == SQL_JOIN_FULL;
+    struct sql_list own = join->conditions;
+    join->conditions = (struct sql_list){0};
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        struct sql_expr *e = conditions.items[i];
+        struct sql_list *to = join->join == SQL_JOIN_INNER ? &own : &s->above;
+        if (!keeps_right && can_move(e, join->left->columns)) {
+            to = &s->left;
+        } else if (!keeps_left && can_move(e, join->right->columns)) {
+            to = &s->right;
+        }
+        sql_list_add(p->arena, to, e);
+    }
+    for (uint32_t i = 0; i < own.count; i++) {
+        struct sql_expr *e = own.items[i];
+        if (!keeps_left && can_move(e, join->left->columns)) {
+            sql_list_add(p->arena, &s->left, e);
+        } else if (!keeps_right && can_move(e, join->right->columns)) {
+            sql_list_add(p->arena, &s->right, e);
+        } else if (!take_join_key(p, join, e)) {
+            sql_list_add(p->arena, &join->conditions, e);
+        }
+    }
+    if (!keeps_right) {
+        derive_conditions(p, s->left, join->values, join->right_values, &s->right);
+    }
+    if (!keeps_left) {
+        derive_conditions(p, s->right, join->right_values, join->values, &s->left);
+    }
+}
+
+/* Whether rows with equal values of these columns, and of no others, influence each other. */
+static bool keeps_groups(const struct sql_expr *e, struct sql_list keys)
+{
+    return can_move(e, keys);
+}
+
+/* The condition for the left input that can replace 'e' above the node, or NULL. */
+static struct sql_expr *move_below(struct sql_program *p, const struct sql_plan *plan,
+                                   struct sql_expr *e)
+{
+    if ((e->traits & SQL_HAS_VOLATILE) != 0) {
+        return NULL;
+    }
+    bool grouped =
+        plan->kind == SQL_PLAN_AGGREGATE && plan->values.count > 0 && plan->sets.count == 0;
+    if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND || grouped) {
+        return substitute(p, e, plan->defined, plan->values);
+    }
+    if (plan->kind == SQL_PLAN_DISTINCT) {
+        return keeps_groups(e, plan->values) ? e : NULL;
+    }
+    if (plan->kind == SQL_PLAN_WINDOW) {
+        return keeps_groups(e, ((struct sql_plan_call *)plan->calls.items[0])->partition) ? e
+                                                                                          : NULL;
+    }
+    bool passes =
+        plan->kind == SQL_PLAN_SORT || plan->kind == SQL_PLAN_WITH || plan->kind == SQL_PLAN_EXPAND;
+    return passes && reads_only(e, plan->left->columns) ? e : NULL;
+}
+
+static void split_conditions(struct sql_program *p, struct sql_plan *plan,
+                             struct sql_list conditions, struct split *s)
+{
+    if (plan->kind == SQL_PLAN_JOIN) {
+        split_at_join(p, plan, conditions, s);
+        return;
+    }
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        struct sql_expr *e = conditions.items[i];
+        struct sql_expr *left = move_below(p, plan, e);
+        if (left != NULL && plan->kind == SQL_PLAN_APPEND) {
+            struct sql_expr *right = (e->traits & SQL_HAS_SUBQUERY) == 0
+                                         ? substitute(p, e, plan->defined, plan->right_values)
+                                         : NULL;
+            if (right != NULL) {
+                sql_list_add(p->arena, &s->right, right);
+            }
+            left = right != NULL ? left : NULL;
+        }
+        sql_list_add(p->arena, left != NULL ? &s->left : &s->above, left != NULL ? left : e);
+    }
+}
+
+/* Returns the plan that replaces 'plan' with the conditions applied to its output. */
+static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
+                                struct sql_list conditions)
+{
+    if (!sql_continue(p->arena->context)) {
+        return plan;
+    }
+    sql_plan_visit(plan, rewrite_subqueries, p);
+    if (plan->kind == SQL_PLAN_FILTER) {
+        sql_list_extend(p->arena, &plan->conditions, conditions);
+        return rewrite(p, plan->left, plan->conditions);
+    }
+    if (plan->kind == SQL_PLAN_WITH && plan->shared->references <= 1) {
+        return rewrite(p, plan->left, conditions);
+    }
+    if (plan->kind == SQL_PLAN_WITH) {
+        plan->shared->plan = rewrite(p, plan->shared->plan, (struct sql_list){0});
+    }
+    if (plan->kind == SQL_PLAN_SHARED && plan->shared->references == 1) {
+        plan->kind = SQL_PLAN_PROJECT;
+        plan->left = plan->shared->plan;
+        plan->values = plan->shared->columns;
+    }
+    struct split s = {0};
+    split_conditions(p, plan, conditions, &s);
+    if (plan->left != NULL) {
+        plan->left = rewrite(p, plan->left, s.left);
+    }
+    if (plan->right != NULL) {
+        plan->right = rewrite(p, plan->right, s.right);
+    }
+    return sql_plan_filter(p, plan, s.above);
+}
+
+struct pruner {
+    struct sql_program *program;
+    bool *needed; /* by column id */
+};
+
+static void prune(struct pruner *r, struct sql_plan *plan);
+
+static void mark(void *context, struct sql_expr **at)
+{
+    struct pruner *r = context;
+    const struct sql_expr *e = *at;
+    if (e->kind == SQL_EXPR_COLUMN) {
+        r->needed[e->id] = true;
+    }
+    if (e->kind == SQL_EXPR_SUBQUERY && !e->subquery->pruned) {
+        e->subquery->pruned = true;
+        if (e->subquery->column != NULL) {
+            mark(r, &e->subquery->column);
+        }
+        prune(r, e->subquery->plan);
+    }
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        struct sql_expr *arg = e->args.items[i];
+        mark(r, &arg);
+    }
+}
+
+static void mark_columns(struct pruner *r, struct sql_list columns)
+{
+    for (uint32_t i = 0; i < columns.count; i++) {
+        r->needed[sql_expr_at(columns, i)->id] = true;
+    }
+}
+
+/* The items of 'list' whose columns, at the same index, are needed. */
+static struct sql_list keep_needed(const struct pruner *r, struct sql_list columns,
+                                   struct sql_list list)
+{
+    struct sql_list kept = {0};
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (r->needed[sql_expr_at(columns, i)->id]) {
+            sql_list_add(r->program->arena, &kept, list.items[i]);
+        }
+    }
+    return kept;
+}
+
+/* Works from the root down, so that a node's readers have marked their columns before its turn. */
+static void prune(struct pruner *r, struct sql_plan *plan)
+{
+    plan->columns = keep_needed(r, plan->columns, plan->columns);
+    if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND) {
+        plan->values = keep_needed(r, plan->defined, plan->values);
+        plan->right_values = keep_needed(r, plan->defined, plan->right_values);
+        plan->defined = plan->columns;
+    }
+    sql_plan_visit(plan, mark, r);
+    /* The right side of a lateral join reads only slots, so the order of the sides is free. */
+    if (plan->left != NULL) {
+        prune(r, plan->left);
+    }
+    if (plan->right != NULL) {
+        prune(r, plan->right);
+    }
+    if (plan->kind == SQL_PLAN_WITH) {
+        mark_columns(r, plan->shared->columns);
+        prune(r, plan->shared->plan);
+    }
+}
+
+void sql_optimize(struct sql_program *p)
+{
+    p->root = rewrite(p, p->root, (struct sql_list){0});
+    if (sql_failed(p->arena->context)) {
+        return;
+    }
+    struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};
+    mark_columns(&r, p->outputs);
+    prune(&r, p->root);
+}

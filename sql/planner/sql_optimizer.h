@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rewrites a bound plan without changing its result.
+ *
+ * Conditions move down to the scans, equalities become the keys of hash joins, queries of WITH
+ * that are read once are inlined, and unread columns are removed. Joins keep the written order. */
+#ifndef TIDEMARK_SQL_PLANNER_SQL_OPTIMIZER_H
+#define TIDEMARK_SQL_PLANNER_SQL_OPTIMIZER_H
+
+#include "sql/planner/sql_plan.h"
+
+void sql_optimize(struct sql_program *p);
+
+#endif

@@ -1,0 +1,247 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/planner/sql_plan.h"
+
+struct sql_list sql_list_of(struct sql_program *p, void *first, void *second)
+{
+    struct sql_list list = {0};
+    if (first != NULL) {
+        sql_list_add(p->arena, &list, first);
+    }
+    if (second != NULL) {
+        sql_list_add(p->arena, &list, second);
+    }
+    return list;
+}
+
+struct sql_expr *sql_expr_new(struct sql_program *p, enum sql_expr_kind kind, enum sql_type type,
+                              struct sql_list args)
+{
+    struct sql_expr *e = sql_take(p->arena, sizeof *e);
+    *e = (struct sql_expr){.kind = kind, .type = type, .modifier = -1, .size = 1, .args = args};
+    e->id = kind >= SQL_EXPR_CALL ? p->site_count++ : 0;
+    for (uint32_t i = 0; i < args.count; i++) {
+        const struct sql_expr *arg = args.items[i];
+        e->traits |= arg->traits;
+        e->position = e->position != 0 ? e->position : arg->position;
+        e->size += arg->size;
+        if (e->size > SQL_LIMIT_EXPRESSION_NODES) {
+            sql_fail(p->arena->context, "54001", "an expression has more than %d parts",
+                     SQL_LIMIT_EXPRESSION_NODES);
+            e->args.count = 0;
+            e->kind = SQL_EXPR_CONSTANT;
+            e->constant.null = true;
+            e->size = 1;
+            break;
+        }
+    }
+    return e;
+}
+
+struct sql_expr *sql_constant(struct sql_program *p, enum sql_type type, struct sql_datum datum)
+{
+    struct sql_expr *e = sql_expr_new(p, SQL_EXPR_CONSTANT, type, (struct sql_list){0});
+    e->constant = datum;
+    return e;
+}
+
+struct sql_expr *sql_column_new(struct sql_program *p, const char *name, enum sql_type type)
+{
+    struct sql_expr *e = sql_expr_new(p, SQL_EXPR_COLUMN, type, (struct sql_list){0});
+    struct sql_column_info *info = sql_new(p->arena, 1, sizeof *info);
+    info->name = name;
+    e->id = p->infos.count;
+    e->traits = SQL_HAS_COLUMN;
+    sql_list_add(p->arena, &p->infos, info);
+    return e;
+}
+
+static uint8_t own_traits(const struct sql_expr *e)
+{
+    if (e->kind == SQL_EXPR_SUBQUERY) {
+        return (uint8_t)(SQL_HAS_SUBQUERY |
+                         (e->subquery->correlation.dependent ? SQL_HAS_OUTER : 0));
+    }
+    return e->kind == SQL_EXPR_CALL && (e->function->flags & SQL_VOLATILE) != 0 ? SQL_HAS_VOLATILE
+                                                                                : 0;
+}
+
+struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *f,
+                              enum sql_type type, struct sql_list args)
+{
+    struct sql_expr *e = sql_expr_new(p, SQL_EXPR_CALL, type, args);
+    e->function = f;
+    e->traits |= own_traits(e);
+    return e;
+}
+
+struct sql_expr *sql_expr_with(struct sql_program *p, const struct sql_expr *e,
+                               struct sql_list args)
+{
+    struct sql_expr *copy = sql_expr_new(p, e->kind, e->type, args);
+    copy->modifier = e->modifier;
+    copy->position = e->position;
+    copy->comparison = e->comparison;
+    memcpy(&copy->constant, &e->constant, sizeof e->constant); /* the largest member of the union */
+    copy->traits |= own_traits(copy);
+    return copy;
+}
+
+static bool constants_equal(const struct sql_expr *a, const struct sql_expr *b)
+{
+    if (a->constant.null || b->constant.null) {
+        return a->constant.null == b->constant.null;
+    }
+    union sql_value x = a->constant.value;
+    union sql_value y = b->constant.value;
+    if (sql_type_storage(a->type) <= SQL_AS_REAL) {
+        return x.integer == y.integer;
+    }
+    /* Values that compare as equal may still behave differently: 1 day and 24 hours, 1 and 1.0. */
+    if (a->type == SQL_INTERVAL &&
+        (x.interval->months != y.interval->months || x.interval->days != y.interval->days)) {
+        return false;
+    }
+    return (a->type != SQL_NUMERIC || x.numeric->scale == y.numeric->scale) &&
+           sql_compare(a->type, x, y) == 0;
+}
+
+bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b)
+{
+    if (a == b) {
+        return true;
+    }
+    if (a->kind != b->kind || a->size != b->size || a->args.count != b->args.count) {
+        return false;
+    }
+    if (a->kind == SQL_EXPR_CONSTANT) {
+        return a->type == b->type && constants_equal(a, b);
+    }
+    if (a->kind < SQL_EXPR_CALL) {
+        return a->id == b->id;
+    }
+    if (a->type != b->type || a->modifier != b->modifier || a->comparison != b->comparison ||
+        a->function != b->function) {
+        return false;
+    }
+    for (uint32_t i = 0; i < a->args.count; i++) {
+        if (!sql_expr_equal(a->args.items[i], b->args.items[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+size_t sql_expr_find(struct sql_list list, const struct sql_expr *e)
+{
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (sql_expr_equal(list.items[i], e)) {
+            return i;
+        }
+    }
+    return SIZE_MAX;
+}
+
+bool sql_is_call(const struct sql_expr *e, const char *name)
+{
+    return e->kind == SQL_EXPR_CALL && strcmp(e->function->name, name) == 0;
+}
+
+void sql_split_conjuncts(struct sql_program *p, struct sql_expr *e, struct sql_list *out)
+{
+    if (e->kind != SQL_EXPR_AND) {
+        sql_list_add(p->arena, out, e);
+        return;
+    }
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        sql_split_conjuncts(p, e->args.items[i], out);
+    }
+}
+
+struct sql_plan *sql_plan_new(struct sql_program *p, enum sql_plan_kind kind, struct sql_plan *left,
+                              struct sql_plan *right)
+{
+    struct sql_plan *plan = sql_take(p->arena, sizeof *plan);
+    *plan = (struct sql_plan){.kind = kind, .id = p->plan_count++, .left = left, .right = right};
+    bool passes = kind != SQL_PLAN_PROJECT && kind != SQL_PLAN_AGGREGATE &&
+                  (right == NULL || kind == SQL_PLAN_JOIN);
+    if (passes && left != NULL) {
+        sql_list_extend(p->arena, &plan->columns, left->columns);
+    }
+    if (passes && right != NULL) {
+        sql_list_extend(p->arena, &plan->columns, right->columns);
+    }
+    return plan;
+}
+
+struct sql_expr *sql_plan_define(struct sql_program *p, struct sql_plan *plan, const char *name,
+                                 enum sql_type type)
+{
+    struct sql_expr *column = sql_column_new(p, name, type);
+    sql_info(p, column)->source = plan->defined.count;
+    sql_list_add(p->arena, &plan->defined, column);
+    sql_list_add(p->arena, &plan->columns, column);
+    return column;
+}
+
+struct sql_plan *sql_plan_filter(struct sql_program *p, struct sql_plan *input,
+                                 struct sql_list conditions)
+{
+    if (conditions.count == 0) {
+        return input;
+    }
+    struct sql_plan *plan = sql_plan_new(p, SQL_PLAN_FILTER, input, NULL);
+    plan->conditions = conditions;
+    return plan;
+}
+
+static void visit_one(struct sql_expr **e, sql_expr_visitor *visit, void *context)
+{
+    if (*e != NULL) {
+        visit(context, e);
+    }
+}
+
+static void visit_list(struct sql_list list, sql_expr_visitor *visit, void *context)
+{
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct sql_expr *e = list.items[i];
+        visit(context, &e);
+        list.items[i] = e;
+    }
+}
+
+static void visit_order(struct sql_list order, sql_expr_visitor *visit, void *context)
+{
+    for (uint32_t i = 0; i < order.count; i++) {
+        visit(context, &((struct sql_sort_key *)order.items[i])->value);
+    }
+}
+
+void sql_call_visit(struct sql_plan_call *call, sql_expr_visitor *visit, void *context)
+{
+    visit_list(call->call->args, visit, context);
+    visit_one(&call->filter, visit, context);
+    visit_order(call->order, visit, context);
+    visit_list(call->partition, visit, context);
+    for (size_t i = 0; i < 2; i++) {
+        visit_one(&call->offsets[i], visit, context);
+        visit_one(&call->bounds[i], visit, context);
+    }
+}
+
+void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *context)
+{
+    visit_list(plan->values, visit, context);
+    visit_list(plan->right_values, visit, context);
+    visit_list(plan->conditions, visit, context);
+    visit_list(plan->correlation.args, visit, context);
+    visit_order(plan->order, visit, context);
+    visit_one(&plan->limit, visit, context);
+    visit_one(&plan->offset, visit, context);
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        sql_call_visit(plan->calls.items[i], visit, context);
+    }
+    for (uint32_t i = 0; i < plan->scan.pushed.count; i++) {
+        visit_one(&((struct sql_pushed *)plan->scan.pushed.items[i])->value, visit, context);
+    }
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Typed expressions and the plan of a query: what the binder builds, the optimizer rewrites and
+ * the executor runs.
+ *
+ * Every column of a statement has an id of its own, and exactly one plan node defines it. An
+ * expression names columns by id, so it can move through the plan without renumbering.
+ *
+ * A subquery or a lateral join never reads the columns of the query around it. It has arguments,
+ * which are computed for each outer row and stored in outer slots (struct sql_correlation). */
+#ifndef TIDEMARK_SQL_PLANNER_SQL_PLAN_H
+#define TIDEMARK_SQL_PLANNER_SQL_PLAN_H
+
+#include "sql/catalog/sql_catalog.h"
+#include "sql/functions/sql_function.h"
+#include "sql/types/sql_time.h"
+
+enum sql_expr_kind {
+    SQL_EXPR_CONSTANT,
+    SQL_EXPR_PARAMETER, /* id: from 0 */
+    SQL_EXPR_COLUMN,    /* id */
+    SQL_EXPR_OUTER,     /* id: the slot */
+    SQL_EXPR_CALL,      /* function */
+    SQL_EXPR_COMPARE,   /* comparison, of two arguments of one type */
+    SQL_EXPR_ANY,       /* args[0] against the items of args[1], by function or else comparison */
+    SQL_EXPR_ALL,
+    SQL_EXPR_AND,
+    SQL_EXPR_OR,
+    SQL_EXPR_NOT,
+    SQL_EXPR_IS_NULL,
+    SQL_EXPR_CASE, /* when, then, ..., else */
+    SQL_EXPR_COALESCE,
+    SQL_EXPR_SUBQUERY, /* subquery; the args fill the slots of its correlation */
+};
+
+/* A comparison is the set of the outcomes for which it holds. */
+enum { SQL_LESS = 1, SQL_EQUAL = 2, SQL_GREATER = 4 };
+
+/* What an expression or one of its arguments contains. */
+enum sql_trait {
+    SQL_HAS_COLUMN = 1,
+    SQL_HAS_OUTER = 2,
+    SQL_HAS_VOLATILE = 4,
+    SQL_HAS_SUBQUERY = 8,
+    SQL_HAS_AGGREGATE = 16, /* this and the next two: the column of such a result, while binding */
+    SQL_HAS_WINDOW = 32,
+    SQL_HAS_SET = 64,
+    SQL_VARIES_BY_ROW = SQL_HAS_COLUMN | SQL_HAS_VOLATILE,
+    SQL_VARIES = SQL_VARIES_BY_ROW | SQL_HAS_OUTER,
+};
+
+struct sql_expr {
+    enum sql_expr_kind kind;
+    enum sql_type type;
+    int32_t modifier;
+    uint32_t position;
+    uint32_t id;   /* see the kinds. Of an expression with arguments: its site in the executor. */
+    uint32_t size; /* nodes of the tree, counting shared ones each time */
+    uint8_t traits;
+    uint8_t comparison;
+    struct sql_list args; /* struct sql_expr */
+    union {
+        struct sql_datum constant;
+        const struct sql_function *function;
+        struct sql_subquery *subquery;
+    };
+};
+
+struct sql_correlation {
+    struct sql_list args;  /* struct sql_expr, over the outer row */
+    struct sql_list slots; /* struct sql_expr of kind OUTER, one for each argument */
+    bool dependent;        /* it reads slots or rows that belong to a query further out */
+};
+
+enum sql_subquery_kind { SQL_SUBQUERY_SCALAR, SQL_SUBQUERY_EXISTS, SQL_SUBQUERY_ARRAY };
+
+struct sql_subquery {
+    enum sql_subquery_kind kind;
+    struct sql_plan *plan;
+    struct sql_expr *column; /* NULL for EXISTS */
+    struct sql_correlation correlation;
+    bool optimized;
+    bool pruned;
+};
+
+struct sql_sort_key {
+    struct sql_expr *value;
+    bool descending;
+    bool nulls_first;
+};
+
+enum sql_window_function {
+    SQL_WINDOW_ROW_NUMBER,
+    SQL_WINDOW_RANK,
+    SQL_WINDOW_DENSE_RANK,
+    SQL_WINDOW_PERCENT_RANK,
+    SQL_WINDOW_CUME_DIST,
+    SQL_WINDOW_NTILE,
+    SQL_WINDOW_LAG,
+    SQL_WINDOW_LEAD,
+    SQL_WINDOW_FIRST_VALUE,
+    SQL_WINDOW_LAST_VALUE,
+    SQL_WINDOW_NTH_VALUE,
+    SQL_WINDOW_PREVIOUS, /* these three replace nulls by values of other rows */
+    SQL_WINDOW_NEXT,
+    SQL_WINDOW_LINEAR,
+};
+
+/* A call of an aggregate, a window function or a set-returning function. */
+struct sql_plan_call {
+    struct sql_expr *call;   /* of kind CALL */
+    struct sql_list results; /* columns; several only for a set of records */
+    bool distinct;
+    struct sql_expr *filter;   /* may be NULL */
+    struct sql_list order;     /* struct sql_sort_key: of an aggregate's input, or of the window */
+    struct sql_list partition; /* struct sql_expr */
+    struct sql_frame frame;
+    /* Of each edge with an offset: the offset. In RANGE mode also the key plus or minus it. */
+    struct sql_expr *offsets[2];
+    struct sql_expr *bounds[2];
+};
+
+/* A query of a WITH clause. */
+struct sql_shared {
+    const char *name;
+    uint32_t index;
+    uint32_t references; /* a reference that may run repeatedly counts twice */
+    struct sql_plan *plan;
+    struct sql_list columns;
+};
+
+/* A condition that the storage engine evaluates: column, comparison, value. */
+struct sql_pushed {
+    struct sql_expr *condition;
+    size_t source;          /* the index of the column in the table, as of sql_stored_column() */
+    uint8_t comparison;     /* 0: IS NULL; all outcomes: IS NOT NULL */
+    struct sql_expr *value; /* the same for all rows. An array: any of its items. May be NULL. */
+};
+
+/* What a scan of a stored table leaves to the storage engine. */
+struct sql_scan {
+    const struct table *table;
+    struct sql_list pushed; /* struct sql_pushed */
+    int time_order;         /* 1: ascending; -1: descending; 0: series by series */
+    bool newest;            /* only the last row of each series */
+    /* With aggregates, 'defined' has the keys and then the results. */
+    struct sql_list aggregates; /* struct sql_pushed_aggregate */
+    struct sql_list keys;       /* struct sql_expr: tags, and at most one bucket of the time */
+};
+
+struct sql_pushed_aggregate {
+    int function; /* enum aggregate_function */
+    size_t source;
+};
+
+enum sql_plan_kind {
+    SQL_PLAN_SCAN,      /* scan; limit and offset bound the rows that are needed */
+    SQL_PLAN_VIRTUAL,   /* virtual */
+    SQL_PLAN_VALUES,    /* values: 'row_count' rows, one after the other */
+    SQL_PLAN_FILTER,    /* conditions */
+    SQL_PLAN_PROJECT,   /* defined[i] = values[i]; the input's columns end here */
+    SQL_PLAN_EXPAND,    /* calls of set-returning functions, in lockstep; counter */
+    SQL_PLAN_AGGREGATE, /* keys defined[i] = values[i]; calls; sets; counter: the set, from 1 */
+    SQL_PLAN_DISTINCT,  /* the first row for each combination of values */
+    SQL_PLAN_SORT,      /* order; limit and offset bound the rows that are needed */
+    SQL_PLAN_LIMIT,     /* limit, offset; order for WITH TIES */
+    SQL_PLAN_JOIN,      /* join, conditions, correlation; values[i] = right_values[i] */
+    SQL_PLAN_APPEND,    /* defined[i] is values[i] of the left, then right_values[i] of the right */
+    SQL_PLAN_INTERSECT, /* columns as of APPEND; all */
+    SQL_PLAN_EXCEPT,
+    SQL_PLAN_RECURSIVE, /* columns as of APPEND; all; shared. The right input is repeated. */
+    SQL_PLAN_WORKING,   /* the rows of the previous repetition of 'shared' */
+    SQL_PLAN_WITH,      /* holds the rows of 'shared' while its input runs */
+    SQL_PLAN_SHARED,    /* reads them */
+    SQL_PLAN_WINDOW,    /* calls with one partition and order, by which the input is sorted */
+    SQL_PLAN_GAP_FILL,  /* order: the other keys, then the bucket. values: see gap_fill.c */
+    SQL_PLAN_KIND_END,
+};
+
+struct sql_plan {
+    enum sql_plan_kind kind;
+    uint32_t id;
+    struct sql_plan *left; /* the input */
+    struct sql_plan *right;
+    struct sql_list columns; /* of its output; the optimizer removes those that nobody reads */
+    struct sql_list defined; /* the columns that this node creates, except those of calls */
+
+    struct sql_list values;
+    struct sql_list right_values;
+    struct sql_list conditions; /* all must be true */
+    struct sql_list order;      /* struct sql_sort_key */
+    struct sql_list calls;      /* struct sql_plan_call */
+    struct sql_list sets;       /* grouping sets: for each, one bool for each key */
+    struct sql_expr *counter;   /* a column; may be NULL */
+    struct sql_expr *limit;     /* may be NULL, and so may the offset */
+    struct sql_expr *offset;
+    size_t row_count;
+    bool all;
+    enum sql_join_kind join;
+    struct sql_correlation correlation;
+    struct sql_scan scan;
+    const struct sql_virtual_table *virtual;
+    struct sql_shared *shared;
+};
+
+struct sql_column_info {
+    const char *name;
+    size_t source;                   /* of a column of a table: its index there */
+    struct sql_expr *time;           /* of a column of a stored table: the timestamp of its row */
+    void **untyped;                  /* of a column of type unknown: where its value is */
+    const struct sql_column *fields; /* of a record with named fields; ends with a NULL name */
+};
+
+/* A bound statement. */
+struct sql_program {
+    struct sql_arena *arena;
+    struct sql_plan *root;
+    struct sql_list outputs; /* columns */
+    struct sql_list infos;   /* struct sql_column_info, by column id */
+    struct sql_list tables;  /* struct table: the stored tables that it reads */
+    uint32_t slot_count;
+    uint32_t site_count;
+    uint32_t plan_count;
+    uint32_t shared_count;
+    bool explain;
+    bool analyze;
+};
+
+static inline struct sql_expr *sql_expr_at(struct sql_list list, size_t index)
+{
+    return list.items[index];
+}
+
+static inline struct sql_column_info *sql_info(const struct sql_program *p,
+                                               const struct sql_expr *column)
+{
+    return p->infos.items[column->id];
+}
+
+/* A list of up to two items; NULL items are left out. */
+struct sql_list sql_list_of(struct sql_program *p, void *first, void *second);
+
+struct sql_expr *sql_expr_new(struct sql_program *p, enum sql_expr_kind kind, enum sql_type type,
+                              struct sql_list args);
+struct sql_expr *sql_constant(struct sql_program *p, enum sql_type type, struct sql_datum datum);
+struct sql_expr *sql_column_new(struct sql_program *p, const char *name, enum sql_type type);
+/* A call with arguments that have the right types already. */
+struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *f,
+                              enum sql_type type, struct sql_list args);
+/* A copy with other arguments. */
+struct sql_expr *sql_expr_with(struct sql_program *p, const struct sql_expr *e,
+                               struct sql_list args);
+bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b);
+/* The index of an equal expression in the list, or SIZE_MAX. */
+size_t sql_expr_find(struct sql_list list, const struct sql_expr *e);
+bool sql_is_call(const struct sql_expr *e, const char *name);
+/* Appends the operands of nested ANDs, or the expression itself. */
+void sql_split_conjuncts(struct sql_program *p, struct sql_expr *e, struct sql_list *out);
+
+/* A node that outputs the columns of its inputs, if its kind passes them on. */
+struct sql_plan *sql_plan_new(struct sql_program *p, enum sql_plan_kind kind, struct sql_plan *left,
+                              struct sql_plan *right);
+/* Adds a column to 'defined' and to the output. */
+struct sql_expr *sql_plan_define(struct sql_program *p, struct sql_plan *plan, const char *name,
+                                 enum sql_type type);
+struct sql_plan *sql_plan_filter(struct sql_program *p, struct sql_plan *input,
+                                 struct sql_list conditions);
+
+typedef void sql_expr_visitor(void *context, struct sql_expr **e);
+
+/* Visits the expressions that a node or a call evaluates, but not their arguments. */
+void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *context);
+void sql_call_visit(struct sql_plan_call *call, sql_expr_visitor *visit, void *context);
+
+#endif

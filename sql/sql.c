@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/sql.h"
+
+#include "base/mem.h"
+#include "sql/binder/binder.h"
+#include "sql/executor/executor.h"
+#include "sql/planner/sql_optimizer.h"
+#include "tsdb/view.h"
+
+static void parse_explain(struct sql_parser *p, struct sql_statement *s)
+{
+    s->explain = true;
+    bool listed = !sql_at_query(p) && sql_accept(p, "(");
+    do {
+        if (sql_accept(p, "analyze") || sql_accept(p, "analyse")) {
+            s->analyze = !listed || !(sql_accept(p, "false") || sql_accept(p, "off"));
+        } else if (listed && !sql_accept(p, "verbose") && !sql_accept(p, "costs") &&
+                   !sql_accept(p, "timing") && !sql_accept(p, "buffers") &&
+                   !sql_accept(p, "format text")) {
+            sql_unsupported(p, "this option of EXPLAIN");
+        }
+        (void)(sql_accept(p, "true") || sql_accept(p, "on") || sql_accept(p, "false") ||
+               sql_accept(p, "off") || sql_accept(p, "verbose"));
+    } while (listed && sql_accept(p, ","));
+    if (listed) {
+        sql_expect(p, ")");
+    }
+    if (!sql_at_query(p)) {
+        sql_unsupported(p, "EXPLAIN of anything but a query");
+    }
+}
+
+bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_other,
+               struct sql_list *out)
+{
+    struct sql_parser p;
+    sql_parser_init(&p, a, text);
+    while (p.token.kind != SQL_TOKEN_END && !sql_failed(a->context)) {
+        if (sql_accept(&p, ";")) {
+            continue;
+        }
+        struct sql_statement *s = sql_new(a, 1, sizeof *s);
+        s->start = p.token.position - 1;
+        p.deepest = 0;
+        if (sql_accept(&p, "explain")) {
+            parse_explain(&p, s);
+        }
+        if (sql_at_query(&p) || sql_at(&p, "(")) {
+            s->select = sql_parse_select(&p);
+        } else if (parse_other != NULL) {
+            s->other = parse_other(&p);
+        }
+        s->end = p.previous_end;
+        if ((s->select == NULL && s->other == NULL) ||
+            (p.token.kind != SQL_TOKEN_END && !sql_at(&p, ";"))) {
+            sql_syntax_error(&p);
+        }
+        sql_list_add(a, out, s);
+    }
+    return !sql_failed(a->context);
+}
+
+static struct sql_result bind_statement(struct sql_binder *b)
+{
+    const struct sql_bind_options *o = b->options;
+    b->parameters = sql_new(b->arena, o->parameter_count, sizeof *b->parameters);
+    b->parameter_count = o->parameter_count;
+    b->parameter_capacity = o->parameter_count;
+    for (size_t i = 0; i < o->parameter_count; i++) {
+        b->parameters[i] = o->parameter_types[i] != SQL_UNKNOWN ? o->parameter_types[i] : SQL_NONE;
+    }
+    struct sql_result result = sql_bind_select(b, NULL, b->top);
+    enum sql_type *types = sql_new(b->arena, result.columns.count, sizeof *types);
+    for (uint32_t i = 0; i < result.columns.count; i++) {
+        const struct sql_expr *column = result.columns.items[i];
+        types[i] = sql_target_type(b, i, column->type, column->position);
+    }
+    result = sql_coerce_result(b, result, types, SQL_CAST_ASSIGNMENT);
+    for (size_t i = 0; i < b->parameter_count; i++) {
+        b->parameters[i] = b->parameters[i] != SQL_NONE ? b->parameters[i] : SQL_TEXT;
+    }
+    /* Long lists of windows or of WITH make a plan deep without nesting in the text. */
+    if (b->program->plan_count > SQL_LIMIT_PLAN_NODES) {
+        sql_fail(b->context, "54001", "the plan of the statement has more than %d steps",
+                 SQL_LIMIT_PLAN_NODES);
+    }
+    return result;
+}
+
+const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement *statement,
+                                 const struct sql_bind_options *options)
+{
+    static const struct sql_bind_options defaults = {0};
+    static const struct sql_column plan_column = {"QUERY PLAN", SQL_TEXT, -1};
+    struct sql_program *p = sql_take(a, sizeof *p);
+    *p = (struct sql_program){
+        .arena = a, .explain = statement->explain, .analyze = statement->analyze};
+    struct sql_binder b = {.context = a->context,
+                           .arena = a,
+                           .program = p,
+                           .options = options != NULL ? options : &defaults,
+                           .top = statement->select};
+    struct sql_result result = bind_statement(&b);
+    p->root = result.plan;
+    p->outputs = result.columns;
+    sql_optimize(p);
+    struct sql_column *columns = sql_new(a, p->outputs.count, sizeof *columns);
+    for (uint32_t i = 0; i < p->outputs.count; i++) {
+        const struct sql_expr *column = p->outputs.items[i];
+        columns[i] = (struct sql_column){sql_info(p, column)->name, column->type, column->modifier};
+    }
+    struct sql_query *query = sql_take(a, sizeof *query);
+    *query = (struct sql_query){
+        .columns = p->explain ? &plan_column : columns,
+        .column_count = p->explain ? 1 : p->outputs.count,
+        .parameter_types = b.parameters,
+        .parameter_count = b.parameter_count,
+        .reads_tables = p->tables.count > 0,
+        .program = p,
+    };
+    p->arena = NULL;
+    return sql_failed(a->context) ? NULL : query;
+}
+
+bool sql_query_is_current(const struct sql_query *query, const struct catalog *catalog)
+{
+    for (uint32_t i = 0; i < query->program->tables.count; i++) {
+        const struct table *bound = query->program->tables.items[i];
+        struct table *now = NULL;
+        if (catalog_find(catalog, bytes_str(bound->database), bytes_str(bound->name), &now, NULL) !=
+                ERR_OK ||
+            now->id != bound->id || now->version != bound->version) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const struct catalog *sql_view_catalog(const struct tsdb_view *view)
+{
+    return view->version->catalog;
+}
+
+struct sql_cursor {
+    struct sql_run run;
+    struct sql_operator *root;
+    struct sql_vector *vectors;
+    struct sql_rows plan_lines; /* of EXPLAIN */
+    size_t lines_sent;
+};
+
+struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query *query,
+                                   struct tsdb_view *view, const struct sql_datum *parameters)
+{
+    struct sql_cursor *cursor = mem_zalloc(sizeof *cursor);
+    sql_run_init(&cursor->run, c, query->program, view, parameters);
+    cursor->vectors = sql_new(&cursor->run.arena, query->column_count, sizeof *cursor->vectors);
+    cursor->root = sql_operator_open(&cursor->run, query->program->root);
+    if (query->reads_tables &&
+        (view == NULL || !sql_query_is_current(query, sql_view_catalog(view)))) {
+        sql_fail(c, "0A000", "a table has changed since the statement was prepared");
+    }
+    return cursor;
+}
+
+static bool next_plan_lines(struct sql_cursor *cursor, struct sql_batch *out)
+{
+    static const enum sql_type text = SQL_TEXT;
+    struct sql_rows *lines = &cursor->plan_lines;
+    if (lines->columns == NULL) {
+        size_t count = cursor->run.program->analyze ? 1 : 0;
+        while (count > 0) {
+            count = sql_pull(cursor->root);
+        }
+        sql_rows_init(lines, cursor->run.context, &text, 1);
+        sql_explain(&cursor->run, lines);
+    }
+    cursor->vectors[0] = sql_rows_vector(lines, 0, cursor->lines_sent);
+    *out = (struct sql_batch){sql_batch_size(lines->count - cursor->lines_sent), cursor->vectors};
+    cursor->lines_sent += out->row_count;
+    return out->row_count > 0 && !sql_failed(cursor->run.context);
+}
+
+bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
+{
+    const struct sql_program *p = cursor->run.program;
+    if (p->explain) {
+        return next_plan_lines(cursor, out);
+    }
+    *out = (struct sql_batch){sql_pull(cursor->root), cursor->vectors};
+    for (uint32_t i = 0; i < p->outputs.count; i++) {
+        cursor->vectors[i] = cursor->run.columns[sql_expr_at(p->outputs, i)->id];
+    }
+    return out->row_count > 0;
+}
+
+void sql_cursor_close(struct sql_cursor *cursor)
+{
+    if (cursor == NULL) {
+        return;
+    }
+    sql_operator_close(cursor->root);
+    sql_rows_deinit(&cursor->plan_lines);
+    sql_arena_deinit(&cursor->run.arena);
+    mem_free(cursor);
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs SQL queries: parse, bind, then read batches from a cursor.
+ *
+ *   text ── sql_parse() ──► statements ── sql_bind() ──► query ── sql_cursor_open() ──► cursor
+ *
+ * Statements and queries live in the caller's arena, and the arena's context gives the settings
+ * and the catalog and takes the error. The caller keeps that catalog referenced as long as the
+ * query. A query is immutable, and may be opened many times, each time with a context of its own.
+ *
+ * Nothing here starts a thread or blocks, except to read files. A cursor may move between threads,
+ * which need a stack of SQL_LIMIT_STACK_SIZE bytes. */
+#ifndef TIDEMARK_SQL_SQL_H
+#define TIDEMARK_SQL_SQL_H
+
+#include "sql/parser/sql_parser.h"
+
+struct tsdb_view;
+
+struct sql_statement {
+    uint32_t start; /* its bytes in the text, without the semicolon */
+    uint32_t end;
+    struct sql_select *select; /* a query, or the query of an EXPLAIN; else NULL */
+    bool explain;
+    bool analyze;
+    void *other; /* what the parser of other statements returned */
+};
+
+/* Parses a statement that is not a query, up to its semicolon. Returns NULL, without consuming
+ * anything, if it does not know the statement. */
+typedef void *sql_other_parser(struct sql_parser *p);
+
+/* Appends each struct sql_statement of the text to 'out'. Empty statements are left out.
+ * 'parse_other' may be NULL. The trees do not refer to the text. */
+MUST_CHECK bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_other,
+                          struct sql_list *out);
+
+struct sql_bind_options {
+    /* The declared types of $1, $2, ...; SQL_NONE: infer it. Further parameters are inferred. */
+    const enum sql_type *parameter_types;
+    size_t parameter_count;
+    /* For INSERT and UPDATE: the first columns of the result get these types by assignment casts,
+     * and DEFAULT in VALUES is null. Modifiers are not applied. An integer that is assigned to a
+     * timestamp stays a bigint. The caller checks the number of columns. */
+    const struct sql_column *targets;
+    size_t target_count;
+};
+
+struct sql_program;
+
+struct sql_query {
+    const struct sql_column *columns;
+    size_t column_count;
+    const enum sql_type *parameter_types; /* a parameter that nothing constrains is text */
+    size_t parameter_count;
+    bool reads_tables; /* stored ones: the cursor needs a view */
+    const struct sql_program *program;
+};
+
+/* Resolves names and types, and plans. 'options' may be NULL. Returns NULL on failure. */
+const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement *statement,
+                                 const struct sql_bind_options *options);
+/* Whether the query's tables are unchanged in a catalog. If not, bind the statement again. A change
+ * of the session's database or time zone calls for that too. */
+bool sql_query_is_current(const struct sql_query *query, const struct catalog *catalog);
+
+/* The catalog of a view, borrowed from it. */
+const struct catalog *sql_view_catalog(const struct tsdb_view *view);
+
+struct sql_cursor;
+
+struct sql_batch {
+    size_t row_count; /* 1 to SQL_LIMIT_BATCH_ROWS */
+    const struct sql_vector *columns;
+};
+
+/* Borrows all arguments until the close. 'parameters' has one datum for each parameter type. The
+ * query must be current in the view's catalog. Errors appear at the first sql_cursor_next(). */
+struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query *query,
+                                   struct tsdb_view *view, const struct sql_datum *parameters);
+/* The batch is valid until the next call. False: the end, or an error if sql_failed(c). */
+MUST_CHECK bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out);
+void sql_cursor_close(struct sql_cursor *cursor); /* NULL is fine */
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/functions/sql_function.h"
+#include "sql/test/sql_fixture.h"
+
+TEST(sql_function, every_entry_has_an_implementation)
+{
+    const struct sql_function_set *set = NULL;
+    for (size_t i = 0; (set = sql_function_set_at(i)) != NULL; i++) {
+        for (size_t j = 0; j < set->count; j++) {
+            const struct sql_function *f = &set->functions[j];
+            EXPECT(f->call != NULL || f->kernel != NULL || f->aggregate != NULL ||
+                   (f->flags & SQL_WINDOW_ONLY) != 0);
+        }
+    }
+}
+
+TEST(sql_function, overloads_are_chosen_as_in_postgresql)
+{
+    EXPECT_SQL("SELECT pg_typeof(1::int2 + 1), pg_typeof(1::real * 2), pg_typeof(1 * 0.5), "
+               "pg_typeof(1::int8 + '1')",
+               "integer|double precision|numeric|bigint");
+    EXPECT_SQL("SELECT sum(s) FROM m", "ERROR 42883");
+}
+
+TEST(sql_function, arithmetic_reports_overflow_and_division_by_zero)
+{
+    EXPECT_SQL("SELECT 2147483647 + 1", "ERROR 22003");
+    EXPECT_SQL("SELECT -9223372036854775808 / -1", "ERROR 22003");
+    EXPECT_SQL("SELECT 1e308::float8 * 10", "ERROR 22003");
+    EXPECT_SQL("SELECT 1 / (i - 1) FROM m", "ERROR 22012");
+    EXPECT_SQL("SELECT CASE WHEN i <> 1 THEN 9 / (i - 1) END FROM m ORDER BY i",
+               "NULL\n9\n1\n0\nNULL");
+}

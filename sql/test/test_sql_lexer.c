@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/test/sql_fixture.h"
+
+TEST(sql_lexer, literals_comments_and_operators)
+{
+    EXPECT_SQL(
+        "SELECT 'it''s', E'\\u00e9\\x41\\'', $q$a$b$q$, 'a'\n'b' /* a /* nested */ one */ -- end",
+        "it's|éA'|a$b|ab");
+    EXPECT_SQL("SELECT 1+-2, 1!=2, .5e1, 2h, \"i\" FROM M WHERE I=1", "-1|t|5|02:00:00|1");
+}
+
+TEST(sql_lexer, broken_tokens_are_refused)
+{
+    EXPECT_SQL("SELECT 'open", "ERROR 42601");
+    EXPECT_SQL("SELECT 1 /* open", "ERROR 42601");
+    EXPECT_SQL("SELECT E'\\xff'", "ERROR 22021");
+    EXPECT_SQL("SELECT '\xff'", "ERROR 22021");
+}

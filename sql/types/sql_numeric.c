@@ -1,0 +1,569 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/types/sql_numeric.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/check.h"
+
+enum {
+    BASE = 1000000000,
+    LIMB_DIGITS = 9,
+    DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
+    /* A product or a scaled dividend has at most four times the digits of one side. */
+    WORK_LIMBS = (4 * DIGITS_MAX / LIMB_DIGITS) + 8,
+    QUOTIENT_DIGITS_MIN = 16,
+};
+
+/* A natural number under computation. */
+struct work {
+    uint32_t count;
+    uint32_t limbs[WORK_LIMBS];
+};
+
+static const uint32_t powers[] = {1,      10,      100,      1000,      10000,
+                                  100000, 1000000, 10000000, 100000000, BASE};
+
+static void trim(struct work *w)
+{
+    while (w->count > 0 && w->limbs[w->count - 1] == 0) {
+        w->count--;
+    }
+}
+
+static void multiply_add(struct work *w, uint32_t factor, uint32_t addend)
+{
+    uint64_t carry = addend;
+    for (uint32_t i = 0; i < w->count; i++) {
+        carry += (uint64_t)w->limbs[i] * factor;
+        w->limbs[i] = (uint32_t)(carry % BASE);
+        carry /= BASE;
+    }
+    if (carry > 0) {
+        CHECK(w->count < WORK_LIMBS);
+        w->limbs[w->count++] = (uint32_t)carry;
+    }
+}
+
+static uint32_t divide_small(struct work *w, uint32_t divisor)
+{
+    uint64_t rest = 0;
+    for (uint32_t i = w->count; i-- > 0;) {
+        rest = (rest * BASE) + w->limbs[i];
+        w->limbs[i] = (uint32_t)(rest / divisor);
+        rest %= divisor;
+    }
+    trim(w);
+    return (uint32_t)rest;
+}
+
+static void shift_up(struct work *w, int32_t digits)
+{
+    for (; digits > 0; digits -= LIMB_DIGITS) {
+        multiply_add(w, powers[digits < LIMB_DIGITS ? digits : LIMB_DIGITS], 0);
+    }
+}
+
+/* Drops the last 'digits' digits, of which there is at least one. */
+static void shift_down(struct work *w, int32_t digits, enum sql_rounding rounding, bool negative)
+{
+    bool inexact = false;
+    for (digits--; digits > 0; digits -= LIMB_DIGITS) {
+        inexact |= divide_small(w, powers[digits < LIMB_DIGITS ? digits : LIMB_DIGITS]) != 0;
+    }
+    uint32_t first_dropped = divide_small(w, 10);
+    inexact |= first_dropped != 0;
+    bool outward = rounding == (negative ? SQL_ROUND_FLOOR : SQL_ROUND_CEILING);
+    if ((rounding == SQL_ROUND_HALF_AWAY && first_dropped >= 5) || (outward && inexact)) {
+        multiply_add(w, 1, 1);
+    }
+}
+
+static void load(struct work *w, const struct sql_numeric *x, int32_t scale)
+{
+    w->count = x->count;
+    memcpy(w->limbs, x->limbs, x->count * sizeof *x->limbs);
+    shift_up(w, scale - x->scale);
+}
+
+static int32_t digit_count(const uint32_t *limbs, uint32_t count)
+{
+    if (count == 0) {
+        return 0;
+    }
+    int32_t digits = 1;
+    while (digits < LIMB_DIGITS && limbs[count - 1] >= powers[digits]) {
+        digits++;
+    }
+    return digits + ((int32_t)(count - 1) * LIMB_DIGITS);
+}
+
+static const struct sql_numeric *special(struct sql_arena *a, double real)
+{
+    struct sql_numeric *x = sql_new(a, 1, sizeof *x);
+    if (!isfinite(real)) {
+        x->kind = isnan(real) ? SQL_NUMERIC_NAN : SQL_NUMERIC_INFINITE;
+        x->negative = real < 0;
+    }
+    return x;
+}
+
+static const struct sql_numeric *overflow(struct sql_arena *a)
+{
+    sql_fail(a->context, "22003", "value overflows numeric format: at most %d digits are supported",
+             DIGITS_MAX);
+    return special(a, NAN);
+}
+
+static const struct sql_numeric *store(struct sql_arena *a, struct work *w, int32_t scale,
+                                       bool negative)
+{
+    if (scale > DIGITS_MAX) {
+        shift_down(w, scale - DIGITS_MAX, SQL_ROUND_HALF_AWAY, negative);
+        scale = DIGITS_MAX;
+    }
+    if (digit_count(w->limbs, w->count) - scale > DIGITS_MAX) {
+        return overflow(a);
+    }
+    struct sql_numeric *x = sql_take(a, sizeof *x + (w->count * sizeof *x->limbs));
+    x->kind = SQL_NUMERIC_FINITE;
+    x->negative = negative && w->count > 0;
+    x->scale = scale;
+    x->count = w->count;
+    memcpy(x->limbs, w->limbs, w->count * sizeof *x->limbs);
+    return x;
+}
+
+static int compare_works(const struct work *x, const struct work *y)
+{
+    if (x->count != y->count) {
+        return x->count < y->count ? -1 : 1;
+    }
+    for (uint32_t i = x->count; i-- > 0;) {
+        if (x->limbs[i] != y->limbs[i]) {
+            return x->limbs[i] < y->limbs[i] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+/* Adds sign * y to x. The result must not be negative. */
+static void add_work(struct work *x, const struct work *y, int64_t sign)
+{
+    int64_t carry = 0;
+    uint32_t count = (x->count > y->count ? x->count : y->count) + 1;
+    for (uint32_t i = 0; i < count; i++) {
+        int64_t sum =
+            carry + (i < x->count ? x->limbs[i] : 0) + (i < y->count ? sign * y->limbs[i] : 0);
+        carry = sum < 0 ? -1 : sum / BASE;
+        x->limbs[i] = (uint32_t)(sum - (carry * BASE));
+    }
+    x->count = count;
+    trim(x);
+}
+
+/* The three leading limbs from position 'top' down, as an approximation. */
+static double leading(const struct work *w, uint32_t top)
+{
+    double value = 0;
+    for (uint32_t i = 0; i < 4; i++) {
+        value = (value * BASE) + (i <= top && top - i < w->count ? w->limbs[top - i] : 0);
+    }
+    return value;
+}
+
+/* Long division. x becomes the quotient. */
+static void divide_work(struct work *x, const struct work *y, struct work *rest)
+{
+    rest->count = 0;
+    if (y->count == 1) {
+        multiply_add(rest, 1, divide_small(x, y->limbs[0]));
+        return;
+    }
+    for (uint32_t i = x->count; i-- > 0;) {
+        multiply_add(rest, BASE, x->limbs[i]);
+        /* The estimate is never too large, and at most two too small. */
+        double estimate = (leading(rest, y->count) / leading(y, y->count)) - 1;
+        uint32_t digit = estimate > 0 ? (uint32_t)estimate : 0;
+        struct work product;
+        product.count = digit > 0 ? y->count : 0;
+        memcpy(product.limbs, y->limbs, product.count * sizeof *y->limbs);
+        multiply_add(&product, digit, 0);
+        add_work(rest, &product, -1);
+        for (; compare_works(rest, y) >= 0; digit++) {
+            add_work(rest, y, -1);
+        }
+        x->limbs[i] = digit;
+    }
+    trim(x);
+}
+
+const struct sql_numeric *sql_numeric_of(struct sql_arena *a, sql_wide coefficient, int32_t scale)
+{
+    struct work w;
+    w.count = 0;
+    sql_wide rest = coefficient < 0 ? -coefficient : coefficient;
+    for (; rest > UINT64_MAX; rest /= BASE) {
+        w.limbs[w.count++] = (uint32_t)(rest % BASE);
+    }
+    for (uint64_t low = (uint64_t)rest; low > 0; low /= BASE) {
+        w.limbs[w.count++] = (uint32_t)(low % BASE);
+    }
+    return store(a, &w, scale, coefficient < 0);
+}
+
+const struct sql_numeric *sql_numeric_of_real(struct sql_arena *a, double real, int digits)
+{
+    if (!isfinite(real)) {
+        return special(a, real);
+    }
+    char text[40];
+    (void)snprintf(text, sizeof text, "%.*g", digits, real);
+    return sql_numeric_parse(a, bytes_str(text));
+}
+
+static bool is_word(struct bytes text, size_t at, const char *word)
+{
+    return text.size - at == strlen(word) &&
+           strncasecmp((const char *)text.data + at, word, text.size - at) == 0;
+}
+
+static bool parse_exponent(struct bytes text, size_t at, int64_t *exponent)
+{
+    if (at == text.size) {
+        return true;
+    }
+    if ((text.data[at++] | 0x20) != 'e' || at == text.size) {
+        return false;
+    }
+    bool negative = text.data[at] == '-';
+    at += negative || text.data[at] == '+' ? 1 : 0;
+    size_t start = at;
+    for (; at < text.size && text.data[at] >= '0' && text.data[at] <= '9'; at++) {
+        *exponent = *exponent < INT32_MAX ? (*exponent * 10) + (text.data[at] - '0') : *exponent;
+    }
+    *exponent = negative ? -*exponent : *exponent;
+    return at == text.size && at > start;
+}
+
+const struct sql_numeric *sql_numeric_parse(struct sql_arena *a, struct bytes text)
+{
+    bool negative = text.size > 0 && text.data[0] == '-';
+    size_t at = negative || (text.size > 0 && text.data[0] == '+') ? 1 : 0;
+    if (is_word(text, 0, "nan")) {
+        return special(a, NAN);
+    }
+    if (is_word(text, at, "infinity") || is_word(text, at, "inf")) {
+        return special(a, negative ? -INFINITY : INFINITY);
+    }
+    struct work w;
+    w.count = 0;
+    int64_t scale = 0;
+    int64_t exponent = 0;
+    bool point = false;
+    bool any = false;
+    for (; at < text.size; at++) {
+        uint8_t c = text.data[at];
+        if (c == '.' && !point) {
+            point = true;
+            continue;
+        }
+        if (c < '0' || c > '9') {
+            break;
+        }
+        if (w.count > (2 * DIGITS_MAX / LIMB_DIGITS) + 1) {
+            return overflow(a);
+        }
+        multiply_add(&w, 10, c - (uint32_t)'0');
+        scale += point ? 1 : 0;
+        any = true;
+    }
+    if (!any || !parse_exponent(text, at, &exponent)) {
+        sql_fail(a->context, "22P02", "invalid input syntax for type numeric: \"%.*s\"",
+                 (int)text.size, (const char *)text.data);
+        return special(a, NAN);
+    }
+    scale -= exponent;
+    if (scale < -DIGITS_MAX || scale > DIGITS_MAX) {
+        return overflow(a);
+    }
+    shift_up(&w, (int32_t)-scale);
+    return store(a, &w, scale > 0 ? (int32_t)scale : 0, negative);
+}
+
+const struct sql_numeric *sql_numeric_copy(struct sql_arena *a, const struct sql_numeric *x)
+{
+    size_t size = sizeof *x + (x->count * sizeof *x->limbs);
+    return memcpy(sql_take(a, size), x, size);
+}
+
+/* The digit of the coefficient that counts 10^position. */
+static uint32_t digit_at(const struct sql_numeric *x, int32_t position)
+{
+    if (position < 0 || (uint32_t)position / LIMB_DIGITS >= x->count) {
+        return 0;
+    }
+    return x->limbs[position / LIMB_DIGITS] / powers[position % LIMB_DIGITS] % 10;
+}
+
+int32_t sql_numeric_magnitude(const struct sql_numeric *x)
+{
+    return digit_count(x->limbs, x->count) - x->scale;
+}
+
+void sql_numeric_print(const struct sql_numeric *x, struct buf *out)
+{
+    if (x->negative) {
+        buf_put_u8(out, '-');
+    }
+    if (x->kind != SQL_NUMERIC_FINITE) {
+        buf_put_bytes(out, bytes_str(x->kind == SQL_NUMERIC_NAN ? "NaN" : "Infinity"));
+        return;
+    }
+    int32_t digits = digit_count(x->limbs, x->count);
+    for (int32_t i = digits > x->scale ? digits - 1 : x->scale; i >= 0; i--) {
+        buf_put_u8(out, (uint8_t)('0' + digit_at(x, i)));
+        if (i == x->scale && i > 0) {
+            buf_put_u8(out, '.');
+        }
+    }
+}
+
+/* The number if it is not finite, else its sign. IEEE arithmetic on these gives the result of an
+ * operation with an operand that is not finite. */
+static double stand_in(const struct sql_numeric *x)
+{
+    static const double values[] = {
+        [SQL_NUMERIC_FINITE] = 1, [SQL_NUMERIC_INFINITE] = INFINITY, [SQL_NUMERIC_NAN] = NAN};
+    if (x->kind == SQL_NUMERIC_FINITE && x->count == 0) {
+        return 0;
+    }
+    return x->negative ? -values[x->kind] : values[x->kind];
+}
+
+static bool both_finite(const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    return x->kind == SQL_NUMERIC_FINITE && y->kind == SQL_NUMERIC_FINITE;
+}
+
+double sql_numeric_real(const struct sql_numeric *x)
+{
+    if (x->kind != SQL_NUMERIC_FINITE || x->count == 0) {
+        return stand_in(x);
+    }
+    uint64_t low = x->limbs[0] + (x->count > 1 ? (uint64_t)x->limbs[1] * BASE : 0);
+    if (x->count <= 2 && low < UINT64_C(1) << 53 && x->scale <= LIMB_DIGITS) {
+        return stand_in(x) * (double)low / powers[x->scale];
+    }
+    struct buf text = {0};
+    sql_numeric_print(x, &text);
+    buf_put_u8(&text, 0);
+    double real = strtod((const char *)text.data, NULL);
+    buf_deinit(&text);
+    return real;
+}
+
+bool sql_numeric_integer(const struct sql_numeric *x, int64_t *out)
+{
+    if (x->kind != SQL_NUMERIC_FINITE || sql_numeric_magnitude(x) > 19) {
+        return false;
+    }
+    struct work w;
+    load(&w, x, x->scale);
+    if (x->scale > 0) {
+        shift_down(&w, x->scale, SQL_ROUND_HALF_AWAY, x->negative);
+    }
+    sql_wide value = 0;
+    for (uint32_t i = w.count; i-- > 0;) {
+        value = (value * BASE) + w.limbs[i];
+    }
+    value = x->negative ? -value : value;
+    *out = (int64_t)value;
+    return value >= INT64_MIN && value <= INT64_MAX;
+}
+
+static int32_t common_scale(const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    return x->scale > y->scale ? x->scale : y->scale;
+}
+
+int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    if (x->kind == SQL_NUMERIC_NAN || y->kind == SQL_NUMERIC_NAN) {
+        return (x->kind == SQL_NUMERIC_NAN) - (y->kind == SQL_NUMERIC_NAN);
+    }
+    if (!both_finite(x, y) || x->negative != y->negative) {
+        return (stand_in(x) > stand_in(y)) - (stand_in(x) < stand_in(y));
+    }
+    struct work v;
+    struct work w;
+    load(&v, x, common_scale(x, y));
+    load(&w, y, common_scale(x, y));
+    return x->negative ? compare_works(&w, &v) : compare_works(&v, &w);
+}
+
+uint64_t sql_numeric_hash(const struct sql_numeric *x)
+{
+    /* The coefficient without its trailing zeros, which equal numbers share. */
+    struct work w;
+    load(&w, x, x->scale);
+    int32_t zeros = 0;
+    while (zeros < x->scale && digit_at(x, zeros) == 0) {
+        zeros++;
+    }
+    if (zeros > 0) {
+        shift_down(&w, zeros, SQL_ROUND_TRUNCATE, false);
+    }
+    uint64_t hash = x->negative ? 1 : 0;
+    for (uint32_t i = 0; i < w.count; i++) {
+        hash = (hash * 1000000007U) + w.limbs[i];
+    }
+    return hash;
+}
+
+const struct sql_numeric *sql_numeric_negate(struct sql_arena *a, const struct sql_numeric *x)
+{
+    if (x->kind != SQL_NUMERIC_FINITE) {
+        return special(a, -stand_in(x));
+    }
+    struct work w;
+    load(&w, x, x->scale);
+    return store(a, &w, x->scale, !x->negative);
+}
+
+static const struct sql_numeric *add_signed(struct sql_arena *a, const struct sql_numeric *x,
+                                            const struct sql_numeric *y, bool subtract)
+{
+    if (!both_finite(x, y)) {
+        return special(a, subtract ? stand_in(x) - stand_in(y) : stand_in(x) + stand_in(y));
+    }
+    int32_t scale = common_scale(x, y);
+    bool y_negative = y->negative != subtract;
+    struct work v;
+    struct work w;
+    load(&v, x, scale);
+    load(&w, y, scale);
+    if (x->negative == y_negative || compare_works(&v, &w) >= 0) {
+        add_work(&v, &w, x->negative == y_negative ? 1 : -1);
+        return store(a, &v, scale, x->negative);
+    }
+    add_work(&w, &v, -1);
+    return store(a, &w, scale, y_negative);
+}
+
+const struct sql_numeric *sql_numeric_add(struct sql_arena *a, const struct sql_numeric *x,
+                                          const struct sql_numeric *y)
+{
+    return add_signed(a, x, y, false);
+}
+
+const struct sql_numeric *sql_numeric_subtract(struct sql_arena *a, const struct sql_numeric *x,
+                                               const struct sql_numeric *y)
+{
+    return add_signed(a, x, y, true);
+}
+
+const struct sql_numeric *sql_numeric_multiply(struct sql_arena *a, const struct sql_numeric *x,
+                                               const struct sql_numeric *y)
+{
+    if (!both_finite(x, y)) {
+        return special(a, stand_in(x) * stand_in(y));
+    }
+    struct work w;
+    w.count = x->count + y->count;
+    memset(w.limbs, 0, w.count * sizeof *w.limbs);
+    for (uint32_t i = 0; i < x->count; i++) {
+        uint64_t carry = 0;
+        for (uint32_t j = 0; j < y->count; j++) {
+            carry += ((uint64_t)x->limbs[i] * y->limbs[j]) + w.limbs[i + j];
+            w.limbs[i + j] = (uint32_t)(carry % BASE);
+            carry /= BASE;
+        }
+        w.limbs[i + y->count] = (uint32_t)carry;
+    }
+    trim(&w);
+    return store(a, &w, x->scale + y->scale, x->negative != y->negative);
+}
+
+/* The position and the value of the first group of four digits that is not zero. Groups are
+ * counted from the point. PostgreSQL derives the scale of a quotient from them. */
+static int32_t leading_group(const struct sql_numeric *x, uint32_t *value)
+{
+    int32_t exponent = x->count > 0 ? sql_numeric_magnitude(x) - 1 : 0;
+    int32_t group = exponent >= 0 ? exponent / 4 : -((3 - exponent) / 4);
+    *value = 0;
+    for (int32_t i = 3; i >= 0; i--) {
+        *value = (*value * 10) + digit_at(x, (group * 4) + i + x->scale);
+    }
+    return group;
+}
+
+static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
+                          const struct sql_numeric *y)
+{
+    return x->kind == SQL_NUMERIC_NAN || stand_in(y) != 0 ||
+           sql_fail(a->context, "22012", "division by zero");
+}
+
+const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
+                                             const struct sql_numeric *y)
+{
+    if (!check_divisor(a, x, y) || x->kind == SQL_NUMERIC_NAN) {
+        return special(a, NAN);
+    }
+    if (!both_finite(x, y)) {
+        return special(a, stand_in(x) / stand_in(y));
+    }
+    uint32_t x_first = 0;
+    uint32_t y_first = 0;
+    int32_t groups = leading_group(x, &x_first) - leading_group(y, &y_first);
+    int32_t scale = QUOTIENT_DIGITS_MIN - (4 * (groups - (x_first <= y_first ? 1 : 0)));
+    scale = scale < common_scale(x, y) ? common_scale(x, y) : scale;
+    scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
+    struct work v;
+    struct work w;
+    struct work rest;
+    load(&v, x, scale + y->scale + 1);
+    load(&w, y, y->scale);
+    divide_work(&v, &w, &rest);
+    shift_down(&v, 1, SQL_ROUND_HALF_AWAY, false);
+    return store(a, &v, scale, x->negative != y->negative);
+}
+
+const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct sql_numeric *x,
+                                             const struct sql_numeric *y)
+{
+    if (!check_divisor(a, x, y) || x->kind != SQL_NUMERIC_FINITE || y->kind == SQL_NUMERIC_NAN) {
+        return special(a, NAN);
+    }
+    if (y->kind == SQL_NUMERIC_INFINITE) {
+        return x;
+    }
+    struct work v;
+    struct work w;
+    struct work rest;
+    load(&v, x, common_scale(x, y));
+    load(&w, y, common_scale(x, y));
+    divide_work(&v, &w, &rest);
+    return store(a, &rest, common_scale(x, y), x->negative);
+}
+
+const struct sql_numeric *sql_numeric_round(struct sql_arena *a, const struct sql_numeric *x,
+                                            int64_t scale, enum sql_rounding rounding)
+{
+    if (x->kind != SQL_NUMERIC_FINITE) {
+        return x;
+    }
+    scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
+    int32_t kept = scale < -DIGITS_MAX - 1 ? -DIGITS_MAX - 1 : (int32_t)scale;
+    struct work w;
+    load(&w, x, kept);
+    if (kept < x->scale) {
+        shift_down(&w, x->scale - kept, rounding, x->negative);
+    }
+    shift_up(&w, -kept);
+    return store(a, &w, kept > 0 ? kept : 0, x->negative);
+}

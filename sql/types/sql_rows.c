@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/types/sql_rows.h"
+
+void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_type *types,
+                   size_t width)
+{
+    *r = (struct sql_rows){.arena = {.context = c}, .width = width};
+    r->columns = sql_resize(c, NULL, 0, (width + 1) * sizeof *r->columns);
+    for (size_t i = 0; i < width; i++) {
+        r->columns[i] = (struct sql_rows_column){.type = types[i]};
+    }
+}
+
+static void set_capacity(struct sql_rows *r, size_t capacity)
+{
+    for (size_t i = 0; i < r->width; i++) {
+        struct sql_rows_column *column = &r->columns[i];
+        column->values =
+            sql_resize(r->arena.context, column->values, r->capacity * sizeof *column->values,
+                       capacity * sizeof *column->values);
+        column->nulls = sql_resize(r->arena.context, column->nulls, r->capacity, capacity);
+    }
+    r->capacity = capacity;
+}
+
+void sql_rows_deinit(struct sql_rows *r)
+{
+    if (r->columns == NULL) {
+        return;
+    }
+    set_capacity(r, 0);
+    sql_resize(r->arena.context, r->columns, (r->width + 1) * sizeof *r->columns, 0);
+    sql_arena_deinit(&r->arena);
+    *r = (struct sql_rows){0};
+}
+
+static void reserve(struct sql_rows *r, size_t more)
+{
+    if (r->count + more > r->capacity) {
+        set_capacity(r, r->count + more + (r->count / 2) + 8);
+    }
+    if (r->count + more > INT32_MAX) {
+        sql_fail(r->arena.context, "54000", "too many rows to hold in memory");
+    }
+}
+
+static void append_column(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
+                          const uint32_t *selection, size_t count)
+{
+    union sql_value *values = column->values + r->count;
+    uint8_t *nulls = column->nulls + r->count;
+    bool by_pointer = sql_type_storage(column->type) > SQL_AS_REAL;
+    if (!by_pointer && v.nulls == NULL && selection == NULL) {
+        memcpy(values, v.values, count * sizeof *values);
+        memset(nulls, 0, count);
+        return;
+    }
+    /* Runs of one pointer, such as the tags of a series, share one copy. */
+    union sql_value source = {0};
+    union sql_value copy = {0};
+    for (size_t i = 0; i < count; i++) {
+        struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
+        if (!datum.null && datum.value.integer != source.integer) {
+            source = datum.value;
+            copy = by_pointer && !sql_failed(r->arena.context)
+                       ? sql_copy(&r->arena, column->type, source)
+                       : source;
+        }
+        nulls[i] = datum.null;
+        values[i] = datum.null ? sql_integer(0) : copy;
+        column->has_nulls |= datum.null;
+    }
+}
+
+void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
+                     const uint32_t *selection, size_t count)
+{
+    if (count == 0) {
+        return;
+    }
+    reserve(r, count);
+    for (size_t i = 0; i < r->width; i++) {
+        append_column(r, &r->columns[i], vectors[i], selection, count);
+    }
+    r->count += count;
+}
+
+void sql_rows_add(struct sql_rows *r, const struct sql_datum *row)
+{
+    reserve(r, 1);
+    for (size_t i = 0; i < r->width; i++) {
+        uint8_t null = row[i].null;
+        append_column(r, &r->columns[i], (struct sql_vector){&row[i].value, &null}, NULL, 1);
+    }
+    r->count++;
+}
+
+struct sql_vector sql_rows_vector(const struct sql_rows *r, size_t column, size_t first)
+{
+    const struct sql_rows_column *c = &r->columns[column];
+    if (r->count == 0) {
+        return (struct sql_vector){0};
+    }
+    return (struct sql_vector){c->values + first, c->has_nulls ? c->nulls + first : NULL};
+}
+
+struct sql_vector sql_gather(struct sql_arena *a, struct sql_vector v, const uint32_t *selection,
+                             size_t count)
+{
+    union sql_value *values = sql_take(a, count * sizeof *values);
+    bool any_null = v.nulls != NULL;
+    for (size_t i = 0; i < count; i++) {
+        any_null |= selection[i] == SQL_NO_ROW;
+        values[i] = selection[i] != SQL_NO_ROW ? v.values[selection[i]] : sql_integer(0);
+    }
+    uint8_t *nulls = any_null ? sql_take(a, count) : NULL;
+    for (size_t i = 0; any_null && i < count; i++) {
+        nulls[i] = selection[i] == SQL_NO_ROW || sql_is_null(v, selection[i]);
+    }
+    return (struct sql_vector){values, nulls};
+}
+
+struct sql_vector sql_repeat(struct sql_arena *a, struct sql_datum datum, size_t count)
+{
+    union sql_value *values = sql_take(a, count * sizeof *values);
+    for (size_t i = 0; i < count; i++) {
+        values[i] = datum.value;
+    }
+    return (struct sql_vector){values, datum.null ? memset(sql_take(a, count), 1, count) : NULL};
+}

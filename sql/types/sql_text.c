@@ -1,0 +1,458 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/types/sql_text.h"
+
+#include <ctype.h>
+#include <float.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "sql/catalog/sql_catalog.h"
+#include "sql/types/sql_time.h"
+
+static bool invalid(struct sql_context *c, enum sql_type type, struct bytes text)
+{
+    return sql_fail(c, "22P02", "invalid input syntax for type %s: \"%.*s\"", sql_type_name(type),
+                    (int)text.size, (const char *)text.data);
+}
+
+static bool out_of_range(struct sql_context *c, enum sql_type type, struct bytes text)
+{
+    return sql_fail(c, "22003", "value \"%.*s\" is out of range for type %s", (int)text.size,
+                    (const char *)text.data, sql_type_name(type));
+}
+
+static struct bytes trim(struct bytes text)
+{
+    while (text.size > 0 && isspace(text.data[0])) {
+        text = bytes_of(text.data + 1, text.size - 1);
+    }
+    while (text.size > 0 && isspace(text.data[text.size - 1])) {
+        text.size--;
+    }
+    return text;
+}
+
+static bool fits(enum sql_type type, int64_t value)
+{
+    if (type == SQL_INT2 || type == SQL_INT4) {
+        return value == (type == SQL_INT2 ? (int16_t)value : (int32_t)value);
+    }
+    return type == SQL_INT8 || (value >= 0 && value <= UINT32_MAX);
+}
+
+bool sql_check_integer(struct sql_context *c, enum sql_type type, int64_t value)
+{
+    return fits(type, value) || sql_fail(c, "22003", "%s out of range", sql_type_name(type));
+}
+
+static bool input_integer(struct sql_context *c, enum sql_type type, struct bytes text,
+                          int64_t *out)
+{
+    bool negative = text.size > 0 && text.data[0] == '-';
+    size_t at = negative || (text.size > 0 && text.data[0] == '+') ? 1 : 0;
+    bool overflow = false;
+    if (at == text.size) {
+        return invalid(c, type, text);
+    }
+    for (*out = 0; at < text.size; at++) {
+        int digit = text.data[at] - '0';
+        if (digit < 0 || digit > 9) {
+            return invalid(c, type, text);
+        }
+        overflow |= __builtin_mul_overflow(*out, 10, out);
+        overflow |= __builtin_add_overflow(*out, negative ? -digit : digit, out);
+    }
+    return (!overflow && fits(type, *out)) || out_of_range(c, type, text);
+}
+
+static const double tens[] = {1,    1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8, 1e9,
+                              1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18};
+
+/* Up to 15 digits without an exponent: one division of exact operands rounds correctly. */
+static bool input_short_real(struct bytes text, double *out)
+{
+    int64_t digits = 0;
+    size_t point = text.size;
+    size_t start = text.size > 0 && text.data[0] == '-' ? 1 : 0;
+    if (text.size > 15 || text.size == start || !isdigit(text.data[start])) {
+        return false;
+    }
+    for (size_t i = start; i < text.size; i++) {
+        if (text.data[i] == '.' && point == text.size) {
+            point = i;
+        } else if (isdigit(text.data[i])) {
+            digits = (digits * 10) + (text.data[i] - '0');
+        } else {
+            return false;
+        }
+    }
+    *out =
+        (double)digits / tens[point < text.size ? text.size - point - 1 : 0] * (start > 0 ? -1 : 1);
+    return true;
+}
+
+static bool input_real(struct sql_arena *a, enum sql_type type, struct bytes text, double *out)
+{
+    if (type == SQL_FLOAT8 && input_short_real(text, out)) {
+        return true;
+    }
+    const char *copy = sql_string(a, text);
+    char *end = NULL;
+    *out = type == SQL_FLOAT4 ? strtof(copy, &end) : strtod(copy, &end);
+    if (end == copy || *end != 0) {
+        return invalid(a->context, type, text);
+    }
+    bool has_digit = strcspn(copy, "123456789") < strcspn(copy, "eE");
+    return !has_digit || isnan(*out) || (*out != 0 && !isinf(*out)) ||
+           out_of_range(a->context, type, text);
+}
+
+static bool input_bool(struct sql_context *c, struct bytes text, int64_t *out)
+{
+    static const char *const words[] = {"false", "true", "no", "yes", "off", "on", "0", "1"};
+    for (size_t i = 0; i < SQL_COUNT(words); i++) {
+        size_t size_min = words[i][0] == 'o' ? 2 : 1;
+        if (text.size >= size_min && text.size <= strlen(words[i]) &&
+            strncasecmp(words[i], (const char *)text.data, text.size) == 0) {
+            *out = (int64_t)(i % 2);
+            return true;
+        }
+    }
+    return invalid(c, SQL_BOOL, text);
+}
+
+static bool decode_hex(struct sql_context *c, struct bytes text, uint8_t *data, size_t *size)
+{
+    for (size_t i = 2; i < text.size; i++) {
+        if (isspace(text.data[i])) {
+            continue;
+        }
+        int high = bytes_hex_digit(text.data[i++]);
+        int low = i < text.size ? bytes_hex_digit(text.data[i]) : -1;
+        if (high < 0 || low < 0) {
+            return sql_fail(c, "22023", "invalid hexadecimal data for type bytea");
+        }
+        data[(*size)++] = (uint8_t)((high * 16) + low);
+    }
+    return true;
+}
+
+static bool decode_escapes(struct sql_context *c, struct bytes text, uint8_t *data, size_t *size)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        const uint8_t *at = text.data + i;
+        if (at[0] != '\\' || (i + 1 < text.size && at[1] == '\\')) {
+            data[(*size)++] = at[0];
+            i += at[0] == '\\' ? 1 : 0;
+        } else if (i + 3 < text.size && (at[1] & 0xfc) == '0' && (at[2] & 0xf8) == '0' &&
+                   (at[3] & 0xf8) == '0') {
+            data[(*size)++] = (uint8_t)((at[1] & 7) << 6 | (at[2] & 7) << 3 | (at[3] & 7));
+            i += 3;
+        } else {
+            return invalid(c, SQL_BYTEA, text);
+        }
+    }
+    return true;
+}
+
+static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes text,
+                         union sql_value *out)
+{
+    if (type == SQL_JSON) {
+        return sql_fail(a->context, "0A000", "input of type json is not supported");
+    }
+    if (type == SQL_BYTEA) {
+        uint8_t *data = sql_take(a, text.size);
+        size_t size = 0;
+        bool hex = text.size >= 2 && text.data[0] == '\\' && text.data[1] == 'x';
+        bool ok = (hex ? decode_hex : decode_escapes)(a->context, text, data, &size);
+        *out = sql_text_ref(a, bytes_of(data, size));
+        return ok;
+    }
+    while (type == SQL_BPCHAR && text.size > 0 && text.data[text.size - 1] == ' ') {
+        text.size--;
+    }
+    size_t size = type == SQL_CHAR ? 1 : SQL_LIMIT_NAME_SIZE;
+    if ((type == SQL_CHAR || type == SQL_NAME) && text.size > size) {
+        while (size > 0 && (text.data[size] & 0xc0) == 0x80) {
+            size--;
+        }
+        text.size = size;
+    }
+    *out = sql_text(a, text);
+    return true;
+}
+
+/* Reads one item up to its separator into 'item'. Returns whether any of it was quoted. */
+static bool read_item(struct bytes text, size_t *at, uint8_t separator, struct buf *item)
+{
+    bool quoted = false;
+    bool inside = false;
+    size_t kept = 0;
+    while (*at < text.size && isspace(text.data[*at])) {
+        ++*at;
+    }
+    for (; *at < text.size && (inside || text.data[*at] != separator); ++*at) {
+        bool escaped = text.data[*at] == '\\' && *at + 1 < text.size;
+        *at += escaped ? 1 : 0;
+        uint8_t c = text.data[*at];
+        quoted |= escaped || c == '"';
+        if (c == '"' && !escaped) {
+            inside = !inside;
+            continue;
+        }
+        buf_put_u8(item, c);
+        kept = inside || escaped || !isspace(c) ? item->size : kept;
+    }
+    item->size = kept;
+    return quoted;
+}
+
+static bool input_items(struct sql_arena *a, struct bytes text, uint8_t separator,
+                        struct sql_array *array)
+{
+    struct buf item = {0};
+    array->count = 0;
+    for (size_t at = 0; text.size > 0 && at <= text.size && !sql_failed(a->context); at++) {
+        buf_reset(&item);
+        buf_reserve(&item, 1);
+        bool quoted = read_item(text, &at, separator, &item);
+        size_t i = array->count++;
+        if (!quoted && item.size > 0 && item.data[0] == '{') {
+            sql_fail(a->context, "0A000", "an array of several dimensions is not supported");
+        } else if (!quoted && item.size == 0) {
+            sql_fail(a->context, "22P02", "malformed array literal: an item is empty");
+        } else if (!quoted && item.size == 4 &&
+                   strncasecmp((const char *)item.data, "null", 4) == 0) {
+            array->nulls[i] = 1;
+        } else {
+            sql_input(a, array->element, buf_bytes(&item), &array->values[i]);
+        }
+    }
+    buf_deinit(&item);
+    return !sql_failed(a->context);
+}
+
+static bool input_array(struct sql_arena *a, enum sql_type type, struct bytes text,
+                        union sql_value *out)
+{
+    bool braces = type >= SQL_ARRAY;
+    uint8_t separator = braces ? ',' : ' ';
+    if (type == SQL_RECORD) {
+        return sql_fail(a->context, "0A000", "input of type record is not supported");
+    }
+    if (braces && (text.size < 2 || text.data[0] != '{' || text.data[text.size - 1] != '}')) {
+        return sql_fail(a->context, "22P02", "malformed array literal: \"%.*s\"", (int)text.size,
+                        (const char *)text.data);
+    }
+    text = braces ? trim(bytes_of(text.data + 1, text.size - 2)) : text;
+    size_t count_max = 1;
+    for (size_t i = 0; i < text.size; i++) {
+        count_max += text.data[i] == separator ? 1 : 0;
+    }
+    if (!sql_check_size(a->context, count_max * sizeof *out)) {
+        return false;
+    }
+    struct sql_array *array = sql_array_new(a, sql_type_element(type), count_max);
+    array->lower = braces ? 1 : 0;
+    out->array = array;
+    return input_items(a, text, separator, array);
+}
+
+static bool is_object_name(enum sql_type type)
+{
+    return type >= SQL_REGCLASS && type <= SQL_REGROLE;
+}
+
+bool sql_input(struct sql_arena *a, enum sql_type type, struct bytes text, union sql_value *out)
+{
+    struct sql_context *c = a->context;
+    text = text.data != NULL ? text : bytes_str("");
+    enum sql_storage storage = sql_type_storage(type);
+    if (storage == SQL_AS_TEXT) {
+        return input_string(a, type, text, out);
+    }
+    text = trim(text);
+    if (storage == SQL_AS_REAL) {
+        return input_real(a, type, text, &out->real);
+    }
+    if (storage == SQL_AS_ARRAY) {
+        return input_array(a, type, text, out);
+    }
+    if (type == SQL_BOOL) {
+        return input_bool(c, text, &out->integer);
+    }
+    if (type == SQL_NUMERIC) {
+        out->numeric = sql_numeric_parse(a, text);
+    } else if (type == SQL_INTERVAL) {
+        *out = sql_interval_value(a, sql_interval_parse(c, text));
+    } else if (type >= SQL_DATE && type <= SQL_TIME) {
+        out->integer = sql_time_parse(c, type, text);
+    } else if (is_object_name(type) && (text.size == 0 || !isdigit(text.data[0]))) {
+        return sql_object_find(a, type, text, &out->integer);
+    } else {
+        return input_integer(c, type, text, &out->integer);
+    }
+    return !sql_failed(c);
+}
+
+/* Prints digits * 10^-decimals without trailing zeros after the point. */
+static void format_decimal(bool negative, uint64_t digits, int decimals, struct buf *out)
+{
+    char text[48];
+    size_t at = sizeof text;
+    for (; decimals > 0 && digits % 10 == 0; decimals--) {
+        digits /= 10;
+    }
+    for (int i = 0; digits > 0 || i <= decimals; i++, digits /= 10) {
+        if (i == decimals && i > 0) {
+            text[--at] = '.';
+        }
+        text[--at] = (char)('0' + (digits % 10));
+    }
+    if (negative) {
+        text[--at] = '-';
+    }
+    buf_put(out, text + at, sizeof text - at);
+}
+
+/* Most measurements have few digits. If 15 digits read back as the value, no shorter form differs
+ * from them by more than trailing zeros. */
+static bool format_short_real(double real, struct buf *out)
+{
+    double size = fabs(real);
+    if (size < 1e-4 || size >= 1e15) {
+        return false;
+    }
+    int decimals = (int)SQL_COUNT(tens) - 1;
+    while (decimals > 0 && size * tens[decimals] >= 1e15) {
+        decimals--;
+    }
+    double digits = rint(size * tens[decimals]);
+    if (digits / tens[decimals] != size) {
+        return false;
+    }
+    format_decimal(real < 0, (uint64_t)digits, decimals, out);
+    return true;
+}
+
+/* The shortest text that reads back as the same value. */
+static void format_real(enum sql_type type, double real, struct buf *out)
+{
+    bool single = type == SQL_FLOAT4;
+    if (!isfinite(real)) {
+        buf_printf(out, "%s%s", real < 0 ? "-" : "", isnan(real) ? "NaN" : "Infinity");
+        return;
+    }
+    if (!single && format_short_real(real, out)) {
+        return;
+    }
+    int plain_max = single ? FLT_DIG : DBL_DIG;
+    int digits = fabs(real) < (single ? FLT_MIN : DBL_MIN) ? 1 : plain_max;
+    char text[40];
+    for (;; digits++) {
+        (void)snprintf(text, sizeof text, "%.*e", digits - 1, real);
+        if (digits >= DBL_DECIMAL_DIG ||
+            (single ? strtof(text, NULL) : strtod(text, NULL)) == real) {
+            break;
+        }
+    }
+    const char *mark = strchr(text, 'e');
+    long exponent = strtol(mark + 1, NULL, 10);
+    if (exponent >= -4 && exponent < plain_max) {
+        buf_printf(out, "%.*g", digits, real);
+        return;
+    }
+    const char *end = mark;
+    while (end[-1] == '0') {
+        end--;
+    }
+    buf_printf(out, "%.*s%s", (int)(end - text) - (end[-1] == '.' ? 1 : 0), text, mark);
+}
+
+static void format_item(struct bytes item, bool in_record, struct buf *out)
+{
+    bool quote = item.size == 0 || (!in_record && item.size == 4 &&
+                                    strncasecmp((const char *)item.data, "null", 4) == 0);
+    for (size_t i = 0; i < item.size; i++) {
+        quote |= isspace(item.data[i]) ||
+                 strchr(in_record ? "(),\"\\" : "{},\"\\", item.data[i]) != NULL;
+    }
+    if (quote) {
+        buf_put_u8(out, '"');
+    }
+    for (size_t i = 0; i < item.size; i++) {
+        if (item.data[i] == '"' || item.data[i] == '\\') {
+            buf_put_u8(out, in_record ? item.data[i] : '\\');
+        }
+        buf_put_u8(out, item.data[i]);
+    }
+    if (quote) {
+        buf_put_u8(out, '"');
+    }
+}
+
+static void format_array(const struct sql_context *c, enum sql_type type,
+                         const struct sql_array *array, struct buf *out)
+{
+    bool record = type == SQL_RECORD;
+    bool vector = !record && type < SQL_ARRAY;
+    const char *brackets = record ? "()" : "{}";
+    struct buf item = {0};
+    if (type >= SQL_ARRAY && array->lower != 1 && array->count > 0) {
+        buf_printf(out, "[%d:%lld]=", array->lower, (long long)array->count + array->lower - 1);
+    }
+    buf_put(out, brackets, vector ? 0 : 1);
+    /* Nested records double their quotes at each level, so the size needs a bound. */
+    for (size_t i = 0; i < array->count && item.size <= SQL_LIMIT_VALUE_SIZE; i++) {
+        buf_put(out, vector ? " " : ",", i > 0 ? 1 : 0);
+        if (array->nulls[i] != 0) {
+            buf_put(out, "NULL", record ? 0 : 4);
+            continue;
+        }
+        buf_reset(&item);
+        sql_format(c, record ? array->types[i] : array->element, array->values[i], &item);
+        format_item(buf_bytes(&item), record, out);
+    }
+    buf_put(out, brackets + 1, vector ? 0 : 1);
+    buf_deinit(&item);
+}
+
+static void format_bytes(struct bytes data, struct buf *out)
+{
+    static const uint8_t digits[] = "0123456789abcdef";
+    buf_put(out, "\\x", 2);
+    for (size_t i = 0; i < data.size; i++) {
+        buf_put_u8(out, digits[data.data[i] >> 4]);
+        buf_put_u8(out, digits[data.data[i] & 15]);
+    }
+}
+
+void sql_format(const struct sql_context *c, enum sql_type type, union sql_value value,
+                struct buf *out)
+{
+    enum sql_storage storage = sql_type_storage(type);
+    if (storage == SQL_AS_REAL) {
+        format_real(type, value.real, out);
+    } else if (type == SQL_BYTEA) {
+        format_bytes(*value.text, out);
+    } else if (storage == SQL_AS_TEXT) {
+        buf_put_bytes(out, *value.text);
+    } else if (storage == SQL_AS_ARRAY) {
+        format_array(c, type, value.array, out);
+    } else if (type == SQL_NUMERIC) {
+        sql_numeric_print(value.numeric, out);
+    } else if (type == SQL_INTERVAL) {
+        sql_interval_print(c, value.interval, out);
+    } else if (type == SQL_BOOL) {
+        buf_put_u8(out, value.integer != 0 ? 't' : 'f');
+    } else if (type >= SQL_DATE && type <= SQL_TIME) {
+        sql_time_print(c, type, value.integer, out);
+    } else if (!is_object_name(type) || !sql_object_print(c, type, value.integer, out)) {
+        format_decimal(value.integer < 0,
+                       value.integer < 0 ? -(uint64_t)value.integer : (uint64_t)value.integer, 0,
+                       out);
+    }
+}

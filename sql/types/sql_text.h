@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The text form of values, as PostgreSQL reads and prints it. */
+#ifndef TIDEMARK_SQL_TYPES_SQL_TEXT_H
+#define TIDEMARK_SQL_TYPES_SQL_TEXT_H
+
+#include "sql/types/sql_type.h"
+
+/* Reads a value and allocates it in the arena. 'text' is borrowed for the call, and must be UTF-8
+ * without zero bytes. On failure the error is in the arena's context. */
+bool sql_input(struct sql_arena *a, enum sql_type type, struct bytes text, union sql_value *out);
+/* Appends a value that is not null. */
+void sql_format(const struct sql_context *c, enum sql_type type, union sql_value value,
+                struct buf *out);
+/* Fails with 22003 unless the value is in the range of the integer or oid type. */
+bool sql_check_integer(struct sql_context *c, enum sql_type type, int64_t value);
+
+#endif

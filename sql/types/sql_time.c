@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The calendar, zones and the arithmetic of times. */
+#include "sql/types/sql_time.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <strings.h>
+
+enum { DAY_FIRST = -2440588, DAY_END = 2933263, DAYS_PER_ERA = 146097, MARCH_OF_YEAR_0 = -719468 };
+
+sql_wide sql_floor_divide(sql_wide dividend, sql_wide divisor)
+{
+    if (dividend >= 0 && dividend <= INT64_MAX && divisor <= INT64_MAX) {
+        return (int64_t)dividend / (int64_t)divisor;
+    }
+    return (dividend / divisor) - (dividend % divisor < 0 ? 1 : 0);
+}
+
+sql_wide sql_time_nanos(int64_t code)
+{
+    if (code >= -SQL_TIME_EXACT && code <= SQL_TIME_EXACT) {
+        return code;
+    }
+    sql_wide edge = code > 0 ? SQL_TIME_EXACT : -SQL_TIME_EXACT;
+    return edge + ((code - edge) * 1000);
+}
+
+int64_t sql_time_clamp(sql_wide nanos)
+{
+    if (nanos >= -SQL_TIME_EXACT && nanos <= SQL_TIME_EXACT) {
+        return (int64_t)nanos;
+    }
+    if (nanos < (sql_wide)DAY_FIRST * SQL_DAY) {
+        return INT64_MIN;
+    }
+    if (nanos >= (sql_wide)DAY_END * SQL_DAY) {
+        return INT64_MAX;
+    }
+    sql_wide edge = nanos > 0 ? SQL_TIME_EXACT : -SQL_TIME_EXACT;
+    return (int64_t)(edge + sql_floor_divide(nanos - edge, 1000));
+}
+
+int64_t sql_time_make(struct sql_context *c, sql_wide nanos)
+{
+    int64_t code = sql_time_clamp(nanos);
+    return sql_time_is_finite(code) || sql_fail(c, "22008", "timestamp out of range") ? code : 0;
+}
+
+int64_t sql_date_make(struct sql_context *c, sql_wide days)
+{
+    return (days >= DAY_FIRST && days < DAY_END) || sql_fail(c, "22008", "date out of range")
+               ? (int64_t)days
+               : 0;
+}
+
+/* Both conversions count years from March, so that the leap day comes last. */
+int64_t sql_days_of(int64_t year, int month, int day)
+{
+    year -= month <= 2 ? 1 : 0;
+    int64_t era = (year >= 0 ? year : year - 399) / 400;
+    int64_t year_of_era = year - (era * 400);
+    int64_t day_of_year = (((153 * ((month + 9) % 12)) + 2) / 5) + day - 1;
+    return MARCH_OF_YEAR_0 + (era * DAYS_PER_ERA) + (year_of_era * 365) + (year_of_era / 4) -
+           (year_of_era / 100) + day_of_year;
+}
+
+int sql_days_in_month(int64_t year, int month)
+{
+    return (int)(sql_days_of(month == 12 ? year + 1 : year, (month % 12) + 1, 1) -
+                 sql_days_of(year, month, 1));
+}
+
+struct sql_civil sql_civil_of(sql_wide nanos)
+{
+    int64_t days = (int64_t)sql_floor_divide(nanos, SQL_DAY);
+    int64_t era = (int64_t)sql_floor_divide(days - MARCH_OF_YEAR_0, DAYS_PER_ERA);
+    int64_t day = days - MARCH_OF_YEAR_0 - (era * DAYS_PER_ERA);
+    int64_t year = (day - (day / 1460) + (day / 36524) - (day / (DAYS_PER_ERA - 1))) / 365;
+    day -= (year * 365) + (year / 4) - (year / 100);
+    int month = (int)(((5 * day) + 2) / 153);
+    return (struct sql_civil){
+        .year = (era * 400) + year + (month >= 10 ? 1 : 0),
+        .month = ((month + 2) % 12) + 1,
+        .day = (int)day - (((153 * month) + 2) / 5) + 1,
+        .time = (int64_t)(nanos - ((sql_wide)days * SQL_DAY)),
+    };
+}
+
+sql_wide sql_civil_nanos(struct sql_civil civil)
+{
+    return ((sql_wide)sql_days_of(civil.year, civil.month, civil.day) * SQL_DAY) + civil.time;
+}
+
+static void release_zone(void *zone)
+{
+    time_zone_close(zone);
+}
+
+static bool zone_has_name(const void *zone, struct bytes name)
+{
+    const char *own = time_zone_name(zone);
+    return strlen(own) == name.size && strncasecmp(own, (const char *)name.data, name.size) == 0;
+}
+
+static struct time_zone *open_fixed_zone(const char *name)
+{
+    static const struct {
+        const char *name;
+        int minutes;
+    } abbreviations[] = {
+        {"utc", 0},    {"gmt", 0},    {"z", 0},      {"zulu", 0},   {"wet", 0},    {"bst", 60},
+        {"cet", 60},   {"cest", 120}, {"eet", 120},  {"eest", 180}, {"msk", 180},  {"hkt", 480},
+        {"sgt", 480},  {"jst", 540},  {"kst", 540},  {"aest", 600}, {"aedt", 660}, {"nzst", 720},
+        {"nzdt", 780}, {"est", -300}, {"edt", -240}, {"cst", -360}, {"cdt", -300}, {"mst", -420},
+        {"mdt", -360}, {"pst", -480}, {"pdt", -420}, {"hst", -600},
+    };
+    for (size_t i = 0; i < SQL_COUNT(abbreviations); i++) {
+        if (strcasecmp(name, abbreviations[i].name) == 0) {
+            return time_zone_fixed(name, abbreviations[i].minutes * 60);
+        }
+    }
+    const char *offset = name + strcspn(name, "+-0123456789/");
+    char *end = NULL;
+    long hours = strtol(offset, &end, 10);
+    long minutes = end > offset && *end == ':' ? strtol(end + 1, &end, 10) : 0;
+    if (end == offset || *end != 0 || hours < -24 || hours > 24 || minutes < 0 || minutes > 59) {
+        return NULL;
+    }
+    return time_zone_fixed(name,
+                           (int32_t)(-((hours * 60) + (*offset == '-' ? -minutes : minutes)) * 60));
+}
+
+const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name)
+{
+    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, name);
+    if (zone != NULL) {
+        return zone;
+    }
+    char text[TIME_ZONE_NAME_SIZE_MAX + 1] = "";
+    if (name.size > 0 && name.size < sizeof text) {
+        memcpy(text, name.data, name.size);
+        zone = open_fixed_zone(text);
+    }
+    if (zone == NULL &&
+        (c->settings->io == NULL || time_zone_open(c->settings->io, text, &zone, NULL) != ERR_OK)) {
+        sql_fail(c, "22023", "time zone \"%.*s\" not recognized", (int)name.size,
+                 (const char *)name.data);
+        return NULL;
+    }
+    sql_defer(c, release_zone, zone);
+    return zone;
+}
+
+sql_wide sql_to_local(const struct time_zone *zone, sql_wide utc)
+{
+    return zone == NULL
+               ? utc
+               : utc +
+                     ((sql_wide)time_zone_offset(zone, (int64_t)sql_floor_divide(utc, SQL_SECOND)) *
+                      SQL_SECOND);
+}
+
+sql_wide sql_to_utc(const struct time_zone *zone, sql_wide local)
+{
+    if (zone == NULL) {
+        return local;
+    }
+    int64_t seconds = (int64_t)sql_floor_divide(local, SQL_SECOND);
+    struct time_zone_utc utc = time_zone_to_utc(zone, seconds);
+    return local +
+           ((sql_wide)((utc.match == TIME_ZONE_SKIPPED ? utc.before_s : utc.after_s) - seconds) *
+            SQL_SECOND);
+}
+
+struct sql_interval sql_interval_make(struct sql_context *c, int64_t months, int64_t days,
+                                      sql_wide nanos)
+{
+    sql_wide micros =
+        nanos >= INT64_MIN && nanos <= INT64_MAX ? (int64_t)nanos / 1000 : nanos / 1000;
+    if (months != (int32_t)months || days != (int32_t)days || micros != (int64_t)micros) {
+        sql_fail(c, "22008", "interval out of range");
+        return (struct sql_interval){0};
+    }
+    return (struct sql_interval){(int32_t)months, (int32_t)days, (int64_t)micros,
+                                 (int32_t)(nanos - (micros * 1000))};
+}
+
+union sql_value sql_interval_value(struct sql_arena *a, struct sql_interval interval)
+{
+    struct sql_interval *copy = sql_take(a, sizeof *copy);
+    *copy = interval;
+    return (union sql_value){.interval = copy};
+}
+
+sql_wide sql_interval_nanos(const struct sql_interval *interval)
+{
+    return ((sql_wide)interval->micros * 1000) + interval->nanos;
+}
+
+sql_wide sql_interval_span(const struct sql_interval *interval)
+{
+    return ((((sql_wide)interval->months * 30) + interval->days) * SQL_DAY) +
+           sql_interval_nanos(interval);
+}
+
+struct sql_interval sql_interval_scale(struct sql_context *c, const struct sql_interval *interval,
+                                       double factor, double divisor)
+{
+    double months = interval->months * factor / divisor;
+    double days = interval->days * factor / divisor;
+    double micros = (double)interval->micros * factor / divisor;
+    if (!(fabs(months) < 0x1p31 && fabs(days) < 0x1p31 && fabs(micros) < 0x1p63)) {
+        return sql_interval_make(c, INT64_MAX, 0, 0);
+    }
+    double month_days = rint((months - trunc(months)) * 30 * 1e6) / 1e6;
+    double seconds =
+        rint((days - trunc(days) + month_days - trunc(month_days)) * 86400 * 1e6) / 1e6;
+    int64_t carried = (int64_t)(seconds / 86400);
+    micros += (seconds - ((double)carried * 86400)) * 1e6;
+    /* Only an interval that has nanoseconds keeps them, so that the others round as in PostgreSQL. */
+    sql_wide nanos = interval->nanos == 0
+                         ? (sql_wide)rint(micros) * 1000
+                         : (sql_wide)rint((micros * 1000) + (interval->nanos * factor / divisor));
+    return sql_interval_make(c, (int64_t)months, (int64_t)days + (int64_t)month_days + carried,
+                             nanos);
+}
+
+int64_t sql_time_add(struct sql_context *c, const struct time_zone *zone, int64_t code,
+                     const struct sql_interval *interval, int sign)
+{
+    if (!sql_time_is_finite(code)) {
+        return code;
+    }
+    sql_wide nanos = sql_time_nanos(code);
+    if (interval->months != 0) {
+        struct sql_civil civil = sql_civil_of(sql_to_local(zone, nanos));
+        int64_t months = (civil.year * 12) + civil.month - 1 + ((int64_t)sign * interval->months);
+        civil.year = (int64_t)sql_floor_divide(months, 12);
+        civil.month = (int)(months - (civil.year * 12)) + 1;
+        int last = sql_days_in_month(civil.year, civil.month);
+        civil.day = civil.day > last ? last : civil.day;
+        nanos = sql_to_utc(zone, sql_civil_nanos(civil));
+    }
+    if (interval->days != 0) {
+        nanos = sql_to_utc(zone,
+                           sql_to_local(zone, nanos) + ((sql_wide)sign * interval->days * SQL_DAY));
+    }
+    return sql_time_make(c, nanos + (sign * sql_interval_nanos(interval)));
+}
+
+static void put_digits(struct buf *out, uint64_t value, size_t count_min)
+{
+    size_t count = 1;
+    for (uint64_t rest = value; rest >= 10; rest /= 10) {
+        count++;
+    }
+    count = count < count_min ? count_min : count;
+    uint8_t *digits = buf_extend(out, count);
+    for (; count > 0; value /= 10) {
+        digits[--count] = (uint8_t)('0' + (value % 10));
+    }
+}
+
+static void put_field(struct buf *out, char separator, int64_t value)
+{
+    buf_put_u8(out, (uint8_t)separator);
+    put_digits(out, (uint64_t)value, 2);
+}
+
+static void print_clock(const struct sql_context *c, int64_t seconds, int64_t fraction,
+                        struct buf *out)
+{
+    put_digits(out, (uint64_t)seconds / 3600, 2);
+    put_field(out, ':', seconds / 60 % 60);
+    put_field(out, ':', seconds % 60);
+    fraction -= c->all_digits ? 0 : fraction % 1000;
+    if (fraction == 0) {
+        return;
+    }
+    buf_put_u8(out, '.');
+    put_digits(out, (uint64_t)fraction, 9);
+    while (out->data[out->size - 1] == '0') {
+        out->size--;
+    }
+}
+
+static void print_offset(int64_t offset, struct buf *out)
+{
+    put_field(out, offset < 0 ? '-' : '+', llabs(offset) / 3600);
+    if (offset % 3600 != 0) {
+        put_field(out, ':', llabs(offset) / 60 % 60);
+    }
+    if (offset % 60 != 0) {
+        put_field(out, ':', llabs(offset) % 60);
+    }
+}
+
+void sql_time_print(const struct sql_context *c, enum sql_type type, int64_t value, struct buf *out)
+{
+    if (!sql_time_is_finite(value)) {
+        buf_put_bytes(out, bytes_str(value < 0 ? "-infinity" : "infinity"));
+        return;
+    }
+    if (type == SQL_TIME) {
+        print_clock(c, value / SQL_SECOND, value % SQL_SECOND, out);
+        return;
+    }
+    sql_wide nanos = type == SQL_DATE ? (sql_wide)value * SQL_DAY : sql_time_nanos(value);
+    sql_wide local = type == SQL_TIMESTAMPTZ ? sql_to_local(c->settings->zone, nanos) : nanos;
+    struct sql_civil civil = sql_civil_of(local);
+    put_digits(out, (uint64_t)(civil.year > 0 ? civil.year : 1 - civil.year), 4);
+    put_field(out, '-', civil.month);
+    put_field(out, '-', civil.day);
+    if (type != SQL_DATE) {
+        buf_put_u8(out, ' ');
+        print_clock(c, civil.time / SQL_SECOND, civil.time % SQL_SECOND, out);
+    }
+    if (type == SQL_TIMESTAMPTZ) {
+        print_offset((int64_t)(local - nanos) / SQL_SECOND, out);
+    }
+    if (civil.year <= 0) {
+        buf_put_bytes(out, bytes_str(" BC"));
+    }
+}
+
+void sql_interval_print(const struct sql_context *c, const struct sql_interval *interval,
+                        struct buf *out)
+{
+    static const char *const units[] = {"year", "mon", "day"};
+    const int32_t counts[] = {interval->months / 12, interval->months % 12, interval->days};
+    const char *separator = "";
+    bool after_negative = false;
+    for (size_t i = 0; i < SQL_COUNT(units); i++) {
+        if (counts[i] == 0) {
+            continue;
+        }
+        buf_printf(out, "%s%s%d %s%s", separator, after_negative && counts[i] > 0 ? "+" : "",
+                   counts[i], units[i], counts[i] == 1 ? "" : "s");
+        after_negative = counts[i] < 0;
+        separator = " ";
+    }
+    sql_wide nanos = sql_interval_nanos(interval);
+    if (nanos == 0 && separator[0] != 0) {
+        return;
+    }
+    buf_put_bytes(out, bytes_str(separator));
+    if (nanos < 0 || after_negative) {
+        buf_put_u8(out, nanos < 0 ? '-' : '+');
+    }
+    nanos = nanos < 0 ? -nanos : nanos;
+    print_clock(c, (int64_t)(nanos / SQL_SECOND), (int64_t)(nanos % SQL_SECOND), out);
+}

@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* SQL types, their values, and vectors of values.
+ *
+ * A value is one word. Its type says which member of the union holds it:
+ *
+ *   integer   bool (0, 1), int2, int4, int8, oid and the reg types; date, time, timestamp and
+ *             timestamptz as sql_time.h describes them
+ *   real      float8; float4, widened exactly
+ *   text      text, varchar, bpchar, name, "char", json (all UTF-8), bytea, unknown, void
+ *   numeric, interval, array
+ *
+ * The last four are pointers to immutable objects, which somebody else owns. Null is not a
+ * value: it is a flag beside the value, and the value of a null must not be read. */
+#ifndef TIDEMARK_SQL_TYPES_SQL_TYPE_H
+#define TIDEMARK_SQL_TYPES_SQL_TYPE_H
+
+#include "sql/core/sql_context.h"
+
+enum sql_type {
+    SQL_NONE,    /* ends a list of types; a parameter whose type is to be inferred */
+    SQL_UNKNOWN, /* a quoted literal or NULL that has no type yet */
+    SQL_BOOL,
+    SQL_INT2, /* from here to SQL_FLOAT8, each type converts implicitly to the later ones */
+    SQL_INT4,
+    SQL_INT8,
+    SQL_NUMERIC,
+    SQL_FLOAT4,
+    SQL_FLOAT8,
+    SQL_TEXT,
+    SQL_VARCHAR,
+    SQL_BPCHAR, /* kept without padding */
+    SQL_NAME,
+    SQL_CHAR, /* "char" */
+    SQL_BYTEA,
+    SQL_DATE,
+    SQL_TIMESTAMP,
+    SQL_TIMESTAMPTZ,
+    SQL_TIME,
+    SQL_INTERVAL,
+    SQL_OID,
+    SQL_REGCLASS,
+    SQL_REGTYPE,
+    SQL_REGNAMESPACE,
+    SQL_REGPROC,
+    SQL_REGROLE,
+    SQL_JSON,
+    SQL_VOID,
+    SQL_INT2VECTOR, /* an array that starts at 0 and is printed with blanks */
+    SQL_OIDVECTOR,
+    SQL_RECORD, /* an array with a type for each item */
+    SQL_TYPE_END,
+
+    /* Only in the signatures of functions. */
+    SQL_ANY,        /* any type, without conversion; unknown becomes text */
+    SQL_ANYELEMENT, /* all such arguments are converted to one type */
+    SQL_ANYARRAY,   /* an array of that type */
+
+    SQL_ARRAY = 64, /* a flag: see SQL_ARRAY_OF */
+    SQL_ARRAY_END = 127,
+};
+
+#define SQL_ARRAY_OF(type) ((enum sql_type)((type) | SQL_ARRAY))
+
+enum sql_storage {
+    SQL_AS_INTEGER,
+    SQL_AS_REAL,
+    SQL_AS_TEXT,
+    SQL_AS_NUMERIC,
+    SQL_AS_INTERVAL,
+    SQL_AS_ARRAY
+};
+
+struct sql_numeric;
+struct sql_interval;
+struct sql_array;
+
+union sql_value {
+    int64_t integer;
+    double real;
+    const struct bytes *text;
+    const struct sql_numeric *numeric;
+    const struct sql_interval *interval;
+    const struct sql_array *array;
+};
+
+/* Arrays have one dimension. */
+struct sql_array {
+    enum sql_type element;
+    int32_t lower; /* the first subscript */
+    size_t count;
+    union sql_value *values;
+    uint8_t *nulls;       /* never NULL */
+    enum sql_type *types; /* of each field of a record; else NULL */
+};
+
+/* A value with its null flag. */
+struct sql_datum {
+    union sql_value value;
+    bool null;
+};
+
+/* One column of a batch of rows. */
+struct sql_vector {
+    const union sql_value *values;
+    const uint8_t *nulls; /* 0 or 1 for each row; NULL: no row is null */
+};
+
+struct sql_column {
+    const char *name;
+    enum sql_type type;
+    int32_t modifier; /* PostgreSQL's typmod; 0 or -1: none */
+};
+
+struct sql_type_info {
+    const char *name;    /* as in pg_type: "int4" */
+    const char *display; /* as format_type() prints it: "integer" */
+    uint32_t oid;
+    uint32_t array_oid;
+    int16_t size;  /* typlen */
+    char category; /* typcategory */
+    enum sql_storage storage;
+};
+
+/* Of an array type: the description of its element type. */
+const struct sql_type_info *sql_type_info(enum sql_type type);
+uint32_t sql_type_oid(enum sql_type type);
+int16_t sql_type_size(enum sql_type type);
+char sql_type_category(enum sql_type type);
+enum sql_storage sql_type_storage(enum sql_type type);
+const char *sql_type_name(enum sql_type type); /* "integer", "text[]" */
+/* These return SQL_NONE if there is no such type. */
+enum sql_type sql_type_of_oid(uint32_t oid);
+enum sql_type sql_type_of_name(const char *name);   /* a name of pg_type */
+enum sql_type sql_type_element(enum sql_type type); /* of an array, int2vector or oidvector */
+
+static inline bool sql_is_null(struct sql_vector v, size_t row)
+{
+    return v.nulls != NULL && v.nulls[row] != 0;
+}
+
+static inline struct sql_datum sql_datum_at(struct sql_vector v, size_t row)
+{
+    return (struct sql_datum){v.values[row], sql_is_null(v, row)};
+}
+
+static inline union sql_value sql_integer(int64_t integer)
+{
+    return (union sql_value){.integer = integer};
+}
+
+static inline union sql_value sql_real(double real)
+{
+    return (union sql_value){.real = real};
+}
+
+/* PostgreSQL's order of floats: NaN equals itself and is above all other values. */
+static inline int sql_compare_reals(double a, double b)
+{
+    if (a < b) {
+        return -1;
+    }
+    if (a > b) {
+        return 1;
+    }
+    return (__builtin_isnan(a) ? 1 : 0) - (__builtin_isnan(b) ? 1 : 0);
+}
+
+union sql_value sql_text(struct sql_arena *a, struct bytes text);     /* copies the bytes */
+union sql_value sql_text_ref(struct sql_arena *a, struct bytes text); /* borrows the bytes */
+/* An array of 'count' zero values that are not null, for the caller to fill. */
+struct sql_array *sql_array_new(struct sql_arena *a, enum sql_type element, size_t count);
+
+/* -1, 0 or 1. Text is ordered by code point. */
+int sql_compare(enum sql_type type, union sql_value a, union sql_value b);
+/* Equal values have equal hashes. */
+uint64_t sql_hash(enum sql_type type, union sql_value value);
+/* A deep copy. */
+union sql_value sql_copy(struct sql_arena *a, enum sql_type type, union sql_value value);
+
+#endif

@@ -1,0 +1,428 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads dates, times, timestamps and intervals from text. */
+#include <ctype.h>
+#include <strings.h>
+
+#include "sql/types/sql_time.h"
+
+struct reader {
+    struct sql_context *context;
+    struct bytes text;
+    size_t at;
+    bool bad;          /* the syntax is wrong */
+    bool out_of_range; /* a field is */
+};
+
+struct fields {
+    int64_t date[3]; /* year, month, day; -1: not given */
+    int64_t time;
+    bool has_time;
+    bool before_christ;
+    bool has_offset;
+    int64_t offset; /* nanoseconds east */
+    const struct time_zone *zone;
+};
+
+static uint8_t peek(const struct reader *r, size_t ahead)
+{
+    return r->at + ahead < r->text.size ? r->text.data[r->at + ahead] : 0;
+}
+
+static bool accept(struct reader *r, uint8_t c)
+{
+    bool found = r->at < r->text.size && tolower(peek(r, 0)) == c;
+    r->at += found ? 1 : 0;
+    return found;
+}
+
+static bool more(struct reader *r)
+{
+    while (isspace(peek(r, 0)) || peek(r, 0) == ',') {
+        r->at++;
+    }
+    return r->at < r->text.size && !r->bad;
+}
+
+static int64_t read_number(struct reader *r)
+{
+    int64_t value = 0;
+    r->bad |= !isdigit(peek(r, 0));
+    for (; isdigit(peek(r, 0)); r->at++) {
+        r->out_of_range |= value >= INT64_MAX / 10;
+        value = r->out_of_range ? 0 : (value * 10) + (peek(r, 0) - '0');
+    }
+    return value;
+}
+
+/* The digits after a point, in billionths. */
+static int64_t read_fraction(struct reader *r)
+{
+    int64_t fraction = 0;
+    if (!accept(r, '.')) {
+        return 0;
+    }
+    for (int64_t unit = SQL_SECOND / 10; isdigit(peek(r, 0)); unit /= 10, r->at++) {
+        fraction += unit * (peek(r, 0) - '0');
+    }
+    return fraction;
+}
+
+static struct bytes read_word(struct reader *r)
+{
+    size_t start = r->at;
+    while (isalpha(peek(r, 0))) {
+        r->at++;
+    }
+    return bytes_of(r->text.data + start, r->at - start);
+}
+
+/* Whether a word is in a list of words, each of which has a blank before and after it. */
+static bool is_in(struct bytes word, const char *list)
+{
+    for (const char *at = list; at[1] != 0; at = strchr(at + 1, ' ')) {
+        if (strcspn(at + 1, " ") == word.size &&
+            strncasecmp(at + 1, (const char *)word.data, word.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* :MM[:SS[.fraction]] after the hours. */
+static sql_wide read_clock(struct reader *r, int64_t hours)
+{
+    int64_t minutes = accept(r, ':') ? read_number(r) : 0;
+    int64_t seconds = accept(r, ':') ? read_number(r) : 0;
+    r->out_of_range |= minutes > 59 || seconds > 60;
+    return ((sql_wide)hours * SQL_HOUR) + ((sql_wide)minutes * SQL_MINUTE) +
+           ((sql_wide)seconds * SQL_SECOND) + read_fraction(r);
+}
+
+static void set_time(struct reader *r, struct fields *f, sql_wide time)
+{
+    r->bad |= f->has_time;
+    r->out_of_range |= time > SQL_DAY;
+    f->has_time = true;
+    f->time = r->out_of_range ? 0 : (int64_t)time;
+}
+
+static void read_date(struct reader *r, struct fields *f, int64_t first, size_t digits)
+{
+    uint8_t separator = r->text.data[r->at++];
+    int64_t second = read_number(r);
+    r->bad |= !accept(r, separator) || f->date[1] >= 0;
+    size_t start = r->at;
+    int64_t third = read_number(r);
+    if (digits <= 2 && r->at - start <= 2) {
+        third += third < 70 ? 2000 : 1900;
+    }
+    f->date[0] = digits > 2 ? first : third;
+    f->date[1] = digits > 2 ? second : first;
+    f->date[2] = digits > 2 ? third : second;
+}
+
+static void read_numeric_field(struct reader *r, struct fields *f)
+{
+    size_t start = r->at;
+    int64_t n = read_number(r);
+    size_t digits = r->at - start;
+    uint8_t next = peek(r, 0);
+    bool has_date = f->date[0] >= 0 && f->date[2] >= 0;
+    if (next == ':') {
+        set_time(r, f, read_clock(r, n));
+    } else if (has_date && (digits == 6 || digits == 4)) {
+        n *= digits == 4 ? 100 : 1;
+        r->out_of_range |= n / 100 % 100 > 59 || n % 100 > 60;
+        set_time(r, f,
+                 (n / 10000 * SQL_HOUR) + (n / 100 % 100 * SQL_MINUTE) + (n % 100 * SQL_SECOND) +
+                     read_fraction(r));
+    } else if (f->date[1] < 0 && (next == '-' || next == '/' || next == '.')) {
+        read_date(r, f, n, digits);
+    } else if (digits == 8 && f->date[1] < 0) {
+        f->date[0] = n / 10000;
+        f->date[1] = n / 100 % 100;
+        f->date[2] = n % 100;
+    } else {
+        int64_t *field = &f->date[digits > 2 ? 0 : 2];
+        r->bad |= *field >= 0;
+        *field = n;
+    }
+}
+
+static void read_offset(struct reader *r, struct fields *f)
+{
+    bool west = r->text.data[r->at++] == '-';
+    size_t start = r->at;
+    int64_t n = read_number(r);
+    sql_wide offset = r->at - start > 2
+                          ? ((sql_wide)(n / 100) * SQL_HOUR) + ((sql_wide)(n % 100) * SQL_MINUTE)
+                          : read_clock(r, n);
+    r->bad |= f->has_offset || f->zone != NULL;
+    if (offset >= 16 * SQL_HOUR) {
+        sql_fail(r->context, "22009", "time zone displacement out of range: \"%.*s\"",
+                 (int)r->text.size, (const char *)r->text.data);
+        offset = 0;
+    }
+    f->has_offset = true;
+    f->offset = (int64_t)(west ? -offset : offset);
+}
+
+static void read_zone(struct reader *r, struct fields *f, size_t start)
+{
+    bool is_path = peek(r, 0) == '/';
+    while (r->at < r->text.size && !isspace(peek(r, 0))) {
+        r->at++;
+    }
+    r->bad |= f->has_offset || f->zone != NULL || sql_failed(r->context);
+    if (r->bad) {
+        return;
+    }
+    f->zone = sql_zone_find(r->context, bytes_of(r->text.data + start, r->at - start));
+    if (f->zone == NULL && !is_path) {
+        r->context->error = (struct sql_error){0};
+        r->bad = true;
+    }
+}
+
+static void set_relative_day(struct reader *r, struct fields *f, int days)
+{
+    const struct sql_settings *s = r->context->settings;
+    struct sql_civil civil =
+        sql_civil_of(sql_to_local(s->zone, sql_time_nanos(s->now)) + ((sql_wide)days * SQL_DAY));
+    r->bad |= f->date[1] >= 0;
+    f->date[0] = civil.year;
+    f->date[1] = civil.month;
+    f->date[2] = civil.day;
+}
+
+static void read_word_field(struct reader *r, struct fields *f)
+{
+    static const char *const months[] = {" jan january ", " feb february ", " mar march ",
+                                         " apr april ",   " may ",          " jun june ",
+                                         " jul july ",    " aug august ",   " sep sept september ",
+                                         " oct october ", " nov november ", " dec december "};
+    size_t start = r->at;
+    struct bytes word = read_word(r);
+    if (is_in(word, " t at on ad mon monday tue tuesday wed wednesday thu thursday fri friday sat "
+                    "saturday sun sunday ")) {
+        return;
+    }
+    if (is_in(word, " z ") && !f->has_offset) {
+        f->has_offset = true;
+        return;
+    }
+    for (size_t i = 0; i < SQL_COUNT(months); i++) {
+        if (is_in(word, months[i])) {
+            r->bad |= f->date[1] >= 0;
+            f->date[1] = (int64_t)i + 1;
+            return;
+        }
+    }
+    if (is_in(word, " am pm ")) {
+        r->out_of_range |= f->time >= 13 * SQL_HOUR;
+        f->time = (f->time % (12 * SQL_HOUR)) + (is_in(word, " pm ") ? 12 * SQL_HOUR : 0);
+    } else if (is_in(word, " bc ")) {
+        f->before_christ = true;
+    } else if (is_in(word, " today tomorrow yesterday ")) {
+        set_relative_day(r, f, is_in(word, " tomorrow ") - is_in(word, " yesterday "));
+    } else {
+        read_zone(r, f, start);
+    }
+}
+
+static bool report(struct reader *r, enum sql_type type)
+{
+    int size = (int)r->text.size;
+    const char *text = (const char *)r->text.data;
+    if (r->bad) {
+        return sql_fail(r->context, "22007", "invalid input syntax for type %s: \"%.*s\"",
+                        sql_type_name(type), size, text);
+    }
+    if (r->out_of_range) {
+        return sql_fail(r->context, type == SQL_INTERVAL ? "22015" : "22008",
+                        "date/time field value out of range: \"%.*s\"", size, text);
+    }
+    return true;
+}
+
+static int64_t value_of_local(struct sql_context *c, enum sql_type type, sql_wide local)
+{
+    sql_wide days = sql_floor_divide(local, SQL_DAY);
+    if (type == SQL_TIME) {
+        return (int64_t)(local - (days * SQL_DAY));
+    }
+    return type == SQL_DATE ? sql_date_make(c, days) : sql_time_make(c, local);
+}
+
+static int64_t value_of_fields(struct reader *r, enum sql_type type, const struct fields *f)
+{
+    if (type == SQL_TIME) {
+        r->bad |= !f->has_time;
+        return report(r, type) ? f->time : 0;
+    }
+    int64_t year = f->before_christ ? 1 - f->date[0] : f->date[0];
+    r->bad |= f->date[0] < 0 || f->date[1] < 0 || f->date[2] < 0;
+    r->out_of_range = r->out_of_range || f->date[0] < 1 || f->date[0] > INT32_MAX ||
+                      f->date[1] < 1 || f->date[1] > 12 || f->date[2] < 1 ||
+                      f->date[2] > sql_days_in_month(year, (int)f->date[1]);
+    if (!report(r, type)) {
+        return 0;
+    }
+    sql_wide local = sql_civil_nanos(
+        (struct sql_civil){year, (int)f->date[1], (int)f->date[2], type == SQL_DATE ? 0 : f->time});
+    if (type != SQL_TIMESTAMPTZ) {
+        return value_of_local(r->context, type, local);
+    }
+    return sql_time_make(
+        r->context,
+        f->has_offset ? local - f->offset
+                      : sql_to_utc(f->zone != NULL ? f->zone : r->context->settings->zone, local));
+}
+
+int64_t sql_time_parse(struct sql_context *c, enum sql_type type, struct bytes text)
+{
+    if (text.size > 0 && !isdigit(text.data[0])) {
+        if (type != SQL_TIME && is_in(text, " infinity +infinity -infinity epoch ")) {
+            int64_t infinite = text.data[0] == '-' ? INT64_MIN : INT64_MAX;
+            return is_in(text, " epoch ") ? 0 : infinite;
+        }
+        if (is_in(text, " now ")) {
+            return type == SQL_TIMESTAMPTZ
+                       ? c->settings->now
+                       : value_of_local(
+                             c, type,
+                             sql_to_local(c->settings->zone, sql_time_nanos(c->settings->now)));
+        }
+    }
+    struct reader r = {.context = c, .text = text};
+    struct fields f = {.date = {-1, -1, -1}};
+    while (more(&r)) {
+        uint8_t next = peek(&r, 0);
+        if (isdigit(next)) {
+            read_numeric_field(&r, &f);
+        } else if (next == '+' || next == '-') {
+            read_offset(&r, &f);
+        } else if (isalpha(next)) {
+            read_word_field(&r, &f);
+        } else {
+            r.bad = true;
+        }
+    }
+    return value_of_fields(&r, type, &f);
+}
+
+struct span {
+    sql_wide months;
+    sql_wide days;
+    sql_wide nanos;
+};
+
+static const struct unit {
+    const char *names;
+    int64_t months;
+    int64_t days;
+    int64_t nanos;
+} units[] = {
+    {" s sec secs second seconds ", 0, 0, SQL_SECOND},
+    {" m min mins minute minutes ", 0, 0, SQL_MINUTE},
+    {" h hr hrs hour hours ", 0, 0, SQL_HOUR},
+    {" d day days ", 0, 1, 0},
+    {" w week weeks ", 0, 7, 0},
+    {" mon mons month months ", 1, 0, 0},
+    {" y yr yrs year years ", 12, 0, 0},
+    {" ms msec msecs millisecond milliseconds ", 0, 0, 1000000},
+    {" us usec usecs microsecond microseconds ", 0, 0, 1000},
+    {" ns nsec nsecs nanosecond nanoseconds ", 0, 0, 1},
+    {" dec decs decade decades ", 120, 0, 0},
+    {" c cent century centuries ", 1200, 0, 0},
+    {" mil mils millennium millennia ", 12000, 0, 0},
+};
+
+/* 'amount' counts billionths of the unit. */
+static void add_amount(struct reader *r, struct span *s, sql_wide amount, struct bytes name)
+{
+    const struct unit *unit = units;
+    while (unit < units + SQL_COUNT(units) && !is_in(name, unit->names)) {
+        unit++;
+    }
+    if (unit == units + SQL_COUNT(units)) {
+        r->bad = true;
+        return;
+    }
+    sql_wide months = amount * unit->months;
+    sql_wide days = amount * unit->days;
+    if (unit->months > 1) {
+        months += months < 0 ? -SQL_SECOND / 2 : SQL_SECOND / 2;
+    } else {
+        days += months % SQL_SECOND * 30;
+    }
+    s->months += months / SQL_SECOND;
+    s->days += days / SQL_SECOND;
+    s->nanos += (days % SQL_SECOND * 86400) + (amount / SQL_SECOND * unit->nanos) +
+                (amount % SQL_SECOND * unit->nanos / SQL_SECOND);
+}
+
+static sql_wide read_amount(struct reader *r, int *sign)
+{
+    *sign = !accept(r, '+') && accept(r, '-') ? -1 : 1;
+    (void)more(r);
+    sql_wide whole = peek(r, 0) == '.' ? 0 : read_number(r);
+    return (whole * SQL_SECOND) + read_fraction(r);
+}
+
+/* ISO 8601: P1Y2M3DT4H5M6S. */
+static void read_designated(struct reader *r, struct span *s)
+{
+    bool in_time = false;
+    while (more(r)) {
+        in_time |= accept(r, 't');
+        int sign = 1;
+        sql_wide amount = read_amount(r, &sign);
+        r->bad |= r->at >= r->text.size;
+        if (r->bad) {
+            return;
+        }
+        struct bytes name = bytes_of(r->text.data + r->at++, 1);
+        add_amount(r, s, sign * amount, !in_time && is_in(name, " m ") ? bytes_str("mon") : name);
+    }
+}
+
+static void read_quantity(struct reader *r, struct span *s)
+{
+    int sign = 1;
+    sql_wide amount = read_amount(r, &sign);
+    if (peek(r, 0) == ':') {
+        r->bad |= amount % SQL_SECOND != 0;
+        s->nanos += sign * read_clock(r, (int64_t)(amount / SQL_SECOND));
+    } else if (peek(r, 0) == '-' && isdigit(peek(r, 1))) {
+        r->at++;
+        s->months += sign * ((amount / SQL_SECOND * 12) + read_number(r));
+    } else {
+        bool followed = more(r);
+        struct bytes name = read_word(r);
+        add_amount(r, s, sign * amount, name.size > 0 ? name : bytes_str(followed ? "d" : "s"));
+    }
+}
+
+struct sql_interval sql_interval_parse(struct sql_context *c, struct bytes text)
+{
+    struct reader r = {.context = c, .text = text};
+    struct span s = {0};
+    (void)accept(&r, '@');
+    r.bad = !more(&r) || text.size > 256;
+    if (accept(&r, 'p')) {
+        read_designated(&r, &s);
+    }
+    while (more(&r)) {
+        if (isalpha(peek(&r, 0))) {
+            r.bad |= !is_in(read_word(&r), " ago ");
+            s = (struct span){-s.months, -s.days, -s.nanos};
+        } else {
+            read_quantity(&r, &s);
+        }
+    }
+    r.out_of_range |= s.months != (int32_t)s.months || s.days != (int32_t)s.days;
+    return report(&r, SQL_INTERVAL)
+               ? sql_interval_make(c, (int64_t)s.months, (int64_t)s.days, s.nanos)
+               : (struct sql_interval){0};
+}
