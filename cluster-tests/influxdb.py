@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -243,6 +244,13 @@ def is_within_limits(name):
     return 0 < len(name.encode()) <= 255 and not any(c < " " or c == "\x7f" for c in name)
 
 
+def is_misread_by_influxdb(line):
+    """InfluxDB accepts a field name that ends in two backslashes, and text after the closing quote
+    of a string, but stores other fields or values than the line has."""
+    strings = re.finditer(r'="(?:[^"\\]|\\.)*"(.)', line, re.DOTALL)
+    return "\\\\=" in line or any(found[1] not in ", " for found in strings)
+
+
 class Comparison(WithNode):
     maxDiff = None
     TYPES = {"float": "double", "integer": "int64", "boolean": "bool", "string": "string"}
@@ -340,7 +348,7 @@ class Comparison(WithNode):
                 self.write(database, body)
         for i in range(150):
             line = generator.changed(f"c{i:04}")
-            if "\\\\=" in line:  # InfluxDB accepts it, and stores two fields as one
+            if is_misread_by_influxdb(line):
                 continue
             if post(self.peer, "/write", line.encode(), db=database)[0] == 204:
                 sent[line[:5]] = line, post(self.node.https[0], "/write", line.encode(),

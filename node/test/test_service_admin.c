@@ -192,7 +192,7 @@ TEST(service_admin, refuses_wrong_changes_of_the_catalog)
     live_service_open(&f);
     live_make_table(&f);
     EXPECT_INT(live_service_call_name(&f, "Admin/CreateDatabase", "t", false), GRPC_ALREADY_EXISTS);
-    EXPECT_INT(live_service_call_name(&f, "Admin/CreateDatabase", "Not A Name", false),
+    EXPECT_INT(live_service_call_name(&f, "Admin/CreateDatabase", "not/a/name", false),
                GRPC_INVALID_ARGUMENT);
     EXPECT_INT(live_service_call_name(&f, "Admin/DropDatabase", "no_such", false), GRPC_NOT_FOUND);
     EXPECT_INT(live_create_table(&f, "t", "kv"), GRPC_ALREADY_EXISTS);

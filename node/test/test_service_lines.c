@@ -111,7 +111,7 @@ TEST(service_lines, requests_that_can_not_be_are_refused)
     open_fixture(&f);
     EXPECT_INT(ask(&f, "POST /write", "cpu u=1"), 400);
     EXPECT_INT(ask(&f, "POST /write?db=t&precision=d", "cpu u=1"), 400);
-    EXPECT_INT(ask(&f, "POST /write?db=No-Name", "cpu u=1"), 400);
+    EXPECT_INT(ask(&f, "POST /write?db=no%2Fname", "cpu u=1"), 400);
     struct buf off = {0};
     wire_put_str(&off, 1, "ts.line_protocol.auto_create");
     wire_put_str(&off, 2, "off");
