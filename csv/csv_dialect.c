@@ -151,6 +151,9 @@ static bool is_better_header(const struct trial *t, const struct csv_record *r,
     } else if (s->filled == 0 || !(fits(t, r) || (s->hints > 0 && r->count > 1))) {
         return false;
     }
+    if (plausible && 2 * s->filled < t->filled && fits(t, r)) {
+        return false; /* "Date,," is the last row of a header that has several */
+    }
     if (t->header == CSV_NO_FIELD || s->hints != best->hints) {
         return s->hints >= best->hints;
     }
@@ -292,7 +295,8 @@ static bool is_better_trial(const struct trial *t, const struct trial *best)
     if (t->syntax.separator == ' ') { /* any text has blanks: they must prove themselves */
         return best->width == 1 && t->width > 2 && rank_of(t) == 3 &&
                t->sample.records[t->header].count == t->width &&
-               t->header_shape.hints > best->header_shape.hints;
+               (t->header_shape.hints > best->header_shape.hints ||
+                (best->score == best->sample.count && t->score > 2 * t->sample.count));
     }
     if (t->header_shape.hints != best->header_shape.hints) {
         return t->header_shape.hints > best->header_shape.hints;
@@ -344,6 +348,7 @@ static struct trial best_trial(struct bytes text, const struct csv_options *o)
     for (const char *p = only[0] != 0 ? only : ",;\t| "; *p != '\0'; p++) {
         struct trial t = {.syntax = syntax};
         t.syntax.separator = *p;
+        t.syntax.aligned = *p == ' ' && only[0] == 0;
         run_trial(&t, text, o);
         if (best.syntax.separator == 0 || is_better_trial(&t, &best)) {
             struct trial loser = best;

@@ -186,10 +186,16 @@ static const char *fault_of(enum byte_kind kind, bool quoted)
 static const char *split(struct csv_reader *r, const uint8_t *p, const uint8_t *end)
 {
     end -= p < end && end[-1] == '\r' ? 1 : 0;
+    while (r->syntax.aligned && p < end && end[-1] == ' ') {
+        end--;
+    }
     r->count = 0;
     buf_reset(&r->text);
     buf_reserve(&r->text, (size_t)(end - p) + 1); /* fields point into it */
     for (;; p++) {
+        while (r->syntax.aligned && p < end && *p == ' ') {
+            p++;
+        }
         const uint8_t *start = skip_blanks(r, p, end);
         bool quoted = start < end && *start == '"';
         if (quoted) {
@@ -219,7 +225,7 @@ static const char *split(struct csv_reader *r, const uint8_t *p, const uint8_t *
  * Returns its size with the line end, or 0 if the record needs split(). */
 static size_t split_plain(struct csv_reader *r, const uint8_t *data, size_t size)
 {
-    bool may_be = r->search.seen == 0 && !r->syntax.cr_ends_lines;
+    bool may_be = r->search.seen == 0 && !r->syntax.cr_ends_lines && !r->syntax.aligned;
     const uint8_t *end = may_be ? memchr(data, '\n', size) : NULL;
     r->count = 0;
     for (const uint8_t *p = data; end != NULL && r->count < CSV_FIELDS_MAX; p++) {

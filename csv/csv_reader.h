@@ -52,6 +52,7 @@ struct csv_reader;
 struct csv_syntax {
     char separator;      /* a printable character or a tab, not a quote */
     bool trims;          /* blanks outside quotes are dropped at both ends of a field */
+    bool aligned;        /* the separator is a blank, and any run of blanks counts as one */
     bool cr_ends_lines;  /* a carriage return ends a line even without a line feed */
     uint64_t line_first; /* earlier lines are skipped unread */
 };

@@ -83,6 +83,16 @@ static size_t find_free(const struct csv_time_search *s, const char *list, size_
 
 /* --- several fields --- */
 
+static size_t longest_of(const struct csv_time_search *s, size_t field)
+{
+    size_t longest = 0;
+    for (size_t i = 0; i < s->sample->count && i < PROBE_ROWS; i++) {
+        size_t size = s->sample->records[i].fields[field].text.size;
+        longest = size > longest ? size : longest;
+    }
+    return longest;
+}
+
 /* Adds the field if the parts then read as a date. */
 static bool try_part(const struct csv_time_search *s, size_t field, struct csv_time *t)
 {
@@ -102,8 +112,8 @@ static bool try_part(const struct csv_time_search *s, size_t field, struct csv_t
 static void add_time_of_day(const struct csv_time_search *s, struct csv_time *t)
 {
     size_t clock = find_free(s, CLOCK_NAMES, 0);
-    if (clock != CSV_NO_FIELD && s->sample->records[0].fields[clock].text.size > 2 &&
-        try_part(s, clock, t)) {
+    /* Small numbers under the name "time" may be durations. */
+    if (clock != CSV_NO_FIELD && longest_of(s, clock) > 2 && try_part(s, clock, t)) {
         return;
     }
     size_t field = find_free(s, part_names[3], 0);
@@ -158,7 +168,7 @@ static enum err_code take_named(const struct csv_time_search *s, struct csv_time
         }
     }
     /* A whole date is longer than a year. */
-    if (s->sample->count > 0 && s->sample->records[0].fields[t->fields[0]].text.size <= 4) {
+    if (longest_of(s, t->fields[0]) <= 4) {
         t->date_count = t->count < 3 ? t->count : 3;
     }
     return ERR_OK;
@@ -199,6 +209,20 @@ static size_t find_by_name(const struct csv_time_search *s, enum want want)
     return CSV_NO_FIELD;
 }
 
+/* Tells an epoch time from an identifier of the same size. */
+static bool mentions_time(const char *name)
+{
+    struct bytes word;
+    for (const char *list = "time,epoch,unix,stamp,date,sec"; csv_name_next(&list, &word);) {
+        for (size_t at = 0; at + word.size <= strlen(name); at++) {
+            if (csv_name_equal(bytes_of(name + at, word.size), word)) {
+                return true;
+            }
+        }
+    }
+    return csv_name_is_in("t,at,ms,when", bytes_str(name));
+}
+
 static enum err_code find_by_values(const struct csv_time_search *s, size_t *out, struct err *e)
 {
     size_t found[2][2] = {{0}}; /* the first two fields with epoch times, and with dates */
@@ -225,7 +249,7 @@ static enum err_code find_by_values(const struct csv_time_search *s, size_t *out
     }
     struct csv_shown names[] = {csv_name_shown(bytes_str(s->names[*out])),
                                 csv_name_shown(bytes_str(s->names[rival]))};
-    if (*out == 0) {
+    if (*out == 0 && (kind == 0 || !epoch_first || mentions_time(s->names[0]))) {
         buf_printf(s->notes, "field '%s' also holds times (--time-column chooses)\n",
                    names[1].text);
         return ERR_OK;

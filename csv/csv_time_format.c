@@ -309,7 +309,7 @@ static enum err_code choose_for_dates(struct csv_time *t, const struct csv_sampl
     if (readings[best].count <= automatic_count) {
         return ERR_OK;
     }
-    t->format.kind = (enum time_kind)(TIME_YMD + best);
+    t->format.kind = (enum time_kind)(TIME_YMD + (int)best);
     enum err_code code = ERR_OK;
     for (enum time_order other = 0; other < TIME_ORDER_COUNT && code == ERR_OK; other++) {
         code = other == best ? ERR_OK : check_rival(t, sample, readings, best, other, e);
@@ -384,9 +384,11 @@ static void describe(const struct csv_time *t, const struct csv_record *row, str
         shown.kind = time_text_unit(&automatic, text);
         shown.kind = time_moment_rfc3339(text, &m) ? TIME_RFC3339 : shown.kind;
     }
-    buf_printf(about, "format %s", time_text_format_name(&shown));
-    if (shown.kind >= TIME_YMD && shown.kind <= TIME_MDY &&
-        time_moment_written((enum time_order)(shown.kind - TIME_YMD), text, &m, pattern)) {
+    bool written = shown.kind >= TIME_YMD && shown.kind <= TIME_MDY &&
+                   time_moment_written((enum time_order)(shown.kind - TIME_YMD), text, &m, pattern);
+    buf_printf(about, "format %s",
+               written && m.has_month_name ? pattern : time_text_format_name(&shown));
+    if (written && !m.has_month_name) {
         buf_printf(about, " (%s)", pattern);
     }
     if (shown.kind > TIME_EPOCH_NS) {

@@ -416,26 +416,40 @@ static bool take_compact_clock(struct reader *r, size_t digits, struct time_mome
            (digits == 4 || take_part(r, 2, 0, 60, &m->second));
 }
 
+/* Some locales write 18.30.00. Without the seconds, that would be a number. */
+static char clock_sign(const struct reader *r, size_t digits)
+{
+    return peek(r, digits) == '.' && peek(r, digits + 3) == '.' ? '.' : ':';
+}
+
+/* The minutes and any seconds after the hour. */
+static bool take_minutes(struct reader *r, char sign, bool *seconds, struct time_moment *m)
+{
+    describe(r, sign == ':' ? ":%M" : ".%M");
+    if (!take_part(r, 1, 0, 59, &m->minute)) {
+        return false;
+    }
+    *seconds = take(r, sign);
+    if (*seconds) {
+        describe(r, sign == ':' ? ":%S" : ".%S");
+    }
+    return !*seconds || take_part(r, 1, 0, 60, &m->second);
+}
+
 static bool take_clock(struct reader *r, struct time_moment *m)
 {
     size_t digits = digits_ahead(r);
+    char sign = clock_sign(r, digits);
     size_t hour_place = r->pattern_size + 1;
     bool compact = digits == 4 || digits == 6;
     if (compact ? !take_compact_clock(r, digits, m) : !take_part(r, 1, 0, 24, &m->hour)) {
         return false;
     }
     describe(r, compact ? "" : "%H");
-    bool minutes = !compact && take(r, ':');
+    bool minutes = !compact && take(r, sign);
     bool seconds = digits == 6;
-    if (minutes) {
-        if (!take_part(r, 1, 0, 59, &m->minute)) {
-            return false;
-        }
-        seconds = take(r, ':');
-        describe(r, seconds ? ":%M:%S" : ":%M");
-        if (seconds && !take_part(r, 1, 0, 60, &m->second)) {
-            return false;
-        }
+    if (minutes && !take_minutes(r, sign, &seconds, m)) {
+        return false;
     }
     if (seconds && is_digit(peek(r, 1)) && take_gap(r, ".,")) {
         describe(r, "%f");

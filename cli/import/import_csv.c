@@ -477,7 +477,19 @@ static enum err_code plan_and_send(struct import *m, Tidemark__V1__TableDefiniti
         code = check_first_row(m, e);
         code = code == ERR_OK ? create_table(m, guessed, e) : code;
     }
-    return code == ERR_OK ? send_rows(m, e) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = send_rows(m, e);
+    /* Dropping the table could destroy rows that another client has just written to it. */
+    if (code != ERR_OK && guessed != NULL &&
+        (m->sender == NULL || import_sender_counts(m->sender).rows_acknowledged == 0)) {
+        cli_note(m->cli,
+                 "the table %s.%s was created, but the cluster acknowledged no row: run the import "
+                 "again, or drop the table",
+                 m->name->database, m->name->table);
+    }
+    return code;
 }
 
 static enum err_code import_all(struct import *m, struct err *e)

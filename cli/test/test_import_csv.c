@@ -116,6 +116,22 @@ TEST(import_csv, a_file_that_stores_no_row_leaves_no_table)
     finish(f);
 }
 
+TEST(import_csv, says_so_if_the_cluster_refuses_the_first_rows_of_a_new_table)
+{
+    struct fake *f = fake_open(1, false);
+    fake_rule(f, (struct fake_rule){.method = "Write",
+                                    .from = 1,
+                                    .count = 1,
+                                    .action = FAKE_FAIL,
+                                    .status = GRPC_INVALID_ARGUMENT,
+                                    .message = "too many series"});
+    fake_start(f);
+    const struct ran *r = RUN(fake_endpoints(f), CREATE, program_file("ts,site\n1,a\n"));
+    EXPECT_INT(r->code, 1);
+    EXPECT_CONTAINS(r->err, "the table db.t was created, but the cluster acknowledged no row");
+    finish(f);
+}
+
 TEST(import_csv, a_contradiction_after_the_sample_stops_it_and_says_what_was_stored)
 {
     struct buf text = {0};

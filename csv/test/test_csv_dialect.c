@@ -13,6 +13,7 @@ TEST(csv_dialect, every_way_to_save_a_table_gives_the_same_rows)
         "day\tpump\tflow, l/s\r2026-02-01\tp1\t1,5\r2026-02-02\tp2\t2\r",
         "day|pump|flow\r\r\n2026-02-01|p1|1.5\r\r\n2026-02-02|p2|2\r\r\n",
         "date pump flow\n2026-02-01 p1 1.5\n2026-02-02 p2 2\n",
+        "#day        pump  flow\n 2026-02-01 p1    1.5 \n 2026-02-02 \"p2\"  2\n",
         "sep=!\nday!pump!flow\n2026-02-01!p1!1.5\n2026-02-02!p2!2\n",
         "day , pump , flow\n2026-02-01 , \"p1\" , 1.5\n 2026-02-02, p2 ,2\n",
         "day,pump,flow,\n2026-02-01,p1,1.5,\n2026-02-02,p2,2,\n",
@@ -38,6 +39,12 @@ TEST(csv_dialect, separators_inside_a_text_do_not_mislead)
 {
     EXPECT_STR(READ("at,list\n2026-02-01,a;1;2;3\n2026-02-02,b;4;5;6\n", 0)->rows,
                "2026-02-01T00:00:00|a;1;2;3\n2026-02-02T00:00:00|b;4;5;6\n");
+}
+
+TEST(csv_dialect, a_sparse_row_does_not_replace_the_header)
+{
+    EXPECT_CONTAINS(READ("Figure,low,high\nPump,p1,p1\nDate,,\n2026-02-01,1,2\n", 0)->said,
+                    "low (double), high (double)");
 }
 
 TEST(csv_dialect, names_may_be_numbers)

@@ -31,6 +31,8 @@ TEST(csv_time_field, the_first_field_is_no_fallback)
     EXPECT_CONTAINS(READ("id,v\n1,2\n2,3\n", 0)->rows, "line 2: no field holds a time");
     EXPECT_CONTAINS(READ("id,start,end\n1,2026-02-01,2026-02-02\n", 0)->rows,
                     "the fields 'start' and 'end' both hold times: choose one with --time-column");
+    EXPECT(READ("id,seen\n1234567890,2026-02-01\n", 0)->refused);
+    EXPECT_CONTAINS(READ("unix,seen\n1234567890,2026-02-01\n", 0)->said, "time: 'unix'");
     EXPECT_STR(READ("n,v\n1,2\n", .time_format = {.kind = TIME_EPOCH_S})->rows,
                "1970-01-01T00:00:01|2\n");
 }

@@ -28,6 +28,7 @@ TEST(time_moment, common_spellings_are_read_and_described_by_a_pattern_that_read
         "05/Sep/2026:10:04:00 -0500",
         "20260905T150400Z",
         "202609051504",
+        "5.9.2026 15.04.00",
         "2026-09-05 15:04:00 +0000 UTC",
     };
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
