@@ -379,7 +379,9 @@ static void show_now(struct cluster *c, char dst[128])
     struct cursor in = cursor_of(buf_bytes(&reply));
     struct wire_field f;
     while (wire_next(&in, &f)) {
-        wire_str(&in, &f, database, sizeof database);
+        if (f.number == 1) {
+            wire_str(&in, &f, database, sizeof database);
+        }
     }
     buf_deinit(&reply);
     EXPECT_OK(node_setting_get(cluster_patient(c, 0), "ts.scan.batch_size", value, &e));
