@@ -3,6 +3,7 @@
  * file, and command_import_lines.c a file in InfluxDB's line protocol. */
 #include <string.h>
 
+#include "base/check.h"
 #include "cli/commands.h"
 #include "cli/import/import_csv.h"
 #include "cli/import/import_window.h"
@@ -40,9 +41,14 @@ static enum err_code read_dialect(const struct flag_set *flags, struct csv_optio
                        separator);
     }
     o->decimal = "\0.,"[choice_of(flags, "decimal", "auto|point|comma")];
-    o->compression = choice_of(flags, "compression", COMPRESSIONS);
-    o->encoding = choice_of(flags, "encoding", ENCODINGS);
-    o->line_ends = choice_of(flags, "line-ends", LINE_ENDS);
+    unsigned compression = choice_of(flags, "compression", COMPRESSIONS);
+    unsigned encoding = choice_of(flags, "encoding", ENCODINGS);
+    unsigned line_ends = choice_of(flags, "line-ends", LINE_ENDS);
+    CHECK(compression <= CSV_COMPRESSION_GZIP && encoding <= CSV_ENCODING_WINDOWS_1252 &&
+          line_ends <= CSV_LINE_ENDS_CR);
+    o->compression = (enum csv_compression)compression;
+    o->encoding = (enum csv_encoding)encoding;
+    o->line_ends = (enum csv_line_ends)line_ends;
     o->header_line = flag_is_set(flags, "header-line") ? flag_uint(flags, "header-line") : 0;
     o->data_line = flag_is_set(flags, "data-line") ? flag_uint(flags, "data-line") : 0;
     o->no_header = flag_switch(flags, "no-header");
