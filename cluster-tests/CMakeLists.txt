@@ -17,7 +17,8 @@ endforeach()
 # slow machine; what a test waits for in vain it says itself, after CLUSTER_WAIT_MS.
 set(SECONDS_MAX 1800)
 set(measured failover kill pause disk restart settings levels members)
-foreach(name ${measured} damage scrub salvage identity refuse http input lines queries python)
+foreach(name ${measured} address_space parts verify
+        damage scrub salvage identity refuse http input lines queries python)
     tidemark_test(NAME ${name} LABEL cluster SOURCES scenarios/${name}.c
         DEPS cluster-tests TIMEOUT ${SECONDS_MAX} CUNIT)
     if(name IN_LIST measured)
@@ -28,6 +29,7 @@ foreach(name ${measured} damage scrub salvage identity refuse http input lines q
     endif()
     add_dependencies(cluster_cluster-tests_${name} tidemarkd tidemarkd-faulty tidemark)
 endforeach()
+set_tests_properties(cluster.cluster-tests.address_space PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 # Known by this name.
 tidemark_test_executable(cluster_life CUNIT scenarios/life.c cluster-tests)
 tidemark_add_ctest(cluster.life cluster ${SECONDS_MAX} cluster_life)
@@ -56,3 +58,8 @@ foreach(name lines python)
         "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
     set_tests_properties(cluster.cluster-tests.${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+
+# The core failover tests are in the quick tier (CONTRIBUTING.md). "-L cluster" still finds them.
+set_tests_properties(cluster.life PROPERTIES LABELS cluster-core)
+set_tests_properties(cluster.cluster-tests.failover cluster.cluster-tests.kill PROPERTIES
+    LABELS "cluster-core;measured")

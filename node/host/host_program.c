@@ -2,16 +2,20 @@
 /* The commands of tidemarkd and their exit codes. */
 #include "node/host/host_program.h"
 
+#include <inttypes.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/version.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
+#include "node/service/process_stats.h"
 
 static int64_t wall_us(void *context)
 {
@@ -34,6 +38,27 @@ static void raise_file_limit(void)
         limit.rlim_cur = limit.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* else with as many as there are */
     }
+}
+
+/* Under 'ulimit -v' an allocation that does not fit ends the node, even if the memory is free. */
+static enum err_code fit_address_space(struct host_options *o, struct err *e)
+{
+    enum { ROWS_SHARE = 3 }; /* scans may pin as much again, and requests need the rest */
+    uint64_t size = process_address_space_size(o->io);
+    if (size == 0) {
+        return ERR_OK;
+    }
+    if (size < PROCESS_ADDRESS_SPACE_SIZE_MIN) {
+        return err_set(e, ERR_RANGE,
+                       "the address space is limited to %" PRIu64 " MiB, but a node needs at least "
+                       "%d MiB: raise ulimit -v and ulimit -d",
+                       size / LIMIT_MIB, PROCESS_ADDRESS_SPACE_SIZE_MIN / LIMIT_MIB);
+    }
+    (void)mallopt(M_ARENA_MAX, 1); /* each further arena reserves 64 MiB at a time */
+    o->rows_size_max = process_memory_size(o->io) / ROWS_SHARE;
+    log_info(o->log, "node", "address-space-limited", "bytes=%" PRIu64 " rows_bytes_max=%" PRIu64,
+             size, o->rows_size_max);
+    return ERR_OK;
 }
 
 static int run(const struct config *config, struct io *io)
@@ -60,7 +85,7 @@ static int run(const struct config *config, struct io *io)
     }
     int exit_code = HOST_PROGRAM_FAILED;
     struct err e;
-    if (host_run(&options, &exit_code, &e) != ERR_OK) {
+    if (fit_address_space(&options, &e) != ERR_OK || host_run(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);
         if (!log.json) { /* a person reads it */
             (void)fprintf(stderr, "tidemarkd: %s\n", e.text);

@@ -235,6 +235,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.wal_level = o->wal_level;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
+    m->options.rows_size_max = o->rows_size_max != 0 ? o->rows_size_max : UINT64_MAX;
     m->options.cache_size_max =
         o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
     m->options.scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
@@ -289,6 +290,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_install_tick(m);
         member_snapshot_send_tick(m);
         member_part_repair_tick(m);
+        member_manifest_repair_tick(m);
         member_scrub_tick(m);
         member_memory_poll(m);
         member_checkpoint_tick(m);

@@ -77,6 +77,7 @@ struct member_options {
                                  0: 1,024, and what max_slot_wal_keep_size allows */
     size_t part_size;         /* of the pieces of a large write, and of an append; 0: 1 MiB */
     size_t cache_size_max;    /* applied entries kept in memory for followers; 0: 32 MiB */
+    uint64_t rows_size_max;   /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
     uint64_t scrub_pause_ms;  /* from one round of the scrubber to the next, at least; 0: 10 s */
     size_t checkpoint_step;   /* bytes of a checkpoint written at a time; 0: 1 MiB */
     uint64_t seed;            /* of election timeouts and random waits */

@@ -46,6 +46,7 @@
 #include "node/member/membership/member_manage.h"
 #include "node/member/membership/member_upgrade.h"
 #include "node/member/repair/member_divergence.h"
+#include "node/member/repair/member_manifest_repair.h"
 #include "node/member/repair/member_part_repair.h"
 #include "node/member/repair/member_repair.h"
 #include "node/member/repair/member_scrub.h"
@@ -62,6 +63,7 @@ struct member_config {
     uint64_t log_keep;
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;
+    uint64_t rows_size_max;
     uint64_t scrub_pause_ms;
     size_t checkpoint_step;
     unsigned weaken; /* member_weaken.h */
@@ -125,8 +127,9 @@ struct member {
 
     /* repair/ */
     struct member_repair repair;
-    struct part_repair *part_repair; /* NULL: no corrupt part was ever seen */
-    struct scrub *scrub;             /* NULL: not started yet */
+    struct part_repair *part_repair;         /* NULL: no corrupt part was ever seen */
+    struct scrub *scrub;                     /* NULL: not started yet */
+    struct manifest_repair *manifest_repair; /* NULL: the checkpoint was never lost */
     struct member_divergence divergence;
     struct member_damage damage;
 };

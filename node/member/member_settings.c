@@ -25,6 +25,9 @@ static void follow_settings(struct member *m)
     s->segments_kept = (uint64_t)settings_value(m->settings.values, "wal_keep_segments");
     s->memory_size_max =
         (uint64_t)settings_value(m->settings.values, "ts.mem_segment_size.max_limit");
+    if (s->memory_size_max > m->options.rows_size_max) {
+        s->memory_size_max = m->options.rows_size_max;
+    }
     member_schedule_interval_changed(m, interval_ms);
     if (m->replica != NULL && (heartbeat_ms != s->heartbeat_ms || election_ms != s->election_ms)) {
         struct event ev = {

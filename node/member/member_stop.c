@@ -73,6 +73,15 @@ static void done_give_up(struct job *job)
     mem_free(job);
 }
 
+void member_restart(struct member *m, const char *why)
+{
+    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
+    m->stop.exit_code = MEMBER_EXIT_AGAIN;
+    member_raft_close(m);
+    member_set_state(m, MEMBER_STOPPING);
+    close_parts(m);
+}
+
 void member_checkpoint_lost(struct member *m, const char *why)
 {
     if (member_is_ending(m)) {
@@ -80,13 +89,9 @@ void member_checkpoint_lost(struct member *m, const char *why)
     }
     log_error(m->log, "node", "checkpoint-lost", "index=%" PRIu64 " reason=\"%s\"",
               member_control(m)->checkpoint_index, why);
-    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
-    m->stop.exit_code = MEMBER_EXIT_AGAIN;
     member_forget_checkpoint(m);
     member_put_control(m);
-    member_raft_close(m);
-    member_set_state(m, MEMBER_STOPPING);
-    close_parts(m);
+    member_restart(m, why);
 }
 
 void member_give_up_identity(struct member *m, const char *why)
@@ -95,11 +100,7 @@ void member_give_up_identity(struct member *m, const char *why)
         return;
     }
     log_error(m->log, "node", "identity-lost", "reason=\"%s\"", why);
-    (void)snprintf(m->stop.reason, sizeof m->stop.reason, "%s", why);
-    m->stop.exit_code = MEMBER_EXIT_AGAIN;
-    member_raft_close(m);
-    member_set_state(m, MEMBER_STOPPING);
-    close_parts(m);
+    member_restart(m, why);
     struct give_up_job *g = mem_zalloc(sizeof *g);
     g->member = m;
     member_submit(m, &g->job, LANE_LOG, work_give_up, done_give_up); /* the last to use the logs */
@@ -213,6 +214,7 @@ void member_close(struct member *m)
     close_parts(m);
     member_install_close(m);
     member_part_repair_close(m);
+    member_manifest_repair_close(m);
     member_scrub_close(m);
     member_checkpoint_close(m);
     tsdb_close(m->db);

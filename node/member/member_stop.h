@@ -23,6 +23,8 @@ struct member_stop {
 
 /* Fail-stop: the node leaves the cluster at once and exits with 1. */
 void member_fail(struct member *m, const char *format, ...) ERR_FORMAT(2, 3);
+/* Stops the member, which the host then opens again from the disk. */
+void member_restart(struct member *m, const char *why);
 /* The node may no longer vote under its id (safety.md B3). Its data is set
  * aside and it restarts as a new node. */
 void member_give_up_identity(struct member *m, const char *why);

@@ -92,12 +92,36 @@ static uint64_t least_limit(struct io *io, const char *root, const char *name, c
     return least;
 }
 
+uint64_t process_address_space_size(struct io *io)
+{
+    static const char *const names[] = {"Max address space", "Max data size"};
+    struct buf text = {0};
+    const char *limits = read_text(io, "/proc/self/limits", &text);
+    uint64_t least = 0;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        const char *p = strstr(limits, names[i]);
+        uint64_t limit = p == NULL ? 0 : strtoull(p + strlen(names[i]), NULL, 10); /* "unlimited" */
+        least = limit > 0 && (least == 0 || limit < least) ? limit : least;
+    }
+    buf_deinit(&text);
+    return least;
+}
+
+/* Code and thread stacks take a fixed share. Of the rest only half can be filled, because the C
+ * library maps twice the size of an aligned block (mem_large()). */
+static uint64_t usable_size(uint64_t address_space_size)
+{
+    enum { FIXED_SIZE = PROCESS_ADDRESS_SPACE_SIZE_MIN / 2 };
+    return address_space_size > FIXED_SIZE + 2 ? (address_space_size - FIXED_SIZE) / 2 : 1;
+}
+
 uint64_t process_memory_size(struct io *io)
 {
     static const char total[] = "MemTotal:";
     static const struct {
         const char *line, *root, *name;
     } kinds[] = {{"0::/", "/sys/fs/cgroup", "memory.max"},
+                 {"0::/", "/sys/fs/cgroup", "memory.high"},
                  {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"}};
     struct buf text = {0};
     const char *p = strstr(read_text(io, "/proc/meminfo", &text), total);
@@ -112,5 +136,6 @@ uint64_t process_memory_size(struct io *io)
         }
     }
     buf_deinit(&text);
-    return size;
+    uint64_t space = process_address_space_size(io);
+    return space != 0 && usable_size(space) < size ? usable_size(space) : size;
 }

@@ -14,8 +14,13 @@ struct process_stats {
 
 struct process_stats process_stats_read(struct io *io);
 
-/* Memory that this process may use: the machine's, or its cgroup's (v1 or v2) if that is less. 0:
- * not known. */
+/* A node does not start with a smaller address space. */
+enum { PROCESS_ADDRESS_SPACE_SIZE_MIN = 160 * 1024 * 1024 };
+
+/* The smaller of 'ulimit -v' and 'ulimit -d'. 0: neither is set. */
+uint64_t process_address_space_size(struct io *io);
+/* Memory that this process may use: the least of the machine's memory, the limits of its cgroup
+ * (v1, or memory.max and memory.high of v2) and what fits into its address space. 0: not known. */
 uint64_t process_memory_size(struct io *io);
 
 /* The texts of /proc/self/stat and /proc/self/limits; for process_stats_read(). */

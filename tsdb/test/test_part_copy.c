@@ -20,7 +20,7 @@ TEST(part_copy, only_unreadable_pages_and_missing_bytes_read_as_zeros)
     fake_disk_read_error(s.disk, s.paths[0], PAGE + 600, 1);
     fake_disk_truncate(s.disk, s.paths[0], 3 * PAGE + 10);
     memset(s.right.data + PAGE, 0, PAGE);
-    memset(s.right.data + 3 * PAGE + 10, 0, PAGE);
+    memset(s.right.data + (size_t)3 * PAGE + 10, 0, PAGE);
     struct part_copy c = copy_of(&s);
     EXPECT(bytes_equal(part_copy_read(&c, 5, 4 * PAGE), bytes_of(s.right.data + 5, 4 * PAGE)));
     part_copy_deinit(&c);

@@ -400,7 +400,8 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
                            const Tidemark__Peer__V1__FetchAnswer *answer)
 {
     struct install *t = m->snapshot.install;
-    if (member_part_repair_response(m, peer_id, answer)) {
+    if (member_part_repair_response(m, peer_id, answer) ||
+        member_manifest_repair_response(m, peer_id, answer)) {
         return;
     }
     if (t == NULL || t->token == 0 || answer->token != t->token || t->giver != peer_id) {
