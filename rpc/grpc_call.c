@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One call of the gRPC server: its request as it comes in, its handler, its answer
- * as it goes out. */
+/* One call of the gRPC server: its lifetime, its response, and the functions that handlers
+ * use. grpc_call_request.c receives its request. */
 #include "base/check.h"
 #include "base/mem.h"
 #include "rpc/grpc_server_parts.h"
@@ -13,7 +13,7 @@ static const unsigned allowed[] = {
     [CALL_ENDED] = 0,
 };
 
-static void set_state(struct grpc_call *call, enum call_state next)
+void call_set_state(struct grpc_call *call, enum call_state next)
 {
     CHECK((allowed[call->state] & 1U << next) != 0);
     call->state = next;
@@ -40,8 +40,7 @@ struct grpc_call *call_open(struct server_conn *c, int32_t stream_id)
     return call;
 }
 
-/* Brings the server's count of request bytes up to date. */
-static void count_input(struct grpc_call *call)
+void call_count_input(struct grpc_call *call)
 {
     size_t held = grpc_inbox_held(&call->inbox) + call->metadata.size;
     if (call->server != NULL) {
@@ -100,10 +99,10 @@ static void drop_input(struct grpc_call *call)
 {
     grpc_inbox_deinit(&call->inbox);
     buf_deinit(&call->metadata);
-    count_input(call);
+    call_count_input(call);
 }
 
-static void consume(struct grpc_call *call)
+void call_consume(struct grpc_call *call)
 {
     if (call->unconsumed > 0 && call->conn != NULL) {
         (void)nghttp2_session_consume(call->conn->session, call->stream_id, call->unconsumed);
@@ -250,12 +249,12 @@ static void push_answer(struct grpc_call *call)
 
 static void end_with(struct grpc_call *call, enum grpc_status status, const char *message)
 {
-    set_state(call, CALL_ENDED);
+    call_set_state(call, CALL_ENDED);
     call->status = status;
     if (message != NULL) {
         grpc_message_encode(&call->status_message, message, CALL_MESSAGE_SIZE_MAX);
     }
-    consume(call);
+    call_consume(call);
     push_answer(call);
 }
 
@@ -271,8 +270,7 @@ static void tell_cancelled(struct grpc_call *call)
     }
 }
 
-/* No handler has seen it: nothing came of it, and nothing will. */
-static void refuse(struct grpc_call *call, enum grpc_status status, const char *message)
+void call_refuse(struct grpc_call *call, enum grpc_status status, const char *message)
 {
     CHECK(!call->owed);
     h2_pairs_put(&call->trailers, bytes_str(GRPC_TRAILER_EFFECT), bytes_str(GRPC_EFFECT_NONE));
@@ -283,11 +281,10 @@ static void refuse(struct grpc_call *call, enum grpc_status status, const char *
     drop_input(call);
 }
 
-/* What is not gRPC at all gets an HTTP status and nothing else. */
-static void refuse_http(struct grpc_call *call, const char *http_status)
+void call_refuse_http(struct grpc_call *call, const char *http_status)
 {
     call->server->stats.calls_refused++;
-    set_state(call, CALL_ENDED);
+    call_set_state(call, CALL_ENDED);
     call->responded = true;
     nghttp2_nv field = h2_literal(":status", http_status);
     CHECK(nghttp2_submit_response(call->conn->session, call->stream_id, &field, 1, NULL) == 0);
@@ -300,7 +297,7 @@ void call_cancel(struct grpc_call *call, enum grpc_status status, const char *me
         return;
     }
     if (!call->owed) {
-        refuse(call, status, message);
+        call_refuse(call, status, message);
         return;
     }
     call->server->stats.calls_cancelled++;
@@ -352,7 +349,7 @@ void call_due(struct grpc_call *call)
 
 void call_detach(struct grpc_call *call)
 {
-    consume(call);
+    call_consume(call);
     LIST_REMOVE(call, conn_entry);
     call->conn->idle_ms = net_loop_now_ms(&call->server->loop);
     if (call->drain_queued) {
@@ -363,7 +360,7 @@ void call_detach(struct grpc_call *call)
     drop_output(call, true);
     if (call->state != CALL_ENDED) {
         call->server->stats.calls_cancelled++;
-        set_state(call, CALL_ENDED);
+        call_set_state(call, CALL_ENDED);
     }
     if (call->owed) {
         tell_cancelled(call);
@@ -379,247 +376,6 @@ void call_orphan(struct grpc_call *call)
     leave_server(call);
     call->server = NULL;
     tell_cancelled(call);
-}
-
-/* --- the request --- */
-
-static const char no_room[] = "no room for the request now";
-
-static void keep_timeout(struct grpc_call *call, struct bytes value)
-{
-    uint64_t ms = 0;
-    if (!grpc_timeout_parse(value, &ms)) {
-        refuse(call, GRPC_INVALID_ARGUMENT, "grpc-timeout is not a time");
-        return;
-    }
-    call->deadline_ms = net_loop_now_ms(&call->server->loop) + ms;
-}
-
-static void known_header(struct grpc_call *call, struct bytes name, struct bytes value)
-{
-    if (h2_is(name.data, name.size, ":path")) {
-        call->method = server_method(call->server, value);
-    } else if (h2_is(name.data, name.size, ":method")) {
-        call->is_post = h2_is(value.data, value.size, "POST");
-    } else if (h2_is(name.data, name.size, "content-type")) {
-        call->is_grpc = h2_is_grpc_content(value);
-    } else if (h2_is(name.data, name.size, "grpc-timeout")) {
-        keep_timeout(call, value);
-    } else if (name.size > 0 && name.data[0] != ':') {
-        h2_pairs_put(&call->metadata, name, value);
-    }
-}
-
-void call_header(struct grpc_call *call, struct bytes name, struct bytes value)
-{
-    enum { FIELD_OVERHEAD = 32 }; /* as RFC 9113, section 6.5.2, counts */
-    if (call->state != CALL_HEADERS) {
-        return;
-    }
-    call->header_size += name.size + value.size + FIELD_OVERHEAD;
-    if (call->header_size > call->server->options.header_size_max) {
-        refuse(call, GRPC_RESOURCE_EXHAUSTED, "the request's headers are too large");
-        return;
-    }
-    known_header(call, name, value);
-}
-
-/* Whether the client has to do something first: send the rest of a message, or read (BIDI).
- * It has request_ms for that; else only the deadline that it gave counts. */
-static void set_awaited(struct grpc_call *call, bool awaited)
-{
-    struct grpc_server *s = call->server;
-    uint64_t due_ms = call->deadline_ms;
-    if (call->awaited == awaited) {
-        return;
-    }
-    call->awaited = awaited;
-    if (awaited && due_ms > net_loop_now_ms(&s->loop) + s->options.request_ms) {
-        due_ms = net_loop_now_ms(&s->loop) + s->options.request_ms;
-    }
-    if (due_ms == GRPC_NO_DEADLINE) {
-        due_heap_remove(&s->due, &call->due);
-    } else {
-        server_set_due(s, call, due_ms);
-    }
-}
-
-void call_headers_done(struct grpc_call *call)
-{
-    if (call->state != CALL_HEADERS) {
-        return;
-    }
-    struct grpc_server *s = call->server;
-    if (!call->is_post || !call->is_grpc) {
-        refuse_http(call, call->method == NULL ? "404" : call->is_post ? "415" : "405");
-        return;
-    }
-    if (call->method == NULL) {
-        refuse(call, GRPC_UNIMPLEMENTED, "no such method");
-        return;
-    }
-    if (s->call_count > s->options.calls_max) {
-        refuse(call, GRPC_RESOURCE_EXHAUSTED, "too many calls are under way");
-        return;
-    }
-    count_input(call);
-    if (s->stats.input_size > s->options.input_size_max) {
-        refuse(call, GRPC_RESOURCE_EXHAUSTED, no_room);
-        return;
-    }
-    set_state(call, CALL_REQUEST);
-    set_awaited(call, true);
-}
-
-static void open_for_handler(struct grpc_call *call)
-{
-    set_state(call, CALL_OPEN);
-    call->owed = true;
-    call->server->stats.calls_open++;
-    call->server->stats.calls_started++;
-    set_awaited(call, false);
-}
-
-/* True: 'result' is an error, and the call has been ended for it. */
-static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result)
-{
-    switch (result) {
-    case GRPC_INBOX_MORE:
-    case GRPC_INBOX_MESSAGE:
-        return false;
-    case GRPC_INBOX_TOO_LARGE:
-        call_cancel(call, GRPC_RESOURCE_EXHAUSTED, "the request message is too large");
-        return true;
-    case GRPC_INBOX_COMPRESSED:
-        call_cancel(call, GRPC_UNIMPLEMENTED, "compressed messages are not supported");
-        return true;
-    case GRPC_INBOX_BROKEN:
-        call_cancel(call, GRPC_INTERNAL, "the request's framing is broken");
-        return true;
-    }
-    return false;
-}
-
-/* BIDI: gives the handler what is there, as long as it can answer. */
-static void pump(struct grpc_call *call)
-{
-    while (call->state == CALL_OPEN || call->state == CALL_REQUEST) {
-        if (call->out_size > CALL_OUT_HIGH_SIZE) {
-            call->stalled = true;
-            set_awaited(call, true);
-            break; /* the window stays closed until drained */
-        }
-        struct bytes message = {0};
-        enum grpc_inbox_result result = grpc_inbox_next(&call->inbox, &message);
-        if (refuse_framing(call, result)) {
-            break;
-        }
-        if (result == GRPC_INBOX_MESSAGE) {
-            if (call->state == CALL_REQUEST) {
-                open_for_handler(call);
-            }
-            set_awaited(call, false);
-            call->method->message(call, message, call->method->context);
-            continue;
-        }
-        consume(call);
-        if (call->request_ended && grpc_inbox_left(&call->inbox) > 0) {
-            call_cancel(call, GRPC_INTERNAL, "the request ends inside a message");
-        } else if (call->request_ended) {
-            if (call->state == CALL_REQUEST) {
-                open_for_handler(call);
-            }
-            call->method->half_close(call, call->method->context);
-        } else if (call->state == CALL_OPEN) {
-            set_awaited(call, grpc_inbox_left(&call->inbox) > 0);
-        }
-        break;
-    }
-    count_input(call);
-}
-
-static void input_of_unary(struct grpc_call *call)
-{
-    consume(call);
-    struct bytes message = {0};
-    enum grpc_inbox_result result = grpc_inbox_peek(&call->inbox, &message);
-    if (refuse_framing(call, result)) {
-        return;
-    }
-    if (result == GRPC_INBOX_MESSAGE &&
-        grpc_inbox_left(&call->inbox) > GRPC_PREFIX_SIZE + message.size) {
-        refuse(call, GRPC_INTERNAL, "more than one request message");
-    }
-}
-
-/* What 'call' has got is too much: the newest requests that still come in go, so that however many
- * there are, the oldest end. */
-static void make_room(struct grpc_call *call)
-{
-    const struct grpc_server *s = call->server;
-    struct grpc_call *next = LIST_FIRST(&s->calls);
-    while (s->stats.input_size > s->options.input_size_max && call->state != CALL_ENDED) {
-        struct grpc_call *newest = next;
-        next = LIST_NEXT(newest, server_entry);
-        bool comes = newest->state == CALL_REQUEST && grpc_inbox_left(&newest->inbox) > 0;
-        if (newest == call || comes) {
-            call_cancel(newest, GRPC_RESOURCE_EXHAUSTED, no_room);
-        }
-    }
-}
-
-void call_input(struct grpc_call *call, struct bytes b)
-{
-    call->unconsumed += b.size;
-    if (call->state != CALL_REQUEST && call->state != CALL_OPEN) {
-        consume(call);
-        return;
-    }
-    grpc_inbox_push(&call->inbox, b);
-    count_input(call);
-    make_room(call);
-    if (call->state == CALL_ENDED) {
-        return;
-    }
-    if (call->method->kind == GRPC_BIDI) {
-        pump(call);
-    } else {
-        input_of_unary(call);
-    }
-}
-
-void call_request_ended(struct grpc_call *call)
-{
-    call->request_ended = true;
-    if (call->state != CALL_REQUEST && call->state != CALL_OPEN) {
-        return;
-    }
-    if (call->method->kind == GRPC_BIDI) {
-        pump(call);
-        return;
-    }
-    struct bytes message = {0};
-    enum grpc_inbox_result result = grpc_inbox_next(&call->inbox, &message);
-    if (result != GRPC_INBOX_MESSAGE) {
-        refuse(call, GRPC_INTERNAL, "the request ends before its message");
-        return;
-    }
-    open_for_handler(call);
-    call->method->message(call, message, call->method->context);
-}
-
-void call_drained(struct grpc_call *call)
-{
-    if (call->state != CALL_OPEN || !call->stalled) {
-        return;
-    }
-    call->stalled = false;
-    if (call->events != NULL && call->events->drained != NULL) {
-        call->events->drained(call, call->user);
-    }
-    if (call->state == CALL_OPEN && call->method->kind == GRPC_BIDI) {
-        pump(call);
-    }
 }
 
 /* --- what handlers use --- */
@@ -670,7 +426,7 @@ struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner)
     size_t size = call->inbox.taken - GRPC_PREFIX_SIZE;
     *owner = (struct buf){0};
     grpc_inbox_keep(&call->inbox, owner);
-    count_input(call);
+    call_count_input(call);
     return bytes_of(owner->data + GRPC_PREFIX_SIZE, size);
 }
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The inside of the gRPC server, shared by its three sources only:
+/* The inside of the gRPC server, shared by its four sources only:
  *
  *   grpc_server.c       the server: options, listening, time, the graceful end
  *   grpc_server_conn.c  one connection: the HTTP/2 session and its callbacks
- *   grpc_call.c         one call: request, answer, status
+ *   grpc_call.c         one call: lifetime, response, status
+ *   grpc_call_request.c one call: the headers and messages of its request
  *
  * A call is freed when its stream is gone (conn == NULL) and its handler, if it
  * was given to one, has finished it (!owed). */
@@ -151,10 +152,15 @@ void server_conn_goaway(struct server_conn *c);
 /* --- grpc_call.c --- */
 
 struct grpc_call *call_open(struct server_conn *c, int32_t stream_id);
-void call_header(struct grpc_call *call, struct bytes name, struct bytes value);
-void call_headers_done(struct grpc_call *call);
-void call_input(struct grpc_call *call, struct bytes b);
-void call_request_ended(struct grpc_call *call);
+void call_set_state(struct grpc_call *call, enum call_state next);
+/* Brings the server's count of request bytes up to date. */
+void call_count_input(struct grpc_call *call);
+/* Returns the received bytes to the client's flow control window. */
+void call_consume(struct grpc_call *call);
+/* Ends a call that no handler has seen, and tells the client that it had no effect. */
+void call_refuse(struct grpc_call *call, enum grpc_status status, const char *message);
+/* A request that is not gRPC gets an HTTP status and nothing else. */
+void call_refuse_http(struct grpc_call *call, const char *http_status);
 /* Ends it from our side; tells the handler, if it has one. */
 void call_cancel(struct grpc_call *call, enum grpc_status status, const char *message);
 /* Its time has come: the deadline, the end of our patience with the request or with who
@@ -166,6 +172,13 @@ void call_unread(struct grpc_call *call);
 void call_detach(struct grpc_call *call);
 /* The server is closed; may free the call. */
 void call_orphan(struct grpc_call *call);
+
+/* --- grpc_call_request.c --- */
+
+void call_header(struct grpc_call *call, struct bytes name, struct bytes value);
+void call_headers_done(struct grpc_call *call);
+void call_input(struct grpc_call *call, struct bytes b);
+void call_request_ended(struct grpc_call *call);
 /* Tells the handler, goes on with held input. */
 void call_drained(struct grpc_call *call);
 
