@@ -602,6 +602,10 @@ enum err_code toml_parse(struct bytes text, struct toml **out, struct err *e)
 {
     CHECK(out != NULL);
     CHECK(text.size < UINT32_MAX);
+    struct bytes mark = bytes_str("\xef\xbb\xbf");
+    if (text.size >= mark.size && memcmp(text.data, mark.data, mark.size) == 0) {
+        text = bytes_of(text.data + mark.size, text.size - mark.size);
+    }
     struct toml *t = mem_zalloc(sizeof *t);
     t->entries = mem_array(TOML_KEYS_MAX, sizeof *t->entries);
     t->keys = mem_array(TOML_KEYS_MAX, sizeof *t->keys);

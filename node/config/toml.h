@@ -2,7 +2,7 @@
 /* Reads the part of TOML that a configuration needs: comments, tables, bare,
  * quoted and dotted keys; strings (basic and literal, one line), integers, booleans,
  * arrays of strings. Anything else of TOML is refused with line and column, never
- * skipped. A key given twice is an error.
+ * skipped. A key given twice is an error. A leading UTF-8 byte order mark is ignored.
  *
  * Flat: "[wal]" and "segment-size = 1" give the key "wal.segment-size". */
 #ifndef TIDEMARK_NODE_CONFIG_TOML_H

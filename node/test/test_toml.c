@@ -46,6 +46,13 @@ static void expect_integer(const char *text, int64_t want)
     toml_close(t);
 }
 
+TEST(toml, a_leading_byte_order_mark_is_ignored)
+{
+    expect_string("\xef\xbb\xbfname = \"x\"\r\n", "x");
+    expect_integer("\xef\xbb\xbf# comment\nsize = 3", 3);
+    expect_refused("\n\xef\xbb\xbfname = 1", "line 2, column 1: expected a key");
+}
+
 TEST(toml, an_empty_file_has_no_entries)
 {
     static const char *const texts[] = {"", "\n\n", "# only a comment", "  \t\r\n#x\r\n"};
