@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -174,7 +175,10 @@ static enum err_code read_outline(struct bytes request, uint32_t cluster_version
             o->series_count++;
             break;
         case PB_WRITE_REQUEST_SERIES_OF_ROW:
-            o->series_of_row_count++;
+            /* An empty packed field is an empty list. Cluster version 1 refuses it. */
+            if (f.type != WIRE_BYTES || f.bytes.size > 0 || cluster_version < CLUSTER_VERSION_2) {
+                o->series_of_row_count++;
+            }
             break;
         case PB_WRITE_REQUEST_COLUMNS:
             (void)wire_bytes(&c, &f);

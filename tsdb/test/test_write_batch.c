@@ -2,6 +2,7 @@
 #include "tsdb/store/write_batch.h"
 
 #include "base/random.h"
+#include "proto/cluster_version.h"
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"
 
@@ -416,6 +417,28 @@ TEST(write_batch, series_that_are_wrong_are_refused)
     wire_end(&d.b, m);
     put_column(&d, "time", 2, 1);
     EXPECT_STR(read_draft(&d), "tag \"host\" must not be null");
+    close_all();
+}
+
+static const char *read_with_empty_series_of_row(void)
+{
+    struct draft d;
+    begin_usual(&d);
+    put_column(&d, "time", 2, 2);
+    wire_put_item(&d.b, 6, bytes_str(""));
+    return read_draft(&d);
+}
+
+TEST(write_batch, an_empty_packed_series_of_row_is_an_empty_list_from_version_2)
+{
+    open_all();
+    EXPECT_STR(read_with_empty_series_of_row(), "series_of_row has 0 values, but there are 2 rows");
+    EXPECT_INT(err.code, ERR_INVALID);
+    struct catalog *old = catalog;
+    catalog = catalog_with_cluster_version(old, CLUSTER_VERSION_2);
+    catalog_unref(old);
+    EXPECT_STR(read_with_empty_series_of_row(), "ok");
+    EXPECT(batch.series_of_row == NULL);
     close_all();
 }
 
