@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/utf8.h"
 
 enum { TIMEOUT_DIGITS_MAX = 8, TIMEOUT_VALUE_MAX = 99999999, ESCAPE_SIZE = 3 };
 
@@ -81,24 +82,33 @@ bool grpc_status_parse(struct bytes text, enum grpc_status *status)
     return true;
 }
 
+static void put_escaped(struct buf *out, struct bytes character)
+{
+    for (size_t i = 0; i < character.size; i++) {
+        buf_printf(out, "%%%02X", character.data[i]);
+    }
+}
+
 void grpc_message_encode(struct buf *out, const char *message, size_t size_max)
 {
-    static const char hex[] = "0123456789ABCDEF";
+    struct bytes rest = bytes_str(message);
     size_t room = size_max;
-    for (const char *p = message; *p != '\0'; p++) {
-        uint8_t byte = (uint8_t)*p;
-        bool plain = byte >= 0x20 && byte <= 0x7e && byte != '%';
-        size_t size = plain ? 1 : ESCAPE_SIZE;
+    while (rest.size > 0) {
+        size_t count = utf8_size(rest);
+        uint8_t first = count == 0 ? (uint8_t)'?' : rest.data[0];
+        bool plain = first >= 0x20 && first <= 0x7e && first != '%';
+        size_t size = plain ? 1 : count * ESCAPE_SIZE;
         if (size > room) {
             return;
         }
         room -= size;
         if (plain) {
-            buf_put_u8(out, byte);
+            buf_put_u8(out, first);
+            count = 1;
         } else {
-            uint8_t escape[ESCAPE_SIZE] = {'%', (uint8_t)hex[byte >> 4], (uint8_t)hex[byte & 15]};
-            buf_put(out, escape, sizeof escape);
+            put_escaped(out, bytes_of(rest.data, count));
         }
+        rest = bytes_of(rest.data + count, rest.size - count);
     }
 }
 

@@ -21,7 +21,7 @@ void grpc_timeout_format(char dst[GRPC_TIMEOUT_TEXT_SIZE], uint64_t ms);
 bool grpc_status_parse(struct bytes text, enum grpc_status *status);
 
 /* Appends, without a terminating zero. At most 'size_max' bytes are put, never
- * half of an escape. */
+ * part of a character. A byte that is not valid UTF-8 becomes '?'. */
 void grpc_message_encode(struct buf *out, const char *message, size_t size_max);
 /* Always terminated; cut when too long. A bad escape stands for itself. */
 void grpc_message_decode(struct bytes text, char *dst, size_t dst_size);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/utf8.h"
 #include "rpc/grpc_text.h"
 #include "rpc/net_address.h"
 
@@ -31,7 +32,8 @@ static void fuzz_message(struct bytes text)
     grpc_message_encode(&encoded, decoded, 1000);
     char again[100];
     grpc_message_decode(buf_bytes(&encoded), again, sizeof again);
-    CHECK(strcmp(decoded, again) == 0);
+    CHECK(utf8_is_valid(bytes_str(again)));
+    CHECK(strcmp(decoded, again) == 0 || !utf8_is_valid(bytes_str(decoded)));
     buf_deinit(&encoded);
 }
 

@@ -99,3 +99,24 @@ TEST(grpc_text, bad_escapes_stand_for_themselves)
         EXPECT_STR(text, cases[i].out);
     }
 }
+
+TEST(grpc_text, encoded_messages_are_always_valid_utf8)
+{
+    static const struct {
+        const char *in;
+        size_t size_max;
+        const char *out;
+    } cases[] = {
+        {"a\xe2\x82\xac", 10, "a%E2%82%AC"},
+        {"a\xe2\x82\xac", 9, "a"},
+        {"a\xe2\x82", 100, "a??"},
+        {"\xffz", 100, "?z"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf encoded = {0};
+        grpc_message_encode(&encoded, cases[i].in, cases[i].size_max);
+        buf_put_u8(&encoded, 0);
+        EXPECT_STR((const char *)encoded.data, cases[i].out);
+        buf_deinit(&encoded);
+    }
+}
