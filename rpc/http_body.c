@@ -19,6 +19,16 @@ struct http_body http_body_begin(const struct http_head *head)
     return (struct http_body){.state = HTTP_BODY_SIZE};
 }
 
+/* One byte between a chunk's size and its extension. */
+static enum http_body_state before_extension(struct http_body *b, uint8_t c)
+{
+    if (c == ' ' || c == '\t') {
+        b->extra++;
+        return b->extra > HTTP_BODY_EXTRA_SIZE_MAX ? HTTP_BODY_BAD : HTTP_BODY_BLANKS;
+    }
+    return c == ';' ? HTTP_BODY_EXTENSION : HTTP_BODY_BAD;
+}
+
 static enum http_body_state after_size(struct http_body *b, uint8_t c)
 {
     int value = bytes_hex_digit(c);
@@ -30,7 +40,7 @@ static enum http_body_state after_size(struct http_body *b, uint8_t c)
     if (b->digits == 0) {
         return HTTP_BODY_BAD;
     }
-    return c == '\r' ? HTTP_BODY_SIZE_END : c == ';' ? HTTP_BODY_EXTENSION : HTTP_BODY_BAD;
+    return c == '\r' ? HTTP_BODY_SIZE_END : before_extension(b, c);
 }
 
 /* One byte of a text that is dropped: 'same' until its CR. */
@@ -55,6 +65,8 @@ static enum http_body_state after(struct http_body *b, uint8_t c)
     switch (b->state) {
     case HTTP_BODY_SIZE:
         return after_size(b, c);
+    case HTTP_BODY_BLANKS:
+        return before_extension(b, c);
     case HTTP_BODY_EXTENSION:
         return after_extra(b, c, HTTP_BODY_EXTENSION, HTTP_BODY_SIZE_END);
     case HTTP_BODY_SIZE_END:

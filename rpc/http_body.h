@@ -22,6 +22,7 @@ enum { HTTP_BODY_EXTRA_SIZE_MAX = 4 * 1024 }; /* extensions and trailers togethe
 enum http_body_state {
     HTTP_BODY_SIZED,
     HTTP_BODY_SIZE,      /* digits, then perhaps an extension */
+    HTTP_BODY_BLANKS,    /* between the digits and an extension (RFC 9112, section 7.1.1) */
     HTTP_BODY_EXTENSION, /* up to its CR */
     HTTP_BODY_SIZE_END,  /* the LF of the line with the size */
     HTTP_BODY_DATA,

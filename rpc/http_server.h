@@ -47,6 +47,7 @@ enum { HTTP_AHEAD_SIZE_MAX = 64 * 1024 };
 struct http_request;
 struct http_server;
 struct log;
+struct io;
 struct uv_loop_s;
 
 struct http_route {
@@ -62,6 +63,7 @@ struct http_route {
 struct http_server_options {
     struct uv_loop_s *loop;
     const struct log *log;   /* NULL: silent */
+    struct io *io;           /* the clock; NULL: responses have no Date header */
     const char *address;     /* "host:port"; port 0: any free one */
     size_t connections_max;  /* 0: LIMIT_CONNECTIONS; one more ends an idle one */
     size_t input_size_max;   /* bodies held; the newest go first. 0: LIMIT_REQUESTS_SIZE */

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <inttypes.h>
 
+#include "base/calendar.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "io/io.h"
 #include "rpc/http_server_parts.h"
 
 enum { KEEP_CAPACITY_MAX = 64 * 1024 };
@@ -33,11 +35,29 @@ static struct http_conn *conn_of(struct net_conn *net)
 
 /* --- answers --- */
 
+/* RFC 9110, section 5.6.7: "Date: Thu, 01 Jan 1970 00:00:00 GMT". */
+static void put_date(struct buf *out, int64_t wall_us)
+{
+    static const char *const weekdays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+    static const char *const months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                                         "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+    int64_t wall_s = calendar_floor_div(wall_us, 1000000);
+    int64_t days = calendar_floor_div(wall_s, CALENDAR_DAY_S);
+    int second = (int)calendar_floor_rest(wall_s, CALENDAR_DAY_S);
+    struct calendar_date date = calendar_date_of(days);
+    buf_printf(out, "Date: %s, %02u %s %04" PRId64 " %02d:%02d:%02d GMT\r\n",
+               weekdays[calendar_weekday(days)], date.day, months[date.month - 1], date.year,
+               second / 3600, second / 60 % 60, second % 60);
+}
+
 void http_conn_answer(struct http_conn *c, const struct http_answer *a)
 {
     struct buf *out = &c->out;
     c->request = NULL;
     buf_printf(out, "HTTP/1.1 %d %s\r\n", (int)a->status, http_status_text(a->status));
+    if (c->server->options.io != NULL) {
+        put_date(out, io_wall_us(c->server->options.io));
+    }
     if (a->type != NULL) {
         buf_printf(out, "Content-Type: %s\r\n", a->type);
     }

@@ -137,6 +137,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
     struct http_server_options server = {
         .loop = options->loop,
         .log = options->log,
+        .io = options->io,
         .address = options->http_address,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
     };

@@ -23,7 +23,7 @@ static size_t feed(struct http_body *b, const char *text, size_t cut, struct buf
 
 TEST(http_body, chunks_may_be_cut_anywhere)
 {
-    static const char text[] = "5\r\nhello\r\n1;name=\"value\"\r\n,\r\n00A\r\n 123456789\r\n"
+    static const char text[] = "5\r\nhello\r\n1 \t;name=\"value\"\r\n,\r\n00A\r\n 123456789\r\n"
                                "0\r\nTrailer: x\r\n\r\nGET /";
     for (size_t cut = 0; cut < sizeof text; cut++) {
         struct http_body b = http_body_begin(&chunked);
@@ -53,10 +53,23 @@ TEST(http_body, sized_body_ends_where_it_says)
 TEST(http_body, bad_chunks_are_refused)
 {
     static const char *const cases[] = {
-        "\r\n",     "x\r\n",      "-1\r\n",    " 1\r\n",
-        "1 \r\n",   "0x1\r\n",    "1\na",      "1\r\r",
-        "1\r\nab",  "1\r\na\n",   "1\r\na\rb", "1;a\n",
-        "0\r\nA\n", "0\r\nA\r\r", "0\r\n\r\r", "1000000000000000\r\n",
+        "\r\n",
+        "x\r\n",
+        "-1\r\n",
+        " 1\r\n",
+        "1 \r\n",
+        "1 1\r\n",
+        "0x1\r\n",
+        "1\na",
+        "1\r\r",
+        "1\r\nab",
+        "1\r\na\n",
+        "1\r\na\rb",
+        "1;a\n",
+        "0\r\nA\n",
+        "0\r\nA\r\r",
+        "0\r\n\r\r",
+        "1000000000000000\r\n",
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct http_body b = http_body_begin(&chunked);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "io/io.h"
 #include "rpc/http_server_parts.h"
 
 #include "rpc/test/gzip.h"
@@ -59,6 +60,24 @@ TEST(http_server, answers_on_one_connection)
     EXPECT_UINT(http_fixture_stats(f).requests_taken, 3);
     EXPECT_UINT(http_fixture_stats(f).requests_open, 0);
     EXPECT_UINT(http_fixture_stats(f).input_size, 0);
+    http_fixture_close(f);
+}
+
+static int64_t leap_day_us(struct io *io)
+{
+    (void)io;
+    return INT64_C(1709190489999999);
+}
+
+TEST(http_server, responses_and_refusals_carry_the_date)
+{
+    static const struct io_ops ops = {.wall_us = leap_day_us};
+    struct io io = {.ops = &ops};
+    struct http_fixture *f = http_fixture_with((struct http_server_options){.io = &io});
+    send_text(f, "GET /none HTTP/1.1\r\n" HOST "\r\nGET /nothing HTTP/1.1\r\n" HOST "\r\n");
+    WAIT_FOR(&f->loop, strstr(got(f), "X-Version") != NULL);
+    EXPECT_CONTAINS(got(f), "404 Not Found\r\nDate: Thu, 29 Feb 2024 07:08:09 GMT\r\n");
+    EXPECT_CONTAINS(got(f), "204 No Content\r\nDate: Thu, 29 Feb 2024 07:08:09 GMT\r\n");
     http_fixture_close(f);
 }
 
