@@ -236,7 +236,7 @@ static void push_answer(struct grpc_call *call)
     nghttp2_nv fields[ALWAYS + 2 + CALL_TRAILERS_MAX];
     fields[0] = h2_literal(":status", "200");
     fields[1] = h2_literal("content-type", "application/grpc");
-    fields[2] = h2_literal("grpc-accept-encoding", "identity");
+    fields[2] = h2_literal("grpc-accept-encoding", "identity,gzip");
     if (STAILQ_EMPTY(&call->out)) {
         CHECK(call->state == CALL_ENDED);
         size_t n = ALWAYS + status_fields(call, fields + ALWAYS);
@@ -422,12 +422,10 @@ struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner)
 {
     CHECK(call->owed);
     CHECK(call->method->kind != GRPC_BIDI);
-    CHECK(call->inbox.taken >= GRPC_PREFIX_SIZE);
-    size_t size = call->inbox.taken - GRPC_PREFIX_SIZE;
     *owner = (struct buf){0};
-    grpc_inbox_keep(&call->inbox, owner);
+    struct bytes message = grpc_inbox_keep(&call->inbox, owner);
     call_count_input(call);
-    return bytes_of(owner->data + GRPC_PREFIX_SIZE, size);
+    return message;
 }
 
 /* Takes 'body'. */

@@ -26,6 +26,8 @@ static void known_header(struct grpc_call *call, struct bytes name, struct bytes
         call->is_grpc = h2_is_grpc_content(value);
     } else if (h2_is(name.data, name.size, "grpc-timeout")) {
         keep_timeout(call, value);
+    } else if (h2_is(name.data, name.size, "grpc-encoding")) {
+        call->inbox.gzip = h2_is(value.data, value.size, "gzip");
     } else if (name.size > 0 && name.data[0] != ':') {
         h2_pairs_put(&call->metadata, name, value);
     }
@@ -112,7 +114,11 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
         call_cancel(call, GRPC_RESOURCE_EXHAUSTED, "the request message is too large");
         return true;
     case GRPC_INBOX_COMPRESSED:
-        call_cancel(call, GRPC_UNIMPLEMENTED, "compressed messages are not supported");
+        call_cancel(call, GRPC_UNIMPLEMENTED,
+                    "the request is compressed, but its grpc-encoding is not gzip");
+        return true;
+    case GRPC_INBOX_CORRUPT:
+        call_cancel(call, GRPC_INTERNAL, "the request message is not valid gzip");
         return true;
     case GRPC_INBOX_BROKEN:
         call_cancel(call, GRPC_INTERNAL, "the request's framing is broken");
@@ -221,8 +227,16 @@ void call_request_ended(struct grpc_call *call)
     }
     struct bytes message = {0};
     enum grpc_inbox_result result = grpc_inbox_next(&call->inbox, &message);
+    if (refuse_framing(call, result)) {
+        return;
+    }
     if (result != GRPC_INBOX_MESSAGE) {
         call_refuse(call, GRPC_INTERNAL, "the request ends before its message");
+        return;
+    }
+    call_count_input(call); /* decompression has made it larger */
+    make_room(call);
+    if (call->state == CALL_ENDED) {
         return;
     }
     open_for_handler(call);

@@ -126,6 +126,7 @@ static bool framing_is_bad(struct grpc_client_call *call, enum grpc_inbox_result
     case GRPC_INBOX_COMPRESSED:
         force_outcome(call, GRPC_UNIMPLEMENTED, "the answer's message is compressed");
         return true;
+    case GRPC_INBOX_CORRUPT:
     case GRPC_INBOX_BROKEN:
         force_outcome(call, GRPC_INTERNAL, "the answer's framing is broken");
         return true;

@@ -4,9 +4,14 @@
  *
  *   message:  compressed u8 | size u32 | payload[size]     big-endian
  *
- * An embedded value; set size_max, the rest zero. */
+ * With 'gzip' set, grpc_inbox_next() decompresses a compressed message. size_max then limits
+ * both the payload and the decompressed message.
+ *
+ * An embedded value; set size_max and gzip, the rest zero. */
 #ifndef TIDEMARK_RPC_GRPC_INBOX_H
 #define TIDEMARK_RPC_GRPC_INBOX_H
+
+#include <stdbool.h>
 
 #include "rpc/byte_queue.h"
 
@@ -16,20 +21,23 @@ enum grpc_inbox_result {
     GRPC_INBOX_MORE, /* no whole message is there */
     GRPC_INBOX_MESSAGE,
     GRPC_INBOX_TOO_LARGE,  /* its size is over size_max */
-    GRPC_INBOX_COMPRESSED, /* no compression was agreed */
+    GRPC_INBOX_COMPRESSED, /* it is compressed, and 'gzip' is not set */
+    GRPC_INBOX_CORRUPT,    /* its payload is not valid gzip */
     GRPC_INBOX_BROKEN      /* the flag is neither 0 nor 1 */
 };
 
 struct grpc_inbox {
     struct byte_queue queue;
     size_t size_max;
-    size_t taken; /* bytes at the front that the last message held */
+    bool gzip;               /* the sender has declared grpc-encoding: gzip */
+    size_t taken;            /* bytes at the front that the last message held */
+    struct buf decompressed; /* the last message, if it was compressed */
 };
 
 void grpc_inbox_deinit(struct grpc_inbox *inbox);
 /* Invalidates the last message. */
 void grpc_inbox_push(struct grpc_inbox *inbox, struct bytes b);
-/* What next would return; takes nothing. */
+/* What next would return, except that a compressed payload is returned as it is. Takes nothing. */
 enum grpc_inbox_result grpc_inbox_peek(const struct grpc_inbox *inbox, struct bytes *message);
 /* The next whole message, borrowed until the next push, next or keep. An error
  * stays. */
@@ -39,8 +47,8 @@ size_t grpc_inbox_left(const struct grpc_inbox *inbox);
 /* Bytes of memory in use. */
 size_t grpc_inbox_held(const struct grpc_inbox *inbox);
 /* Moves the memory, with the last message in it, to *owner; the inbox is empty
- * after it. The message stays valid as long as *owner. */
-void grpc_inbox_keep(struct grpc_inbox *inbox, struct buf *owner);
+ * after it. Returns the message, which stays valid as long as *owner. */
+struct bytes grpc_inbox_keep(struct grpc_inbox *inbox, struct buf *owner);
 
 void grpc_prefix_encode(uint8_t prefix[GRPC_PREFIX_SIZE], size_t size);
 

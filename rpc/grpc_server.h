@@ -16,8 +16,8 @@
  * connection or the server. After CANCELLED nothing is sent any more: sends and
  * the status are dropped. At the deadline the client is told DEADLINE_EXCEEDED.
  *
- * What the server answers itself: UNIMPLEMENTED (unknown path, compressed
- * message), RESOURCE_EXHAUSTED (message or headers too large, out of room),
+ * What the server answers itself: UNIMPLEMENTED (unknown path, a compression other
+ * than gzip), RESOURCE_EXHAUSTED (message or headers too large, out of room),
  * DEADLINE_EXCEEDED (the request does not come to its end),
  * INTERNAL (broken framing, not exactly one request), 404/415 for what is not
  * gRPC. Where no handler had the call, the trailer GRPC_TRAILER_EFFECT says that nothing

@@ -2,7 +2,7 @@
 /* Messages of a gRPC stream from arbitrary bytes in arbitrary pieces: the result
  * does not depend on the pieces, and no memory is taken for what is only claimed.
  *
- * The first byte is the size of a piece. */
+ * The first byte is the size of a piece. If it is odd, gzip is accepted. */
 #include "base/check.h"
 #include "rpc/grpc_inbox.h"
 
@@ -17,9 +17,9 @@ struct outcome {
     uint32_t sum;
 };
 
-static struct outcome run(const uint8_t *data, size_t size, size_t piece)
+static struct outcome run(const uint8_t *data, size_t size, size_t piece, bool gzip)
 {
-    struct grpc_inbox inbox = {.size_max = SIZE_MAX_OF_MESSAGE};
+    struct grpc_inbox inbox = {.size_max = SIZE_MAX_OF_MESSAGE, .gzip = gzip};
     struct outcome o = {.last = GRPC_INBOX_MORE};
     for (size_t at = 0; at < size && o.last == GRPC_INBOX_MORE; at += piece) {
         size_t n = size - at < piece ? size - at : piece;
@@ -44,8 +44,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size < 2) {
         return 0;
     }
-    struct outcome whole = run(data + 1, size - 1, size);
-    struct outcome pieces = run(data + 1, size - 1, (size_t)data[0] + 1);
+    bool gzip = data[0] % 2 == 1;
+    struct outcome whole = run(data + 1, size - 1, size, gzip);
+    struct outcome pieces = run(data + 1, size - 1, (size_t)data[0] + 1, gzip);
     CHECK(whole.last == pieces.last);
     CHECK(whole.messages == pieces.messages);
     CHECK(whole.bytes == pieces.bytes);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "rpc/grpc_inbox.h"
 
+#include "rpc/test/gzip.h"
 #include "testkit/test.h"
 
 static void put_message(struct buf *b, const char *text)
@@ -108,4 +109,51 @@ TEST(grpc_inbox, a_kept_message_outlives_the_inbox)
     EXPECT(bytes_equal(message, bytes_str("keep me")));
     buf_deinit(&owner);
     buf_deinit(&stream);
+}
+
+/* Pushes 'text' as a compressed message that lacks its last 'cut' bytes. */
+static void push_gzip(struct grpc_inbox *inbox, struct bytes text, size_t cut)
+{
+    struct buf payload = {0};
+    uint8_t prefix[GRPC_PREFIX_SIZE];
+    gzip_put(&payload, text);
+    grpc_prefix_encode(prefix, payload.size - cut);
+    prefix[0] = 1;
+    grpc_inbox_push(inbox, bytes_of(prefix, sizeof prefix));
+    grpc_inbox_push(inbox, bytes_of(payload.data, payload.size - cut));
+    buf_deinit(&payload);
+}
+
+TEST(grpc_inbox, gzip_messages_are_decompressed_counted_and_kept)
+{
+    static const uint8_t text[1000] = {1, 2, 3};
+    struct grpc_inbox inbox = {.size_max = sizeof text, .gzip = true};
+    struct bytes message = {0};
+    struct buf owner = {0};
+    grpc_inbox_push(&inbox, bytes_of("\0\0\0\0\1x", 6));
+    push_gzip(&inbox, bytes_of(text, sizeof text), 0);
+    EXPECT(grpc_inbox_next(&inbox, &message) == GRPC_INBOX_MESSAGE);
+    EXPECT_UINT(message.size, 1);
+    EXPECT(grpc_inbox_next(&inbox, &message) == GRPC_INBOX_MESSAGE);
+    EXPECT_UINT(grpc_inbox_left(&inbox), 0);
+    EXPECT(grpc_inbox_held(&inbox) > sizeof text);
+    message = grpc_inbox_keep(&inbox, &owner);
+    EXPECT_UINT(grpc_inbox_held(&inbox), 0);
+    REQUIRE_UINT(message.size, sizeof text);
+    EXPECT_MEM(message.data, text, sizeof text);
+    buf_deinit(&owner);
+}
+
+TEST(grpc_inbox, oversized_and_truncated_gzip_messages_are_refused)
+{
+    static const uint8_t text[1001] = {0};
+    struct grpc_inbox inbox = {.size_max = sizeof text - 1, .gzip = true};
+    struct bytes message = {0};
+    push_gzip(&inbox, bytes_of(text, sizeof text), 0);
+    EXPECT(grpc_inbox_next(&inbox, &message) == GRPC_INBOX_TOO_LARGE);
+    grpc_inbox_deinit(&inbox);
+    push_gzip(&inbox, bytes_str("text"), 1);
+    EXPECT(grpc_inbox_next(&inbox, &message) == GRPC_INBOX_CORRUPT);
+    EXPECT(grpc_inbox_next(&inbox, &message) == GRPC_INBOX_CORRUPT);
+    grpc_inbox_deinit(&inbox);
 }

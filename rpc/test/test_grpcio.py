@@ -122,8 +122,23 @@ class Grpcio(unittest.TestCase):
                 self.unary(name, path)(b"", timeout=30)
             self.assertEqual(raised.exception.code(), grpc.StatusCode.UNIMPLEMENTED)
 
-    def test_compressed_request_is_unimplemented(self):
+    def test_gzip_requests_are_accepted(self):
         with self.open_channel(compression=grpc.Compression.Gzip) as channel:
+            echo = channel.unary_unary("/test.Test/Echo")
+            for size in (0, 1, 10000, 4 * MIB):
+                self.assertEqual(echo(b"x" * size, timeout=30), b"x" * size)
+            sent = [b"%d" % i * i for i in range(200)]
+            chat = channel.stream_stream("/test.Test/Chat")
+            self.assertEqual(list(chat(iter(sent), timeout=60)), sent)
+
+    def test_the_size_limit_applies_after_decompression(self):
+        with self.open_channel(compression=grpc.Compression.Gzip) as channel:
+            with self.assertRaises(grpc.RpcError) as raised:
+                channel.unary_unary("/test.Test/Echo")(bytes(4 * MIB + 1), timeout=30)
+        self.assertEqual(raised.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
+
+    def test_another_compression_is_unimplemented(self):
+        with self.open_channel(compression=grpc.Compression.Deflate) as channel:
             with self.assertRaises(grpc.RpcError) as raised:
                 channel.unary_unary("/test.Test/Echo")(bytes(10000), timeout=30)
         self.assertEqual(raised.exception.code(), grpc.StatusCode.UNIMPLEMENTED)
