@@ -85,7 +85,7 @@ static size_t bind_output(struct sql_binder *b, struct sql_scope *scope,
             sql_list_add(b->arena, &o->values, value);
         }
     }
-    o->values.items[index] = sql_settle(b, o->values.items[index]);
+    o->values.items[index] = sql_settle(b, sql_expr_at(o->values, index));
     return index;
 }
 

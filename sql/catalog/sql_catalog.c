@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/catalog/sql_catalog.h"
 
+#include "base/check.h"
 #include "sql/parser/sql_parser.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -63,12 +64,13 @@ bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct
     if (c->catalog != NULL && (in_public || name.database == NULL) &&
         catalog_find(c->catalog, bytes_str(in_public ? database : name.schema),
                      bytes_str(name.name), &table, NULL) == ERR_OK) {
+        CHECK(table != NULL);
         out->stored = table;
         return true;
     }
-    return sql_fail_at(c, name.position, "42P01", "relation \"%s%s%s\" does not exist",
-                       name.schema != NULL ? name.schema : "", name.schema != NULL ? "." : "",
-                       name.name);
+    sql_fail_at(c, name.position, "42P01", "relation \"%s%s%s\" does not exist",
+                name.schema != NULL ? name.schema : "", name.schema != NULL ? "." : "", name.name);
+    return false;
 }
 
 enum sql_type sql_type_of_stored(enum value_type type)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
  * rows that the earlier ones leave open, so that a guarded division does not fail. */
+#include "base/check.h"
 #include "sql/executor/executor.h"
 
 /* A vector under construction. */
@@ -54,6 +55,7 @@ bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args
 struct sql_datum sql_invoke(struct sql_invocation *v)
 {
     const struct sql_function *f = v->call.function;
+    CHECK(f->call != NULL || f->kernel != NULL);
     const union sql_value *columns[SQL_SIGNATURE_SIZE];
     for (size_t i = 0; f->call == NULL && i < v->call.count && i < SQL_SIGNATURE_SIZE; i++) {
         columns[i] = &v->args[i];

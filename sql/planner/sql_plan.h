@@ -10,6 +10,7 @@
 #ifndef TIDEMARK_SQL_PLANNER_SQL_PLAN_H
 #define TIDEMARK_SQL_PLANNER_SQL_PLAN_H
 
+#include "base/check.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_time.h"
@@ -227,6 +228,8 @@ struct sql_program {
 
 static inline struct sql_expr *sql_expr_at(struct sql_list list, size_t index)
 {
+    CHECK(index < list.count);
+    CHECK(list.items != NULL);
     return list.items[index];
 }
 

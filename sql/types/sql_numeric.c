@@ -236,9 +236,10 @@ static bool parse_exponent(struct bytes text, size_t at, int64_t *exponent)
     if (at == text.size) {
         return true;
     }
-    if ((text.data[at++] | 0x20) != 'e' || at == text.size) {
+    if ((text.data[at] | 0x20) != 'e' || at + 1 == text.size) {
         return false;
     }
+    at++;
     bool negative = text.data[at] == '-';
     at += negative || text.data[at] == '+' ? 1 : 0;
     size_t start = at;
