@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The limits of SQL. docs/reference/sql-queries.md lists the limits that users can reach. */
+/* The limits of SQL. */
 #ifndef TIDEMARK_SQL_LIMITS_H
 #define TIDEMARK_SQL_LIMITS_H
 
+#include "base/limits.h"
+
 enum {
-    SQL_LIMIT_STATEMENT_SIZE = 64 * 1024 * 1024, /* bytes of the text of one request */
-    SQL_LIMIT_NAME_SIZE = 63,                    /* longer identifiers are truncated */
-    SQL_LIMIT_DEPTH = 400,                       /* levels of a syntax tree or plan */
-    SQL_LIMIT_EXPRESSION_NODES = 1000 * 1000,    /* of one expression, with repetitions */
+    SQL_LIMIT_STATEMENT_SIZE = 64 * 1024 * 1024,      /* bytes of the text of one request */
+    SQL_LIMIT_NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX, /* longer identifiers are truncated */
+    SQL_LIMIT_DEPTH = 400,                            /* levels of a syntax tree or plan */
+    SQL_LIMIT_EXPRESSION_NODES = 1000 * 1000,         /* of one expression, with repetitions */
     SQL_LIMIT_PLAN_NODES = 4000,
     SQL_LIMIT_PARAMETERS = 65535,
     SQL_LIMIT_COLUMNS = 8192, /* of a select list */

@@ -16,3 +16,18 @@ TEST(sql_lexer, broken_tokens_are_refused)
     EXPECT_SQL("SELECT E'\\xff'", "ERROR 22021");
     EXPECT_SQL("SELECT '\xff'", "ERROR 22021");
 }
+
+TEST(sql_lexer, identifiers_are_as_long_as_the_names_of_the_schema)
+{
+    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1] = "";
+    char text[3 * sizeof name];
+    memset(name, 'n', LIMIT_SCHEMA_NAME_SIZE_MAX);
+    /* The two names differ only in their last byte. */
+    (void)snprintf(text, sizeof text, "SELECT %s FROM (SELECT 1 AS \"%.*sx\") v", name,
+                   LIMIT_SCHEMA_NAME_SIZE_MAX - 1, name);
+    EXPECT_SQL(text, "ERROR 42703");
+    (void)snprintf(text, sizeof text, "SELECT %s FROM (SELECT 1 AS \"%s\") v", name, name);
+    EXPECT_SQL(text, "1");
+    (void)snprintf(text, sizeof text, "SELECT '%s'::name", name);
+    EXPECT_SQL(text, name);
+}
