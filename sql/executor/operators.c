@@ -10,6 +10,7 @@ static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
     [SQL_PLAN_PROJECT] = &sql_project_operator,     [SQL_PLAN_EXPAND] = &sql_expand_operator,
     [SQL_PLAN_AGGREGATE] = &sql_aggregate_operator, [SQL_PLAN_DISTINCT] = &sql_distinct_operator,
     [SQL_PLAN_SORT] = &sql_sort_operator,           [SQL_PLAN_LIMIT] = &sql_limit_operator,
+    [SQL_PLAN_JOIN] = &sql_join_operator,           [SQL_PLAN_APPEND] = &sql_append_operator,
 };
 
 void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_program *program,

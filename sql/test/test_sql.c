@@ -72,3 +72,69 @@ TEST(sql, a_query_is_stale_once_its_table_is_replaced)
     sql_arena_deinit(&a);
     sql_fixture_close(&f);
 }
+
+TEST(sql, joins_unions_and_subqueries)
+{
+    EXPECT_SQL("SELECT a.i, b.i FROM m a JOIN m b ON a.s = b.s AND a.i < b.i", "1|30");
+    EXPECT_SQL("SELECT * FROM (VALUES (1), (2), (NULL)) a(k) FULL JOIN (VALUES (2), (3), (NULL)) "
+               "b(k) USING (k) ORDER BY 1",
+               "1\n2\n3\nNULL\nNULL");
+    EXPECT_SQL("SELECT a.i, n FROM m a LEFT JOIN LATERAL (SELECT i n FROM m WHERE i < a.i ORDER BY "
+               "i DESC LIMIT 1) v ON true WHERE a.b ORDER BY 1",
+               "1|NULL\n10|2\n30|10");
+    EXPECT_SQL("SELECT count(*) FROM m a, m b, m c, m d, m e", "3125");
+    EXPECT_SQL("WITH w AS (SELECT rack FROM m) SELECT * FROM w UNION SELECT 7 ORDER BY 1",
+               "1\n2\n7");
+    EXPECT_SQL("SELECT i FROM m a WHERE i = (SELECT max(i) FROM m WHERE host = a.host) ORDER BY 1",
+               "2\n30");
+    EXPECT_SQL("SELECT 1 UNION ALL SELECT 1", "1\n1");
+    EXPECT_SQL("SELECT k, i FROM m RIGHT JOIN (VALUES (2), (3)) v(k) ON i = k ORDER BY 1",
+               "2|2\n3|NULL");
+}
+
+TEST(sql, subqueries_in_expressions_follow_the_rules_for_nulls)
+{
+    EXPECT_SQL("SELECT (SELECT max(i) FROM m), (SELECT i FROM m WHERE false)", "30|NULL");
+    EXPECT_SQL("SELECT (SELECT i FROM m)", "ERROR 21000");
+    EXPECT_SQL("SELECT i FROM m a WHERE EXISTS (SELECT 1 FROM m WHERE s = a.s AND i > a.i)", "1");
+    EXPECT_SQL(
+        "SELECT 2 IN (SELECT i FROM m), 3 IN (SELECT i FROM m), 3 NOT IN (SELECT rack FROM m)",
+        "t|NULL|t");
+    EXPECT_SQL("SELECT 2 >= ALL (SELECT rack FROM m), 1 > ANY (SELECT rack FROM m)", "t|f");
+}
+
+TEST(sql, grouping_sets_add_totals)
+{
+    EXPECT_SQL("SELECT host, sum(i) FROM m GROUP BY ROLLUP (host) ORDER BY 1",
+               "a|3\nb|40\nNULL|43");
+    EXPECT_SQL("SELECT count(*) FROM m WHERE false GROUP BY ROLLUP (host)", "0");
+    EXPECT_SQL("SELECT count(*) FROM (SELECT 1 FROM m GROUP BY CUBE (host, rack)) v", "7");
+    EXPECT_SQL("SELECT host, rack FROM m GROUP BY GROUPING SETS ((host), (rack)) HAVING count(*) = "
+               "3 ORDER BY 1",
+               "a|NULL\nNULL|1");
+}
+
+TEST(sql, a_query_of_with_is_read_once)
+{
+    EXPECT_SQL(
+        "WITH v(n) AS (SELECT i FROM m), w AS (SELECT n FROM v WHERE n > 2) SELECT sum(n) FROM w",
+        "40");
+    EXPECT_SQL("WITH m AS (SELECT 7 AS i) SELECT i FROM m", "7");
+}
+
+TEST(sql, what_the_executor_lacks_is_refused)
+{
+    EXPECT_SQL("SELECT 1 EXCEPT SELECT 2", "ERROR 0A000");
+    EXPECT_SQL("SELECT 1 INTERSECT SELECT 2", "ERROR 0A000");
+    EXPECT_SQL("SELECT sum(i) OVER () FROM m", "ERROR 0A000");
+    EXPECT_SQL("WITH w AS (SELECT i FROM m) SELECT * FROM w a, w b", "ERROR 0A000");
+    EXPECT_SQL(
+        "WITH RECURSIVE w(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM w WHERE n < 3) TABLE w",
+        "ERROR 0A000");
+    EXPECT_SQL("EXPLAIN SELECT 1", "ERROR 0A000");
+    EXPECT_SQL("SELECT lower(s) FROM m", "ERROR 42883");
+    EXPECT_SQL("SELECT s LIKE 'o%' FROM m", "ERROR 42883");
+    EXPECT_SQL("SELECT s || s FROM m", "ERROR 42883");
+    EXPECT_SQL("SELECT * FROM generate_series(1, 2)", "ERROR 42883");
+    EXPECT_SQL("SELECT grouping(host) FROM m GROUP BY ROLLUP (host)", "ERROR 42883");
+}
