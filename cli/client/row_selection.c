@@ -26,8 +26,7 @@ static enum err_code put_time(const struct flag_set *flags, const char *flag, ui
     return ERR_OK;
 }
 
-/* The next value of a list, without the backslashes before commas and backslashes in it. */
-static const char *take_value(const char *p, struct buf *value)
+const char *row_selection_take_value(const char *p, struct buf *value)
 {
     buf_reset(value);
     for (; *p != '\0' && *p != ','; p++) {
@@ -35,7 +34,7 @@ static const char *take_value(const char *p, struct buf *value)
         p += escaped ? 1 : 0;
         buf_put_u8(value, (uint8_t)*p);
     }
-    return *p == ',' ? p + 1 : p;
+    return p;
 }
 
 /* "NAME=A,B": any of these; "NAME=": only where the tag has no value. */
@@ -49,7 +48,8 @@ static enum err_code put_filter(const char *text, struct buf *out, struct err *e
     wire_put_bytes(out, PB_TAG_FILTER_TAG, bytes_of(text, (size_t)(equals - text)));
     struct buf value = {0};
     for (const char *p = equals + 1; *p != '\0';) {
-        p = take_value(p, &value);
+        p = row_selection_take_value(p, &value);
+        p += *p == ',' ? 1 : 0;
         wire_put_item(out, PB_TAG_FILTER_ANY_OF, buf_bytes(&value));
     }
     buf_deinit(&value);

@@ -37,4 +37,8 @@ MUST_CHECK enum err_code row_selection_put(const struct flag_set *flags,
 MUST_CHECK enum err_code row_selection_put_tags(const struct flag_set *flags, struct buf *request,
                                                 struct err *e);
 
+/* Reads one value of a --tags list into 'value', without the backslashes that escape a comma or a
+ * backslash. Returns where the value ends: at a comma or at the end of the text. */
+const char *row_selection_take_value(const char *p, struct buf *value);
+
 #endif

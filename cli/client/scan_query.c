@@ -56,7 +56,7 @@ static bool take_end(struct bytes *b, const char *end)
     return true;
 }
 
-static struct bytes unquote(struct bytes b)
+struct bytes scan_unquote(struct bytes b)
 {
     bool quoted =
         b.size >= 2 && (b.data[0] == '\'' || b.data[0] == '"') && b.data[b.size - 1] == b.data[0];
@@ -73,14 +73,20 @@ static void put_condition(struct buf *request, struct bytes column,
     wire_end(request, mark);
 }
 
+struct bytes scan_condition_value(const char *text)
+{
+    const char *at = text + strcspn(text, "=!<>");
+    const struct operator_name *o = find_operator(at);
+    return o == NULL ? (struct bytes){0} : trim(bytes_str(at + strlen(o->text)));
+}
+
 enum err_code scan_put_condition(struct buf *request, const char *text, struct err *e)
 {
     size_t at = strcspn(text, "=!<>");
     const struct operator_name *o = find_operator(text + at);
     struct bytes column = trim(bytes_of(text, o == NULL ? strlen(text) : at));
     if (o != NULL && column.size > 0) {
-        struct bytes value = trim(bytes_str(text + at + strlen(o->text)));
-        put_condition(request, column, o->comparison, unquote(value));
+        put_condition(request, column, o->comparison, scan_unquote(scan_condition_value(text)));
         return ERR_OK;
     }
     if (o == NULL && take_end(&column, " is not null")) {

@@ -23,6 +23,11 @@ struct scan_aggregate_name {
     char text[SCAN_COLUMN_NAME_SIZE];
 };
 
+/* The value of a condition as it was typed, quotes included. Empty: it has none. */
+struct bytes scan_condition_value(const char *text);
+/* Removes a pair of quotes around the whole of 'b'. */
+struct bytes scan_unquote(struct bytes b);
+
 /* Appends the field 'where'. ERR_INVALID: it is no condition. */
 MUST_CHECK enum err_code scan_put_condition(struct buf *request, const char *text, struct err *e);
 /* Takes the next aggregate off *text and appends the field 'aggregates'; *text is "" after the

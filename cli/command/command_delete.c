@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cli/client/filter_review.h"
 #include "cli/client/row_selection.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
@@ -114,7 +115,8 @@ static enum cli_exit run_delete(struct cli *cli)
     if (cli_cluster(cli, &exit) == NULL) {
         return exit;
     }
-    exit = run(&d);
+    exit = filter_review(cli, &(struct filter_review_options){.table = &d.name});
+    exit = exit == CLI_OK ? run(&d) : exit;
     buf_deinit(&d.selection);
     return exit;
 }

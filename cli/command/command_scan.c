@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "cli/client/filter_review.h"
 #include "cli/client/row_selection.h"
 #include "cli/client/scan_message.h"
 #include "cli/client/scan_query.h"
@@ -482,6 +483,11 @@ static enum cli_exit run_scan(struct cli *cli)
         row_selection_check(cli->flags, &e) != ERR_OK || read_question(&s, &e) != ERR_OK) {
         exit = cli_usage(cli, "%s", e.text);
     } else if (cli_cluster(cli, &exit) != NULL) {
+        struct filter_review_options review = {
+            .table = &s.name, .conditions = true, .stale = flag_switch(cli->flags, "stale")};
+        exit = filter_review(cli, &review);
+    }
+    if (exit == CLI_OK) {
         enum err_code code = scan_table(&s, &e);
         (void)text_sink_flush(&cli->out);
         exit = code == ERR_OK ? cli_done(cli) : cli_fail(cli, &e);

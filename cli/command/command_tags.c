@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/filter_review.h"
 #include "cli/client/row_selection.h"
 #include "cli/commands.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -24,13 +25,13 @@ static enum err_code put_value(const char *text, struct buf *out, struct err *e)
     return ERR_OK;
 }
 
-static enum err_code make_request(const struct cli *cli, struct buf *out, struct err *e)
+static enum err_code make_request(const struct cli *cli, struct cli_table *name, struct buf *out,
+                                  struct err *e)
 {
-    struct cli_table name;
-    enum err_code code = cli_table_of(cli, cli_argument(cli, 0), &name, e);
+    enum err_code code = cli_table_of(cli, cli_argument(cli, 0), name, e);
     if (code == ERR_OK) {
-        wire_put_str(out, PB_SET_TAGS_REQUEST_DATABASE, name.database);
-        wire_put_str(out, PB_SET_TAGS_REQUEST_TABLE, name.table);
+        wire_put_str(out, PB_SET_TAGS_REQUEST_DATABASE, name->database);
+        wire_put_str(out, PB_SET_TAGS_REQUEST_TABLE, name->table);
         code = row_selection_put_tags(cli->flags, out, e);
     }
     for (size_t i = 1; code == ERR_OK && cli_argument(cli, i) != NULL; i++) {
@@ -62,17 +63,19 @@ static enum cli_exit carry_out(struct cli *cli, struct bytes request)
 
 static enum cli_exit run_set(struct cli *cli)
 {
+    struct cli_table name;
     struct buf request = {0};
     struct err e = {0};
     enum cli_exit exit = CLI_OK;
-    if (make_request(cli, &request, &e) != ERR_OK) {
+    if (make_request(cli, &name, &request, &e) != ERR_OK) {
         exit = cli_usage(cli, "%s", e.text);
     } else if (!flag_switch(cli->flags, "yes") && flag_list_count(cli->flags, "tags") == 0 &&
                !cli_confirm(cli, "Set the tags of all series of the table?")) {
         cli_note(cli, "nothing was set");
         exit = CLI_FAILED;
     } else if (cli_cluster(cli, &exit) != NULL) {
-        exit = carry_out(cli, buf_bytes(&request));
+        exit = filter_review(cli, &(struct filter_review_options){.table = &name});
+        exit = exit == CLI_OK ? carry_out(cli, buf_bytes(&request)) : exit;
     }
     buf_deinit(&request);
     return exit;

@@ -89,3 +89,23 @@ TEST(program_delete, tags_are_set_for_the_series_that_match)
     EXPECT_INT(RUN(at, "tags", "set", "db.t", "rack")->code, 2);
     fake_close(f);
 }
+
+TEST(program_delete, two_filters_in_one_flag_are_rejected_before_any_change)
+{
+    struct fake *f = fake_with_rows(1);
+    fake_start(f);
+    const struct ran *r = RUN(fake_endpoints(f), "delete", "db.t", "--tags", "host=a,value=2");
+    EXPECT_INT(r->code, 2);
+    EXPECT_CONTAINS(r->err, "--tags: ',' cannot join a second filter on 'value'");
+    r = RUN(fake_endpoints(f), "tags", "set", "db.t", "rack=7", "--tags", "host=a or host=b");
+    EXPECT_INT(r->code, 2);
+    r = RUN(fake_endpoints(f), "scan", "db.t", "--where", "value = 1 or value = 2");
+    EXPECT_INT(r->code, 2);
+    EXPECT_CONTAINS(r->err, "--where: 'or' cannot join");
+    r = RUN(fake_endpoints(f), "scan", "db.t", "--tags", "host=a,cn=b");
+    EXPECT_INT(r->code, 0); /* the table has no 'cn', so this is a value */
+    EXPECT_CONTAINS(r->err, "--tags: all of <a,cn=b> is read as values of one tag");
+    fake_stop(f);
+    EXPECT_UINT(fake_row_count(f), 10);
+    fake_close(f);
+}
