@@ -4,7 +4,7 @@ tidemark_program(NAME tidemark SOURCES main.c DEPS cli)
 
 # Tests that need somebody to talk to.
 set(fake test/fake_server.c test/fake_data.c test/fake_admin.c)
-foreach(test cluster_client import_sender)
+foreach(test cluster_client cluster_view import_sender)
     target_sources(test_${test} PRIVATE ${fake})
 endforeach()
 

@@ -305,7 +305,7 @@ const char *cli_argument(const struct cli *cli, size_t i)
     return i < flag_argument_count(cli->flags) ? flag_argument(cli->flags, i) : NULL;
 }
 
-static enum err_code open_cluster(struct cli *cli, struct err *e)
+enum err_code cli_open_cluster(struct cli *cli, struct err *e)
 {
     if (cli->cluster != NULL) {
         return ERR_OK;
@@ -322,7 +322,7 @@ static enum err_code open_cluster(struct cli *cli, struct err *e)
 struct cluster *cli_cluster(struct cli *cli, enum cli_exit *exit)
 {
     struct err e = {0};
-    if (open_cluster(cli, &e) != ERR_OK) {
+    if (cli_open_cluster(cli, &e) != ERR_OK) {
         *exit = cli_fail(cli, &e);
         return NULL;
     }
@@ -333,7 +333,7 @@ enum err_code cli_ask(struct cli *cli, const char *path, const ProtobufCMessage 
                       const ProtobufCMessageDescriptor *answer_type, ProtobufCMessage **answer,
                       struct err *e)
 {
-    enum err_code code = open_cluster(cli, e);
+    enum err_code code = cli_open_cluster(cli, e);
     return code != ERR_OK ? code : cluster_ask(cli->cluster, path, request, answer_type, answer, e);
 }
 

@@ -84,6 +84,8 @@ const char *cli_argument(const struct cli *cli, size_t i);
 /* The cluster at --endpoints; the same one at every call. NULL: *exit says how to
  * end, the reason has been printed. */
 struct cluster *cli_cluster(struct cli *cli, enum cli_exit *exit);
+/* Sets cli->cluster as cli_cluster() does, but prints nothing. */
+MUST_CHECK enum err_code cli_open_cluster(struct cli *cli, struct err *e);
 /* As cli_cluster() and cluster_ask(). ERR_INVALID from bad --endpoints too. */
 MUST_CHECK enum err_code cli_ask(struct cli *cli, const char *path, const ProtobufCMessage *request,
                                  const ProtobufCMessageDescriptor *answer_type,

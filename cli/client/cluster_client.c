@@ -3,14 +3,16 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/client/retry.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
-enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000 };
+enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000, EXPLAIN_MS = 1000 };
 
 struct cluster {
     struct endpoint_list endpoints;
@@ -26,6 +28,8 @@ struct trial {
     unsigned failures;  /* in a row */
     size_t unreachable; /* of the user's endpoints, in a row, that could not be connected to */
     bool ambiguous;
+    struct err response; /* the last failure that a live node gave; ERR_OK: there was none */
+    size_t responder;    /* the endpoint of that node */
 };
 
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
@@ -114,6 +118,39 @@ static uint64_t attempt_deadline_ms(const struct trial *t, enum cluster_manner m
     return manner == CLUSTER_QUICK && soon < t->deadline_ms ? soon : t->deadline_ms;
 }
 
+/* Appends what a node's status says, such as how many voters the node reaches. */
+static void explain(struct cluster *c, size_t endpoint, struct err *e)
+{
+    struct grpc_call_request call = {.path = "/tidemark.v1.Admin/NodeStatus",
+                                     .deadline_ms = cluster_now_ms(c) + EXPLAIN_MS};
+    struct buf reply = {0};
+    ProtobufCMessage *message = NULL;
+    if (grpc_client_call_sync(c->blocking, c->channels[endpoint], &call, &reply, NULL, NULL) ==
+            ERR_OK &&
+        cluster_unpack(&tidemark__v1__node_status_response__descriptor, buf_bytes(&reply), &message,
+                       NULL) == ERR_OK) {
+        const Tidemark__V1__NodeStatusResponse *n = (Tidemark__V1__NodeStatusResponse *)message;
+        size_t size = strlen(e->text);
+        if (n->self != NULL && n->message[0] != '\0' && strstr(e->text, n->message) == NULL) {
+            (void)snprintf(e->text + size, sizeof e->text - size, " (node %s: %s)", n->self->name,
+                           n->message);
+        }
+        protobuf_c_message_free_unpacked(message, NULL);
+    }
+    buf_deinit(&reply);
+}
+
+/* A live node's response says more than the last attempt's failure to reach a dead node. */
+static void give_up(const struct trial *t, struct err *e)
+{
+    if (t->response.code != ERR_OK) {
+        *e = t->response;
+        explain(t->cluster, t->responder, e);
+    }
+    (void)err_wrap(e, "gave up after %" PRIu64 " ms", t->cluster->timeout_ms);
+    e->code = ERR_DEADLINE;
+}
+
 /* Whether to try again, after having waited; if not, 'e' tells the whole story. */
 static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcome *outcome,
                       struct err *e)
@@ -128,6 +165,11 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
     size_t given = endpoint < c->endpoints.given ? 1 : 0;
     t->unreachable = outcome->unprocessed ? t->unreachable + given : 0;
     t->failures++;
+    if (!outcome->unprocessed && outcome->status != GRPC_DEADLINE_EXCEEDED) {
+        (void)err_set(&t->response, grpc_status_to_err(outcome->status), "%s: %s",
+                      grpc_status_name(outcome->status), outcome->message);
+        t->responder = endpoint;
+    }
     if (t->unreachable >= c->endpoints.given) {
         (void)err_set(e, ERR_UNAVAILABLE, "no server can be reached: %s", outcome->message);
         return false;
@@ -138,8 +180,7 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
     }
     uint64_t delay = named || outcome->unprocessed ? 0 : retry_delay_ms(t->failures);
     if (cluster_now_ms(c) + delay >= t->deadline_ms) {
-        (void)err_wrap(e, "gave up after %" PRIu64 " ms", c->timeout_ms);
-        e->code = ERR_DEADLINE;
+        give_up(t, e);
         return false;
     }
     cluster_wait(c, delay);

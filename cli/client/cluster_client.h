@@ -4,7 +4,8 @@
  * until it is answered, refused for what it is (retry.h), or time is up.
  *
  * When every endpoint in turn can't even be connected to, a call gives up at
- * once: nobody is there.
+ * once: nobody is there. When time is up, the error is the last response of a live node, with the
+ * message of that node's status.
  *
  * One thread. Blocks. */
 #ifndef TIDEMARK_CLI_CLIENT_CLUSTER_CLIENT_H

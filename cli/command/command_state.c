@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "cli/client/cluster_view.h"
 #include "cli/commands.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
@@ -74,18 +75,15 @@ static struct node *node_of_id(struct hashes *h, uint64_t id)
 /* Members that hold the state, with the addresses that they say are theirs. */
 static enum err_code find_members(struct hashes *h, struct err *e)
 {
-    Tidemark__V1__ClusterStatusRequest request;
-    tidemark__v1__cluster_status_request__init(&request);
-    ProtobufCMessage *message = NULL;
-    enum err_code code = cli_ask(h->cli, "/tidemark.v1.Admin/ClusterStatus", &request.base,
-                                 &tidemark__v1__cluster_status_response__descriptor, &message, e);
+    Tidemark__V1__ClusterStatusResponse *answer = NULL;
+    enum err_code code = cluster_view_ask(h->cli, &answer, e);
     if (code != ERR_OK) {
         return code;
     }
-    Tidemark__V1__ClusterStatusResponse *answer = (Tidemark__V1__ClusterStatusResponse *)message;
     for (size_t i = 0; i < answer->n_nodes && h->count < NODES_MAX; i++) {
         const Tidemark__V1__NodeStatusResponse *n = answer->nodes[i];
-        if (n->self == NULL || strcmp(n->self->kind, "spare") == 0) {
+        if (n->self == NULL || strcmp(n->self->kind, "spare") == 0 ||
+            n->role == TIDEMARK__V1__ROLE__ROLE_SPARE) {
             continue;
         }
         struct node *node = &h->nodes[h->count++];
@@ -98,6 +96,11 @@ static enum err_code find_members(struct hashes *h, struct err *e)
         h->target = n->applied_index > h->target ? n->applied_index : h->target;
     }
     tidemark__v1__cluster_status_response__free_unpacked(answer, NULL);
+    if (h->count == 0) {
+        return err_set(
+            e, ERR_UNAVAILABLE,
+            "only a spare node responded, and it holds no data: add a voter to --endpoints");
+    }
     return ERR_OK;
 }
 
@@ -238,7 +241,7 @@ static enum cli_exit judge(struct hashes *h)
         (void)err_set(&e, ERR_CORRUPT, "the nodes' states differ at index %" PRIu64, h->target);
         return cli_fail(h->cli, &e);
     }
-    if (reached < h->count || h->count == 0) {
+    if (reached < h->count) {
         (void)err_set(&e, ERR_UNAVAILABLE, "%zu of %zu nodes could be asked", reached, h->count);
         return cli_fail(h->cli, &e);
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "cli/client/cluster_view.h"
 #include "cli/commands.h"
 #include "csv/time_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
@@ -12,17 +13,10 @@
 
 enum { WATCH_MS = 1000 };
 
-/* An endpoint that could not be asked, and why. */
-struct missing {
-    const char *address; /* of the endpoint list */
-    char why[ERR_TEXT_SIZE];
-};
-
 struct answer {
     Tidemark__V1__ClusterStatusResponse *cluster; /* owned; NULL with --local */
     Tidemark__V1__NodeStatusResponse *local;      /* owned; with --local */
-    struct missing missing[ENDPOINTS_MAX];
-    size_t missing_count;
+    struct cluster_view_missing missing;
 };
 
 static const char *role_name(Tidemark__V1__Role role)
@@ -44,31 +38,22 @@ static const char *role_name(Tidemark__V1__Role role)
 
 /* --- asking --- */
 
-/* The first endpoint that answers; those before it are missing. */
 static enum err_code ask(struct cli *cli, struct answer *a, bool local, struct err *e)
 {
-    const struct endpoint_list *endpoints = cluster_endpoints(cli->cluster);
-    enum err_code code = ERR_UNAVAILABLE;
-    for (size_t i = 0; i < (local ? 1 : endpoints->given); i++) {
-        ProtobufCMessage *message = NULL;
-        code = cluster_ask_at(cli->cluster, i,
-                              local ? "/tidemark.v1.Admin/NodeStatus"
-                                    : "/tidemark.v1.Admin/ClusterStatus",
-                              local ? &tidemark__v1__node_status_response__descriptor
-                                    : &tidemark__v1__cluster_status_response__descriptor,
-                              &message, e);
-        if (code == ERR_OK && local) {
-            a->local = (Tidemark__V1__NodeStatusResponse *)message;
-            return ERR_OK;
-        }
-        if (code == ERR_OK) {
-            a->cluster = (Tidemark__V1__ClusterStatusResponse *)message;
-            return ERR_OK;
-        }
-        struct missing *m = &a->missing[a->missing_count++];
-        m->address = endpoints->addresses[i];
-        (void)snprintf(m->why, sizeof m->why, "%s", e->text);
+    if (!local) {
+        return cluster_view_ask_once(cli->cluster, &a->cluster, &a->missing, e);
     }
+    ProtobufCMessage *message = NULL;
+    enum err_code code =
+        cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/NodeStatus",
+                       &tidemark__v1__node_status_response__descriptor, &message, e);
+    if (code == ERR_OK) {
+        a->local = (Tidemark__V1__NodeStatusResponse *)message;
+        return ERR_OK;
+    }
+    struct missing_endpoint *m = &a->missing.endpoints[a->missing.count++];
+    m->address = cluster_endpoints(cli->cluster)->addresses[0];
+    (void)snprintf(m->why, sizeof m->why, "%s", e->text);
     return code;
 }
 
@@ -191,7 +176,7 @@ static void put_node(struct record_writer *w, const Tidemark__V1__NodeStatusResp
     record_str(w, message);
 }
 
-static void put_missing(struct record_writer *w, const struct missing *m)
+static void put_missing(struct record_writer *w, const struct missing_endpoint *m)
 {
     record_str(w, "");
     record_mark(w);
@@ -219,7 +204,7 @@ static bool is_listed(const struct answer *a, size_t missing)
 {
     size_t rows = 0;
     size_t before = 0;
-    const char *address = a->missing[missing].address;
+    const char *address = a->missing.endpoints[missing].address;
     for (size_t i = 0; a->cluster != NULL && i < a->cluster->n_nodes; i++) {
         const Tidemark__V1__NodeStatusResponse *n = a->cluster->nodes[i];
         rows += is_unreachable(n) && n->self != NULL && is_same_host(n->self->peer_address, address)
@@ -227,7 +212,7 @@ static bool is_listed(const struct answer *a, size_t missing)
                     : 0;
     }
     for (size_t i = 0; i < missing; i++) {
-        before += is_same_host(a->missing[i].address, address) ? 1 : 0;
+        before += is_same_host(a->missing.endpoints[i].address, address) ? 1 : 0;
     }
     return before < rows;
 }
@@ -244,9 +229,9 @@ static void put_table(struct cli *cli, const struct answer *a,
     for (size_t i = 0; i < count; i++) {
         put_node(w, nodes[i], commit);
     }
-    for (size_t i = 0; i < a->missing_count; i++) {
+    for (size_t i = 0; i < a->missing.count; i++) {
         if (!is_listed(a, i)) {
-            put_missing(w, &a->missing[i]);
+            put_missing(w, &a->missing.endpoints[i]);
         }
     }
     record_close(w);
@@ -492,10 +477,10 @@ static void put_json(struct cli *cli, const struct answer *a,
     json_end(&j);
     json_key(&j, "endpoints_unreachable");
     json_begin_array(&j);
-    for (size_t i = 0; i < a->missing_count; i++) {
+    for (size_t i = 0; i < a->missing.count; i++) {
         json_begin_object(&j);
-        json_put_str(&j, "address", a->missing[i].address);
-        json_put_str(&j, "reason", a->missing[i].why);
+        json_put_str(&j, "address", a->missing.endpoints[i].address);
+        json_put_str(&j, "reason", a->missing.endpoints[i].why);
         json_end(&j);
     }
     json_end(&j);

@@ -2,6 +2,7 @@
 /* The commands of a rolling upgrade: tidemark upgrade status, tidemark upgrade finalize. */
 #include <inttypes.h>
 
+#include "cli/client/cluster_view.h"
 #include "cli/commands.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
@@ -28,18 +29,6 @@ static bool is_reachable(const Tidemark__V1__NodeStatusResponse *n)
 static const char *name_of(const Tidemark__V1__NodeStatusResponse *n)
 {
     return n->self == NULL ? "" : n->self->name;
-}
-
-static enum err_code ask_status(struct cli *cli, Tidemark__V1__ClusterStatusResponse **out,
-                                struct err *e)
-{
-    Tidemark__V1__ClusterStatusRequest request;
-    tidemark__v1__cluster_status_request__init(&request);
-    ProtobufCMessage *message = NULL;
-    enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ClusterStatus", &request.base,
-                                 &tidemark__v1__cluster_status_response__descriptor, &message, e);
-    *out = (Tidemark__V1__ClusterStatusResponse *)message;
-    return code;
 }
 
 /* 'newest' starts at the version given. */
@@ -110,7 +99,7 @@ static enum cli_exit run_status(struct cli *cli)
                                           "cluster_version"};
     Tidemark__V1__ClusterStatusResponse *status = NULL;
     struct err e = {0};
-    if (ask_status(cli, &status, &e) != ERR_OK) {
+    if (cluster_view_ask(cli, &status, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
     struct summary s = summarize(status, CLUSTER_VERSION_1);
@@ -138,7 +127,7 @@ static void explain_old_node(struct cli *cli, struct err *e)
 {
     Tidemark__V1__ClusterStatusResponse *status = NULL;
     struct err unused;
-    if (ask_status(cli, &status, &unused) != ERR_OK) {
+    if (cluster_view_ask(cli, &status, &unused) != ERR_OK) {
         return;
     }
     struct summary s = summarize(status, CLUSTER_VERSION_2);

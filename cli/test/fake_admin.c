@@ -289,6 +289,9 @@ void fake_node_status(struct server *s, struct grpc_call *call, struct bytes mes
     (void)message;
     struct status status;
     fill_status(s, &status);
+    if (s->role == TIDEMARK__V1__ROLE__ROLE_CANDIDATE) {
+        status.node.message = (char *)(uintptr_t)"1 of 3 voters connected";
+    }
     fake_reply(call, &status.node.base);
 }
 
@@ -307,6 +310,7 @@ void fake_cluster_status(struct server *s, struct grpc_call *call, struct bytes 
         r.healthy = r.healthy && all[i].node.healthy && f->servers[i].holes == 0;
     }
     r.cluster_id = 0xc1;
+    r.configuration_index = s->role == TIDEMARK__V1__ROLE__ROLE_SPARE ? 0 : 1;
     r.nodes = nodes;
     r.n_nodes = f->server_count;
     fake_reply(call, &r.base);

@@ -403,3 +403,32 @@ TEST(cluster_client, an_answer_that_is_none_is_refused)
     struct cluster_options options = {"a:b", 100};
     EXPECT_ERR(cluster_open(&options, &c, &e), ERR_INVALID);
 }
+
+TEST(cluster_client, reports_a_live_node_before_a_dead_one)
+{
+    struct fake *dead = fake_open(2, false);
+    struct fake *f = fake_open(1, false);
+    char endpoints[2][120];
+    (void)snprintf(endpoints[0], sizeof endpoints[0], "%s,%s", fake_endpoints(f),
+                   fake_endpoints(dead));
+    (void)snprintf(endpoints[1], sizeof endpoints[1], "%s,%s", fake_endpoints(dead),
+                   fake_endpoints(f));
+    fake_close(dead);
+    fake_node_role(f, 0, TIDEMARK__V1__ROLE__ROLE_CANDIDATE);
+    fake_rule(f, (struct fake_rule){.method = "CreateDatabase",
+                                    .server = FAKE_ANY,
+                                    .from = 1,
+                                    .count = 100000,
+                                    .action = FAKE_FAIL,
+                                    .status = GRPC_UNAVAILABLE,
+                                    .message = "no leader"});
+    fake_start(f);
+    for (size_t i = 0; i < 2; i++) {
+        struct cluster *c = cluster_at(endpoints[i], 1000);
+        struct err e = {0};
+        EXPECT_ERR(create(c, NULL, &e), ERR_DEADLINE);
+        EXPECT_CONTAINS(e.text, "gave up after 1000 ms: UNAVAILABLE: no leader (node n1: 1 of 3");
+        cluster_close(c);
+    }
+    fake_close(f);
+}
