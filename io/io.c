@@ -165,6 +165,11 @@ void io_entropy(struct io *io, void *dst, size_t size)
     io->ops->entropy(real_of(io), dst, size);
 }
 
+uint64_t io_boot_id(struct io *io)
+{
+    return io->ops->boot_id(real_of(io));
+}
+
 uint64_t io_entropy_u64(struct io *io)
 {
     uint8_t bytes[8];

@@ -81,6 +81,7 @@ struct io_ops {
     uint64_t (*monotonic_us)(struct io *io);
     int64_t (*wall_us)(struct io *io);
     void (*entropy)(struct io *io, void *dst, size_t size);
+    uint64_t (*boot_id)(struct io *io);
 };
 
 /* An implementation embeds this first. */
@@ -134,6 +135,9 @@ uint64_t io_monotonic_us(struct io *io); /* never goes back; for timers */
 int64_t io_wall_us(struct io *io);       /* since 1970 UTC; may jump; for people and retention */
 void io_entropy(struct io *io, void *dst, size_t size); /* unpredictable bytes */
 uint64_t io_entropy_u64(struct io *io);
+/* A number that changes whenever the machine restarts and loses its page cache. While it stays
+ * the same, a read shows every write that has returned, synced or not. 0: the system has none. */
+uint64_t io_boot_id(struct io *io);
 
 /* --- one file --- */
 

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/mem.h"
 
 enum {
@@ -502,6 +503,17 @@ static void posix_entropy(struct io *io, void *dst, size_t size)
     }
 }
 
+static uint64_t posix_boot_id(struct io *io)
+{
+    enum { TEXT_SIZE_MAX = 64 }; /* a UUID and a newline */
+    struct buf text = {0};
+    enum err_code code =
+        io_read_file(io, "/proc/sys/kernel/random/boot_id", TEXT_SIZE_MAX, &text, NULL);
+    uint64_t id = code == ERR_OK && text.size > 0 ? hash64(buf_bytes(&text)) | 1 : 0;
+    buf_deinit(&text);
+    return id;
+}
+
 static const struct io_ops posix_ops = {
     .open = posix_open,
     .rename = posix_rename,
@@ -516,6 +528,7 @@ static const struct io_ops posix_ops = {
     .monotonic_us = posix_monotonic_us,
     .wall_us = posix_wall_us,
     .entropy = posix_entropy,
+    .boot_id = posix_boot_id,
 };
 
 struct io *io_posix(void)

@@ -15,6 +15,11 @@ struct fake_disk_image {
     struct disk_state state;
 };
 
+static void boot(struct fake_disk *d)
+{
+    d->boot_id = random_u64(&d->boots) | 1;
+}
+
 struct fake_disk *fake_disk_create(uint64_t seed)
 {
     struct fake_disk *d = mem_zalloc(sizeof *d);
@@ -24,6 +29,8 @@ struct fake_disk *fake_disk_create(uint64_t seed)
     d->capacity_pages = UINT64_MAX;
     d->write_back_max = WRITE_BACK_DEFAULT;
     d->entropy = random_seeded(seed);
+    d->boots = random_seeded(~seed);
+    boot(d);
     return d;
 }
 
@@ -57,6 +64,7 @@ void fake_disk_power_fail_by(struct fake_disk *d, const struct fake_disk_chooser
 {
     fake_disk_kill(d);
     disk_state_power_fail(&d->state, chooser);
+    boot(d);
 }
 
 /* How one random power failure treats one file. */
@@ -263,6 +271,7 @@ void fake_disk_restore(struct fake_disk *d, const struct fake_disk_image *image)
     fake_disk_kill(d);
     disk_state_deinit(&d->state);
     disk_state_init_copy(&d->state, &image->state);
+    boot(d);
 }
 
 void fake_disk_image_free(struct fake_disk_image *image)

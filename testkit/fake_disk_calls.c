@@ -582,6 +582,11 @@ static void fake_entropy(struct io *io, void *dst, size_t size)
     }
 }
 
+static uint64_t fake_boot_id(struct io *io)
+{
+    return disk_of(io)->boot_id;
+}
+
 const struct io_ops fake_disk_ops = {
     .open = fake_open,
     .rename = fake_rename,
@@ -596,4 +601,5 @@ const struct io_ops fake_disk_ops = {
     .monotonic_us = fake_monotonic_us,
     .wall_us = fake_wall_us,
     .entropy = fake_entropy,
+    .boot_id = fake_boot_id,
 };

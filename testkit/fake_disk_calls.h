@@ -49,6 +49,8 @@ struct fake_disk {
     uint64_t monotonic_us;
     int64_t wall_us;
     struct random entropy;
+    struct random boots; /* draws boot_id */
+    uint64_t boot_id;    /* changes at a power failure and at a restore */
 };
 
 extern const struct io_ops fake_disk_ops;

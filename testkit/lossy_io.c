@@ -19,6 +19,7 @@ struct lossy_io {
     char *scratch; /* real path of a file that is being made */
     char fault[IO_PATH_MAX];
     bool limited; /* the fake disk has a limit of space */
+    uint64_t boot_id;
     pthread_mutex_t mutex;
 };
 
@@ -509,6 +510,12 @@ static void lossy_entropy(struct io *io, void *dst, size_t size)
     io_entropy(lossy_of(io)->real, dst, size);
 }
 
+/* The end of the process is a power failure, so each process is a boot of its own. */
+static uint64_t lossy_boot_id(struct io *io)
+{
+    return lossy_of(io)->boot_id;
+}
+
 static const struct io_ops lossy_ops = {
     .open = lossy_open,
     .rename = lossy_rename,
@@ -523,6 +530,7 @@ static const struct io_ops lossy_ops = {
     .monotonic_us = lossy_monotonic_us,
     .wall_us = lossy_wall_us,
     .entropy = lossy_entropy,
+    .boot_id = lossy_boot_id,
 };
 
 /* --- life --- */
@@ -603,6 +611,7 @@ enum err_code lossy_io_open(struct io *real, const char *dir, struct lossy_io **
     struct lossy_io *l = mem_zalloc(sizeof *l);
     l->io.ops = &lossy_ops;
     l->real = real;
+    l->boot_id = io_entropy_u64(real) | 1;
     l->disk = fake_disk_create(0);
     l->dir = mem_strdup(dir);
     l->scratch = mem_format("%s.lossy-%016llx", dir, (unsigned long long)io_entropy_u64(real));

@@ -546,3 +546,10 @@ TEST(io_posix, clocks_run_and_entropy_differs)
     EXPECT(!bytes_is_zero(bytes_of(bytes + 900, 100)));
     io_entropy(io, NULL, 0);
 }
+
+TEST(io_posix, the_boot_id_stays_while_the_machine_runs)
+{
+    uint64_t id = io_boot_id(io_posix());
+    EXPECT(id != 0);
+    EXPECT_UINT(io_boot_id(io_posix()), id);
+}

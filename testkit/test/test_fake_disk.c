@@ -411,3 +411,19 @@ TEST(fake_disk, random_failures_reach_every_outcome)
         EXPECT(seen[i & 1][i >> 1 & 1][i >> 2 & 1]);
     }
 }
+
+TEST(fake_disk, only_a_power_failure_or_a_restore_changes_the_boot_id)
+{
+    struct fake_disk *d = fake_disk_create(1);
+    uint64_t first = io_boot_id(fake_disk_io(d));
+    struct fake_disk_image *image = fake_disk_snapshot(d);
+    fake_disk_kill(d);
+    EXPECT_UINT(io_boot_id(fake_disk_io(d)), first);
+    fake_disk_power_fail_keep_all(d);
+    uint64_t second = io_boot_id(fake_disk_io(d));
+    fake_disk_restore(d, image);
+    uint64_t third = io_boot_id(fake_disk_io(d));
+    EXPECT(first != 0 && second != first && third != first && third != second);
+    fake_disk_image_free(image);
+    fake_disk_destroy(d);
+}
