@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "wal/wal_directory.h"
 #include "wal/wal_mutation.h"
 #include "wal/wal_recovery.h"
 #include "wal/wal_state.h"
@@ -87,7 +86,7 @@ void wal_note_end(struct wal *w)
     (void)wal_term_at(w, w->table.last, &w->writer.term_last);
 }
 
-static void check_invariants(const struct wal *w)
+void wal_check_invariants(const struct wal *w)
 {
     CHECK(w->table.cut == w->writer.extent.index_cut);
     CHECK(w->set.first == w->writer.extent.segment_first);
@@ -166,7 +165,7 @@ enum err_code wal_open(const struct wal_options *options, struct wal **out,
     }
     w->index_durable = w->table.last;
     w->holes_found = w->holes.count;
-    check_invariants(w);
+    wal_check_invariants(w);
     *out = w;
     return ERR_OK;
 }
@@ -422,7 +421,7 @@ enum err_code wal_append(struct wal *w, const struct wal_entry *entries, size_t 
     if (wal_lsn_durable(w) == wal_lsn_end(w)) {
         w->index_durable = w->table.last; /* it was written through */
     }
-    check_invariants(w);
+    wal_check_invariants(w);
     return ERR_OK;
 }
 
@@ -456,7 +455,7 @@ enum err_code wal_drop(struct wal *w, uint64_t index, uint64_t commit, struct er
         w->index_durable = index - 1;
     }
     wal_note_end(w);
-    check_invariants(w);
+    wal_check_invariants(w);
     return ERR_OK;
 }
 
@@ -518,202 +517,6 @@ enum err_code wal_mark(struct wal *w, uint64_t commit, struct err *e)
         code = wal_writer_sync_identifiers(&w->writer, e);
     }
     w->written = code != ERR_OK;
-    return code;
-}
-
-/* --- cutting --- */
-
-/* Removes the segments before 'first' from the set and the directory. The extent
- * no longer names them. */
-static enum err_code remove_segments(struct wal *w, uint64_t first, struct err *e)
-{
-    CHECK(first <= wal_set_last(&w->set));
-    CHECK(first == w->writer.extent.segment_first || WAL_MUTATED(CUT_FIRST));
-    bool any = false;
-    uint64_t used = wal_set_last(&w->set) - first + 1;
-    if (wal_pool_keep(&w->pool, used < w->segments_min ? w->segments_min - used : 0, e) != ERR_OK) {
-        return wal_break(w, e);
-    }
-    while (w->set.first < first) {
-        char path[IO_PATH_MAX];
-        char side[IO_PATH_MAX];
-        const struct wal_set_item item = *wal_set_at(&w->set, w->set.first);
-        enum err_code code = wal_set_path(&w->set, w->set.first, path, e);
-        if (code == ERR_OK) {
-            code = wal_side_path(path, side, e);
-        }
-        wal_set_shift(&w->set);
-        if (code == ERR_OK && item.present) {
-            code = wal_pool_add(&w->pool, path, e);
-        }
-        if (code == ERR_OK && item.side) {
-            code = io_unlink(w->io, side, e);
-        }
-        if (code != ERR_OK) {
-            return wal_break(w, e);
-        }
-        any = true;
-    }
-    if (any && io_sync_dir(w->io, w->dir, e) != ERR_OK) {
-        return wal_break(w, e);
-    }
-    return ERR_OK;
-}
-
-/* The first segment that holds something above the cut. Cutting goes in order of
- * LSN: a record that replaces others stays as long as those do. */
-static uint64_t segment_needed(const struct wal *w)
-{
-    CHECK(w->set.count > 0);
-    uint64_t needed = wal_set_last(&w->set);
-    size_t count = w->table.count;
-    if (w->end_unknown && w->segment_unknown < needed) {
-        needed = w->segment_unknown;
-    }
-    if (count > 0 && wal_place_lsn(wal_table_place(&w->table, count - 1)) == 0) {
-        return w->set.first; /* some record tells that the log went as far; until it is filled in */
-    }
-    for (size_t i = 0; i < count; i++) {
-        uint64_t at = wal_place_lsn(wal_table_place(&w->table, i));
-        if (at != 0 && wal_lsn_segment(&w->layout, at) < needed) {
-            needed = wal_lsn_segment(&w->layout, at);
-        }
-    }
-    return needed > w->set.first ? needed : w->set.first;
-}
-
-/* A lesser segment stays: an idle log would fill the disk with zeros. Where the disk has no
- * room for more than the next segment, wal_room() ends shortly before the half of this one: it
- * must be freed from there, or writes are refused for ever. */
-static bool is_worth_ending(const struct wal *w)
-{
-    CHECK(w->set.count > 0);
-    CHECK(w->writer.offset <= w->layout.segment_size);
-    return !w->writer.sealed && w->writer.offset >= w->layout.segment_size / 8 * 3;
-}
-
-static enum err_code cut_to(struct wal *w, uint64_t index, uint64_t term, struct err *e)
-{
-    CHECK(index > w->table.cut);
-    CHECK(w->table.cut == w->writer.extent.index_cut);
-    /* What the records not yet synced replace is still needed if they are lost. */
-    enum err_code code = WAL_MUTATED(CUT_SYNC) ? ERR_OK : wal_sync(w, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    wal_table_cut(&w->table, index);
-    w->holes_dropped += wal_holes_drop_to(&w->holes, index);
-    if (w->index_durable < index) {
-        w->index_durable = index; /* what a checkpoint holds is durable there */
-    }
-    struct wal_extent extent = w->writer.extent;
-    extent.lsn_durable = w->writer.lsn_durable; /* known outside the log at no cost */
-    extent.index_cut = index;
-    extent.term_cut = term;
-    extent.segment_first = segment_needed(w);
-    if (WAL_MUTATED(CUT_FIRST)) {
-        code = remove_segments(w, extent.segment_first, e);
-        if (code != ERR_OK) {
-            return code;
-        }
-    }
-    code = wal_writer_set_extent(&w->writer, &extent, e);
-    if (code != ERR_OK) {
-        return err_wrap(e, "log %s: cutting", w->dir);
-    }
-    code = remove_segments(w, extent.segment_first, e);
-    if (code == ERR_OK) {
-        wal_note_end(w);
-        check_invariants(w);
-    }
-    return code;
-}
-
-enum err_code wal_cut(struct wal *w, uint64_t index, uint64_t term, struct err *e)
-{
-    CHECK(w != NULL);
-    enum err_code code = wal_check_open(w, e);
-    if (code != ERR_OK || index <= w->table.cut) {
-        return code;
-    }
-    if (index <= w->table.last || w->end_unknown) {
-        return cut_to(w, index, term, e);
-    }
-    CHECK(w->table.last >= w->table.cut);
-    bool worth = is_worth_ending(w);
-    if (w->role == WAL_RAFT || (worth && wal_pool_ready(&w->pool) > 0)) {
-        return wal_reset(w, index, term, e);
-    }
-    /* The next entry may skip: the segment can go on. */
-    (void)wal_term_at(w, w->table.last, &term);
-    code = w->table.last > w->table.cut ? cut_to(w, w->table.last, term, e) : ERR_OK;
-    return code == ERR_OK && worth
-               ? err_set(e, ERR_NO_SPACE, "log %s: the next segment is not ready", w->dir)
-               : code;
-}
-
-void wal_keep_segments(struct wal *w, unsigned segments)
-{
-    CHECK(w != NULL);
-    w->segments_min = segments;
-}
-
-enum err_code wal_next_segment(struct wal *w, struct err *e)
-{
-    bool done;
-    CHECK(w->set.count > 0);
-    enum err_code code = wal_pool_step(&w->pool, 1, UINT64_MAX, &done, e);
-    if (code != ERR_OK) {
-        return code == ERR_NO_SPACE ? code : wal_break(w, e);
-    }
-    code = wal_writer_switch(&w->writer, e);
-    if (code != ERR_OK) {
-        return err_wrap(e, "log %s: the next segment", w->dir);
-    }
-    w->index_durable = w->table.last; /* the one that ended is synced */
-    check_invariants(w);
-    return ERR_OK;
-}
-
-enum err_code wal_rotate(struct wal *w, struct err *e)
-{
-    CHECK(w != NULL);
-    enum err_code code = wal_check_open(w, e);
-    if (code != ERR_OK || !is_worth_ending(w) || wal_pool_ready(&w->pool) == 0) {
-        return code; /* it goes on in this one */
-    }
-    return wal_next_segment(w, e);
-}
-
-enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err *e)
-{
-    CHECK(w != NULL);
-    enum err_code code = wal_check_open(w, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    CHECK(w->table.cut == w->writer.extent.index_cut);
-    CHECK(index >= w->table.cut);
-    bool done;
-    code = wal_pool_step(&w->pool, 1, UINT64_MAX, &done, e);
-    if (code != ERR_OK) {
-        return code == ERR_NO_SPACE ? code : wal_break(w, e);
-    }
-    code = wal_writer_restart(&w->writer, index, term, e);
-    if (code != ERR_OK) {
-        return err_wrap(e, "log %s: starting anew at %" PRIu64, w->dir, index);
-    }
-    w->holes_dropped += w->holes.count;
-    wal_holes_clear(&w->holes);
-    wal_table_reset(&w->table, index);
-    w->end_unknown = false;
-    w->index_durable = index;
-    w->written = false;
-    wal_note_end(w);
-    code = remove_segments(w, w->writer.extent.segment_first, e);
-    if (code == ERR_OK) {
-        check_invariants(w);
-    }
     return code;
 }
 

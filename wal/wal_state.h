@@ -49,6 +49,7 @@ struct wal {
     uint64_t holes_dropped;
 };
 
+void wal_check_invariants(const struct wal *w);
 /* ERR_IO when the log is BROKEN. */
 MUST_CHECK enum err_code wal_check_open(const struct wal *w, struct err *e);
 /* Something failed after which nothing can be promised: BROKEN from now on.
