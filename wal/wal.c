@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "wal/wal_mutation.h"
+#include "wal/wal_position_file.h"
 #include "wal/wal_recovery.h"
 #include "wal/wal_state.h"
 
@@ -120,6 +121,8 @@ static struct wal *make(const struct wal_options *o)
     w->dir = mem_strdup(o->dir);
     w->role = o->role;
     w->recovery_mode = o->recovery_mode;
+    w->position = o->position;
+    w->commit_known = o->position != NULL ? wal_position_file_end(o->position).commit : 0;
     w->layout = (struct wal_layout){
         .segment_size = o->segment_size,
         .log_key = wal_log_key(o->directory_id, (unsigned)o->role),
@@ -148,6 +151,28 @@ static struct wal *make(const struct wal_options *o)
     return w;
 }
 
+/* *out is set also on failure. */
+static enum err_code recover(const struct wal_options *options, struct wal **out,
+                             struct wal_report *report, struct err *e)
+{
+    CHECK(options != NULL);
+    CHECK(out != NULL);
+    bool marked = false;
+    *out = make(options);
+    enum err_code code = wal_recover(*out, options, report, e);
+    if (code == ERR_OK) {
+        code = wal_tail_mark_lost(*out, report, &marked, e);
+    }
+    if (code != ERR_OK || !marked) {
+        return code;
+    }
+    struct wal_options again = *options;
+    again.extent = (*out)->writer.extent;
+    wal_abandon(*out);
+    *out = make(&again);
+    return wal_recover(*out, &again, report, e);
+}
+
 enum err_code wal_open(const struct wal_options *options, struct wal **out,
                        struct wal_report *report, struct err *e)
 {
@@ -157,13 +182,21 @@ enum err_code wal_open(const struct wal_options *options, struct wal **out,
     if (code != ERR_OK) {
         return code;
     }
-    struct wal *w = make(options);
-    code = wal_recover(w, options, report, e);
+    if (options->fresh && options->position != NULL) {
+        wal_position_file_forget(options->position);
+    }
+    struct wal *w = NULL;
+    code = recover(options, &w, report, e);
+    if (code == ERR_OK) {
+        code = wal_note_synced(w, e);
+    }
+    if (code == ERR_OK && w->position != NULL) {
+        code = wal_position_file_sync(w->position, e); /* with it the doubt, if there is one */
+    }
     if (code != ERR_OK) {
         wal_abandon(w);
         return code;
     }
-    w->index_durable = w->table.last;
     w->holes_found = w->holes.count;
     wal_check_invariants(w);
     *out = w;
@@ -192,12 +225,15 @@ enum err_code wal_close(struct wal *w, struct err *e)
 {
     CHECK(w != NULL);
     CHECK(w->set.count > 0);
-    enum err_code code = wal_mark(w, w->writer.commit, e);
+    enum err_code code = wal_mark(w, 0, e);
     if (code == ERR_NO_SPACE) {
         code = wal_sync(w, e); /* a MARK that finds no room is no failure */
     }
     if (code == ERR_OK && !WAL_MUTATED(CLOSE_UNSTATED)) {
         code = wal_writer_state_durable(&w->writer, e); /* an older copy put back is noticed */
+    }
+    if (code == ERR_OK && w->position != NULL) {
+        code = wal_position_file_sync(w->position, e);
     }
     wal_abandon(w);
     return code == ERR_OK ? ERR_OK : ERR_IO;
@@ -342,9 +378,12 @@ uint32_t wal_payload_max(const struct wal *w)
 
 /* --- writing --- */
 
-static void raise_commit(struct wal *w, uint64_t commit)
+void wal_raise_commit(struct wal *w, uint64_t commit)
 {
     CHECK(w != NULL);
+    if (commit > w->commit_known) {
+        w->commit_known = commit;
+    }
     if (commit > w->writer.commit) {
         w->writer.commit = commit;
     }
@@ -410,7 +449,7 @@ enum err_code wal_append(struct wal *w, const struct wal_entry *entries, size_t 
     if (code != ERR_OK) {
         return code;
     }
-    raise_commit(w, commit);
+    wal_raise_commit(w, commit);
     code = wal_writer_append(&w->writer, drafts, count, e);
     if (code != ERR_OK) {
         return code;
@@ -419,10 +458,10 @@ enum err_code wal_append(struct wal *w, const struct wal_entry *entries, size_t 
     w->written = true;
     take_entries(w, drafts, count);
     if (wal_lsn_durable(w) == wal_lsn_end(w)) {
-        w->index_durable = w->table.last; /* it was written through */
+        code = wal_note_synced(w, e); /* it was written through */
     }
     wal_check_invariants(w);
-    return ERR_OK;
+    return code;
 }
 
 enum err_code wal_drop(struct wal *w, uint64_t index, uint64_t commit, struct err *e)
@@ -442,7 +481,7 @@ enum err_code wal_drop(struct wal *w, uint64_t index, uint64_t commit, struct er
     if (code != ERR_OK) {
         return code;
     }
-    raise_commit(w, commit);
+    wal_raise_commit(w, commit);
     code = wal_writer_append(&w->writer, &drop, 1, e);
     if (code != ERR_OK) {
         return code;
@@ -467,8 +506,7 @@ enum err_code wal_sync(struct wal *w, struct err *e)
     if (code != ERR_OK) {
         return err_wrap(e, "log %s", w->dir);
     }
-    w->index_durable = w->table.last;
-    return ERR_OK;
+    return wal_note_synced(w, e);
 }
 
 enum err_code wal_set_sync_method(struct wal *w, enum wal_sync_method method, struct err *e)
@@ -479,8 +517,7 @@ enum err_code wal_set_sync_method(struct wal *w, enum wal_sync_method method, st
     if (code != ERR_OK) {
         return err_wrap(e, "log %s", w->dir);
     }
-    w->index_durable = w->table.last;
-    return ERR_OK;
+    return wal_note_synced(w, e);
 }
 
 void wal_set_buffer_size(struct wal *w, size_t size)
@@ -511,13 +548,13 @@ enum err_code wal_mark(struct wal *w, uint64_t commit, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    raise_commit(w, commit);
+    wal_raise_commit(w, commit);
     code = wal_writer_append(&w->writer, &mark, 1, e);
     if (code == ERR_OK) {
         code = wal_writer_sync_identifiers(&w->writer, e);
     }
     w->written = code != ERR_OK;
-    return code;
+    return code == ERR_OK ? wal_note_synced(w, e) : code;
 }
 
 /* --- small things --- */

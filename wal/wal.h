@@ -30,6 +30,7 @@
 #include "io/io.h"
 
 struct wal;
+struct wal_position_file;
 
 enum wal_role { WAL_RAFT = 1, WAL_LOCAL = 2 };
 
@@ -98,7 +99,9 @@ struct wal_options {
                 * opening when something was lost */
     bool fresh;        /* the directory has never held a log: 'extent' is ignored */
     struct wal_extent extent; /* the last one that extent_changed() made durable */
-    unsigned segments_min;    /* see wal_keep_segments() */
+    /* Borrowed until the log is closed; NULL: a lost tail can look as if it was never written. */
+    struct wal_position_file *position;
+    unsigned segments_min; /* see wal_keep_segments() */
     enum wal_sync_method sync_method;
     size_t buffer_size; /* bytes gathered into one write, a larger record alone; 0: no limit */
 

@@ -48,6 +48,8 @@ enum wal_mutation {
     WAL_MUTATION_NO_ANSWER,   /* what a recovery mode dropped is not recorded */
     WAL_MUTATION_ANSWER_ALL,  /* ... or the record answers what is lost later, too */
     WAL_MUTATION_LOST_ANSWER, /* ... or counts only if it is still there itself */
+    /* A10 */
+    WAL_MUTATION_NO_POSITION, /* open ignores the position record */
     WAL_MUTATION_COUNT,
     /* No rule, but what the identifiers of A5 cost: they are not written (scripts/bench wal). */
     WAL_MUTATION_UNIDENTIFIED

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "io/io_twin.h"
+#include "wal/wal_position_file.h"
 
 enum { U8 = 1, U32 = 4, U64 = 8 };
 
@@ -64,6 +65,11 @@ enum err_code wal_promise_read(struct io *io, const char *dir, enum wal_role rol
     enum err_code code = io_twin_read(io, dir, files[role].name, files[role].magic, &payload, e);
     if (code == ERR_OK) {
         code = decode(buf_bytes(&payload), role, &extent, e);
+    }
+    if (code == ERR_OK && extent.segment_last != 0) {
+        uint64_t directory_id = bytes_get_u64(payload.data + U32 + U64);
+        uint64_t lsn = wal_position_record_read(io, dir, role, directory_id).end.lsn;
+        extent.lsn_durable = lsn > extent.lsn_durable ? lsn : extent.lsn_durable;
     }
     buf_deinit(&payload);
     *out = code == ERR_OK ? extent : (struct wal_extent){0};

@@ -3,8 +3,9 @@
  *
  *   DIR/hard-state.*   has the extent of the Raft log    (node/disk/hard_state.h)
  *   DIR/control.*      has the extent of the local WAL   (node/disk/control.h)
+ *   DIR/position.*     may state a later durable position (wal_position_file.h)
  *
- * Both are the node's, which draws their bytes; here they are read up to the extent.
+ * The first two are the node's, which draws their bytes; here they are read up to the extent.
  * unit.node.storage holds this reader against what a node writes. Nothing is written. */
 #ifndef TIDEMARK_WAL_WAL_PROMISE_H
 #define TIDEMARK_WAL_WAL_PROMISE_H

@@ -87,6 +87,10 @@ static enum err_code state_durable(struct recovery *r, struct err *e)
     if (writer->extent.lsn_durable > r->lsn_durable) {
         r->lsn_durable = writer->extent.lsn_durable;
     }
+    uint64_t stated = wal_tail_lsn_stated(r->w);
+    if (stated > r->lsn_durable) {
+        r->lsn_durable = stated;
+    }
     const struct wal_scan scan = {.layout = r->w->layout, .segment = last, .reader = &r->reader};
     wal_scan_statements(&scan, &r->lsn_durable, &r->commit);
     writer->lsn_durable = r->lsn_durable;
@@ -142,6 +146,9 @@ static void visit_slot(void *context, const struct wal_found *found)
     if (found->by_header) {
         r->segment_known = r->segment;
         r->sequence_known = found->record.sequence;
+    }
+    if (found->verdict != WAL_UNKNOWN) {
+        r->w->lsn_known_last = found->lsn;
     }
     keep_identifier(r, found);
     log_slot(r, found);

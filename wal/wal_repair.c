@@ -391,7 +391,7 @@ enum err_code wal_replace(struct wal *w, const struct wal_entry *entries, size_t
     if (code != ERR_OK) {
         return code;
     }
-    w->writer.commit = commit > w->writer.commit ? commit : w->writer.commit;
+    wal_raise_commit(w, commit);
     code = wal_writer_append(&w->writer, drafts, count + 2, e);
     if (code == ERR_OK) {
         code = wal_writer_sync(&w->writer, e);
@@ -406,7 +406,6 @@ enum err_code wal_replace(struct wal *w, const struct wal_entry *entries, size_t
         struct wal_place place = wal_place_of(&drafts[i + 1].record);
         wal_table_put(&w->table, entries[i].index, &place);
     }
-    w->index_durable = w->table.last;
     wal_note_end(w);
-    return ERR_OK;
+    return wal_note_synced(w, e);
 }

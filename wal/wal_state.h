@@ -34,6 +34,10 @@ struct wal {
     uint64_t index_durable;
     bool written; /* since the last MARK */
 
+    struct wal_position_file *position; /* borrowed; NULL: none */
+    uint64_t commit_known;              /* highest commit index given by a caller, in any process */
+    uint64_t lsn_known_last;            /* of the last slot that open could identify */
+
     struct wal_draft *drafts; /* reused from one append to the next */
     size_t drafts_capacity;
     struct buf scratch;
@@ -68,5 +72,18 @@ struct wal_place wal_place_of(const struct wal_record *record);
 struct wal_draft *wal_drafts(struct wal *w, size_t count);
 /* The table changed: tells the writer what the log holds now. */
 void wal_note_end(struct wal *w);
+void wal_raise_commit(struct wal *w, uint64_t commit);
+
+/* --- wal_tail.c --- */
+
+/* Everything in the table is synced: states that in the position record. ERR_IO: BROKEN. */
+MUST_CHECK enum err_code wal_note_synced(struct wal *w, struct err *e);
+/* The durable position that the position record states; 0: none. */
+uint64_t wal_tail_lsn_stated(const struct wal *w);
+/* After recovery. If the tail is lost and the position record names its last entry, appends a
+ * MARK with that index and term. The caller then recovers the log again: the MARK turns the
+ * unknown end into holes, which any node that holds that entry can fill. */
+MUST_CHECK enum err_code wal_tail_mark_lost(struct wal *w, const struct wal_report *report,
+                                            bool *marked, struct err *e);
 
 #endif

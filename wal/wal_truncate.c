@@ -155,9 +155,8 @@ enum err_code wal_next_segment(struct wal *w, struct err *e)
     if (code != ERR_OK) {
         return err_wrap(e, "log %s: the next segment", w->dir);
     }
-    w->index_durable = w->table.last; /* the one that ended is synced */
     wal_check_invariants(w);
-    return ERR_OK;
+    return wal_note_synced(w, e); /* the one that ended is synced */
 }
 
 enum err_code wal_rotate(struct wal *w, struct err *e)
@@ -192,10 +191,12 @@ enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err
     wal_holes_clear(&w->holes);
     wal_table_reset(&w->table, index);
     w->end_unknown = false;
-    w->index_durable = index;
     w->written = false;
     wal_note_end(w);
-    code = remove_segments(w, w->writer.extent.segment_first, e);
+    code = wal_note_synced(w, e);
+    if (code == ERR_OK) {
+        code = remove_segments(w, w->writer.extent.segment_first, e);
+    }
     if (code == ERR_OK) {
         wal_check_invariants(w);
     }

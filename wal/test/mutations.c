@@ -360,6 +360,16 @@ static bool writes_after_a_lost_answer_stay(void)
            fixture_reads(&f, 12, 1, SIZE);
 }
 
+/* A synced tail reads as zeros, and with it every statement in the log that it was synced. */
+static bool zeroed_tail_is_noticed(void)
+{
+    f.with_position = true;
+    EXPECT_OK(fixture_kill_and_open(&f));
+    fixture_fill(&f, 1, 6, 1, SIZE);
+    fake_disk_zero(f.disk, fixture_segment(1), fixture_offset(3, SIZE), fixture_offset(6, SIZE));
+    return fixture_kill_and_open(&f) == ERR_OK && is_hole(6, 1);
+}
+
 static bool right_under(enum wal_mutation mutation, bool (*scenario)(void))
 {
     fixture_init(&f, WAL_RAFT);
@@ -394,3 +404,4 @@ NEEDED_BY_SCENARIO(NO_SIDE_MARK, repair_in_place_survives_two_crashes)
 NEEDED_BY_SCENARIO(NO_ANSWER, writes_after_an_answer_stay)
 NEEDED_BY_SCENARIO(ANSWER_ALL, later_damage_is_not_answered)
 NEEDED_BY_SCENARIO(LOST_ANSWER, writes_after_a_lost_answer_stay)
+NEEDED_BY_SCENARIO(NO_POSITION, zeroed_tail_is_noticed)

@@ -12,6 +12,7 @@
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 #include "wal/wal.h"
+#include "wal/wal_position_file.h"
 #include "wal/wal_segment.h"
 
 enum { FIXTURE_SEGMENT_SIZE = 64 * 1024, FIXTURE_PAYLOAD_MAX = 32 * 1024 };
@@ -22,6 +23,9 @@ struct fixture {
     struct wal_extent extent; /* what hard state holds */
     bool extent_made;
     unsigned extent_fails_in; /* 1: the next extent_changed() fails; 0: never */
+    bool with_position;       /* each open is a new start that uses the position record */
+    bool was_clean;
+    uint64_t start_counter;
     struct wal *wal;
     struct wal_report report;
     struct err err;
@@ -67,6 +71,23 @@ static inline enum err_code fixture_open(struct fixture *f)
     f->options.extent = f->extent;
     f->options.context = f;
     f->wal = NULL;
+    if (f->with_position) {
+        const struct wal_position_options position = {
+            .io = f->options.io,
+            .dir = "/",
+            .role = f->options.role,
+            .directory_id = f->options.directory_id,
+            .start_counter = ++f->start_counter,
+            .was_clean = f->was_clean,
+        };
+        wal_position_file_close(f->options.position);
+        f->options.position = NULL;
+        f->was_clean = false;
+        enum err_code code = wal_position_file_open(&position, &f->options.position, &f->err);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
     return wal_open(&f->options, &f->wal, &f->report, &f->err);
 }
 
@@ -88,12 +109,14 @@ static inline enum err_code fixture_close_and_open(struct fixture *f)
 {
     EXPECT_OK(wal_close(f->wal, &f->err));
     f->wal = NULL;
+    f->was_clean = true;
     return fixture_open(f);
 }
 
 static inline void fixture_deinit(struct fixture *f)
 {
     fixture_abandon(f);
+    wal_position_file_close(f->options.position);
     EXPECT_UINT(fake_disk_open_files(f->disk), 0);
     fake_disk_destroy(f->disk);
     buf_deinit(&f->storage);
