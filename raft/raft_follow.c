@@ -185,7 +185,7 @@ void raft_follow_settle(struct replica *r)
         return;
     }
     gone->wanted = false;
-    if (!raft_follow_alone(r)) {
+    if (raft_loss_may_campaign(r) && !raft_follow_alone(r)) {
         take_over(r, gone, term);
     }
     if (r->core.state != RAFT_FOLLOWER) {

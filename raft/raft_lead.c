@@ -149,6 +149,7 @@ void raft_lead_end(struct replica *r)
     r->lead_index = 0;
     r->transfer.wanted = false;
     for (size_t i = 0; i < r->peer_count; i++) {
+        r->peers[i].match_before_link = 0;
         r->peers[i].feed = (struct raft_feed){0};
         r->peers[i].transfer = (struct raft_guard_transfer){0};
     }

@@ -69,27 +69,21 @@ static void tell_older_changes(struct replica *r, const struct raft_append_entri
     }
 }
 
-/* libraft forgets commits when it starts anew, and takes the founding entry of a
- * log that is still all uncommitted for one that may go: this remembers. */
-static bool replaces_committed(const struct replica *r, const struct raft_append_entries *append,
-                               struct entry *const *entries)
+/* True: the append contradicts an entry that is committed here, and the replica has stopped. */
+static bool contradicts(struct replica *r, const struct raft_packet *p)
 {
-    uint64_t term = 0;
-    uint64_t committed = r->commit > r->told ? r->commit : r->told;
-    CHECK(append->n_entries > 0);
-    CHECK(entries[0]->index == append->prev_log_index + 1);
-    committed = committed == 0 ? 1 : committed;
-    if (r->installing ||
-        (append->prev_log_index > 0 &&
-         (!raft_term_at(r, append->prev_log_index, &term) || term != append->prev_log_term))) {
-        return false; /* refused, or left out, anyway */
+    const struct raft_append_entries *append = &p->core.append_entries;
+    uint64_t leader = p->core.server_id;
+    CHECK(p->count == append->n_entries);
+    CHECK(p->count == 0 || p->entries[0]->index == append->prev_log_index + 1);
+    if (append->term < raft_current_term(&r->core)) {
+        return false;
     }
-    for (unsigned i = 0; i < append->n_entries && entries[i]->index <= committed; i++) {
-        if (raft_log_term(&r->log, entries[i]->index, &term) && term != entries[i]->term) {
-            return true;
-        }
+    bool found = raft_loss_contradicts(r, leader, append->prev_log_index, append->prev_log_term);
+    for (size_t i = 0; i < p->count && !found; i++) {
+        found = raft_loss_contradicts(r, leader, p->entries[i]->index, p->entries[i]->term);
     }
-    return false;
+    return found;
 }
 
 /* Gives entries [from, from + size) of the packet to libraft. True: they are in our log now. */
@@ -106,10 +100,6 @@ static bool step_piece(struct replica *r, const struct raft_packet *p, size_t fr
     }
     append->n_entries = (unsigned)size;
     if (size > 0) {
-        if (replaces_committed(r, append, p->entries + from)) {
-            raft_stop(r, "a committed entry would be replaced");
-            return false;
-        }
         if (p->entries[from]->type == ENTRY_CHANGE) {
             tell_older_changes(r, append, p->entries[from]);
         }
@@ -211,7 +201,7 @@ static void receive_append(struct replica *r, struct raft_packet *p,
     uint64_t term = append->term;
     uint64_t committed = append->leader_commit;
     CHECK(term > 0);
-    if (reply_to_stale(r, p) || is_second_leader(r, term)) {
+    if (reply_to_stale(r, p) || is_second_leader(r, term) || contradicts(r, p)) {
         return;
     }
     if (raft_guard_prefix(&r->guards, append, r->log.first)) {
@@ -240,7 +230,8 @@ static void receive_append_result(struct replica *r, struct raft_packet *p)
     raft_index match = 0;
     if (leader && result->term == raft_current_term(&r->core) &&
         raft_match_index(&r->core, p->core.server_id, &match) == 0 &&
-        !raft_guard_rejection(&r->guards, result, match)) {
+        (raft_loss_peer_lost(r, p->core.server_id, result->rejected) ||
+         !raft_guard_rejection(&r->guards, result, match))) {
         return;
     }
     step_message(r, &p->core);
@@ -263,6 +254,11 @@ static void receive_install(struct replica *r, const struct raft_packet *p)
     if (reply_to_stale(r, p) || is_second_leader(r, term)) {
         return;
     }
+    const struct raft_install_snapshot *snapshot = &p->core.install_snapshot;
+    if (term >= raft_current_term(&r->core) &&
+        raft_loss_contradicts(r, p->core.server_id, snapshot->last_index, snapshot->last_term)) {
+        return;
+    }
     if (raft_guard_install(&r->guards, r->installing)) {
         return;
     }
@@ -283,6 +279,31 @@ static void receive_install(struct replica *r, const struct raft_packet *p)
     }
 }
 
+/* A node that may not campaign still becomes a pre-vote candidate when its timer fires, because
+ * only then libraft forgets the old leader and votes for others. It just counts no votes. */
+static void receive_vote(struct replica *r, struct raft_packet *p)
+{
+    const struct raft_request_vote_result *result = &p->core.request_vote_result;
+    CHECK(p->core.type == RAFT_REQUEST_VOTE_RESULT);
+    CHECK(!r->stopped);
+    if (raft_guard_vote(&r->guards, result, raft_state(&r->core) == RAFT_CANDIDATE,
+                        raft_current_term(&r->core)) &&
+        (!result->vote_granted || raft_loss_may_campaign(r))) {
+        step_message(r, &p->core);
+    }
+}
+
+static void receive_request_vote(struct replica *r, struct raft_packet *p)
+{
+    const struct raft_request_vote *request = &p->core.request_vote;
+    CHECK(p->core.type == RAFT_REQUEST_VOTE);
+    CHECK(!r->stopped);
+    if (raft_loss_may_elect(r, request->last_log_term, request->last_log_index) &&
+        !raft_follow_vote(r, p)) {
+        step_message(r, &p->core);
+    }
+}
+
 static void receive_core(struct replica *r, struct raft_packet *p, const struct replica_room *room)
 {
     CHECK(p->kind == RAFT_MESSAGE_CORE);
@@ -295,21 +316,16 @@ static void receive_core(struct replica *r, struct raft_packet *p, const struct 
         receive_append_result(r, p);
         break;
     case RAFT_REQUEST_VOTE:
-        if (!raft_follow_vote(r, p)) {
-            step_message(r, &p->core);
-        }
+        receive_request_vote(r, p);
         break;
     case RAFT_REQUEST_VOTE_RESULT:
-        if (raft_guard_vote(&r->guards, &p->core.request_vote_result,
-                            raft_state(&r->core) == RAFT_CANDIDATE, raft_current_term(&r->core))) {
-            step_message(r, &p->core);
-        }
+        receive_vote(r, p);
         break;
     case RAFT_INSTALL_SNAPSHOT:
         receive_install(r, p);
         break;
     case RAFT_TIMEOUT_NOW:
-        if (!raft_follow_alone(r)) {
+        if (raft_loss_may_campaign(r) && !raft_follow_alone(r)) {
             step_message(r, &p->core);
         }
         break;

@@ -6,6 +6,7 @@
  *   raft_receive.c  messages in, through the guards
  *   raft_send.c     messages out: filled, split, fed from disk
  *   raft_lead.c     what a leader does: submit, barrier, reads, transfer
+ *   raft_loss.c     nodes that have lost entries: the election floor, contradictions, lost acks
  *   raft_change.c   membership steps
  *   raft_follow.c   what a follower does: leader gone, the unaware voter's vote, installs
  *
@@ -56,12 +57,13 @@ struct raft_feed {
 
 struct raft_peer {
     uint64_t id;
-    uint64_t heard_ms;    /* last message of any kind; 0: never */
-    uint64_t sent_ms;     /* last append of any kind */
-    uint64_t sent_index;  /* last entry of that append, or the one before it */
-    uint64_t sent_commit; /* up to where it knows from us what is committed */
-    bool reads;           /* it waits for the index of a read */
-    uint64_t neutral_ms;  /* last one that is answered at once, whatever the disk does */
+    uint64_t heard_ms;          /* last message of any kind; 0: never */
+    uint64_t sent_ms;           /* last append of any kind */
+    uint64_t sent_index;        /* last entry of that append, or the one before it */
+    uint64_t sent_commit;       /* up to where it knows from us what is committed */
+    bool reads;                 /* it waits for the index of a read */
+    uint64_t neutral_ms;        /* last one that is answered at once, whatever the disk does */
+    uint64_t match_before_link; /* what it had acknowledged to us before its link came up */
     struct raft_feed feed;
     struct raft_guard_transfer transfer; /* of our snapshot */
 };
@@ -137,8 +139,9 @@ struct replica {
     uint64_t token;   /* the last one given out */
     uint64_t durable; /* last entry on disk that libraft knows of; the log from first to here */
     uint64_t commit;  /* highest seen; libraft forgets it when it starts anew */
-    uint64_t commit_heard; /* highest that a leader told */
-    uint64_t apply_given;  /* last entry handed out in ACTION_APPLY */
+    uint64_t commit_heard;  /* highest that a leader told */
+    uint64_t commit_stated; /* replica_state.commit_stated */
+    uint64_t apply_given;   /* last entry handed out in ACTION_APPLY */
     uint64_t applied;
     uint64_t told; /* index of the last configuration reported to libraft as committed */
     bool installing;
@@ -226,6 +229,18 @@ void raft_lead_ask(struct replica *r, const struct raft_round *round, bool all);
 void raft_lead_ping(struct replica *r, uint64_t id, const struct raft_round *round);
 bool raft_lead_has_majority(const struct replica *r, const struct raft_round *round);
 uint64_t raft_lead_match(const struct replica *r, uint64_t id);
+
+/* --- raft_loss.c --- */
+/* Rule A11. Whether this node may take part in the election of a candidate with that log. */
+bool raft_loss_may_elect(const struct replica *r, uint64_t last_term, uint64_t last_index);
+bool raft_loss_may_campaign(const struct replica *r);
+/* Rule A12. True: 'leader' has 'term' at an index where we have committed another term, and the
+ * replica has stopped. */
+bool raft_loss_contradicts(struct replica *r, uint64_t leader, uint64_t index, uint64_t term);
+/* Rule A13. */
+enum err_code raft_loss_peer_linked(struct replica *r, uint64_t id, struct err *e);
+/* Leader. True: the peer rejects what it acknowledged before, and this node has stepped down. */
+bool raft_loss_peer_lost(struct replica *r, uint64_t id, uint64_t rejected);
 
 /* --- raft_change.c --- */
 enum err_code raft_change_ask(struct replica *r, const struct configuration *to, struct err *e);

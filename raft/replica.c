@@ -233,6 +233,7 @@ static void begin(struct replica *r, const struct replica_state *s, uint64_t now
     r->apply_given = s->snapshot_index;
     r->applied = s->snapshot_index;
     r->commit = s->snapshot_index;
+    r->commit_stated = s->commit_stated;
     r->hard_term = s->term;
     r->hard_vote = s->voted_for;
     bool alone = raft_guard_alone(&r->guards, raft_history_last(&r->history), r->options.id);
@@ -457,6 +458,11 @@ static enum err_code dispatch(struct replica *r, struct event *event, struct err
         return on_snapshot_ended(r, event, e);
     case EVENT_TIMERS:
         return on_timers(r, event, e);
+    case EVENT_FLOOR:
+        r->options.floor = event->floor;
+        return ERR_OK;
+    case EVENT_PEER_LINKED:
+        return raft_loss_peer_linked(r, event->id, e);
     }
     PANIC("event %d", (int)event->type);
 }

@@ -33,6 +33,14 @@ struct replica;
 
 enum replica_role { REPLICA_FOLLOWER, REPLICA_CANDIDATE, REPLICA_LEADER };
 
+/* What a candidate's log must reach before this node campaigns or votes (rule A11, tail_doubt.h).
+ * All zeros: any log will do. */
+struct replica_floor {
+    bool closed;   /* no log will do */
+    uint64_t term; /* else the last term and index must not be behind these */
+    uint64_t index;
+};
+
 struct replica_options {
     uint64_t id;
     char address[LIMIT_ADDRESS_SIZE_MAX + 1];
@@ -42,6 +50,7 @@ struct replica_options {
     size_t cache_size_max; /* bytes of applied entries kept for followers */
     size_t append_size;    /* of one append, unless one entry is larger; 0: 1 MiB */
     unsigned guards_off;   /* rules that a test takes out (raft_guard.h) */
+    struct replica_floor floor;
 };
 
 struct raft_log_run;
@@ -59,6 +68,9 @@ struct replica_state {
     /* The terms of those before them, which are read from disk when a follower lacks them. */
     const struct raft_log_run *older; /* up to log_first - 1; borrowed */
     size_t older_count;
+    /* An earlier process knew the entries up to here as committed. They are not applied for that.
+     * A leader that has other entries there is a contradiction (rule A12). */
+    uint64_t commit_stated;
 };
 
 enum event_type {
@@ -79,6 +91,8 @@ enum event_type {
     EVENT_LEADER_GONE,    /* follower: the leader's process is dead (safety.md I) */
     EVENT_SNAPSHOT_ENDED, /* the transfer of our snapshot to peer 'id' ended (or broke) */
     EVENT_TIMERS,         /* heartbeat_ms and election_ms changed */
+    EVENT_FLOOR,          /* 'floor' is in force from now on */
+    EVENT_PEER_LINKED,    /* a new link to peer 'id' is up: its process may have restarted */
 };
 
 /* What the log has room for, in bytes (safety.md H1). Entries of an append that find none are
@@ -108,6 +122,7 @@ struct event {
                              0: of the first one out that ends with (index, term) */
     const struct configuration *configuration; /* CHANGE; CHECKPOINT: that of the checkpoint */
     unsigned heartbeat_ms, election_ms;        /* TIMERS */
+    struct replica_floor floor;                /* FLOOR */
 };
 
 enum action_type {
@@ -127,7 +142,11 @@ enum action_type {
     ACTION_CONFIGURATION, /* 'configuration' is now in force (appended, not yet committed) */
     ACTION_CHANGE_FAILED, /* the change last asked for was not proposed, 'reason' says why */
     ACTION_CUT_OK,        /* entries <= index (of term) are no longer needed by libraft */
-    ACTION_STOP,          /* safety is broken or memory ran out: stop the node, 'reason' says why */
+    ACTION_PEER_LOST,     /* peer 'id' lacks entries up to 'index' that it had acknowledged: this
+                             leader steps down, and the next one sends them again (rule A13) */
+    ACTION_STOP,          /* safety is broken or memory ran out: stop the node, 'reason' says why.
+                             'index' not 0: leader 'id' has 'term' at that index, where this node
+                             has committed another term (rule A12) */
 };
 
 struct action {

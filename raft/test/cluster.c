@@ -201,6 +201,9 @@ static void perform(struct cluster *c, struct cluster_node *n, struct action *a)
         break;
     case ACTION_CONFIGURATION:
         break;
+    case ACTION_PEER_LOST:
+        cluster_fail(c, "node %" PRIu64 " finds that a peer has lost entries", n->id);
+        break;
     case ACTION_STOP:
         cluster_fail(c, "node %" PRIu64 " stops: %s", n->id, a->reason);
     }

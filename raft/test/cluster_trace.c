@@ -152,6 +152,9 @@ void cluster_trace_action(const struct action *a, uint64_t node, struct buf *out
     case ACTION_CUT_OK:
         buf_printf(out, "cuts up to %" PRIu64, a->index);
         break;
+    case ACTION_PEER_LOST:
+        buf_printf(out, "finds that n%" PRIu64 " has lost entries", a->id);
+        break;
     case ACTION_STOP:
         buf_printf(out, "stops: %s", a->reason);
         break;
@@ -227,6 +230,7 @@ enum trace_topic cluster_trace_topic_of(const struct action *a, uint64_t node)
     case ACTION_CHANGE_FAILED:
         return TRACE_CONFIGURATIONS;
     case ACTION_ROLE:
+    case ACTION_PEER_LOST:
     case ACTION_STOP:
         break;
     }

@@ -49,6 +49,7 @@ void single_open(struct single *s, const struct single_options *o)
     struct entry *entries[ENTRIES_MAX];
     struct replica_state state = {.term = o->term == 0 ? 1 : o->term,
                                   .voted_for = o->voted_for,
+                                  .commit_stated = o->commit_stated,
                                   .log_first = o->snapshot + 1,
                                   .entries = entries};
     memset(s, 0, sizeof *s);
@@ -73,7 +74,8 @@ void single_open(struct single *s, const struct single_options *o)
                                       .heartbeat_ms = 100,
                                       .election_ms = 500,
                                       .cache_size_max = o->cache_size_max,
-                                      .guards_off = o->guards_off};
+                                      .guards_off = o->guards_off,
+                                      .floor = o->floor};
     (void)snprintf(options.address, sizeof options.address, "n1");
     struct err e = {0};
     if (replica_start(&options, &state, s->now_ms, &s->replica, &s->actions, &e) != ERR_OK) {

@@ -17,6 +17,8 @@ struct single_options {
     bool empty;        /* no entry at all, term 0 */
     size_t cache_size_max;
     unsigned guards_off;
+    struct replica_floor floor;
+    uint64_t commit_stated;
 };
 
 struct single {
