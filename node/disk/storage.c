@@ -10,12 +10,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "node/disk/storage_state.h"
 #include "proto/cluster_version.h"
 #include "raft/configuration.h"
 
 enum {
-    LOG_COUNT = 2,
-    SET_ASIDE_MAX = 10000,
     /* Zeroed between two batches: so much more than the batch that the next segment is ready
      * before three eighths of this one are used (wal_rotate()), and never for seconds. */
     PREPARE_SIZE_MIN = 1024 * 1024,
@@ -26,35 +25,6 @@ enum {
 static const char *const log_names[LOG_COUNT] = {
     [STORAGE_RAFT] = "raft",
     [STORAGE_LOCAL] = "wal",
-};
-
-struct log_state {
-    struct wal *wal; /* NULL: the directory has none */
-    struct wal_report report;
-    uint64_t appended; /* bytes, when it was last prepared */
-    bool sync_wanted;
-};
-
-struct storage {
-    struct io *io;     /* of LANE_LOG, and of those who open and close the storage ... */
-    struct io watched; /* ... which is this one: what it does raises the pulse */
-    const struct log *log;
-    char dir[IO_PATH_MAX];
-    char tsdb_dir[IO_PATH_MAX];
-    struct file *lock;
-    struct hard_state_file *hard;
-    struct control_file *control;
-    struct log_state logs[LOG_COUNT];
-    struct storage_log_settings log_settings;
-    int recovery_mode; /* -1: what control says */
-    bool was_clean;
-    uint64_t analysis_ms;
-    enum storage_log opening;          /* the log that is being opened ... */
-    struct storage_progress *progress; /* ... and who wants to know; NULL: nobody */
-    _Atomic uint32_t cluster_version;  /* that of hard state */
-    atomic_uint pulse;                 /* calls of LANE_LOG that have ended */
-    atomic_bool failed;                /* set once, after failure was written */
-    struct err failure;
 };
 
 /* --- extents: kept by the twin that goes with the log --- */
@@ -201,7 +171,7 @@ static enum err_code open_logs(struct storage *s, struct err *e)
 
 /* --- opening --- */
 
-static enum err_code make_dir(struct io *io, const char *dir, struct err *e)
+enum err_code storage_make_dir(struct io *io, const char *dir, struct err *e)
 {
     bool exists = false;
     enum err_code code = io_exists(io, dir, &exists, e);
@@ -211,14 +181,14 @@ static enum err_code make_dir(struct io *io, const char *dir, struct err *e)
     return io_mkdir(io, dir, e);
 }
 
-static enum err_code make_dirs(struct storage *s, struct err *e)
+enum err_code storage_make_dirs(struct storage *s, struct err *e)
 {
     static const char *const names[] = {"raft", "wal", "tsdb", "lost"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         char path[IO_PATH_MAX];
         enum err_code code = io_join(path, s->dir, names[i], e);
         if (code == ERR_OK) {
-            code = make_dir(s->io, path, e);
+            code = storage_make_dir(s->io, path, e);
         }
         if (code != ERR_OK) {
             return code;
@@ -246,9 +216,6 @@ static enum err_code create_promises(struct storage *s, const struct storage_opt
     enum err_code code = hard_state_create(s->io, s->dir, o->name, &s->hard, e);
     return code == ERR_OK ? create_control(s, o, e) : code;
 }
-
-static bool has_given_up(const struct hard_state *h);
-static enum err_code finish_giving_up(struct storage *s, struct err *e);
 
 /* Nothing was ever promised here: no log and no control file was made yet. */
 static bool is_unfinished(const struct storage *s)
@@ -295,8 +262,8 @@ static enum err_code open_promises(struct storage *s, const struct storage_optio
     if (code != ERR_OK) {
         return code;
     }
-    if (has_given_up(hard_state_get(s->hard))) {
-        code = finish_giving_up(s, e);
+    if (storage_has_given_up(hard_state_get(s->hard))) {
+        code = storage_finish_giving_up(s, e);
         if (code != ERR_OK) {
             return code;
         }
@@ -380,7 +347,7 @@ static enum err_code sync_data_dir(struct storage *s, struct err *e)
 
 static enum err_code open_all(struct storage *s, const struct storage_options *o, struct err *e)
 {
-    enum err_code code = make_dir(s->io, s->dir, e);
+    enum err_code code = storage_make_dir(s->io, s->dir, e);
     char path[IO_PATH_MAX];
     if (code == ERR_OK) {
         code = io_join(path, s->dir, "lock", e);
@@ -389,7 +356,7 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
         code = io_lock(s->io, path, &s->lock, e);
     }
     if (code == ERR_OK) {
-        code = make_dirs(s, e);
+        code = storage_make_dirs(s, e);
     }
     if (code == ERR_OK) {
         code = open_promises(s, o, e);
@@ -707,85 +674,4 @@ enum err_code storage_fail(struct storage *s, const struct err *e)
         log_error(s->log, "node", "disk-failed", "dir=%s reason=\"%s\"", s->dir, e->text);
     }
     return e->code;
-}
-
-enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e)
-{
-    char from[IO_PATH_MAX];
-    char to[IO_PATH_MAX];
-    char lost[IO_PATH_MAX];
-    enum err_code code = io_join(from, s->dir, name, e);
-    if (code == ERR_OK) {
-        code = io_join(lost, s->dir, "lost", e);
-    }
-    if (code == ERR_OK) {
-        code = make_dir(s->io, lost, e); /* somebody may have tidied up */
-    }
-    bool taken = true;
-    for (unsigned i = 1; code == ERR_OK && taken && i < SET_ASIDE_MAX; i++) {
-        char numbered[IO_NAME_MAX];
-        (void)snprintf(numbered, sizeof numbered, "%s-%u", name, i);
-        code = io_join(to, lost, numbered, e);
-        if (code == ERR_OK) {
-            code = io_exists(s->io, to, &taken, e);
-        }
-    }
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (taken) {
-        return err_set(e, ERR_FULL, "%s: too many things set aside", lost);
-    }
-    code = io_rename(s->io, from, to, e);
-    if (code == ERR_OK) {
-        code = io_sync_dir(s->io, lost, e);
-    }
-    return code == ERR_OK ? io_sync_dir(s->io, s->dir, e) : code;
-}
-
-/* Whether this directory has begun to give up its id: it names itself removed. */
-static bool has_given_up(const struct hard_state *h)
-{
-    const struct hard_state_seen *self = hard_state_find_seen(h, h->directory_id);
-    return self != NULL && self->removed;
-}
-
-/* Can be cut short and done again at any step. Of hard state, which goes last, one copy is whole
- * at every moment: without it, the directory would be one that never had a cluster. */
-static enum err_code finish_giving_up(struct storage *s, struct err *e)
-{
-    static const char *const names[] = {"raft", "wal", "control.0", "control.1", "hard-state.1"};
-    enum err_code code = ERR_OK;
-    for (size_t i = 0; i < sizeof names / sizeof names[0] && code == ERR_OK; i++) {
-        code = storage_set_aside(s, names[i], e);
-        code = code == ERR_NOT_FOUND ? ERR_OK : code;
-    }
-    struct hard_state_file *hard = NULL;
-    if (code == ERR_OK) {
-        code = hard_state_open(s->io, s->dir, &hard, e); /* makes copy 1 again */
-    }
-    if (code != ERR_OK) {
-        return code; /* the old one stays open: a failed node still says who it was */
-    }
-    hard_state_close(s->hard);
-    s->hard = hard;
-    code = hard_state_renew(s->hard, e);
-    return code == ERR_OK ? make_dirs(s, e) : code;
-}
-
-enum err_code storage_give_up_identity(struct storage *s, struct err *e)
-{
-    for (size_t i = 0; i < LOG_COUNT; i++) {
-        wal_abandon(s->logs[i].wal);
-        s->logs[i].wal = NULL;
-        s->logs[i].sync_wanted = false;
-    }
-    struct hard_state *next = mem_dup(hard_state_get(s->hard), sizeof *next);
-    struct hard_state_seen self = {.directory_id = next->directory_id, .removed = true};
-    enum err_code code = hard_state_see(next, &self, &next->directory_id, 1, e);
-    if (code == ERR_OK) {
-        code = hard_state_write(s->hard, next, e);
-    }
-    mem_free(next);
-    return code == ERR_OK ? finish_giving_up(s, e) : code;
 }
