@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark node list, add, promote, remove, replace, transfer */
+/* tidemark node list, add, promote, remove, replace, transfer, acknowledge */
 #include <inttypes.h>
 #include <string.h>
 
@@ -161,6 +161,29 @@ static enum cli_exit run_transfer(struct cli *cli)
     return cli_done(cli);
 }
 
+static enum cli_exit run_acknowledge(struct cli *cli)
+{
+    static const char *const columns[] = {"node", "cleared"};
+    Tidemark__V1__AcknowledgeRequest request = TIDEMARK__V1__ACKNOWLEDGE_REQUEST__INIT;
+    ProtobufCMessage *message = NULL;
+    struct err e = {0};
+    if (cli_ask(cli, "/tidemark.v1.Admin/Acknowledge", &request.base,
+                &tidemark__v1__acknowledge_response__descriptor, &message, &e) != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    Tidemark__V1__AcknowledgeResponse *response = (Tidemark__V1__AcknowledgeResponse *)message;
+    struct record_writer *w = cli_single(cli, columns, 2);
+    record_str(w, response->node);
+    record_bool(w, response->cleared != 0);
+    record_close(w);
+    if (!response->cleared) {
+        cli_note(cli, "this node reports no contradiction; to clear another node's report, give "
+                      "only its address in --endpoints");
+    }
+    tidemark__v1__acknowledge_response__free_unpacked(response, NULL);
+    return cli_done(cli);
+}
+
 static const struct flag_definition add_flags[] = {
     {.name = "id", .type = FLAG_TEXT, .value_name = "ID", .help = "directory id of the newcomer"},
     {.name = "peer",
@@ -215,6 +238,10 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .summary = "hand leadership to a node; to the most up to date if none is named",
      .run = run_transfer},
+    {.path = "node acknowledge",
+     .arguments = "",
+     .summary = "clear the report of a contradicted history on the node in --endpoints",
+     .run = run_acknowledge},
 };
 
 struct cli_commands commands_of_nodes(void)

@@ -62,8 +62,9 @@ struct config {
     enum wal_level wal_level;      /* of a new data directory of one node alone */
     bool recovery_mode_given;      /* for this start only, else as stored (safety.md D3) */
     enum wal_recovery_mode recovery_mode;
-    uint64_t message_size_max; /* of one request of a client */
-    uint64_t drain_limit_ms;   /* how long SIGTERM waits for open requests */
+    uint64_t recovery_grace_ms; /* UINT64_MAX: forever */
+    uint64_t message_size_max;  /* of one request of a client */
+    uint64_t drain_limit_ms;    /* how long SIGTERM waits for open requests */
     enum log_level log_level;
     enum config_log_format log_format;
     uint64_t until; /* salvage alone: the last entry that is taken; 0: all */

@@ -67,6 +67,10 @@ static const struct config_option options[] = {
     {"recovery-mode", OPTION_CHOICE, FIELD(recovery_mode), .choices = wal_recovery_mode_names,
      .fallback_help = "as stored by ts.wal.recovery_mode",
      .help = "how a damaged local log is opened, for this start only"},
+    {"recovery-grace", OPTION_DURATION, FIELD(recovery_grace_ms), .max = 24 * (uint64_t)HOUR_MS,
+     .forever = true, .fallback = "10s",
+     .help = "after a power failure, how long the node waits for all other voters before it votes "
+             "without them; or forever"},
     {"message-size-max", OPTION_SIZE, FIELD(message_size_max), .min = 64 * LIMIT_KIB,
      .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB", .help = "largest request of a client"},
     {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
@@ -372,6 +376,10 @@ enum err_code config_option_set(const struct config_option *option, const char *
     case OPTION_SIZE:
     case OPTION_DURATION:
     case OPTION_NUMBER:
+        if (option->forever && strcmp(text, "forever") == 0) {
+            *(uint64_t *)field = UINT64_MAX;
+            return ERR_OK;
+        }
         return set_number(option, text, field, e);
     case OPTION_CHOICE:
         return set_choice(option, text, field, e);
@@ -405,7 +413,11 @@ void config_option_format(const struct config_option *option, const struct confi
     case OPTION_SIZE:
     case OPTION_DURATION:
     case OPTION_NUMBER:
-        format_number(*(const uint64_t *)field, numbers[option->kind].units, out);
+        if (option->forever && *(const uint64_t *)field == UINT64_MAX) {
+            buf_printf(out, "forever");
+        } else {
+            format_number(*(const uint64_t *)field, numbers[option->kind].units, out);
+        }
         break;
     case OPTION_CHOICE:
         buf_printf(out, "%s", option->choices[*(const unsigned *)field]);

@@ -30,6 +30,7 @@ struct config_option {
     const char *fallback_help;  /* said in its place when it is computed */
     const char *value_help;     /* "HOST:PORT"; NULL: by kind */
     const char *help;
+    bool forever;   /* DURATION: "forever" is allowed, and held as UINT64_MAX */
     bool hidden;    /* not in --help */
     bool flag_only; /* no variable and no key; but --config has a variable */
 };

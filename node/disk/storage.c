@@ -135,6 +135,7 @@ static enum err_code open_log(struct storage *s, enum storage_log which, bool fr
         .copy = !raft && control_log(control) == CONTROL_LOG_RAFT,
         .fresh = fresh,
         .extent = raft ? hard->raft_extent : local_extent(control),
+        .position = s->logs[which].position,
         .sync_method = s->log_settings.sync_method[which],
         .buffer_size = s->log_settings.buffer_size,
         .segments_min = segments_min(s),
@@ -326,6 +327,7 @@ static void release(struct storage *s)
 {
     for (size_t i = 0; i < LOG_COUNT; i++) {
         wal_abandon(s->logs[i].wal);
+        wal_position_file_close(s->logs[i].position);
     }
     hard_state_close(s->hard);
     control_close(s->control);
@@ -366,6 +368,12 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
     }
     if (code == ERR_OK) {
         code = begin_start(s, o, e);
+    }
+    if (code == ERR_OK) {
+        code = storage_open_positions(s, e);
+    }
+    if (code == ERR_OK) {
+        code = storage_read_contradiction(s, e);
     }
     if (code == ERR_OK) {
         code = open_logs(s, e);
@@ -561,7 +569,14 @@ enum err_code storage_admit(struct storage *s, const struct wal_entry *records, 
 enum err_code storage_raise_counter(struct storage *s, struct err *e)
 {
     enum err_code code = refuse_failed(s, e);
-    return code != ERR_OK ? code : hard_state_raise_counter(s->hard, e);
+    if (code == ERR_OK) {
+        code = hard_state_raise_counter(s->hard, e);
+    }
+    for (size_t i = 0; i < LOG_COUNT && code == ERR_OK; i++) {
+        code = wal_position_file_put_counter(s->logs[i].position,
+                                             hard_state_get(s->hard)->start_counter, e);
+    }
+    return code;
 }
 
 enum err_code storage_put_control(struct storage *s, const struct control *c, struct err *e)

@@ -4,6 +4,8 @@
  *   DIR/lock           held while the node runs
  *   DIR/hard-state.*   promises (hard_state.h)
  *   DIR/control.*      what recovery starts from (control.h)
+ *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
+ *   DIR/contradiction  text; exists until an operator acknowledges a contradiction
  *   DIR/raft/          the Raft log
  *   DIR/wal/           the local write-ahead log
  *   DIR/tsdb/          checkpoints
@@ -72,7 +74,29 @@ const char *storage_dir(const struct storage *s);
 const char *storage_tsdb_dir(const struct storage *s);
 uint64_t storage_segment_size(const struct storage *s);
 
+/* What the position record said about the Raft log. */
+struct storage_tail {
+    bool in_doubt;   /* the log may be shorter than the node has acknowledged (rule A11) */
+    uint64_t commit; /* the entries up to here were known to be committed */
+};
+
+struct storage_tail storage_tail(const struct storage *s);
+
+enum { STORAGE_CONTRADICTION_WHY_SIZE = 200, STORAGE_CONTRADICTION_SIZE = 560 };
+/* The text of DIR/contradiction; "": there was none. */
+const char *storage_contradiction(const struct storage *s);
+
+/* --- on any one other thread --- */
+
+/* Whether a position record waits for storage_sync_positions(). */
+bool storage_positions_are_dirty(const struct storage *s);
+/* After an error the node has to stop. */
+MUST_CHECK enum err_code storage_sync_positions(struct storage *s, struct err *e);
+
 /* --- on LANE_LOG --- */
+
+/* The Raft log is no longer in doubt. */
+MUST_CHECK enum err_code storage_end_doubt(struct storage *s, struct err *e);
 
 /* Founds a log that the directory does not have yet, starting behind (index, term). */
 MUST_CHECK enum err_code storage_make_log(struct storage *s, enum storage_log log, uint64_t index,
@@ -141,6 +165,13 @@ enum err_code storage_fail(struct storage *s, const struct err *e);
  * go to DIR/lost/, parts stay, the cluster id is kept. No job may use the storage after
  * it: close it, and open it again as a new directory. */
 MUST_CHECK enum err_code storage_give_up_identity(struct storage *s, struct err *e);
+
+/* The same for a directory whose history the cluster contradicts (rule A12). It also writes
+ * DIR/contradiction. The next open moves logs and checkpoints to DIR/lost/contradicted-N, which is
+ * a complete data directory for salvage. */
+MUST_CHECK enum err_code storage_give_up_history(struct storage *s, const char *why, struct err *e);
+/* Removes DIR/contradiction, if it exists. */
+MUST_CHECK enum err_code storage_acknowledge(struct storage *s, struct err *e);
 
 /* Moves DIR/name to DIR/lost/ under a name that was not used yet, durably. */
 MUST_CHECK enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e);

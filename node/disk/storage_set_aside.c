@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Moves data that the node may no longer use into DIR/lost/. Nothing is deleted. */
+/* Moves data that the node may no longer use into DIR/lost/. Nothing is deleted.
+ *
+ * A directory gives up its id in two steps. First its hard state names the id as removed. Then the
+ * files are moved and the hard state gets a new id. The next open repeats the second step if a
+ * crash has interrupted it. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,38 +12,69 @@
 
 enum { SET_ASIDE_MAX = 10000 };
 
-enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e)
+/* While this directory exists, the files are collected in it, the checkpoints too. */
+static const char staging_name[] = "contradicted";
+static const char marker_name[] = "contradiction";
+
+/* "lost/NAME-N" with the lowest N that is not used. */
+static enum err_code find_free_name(struct storage *s, const char *name, char dst[IO_NAME_MAX],
+                                    struct err *e)
+{
+    for (unsigned i = 1; i < SET_ASIDE_MAX; i++) {
+        char path[IO_PATH_MAX];
+        bool taken = true;
+        (void)snprintf(dst, IO_NAME_MAX, "lost/%s-%u", name, i);
+        enum err_code code = io_join(path, s->dir, dst, e);
+        if (code == ERR_OK) {
+            code = io_exists(s->io, path, &taken, e);
+        }
+        if (code != ERR_OK || !taken) {
+            return code;
+        }
+    }
+    return err_set(e, ERR_FULL, "%s/lost: too many things set aside", s->dir);
+}
+
+/* Both names are relative to the data directory. The move is durable on return. */
+static enum err_code move(struct storage *s, const char *name, const char *target, struct err *e)
 {
     char from[IO_PATH_MAX];
     char to[IO_PATH_MAX];
-    char lost[IO_PATH_MAX];
     enum err_code code = io_join(from, s->dir, name, e);
     if (code == ERR_OK) {
-        code = io_join(lost, s->dir, "lost", e);
+        code = io_join(to, s->dir, target, e);
     }
     if (code == ERR_OK) {
-        code = storage_make_dir(s->io, lost, e); /* somebody may have tidied up */
+        code = io_rename(s->io, from, to, e);
     }
-    bool taken = true;
-    for (unsigned i = 1; code == ERR_OK && taken && i < SET_ASIDE_MAX; i++) {
-        char numbered[IO_NAME_MAX];
-        (void)snprintf(numbered, sizeof numbered, "%s-%u", name, i);
-        code = io_join(to, lost, numbered, e);
-        if (code == ERR_OK) {
-            code = io_exists(s->io, to, &taken, e);
-        }
-    }
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (taken) {
-        return err_set(e, ERR_FULL, "%s: too many things set aside", lost);
-    }
-    code = io_rename(s->io, from, to, e);
     if (code == ERR_OK) {
-        code = io_sync_dir(s->io, lost, e);
+        code = io_sync_parent(s->io, to, e);
     }
     return code == ERR_OK ? io_sync_dir(s->io, s->dir, e) : code;
+}
+
+static enum err_code make_subdir(struct storage *s, const char *name, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = io_join(path, s->dir, name, e);
+    return code == ERR_OK ? storage_make_dir(s->io, path, e) : code;
+}
+
+static enum err_code has_entry(struct storage *s, const char *name, bool *exists, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = io_join(path, s->dir, name, e);
+    return code == ERR_OK ? io_exists(s->io, path, exists, e) : code;
+}
+
+enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e)
+{
+    char target[IO_NAME_MAX];
+    enum err_code code = make_subdir(s, "lost", e); /* somebody may have tidied up */
+    if (code == ERR_OK) {
+        code = find_free_name(s, name, target, e);
+    }
+    return code == ERR_OK ? move(s, name, target, e) : code;
 }
 
 /* Whether this directory has begun to give up its id: it names itself removed. */
@@ -49,17 +84,36 @@ bool storage_has_given_up(const struct hard_state *h)
     return self != NULL && self->removed;
 }
 
-/* Can be cut short and done again at any step. Of hard state, which goes last, one copy is whole
- * at every moment: without it, the directory would be one that never had a cluster. */
-enum err_code storage_finish_giving_up(struct storage *s, struct err *e)
+/* An open after a crash has recreated the directories empty. They must not replace those that are
+ * collected already. */
+static enum err_code collect(struct storage *s, const char *name, struct err *e)
 {
-    static const char *const names[] = {"raft", "wal", "control.0", "control.1", "hard-state.1"};
-    enum err_code code = ERR_OK;
-    for (size_t i = 0; i < sizeof names / sizeof names[0] && code == ERR_OK; i++) {
-        code = storage_set_aside(s, names[i], e);
+    char target[IO_NAME_MAX];
+    bool collected = false;
+    (void)snprintf(target, sizeof target, "%s/%s", staging_name, name);
+    enum err_code code = has_entry(s, target, &collected, e);
+    return code != ERR_OK || collected ? code : move(s, name, target, e);
+}
+
+/* One copy of the hard state stays at every moment. Without it, the directory would look as if it
+ * had never been in a cluster. */
+static enum err_code move_files(struct storage *s, struct err *e)
+{
+    static const char *const names[] = {"tsdb",      "raft",      "wal",
+                                        "control.0", "control.1", "hard-state.1"};
+    bool staged = false;
+    enum err_code code = has_entry(s, staging_name, &staged, e);
+    for (size_t i = staged ? 0 : 1; i < sizeof names / sizeof names[0] && code == ERR_OK; i++) {
+        code = staged ? collect(s, names[i], e) : storage_set_aside(s, names[i], e);
         code = code == ERR_NOT_FOUND ? ERR_OK : code;
     }
+    return code == ERR_OK && staged ? storage_set_aside(s, staging_name, e) : code;
+}
+
+enum err_code storage_finish_giving_up(struct storage *s, struct err *e)
+{
     struct hard_state_file *hard = NULL;
+    enum err_code code = move_files(s, e);
     if (code == ERR_OK) {
         code = hard_state_open(s->io, s->dir, &hard, e); /* makes copy 1 again */
     }
@@ -72,7 +126,7 @@ enum err_code storage_finish_giving_up(struct storage *s, struct err *e)
     return code == ERR_OK ? storage_make_dirs(s, e) : code;
 }
 
-enum err_code storage_give_up_identity(struct storage *s, struct err *e)
+static enum err_code mark_removed(struct storage *s, struct err *e)
 {
     for (size_t i = 0; i < LOG_COUNT; i++) {
         wal_abandon(s->logs[i].wal);
@@ -86,5 +140,84 @@ enum err_code storage_give_up_identity(struct storage *s, struct err *e)
         code = hard_state_write(s->hard, next, e);
     }
     mem_free(next);
-    return code == ERR_OK ? storage_finish_giving_up(s, e) : code;
+    return code;
+}
+
+enum err_code storage_give_up_identity(struct storage *s, struct err *e)
+{
+    bool staged = false; /* by an earlier process that crashed before it could go on */
+    enum err_code code = mark_removed(s, e);
+    if (code == ERR_OK) {
+        code = has_entry(s, staging_name, &staged, e);
+    }
+    return code == ERR_OK && !staged ? storage_finish_giving_up(s, e) : code;
+}
+
+/* The files are moved by the next open, because other threads may still use the checkpoints. */
+enum err_code storage_give_up_history(struct storage *s, const char *why, struct err *e)
+{
+    char target[IO_NAME_MAX];
+    char text[STORAGE_CONTRADICTION_SIZE];
+    enum err_code code = find_free_name(s, staging_name, target, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    (void)snprintf(text, sizeof text,
+                   "%s; this node kept its own data in %s in its data directory and rejoins as a "
+                   "new node; if the cluster has no leader, choose one history and rebuild the "
+                   "cluster from it with 'tidemarkd salvage'; 'tidemark node acknowledge' on this "
+                   "node clears this report\n",
+                   why, target);
+    code = make_subdir(s, staging_name, e);
+    if (code == ERR_OK) {
+        code = io_replace_file(s->io, s->dir, marker_name, bytes_str(text), e);
+    }
+    return code == ERR_OK ? mark_removed(s, e) : code;
+}
+
+enum err_code storage_read_contradiction(struct storage *s, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    struct buf text = {0};
+    bool exists = false;
+    enum err_code code = io_join(path, s->dir, marker_name, e);
+    if (code == ERR_OK) {
+        code = io_exists(s->io, path, &exists, e);
+    }
+    if (code != ERR_OK || !exists) {
+        return code;
+    }
+    bool read = io_read_file(s->io, path, sizeof s->contradiction, &text, NULL) == ERR_OK;
+    size_t size = 0; /* of the printable text at its beginning */
+    while (read && size < text.size && text.data[size] >= ' ' && text.data[size] <= '~') {
+        size++;
+    }
+    if (size == 0) {
+        (void)snprintf(s->contradiction, sizeof s->contradiction,
+                       "the cluster has contradicted this node's history: see lost/ in its data "
+                       "directory, then run 'tidemark node acknowledge'");
+    } else {
+        (void)snprintf(s->contradiction, sizeof s->contradiction, "%.*s", (int)size,
+                       (const char *)text.data);
+    }
+    buf_deinit(&text);
+    return ERR_OK;
+}
+
+const char *storage_contradiction(const struct storage *s)
+{
+    return s->contradiction;
+}
+
+enum err_code storage_acknowledge(struct storage *s, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = io_join(path, s->dir, marker_name, e);
+    if (code == ERR_OK) {
+        code = io_unlink(s->io, path, e);
+    }
+    if (code == ERR_NOT_FOUND) {
+        return ERR_OK;
+    }
+    return code == ERR_OK ? io_sync_dir(s->io, s->dir, e) : code;
 }

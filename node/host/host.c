@@ -449,6 +449,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .peers = peers,
         .peer_count = c->peers.count,
         .wal_level = c->wal_level,
+        .recovery_grace_ms = c->recovery_grace_ms,
         .cluster_version_new =
             c->test_cluster_version != 0 ? (uint32_t)c->test_cluster_version : CLUSTER_VERSION_MAX,
         .rows_size_max = h->options->rows_size_max,

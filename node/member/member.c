@@ -240,6 +240,7 @@ static void copy_options(struct member *m, const struct member_options *o)
         o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
     m->options.scrub_pause_ms = o->scrub_pause_ms != 0 ? o->scrub_pause_ms : MEMBER_SCRUB_PAUSE_MS;
     m->options.checkpoint_step = o->checkpoint_step;
+    m->options.recovery_grace_ms = o->recovery_grace_ms;
     m->options.weaken = o->weaken;
     m->options.cluster_version_max =
         o->cluster_version_max != 0 ? o->cluster_version_max : CLUSTER_VERSION_MAX;
@@ -264,6 +265,10 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     /* An answer to the process before this one must not fit a question of ours. */
     m->requests.token_next = random_u64(&m->random) >> 1 | 1;
     member_durable_open(m);
+    if (member_contradiction_text(m)[0] != '\0') {
+        log_error(m->log, "node", "history-contradicted", "reason=\"%s\"",
+                  member_contradiction_text(m));
+    }
     open_state(m);
     return m;
 }
@@ -285,6 +290,8 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_bootstrap_tick(m);
         member_repair_tick(m);
         member_raft_tick(m);
+        member_doubt_tick(m);
+        member_contradiction_tick(m);
         member_upgrade_tick(m);
         member_peer_tick(m);
         member_install_tick(m);
@@ -341,6 +348,7 @@ uint64_t member_deadline_ms(const struct member *m)
     }
     at = earliest(at, member_bootstrap_deadline_ms(m));
     at = earliest(at, member_repair_deadline_ms(m));
+    at = earliest(at, member_doubt_deadline_ms(m));
     at = earliest(at, member_scrub_deadline_ms(m));
     return at <= m->now_ms ? m->now_ms + 1 : at;
 }

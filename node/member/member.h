@@ -70,18 +70,19 @@ struct member_options {
     struct storage *storage;  /* open; the member's until STOPPED */
     const char *peer_address; /* as others reach it */
     const char *client_address;
-    const char *const *peers; /* the sorted list of all founders' peer addresses, own included */
-    size_t peer_count;        /* 0: one node alone */
-    unsigned wal_level;       /* of a new directory that founds alone: 0..3 */
-    uint64_t log_keep;        /* entries kept below a checkpoint for slow followers, no more;
+    const char *const *peers;   /* the sorted list of all founders' peer addresses, own included */
+    size_t peer_count;          /* 0: one node alone */
+    unsigned wal_level;         /* of a new directory that founds alone: 0..3 */
+    uint64_t log_keep;          /* entries kept below a checkpoint for slow followers, no more;
                                  0: 1,024, and what max_slot_wal_keep_size allows */
-    size_t part_size;         /* of the pieces of a large write, and of an append; 0: 1 MiB */
-    size_t cache_size_max;    /* applied entries kept in memory for followers; 0: 32 MiB */
-    uint64_t rows_size_max;   /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
-    uint64_t scrub_pause_ms;  /* from one round of the scrubber to the next, at least; 0: 10 s */
-    size_t checkpoint_step;   /* bytes of a checkpoint written at a time; 0: 1 MiB */
-    uint64_t seed;            /* of election timeouts and random waits */
-    unsigned weaken;          /* rules that a test takes out (member_weaken.h); 0 in production */
+    size_t part_size;           /* of the pieces of a large write, and of an append; 0: 1 MiB */
+    size_t cache_size_max;      /* applied entries kept in memory for followers; 0: 32 MiB */
+    uint64_t rows_size_max;     /* caps ts.mem_segment_size.max_limit on this node; 0: no cap */
+    uint64_t scrub_pause_ms;    /* from one round of the scrubber to the next, at least; 0: 10 s */
+    uint64_t recovery_grace_ms; /* rule A11; UINT64_MAX: for ever */
+    size_t checkpoint_step;     /* bytes of a checkpoint written at a time; 0: 1 MiB */
+    uint64_t seed;              /* of election timeouts and random waits */
+    unsigned weaken;            /* rules that a test takes out (member_weaken.h); 0 in production */
     /* A new cluster or standalone node starts at this cluster version, if all initial members
      * support it. 0: version 1. */
     uint32_t cluster_version_new;
@@ -209,6 +210,9 @@ void member_checkpoint(struct member *m, struct member_request *r);
  * that are unreachable or run an older program. */
 void member_finalize(struct member *m, struct member_request *r);
 
+/* Clears the report of a contradiction (rule A12) on this node. */
+void member_acknowledge(struct member *m, struct member_request *r);
+
 /* 'status' is this node's encoded tidemark.v1.NodeStatusResponse. */
 void member_answer_status(struct member *m, uint64_t peer_id, uint64_t token, struct bytes status);
 /* The status of a connected peer. done(): reply->data is its encoded
@@ -252,6 +256,9 @@ struct member_status {
     bool formed;
     bool healthy;
     bool disk_full;    /* writes are refused, or a checkpoint waits for room */
+    bool stalled;      /* a follower that stores nothing although its leader has committed more */
+    bool contradicted; /* a contradiction is not acknowledged yet; 'message' describes it */
+    bool in_doubt;     /* the end of the Raft log may be lost (rule A11) */
     char message[720]; /* for people; "" when all is well */
     uint64_t writes, rows_written, reads;
     struct repair_status repair;   /* REPAIRING */

@@ -45,7 +45,9 @@
 #include "node/member/membership/member_leadership.h"
 #include "node/member/membership/member_manage.h"
 #include "node/member/membership/member_upgrade.h"
+#include "node/member/repair/member_contradiction.h"
 #include "node/member/repair/member_divergence.h"
+#include "node/member/repair/member_doubt.h"
 #include "node/member/repair/member_manifest_repair.h"
 #include "node/member/repair/member_part_repair.h"
 #include "node/member/repair/member_repair.h"
@@ -65,6 +67,7 @@ struct member_config {
     size_t cache_size_max;
     uint64_t rows_size_max;
     uint64_t scrub_pause_ms;
+    uint64_t recovery_grace_ms;
     size_t checkpoint_step;
     unsigned weaken; /* member_weaken.h */
 };
@@ -131,6 +134,8 @@ struct member {
     struct scrub *scrub;                     /* NULL: not started yet */
     struct manifest_repair *manifest_repair; /* NULL: the checkpoint was never lost */
     struct member_divergence divergence;
+    struct member_doubt doubt;
+    struct member_contradiction contradiction;
     struct member_damage damage;
 };
 

@@ -42,6 +42,7 @@ bool member_job_ended(struct member *m, const struct job *job)
         CHECK(m->jobs.log_count > 0);
         m->jobs.log_count--;
         m->jobs.log_progress_ms = m->now_ms;
+        member_log_job_ended(m);
         const char *failed = storage_failed(m->storage);
         if (failed != NULL) {
             member_fail(m, "%s", failed);

@@ -452,6 +452,7 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     p->told = false; /* the hand-shake may have carried an older hello */
     p->hello_ms = 0;
     log_info(m->log, "node", "peer-up", "peer=%016" PRIx64 " name=%s", p->id, p->name);
+    member_raft_peer_linked(m, p->id);
     member_bootstrap_peer(m, p->peer_address, true);
     member_repair_peers(m);
     m->peers.progress_ms = m->now_ms;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What others may see of a member. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -96,6 +97,19 @@ static void put_no_leader(const struct member *m, char *dst, size_t size)
     }
     (void)snprintf(dst, size, "no leader is known: %zu of %zu voters connected, %zu needed", here,
                    voters, voters / 2 + 1);
+    member_doubt_message(m, dst, size);
+}
+
+static void put_stalled(const struct member *m, char *dst, size_t size)
+{
+    if (member_raft_is_stalled(m)) {
+        struct replica_status s = replica_status(m->replica);
+        (void)snprintf(dst, size,
+                       "this node makes no progress: its log ends at entry %" PRIu64
+                       " and the leader has committed entry %" PRIu64
+                       "; check its disk and its connection to the leader",
+                       s.durable_index, s.commit_heard);
+    }
 }
 
 static void put_message(const struct member *m, char *dst, size_t size)
@@ -111,6 +125,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
     if (dst[0] == '\0') {
         member_disk_space_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        put_stalled(m, dst, size);
     }
     if (dst[0] == '\0') {
         (void)snprintf(dst, size, "%s", m->divergence.text);
@@ -138,6 +155,9 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->cluster_version = m->upgrade.version;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
+    s->stalled = member_raft_is_stalled(m);
+    s->contradicted = member_contradiction_text(m)[0] != '\0';
+    s->in_doubt = m->doubt.protocol != NULL;
     s->disk_full = m->disk_space.low || member_checkpoint_lacks_space(m);
     s->writes = m->proposer.writes;
     s->rows_written = m->proposer.rows_written;
@@ -169,6 +189,9 @@ struct member_status member_status(const struct member *m)
     (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->options.peer_address);
     (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->options.client_address);
     memcpy(s.raft_retained_by, m->truncation.retained_by, sizeof s.raft_retained_by);
-    put_message(m, s.message, sizeof s.message);
+    char other[sizeof s.message];
+    put_message(m, other, sizeof other);
+    (void)snprintf(s.message, sizeof s.message, "%s%s%s", member_contradiction_text(m),
+                   s.contradicted && other[0] != '\0' ? "; " : "", other);
     return s;
 }

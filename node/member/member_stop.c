@@ -17,6 +17,7 @@ static void close_parts(struct member *m)
     m->stop.closed = true;
     member_raft_close(m);
     member_repair_close(m);
+    member_doubt_close(m);
     member_disk_space_retry(m);
     member_bootstrap_close(m);
     member_manage_close(m);
@@ -55,13 +56,17 @@ void member_fail(struct member *m, const char *format, ...)
 struct give_up_job {
     struct job job;
     struct member *member;
+    bool history; /* the checkpoints are given up too */
+    char why[STORAGE_CONTRADICTION_WHY_SIZE];
 };
 
 static void work_give_up(struct job *job)
 {
-    struct storage *s = ((struct give_up_job *)job)->member->storage;
+    const struct give_up_job *g = (struct give_up_job *)job;
+    struct storage *s = g->member->storage;
     struct err e;
-    if (storage_failed(s) == NULL && storage_give_up_identity(s, &e) != ERR_OK) {
+    if (storage_failed(s) == NULL && (g->history ? storage_give_up_history(s, g->why, &e)
+                                                 : storage_give_up_identity(s, &e)) != ERR_OK) {
         (void)storage_fail(s, &e);
     }
 }
@@ -94,16 +99,30 @@ void member_checkpoint_lost(struct member *m, const char *why)
     member_restart(m, why);
 }
 
-void member_give_up_identity(struct member *m, const char *why)
+static void give_up(struct member *m, bool history, const char *why)
 {
-    if (member_is_ending(m)) {
-        return;
-    }
-    log_error(m->log, "node", "identity-lost", "reason=\"%s\"", why);
     member_restart(m, why);
     struct give_up_job *g = mem_zalloc(sizeof *g);
     g->member = m;
+    g->history = history;
+    (void)snprintf(g->why, sizeof g->why, "%s", why);
     member_submit(m, &g->job, LANE_LOG, work_give_up, done_give_up); /* the last to use the logs */
+}
+
+void member_give_up_identity(struct member *m, const char *why)
+{
+    if (!member_is_ending(m)) {
+        log_error(m->log, "node", "identity-lost", "reason=\"%s\"", why);
+        give_up(m, false, why);
+    }
+}
+
+void member_give_up_history(struct member *m, const char *why)
+{
+    if (!member_is_ending(m)) {
+        log_error(m->log, "node", "history-contradicted", "reason=\"%s\"", why);
+        give_up(m, true, why);
+    }
 }
 
 /* A node alone leaves nothing to replay (safety.md E6), unless it is still replaying. What a

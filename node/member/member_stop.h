@@ -28,6 +28,8 @@ void member_restart(struct member *m, const char *why);
 /* The node may no longer vote under its id (safety.md B3). Its data is set
  * aside and it restarts as a new node. */
 void member_give_up_identity(struct member *m, const char *why);
+/* The same, and its checkpoints are set aside too (rule A12). */
+void member_give_up_history(struct member *m, const char *why);
 /* The checkpoint is unusable. The node restarts without it and rebuilds its
  * state from the log or from a peer's snapshot. */
 void member_checkpoint_lost(struct member *m, const char *why);

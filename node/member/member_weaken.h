@@ -30,6 +30,8 @@ enum member_weaken {
     WEAKEN_ERAS = 1U << 16,        /* F2: the control file does not name a new era */
     WEAKEN_MAJORITY = 1U << 17,    /* E4: a node is refilled that differs from any other */
     WEAKEN_ROOM = 1U << 20,        /* H1: a disk that fills is noticed when a write fails */
+    WEAKEN_DOUBT = 1U << 21,       /* A11: a node votes as usual after a power failure */
+    WEAKEN_LOST_ACKS = 1U << 22,   /* A13: a leader trusts what a restarted peer acknowledged */
     WEAKEN_ALONE = 1U << 18,       /* F1: a leader leaves Raft whoever else is a member */
 };
 

@@ -11,16 +11,18 @@ void readiness_judge(const struct member_status *s, bool draining, struct readin
     struct readiness_check *leader = &out->checks[0];
     struct readiness_check *applied = &out->checks[1];
     struct readiness_check *drained = &out->checks[2];
-    *out = (struct readiness){.checks = {{.name = "leader", .passed = s->healthy},
-                                         {.name = "applied", .passed = lag <= READINESS_LAG_MAX},
-                                         {.name = "draining", .passed = !draining}}};
+    *out = (struct readiness){
+        .checks = {{.name = "leader", .passed = s->healthy},
+                   {.name = "applied", .passed = lag <= READINESS_LAG_MAX && !s->stalled},
+                   {.name = "draining", .passed = !draining}}};
     if (!leader->passed) {
         (void)snprintf(leader->why, sizeof leader->why, "%s",
                        s->message[0] != '\0' ? s->message : "no leader is known");
     }
     if (!applied->passed) {
         (void)snprintf(applied->why, sizeof applied->why,
-                       "%" PRIu64 " committed changes are not applied", lag);
+                       "%" PRIu64 " committed changes are not applied%s", lag,
+                       s->stalled ? ", and this node makes no progress" : "");
     }
     if (!drained->passed) {
         (void)snprintf(drained->why, sizeof drained->why, "the node is stopping");
@@ -32,7 +34,7 @@ bool readiness_is_healthy(const struct member_status *s, bool draining)
 {
     struct readiness r;
     readiness_judge(s, draining, &r);
-    return r.ready && !s->disk_full;
+    return r.ready && !s->disk_full && !s->contradicted;
 }
 
 void readiness_put_checks(const struct readiness *r, struct buf *out)

@@ -2,7 +2,8 @@
 /* The readiness checks that container probes and load balancers use:
  *
  *   leader    a leader is known, or a standalone node has replayed its log
- *   applied   at most READINESS_LAG_MAX committed changes are not yet applied on this node
+ *   applied   at most READINESS_LAG_MAX committed changes are not yet applied on this node,
+ *             and the node is not stalled
  *   draining  the node has not been told to stop */
 #ifndef TIDEMARK_NODE_SERVICE_READINESS_H
 #define TIDEMARK_NODE_SERVICE_READINESS_H

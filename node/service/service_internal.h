@@ -119,6 +119,7 @@ size_t service_data_add(struct service *s, struct grpc_method *methods);
 size_t service_scan_add(struct service *s, struct grpc_method *methods);
 size_t service_admin_add(struct service *s, struct grpc_method *methods);
 size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
+size_t service_acknowledge_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);
 /* Calls that would never end by themselves. */
 void service_end_watches(struct service *s);

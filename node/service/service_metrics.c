@@ -45,7 +45,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 /* --- the node --- */
 
 struct node_values {
-    uint64_t healthy, has_leader, draining;
+    uint64_t healthy, has_leader, draining, stalled, contradiction;
     uint64_t disk_full, disk_free;
     uint64_t term, commit_index, applied_index, last_index;
     uint64_t checkpoint_index, checkpoint_time_us, checkpoint_us, checkpoint_size;
@@ -64,6 +64,11 @@ static const struct metric node_metrics[] = {
     {"tidemark_has_leader", METRICS_GAUGE, "1: a leader is known. A node alone is its own.",
      OF(has_leader), false},
     {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
+    {"tidemark_stalled", METRICS_GAUGE,
+     "1: this follower stores nothing although its leader has committed more.", OF(stalled), false},
+    {"tidemark_contradiction", METRICS_GAUGE,
+     "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
+     OF(contradiction), false},
     {"tidemark_disk_full", METRICS_GAUGE, "1: writes are refused, or a checkpoint waits for room.",
      OF(disk_full), false},
     {"tidemark_disk_free_bytes", METRICS_GAUGE, "Free space where the data directory is.",
@@ -123,6 +128,8 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .healthy = readiness_is_healthy(s, draining),
         .has_leader = alone || s->replica.leader != 0,
         .draining = draining,
+        .stalled = s->stalled,
+        .contradiction = s->contradicted,
         .disk_full = s->disk_full,
         .disk_free = f->disk_free,
         .term = s->replica.term,

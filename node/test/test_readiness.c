@@ -71,3 +71,23 @@ TEST(readiness, own_words_of_the_node_are_the_reason)
     readiness_judge(&s, false, &r);
     EXPECT_STR(readiness_why(&r), "cluster is forming, 1 of 3");
 }
+
+TEST(readiness, a_stalled_follower_is_not_ready_however_small_its_lag)
+{
+    struct readiness r;
+    struct member_status s = status_of(true, 270, 58);
+    s.stalled = true;
+    readiness_judge(&s, false, &r);
+    EXPECT(!r.ready && !readiness_is_healthy(&s, false));
+    EXPECT_STR(readiness_why(&r),
+               "212 committed changes are not applied, and this node makes no progress");
+}
+
+TEST(readiness, a_contradiction_makes_a_node_unhealthy_but_leaves_it_ready)
+{
+    struct readiness r;
+    struct member_status s = status_of(true, 0, 0);
+    s.contradicted = true;
+    readiness_judge(&s, false, &r);
+    EXPECT(r.ready && !readiness_is_healthy(&s, false));
+}

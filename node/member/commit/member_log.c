@@ -100,8 +100,61 @@ void member_log_unsynced(struct member *m)
     }
 }
 
+/* --- the position records (rule A10) --- */
+
+enum { POSITION_SYNC_MS = 80 }; /* the rest of 100 ms is for the sync itself */
+
+/* It runs in the pool, so that no write waits for it. */
+struct position_job {
+    struct job job;
+    struct member *member;
+    enum err_code code;
+    struct err err;
+};
+
+void member_log_job_ended(struct member *m)
+{
+    if (m->logs.position_ms == 0 && storage_positions_are_dirty(m->storage)) {
+        m->logs.position_ms = m->now_ms + POSITION_SYNC_MS;
+    }
+}
+
+static void work_position(struct job *job)
+{
+    struct position_job *p = (struct position_job *)job;
+    p->code = storage_sync_positions(p->member->storage, &p->err);
+}
+
+static void done_position(struct job *job)
+{
+    struct position_job *p = (struct position_job *)job;
+    struct member *m = p->member;
+    m->logs.position_syncing = false;
+    if (member_job_ended(m, job) && p->code != ERR_OK) {
+        member_fail(m, "%s", p->err.text);
+    }
+    mem_free(p);
+}
+
+static uint64_t position_deadline_ms(const struct member *m)
+{
+    return m->logs.position_ms == 0 || m->logs.position_syncing ? UINT64_MAX : m->logs.position_ms;
+}
+
+static void sync_positions(struct member *m)
+{
+    m->logs.position_ms = 0;
+    m->logs.position_syncing = true;
+    struct position_job *p = mem_zalloc(sizeof *p);
+    p->member = m;
+    member_submit(m, &p->job, LANE_POOL, work_position, done_position);
+}
+
 void member_log_tick(struct member *m)
 {
+    if (m->now_ms >= position_deadline_ms(m)) {
+        sync_positions(m);
+    }
     if (m->logs.sync_ms == 0 || m->now_ms < m->logs.sync_ms) {
         return;
     }
@@ -167,5 +220,6 @@ void member_log_appended(struct member *m)
 uint64_t member_log_deadline_ms(const struct member *m)
 {
     uint64_t at = m->logs.mark_due ? m->logs.appended_ms + MEMBER_MARK_IDLE_MS : UINT64_MAX;
+    at = position_deadline_ms(m) < at ? position_deadline_ms(m) : at;
     return m->logs.sync_ms != 0 && m->logs.sync_ms < at ? m->logs.sync_ms : at;
 }

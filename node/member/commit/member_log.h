@@ -16,13 +16,17 @@ struct member_logs {
     struct storage_log_settings settings; /* as last submitted to the log lane */
     bool mark_due;                        /* a log was written since the last MARK */
     uint64_t appended_ms;
-    uint64_t sync_ms; /* when the background sync is due; 0: nothing needs one */
+    uint64_t sync_ms;     /* when the background sync is due; 0: nothing needs one */
+    uint64_t position_ms; /* the same for the position records */
+    bool position_syncing;
 };
 
 /* The settings changed. */
 void member_log_follow(struct member *m);
 /* A record of the local WAL was acknowledged without a sync. */
 void member_log_unsynced(struct member *m);
+/* A job of the log lane has ended. It may have written a position record. */
+void member_log_job_ended(struct member *m);
 void member_log_tick(struct member *m);
 /* Writes a MARK record if the logs have been idle since an append. */
 void member_mark(struct member *m);

@@ -14,6 +14,8 @@ enum {
 
 void member_raft_close(struct member *m)
 {
+    member_contradiction_leader(m, 0);
+    m->raft.progress_ms = 0;
     replica_close(m->replica);
     m->replica = NULL;
     m->raft.generation++;
@@ -182,6 +184,7 @@ static void run_role(struct member *m, const struct action *a)
         m->raft.leader_gone_ms = 0;
         member_leader_changed(m, a->id);
     }
+    member_contradiction_leader(m, a->id);
     member_manage_role(m);
 }
 
@@ -198,6 +201,15 @@ void member_configuration_changed(struct member *m, const struct configuration *
         member_dial(m);
     }
     buf_deinit(&bytes);
+}
+
+static void run_stop(struct member *m, const struct action *a)
+{
+    if (a->index != 0) {
+        member_contradicted(m, a->id, a->index);
+    } else {
+        member_fail(m, "consensus stopped: %s", a->reason);
+    }
 }
 
 static void run_action(struct member *m, struct action *a)
@@ -238,8 +250,12 @@ static void run_action(struct member *m, struct action *a)
         break;
     case ACTION_CUT_OK:
         break; /* cutting follows checkpoints, see member_checkpoint.c */
+    case ACTION_PEER_LOST:
+        log_warn(m->log, "raft", "peer-lost-entries", "peer=%016" PRIx64 " acknowledged=%" PRIu64,
+                 a->id, a->index);
+        break;
     case ACTION_STOP:
-        member_fail(m, "consensus stopped: %s", a->reason);
+        run_stop(m, a);
         break;
     }
 }
@@ -307,6 +323,41 @@ void member_peer_dead(struct member *m, uint64_t peer_id)
     }
 }
 
+void member_raft_peer_linked(struct member *m, uint64_t peer_id)
+{
+    if (m->replica != NULL && !is_weakened(m->options.weaken, WEAKEN_LOST_ACKS)) {
+        struct event ev = {.type = EVENT_PEER_LINKED, .id = peer_id};
+        (void)member_raft_step(m, &ev, NULL);
+    }
+}
+
+static bool lacks_committed(const struct replica_status *s)
+{
+    return s->role == REPLICA_FOLLOWER && s->leader != 0 && s->commit_heard > s->durable_index;
+}
+
+static void note_progress(struct member *m)
+{
+    struct replica_status s = replica_status(m->replica);
+    if (!lacks_committed(&s) || s.durable_index != m->raft.progress_index ||
+        m->raft.progress_ms == 0) {
+        m->raft.progress_index = s.durable_index;
+        m->raft.progress_ms = m->now_ms;
+    }
+}
+
+bool member_raft_is_stalled(const struct member *m)
+{
+    enum { STALL_MS = 3000, STALL_TIMEOUTS = 6 };
+    if (m->replica == NULL || m->raft.progress_ms == 0) {
+        return false;
+    }
+    struct replica_status s = replica_status(m->replica);
+    uint64_t ms = m->now_ms - m->raft.progress_ms;
+    return lacks_committed(&s) && !s.installing && s.durable_index == m->raft.progress_index &&
+           ms >= STALL_MS && ms >= (uint64_t)STALL_TIMEOUTS * m->settings.election_ms;
+}
+
 void member_raft_tick(struct member *m)
 {
     if (m->state == MEMBER_STARTING) {
@@ -315,6 +366,7 @@ void member_raft_tick(struct member *m)
     if (m->replica == NULL) {
         return;
     }
+    note_progress(m);
     if (m->now_ms >= replica_deadline_ms(m->replica)) {
         struct event ev = {.type = EVENT_TICK};
         (void)member_raft_step(m, &ev, NULL);

@@ -19,12 +19,18 @@ struct member_raft {
     uint64_t leader_gone_ms; /* when EVENT_LEADER_GONE is due (safety.md I); 0: it is not */
     uint64_t leader_gone_id;
     uint64_t leader_gone_again_ms; /* no further such event before this */
+    uint64_t progress_index;       /* the durable index at the last tick */
+    uint64_t progress_ms;          /* when it last changed, or the log lacked nothing committed */
 };
 
 /* Gives the replica one event and runs its actions. 'e' may be NULL. */
 enum err_code member_raft_step(struct member *m, struct event *event, struct err *e);
 void member_run_actions(struct member *m);
 void member_raft_tick(struct member *m);
+/* Whether this follower has stored nothing for seconds although its leader has committed more. */
+bool member_raft_is_stalled(const struct member *m);
+/* A link to a peer has come up. */
+void member_raft_peer_linked(struct member *m, uint64_t peer_id);
 /* RUNNING: closes the replica so that member_raft_load() can start another.
  * False: not now, because a snapshot is being swapped in or the level changes. */
 bool member_raft_stop(struct member *m);

@@ -177,6 +177,7 @@ static void take_load(struct member *m, struct load_job *l)
 {
     member_disk_space_forget(m);
     member_loader_set_map(m, &l->map);
+    member_doubt_begin(m);
     struct log_view view = log_map_view(&m->loader.map);
     if (repair_is_needed(&view, member_control(m)->checkpoint_index)) {
         member_set_state(m, MEMBER_REPAIRING);
@@ -309,6 +310,7 @@ void member_raft_try_start(struct member *m)
         .election_ms = m->settings.election_ms,
         .cache_size_max = m->options.cache_size_max,
         .append_size = m->options.part_size,
+        .floor = member_doubt_floor(m),
     };
     uint64_t older_first = above_holes(&m->loader.map, m->loader.index_first - 1);
     size_t older_count = 0;
@@ -324,6 +326,7 @@ void member_raft_try_start(struct member *m)
         .entries = m->loader.entries,
         .older = older,
         .older_count = older_count,
+        .commit_stated = member_committed_index(m),
     };
     if (member_control(m)->checkpoint_index > 0) {
         state.snapshot_configuration = m->checkpointer.durable_configuration;

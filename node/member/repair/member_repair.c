@@ -222,6 +222,9 @@ static void run_repair_actions(struct member *m)
     bool done = false;
     for (size_t i = 0; i < m->repair.actions.count && !member_is_ending(m); i++) {
         struct repair_action *a = &m->repair.actions.items[i];
+        if (member_contradicted_by_repair(m, a)) {
+            break;
+        }
         switch (a->type) {
         case REPAIR_ASK:
             member_send_bytes(m, a->id, PEER_FIELD_REPAIR_QUESTION, buf_bytes(&a->message));
@@ -242,7 +245,11 @@ static void run_repair_actions(struct member *m)
             }
             break;
         case REPAIR_WAITS:
-            member_set_message(m, "%s", a->text);
+            member_set_message(m, "%s%s", a->text,
+                               member_is_sole_voter(m)
+                                   ? "; no other node votes, so no copy will come: restore a "
+                                     "backup or run 'tidemarkd salvage'"
+                                   : "");
             break;
         case REPAIR_DONE:
             done = true;
@@ -334,6 +341,10 @@ void member_repair_tick(struct member *m)
 
 void member_repair_response(struct member *m, uint64_t peer_id, struct bytes answer)
 {
+    if (member_doubt_response(m, peer_id, answer) ||
+        member_contradiction_response(m, peer_id, answer)) {
+        return;
+    }
     if (m->repair.protocol == NULL) {
         member_scrub_response(m, answer);
         return;
@@ -418,6 +429,12 @@ static bool live_end_unknown(void *context)
 {
     (void)context;
     return false;
+}
+
+static bool doubted_end_unknown(void *context)
+{
+    (void)context;
+    return true;
 }
 
 static struct slot live_at(void *context, uint64_t index)
@@ -574,6 +591,9 @@ void member_repair_request(struct member *m, uint64_t peer_id, struct bytes ques
         self.leader = status.leader;
         self.leader_term = status.leader != 0 ? status.term : 0;
         self.log = (struct log_view){m, live_first, live_last, live_end_unknown, live_at};
+    }
+    if (member_doubt_hides_end(m)) {
+        self.log.end_unknown = doubted_end_unknown;
     }
     struct repair_reply reply = {0};
     struct err e;

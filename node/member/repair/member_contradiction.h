@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Handles a cluster whose history differs from what this node has committed (rule A12). That
+ * happens when a majority has forgotten entries, for example after an old disk image was restored.
+ *
+ * The node moves its log and checkpoint to DIR/lost/ and rejoins as a new node. It reports the
+ * contradiction, also after restarts, until an operator acknowledges it.
+ *
+ * The replica finds entries of different terms. A node that has forgotten its vote can also elect
+ * a second leader for one term, and then different entries have the same index and term. So a
+ * follower compares the bytes of its last committed command with those of each new leader. */
+#ifndef TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_CONTRADICTION_H
+#define TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_CONTRADICTION_H
+
+#include "node/member/member.h"
+#include "raft/repair.h"
+
+struct member_contradiction {
+    bool acknowledged;   /* the one that the data directory reported at the start */
+    struct entry *probe; /* our entry that is being compared, one reference; NULL: none */
+    uint64_t leader;
+    uint64_t term;       /* in which it leads */
+    uint64_t request;    /* id of the request for the leader's copy */
+    uint64_t request_ms; /* when to send it */
+};
+
+/* The highest index that this node knows, or knew before a restart, to be committed. */
+uint64_t member_committed_index(const struct member *m);
+/* Peer 'peer_id' (0: unknown) has another entry at a committed index. The member restarts. */
+void member_contradicted(struct member *m, uint64_t peer_id, uint64_t index);
+/* True: the repair action would change a committed entry, and the member restarts. */
+bool member_contradicted_by_repair(struct member *m, const struct repair_action *a);
+/* The contradiction that is not acknowledged yet; "": none. */
+const char *member_contradiction_text(const struct member *m);
+
+/* The replica follows another leader; 0: none. */
+void member_contradiction_leader(struct member *m, uint64_t leader);
+void member_contradiction_tick(struct member *m);
+/* False: the message responds to no request of this module. */
+bool member_contradiction_response(struct member *m, uint64_t peer_id, struct bytes message);
+
+#endif

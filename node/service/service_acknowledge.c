@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The Admin method Acknowledge, which clears this node's report of a contradiction. */
+#include "node/service/service_internal.h"
+
+struct acknowledge_call {
+    struct call call; /* first: the request leads back to it */
+    struct member_status before;
+};
+
+static void release(struct call *c)
+{
+    mem_free(c);
+}
+
+static void done_acknowledge(struct member_request *r, const struct member_reply *reply)
+{
+    struct acknowledge_call *a = (struct acknowledge_call *)r;
+    call_answered(&a->call);
+    if (reply->code != ERR_OK) {
+        call_fail(&a->call, reply->code, reply->text, "");
+        return;
+    }
+    Tidemark__V1__AcknowledgeResponse response = TIDEMARK__V1__ACKNOWLEDGE_RESPONSE__INIT;
+    response.node = a->before.name;
+    response.cleared = a->before.contradicted;
+    call_reply_message(&a->call, &response.base);
+}
+
+static void on_acknowledge(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    (void)message;
+    struct service *s = context;
+    if (s->member == NULL && !service_is_ready(s, grpc)) {
+        return;
+    }
+    struct acknowledge_call *a = mem_zalloc(sizeof *a);
+    a->before = member_status(s->member);
+    call_begin(&a->call, s, grpc, release);
+    a->call.asked = true;
+    a->call.request.done = done_acknowledge;
+    member_acknowledge(s->member, &a->call.request);
+}
+
+size_t service_acknowledge_add(struct service *s, struct grpc_method *methods)
+{
+    methods[0] = (struct grpc_method){
+        .path = "/tidemark.v1.Admin/Acknowledge",
+        .kind = GRPC_UNARY,
+        .message = on_acknowledge,
+        .context = s,
+    };
+    return 1;
+}
