@@ -3,6 +3,7 @@
  *   - crashes of any nodes at any time, with or without loss of unsynced writes
  *   - damage to the log of one node at a time, or, while it runs, to its log or a part,
  *     while the others are whole
+ *   - the loss of a synced tail of one log at a time, whatever the other nodes are doing
  *   - a wiped or rolled-back directory, one at a time, while the others are up
  *   - anything on the network */
 #include <inttypes.h>
@@ -11,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sim/lost_tail.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
 #include "tsdb/tsdb_install.h"
@@ -137,8 +139,7 @@ static bool others_are_well(const struct world *w, const struct node *except)
     return except->up;
 }
 
-/* 'newest': the log ends in it. */
-static bool pick_segment(struct node *n, char path[IO_PATH_MAX], bool *newest)
+static bool pick_segment(struct node *n, char path[IO_PATH_MAX])
 {
     struct io *io = fake_disk_io(n->disk);
     struct io_name *names = NULL;
@@ -149,26 +150,19 @@ static bool pick_segment(struct node *n, char path[IO_PATH_MAX], bool *newest)
     }
     size_t segments = 0;
     char picked[IO_NAME_MAX + 1] = "";
-    char last[IO_NAME_MAX + 1] = "";
     for (size_t i = 0; i < count; i++) {
         if (strlen(names[i].name) == 24 && !names[i].is_dir) {
             segments++;
             if (random_below(&n->world->random, segments) == 0) {
                 memcpy(picked, names[i].name, sizeof picked);
             }
-            if (strcmp(names[i].name, last) > 0) {
-                memcpy(last, names[i].name, sizeof last);
-            }
         }
     }
     mem_free(names);
-    *newest = strcmp(picked, last) == 0;
     return segments > 0 && io_join(path, "/data/raft", picked, &e) == ERR_OK;
 }
 
-/* Zeros over the last records of a log, acknowledged in the last 50 ms, read as its
- * end (safety.md A4 names this limit): the newest segment gets none. */
-static void damage_bytes(struct node *n, const char *path, bool newest)
+static void damage_bytes(struct node *n, const char *path)
 {
     struct random *r = &n->world->random;
     uint64_t size = fake_disk_file_size(n->disk, path);
@@ -179,7 +173,7 @@ static void damage_bytes(struct node *n, const char *path, bool newest)
         if (offset + length > size) {
             length = size - offset;
         }
-        switch (random_below(r, newest ? 2 : 3)) {
+        switch (random_below(r, 3)) {
         case 0:
             fake_disk_flip_bit(n->disk, path, offset, (unsigned)random_below(r, 8));
             break;
@@ -204,13 +198,43 @@ static void damage_one(struct world *w)
     node_crash(n, false);
     w->counts.crashes++;
     char path[IO_PATH_MAX];
-    bool newest = false;
-    if (pick_segment(n, path, &newest)) {
-        damage_bytes(n, path, newest);
+    if (pick_segment(n, path) && fake_disk_file_size(n->disk, path) > 1) {
+        damage_bytes(n, path);
         n->damaged = true;
         w->counts.damages++;
     }
     plan_restart(n);
+}
+
+/* The other nodes may be down, paused or cut off, but each has all that it has acknowledged. */
+static void lose_tail(struct world *w)
+{
+    struct node *n = any_node(w);
+    bool intact = w->node_count > 1 && n->up;
+    for (size_t i = 0; i < w->node_count; i++) {
+        const struct node *other = &w->nodes[i];
+        intact = intact && !other->damaged && !other->hurt && !other->replaced;
+    }
+    if (!intact) {
+        return;
+    }
+    bool power = random_chance(&w->random, 2, 3);
+    const struct lost_tail loss = {
+        .kind = random_chance(&w->random, 1, 2)
+                    ? LOST_TAIL_ZEROED
+                    : (enum lost_tail_kind)random_below(&w->random, LOST_TAIL_KINDS),
+        .size = random_between(&w->random, 1, UINT64_C(64) << random_below(&w->random, 11)),
+        .identifiers = random_chance(&w->random, 2, 3),
+    };
+    if (random_chance(&w->random, 1, 3)) {
+        crash_all(w);
+    } else {
+        node_crash(n, power);
+        w->counts.crashes++;
+        w->counts.power_failures += power ? 1 : 0;
+        plan_restart(n);
+    }
+    (void)lost_tail_inflict(n, &loss);
 }
 
 /* --- damage while the node runs, found by its scrubber --- */
@@ -425,9 +449,10 @@ struct fault {
 };
 
 static const struct fault faults[] = {
-    {12, crash_one}, {2, crash_all},     {8, crash_in_write}, {5, pause_one},     {5, slow_disk},
-    {2, step_clock}, {10, damage_one},   {8, hurt_one},       {3, wipe_one},      {4, take_image},
-    {6, partition},  {5, block_one_way}, {5, reset_link},     {16, heal_network}, {4, fill_disk},
+    {12, crash_one}, {2, crash_all},     {8, crash_in_write}, {5, pause_one},
+    {5, slow_disk},  {2, step_clock},    {10, damage_one},    {8, hurt_one},
+    {3, wipe_one},   {4, take_image},    {6, partition},      {5, block_one_way},
+    {5, reset_link}, {16, heal_network}, {4, fill_disk},      {6, lose_tail},
 };
 
 static void strike(struct world *w)

@@ -147,7 +147,7 @@ static void note_repaired(struct node *n, const struct member_status *s)
     if (s->state != MEMBER_RUNNING) {
         return;
     }
-    if (n->damaged && s->replica.leader != 0) {
+    if (n->damaged && s->replica.leader != 0 && !s->in_doubt) {
         n->damaged = false;
         w->counts.repairs++;
     }

@@ -258,6 +258,9 @@ static void host_stopped(void *context, int exit_code, const char *reason)
     world_say(n->world, "%s stopped with %d: %s", n->name, exit_code, reason);
     n->stopped = true;
     n->exit_code = exit_code;
+    if (strstr(reason, "another history") != NULL) {
+        world_fail(n->world, "%s: an applied entry is contradicted: %s", n->name, reason);
+    }
     if (strstr(reason, "No space left") != NULL && !may_end_full(n)) {
         world_fail(n->world, "%s stopped because its disk is full: %s", n->name, reason);
     }
@@ -298,6 +301,13 @@ static void set_clocks(struct node *n)
     fake_disk_set_wall(n->disk, (int64_t)n->world->now_us + n->world->wall_offset_us[n->number]);
 }
 
+/* A random seed tolerates no loss. So a node that has really lost a part of its log waits for the
+ * others however long they are away. test_lost_tail.c plays the grace period that expires. */
+static uint64_t recovery_grace_ms(const struct node *n)
+{
+    return n->damaged && !n->world->calm ? UINT64_MAX : n->world->grace_ms;
+}
+
 static void open_member(struct node *n)
 {
     struct world *w = n->world;
@@ -324,6 +334,7 @@ static void open_member(struct node *n)
         .log_keep = w->log_keep,
         .part_size = w->part_size,
         .scrub_pause_ms = 1000,
+        .recovery_grace_ms = recovery_grace_ms(n),
         .cache_size_max = w->cache_size,
         .checkpoint_step = w->checkpoint_step,
         .seed = random_u64(&w->random),

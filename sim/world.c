@@ -114,6 +114,8 @@ unsigned world_weaken_named(const char *name)
         {"told", WEAKEN_TOLD},
         {"found", WEAKEN_FOUND},
         {"refusals", WEAKEN_REFUSALS},
+        {"doubt", WEAKEN_DOUBT},
+        {"lost-acks", WEAKEN_LOST_ACKS},
         {"changes", WORLD_WEAKEN_CHANGES},
     };
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
@@ -135,6 +137,7 @@ struct world *world_create(const struct world_options *options)
     w->versions = options->versions;
     w->discards = !w->calm && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
+    w->grace_ms = w->calm || w->seed % 3 != 0 ? 10000 : 700;
     w->now_us = WORLD_SECOND;
     w->fault_end_us = w->now_us + FAULT_SECONDS * WORLD_SECOND;
     w->end_us = w->fault_end_us + HEAL_SECONDS * WORLD_SECOND;

@@ -48,7 +48,7 @@ struct world_counts {
     uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
-        aging_writes, tag_changes, expiries, finalizations, crossing_snapshots;
+        aging_writes, tag_changes, expiries, lost_tails, finalizations, crossing_snapshots;
 };
 
 /* What one side of a link knows. */
@@ -160,6 +160,7 @@ struct world {
     uint64_t log_keep; /* entries kept below a checkpoint; 0: as in production */
     size_t part_size;  /* of a piece of a large write; 0: none is that large */
     size_t cache_size;
+    uint64_t grace_ms;       /* --recovery-grace; see recovery_grace_ms() in node.c */
     uint64_t long_read_us;   /* that a read of all rows takes; 0: no longer than other jobs */
     bool may_refuse;         /* a node may find its directory unfit to start from */
     uint64_t lowest_applied; /* of all nodes, after the end; and since when */

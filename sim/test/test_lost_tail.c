@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Scenes with a lost tail: each of the rules A11 and A13 is needed, and the only loss that remains
+ * is the one that A11 names. The random seeds have the same fault at any moment. */
+#include "sim/lost_tail.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "node/member/member_weaken.h"
+#include "raft/tail_doubt.h"
+#include "sim/test/change_case.h"
+#include "testkit/fake_disk_damage.h"
+
+enum { TEXT_SIZE = 4096, POSITION_SIZE = 512 };
+
+struct scene {
+    unsigned weaken;
+    bool power;
+    uint64_t grace_ms;
+    uint64_t leader_away_us; /* 0: the leader stays up */
+};
+
+/* The leader and one follower commit for 80 ms. The follower then loses all of it, and after a
+ * power failure its position record does not know of it either. */
+static void lose_tail(struct node *follower, bool power)
+{
+    struct world *w = follower->world;
+    const struct wal *log = storage_wal(follower->storage, STORAGE_RAFT);
+    uint8_t position[POSITION_SIZE];
+    size_t size =
+        fake_disk_peek(follower->disk, "/data/position.raft", 0, position, sizeof position);
+    uint64_t lsn = wal_lsn_end(log);
+    uint64_t acked = w->counts.acked_writes;
+    world_run_for(w, 80 * WORLD_MS);
+    CHECK(w->counts.acked_writes > acked);
+    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - lsn, true};
+    node_crash(follower, false);
+    if (power) {
+        fake_disk_power_fail_keep_all(follower->disk);
+        fake_disk_overwrite(follower->disk, "/data/position.raft", 0, bytes_of(position, size));
+    }
+    CHECK(lost_tail_inflict(follower, &loss));
+}
+
+static void play(void *arg)
+{
+    const struct scene *s = arg;
+    struct world *w =
+        world_create(&(struct world_options){.seed = 1, .calm = true, .weaken = s->weaken});
+    w->grace_ms = s->grace_ms;
+    world_run_for(w, 4 * WORLD_SECOND);
+    struct node *leader = &w->nodes[leader_of(w)->number];
+    struct node *follower = &w->nodes[(leader->number + 1) % 3];
+    struct node *third = &w->nodes[(leader->number + 2) % 3];
+    if (s->leader_away_us != 0) {
+        node_crash(third, false);
+        world_run_for(w, 3 * WORLD_SECOND);
+    }
+    lose_tail(follower, s->power);
+    node_start(follower);
+    if (s->leader_away_us != 0) {
+        node_crash(leader, false);
+        node_start(third);
+        world_run_for(w, s->leader_away_us);
+        node_start(leader);
+    }
+    world_run(w);
+    world_destroy(w);
+}
+
+static void expect_holds(struct scene s)
+{
+    char text[TEXT_SIZE];
+    EXPECT(!test_aborts(play, &s, text, sizeof text));
+    EXPECT_STR(text, "");
+}
+
+TEST(lost_tail, a10_after_a_kill_the_follower_waits_however_long_the_leader_is_away)
+{
+    expect_holds((struct scene){.grace_ms = 1000, .leader_away_us = 30 * WORLD_SECOND});
+}
+
+TEST(lost_tail, a11_after_a_power_failure_the_follower_waits_for_the_grace_period)
+{
+    struct scene s = {.power = true, .grace_ms = 10000, .leader_away_us = 8 * WORLD_SECOND};
+    expect_holds(s);
+    if (MEMBER_CAN_WEAKEN) {
+        s.weaken = WEAKEN_DOUBT;
+        EXPECT_DIES(play, &s, "applied entry");
+    }
+}
+
+TEST(lost_tail, a11_a_leader_that_stays_away_longer_than_the_grace_period_loses_its_entries)
+{
+    struct scene s = {.power = true, .grace_ms = 10000, .leader_away_us = 30 * WORLD_SECOND};
+    EXPECT_DIES(play, &s, "applied entry");
+    s.grace_ms = TAIL_DOUBT_FOREVER;
+    expect_holds(s);
+}
+
+TEST(lost_tail, a13_a_live_leader_refills_a_follower_that_comes_back_with_less)
+{
+    struct scene s = {.power = true, .grace_ms = 10000};
+    expect_holds(s);
+    if (MEMBER_CAN_WEAKEN) {
+        s.weaken = WEAKEN_LOST_ACKS;
+        EXPECT_DIES(play, &s, "not converged");
+    }
+}
+
+/* The position record never states more than was synced, so nobody waits for an entry that no
+ * node has. */
+TEST(lost_tail, a_power_failure_of_all_nodes_at_any_call_never_blocks_the_cluster)
+{
+    struct world *w = world_create(&(struct world_options){.seed = 2, .calm = true});
+    w->grace_ms = TAIL_DOUBT_FOREVER;
+    w->end_us += 60 * WORLD_SECOND; /* the clients write until then */
+    world_run_for(w, 4 * WORLD_SECOND);
+    for (uint64_t calls = 0; calls < 12; calls++) {
+        for (size_t i = 0; i < 3; i++) {
+            fake_disk_stop_after(w->nodes[i].disk, calls);
+            w->nodes[i].losing_power = true;
+        }
+        world_run_for(w, 90 * WORLD_MS);
+        for (size_t i = 0; i < 3; i++) {
+            if (w->nodes[i].up) {
+                node_crash(&w->nodes[i], true);
+            }
+            node_start(&w->nodes[i]);
+        }
+        uint64_t acked = w->counts.acked_writes;
+        world_run_for(w, 5 * WORLD_SECOND);
+        test_context("power fails after %llu calls", (unsigned long long)calls);
+        EXPECT(w->counts.acked_writes > acked);
+    }
+    world_run(w);
+    world_destroy(w);
+}
