@@ -17,7 +17,7 @@ endforeach()
 # slow machine; what a test waits for in vain it says itself, after CLUSTER_WAIT_MS.
 set(SECONDS_MAX 1800)
 set(measured failover kill pause disk restart settings levels members)
-foreach(name ${measured} address_space parts verify
+foreach(name ${measured} address_space parts verify tail contradiction
         damage scrub salvage identity refuse http input lines queries python)
     tidemark_test(NAME ${name} LABEL cluster SOURCES scenarios/${name}.c
         DEPS cluster-tests TIMEOUT ${SECONDS_MAX} CUNIT)
