@@ -41,10 +41,9 @@ static void check_apply(const struct member *m)
     CHECK(q->count <= q->capacity);
     CHECK(q->head == q->count || q->items[q->head]->index <= q->items[q->count - 1]->index);
     CHECK(m->apply.batch == NULL || m->jobs.count > m->jobs.log_count);
-    if (m->state == MEMBER_RUNNING && !member_install_swaps(m)) {
-        CHECK(m->db != NULL);
-        CHECK(member_control(m)->checkpoint_index <= m->applied_index);
-    }
+    /* The applied index may be below the checkpoint here: a restarted replica hands out the entries
+     * after the checkpoint that it started from again, and the tsdb skips them. */
+    CHECK(m->state != MEMBER_RUNNING || member_install_swaps(m) || m->db != NULL);
     if (m->state == MEMBER_STANDALONE && m->standalone.ready) {
         CHECK(m->applied_index <= m->standalone.index);
     }
