@@ -182,6 +182,7 @@ void wal_position_file_close(struct wal_position_file *f)
 struct wal_synced_end wal_position_file_end(const struct wal_position_file *f)
 {
     CHECK(f != NULL);
+    CHECK(!f->written || f->record.end.lsn != 0);
     return f->record.end;
 }
 
@@ -195,6 +196,7 @@ bool wal_position_file_is_exact(const struct wal_position_file *f)
 bool wal_position_file_in_doubt(const struct wal_position_file *f)
 {
     CHECK(f != NULL);
+    CHECK(f->record.directory_id != 0);
     return f->record.in_doubt;
 }
 
@@ -211,6 +213,7 @@ static enum err_code write_record(struct wal_position_file *f, struct err *e)
 {
     CHECK(f->written);
     CHECK(f->record.end.lsn != 0);
+    CHECK(f->record.start_counter > 0);
     uint8_t bytes[WAL_POSITION_RECORD_SIZE];
     wal_position_record_encode(&f->record, bytes);
     struct bytes part = bytes_of(bytes, sizeof bytes);

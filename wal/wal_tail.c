@@ -12,6 +12,7 @@ enum err_code wal_note_synced(struct wal *w, struct err *e)
 {
     CHECK(!w->writer.broken);
     CHECK(w->writer.sealed || w->writer.lsn_durable == wal_writer_lsn_end(&w->writer));
+    CHECK(!w->end_unknown || w->role == WAL_RAFT);
     w->index_durable = w->table.last;
     if (w->position == NULL) {
         return ERR_OK;
@@ -61,6 +62,7 @@ enum err_code wal_tail_mark_lost(struct wal *w, const struct wal_report *report,
         return ERR_OK;
     }
     struct wal_synced_end end = wal_position_file_end(w->position);
+    CHECK(end.term != 0);
     struct wal_draft mark = {
         .record = {.type = WAL_RECORD_MARK, .index = end.index, .term = end.term}};
     enum err_code code = wal_writer_reserve(&w->writer, &mark, 1, e);
