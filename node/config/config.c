@@ -188,7 +188,7 @@ static enum err_code take_environment(const struct config_input *input, struct c
 static enum err_code value_text(const struct config_option *option, const struct toml_entry *entry,
                                 struct buf *text, struct err *e)
 {
-    bool number = option->kind == OPTION_SIZE;
+    bool number = option->kind == OPTION_SIZE || option->kind == OPTION_NUMBER;
     switch (entry->type) {
     case TOML_STRING:
         if (option->kind == OPTION_SWITCH) {
