@@ -199,7 +199,11 @@ TEST(apply, refusals_are_results_and_are_told_in_words)
     static const uint8_t garbage[] = {0xff};
     for (int kind = COMMAND_WRITE; kind < COMMAND_KIND_COUNT; kind++) {
         if (kind != COMMAND_CHECKPOINT && kind != COMMAND_PART && kind != COMMAND_PACKED) {
-            EXPECT_ERR(apply_body(&f, (enum command_kind)kind, bytes_of(garbage, 1)), ERR_INVALID);
+            /* A command of a later cluster version is refused before its body is read. */
+            bool later =
+                command_cluster_version((enum command_kind)kind) > tsdb_cluster_version(f.db);
+            EXPECT_ERR(apply_body(&f, (enum command_kind)kind, bytes_of(garbage, 1)),
+                       later ? ERR_STATE : ERR_INVALID);
         }
     }
     fixture_close(&f);
