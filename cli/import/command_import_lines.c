@@ -136,6 +136,17 @@ static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLine
     return check_rejects(m, e);
 }
 
+/* True if the first line ends with a CR alone, which line protocol does not allow. */
+static bool has_cr_line_end(struct bytes lines)
+{
+    for (size_t i = 0; i + 1 < lines.size && lines.data[i] != '\n'; i++) {
+        if (lines.data[i] == '\r' && lines.data[i + 1] != '\n') {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum err_code send_lines(struct import *m, const char *database, struct bytes lines,
                                 struct err *e)
 {
@@ -155,7 +166,14 @@ static enum err_code send_lines(struct import *m, const char *database, struct b
                               &message, e);
     }
     if (code == ERR_OK) {
-        code = note_answer(m, (const Tidemark__V1__WriteLinesResponse *)message, e);
+        const Tidemark__V1__WriteLinesResponse *r = (Tidemark__V1__WriteLinesResponse *)message;
+        if (r->refused > 0 && has_cr_line_end(lines)) {
+            cli_note(m->cli,
+                     "line %" PRIu64 " contains a CR, but only LF or CRLF ends a line: convert the "
+                     "file with tr '\\r' '\\n'",
+                     m->line_next);
+        }
+        code = note_answer(m, r, e);
         protobuf_c_message_free_unpacked(message, NULL);
     } else {
         (void)err_wrap(e, "from line %" PRIu64 " on", m->line_next);

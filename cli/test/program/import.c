@@ -163,6 +163,18 @@ TEST(program_import, a_refused_line_of_the_line_protocol_ends_it)
 
 /* Else the second would replace the first. The file ends without a newline; nothing can be said of
  * a pipe that pauses but that it is waited for. */
+TEST(program_import, lines_that_end_with_cr_alone_are_explained)
+{
+    struct fake *f = fake_open(1, false);
+    fake_start(f);
+    const struct ran *r =
+        RUN(fake_endpoints(f), "import", "--lines", "db", program_file("cpu v=1 5\rcpu v=2 6\r"));
+    EXPECT_INT(r->code, 1);
+    EXPECT_CONTAINS(r->err, "line 1 contains a CR, but only LF or CRLF ends a line");
+    fake_close(f);
+    program_remove_files();
+}
+
 TEST(program_import, lines_of_one_row_go_in_one_request)
 {
     struct fake *f = fake_open(1, false);
