@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cli/client/cluster_view.h"
 #include "cli/commands.h"
 #include "csv/value_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
@@ -10,15 +11,15 @@
 static enum cli_exit run_list(struct cli *cli)
 {
     static const char *const columns[] = {"name", "id", "kind", "peer_address", "client_address"};
-    Tidemark__V1__ClusterStatusRequest request;
-    tidemark__v1__cluster_status_request__init(&request);
-    ProtobufCMessage *message = NULL;
+    Tidemark__V1__ClusterStatusResponse *answer = NULL;
     struct err e = {0};
-    if (cli_ask(cli, "/tidemark.v1.Admin/ClusterStatus", &request.base,
-                &tidemark__v1__cluster_status_response__descriptor, &message, &e) != ERR_OK) {
+    if (cluster_view_ask(cli, &answer, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
-    Tidemark__V1__ClusterStatusResponse *answer = (Tidemark__V1__ClusterStatusResponse *)message;
+    if (answer->n_nodes == 1 && answer->nodes[0]->role == TIDEMARK__V1__ROLE__ROLE_SPARE) {
+        cli_note(cli, "only a spare node responded, and it does not know the other members: add a "
+                      "voter to --endpoints");
+    }
     struct record_writer *w = cli_list(cli, "nodes", columns, 5);
     for (size_t i = 0; i < answer->n_nodes; i++) {
         const Tidemark__V1__Member *m = answer->nodes[i]->self;
@@ -47,6 +48,7 @@ static enum cli_exit change(struct cli *cli, const char *path, const ProtobufCMe
     if (cli_cluster(cli, &exit) == NULL) {
         return exit;
     }
+    cluster_view_prefer_member(cli->cluster);
     struct buf packed = {0};
     struct buf reply = {0};
     struct err e = {0};
@@ -145,6 +147,11 @@ static enum cli_exit run_transfer(struct cli *cli)
     if (cli_argument(cli, 0) != NULL) {
         request.name = (char *)(uintptr_t)cli_argument(cli, 0);
     }
+    enum cli_exit exit = CLI_OK;
+    if (cli_cluster(cli, &exit) == NULL) {
+        return exit;
+    }
+    cluster_view_prefer_member(cli->cluster);
     ProtobufCMessage *message = NULL;
     struct err e = {0};
     if (cli_ask(cli, "/tidemark.v1.Admin/TransferLeadership", &request.base,

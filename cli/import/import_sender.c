@@ -12,6 +12,9 @@
 #include "proto/wire.h"
 
 /* One attempt that is out; in the place of its slot. */
+/* For so long, a live node's response is reported instead of a failure to connect. */
+enum { RESPONSE_KEPT_MS = 5000 };
+
 struct attempt {
     struct import_sender *sender;
     struct grpc_client_call *call; /* NULL: none is out */
@@ -31,9 +34,10 @@ struct import_sender {
     struct import_batch *taken; /* owned, being filled */
     struct row_set rows;
     struct import_counts counts;
-    uint64_t progress_ms; /* last acknowledgement, or when the window last began to fill */
-    struct buf request;   /* scratch */
-    struct err last;      /* why the last failed attempt failed */
+    uint64_t progress_ms;  /* last acknowledgement, or when the window last began to fill */
+    struct buf request;    /* scratch */
+    struct err last;       /* why the last failed attempt failed */
+    uint64_t last_kept_ms; /* until then, a failure to connect does not replace it */
 };
 
 /* --- sessions --- */
@@ -191,6 +195,17 @@ static void on_message(void *context, struct bytes message)
     }
 }
 
+static void note_failure(struct import_sender *s, const struct grpc_result *result)
+{
+    uint64_t now = cluster_now_ms(s->options.cluster);
+    if (!result->unprocessed) {
+        s->last_kept_ms = now + RESPONSE_KEPT_MS;
+    }
+    if (!result->unprocessed || now >= s->last_kept_ms) {
+        (void)grpc_result_err(result, &s->last);
+    }
+}
+
 static void on_done(void *context, const struct grpc_result *result)
 {
     struct attempt *a = context;
@@ -208,7 +223,7 @@ static void on_done(void *context, const struct grpc_result *result)
         .message = result->message,
     };
     if (result->status != GRPC_OK) {
-        (void)grpc_result_err(result, &s->last);
+        note_failure(s, result);
         if (result->status != GRPC_RESOURCE_EXHAUSTED) {
             endpoint_list_failed(endpoints, a->endpoint, result->leader);
         }

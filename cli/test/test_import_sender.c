@@ -296,6 +296,25 @@ TEST(import_sender, gives_up_without_progress)
     end(&f);
 }
 
+TEST(import_sender, reports_a_live_node_before_a_dead_one)
+{
+    struct fixture f;
+    begin(&f, 3, false);
+    for (int i = 0; i < 3; i++) {
+        fake_rule(f.fake, (struct fake_rule){.method = "Write",
+                                             .server = i,
+                                             .from = 1,
+                                             .count = 100000,
+                                             .action = i == 0 ? FAKE_FAIL : FAKE_KILL,
+                                             .status = GRPC_UNAVAILABLE,
+                                             .message = "no leader"});
+    }
+    start(&f, 2000);
+    EXPECT_ERR(send(&f, 3), ERR_DEADLINE);
+    EXPECT_CONTAINS(f.err.text, "UNAVAILABLE: no leader");
+    end(&f);
+}
+
 TEST(import_sender, without_a_server_there_is_no_session)
 {
     struct fake *fake = fake_open(1, false);

@@ -318,6 +318,24 @@ TEST(program_admin, nodes_are_listed_and_changed_at_the_leader)
     fake_close(f);
 }
 
+TEST(program_admin, a_removed_node_at_the_first_endpoint_changes_no_result)
+{
+    struct fake *removed = fake_open(1, false);
+    struct fake *f = fake_open(2, false);
+    char endpoints[120];
+    (void)snprintf(endpoints, sizeof endpoints, "%s,%s", fake_endpoints(removed),
+                   fake_endpoints(f));
+    fake_node_role(removed, 0, TIDEMARK__V1__ROLE__ROLE_SPARE);
+    fake_start(removed);
+    fake_start(f);
+    EXPECT_CONTAINS(RUN(endpoints, "node", "list")->out, "\nn2,");
+    EXPECT_CONTAINS(RUN(endpoints, "hash")->out, "\nn2,20,");
+    EXPECT_INT(RUN(endpoints, "status", "--check")->code, 0);
+    EXPECT_INT(RUN(fake_endpoints(removed), "hash")->code, 3);
+    fake_close(removed);
+    fake_close(f);
+}
+
 TEST(program_admin, hash_compares_all_nodes)
 {
     struct fake *f = fake_open(3, false);
