@@ -22,11 +22,14 @@ static int64_t wall_us(void *context)
     return io_wall_us(context);
 }
 
-/* A connection that is lost is an error of its write, not the end of the process. */
-static void ignore_broken_pipes(void)
+/* A lost connection (SIGPIPE) is an error of its write. A closed terminal or a request to reload
+ * (SIGHUP) is no reason to stop without a transfer of leadership. */
+static void ignore_signals(void)
 {
     struct sigaction action = {.sa_handler = SIG_IGN};
     int rv = sigaction(SIGPIPE, &action, NULL);
+    CHECK(rv == 0);
+    rv = sigaction(SIGHUP, &action, NULL);
     CHECK(rv == 0);
 }
 
@@ -72,7 +75,7 @@ static int run(const struct config *config, struct io *io)
     };
     (void)snprintf(log.node, sizeof log.node, "%s", config->name);
     struct host_options options = {.config = config, .log = &log, .io = io};
-    ignore_broken_pipes();
+    ignore_signals();
     raise_file_limit();
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);

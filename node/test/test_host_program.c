@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/host/host_program.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,6 +42,19 @@ TEST(host_program, tells_a_wrong_flag_from_a_failure)
                                          "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0",
                                          "--listen-http=off", NULL}),
                HOST_PROGRAM_FAILED);
+}
+
+TEST(host_program, ignores_sighup_before_it_opens_the_data_directory)
+{
+    struct sigaction action = {.sa_handler = SIG_DFL};
+    REQUIRE_INT(sigaction(SIGHUP, &action, NULL), 0);
+    EXPECT_INT(run(io_posix(),
+                   (const char *const[]){"tidemarkd", "--data-dir=/proc/no/such/directory",
+                                         "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0",
+                                         "--listen-http=off", NULL}),
+               HOST_PROGRAM_FAILED);
+    REQUIRE_INT(sigaction(SIGHUP, NULL, &action), 0);
+    EXPECT(action.sa_handler == SIG_IGN);
 }
 
 /* Who reads the lines reads nothing else. */
