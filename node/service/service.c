@@ -19,6 +19,14 @@ bool service_is_ready(struct service *s, struct grpc_call *grpc)
 
 /* --- life --- */
 
+/* Probes name either the whole server, by an empty name, or one of its services. */
+static void set_health(struct service *s, bool healthy)
+{
+    grpc_health_set(s->health, "", healthy);
+    grpc_health_set(s->health, "tidemark.v1.Data", healthy);
+    grpc_health_set(s->health, "tidemark.v1.Admin", healthy);
+}
+
 static void add_methods(struct service *s)
 {
     struct grpc_method *methods = mem_array(SERVICE_METHODS_MAX, sizeof *methods);
@@ -76,6 +84,7 @@ enum err_code service_open(const struct service_options *options, struct service
     }
     add_methods(s);
     s->health = grpc_health_open(s->server);
+    set_health(s, false);
     code = grpc_reflection_open(
         s->server, bytes_of(proto_descriptor_set, proto_descriptor_set_size), &s->reflection, e);
     CHECK(code == ERR_OK); /* the set is part of the program */
@@ -116,7 +125,7 @@ void service_tick(struct service *s)
     struct member_status status = member_status(s->member);
     scan_runner_tick(&s->scans, s->member);
     if (s->server != NULL && !s->draining) {
-        grpc_health_set(s->health, "", status.healthy);
+        set_health(s, status.healthy);
         grpc_health_set(s->health, "tidemark.raft",
                         status.healthy && status.state == MEMBER_RUNNING);
     }

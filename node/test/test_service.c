@@ -353,11 +353,13 @@ TEST(service, says_that_it_is_healthy)
 {
     struct live_service f;
     live_service_open(&f);
-    char node[] = "";
+    char names[][32] = {"", "tidemark.v1.Data", "tidemark.v1.Admin"};
     char unknown[] = "no.such.Service";
-    EXPECT_INT(check_health(&f, node), GRPC_OK);
-    EXPECT_UINT(live_reply_uint(&f),
-                GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        EXPECT_INT(check_health(&f, names[i]), GRPC_OK);
+        EXPECT_UINT(live_reply_uint(&f),
+                    GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING);
+    }
     EXPECT_INT(check_health(&f, unknown), GRPC_NOT_FOUND);
     live_service_close(&f);
 }
