@@ -8,6 +8,9 @@
 #include "proto/wire.h"
 #include "tsdb/db.h"
 
+/* A page of tables ends with the table that reaches this size. Most gRPC clients accept 4 MiB. */
+enum { PAGE_FULL_SIZE = 1024 * 1024 };
+
 /* The fields of a tidemark.v1.Setting, without a tag around them. */
 static void put_setting(const struct settings *s, size_t i, struct buf *b)
 {
@@ -141,6 +144,20 @@ static struct table_storage *find_storage(const struct version *v)
     return tables;
 }
 
+/* 0: the request asks for all tables in one response. */
+static uint64_t read_page_size(struct bytes request)
+{
+    uint64_t count = 0;
+    struct cursor in = cursor_of(request);
+    struct wire_field f;
+    while (wire_next(&in, &f)) {
+        if (f.number == PB_LIST_TABLES_REQUEST_PAGE_SIZE) {
+            count = wire_uint(&in, &f);
+        }
+    }
+    return count;
+}
+
 static enum err_code list_tables(const struct version *v, struct bytes request, struct buf *answer,
                                  struct err *e)
 {
@@ -150,8 +167,14 @@ static enum err_code list_tables(const struct version *v, struct bytes request, 
     if (code != ERR_OK) {
         return code;
     }
+    uint64_t count_max = read_page_size(request);
+    size_t size_max = answer->size + PAGE_FULL_SIZE;
     struct table_storage *tables = find_storage(v);
     for (size_t i = first; i < end; i++) {
+        if (count_max > 0 && (i - first == count_max || answer->size >= size_max)) {
+            catalog_put_page_token(v->catalog, i, answer);
+            break;
+        }
         const struct tsdb_storage *s = &tables[i].held;
         table_put_definition(catalog_table(v->catalog, i), answer, 1);
         size_t mark = wire_begin(answer, PB_LIST_TABLES_RESPONSE_STORAGE);
@@ -160,6 +183,7 @@ static enum err_code list_tables(const struct version *v, struct bytes request, 
         wire_put_uint(answer, PB_TABLE_STORAGE_BYTES, s->size);
         wire_end(answer, mark);
     }
+    wire_put_uint(answer, PB_LIST_TABLES_RESPONSE_PAGED, count_max > 0 ? 1 : 0);
     mem_free(tables);
     return ERR_OK;
 }

@@ -3,11 +3,59 @@
 
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
 #include "csv/value_text.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+
+/* Appends the page that *token names to 'pages', and replaces *token with that of the next. */
+static enum err_code append_page(struct cli *cli, Tidemark__V1__ListTablesRequest request,
+                                 struct buf *token, struct buf *pages, struct err *e)
+{
+    request.page_size = LIMIT_TABLES_MAX; /* the node also limits the bytes of a page */
+    request.page_token = (ProtobufCBinaryData){.len = token->size, .data = token->data};
+    ProtobufCMessage *message = NULL;
+    enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ListTables", &request.base,
+                                 &tidemark__v1__list_tables_response__descriptor, &message, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    Tidemark__V1__ListTablesResponse *page = (Tidemark__V1__ListTablesResponse *)message;
+    /* A node of release 0.1.0 ignores the token and lists all tables. This happens if the client
+     * changes nodes between two pages, and that response replaces the earlier pages. */
+    if (token->size > 0 && !page->paged) {
+        buf_reset(pages);
+    }
+    cluster_pack(message, pages);
+    buf_reset(token);
+    buf_put_bytes(token, bytes_of(page->next_page_token.data, page->next_page_token.len));
+    tidemark__v1__list_tables_response__free_unpacked(page, NULL);
+    return ERR_OK;
+}
+
+enum err_code table_list(struct cli *cli, const Tidemark__V1__ListTablesRequest *request,
+                         Tidemark__V1__ListTablesResponse **out, struct err *e)
+{
+    struct buf token = {0};
+    struct buf pages = {0}; /* protobuf reads concatenated messages as one */
+    enum err_code code = append_page(cli, *request, &token, &pages, e);
+    for (size_t i = 1; code == ERR_OK && token.size > 0; i++) {
+        code = i < LIMIT_TABLES_MAX
+                   ? append_page(cli, *request, &token, &pages, e)
+                   : err_set(e, ERR_RANGE, "the list of tables has more than %zu pages", i);
+    }
+    ProtobufCMessage *message = NULL;
+    if (code == ERR_OK) {
+        code = cluster_unpack(&tidemark__v1__list_tables_response__descriptor, buf_bytes(&pages),
+                              &message, e);
+    }
+    *out = (Tidemark__V1__ListTablesResponse *)message;
+    buf_deinit(&token);
+    buf_deinit(&pages);
+    return code;
+}
 
 static enum err_code no_table(const struct cli_table *name,
                               const Tidemark__V1__ListTablesResponse *answer, struct err *e)
@@ -35,10 +83,8 @@ static enum err_code ask_for(struct cli *cli, const struct cli_table *name, bool
     request.database = (char *)(uintptr_t)name->database;
     request.table = (char *)(uintptr_t)(all ? "" : name->table);
     request.stale = stale;
-    ProtobufCMessage *message = NULL;
     *out = (struct table_lookup){0};
-    enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ListTables", &request.base,
-                                 &tidemark__v1__list_tables_response__descriptor, &message, e);
+    enum err_code code = table_list(cli, &request, &out->answer, e);
     if (code == ERR_NOT_FOUND && strchr(name->table, '.') != NULL &&
         !flag_is_set(cli->flags, "database")) {
         struct err cause = *e;
@@ -47,7 +93,6 @@ static enum err_code ask_for(struct cli *cli, const struct cli_table *name, bool
     if (code != ERR_OK) {
         return code;
     }
-    out->answer = (Tidemark__V1__ListTablesResponse *)message;
     for (size_t i = 0; i < out->answer->n_tables; i++) {
         const Tidemark__V1__TableDefinition *t = out->answer->tables[i];
         if (strcmp(t->database, name->database) == 0 && strcmp(t->table, name->table) == 0) {

@@ -7,6 +7,11 @@
 #include "cli/cli.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 
+/* Calls ListTables page by page and joins the pages. The caller frees *out with
+ * tidemark__v1__list_tables_response__free_unpacked(). */
+MUST_CHECK enum err_code table_list(struct cli *cli, const Tidemark__V1__ListTablesRequest *request,
+                                    Tidemark__V1__ListTablesResponse **out, struct err *e);
+
 /* The answer that holds the definition, to be freed with
  * tidemark__v1__list_tables_response__free_unpacked(). ERR_NOT_FOUND: no such
  * database or table, with a suggestion if there is one. */

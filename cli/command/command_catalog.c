@@ -279,13 +279,11 @@ static enum cli_exit run_table_list(struct cli *cli)
     if (database != NULL) {
         request.database = (char *)(uintptr_t)database;
     }
-    ProtobufCMessage *message = NULL;
+    Tidemark__V1__ListTablesResponse *answer = NULL;
     struct err e = {0};
-    if (cli_ask(cli, "/tidemark.v1.Admin/ListTables", &request.base,
-                &tidemark__v1__list_tables_response__descriptor, &message, &e) != ERR_OK) {
+    if (table_list(cli, &request, &answer, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
-    Tidemark__V1__ListTablesResponse *answer = (Tidemark__V1__ListTablesResponse *)message;
     struct record_writer *w = cli_list(cli, "tables", columns, 9);
     for (size_t i = 0; i < answer->n_tables; i++) {
         const Tidemark__V1__TableDefinition *t = answer->tables[i];

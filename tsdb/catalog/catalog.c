@@ -575,16 +575,46 @@ void catalog_list_databases(const struct catalog *c, struct buf *answer)
     }
 }
 
+/* A page token holds the names of the next table, so it stays valid when tables are created or
+ * dropped: database blob | table blob. */
+void catalog_put_page_token(const struct catalog *c, size_t place, struct buf *answer)
+{
+    const struct table *t = catalog_table(c, place);
+    size_t mark = wire_begin(answer, PB_LIST_TABLES_RESPONSE_NEXT_PAGE_TOKEN);
+    buf_put_blob(answer, bytes_str(t->database));
+    buf_put_blob(answer, bytes_str(t->name));
+    wire_end(answer, mark);
+}
+
+static enum err_code skip_to_page(const struct catalog *c, struct bytes token, size_t *first,
+                                  size_t end, struct err *e)
+{
+    struct cursor in = cursor_of(token);
+    struct bytes database = cursor_blob(&in);
+    struct bytes table = cursor_blob(&in);
+    if (in.bad || in.size > 0) {
+        return err_set(e, ERR_INVALID, "page_token is not the next_page_token of a response");
+    }
+    size_t place = 0;
+    (void)find_table(c, database, table, &place);
+    place = place < end ? place : end;
+    *first = place > *first ? place : *first;
+    return ERR_OK;
+}
+
 enum err_code catalog_find_listed(const struct catalog *c, struct bytes request, size_t *first,
                                   size_t *end, struct err *e)
 {
     struct bytes database = {0};
     struct bytes table = {0};
+    struct bytes token = {0};
     struct cursor in = cursor_of(request);
     struct wire_field f;
     while (wire_next(&in, &f)) {
         if (f.number == PB_LIST_TABLES_REQUEST_DATABASE) {
             database = wire_bytes(&in, &f);
+        } else if (f.number == PB_LIST_TABLES_REQUEST_PAGE_TOKEN) {
+            token = wire_bytes(&in, &f);
         } else if (f.number == PB_LIST_TABLES_REQUEST_TABLE) {
             table = wire_bytes(&in, &f);
         }
@@ -601,7 +631,7 @@ enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
         bool found = find_table(c, database, table, first); /* no name: it stands before all */
         *end = *first + (table.size == 0 ? tables_of(c, database) : found ? 1 : 0);
     }
-    return ERR_OK;
+    return token.size == 0 ? ERR_OK : skip_to_page(c, token, first, *end, e);
 }
 
 void catalog_encode(const struct catalog *c, struct buf *out)

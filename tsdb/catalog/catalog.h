@@ -79,8 +79,10 @@ struct catalog *catalog_expire(struct catalog *c, uint64_t now_ms);
 
 /* The encoded ListDatabasesResponse. */
 void catalog_list_databases(const struct catalog *c, struct buf *answer);
+/* Appends the next_page_token of a ListTablesResponse whose next page starts at 'place'. */
+void catalog_put_page_token(const struct catalog *c, size_t place, struct buf *answer);
 /* The places of the tables that an encoded ListTablesRequest asks for: from *first to before
- * *end. ERR_NOT_FOUND: there is no such database. */
+ * *end. A page_token moves *first. ERR_NOT_FOUND: there is no such database. */
 MUST_CHECK enum err_code catalog_find_listed(const struct catalog *c, struct bytes request,
                                              size_t *first, size_t *end, struct err *e);
 void catalog_encode(const struct catalog *c, struct buf *out);

@@ -138,6 +138,56 @@ TEST(ask, one_table_is_listed_by_name)
     fixture_close(&f);
 }
 
+/* Requests the page that *token names, and replaces *token with that of the next page. */
+static void expect_page(struct fixture *f, uint32_t count_max, struct buf *token, const char *want)
+{
+    struct buf request = {0};
+    struct buf answer = {0};
+    wire_put_str(&request, 1, "d");
+    wire_put_uint(&request, 4, count_max);
+    wire_put_bytes(&request, 5, buf_bytes(token));
+    EXPECT_OK(tsdb_ask(f->db, TSDB_LIST_TABLES, buf_bytes(&request), &answer, &f->err));
+    Tidemark__V1__ListTablesResponse *r =
+        tidemark__v1__list_tables_response__unpack(NULL, answer.size, answer.data);
+    REQUIRE(r != NULL);
+    EXPECT(r->paged == (count_max > 0));
+    EXPECT_UINT(r->n_storage, r->n_tables);
+    REQUIRE_UINT(r->n_tables, strlen(want));
+    for (size_t i = 0; i < r->n_tables; i++) {
+        EXPECT_INT(r->tables[i]->table[0], want[i]);
+    }
+    buf_reset(token);
+    buf_put_bytes(token, bytes_of(r->next_page_token.data, r->next_page_token.len));
+    tidemark__v1__list_tables_response__free_unpacked(r, NULL);
+    buf_deinit(&request);
+    buf_deinit(&answer);
+}
+
+TEST(ask, tables_are_paged_on_request_while_the_catalog_changes)
+{
+    static const char *const names[] = {"a", "b", "c", "x", "y"};
+    struct fixture f = fixture_open(false);
+    struct buf token = {0};
+    for (size_t i = 0; i < 5; i++) {
+        EXPECT_OK(create_table(&f, names[i]));
+    }
+    expect_page(&f, 0, &token, "abcmxy");
+    EXPECT_UINT(token.size, 0);
+    expect_page(&f, 2, &token, "ab");
+    EXPECT_OK(drop_table(&f, "a"));
+    EXPECT_OK(drop_table(&f, "c"));
+    expect_page(&f, 2, &token, "mx");
+    expect_page(&f, 1, &token, "y");
+    EXPECT_UINT(token.size, 0);
+
+    struct buf request = {0};
+    wire_put_str(&request, 5, "not a token");
+    EXPECT_ERR(tsdb_ask(f.db, TSDB_LIST_TABLES, buf_bytes(&request), &token, &f.err), ERR_INVALID);
+    buf_deinit(&request);
+    buf_deinit(&token);
+    fixture_close(&f);
+}
+
 /* Names and ids are in other orders, and some tables have nothing in some parts. */
 TEST(ask, each_table_is_listed_with_what_parts_hold_of_it)
 {

@@ -200,6 +200,21 @@ TEST(program_admin, settings_are_shown_and_changed)
     fake_close(f);
 }
 
+TEST(program_admin, the_list_of_tables_joins_all_pages)
+{
+    struct fake *f = fake_open(1, false);
+    fake_start(f);
+    const char *at = fake_endpoints(f);
+    EXPECT_INT(RUN(at, "db", "create", "site")->code, 0);
+    EXPECT_INT(RUN(at, "table", "create", "site.a", "--column", "v:double")->code, 0);
+    EXPECT_INT(RUN(at, "table", "create", "site.b", "--column", "v:double")->code, 0);
+    EXPECT_CONTAINS(RUN(at, "table", "list")->out, "bytes\nsite,a,2,0,3,,,,\nsite,b,");
+    EXPECT_INT(RUN(at, "table", "create", "site.old", "--column", "v:double")->code, 0);
+    EXPECT_CONTAINS(RUN(at, "table", "list")->out,
+                    "bytes\nsite,a,2,0,3,,,,\nsite,b,2,0,3,,,,\nsite,old,");
+    fake_close(f);
+}
+
 TEST(program_admin, databases_and_tables_come_and_go)
 {
     struct fake *f = fake_open(1, false);
