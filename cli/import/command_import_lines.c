@@ -216,7 +216,8 @@ static void show_progress(struct import *m, bool last)
 /* Creates the database with the retention that the file states, unless the database exists. */
 static enum err_code create_target(struct import *m, const struct line_target *t, struct err *e)
 {
-    Tidemark__V1__CreateDatabaseRequest request = TIDEMARK__V1__CREATE_DATABASE_REQUEST__INIT;
+    Tidemark__V1__CreateDatabaseRequest request;
+    tidemark__v1__create_database_request__init(&request);
     request.database = (char *)(uintptr_t)t->database;
     request.policy = (char *)(uintptr_t)t->source_policy;
     request.retention_ms = t->retention_ms;

@@ -20,7 +20,8 @@ static void done_acknowledge(struct member_request *r, const struct member_reply
         call_fail(&a->call, reply->code, reply->text, "");
         return;
     }
-    Tidemark__V1__AcknowledgeResponse response = TIDEMARK__V1__ACKNOWLEDGE_RESPONSE__INIT;
+    Tidemark__V1__AcknowledgeResponse response;
+    tidemark__v1__acknowledge_response__init(&response);
     response.node = a->before.name;
     response.cleared = a->before.contradicted;
     call_reply_message(&a->call, &response.base);

@@ -293,8 +293,8 @@ static void done_transfer(struct member_request *r, const struct member_reply *r
     const struct member *m = a->call.service->member;
     char leader[LIMIT_ADDRESS_SIZE_MAX + 1];
     service_leader_name(m, leader);
-    Tidemark__V1__TransferLeadershipResponse response =
-        TIDEMARK__V1__TRANSFER_LEADERSHIP_RESPONSE__INIT;
+    Tidemark__V1__TransferLeadershipResponse response;
+    tidemark__v1__transfer_leadership_response__init(&response);
     response.leader = leader;
     response.term = member_status(m).replica.term;
     call_reply_message(&a->call, &response.base);
@@ -435,7 +435,8 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
                        "it holds for rows that come after the next checkpoint, which begins now");
     }
     struct buf body = {0};
-    Tidemark__Log__V1__SetSetting setting = TIDEMARK__LOG__V1__SET_SETTING__INIT;
+    Tidemark__Log__V1__SetSetting setting;
+    tidemark__log__v1__set_setting__init(&setting);
     setting.name = name;
     setting.value = value;
     setting.reset = reset;

@@ -142,7 +142,8 @@ static void send_hash(struct scan_task *t)
 {
     char text[HASH128_TEXT_SIZE];
     hash128_text(((struct hash_call *)t)->hash, text);
-    Tidemark__V1__StateHashResponse response = TIDEMARK__V1__STATE_HASH_RESPONSE__INIT;
+    Tidemark__V1__StateHashResponse response;
+    tidemark__v1__state_hash_response__init(&response);
     response.index = tsdb_view_index(t->view);
     response.hash = text;
     call_reply_message(&t->call, &response.base);

@@ -8,7 +8,8 @@
 
 TEST(message, generated_structs_and_generated_numbers_give_the_same_bytes)
 {
-    Tidemark__V1__LogStatus status = TIDEMARK__V1__LOG_STATUS__INIT;
+    Tidemark__V1__LogStatus status;
+    tidemark__v1__log_status__init(&status);
     struct buf encoded = {0};
     struct buf expected = {0};
     message_encode(&status.base, &encoded);
