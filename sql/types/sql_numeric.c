@@ -170,7 +170,7 @@ static double leading(const struct work *w, uint32_t top)
 {
     double value = 0;
     for (uint32_t i = 0; i < 4; i++) {
-        value = (value * BASE) + (i <= top && top - i < w->count ? w->limbs[top - i] : 0);
+        value = (value * (double)BASE) + (i <= top && top - i < w->count ? w->limbs[top - i] : 0);
     }
     return value;
 }
