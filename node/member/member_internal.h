@@ -111,7 +111,6 @@ struct member {
     struct member_reads reads;
     struct member_logs logs;
     struct member_disk_space disk_space;
-    struct member_memory memory;
 
     /* membership/ */
     struct member_bootstrap bootstrap;
@@ -122,11 +121,9 @@ struct member {
     /* checkpoint/ */
     struct member_schedule schedule;
     struct member_checkpointer checkpointer;
-    struct member_truncation truncation;
     struct member_compaction compaction;
     struct member_retention retention;
-    struct member_installer snapshot;
-    struct member_sender sender;
+    struct member_snapshots snapshot;
 
     /* repair/ */
     struct member_repair repair;

@@ -75,7 +75,7 @@ static void check_waiting(const struct member *m)
     for (const struct member_request *r = m->reads.waiting.first; r != NULL; r = r->next) {
         CHECK(r->index >= m->reads.index_min);
     }
-    CHECK(m->memory.waiting.count == 0 || m->memory.full);
+    CHECK(m->proposer.memory.waiting.count == 0 || m->proposer.memory.full);
 }
 
 static void check_checkpointer(const struct member *m)

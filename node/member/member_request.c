@@ -205,7 +205,7 @@ static const struct {
     {offsetof(struct member, reads.forwarded), false},
     {offsetof(struct member, reads.waiting), false},
     {offsetof(struct member, schedule.requests), false},
-    {offsetof(struct member, memory.waiting), false},
+    {offsetof(struct member, proposer.memory.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},
     {offsetof(struct member, leadership.transfers), true},
 };

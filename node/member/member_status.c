@@ -188,7 +188,7 @@ struct member_status member_status(const struct member *m)
     (void)snprintf(s.name, sizeof s.name, "%s", member_hard(m)->name);
     (void)snprintf(s.peer_address, sizeof s.peer_address, "%s", m->options.peer_address);
     (void)snprintf(s.client_address, sizeof s.client_address, "%s", m->options.client_address);
-    memcpy(s.raft_retained_by, m->truncation.retained_by, sizeof s.raft_retained_by);
+    memcpy(s.raft_retained_by, m->checkpointer.truncation.retained_by, sizeof s.raft_retained_by);
     char other[sizeof s.message];
     put_message(m, other, sizeof other);
     (void)snprintf(s.message, sizeof s.message, "%s%s%s", member_contradiction_text(m),

@@ -119,7 +119,8 @@ TEST(member_snapshot_send, who_is_put_off_may_soon_ask_again_however_low_the_rat
     struct solo s;
     open_with_peer(&s);
     EXPECT_OK(solo_set(&s, "ts.snapshot.rate", "1"));
-    rate_limiter_take(&s.member->sender.limiter, s.member->now_ms, LIMIT_CHUNK_SIZE_MAX, 1);
+    rate_limiter_take(&s.member->snapshot.sender.limiter, s.member->now_ms, LIMIT_CHUNK_SIZE_MAX,
+                      1);
     ask(&s, 1);
     Tidemark__Peer__V1__PeerMessage *last =
         tidemark__peer__v1__peer_message__unpack(NULL, s.sent.size, s.sent.data);

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/member/checkpoint/member_truncate.h"
 #include "node/member/member.h"
 #include "raft/configuration.h"
 
@@ -28,6 +29,7 @@ struct member_checkpointer {
     uint64_t clean_ms;       /* a full disk starts no cleanup before this */
     struct configuration frozen_configuration;  /* committed when it began */
     struct configuration durable_configuration; /* of the checkpoint in the control file */
+    struct member_truncation truncation;
 };
 
 /* A CHECKPOINT entry was applied: begins to write. */

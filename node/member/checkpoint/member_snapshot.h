@@ -7,15 +7,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/member/checkpoint/member_snapshot_send.h"
 #include "node/member/member.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
 struct install;
 
-struct member_installer {
+struct member_snapshots {
     struct install *install;   /* NULL: none is in progress */
     uint64_t install_ended_ms; /* when the last one ended, in any way; 0: never */
     size_t views;              /* readers of the tsdb, which delay the swap */
+    struct member_sender sender;
 };
 
 /* Fetches checkpoint 'index', or a newer one, and installs it. */

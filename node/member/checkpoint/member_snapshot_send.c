@@ -78,9 +78,10 @@ static void done_send(struct job *job)
 {
     struct send_job *g = (struct send_job *)job;
     struct member *m = g->member;
-    m->sender.chunks_out--;
+    m->snapshot.sender.chunks_out--;
     if (member_job_ended(m, job)) {
-        rate_limiter_take(&m->sender.limiter, m->now_ms, g->size, m->settings.snapshot_rate);
+        rate_limiter_take(&m->snapshot.sender.limiter, m->now_ms, g->size,
+                          m->settings.snapshot_rate);
         Tidemark__Peer__V1__FetchAnswer a;
         tidemark__peer__v1__fetch_answer__init(&a);
         a.token = g->token;
@@ -125,7 +126,7 @@ static void give(struct member *m, uint64_t peer_id,
     g->offset = question->offset;
     g->size_max =
         question->size_max < LIMIT_CHUNK_SIZE_MAX ? question->size_max : LIMIT_CHUNK_SIZE_MAX;
-    m->sender.chunks_out++;
+    m->snapshot.sender.chunks_out++;
     member_submit(m, &g->job, LANE_POOL, work_send, done_send);
 }
 
@@ -152,8 +153,8 @@ void member_fetch_request(struct member *m, uint64_t peer_id,
         return; /* it takes our checkpoint, from others */
     }
     uint64_t wait_ms =
-        rate_limiter_wait_ms(&m->sender.limiter, m->now_ms, m->settings.snapshot_rate);
-    wait_ms = wait_ms == 0 && m->sender.chunks_out >= CHUNKS_MAX ? BUSY_MS : wait_ms;
+        rate_limiter_wait_ms(&m->snapshot.sender.limiter, m->now_ms, m->settings.snapshot_rate);
+    wait_ms = wait_ms == 0 && m->snapshot.sender.chunks_out >= CHUNKS_MAX ? BUSY_MS : wait_ms;
     if (wait_ms > 0) {
         put_off(m, peer_id, question->token, wait_ms);
     } else {

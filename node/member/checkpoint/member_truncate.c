@@ -51,48 +51,54 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
     const struct server *slow = find_slowest(m, &applied);
     bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES; /* a test says how much is kept */
     /* How far that goes is known once this process has named a checkpoint. It cuts nothing before. */
-    bool known = m->truncation.slot_index > 0;
+    bool known = m->checkpointer.truncation.slot_index > 0;
     if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
         return;
     }
     int name_size = (int)strcspn(slow->address, "@");
-    bool bounded = applied + 1 < m->truncation.slot_index;
-    if (lower(reach, bounded ? m->truncation.slot_index - 1 : applied)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+    bool bounded = applied + 1 < m->checkpointer.truncation.slot_index;
+    if (lower(reach, bounded ? m->checkpointer.truncation.slot_index - 1 : applied)) {
+        (void)snprintf(m->checkpointer.truncation.retained_by,
+                       sizeof m->checkpointer.truncation.retained_by,
                        "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
                        bounded ? ", as far as max_slot_wal_keep_size" : "");
     }
 }
 
-/* How far the Raft log may be cut; m->truncation.retained_by says who keeps the rest. */
+/* How far the Raft log may be cut; m->checkpointer.truncation.retained_by says who keeps the rest. */
 static uint64_t find_reach(struct member *m)
 {
     uint64_t index = member_control(m)->checkpoint_index;
     uint64_t reach = index;
-    m->truncation.retained_by[0] = '\0';
+    m->checkpointer.truncation.retained_by[0] = '\0';
     uint64_t majority = member_checkpoint_majority(m);
     if (!is_weakened(m->options.weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+        (void)snprintf(m->checkpointer.truncation.retained_by,
+                       sizeof m->checkpointer.truncation.retained_by,
                        "checkpoint of a majority, at %" PRIu64, majority);
     }
     bool alone = m->configuration.count <= 1;
     if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
+        (void)snprintf(m->checkpointer.truncation.retained_by,
+                       sizeof m->checkpointer.truncation.retained_by,
                        "the last %" PRIu64 " entries, for slow replicas", m->options.log_keep);
     }
     hold_for_slow(m, &reach);
-    if (m->settings.segments_kept > 0 && m->truncation.kept_index > 0 &&
-        lower(&reach, m->truncation.kept_index - 1)) {
-        (void)snprintf(m->truncation.retained_by, sizeof m->truncation.retained_by,
-                       "wal_keep_segments, %" PRIu64, m->settings.segments_kept);
+    if (m->settings.segments_kept > 0 && m->checkpointer.truncation.kept_index > 0 &&
+        lower(&reach, m->checkpointer.truncation.kept_index - 1)) {
+        (void)snprintf(m->checkpointer.truncation.retained_by,
+                       sizeof m->checkpointer.truncation.retained_by, "wal_keep_segments, %" PRIu64,
+                       m->settings.segments_kept);
     }
-    bool damaged = m->truncation.index_min > reach && m->truncation.index_min <= majority;
-    return damaged ? m->truncation.index_min : reach; /* nobody can be fed from there */
+    bool damaged = m->checkpointer.truncation.index_min > reach &&
+                   m->checkpointer.truncation.index_min <= majority;
+    return damaged ? m->checkpointer.truncation.index_min
+                   : reach; /* nobody can be fed from there */
 }
 
 static void notify_replica(struct member *m)
 {
-    m->truncation.pending = false;
+    m->checkpointer.truncation.pending = false;
     struct event ev = {
         .type = EVENT_CHECKPOINT,
         .index = member_control(m)->checkpoint_index,
@@ -110,7 +116,7 @@ static void notify_replica(struct member *m)
  * majority holds it, or the log would keep all of it until the next one. */
 static bool notify_when_held(struct member *m)
 {
-    if (!m->truncation.pending || member_is_ending(m)) {
+    if (!m->checkpointer.truncation.pending || member_is_ending(m)) {
         return false;
     }
     bool held = member_checkpoint_majority(m) >= member_control(m)->checkpoint_index;
@@ -250,7 +256,7 @@ void member_truncate_tick(struct member *m)
 
 void member_truncate_checkpointed(struct member *m)
 {
-    m->truncation.pending = true;
+    m->checkpointer.truncation.pending = true;
     (void)notify_when_held(m);
     if (!member_is_ending(m)) {
         member_truncate_logs(m);
@@ -259,7 +265,7 @@ void member_truncate_checkpointed(struct member *m)
 
 void member_truncate_pending(struct member *m)
 {
-    if (m->truncation.pending) {
+    if (m->checkpointer.truncation.pending) {
         notify_replica(m);
         member_truncate_logs(m);
     }
@@ -267,6 +273,6 @@ void member_truncate_pending(struct member *m)
 
 void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t kept_index)
 {
-    m->truncation.slot_index = slot_index;
-    m->truncation.kept_index = kept_index;
+    m->checkpointer.truncation.slot_index = slot_index;
+    m->checkpointer.truncation.kept_index = kept_index;
 }

@@ -343,7 +343,7 @@ static void done_apply(struct job *job)
     } else {
         free_batch(m, b);
     }
-    if (m->memory.full) {
+    if (m->proposer.memory.full) {
         member_memory_poll(m);
     }
     member_serve_reads(m);

@@ -28,18 +28,18 @@ static void refuse(struct member *m, struct member_request *r)
 
 bool member_memory_holds(struct member *m)
 {
-    if (!m->memory.full && is_full(m)) {
-        m->memory.full = true;
+    if (!m->proposer.memory.full && is_full(m)) {
+        m->proposer.memory.full = true;
         log_warn(m->log, "node", "memory-full", "bytes=%zu limit=%" PRIu64, tsdb_memory_size(m->db),
                  m->settings.memory_size_max);
     }
-    return m->memory.full;
+    return m->proposer.memory.full;
 }
 
 void member_memory_hold(struct member *m, const struct command *command, struct member_request *r)
 {
     r->held_ms = r->held_ms == 0 ? m->now_ms : r->held_ms;
-    if (!member_hold(&m->memory.waiting, command, r)) {
+    if (!member_hold(&m->proposer.memory.waiting, command, r)) {
         refuse(m, r);
     }
 }
@@ -47,26 +47,26 @@ void member_memory_hold(struct member *m, const struct command *command, struct 
 /* Memory may be full again before all are proposed: the rest goes on waiting, in its order. */
 static void propose_waiting(struct member *m)
 {
-    for (size_t left = m->memory.waiting.count; left > 0; left--) {
-        member_propose_held(m, &m->memory.waiting);
+    for (size_t left = m->proposer.memory.waiting.count; left > 0; left--) {
+        member_propose_held(m, &m->proposer.memory.waiting);
     }
 }
 
 void member_memory_poll(struct member *m)
 {
     if (member_memory_holds(m) && !is_full(m)) {
-        m->memory.full = false;
+        m->proposer.memory.full = false;
         log_info(m->log, "node", "memory-has-room", NULL);
     }
     bool leads = m->state == MEMBER_STANDALONE || member_is_leader(m);
-    if (!m->memory.full || !leads || member_is_draining(m)) {
+    if (!m->proposer.memory.full || !leads || member_is_draining(m)) {
         propose_waiting(m);
     }
-    struct member_request *r = m->memory.waiting.first;
+    struct member_request *r = m->proposer.memory.waiting.first;
     while (r != NULL && m->now_ms >= r->held_ms + MEMBER_MEMORY_WAIT_MS) {
-        request_list_remove(&m->memory.waiting, r);
+        request_list_remove(&m->proposer.memory.waiting, r);
         refuse(m, r);
-        r = m->memory.waiting.first;
+        r = m->proposer.memory.waiting.first;
     }
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "node/member/commit/member_memory.h"
 #include "node/member/member.h"
 #include "raft/configuration.h"
 
@@ -39,6 +40,7 @@ struct member_proposer {
     struct proposal *last;
     uint64_t writes; /* acknowledged since the start */
     uint64_t rows_written;
+    struct member_memory memory;
 };
 
 /* Whether the node may propose commands of its own: it leads or is standalone. */
