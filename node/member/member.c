@@ -260,10 +260,9 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     copy_options(m, options);
     m->state = MEMBER_OPENING;
     m->now_ms = now_ms;
-    m->jobs.ticked_ms = now_ms;
-    m->logs.settings.buffer_size = STORAGE_BUFFER_SIZE; /* as storage_open() left it */
-    /* An answer to the process before this one must not fit a question of ours. */
-    m->requests.token_next = random_u64(&m->random) >> 1 | 1;
+    member_jobs_open(m);
+    member_log_open(m);
+    member_requests_open(m);
     member_durable_open(m);
     if (member_contradiction_text(m)[0] != '\0') {
         log_error(m->log, "node", "history-contradicted", "reason=\"%s\"",
@@ -323,7 +322,7 @@ uint64_t member_deadline_ms(const struct member *m)
 {
     uint64_t at =
         m->jobs.ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
-    if (m->state == MEMBER_STOPPING || m->stop.requested) {
+    if (m->state == MEMBER_STOPPING || member_is_draining(m)) {
         return m->now_ms + 10;
     }
     if (m->replica != NULL) {
@@ -342,7 +341,7 @@ uint64_t member_deadline_ms(const struct member *m)
     if (m->logs.sync_ms != 0) {
         at = earliest(at, m->logs.sync_ms);
     }
-    if (m->level != NULL || m->membership.change != NULL || m->snapshot.install != NULL ||
+    if (m->level != NULL || m->membership.change != NULL || member_is_installing(m) ||
         m->requests.deadline_ms != 0) {
         at = earliest(at, m->jobs.ticked_ms + (m->level != NULL ? 1 : 20));
     }

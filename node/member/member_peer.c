@@ -510,7 +510,7 @@ void member_send_progress(struct member *m)
     progress.reading_index = m->divergence.reading_index;
     progress.content_low = m->divergence.content.low;
     progress.content_high = m->divergence.content.high;
-    progress.no_room = m->disk_space.low;
+    progress.no_room = member_disk_space_is_low(m);
     progress.no_merge_room = member_compaction_lacks_space(m);
     progress.clock_ms = member_wall_ms(m);
     Tidemark__Peer__V1__PeerMessage message;

@@ -158,7 +158,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->stalled = member_raft_is_stalled(m);
     s->contradicted = member_contradiction_text(m)[0] != '\0';
     s->in_doubt = m->doubt.protocol != NULL;
-    s->disk_full = m->disk_space.low || member_checkpoint_lacks_space(m);
+    s->disk_full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     s->writes = m->proposer.writes;
     s->rows_written = m->proposer.rows_written;
     s->reads = m->reads.served;

@@ -140,7 +140,7 @@ static void ask(struct member *m, struct install *t)
 {
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
-    t->token = t->token != 0 ? t->token : m->requests.token_next++;
+    t->token = t->token != 0 ? t->token : member_next_token(m);
     t->ask_ms = m->now_ms + ASK_AGAIN_MS;
     question.token = t->token;
     question.index = t->index;

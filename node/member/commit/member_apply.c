@@ -292,12 +292,8 @@ static void take_batch(struct member *m, struct apply_batch *b)
         if (b->entries[i]->type == ENTRY_CHANGE) {
             learn_configuration(m, b->entries[i]);
         }
-        if (is_change(b->entries[i], &b->results[i])) {
-            m->schedule.index_changed = b->entries[i]->index;
-        }
-        m->schedule.log_size += b->entries[i]->size;
+        member_schedule_applied(m, b->entries[i], is_change(b->entries[i], &b->results[i]));
         if (member_is_checkpoint(b->entries[i]) && b->results[i].count > 0) {
-            m->schedule.log_size = 0;
             member_checkpoint_frozen(m);
         }
     }

@@ -18,7 +18,7 @@ static uint64_t leader_connected(const struct member *m)
 static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struct bytes request,
                          struct request_list *list, struct member_request *r)
 {
-    r->token = m->requests.token_next++;
+    r->token = member_next_token(m);
     r->peer = leader;
     Tidemark__Peer__V1__Forward forward;
     tidemark__peer__v1__forward__init(&forward);
@@ -227,7 +227,7 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
         member_reply_error(r, ERR_UNAVAILABLE, "not connected");
         return;
     }
-    r->token = m->requests.token_next++;
+    r->token = member_next_token(m);
     r->peer = peer_id;
     Tidemark__Peer__V1__StatusQuestion question;
     tidemark__peer__v1__status_question__init(&question);
@@ -302,15 +302,7 @@ static void reads_lost(struct member *m)
 {
     uint64_t committed =
         m->replica != NULL ? replica_status(m->replica).commit_index : m->applied_index;
-    struct member_request *r = m->reads.waiting.first;
-    while (r != NULL) {
-        struct member_request *next = r->next;
-        if (r->index > committed) {
-            request_list_remove(&m->reads.waiting, r);
-            member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
-        }
-        r = next;
-    }
+    member_reads_fail_above(m, committed, member_why_no_leader(m));
 }
 
 void member_leader_tick(struct member *m)
@@ -339,4 +331,9 @@ void member_forwards_lost(struct member *m, uint64_t peer_id)
     struct err e;
     (void)err_set(&e, ERR_UNAVAILABLE, "the link was lost");
     list_lost(&m->forwarder.status_requests, peer_id, false, &e);
+}
+
+void member_expect_leader(struct member *m)
+{
+    m->forwarder.leader_seen_ms = m->now_ms;
 }

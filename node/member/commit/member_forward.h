@@ -28,5 +28,8 @@ void member_leader_tick(struct member *m);
 void member_leader_changed(struct member *m, uint64_t leader);
 /* Fails the requests sent to a peer whose link broke. */
 void member_forwards_lost(struct member *m, uint64_t peer_id);
+/* A leader is expected soon: restarts the wait after which forwarded requests
+ * fail. */
+void member_expect_leader(struct member *m);
 
 #endif

@@ -229,7 +229,7 @@ static bool is_refused(struct member *m, const struct command *command, struct t
                        struct err *e)
 {
     enum err_code code = tsdb_validate(m->db, command, load, e);
-    bool is_certain = command->session == 0 && m->applied_index >= m->leadership.role_index;
+    bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
 
@@ -287,7 +287,7 @@ void member_propose(struct member *m, const struct command *command, struct memb
     } else if (command->body.size > limit) {
         member_reply_error(r, ERR_RANGE, "a change of %zu bytes is larger than the limit of %zu",
                            command->body.size, limit);
-    } else if (member_is_ending(m) || m->stop.requested) {
+    } else if (member_is_ending(m) || member_is_draining(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
     } else if (member_is_claimed(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", m->peers.refused);

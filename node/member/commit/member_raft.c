@@ -157,8 +157,7 @@ static void run_append(struct member *m, struct action *a)
     for (size_t i = 0; i < job->count; i++) {
         member_disk_space_appended(m, job->entries[i]->size);
     }
-    m->logs.mark_due = true;
-    m->logs.appended_ms = m->now_ms;
+    member_log_appended(m);
     member_submit(m, &job->job, LANE_LOG, work_append, done_append);
 }
 

@@ -302,7 +302,7 @@ void member_raft_try_start(struct member *m)
         !gate_is_open(m)) {
         return;
     }
-    m->forwarder.leader_seen_ms = m->now_ms; /* somebody will lead soon */
+    member_expect_leader(m);
     struct replica_options options = {
         .id = member_hard(m)->directory_id,
         .seed = random_u64(&m->random),

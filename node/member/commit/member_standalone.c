@@ -246,8 +246,7 @@ void member_standalone_submit(struct member *m, struct entry *entry)
     c->sync = !data || level == WAL_LEVEL_SYNC || level == WAL_LEVEL_BYRL;
     if (c->append) {
         member_disk_space_appended(m, entry->size);
-        m->logs.mark_due = true;
-        m->logs.appended_ms = m->now_ms;
+        member_log_appended(m);
     }
     if (c->append && !c->sync) {
         member_log_unsynced(m);

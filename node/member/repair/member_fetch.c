@@ -32,7 +32,7 @@ static void send_question(struct member *m, uint64_t peer_id,
 
 static void send_request(struct member *m, struct member_fetch *f)
 {
-    f->token = f->token != 0 ? f->token : m->requests.token_next++;
+    f->token = f->token != 0 ? f->token : member_next_token(m);
     f->send_ms = m->now_ms + SEND_AGAIN_MS;
     Tidemark__Peer__V1__FetchQuestion question;
     tidemark__peer__v1__fetch_question__init(&question);
