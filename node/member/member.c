@@ -124,11 +124,9 @@ static void done_open(struct job *job)
                         o->err.text);
         }
     } else {
-        m->db = o->db;
+        member_apply_set_state(m, o->db);
         m->divergence.index = member_control(m)->checkpoint_index;
         m->divergence.manifest = o->hash;
-        m->applied_index = tsdb_applied_index(m->db);
-        m->apply.term = tsdb_applied_term(m->db);
     }
     mem_free(o);
     if (go && m->db != NULL) {

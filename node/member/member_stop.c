@@ -183,8 +183,8 @@ static bool somebody_waits(const struct member *m)
 /* Nothing is open that a clean stop should wait for. */
 static bool is_drained(const struct member *m)
 {
-    return !must_transfer(m) && !somebody_waits(m) && m->apply.batch == NULL && m->level == NULL &&
-           !m->checkpointer.running && !is_checkpoint_due(m);
+    return !must_transfer(m) && !somebody_waits(m) && !member_apply_is_busy(m) &&
+           m->level == NULL && !m->checkpointer.running && !is_checkpoint_due(m);
 }
 
 void member_stop_tick(struct member *m)
@@ -237,19 +237,11 @@ void member_close(struct member *m)
     member_scrub_close(m);
     member_checkpoint_close(m);
     tsdb_close(m->db);
-    while (m->apply.free_batches != NULL) {
-        struct apply_batch *b = m->apply.free_batches;
-        m->apply.free_batches = b->next_free;
-        for (size_t i = 0; i < MEMBER_APPLY_ENTRIES_MAX; i++) {
-            tsdb_results_deinit(&b->results[i]);
-        }
-        mem_free(b);
-    }
+    member_apply_close(m);
     for (size_t i = 0; i < m->options.peer_count; i++) {
         mem_free(m->options.peers[i]);
     }
     mem_free(m->options.peers);
-    mem_free(m->apply.queue.items);
     buf_deinit(&m->proposer.batch);
     buf_deinit(&m->peers.send_buf);
     settings_unref(m->settings.values);

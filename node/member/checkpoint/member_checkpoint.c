@@ -246,9 +246,7 @@ static void name(struct member *m, struct checkpoint_job *c)
  * may find there what it lacks, a start that would miss what only memory has. */
 static bool is_awaited(const struct member *m)
 {
-    const struct entry_queue *q = &m->apply.queue;
-    bool next = member_schedule_is_urgent(m) ||
-                (q->head < q->count && member_is_checkpoint(q->items[q->head]));
+    bool next = member_schedule_is_urgent(m) || member_apply_next_is_checkpoint(m);
     return next || member_is_draining(m) || m->snapshot.install != NULL || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
            m->repair.protocol != NULL;

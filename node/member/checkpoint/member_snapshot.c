@@ -523,9 +523,7 @@ static void done_swap_state(struct job *job)
     struct member *m = j->member;
     bool go = install_job_ended(j);
     if (j->code == ERR_OK) {
-        m->db = j->db;
-        m->applied_index = tsdb_applied_index(m->db);
-        m->apply.term = tsdb_applied_term(m->db);
+        member_apply_set_state(m, j->db);
         if (go) {
             member_load_state(m);
             member_divergence_forget(m);
@@ -570,7 +568,7 @@ static void done_swap_log(struct job *job)
 static void try_swap(struct member *m, struct install *t)
 {
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
-    if (m->snapshot.views > 0 || writing || m->apply.batch != NULL) {
+    if (m->snapshot.views > 0 || writing || member_apply_is_busy(m)) {
         return;
     }
     if (t->index <= member_control(m)->checkpoint_index) {

@@ -10,6 +10,20 @@
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 
+/* Entries being applied, and their results. */
+struct apply_batch {
+    struct job job; /* on LANE_APPLY, then for the local copy on LANE_LOG */
+    struct member *member;
+    struct apply_batch *next_free;
+    size_t count;
+    struct entry *entries[MEMBER_APPLY_ENTRIES_MAX];
+    struct tsdb_results results[MEMBER_APPLY_ENTRIES_MAX];
+    enum err_code code;
+    struct err err;
+    bool wait_copy; /* replies wait until the local copy is synced */
+    bool copy_metadata_only;
+};
+
 /* --- the queue --- */
 
 void member_apply_push(struct member *m, struct entry *entry)
@@ -389,4 +403,42 @@ void member_apply_pump(struct member *m)
     }
     m->apply.batch = b;
     member_submit(m, &b->job, LANE_APPLY, work_apply, done_apply);
+}
+
+bool member_apply_is_busy(const struct member *m)
+{
+    return m->apply.batch != NULL;
+}
+
+size_t member_apply_queued(const struct member *m)
+{
+    return m->apply.queue.count - m->apply.queue.head;
+}
+
+bool member_apply_next_is_checkpoint(const struct member *m)
+{
+    const struct entry_queue *q = &m->apply.queue;
+    return q->head < q->count && member_is_checkpoint(q->items[q->head]);
+}
+
+void member_apply_set_state(struct member *m, struct tsdb *db)
+{
+    CHECK(m->db == NULL);
+    CHECK(m->apply.batch == NULL);
+    m->db = db;
+    m->applied_index = tsdb_applied_index(db);
+    m->apply.term = tsdb_applied_term(db);
+}
+
+void member_apply_close(struct member *m)
+{
+    while (m->apply.free_batches != NULL) {
+        struct apply_batch *b = m->apply.free_batches;
+        m->apply.free_batches = b->next_free;
+        for (size_t i = 0; i < MEMBER_APPLY_ENTRIES_MAX; i++) {
+            tsdb_results_deinit(&b->results[i]);
+        }
+        mem_free(b);
+    }
+    mem_free(m->apply.queue.items);
 }

@@ -8,8 +8,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/err.h"
-#include "node/member/lane.h"
 #include "node/member/member.h"
 #include "raft/entry.h"
 
@@ -23,19 +21,7 @@ struct entry_queue {
     size_t capacity;
 };
 
-/* Entries being applied, and their results. */
-struct apply_batch {
-    struct job job; /* on LANE_APPLY, then for the local copy on LANE_LOG */
-    struct member *member;
-    struct apply_batch *next_free;
-    size_t count;
-    struct entry *entries[MEMBER_APPLY_ENTRIES_MAX];
-    struct tsdb_results results[MEMBER_APPLY_ENTRIES_MAX];
-    enum err_code code;
-    struct err err;
-    bool wait_copy; /* replies wait until the local copy is synced */
-    bool copy_metadata_only;
-};
+struct apply_batch;
 
 struct member_apply {
     struct entry_queue queue;  /* committed, not yet on the lane */
@@ -52,5 +38,13 @@ void member_apply_pump(struct member *m);
 /* Drops the queued entries. */
 void member_apply_clear(struct member *m);
 bool member_is_checkpoint(const struct entry *entry);
+/* Whether a batch is on the apply lane. */
+bool member_apply_is_busy(const struct member *m);
+/* The number of entries that wait for the lane. */
+size_t member_apply_queued(const struct member *m);
+bool member_apply_next_is_checkpoint(const struct member *m);
+/* Makes a newly opened tsdb the state. Takes it. */
+void member_apply_set_state(struct member *m, struct tsdb *db);
+void member_apply_close(struct member *m);
 
 #endif

@@ -298,7 +298,7 @@ static void apply_loaded(struct member *m)
 void member_raft_try_start(struct member *m)
 {
     /* What the core before this one gave out is still being applied: it would be news to it. */
-    if (m->state != MEMBER_STARTING || !m->loader.ready || m->apply.batch != NULL ||
+    if (m->state != MEMBER_STARTING || !m->loader.ready || member_apply_is_busy(m) ||
         !gate_is_open(m)) {
         return;
     }

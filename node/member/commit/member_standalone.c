@@ -86,23 +86,17 @@ static void take_end(struct member *m, uint64_t last, uint64_t term)
     member_standalone_applied(m);
 }
 
-static size_t queued(const struct member *m)
-{
-    return m->apply.queue.count - m->apply.queue.head;
-}
-
 /* Before the last entry is applied the state is older than what was answered. */
 void member_standalone_applied(struct member *m)
 {
-    const struct entry_queue *q = &m->apply.queue;
     if (m->state == MEMBER_STANDALONE && m->standalone.replay_next != 0 &&
-        queued(m) < REPLAY_QUEUE_MAX / 2) {
+        member_apply_queued(m) < REPLAY_QUEUE_MAX / 2) {
         uint64_t from = m->standalone.replay_next;
         m->standalone.replay_next = 0;
         replay_from(m, from);
     }
-    if (m->state != MEMBER_STANDALONE || !m->standalone.replay_read || m->apply.batch != NULL ||
-        q->head < q->count) {
+    if (m->state != MEMBER_STANDALONE || !m->standalone.replay_read || member_apply_is_busy(m) ||
+        member_apply_queued(m) > 0) {
         return;
     }
     m->standalone.replay_read = false;
@@ -137,7 +131,7 @@ static void done_replay(struct job *job)
         if (r->count > 0) {
             member_recovery_step(m, &r->step);
         }
-        if (r->count > 0 && queued(m) < REPLAY_QUEUE_MAX) {
+        if (r->count > 0 && member_apply_queued(m) < REPLAY_QUEUE_MAX) {
             replay_from(m, next);
         } else if (r->count > 0) {
             m->standalone.replay_next = next; /* the log may hold more than fits in memory */
