@@ -125,8 +125,7 @@ static void done_open(struct job *job)
         }
     } else {
         member_apply_set_state(m, o->db);
-        m->divergence.index = member_control(m)->checkpoint_index;
-        m->divergence.manifest = o->hash;
+        member_divergence_opened(m, o->hash);
     }
     mem_free(o);
     if (go && m->db != NULL) {
@@ -156,9 +155,9 @@ void member_load_state(struct member *m)
             return;
         }
         m->configuration = m->committed;
-        m->checkpointer.durable_configuration = m->committed;
+        member_checkpoint_loaded(m, &m->committed);
     }
-    m->compaction.progress = (struct tsdb_compaction){0}; /* was of the state before */
+    member_compaction_forget(m);
     member_load_settings(m);
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
     size_t count = 0;

@@ -117,7 +117,7 @@ static void put_message(const struct member *m, char *dst, size_t size)
     bool refused = member_is_refused(m);
     (void)snprintf(dst, size, "%s%s%s", m->message, m->message[0] != '\0' && refused ? "; " : "",
                    refused ? m->peers.refused : "");
-    if (m->snapshot.install != NULL && !refused) {
+    if (member_is_installing(m) && !refused) {
         member_snapshot_message(m, dst, size);
     }
     if (dst[0] == '\0') {

@@ -145,7 +145,7 @@ static bool must_transfer(const struct member *m)
 /* Again if it was refused, as too much was open: then what is awaited is the last of that. */
 static void propose_last_checkpoint(struct member *m)
 {
-    if (m->level == NULL && !m->checkpointer.running &&
+    if (m->level == NULL && !member_checkpoint_is_running(m) &&
         !member_is_open(m, m->stop.checkpoint_index) && is_checkpoint_due(m)) {
         member_checkpoint_propose(m);
         m->stop.checkpoint_index = member_last_proposed(m);
@@ -184,7 +184,7 @@ static bool somebody_waits(const struct member *m)
 static bool is_drained(const struct member *m)
 {
     return !must_transfer(m) && !somebody_waits(m) && !member_apply_is_busy(m) &&
-           m->level == NULL && !m->checkpointer.running && !is_checkpoint_due(m);
+           m->level == NULL && !member_checkpoint_is_running(m) && !is_checkpoint_due(m);
 }
 
 void member_stop_tick(struct member *m)

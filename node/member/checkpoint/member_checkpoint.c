@@ -208,9 +208,9 @@ static void done_name(struct job *job)
     take_start(m, &c->hard);
     member_truncate_set_holds(m, c->slot_index, c->kept_index);
     /* Parts that come in belong to no checkpoint yet. */
-    c->keep_count = m->snapshot.install == NULL ? choose_kept(m, c->keep) : 0;
+    c->keep_count = !member_is_installing(m) ? choose_kept(m, c->keep) : 0;
     /* Who gets as far as another checkpoint by the log needs none of a peer. */
-    c->forget = m->snapshot.install == NULL &&
+    c->forget = !member_is_installing(m) &&
                 m->checkpointer.started_ms > m->snapshot.install_ended_ms &&
                 !member_part_repair_is_due(m);
     m->checkpointer.cleaning = c->keep_count > 0;
@@ -247,7 +247,7 @@ static void name(struct member *m, struct checkpoint_job *c)
 static bool is_awaited(const struct member *m)
 {
     bool next = member_schedule_is_urgent(m) || member_apply_next_is_checkpoint(m);
-    return next || member_is_draining(m) || m->snapshot.install != NULL || m->level != NULL ||
+    return next || member_is_draining(m) || member_is_installing(m) || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
            m->repair.protocol != NULL;
 }
@@ -401,9 +401,8 @@ static void clean_for_space(struct member *m)
 {
     bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
-    if (!full || writing || m->checkpointer.cleaning || m->snapshot.install != NULL ||
-        m->db == NULL || member_control(m)->checkpoint_index == 0 ||
-        m->now_ms < m->checkpointer.clean_ms) {
+    if (!full || writing || m->checkpointer.cleaning || member_is_installing(m) || m->db == NULL ||
+        member_control(m)->checkpoint_index == 0 || m->now_ms < m->checkpointer.clean_ms) {
         return;
     }
     m->checkpointer.clean_ms = m->now_ms + MEMBER_DISK_FULL_CHECKPOINT_MS;
@@ -437,4 +436,24 @@ void member_checkpoint_tick(struct member *m)
     }
     member_checkpoint_resume(m);
     member_schedule_tick(m);
+}
+
+bool member_checkpoint_is_running(const struct member *m)
+{
+    return m->checkpointer.running;
+}
+
+bool member_checkpoint_is_blocked(const struct member *m)
+{
+    return m->checkpointer.blocked != NULL;
+}
+
+bool member_checkpoint_is_cleaning(const struct member *m)
+{
+    return m->checkpointer.cleaning;
+}
+
+void member_checkpoint_loaded(struct member *m, const struct configuration *c)
+{
+    m->checkpointer.durable_configuration = *c;
 }

@@ -46,5 +46,13 @@ bool member_checkpoint_lacks_space(const struct member *m);
 void member_checkpoint_close(struct member *m);
 /* There are files that the next checkpoint would remove. */
 bool member_checkpoint_left_files(const struct member *m);
+/* From the freeze until the checkpoint is complete or abandoned. */
+bool member_checkpoint_is_running(const struct member *m);
+/* It is running and waits for a corrupt part or for disk space. */
+bool member_checkpoint_is_blocked(const struct member *m);
+/* Obsolete files are being removed, so no new file may appear. */
+bool member_checkpoint_is_cleaning(const struct member *m);
+/* The state was loaded from a checkpoint with this configuration. */
+void member_checkpoint_loaded(struct member *m, const struct configuration *c);
 
 #endif

@@ -66,7 +66,7 @@ static bool is_due(struct member *m)
 
 void member_schedule_tick(struct member *m)
 {
-    if (m->db == NULL || m->checkpointer.running || m->level != NULL) {
+    if (m->db == NULL || member_checkpoint_is_running(m) || m->level != NULL) {
         return;
     }
     if (!member_may_propose(m)) {
@@ -106,7 +106,7 @@ void member_checkpoint(struct member *m, struct member_request *r)
     member_checkpoint_resume(m);
     /* One that is open has all that is applied now. What is asked for during a change of the level,
      * or while one is written, is proposed after it: changes behind it would wait for both. */
-    if (m->level == NULL && !m->checkpointer.running &&
+    if (m->level == NULL && !member_checkpoint_is_running(m) &&
         !member_is_open(m, m->schedule.index_proposed)) {
         member_checkpoint_propose(m);
     }

@@ -231,3 +231,8 @@ uint64_t member_compaction_that_joins(const struct member *m)
                ? 0
                : index;
 }
+
+void member_compaction_forget(struct member *m)
+{
+    m->compaction.progress = (struct tsdb_compaction){0};
+}

@@ -37,5 +37,7 @@ bool member_compaction_lacks_space(const struct member *m);
 void member_compaction_message(const struct member *m, char *dst, size_t size);
 /* The compaction that a checkpoint proposed now would include; 0: none. */
 uint64_t member_compaction_that_joins(const struct member *m);
+/* The state was replaced, and its compaction with it. */
+void member_compaction_forget(struct member *m);
 
 #endif

@@ -423,7 +423,7 @@ void member_fetch_response(struct member *m, uint64_t peer_id,
             return;
         }
     }
-    if (t->state == INSTALL_MANIFEST && m->checkpointer.cleaning) {
+    if (t->state == INSTALL_MANIFEST && member_checkpoint_is_cleaning(m)) {
         t->waits = true; /* for the tick */
         return;
     }
@@ -567,7 +567,7 @@ static void done_swap_log(struct job *job)
 
 static void try_swap(struct member *m, struct install *t)
 {
-    bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
+    bool writing = member_checkpoint_is_running(m) && !member_checkpoint_is_blocked(m);
     if (m->snapshot.views > 0 || writing || member_apply_is_busy(m)) {
         return;
     }
@@ -602,7 +602,7 @@ void member_install_tick(struct member *m)
     if (t->state <= INSTALL_FILES) {
         tell_peer(m, t);
     }
-    if (t->job_out || (t->waits && (m->now_ms < t->ask_ms || m->checkpointer.cleaning))) {
+    if (t->job_out || (t->waits && (m->now_ms < t->ask_ms || member_checkpoint_is_cleaning(m)))) {
         return;
     }
     if (t->waits) {
@@ -681,4 +681,9 @@ void member_view_closed(struct member *m)
 {
     CHECK(m->snapshot.views > 0);
     m->snapshot.views--;
+}
+
+bool member_is_installing(const struct member *m)
+{
+    return m->snapshot.install != NULL;
 }

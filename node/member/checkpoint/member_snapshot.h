@@ -35,5 +35,6 @@ bool member_install_drop(struct member *m);
 struct member_snapshot member_snapshot(const struct member *m);
 /* The same as text for the status. */
 void member_snapshot_message(const struct member *m, char *dst, size_t size);
+bool member_is_installing(const struct member *m);
 
 #endif

@@ -65,7 +65,7 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
     }
 }
 
-/* How far the Raft log may be cut; m->checkpointer.truncation.retained_by says who keeps the rest. */
+/* How far the Raft log may be truncated. Sets retained_by to what keeps the rest. */
 static uint64_t find_reach(struct member *m)
 {
     uint64_t index = member_control(m)->checkpoint_index;
@@ -275,4 +275,13 @@ void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t k
 {
     m->checkpointer.truncation.slot_index = slot_index;
     m->checkpointer.truncation.kept_index = kept_index;
+}
+
+bool member_truncate_past(struct member *m, uint64_t index)
+{
+    if (index <= m->checkpointer.truncation.index_min) {
+        return false;
+    }
+    m->checkpointer.truncation.index_min = index;
+    return true;
 }

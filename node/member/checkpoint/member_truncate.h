@@ -36,5 +36,8 @@ void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t k
 /* A checkpoint would free log even though nothing changed: log that was kept
  * for a slow replica, or that the previous process did not get to truncate. */
 bool member_truncate_is_possible(struct member *m);
+/* This entry is corrupt here, so the log need not be kept below it. False: that
+ * is known already. */
+bool member_truncate_past(struct member *m, uint64_t index);
 
 #endif

@@ -383,7 +383,7 @@ void member_apply_pump(struct member *m)
     if (m->apply.batch != NULL || q->head == q->count || member_is_ending(m)) {
         return;
     }
-    if (member_is_checkpoint(q->items[q->head]) && m->checkpointer.running &&
+    if (member_is_checkpoint(q->items[q->head]) && member_checkpoint_is_running(m) &&
         !is_weakened(m->options.weaken, WEAKEN_CHECKPOINTS)) {
         member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
         return;

@@ -244,7 +244,7 @@ static bool is_quiet(const struct member *m)
 {
     bool idle = m->proposer.first == NULL && m->proposer.batch_count == 0 &&
                 !member_apply_is_busy(m) && member_apply_queued(m) == 0 && m->jobs.log_count == 0 &&
-                !m->checkpointer.running;
+                !member_checkpoint_is_running(m);
     if (!idle || m->replica == NULL) {
         return idle;
     }
@@ -595,7 +595,7 @@ static const char *why_not_now(const struct member *m)
         m->configuration.index != m->committed.index) {
         return "a change of members is under way: retry";
     }
-    if (m->snapshot.install != NULL) {
+    if (member_is_installing(m)) {
         return "a checkpoint of another node is being installed: retry";
     }
     if (m->state != MEMBER_STANDALONE && member_leadership_is_behind(m)) {

@@ -82,7 +82,7 @@ void member_memory_message(const struct member *m, char *dst, size_t size)
         return;
     }
     char doing[64] = "waits for the next checkpoint";
-    if (m->checkpointer.running) {
+    if (member_checkpoint_is_running(m)) {
         (void)snprintf(doing, sizeof doing, "a checkpoint is written, since %" PRIu64 " s",
                        (m->now_ms - m->checkpointer.started_ms) / 1000);
     }

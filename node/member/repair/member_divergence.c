@@ -366,3 +366,9 @@ struct hash128 member_manifest_hash(const struct member *m, uint64_t index)
     buf_deinit(&bytes);
     return hash;
 }
+
+void member_divergence_opened(struct member *m, struct hash128 manifest)
+{
+    m->divergence.index = member_control(m)->checkpoint_index;
+    m->divergence.manifest = manifest;
+}

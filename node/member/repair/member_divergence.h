@@ -37,5 +37,7 @@ void member_divergence_forget(struct member *m);
 void member_divergence_close(struct member *m);
 /* On a lane: reads and hashes a manifest. 0: it is unreadable. */
 struct hash128 member_manifest_hash(const struct member *m, uint64_t index);
+/* The state was opened from a checkpoint whose manifest has this hash. */
+void member_divergence_opened(struct member *m, struct hash128 manifest);
 
 #endif

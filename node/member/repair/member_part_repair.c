@@ -324,7 +324,7 @@ static void fail_part(struct member *m, const struct part_job *j)
 static bool has_space(const struct member *m)
 {
     uint64_t size = part_rebuild_size_left(m->part_repair->rebuild);
-    bool awaited = m->checkpointer.blocked != NULL && !member_checkpoint_lacks_space(m);
+    bool awaited = member_checkpoint_is_blocked(m) && !member_checkpoint_lacks_space(m);
     return size == 0 || member_disk_space_beside(m, size) ||
            (awaited && size < member_disk_space_free(m));
 }
@@ -441,7 +441,7 @@ static void give_up_part(struct member *m)
         ahead |= m->peers.items[i].connected &&
                  m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
-    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && m->snapshot.install == NULL) {
+    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",

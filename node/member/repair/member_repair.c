@@ -392,8 +392,7 @@ uint64_t member_repair_deadline_ms(const struct member *m)
 static void send_snapshot_instead(struct member *m, uint64_t index)
 {
     uint64_t next = member_control(m)->checkpoint_index + 1;
-    if (index > m->checkpointer.truncation.index_min) {
-        m->checkpointer.truncation.index_min = index;
+    if (member_truncate_past(m, index)) {
         member_checkpoint_need(m, index > next ? index : next);
     }
 }
