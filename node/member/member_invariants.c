@@ -49,26 +49,6 @@ static void check_apply(const struct member *m)
     }
 }
 
-static void check_proposals(const struct member *m)
-{
-    const struct member_proposer *proposer = &m->proposer;
-    const struct proposal *previous = NULL;
-    uint64_t load_size = proposer->batch_load.memory_size;
-    for (const struct proposal *p = proposer->first; p != NULL; p = p->next) {
-        CHECK(previous == NULL || previous->index < p->index);
-        for (size_t i = 0; i < p->count; i++) {
-            const struct member_request *r = p->requests[i];
-            CHECK(r == NULL || r->phase == REQUEST_PROPOSED);
-            CHECK(r == NULL || r->slot == &p->requests[i]);
-        }
-        load_size += p->memory_size;
-        previous = p;
-    }
-    CHECK(proposer->last == previous);
-    CHECK(proposer->load_size == load_size);
-    CHECK((proposer->batch_count == 0) == (proposer->batch.size == 0));
-}
-
 static void check_waiting(const struct member *m)
 {
     CHECK(m->reads.confirming.count == 0 || m->replica != NULL);
@@ -104,7 +84,7 @@ void member_check_invariants(const struct member *m)
     check_state(m);
     check_durable(m);
     check_apply(m);
-    check_proposals(m);
+    member_proposer_check(m);
     member_requests_check(m);
     check_waiting(m);
     check_checkpointer(m);

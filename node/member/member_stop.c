@@ -169,14 +169,7 @@ void member_stop(struct member *m, uint64_t deadline_ms)
 
 static bool somebody_waits(const struct member *m)
 {
-    for (const struct proposal *p = m->proposer.first; p != NULL; p = p->next) {
-        for (size_t i = 0; i < p->count; i++) {
-            if (p->requests[i] != NULL) {
-                return true;
-            }
-        }
-    }
-    return m->proposer.batch_count > 0 ||
+    return member_proposer_is_awaited(m) ||
            (m->host.has_calls != NULL && m->host.has_calls(m->host.context));
 }
 
@@ -242,7 +235,7 @@ void member_close(struct member *m)
         mem_free(m->options.peers[i]);
     }
     mem_free(m->options.peers);
-    buf_deinit(&m->proposer.batch);
+    member_proposer_close(m);
     buf_deinit(&m->peers.send_buf);
     settings_unref(m->settings.values);
     nodes_deinit(&m->peers.nodes);

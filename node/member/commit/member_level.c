@@ -242,8 +242,8 @@ static void propose_setting(struct member *m)
 /* Nothing that was begun before is open: not in the log, the state or a local copy. */
 static bool is_quiet(const struct member *m)
 {
-    bool idle = m->proposer.first == NULL && m->proposer.batch_count == 0 &&
-                !member_apply_is_busy(m) && member_apply_queued(m) == 0 && m->jobs.log_count == 0 &&
+    bool idle = member_proposer_is_idle(m) && !member_apply_is_busy(m) &&
+                member_apply_queued(m) == 0 && m->jobs.log_count == 0 &&
                 !member_checkpoint_is_running(m);
     if (!idle || m->replica == NULL) {
         return idle;

@@ -16,7 +16,17 @@ enum {
 
 _Static_assert((int)MEMBER_BATCH_SIZE_MAX <= (int)LIMIT_ENTRY_SIZE_MAX, "a batch is one entry");
 
-/* --- gathering --- */
+/* An entry that was proposed here, and its requests in command order. */
+struct proposal {
+    struct proposal *next;
+    uint64_t index;
+    uint64_t term;
+    uint64_t memory_size; /* that its rows may take */
+    size_t count;
+    struct member_request *requests[]; /* NULL: cancelled */
+};
+
+/* --- batching --- */
 
 static void unslot(struct member_request *r)
 {
@@ -517,4 +527,47 @@ bool member_may_propose(const struct member *m)
         return m->standalone.ready;
     }
     return m->replica != NULL && m->formed && replica_status(m->replica).leader_ready;
+}
+
+bool member_proposer_is_awaited(const struct member *m)
+{
+    for (const struct proposal *p = m->proposer.first; p != NULL; p = p->next) {
+        for (size_t i = 0; i < p->count; i++) {
+            if (p->requests[i] != NULL) {
+                return true;
+            }
+        }
+    }
+    return m->proposer.batch_count > 0;
+}
+
+bool member_proposer_is_idle(const struct member *m)
+{
+    return m->proposer.first == NULL && m->proposer.batch_count == 0;
+}
+
+void member_proposer_close(struct member *m)
+{
+    CHECK(m->proposer.first == NULL);
+    buf_deinit(&m->proposer.batch);
+}
+
+void member_proposer_check(const struct member *m)
+{
+    const struct member_proposer *proposer = &m->proposer;
+    const struct proposal *previous = NULL;
+    uint64_t load_size = proposer->batch_load.memory_size;
+    for (const struct proposal *p = proposer->first; p != NULL; p = p->next) {
+        CHECK(previous == NULL || previous->index < p->index);
+        for (size_t i = 0; i < p->count; i++) {
+            const struct member_request *r = p->requests[i];
+            CHECK(r == NULL || r->phase == REQUEST_PROPOSED);
+            CHECK(r == NULL || r->slot == &p->requests[i]);
+        }
+        load_size += p->memory_size;
+        previous = p;
+    }
+    CHECK(proposer->last == previous);
+    CHECK(proposer->load_size == load_size);
+    CHECK((proposer->batch_count == 0) == (proposer->batch.size == 0));
 }

@@ -19,15 +19,7 @@ enum {
     MEMBER_BATCH_SIZE_MAX = 1 << 20, /* bytes at which an entry is proposed at once */
 };
 
-/* An entry that was proposed here, and its requests in command order. */
-struct proposal {
-    struct proposal *next;
-    uint64_t index;
-    uint64_t term;
-    uint64_t memory_size; /* that its rows may take */
-    size_t count;
-    struct member_request *requests[]; /* NULL: cancelled */
-};
+struct proposal;
 
 struct member_proposer {
     struct buf batch; /* the commands of the next entry */
@@ -71,5 +63,12 @@ void member_refuse_proposal(struct member *m, uint64_t index, enum err_code code
 void member_proposer_fail_all(struct member *m, enum err_code code, const char *text);
 /* As member_expire_list(), for open proposals. */
 void member_proposer_expire(struct member *m, uint64_t *next);
+/* Whether a command is batched, or a request waits for an open proposal. */
+bool member_proposer_is_awaited(const struct member *m);
+/* Nothing is batched and no proposal is open. */
+bool member_proposer_is_idle(const struct member *m);
+void member_proposer_close(struct member *m);
+/* The invariants of the batch and the open proposals. */
+void member_proposer_check(const struct member *m);
 
 #endif

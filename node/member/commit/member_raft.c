@@ -140,7 +140,7 @@ static void run_append(struct member *m, struct action *a)
 {
     CHECK(a->count > 0);
     uint64_t index = a->entries[0]->index;
-    if (m->proposer.last != NULL && index <= m->proposer.last->index) {
+    if (index <= member_last_proposed(m)) {
         member_lost_from(m, index,
                          "another leader took over before this was committed: retry with the same "
                          "request id");
