@@ -157,5 +157,7 @@ bool member_is_refused(const struct member *m);
 /* This node runs alone, but another cluster takes it for a lost member. That
  * cluster would never see what is written here. */
 bool member_is_claimed(const struct member *m);
+/* The node runs Raft, or is standalone and has replayed its WAL. */
+bool member_is_active(const struct member *m);
 
 #endif

@@ -62,8 +62,7 @@ static void check_disk(struct member *m)
         m->jobs.log_pulse = pulse;
         m->jobs.log_progress_ms = m->now_ms;
     }
-    bool serves =
-        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+    bool serves = member_is_active(m);
     bool takes_part = serves && !member_level_reads_here(m);
     unsigned limit_ms = member_install_swaps(m) ? MEMBER_SWAP_HANG_MS : MEMBER_DISK_HANG_MS;
     if (takes_part && !is_weakened(m->options.weaken, WEAKEN_HANGS) && m->jobs.log_count > 0 &&

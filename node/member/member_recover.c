@@ -107,3 +107,14 @@ void member_recovery_applied(struct member *m)
         }
     }
 }
+
+void member_recovery_replay(struct member *m)
+{
+    recovery_begin(&m->recovery.progress, RECOVERY_REDO, m->now_ms,
+                   storage_analysis_ms(m->storage));
+}
+
+void member_recovery_close(struct member *m)
+{
+    recovery_steps_deinit(&m->recovery.redo);
+}

@@ -26,5 +26,9 @@ void member_recovery_read(struct member *m, struct recovery_steps *steps);
 void member_recovery_loaded(struct member *m, struct recovery_steps *steps);
 /* More entries are applied. */
 void member_recovery_applied(struct member *m);
+/* The replay of the local WAL begins. */
+void member_recovery_replay(struct member *m);
+/* The replica is closed: drops the steps that it did not apply. */
+void member_recovery_close(struct member *m);
 
 #endif

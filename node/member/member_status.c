@@ -195,3 +195,8 @@ struct member_status member_status(const struct member *m)
                    s.contradicted && other[0] != '\0' ? "; " : "", other);
     return s;
 }
+
+bool member_is_active(const struct member *m)
+{
+    return m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+}

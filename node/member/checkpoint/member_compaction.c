@@ -138,8 +138,7 @@ static void wait_for_space(struct member *m)
 
 void member_compaction_tick(struct member *m)
 {
-    bool takes_part =
-        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+    bool takes_part = member_is_active(m);
     if (!takes_part || !member_may_view(m) || m->compaction.step_running || member_is_draining(m) ||
         m->level != NULL) {
         return;

@@ -92,8 +92,7 @@ static void done_measure(struct job *job)
 
 static bool is_watched(const struct member *m)
 {
-    bool serves =
-        m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);
+    bool serves = member_is_active(m);
     return serves && !is_weakened(m->options.weaken, WEAKEN_ROOM);
 }
 

@@ -389,16 +389,14 @@ static void enter_standalone(struct member *m, const struct era_job *j)
 {
     member_raft_close(m);
     member_set_state(m, MEMBER_STANDALONE);
-    m->standalone.index = j->index;
-    m->standalone.term = j->term_first;
-    m->standalone.ready = true;
+    member_standalone_enter(m, j->index, j->term_first);
     propose_setting(m);
 }
 
 static void enter_raft(struct member *m, const struct era_job *j)
 {
     member_set_term_durable(m, j->hard.term);
-    m->standalone.ready = false;
+    member_standalone_leave(m);
     set_phase(m, STARTING);
     member_raft_load(m);
 }

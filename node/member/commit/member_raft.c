@@ -21,7 +21,7 @@ void member_raft_close(struct member *m)
     m->raft.generation++;
     actions_reset(&m->raft.actions);
     member_loader_close(m);
-    recovery_steps_deinit(&m->recovery.redo);
+    member_recovery_close(m);
     m->raft.leader_gone_ms = 0;
     member_leadership_settle(m);
     member_reads_lost(m);

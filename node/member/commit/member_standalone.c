@@ -154,8 +154,7 @@ void member_standalone_start(struct member *m)
     member_set_message(m, "replaying the local WAL from index %" PRIu64, m->applied_index + 1);
     m->standalone.replay_next = 0;
     tsdb_expect_gaps(m->db, storage_report(m->storage, STORAGE_LOCAL)->index_gaps);
-    recovery_begin(&m->recovery.progress, RECOVERY_REDO, m->now_ms,
-                   storage_analysis_ms(m->storage));
+    member_recovery_replay(m);
     replay_from(m, m->applied_index + 1);
 }
 
@@ -246,4 +245,17 @@ void member_standalone_submit(struct member *m, struct entry *entry)
         member_log_unsynced(m);
     }
     member_submit(m, &c->job, LANE_LOG, work_commit, done_commit);
+}
+
+void member_standalone_enter(struct member *m, uint64_t index, uint64_t term)
+{
+    CHECK(m->state == MEMBER_STANDALONE);
+    m->standalone.index = index;
+    m->standalone.term = term;
+    m->standalone.ready = true;
+}
+
+void member_standalone_leave(struct member *m)
+{
+    m->standalone.ready = false;
 }

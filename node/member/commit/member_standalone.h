@@ -23,5 +23,10 @@ void member_standalone_start(struct member *m);
 void member_standalone_applied(struct member *m);
 /* Appends the entry, which must have the next index, and applies it. */
 void member_standalone_submit(struct member *m, struct entry *entry);
+/* A level change leaves Raft. Commits continue after 'index', with nothing to
+ * replay. */
+void member_standalone_enter(struct member *m, uint64_t index, uint64_t term);
+/* A level change enters Raft. */
+void member_standalone_leave(struct member *m);
 
 #endif

@@ -62,8 +62,7 @@ struct scrub_job {
 static bool takes_part(const struct member *m)
 {
     return m->db != NULL && !member_is_draining(m) &&
-           !is_weakened(m->options.weaken, WEAKEN_FOUND) &&
-           (m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready));
+           !is_weakened(m->options.weaken, WEAKEN_FOUND) && member_is_active(m);
 }
 
 /* --- a step --- */
