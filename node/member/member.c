@@ -160,17 +160,7 @@ void member_load_state(struct member *m)
     member_compaction_forget(m);
     member_load_settings(m);
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
-    size_t count = 0;
-    const struct tsdb_node *nodes = tsdb_nodes(m->db, &count);
-    m->peers.nodes.items =
-        mem_grow(m->peers.nodes.items, &m->peers.nodes.capacity, count + 1, sizeof *nodes);
-    if (count > 0) {
-        memcpy(m->peers.nodes.items, nodes, count * sizeof *nodes);
-    }
-    m->peers.nodes.count = count;
-    for (size_t i = 0; i < count; i++) {
-        member_forget_removed(m, nodes[i].removed != 0 ? nodes[i].directory_id : 0);
-    }
+    member_nodes_load(m);
 }
 
 static void bootstrap_or_resume(struct member *m)

@@ -115,4 +115,13 @@ bool member_send_message(struct member *m, uint64_t peer_id,
 /* A response to the peer was dropped. Its link is closed at the next tick. */
 void member_response_lost(struct member *m, uint64_t peer_id);
 
+/* --- member_peer_nodes.c --- */
+
+/* Copies the node list from the tsdb, which must be idle. */
+void member_nodes_load(struct member *m);
+/* The tsdb has applied this NODE_START command. */
+void member_nodes_start(struct member *m, const struct command *command);
+/* The tsdb has applied this NODE_REMOVED command. */
+void member_nodes_remove(struct member *m, const struct command *command);
+
 #endif

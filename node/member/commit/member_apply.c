@@ -141,34 +141,6 @@ static bool choose_copy(struct member *m, struct apply_batch *b)
 
 /* --- what the member itself learns from an entry --- */
 
-static void take_node_start(struct member *m, const struct command *command)
-{
-    struct tsdb_node start;
-    enum err_code code = nodes_read_start(command->body, &start, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
-    const struct tsdb_node *known = nodes_find(&m->peers.nodes, start.directory_id);
-    bool moved = known == NULL || strcmp(known->peer_address, start.peer_address) != 0;
-    code = nodes_start(&m->peers.nodes, command->body, NULL);
-    CHECK(code == ERR_OK);
-    if (moved) {
-        member_dial(m);
-    }
-}
-
-static void take_node_removed(struct member *m, const struct command *command)
-{
-    uint64_t id = 0;
-    enum err_code code = nodes_read_removal(command->body, &id, NULL);
-    CHECK(code == ERR_OK); /* the state has applied it */
-    code = nodes_remove(&m->peers.nodes, command->body, NULL);
-    CHECK(code == ERR_OK);
-    member_forget_removed(m, id);
-    /* It may have been welcomed before this start knew: told so by its next hello, it joins again. */
-    if (m->recovery.progress.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
-        m->host.disconnect(m->host.context, id, "was removed from the cluster");
-    }
-}
-
 static void take_command(struct member *m, const struct command *command, uint64_t index)
 {
     if (command->kind == COMMAND_SET_SETTING) {
@@ -179,9 +151,9 @@ static void take_command(struct member *m, const struct command *command, uint64
         member_put_hard(m);
         member_set_message(m, "%s", "");
     } else if (command->kind == COMMAND_NODE_START) {
-        take_node_start(m, command);
+        member_nodes_start(m, command);
     } else if (command->kind == COMMAND_NODE_REMOVED) {
-        take_node_removed(m, command);
+        member_nodes_remove(m, command);
     } else if (command->kind == COMMAND_CLUSTER_VERSION) {
         member_upgrade_applied(m, tsdb_cluster_version(m->db));
     }
