@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The configuration of one node, from four sources. Every option of
- * config_option.h is a flag (--wal-segment-size), a variable
- * (TIDEMARK_WAL_SEGMENT_SIZE) and a key of a TOML file (wal-segment-size); the
- * first of these that gives it counts, then the default. Of a flag given twice
- * the last counts; an empty variable is none.
+/* The configuration of one node. Every option of config_option.h is a flag
+ * (--wal-segment-size), an environment variable (TIDEMARK_WAL_SEGMENT_SIZE) and
+ * a key of a TOML file (wal-segment-size). They take precedence in that order,
+ * followed by the default. If a flag is repeated, the last one counts. An empty
+ * variable counts as unset.
  *
- * Unknown flags and keys are errors with a "did you mean"; an unknown TIDEMARK_*
- * variable only if it looks like a known one (the client has variables of its
- * own, and container platforms invent some). What concerns the whole cluster is
- * not here but a setting in the replicated state. */
+ * An unknown flag or key is an error with a suggestion. An unknown TIDEMARK_*
+ * variable is an error only if it resembles a known one, because the client and
+ * container platforms define others. Cluster-wide values are not options but
+ * settings in the replicated state. */
 #ifndef TIDEMARK_NODE_CONFIG_CONFIG_H
 #define TIDEMARK_NODE_CONFIG_CONFIG_H
 

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The option table, and the parsing and printing of each kind of value. */
 #include "node/config/config_option.h"
 
 #include <inttypes.h>

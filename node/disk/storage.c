@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Opens, locks and closes a data directory, and gives the log lane its files. */
 #include "node/disk/storage.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 /* The data directory of a node:
  *
  *   DIR/lock           held while the node runs
- *   DIR/hard-state.*   promises (hard_state.h)
+ *   DIR/hard-state.*   identity, term and vote (hard_state.h)
  *   DIR/control.*      what recovery starts from (control.h)
  *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
  *   DIR/contradiction  text; exists until an operator acknowledges a contradiction

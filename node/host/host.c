@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Connects the member to the libuv loop: timers, signals, peer links and the
+ * client services. */
 #include "node/host/host.h"
 
 #include <inttypes.h>

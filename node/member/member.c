@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* The member's lifecycle: opening the state, choosing between bootstrap, Raft
+ * and standalone commit, and the tick that drives every part. */
 #include "node/member/member.h"
 
 #include <inttypes.h>

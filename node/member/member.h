@@ -1,20 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The node's core: every state machine of a node, driven by events, the same
- * in production (host.h) and in the simulator (sim/).
+/* The core of a node: all its state machines, driven by events. The same code
+ * runs in production (node/host/) and in the simulator (sim/).
  *
- *   open ──► OPENING ──┬─► FORMING ──► (found, adopt) ──► STARTING ──► RUNNING
- *                      ├─► FORMING ──► (join) ──────────► STARTING
- *                      ├─► REPAIRING ──► STARTING             │
- *                      ├─► STARTING                           ├─► REPAIRING (damage found)
- *                      └─► LOCAL (one node without Raft)      │
- *                             │ ▲                             │
- *          STARTING ◄── to 3 ─┘ └────────── from level 3 ─────┤
- *                                                             ▼
- *                 any ──► STOPPING ──► STOPPED         (stop, or fail-stop)
+ *   open ──► OPENING ──┬─► FORMING (bootstrap or join) ──► STARTING
+ *                      ├─► STARTING
+ *                      └─► STANDALONE (one node without Raft)
  *
- * The member lives on the loop thread. It reaches the disk only by jobs
- * (lane.h), peers only by host->send(), time only by the now_ms that its host passes in.
- * After every call the host asks member_deadline_ms() again. */
+ *   STARTING ◄──► REPAIRING     the Raft log is corrupt
+ *   STARTING ◄──► RUNNING       back to repair the log or to raise the term
+ *   RUNNING ──► STANDALONE      a single node leaves level 3
+ *   STANDALONE ──► STARTING     it enters level 3
+ *   any ──► STOPPING ──► STOPPED
+ *
+ * The member runs on the loop thread. It reaches the disk only through jobs
+ * (lane.h) and peers only through host->send(). Its only clock is the now_ms
+ * that the host passes in. The host calls member_deadline_ms() again after
+ * every call. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Links to peers: who they are and what they say. */
+/* Keeps the table of peers, verifies their hellos (node/cluster/identity.h),
+ * and dispatches their messages to the other parts. */
 #include "node/member/member_peer.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What others may see of a member. */
+/* Read-only views of the member: its status, health and message for operators. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the kernel says about this process, from /proc and its cgroup. What can't be read is 0. */
+/* Reads the resource usage and limits of this process from /proc and its cgroup. A value that
+ * cannot be read is 0. */
 #ifndef TIDEMARK_NODE_SERVICE_PROCESS_STATS_H
 #define TIDEMARK_NODE_SERVICE_PROCESS_STATS_H
 

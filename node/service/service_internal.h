@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the parts of the services share. Only node/service*.c may include this.
+/* The state and functions that the request handlers share. Only the files of node/service/ and
+ * their tests may include this header.
  *
- *   service.c         life, health, errors
- *   service_data.c    OpenSession, Write
- *   service_scan.c    Scan, and the state hash
- *   service_admin.c   settings, catalog, members, checkpoints
- *   service_status.c  NodeStatus, ClusterStatus
- *   service_stats.c what both need of the logs and the process
- *   service_http.c    the HTTP server: probes
- *   service_metrics.c ... and metrics
- *   service_lines.c   ... and lines of the line protocol; WriteLines
- *   service_query.c   ... and what its clients ask first */
+ *   service.c              startup, health and shutdown
+ *   service_transport.c    calls over gRPC and HTTP
+ *   service_data.c         OpenSession, Write, Delete, SetTags
+ *   service_scan.c         Scan, StateHash
+ *   service_admin.c        settings, catalog, members, checkpoints
+ *   service_upgrade.c      the cluster version
+ *   service_status.c       NodeStatus, ClusterStatus
+ *   service_node_status.c  the status message of a node
+ *   service_stats.c        statistics of the logs and the process
+ *   service_http.c         the HTTP server and its probes
+ *   service_metrics.c      GET /metrics
+ *   service_lines.c        writes in the line protocol
+ *   service_query.c        the InfluxQL statements that writing clients send */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* GET /metrics. The figures of the logs are read on their lane first. What is
- * exported, its name and its meaning stand in the tables below. */
+/* GET /metrics. A job first reads the statistics of the logs on the log lane. The tables below
+ * define the name and meaning of each metric. */
 #include <inttypes.h>
 #include <stdio.h>
 

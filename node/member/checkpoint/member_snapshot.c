@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Taking a checkpoint as a snapshot. The node that needs it pulls: the manifest from
- * the peer that named the checkpoint, then the parts that it lacks, chunk by chunk,
- * from any node that has them; so it resumes where it was after a crash of either
- * side, and the giver keeps nothing but the files (member_snapshot_send.c). How fast it goes is up
- * to the giver: our own settings are old until the checkpoint is here.
+/* Installs a snapshot. The node that needs it pulls the manifest from the peer
+ * that offered the checkpoint, then the missing parts, chunk by chunk, from any
+ * node that has them. The sender keeps no state (member_snapshot_send.c), so a
+ * transfer resumes after a crash of either side. The sender also sets the rate,
+ * because the receiver's settings are outdated until the install ends.
  *
  *   MANIFEST ──► FILES ──► SWAP (waits for open scans and a checkpoint of ours)
  *      │            │         └─► control file ─► log ─► state opened ─► done
- *      └────────────┴── nobody has it any more ─► abandoned */
+ *      └────────────┴── no peer has it any more ─► abandoned */
 #include "node/member/checkpoint/member_snapshot.h"
 
 #include <inttypes.h>

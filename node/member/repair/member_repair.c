@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Repair before joining (raft/repair.h decides), and answers to other nodes'
- * repairs, which work whatever we are doing ourselves. */
+/* Runs the repair of the Raft log before the node rejoins; raft/repair.h makes
+ * the decisions. Also responds to the repair requests of peers, even while this
+ * node is repairing itself. */
 #include "node/member/repair/member_repair.h"
 
 #include <inttypes.h>
