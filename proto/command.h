@@ -8,7 +8,7 @@
  * The body is a protobuf message, for writes the very bytes that the client sent.
  *
  * A command that is too large for one entry stands in several, one behind the
- * other without a gap and of one term (safety.md G2), each a PART alone in its entry:
+ * other without a gap and of one term (safety-rules.md W2), each a PART alone in its entry:
  *
  *   body of a PART:  place varint | count varint | piece of the command as above
  *

@@ -46,7 +46,7 @@ bool configuration_is_voter(const struct configuration *c, uint64_t id);
 /* The same servers, in the same order and roles, at the same addresses. The index does not count. */
 bool configuration_equal(const struct configuration *a, const struct configuration *b);
 
-/* Whether 'to' is one step from 'from' (safety.md B5): one server is added at
+/* Whether 'to' is one step from 'from' (safety-rules.md B5): one server is added at
  * the end as spare or standby, removed, moved up or down by one role, or gets
  * another address; all others stay as and where they are. ERR_INVALID says what is wrong. */
 MUST_CHECK enum err_code configuration_check_step(const struct configuration *from,

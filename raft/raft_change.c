@@ -48,7 +48,7 @@ void raft_change_fail(struct replica *r, const char *reason)
     raft_actions_put(r->actions, ACTION_CHANGE_FAILED)->reason = reason;
 }
 
-/* The majorities of safety.md B5, among those who answered since the step was
+/* The majorities of safety-rules.md B5, among those who answered since the step was
  * asked for. What they hold counts as libraft knows it: durable there. */
 static bool has_majorities(const struct replica *r)
 {

@@ -99,7 +99,7 @@ uint64_t replica_age_ms(const struct replica *r, uint64_t now_ms)
     return r->current.known ? now_ms - r->current.ms : UINT64_MAX;
 }
 
-/* --- a leader that is gone (safety.md I) --- */
+/* --- a leader that is gone (safety-rules.md I) --- */
 
 static enum err_code check_leader_gone(const struct replica *r, uint64_t id, struct err *e)
 {
@@ -196,7 +196,7 @@ void raft_follow_settle(struct replica *r)
 }
 
 /* --- votes that libraft does not give: our own where no other is asked for (G16), and that of a
- * server that doesn't know that it has one (safety.md B5) --- */
+ * server that doesn't know that it has one (safety-rules.md B5) --- */
 
 static void reply_to_vote(struct replica *r, const struct raft_request_vote *request)
 {

@@ -43,7 +43,7 @@ enum raft_guard_number {
     RAFT_G14,
     RAFT_G15,
     RAFT_G16,
-    /* Rules of safety.md that are kept here as well. */
+    /* Rules of safety-rules.md that are kept here as well. */
     RAFT_B1,            /* messages wait for hard state */
     RAFT_B5_HELD,       /* majorities before a membership step */
     RAFT_B5_VOTE,       /* a server that doesn't know yet that it is a voter */
@@ -118,7 +118,7 @@ void raft_guard_candidate(const struct raft_guards *g, struct raft *core);
 /* G16: whether a new term must be begun for server 'id' before libraft lets it lead. */
 bool raft_guard_alone(const struct raft_guards *g, const struct configuration *c, uint64_t id);
 
-/* safety.md B5: what a server whose own log does not name it a voter does with
+/* safety-rules.md B5: what a server whose own log does not name it a voter does with
  * a request for its vote. libraft would refuse every one. */
 enum raft_guard_verdict {
     RAFT_VOTE_CORE,  /* nothing special: libraft decides */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Messages that wait for hard state (safety.md B1).
+/* Messages that wait for hard state (safety-rules.md B1).
  *
  * A message may say what a term or vote that is not on disk yet implies; a
  * crash would forget the promise after others relied on it. So while a hard

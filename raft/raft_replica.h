@@ -95,7 +95,7 @@ struct raft_change {
     uint64_t deadline_ms;
 };
 
-/* safety.md I */
+/* safety-rules.md I */
 struct raft_gone {
     bool wanted; /* give it to libraft as soon as that listens */
     uint64_t leader;
@@ -259,7 +259,7 @@ void raft_follow_committed(struct replica *r, uint64_t term, uint64_t index);
 void raft_follow_current(struct replica *r); /* after every event */
 /* Nothing was done, or heard, since then. */
 void raft_follow_gap(struct replica *r, uint64_t since_ms, uint64_t now_ms);
-/* True: the request is answered here (safety.md B5), libraft must not see it. */
+/* True: the request is answered here (safety-rules.md B5), libraft must not see it. */
 bool raft_follow_vote(struct replica *r, const struct raft_packet *p);
 enum err_code raft_follow_installed(struct replica *r, const struct event *event, struct err *e);
 enum err_code raft_follow_checkpoint(struct replica *r, const struct event *event, struct err *e);

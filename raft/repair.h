@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Repair before joining (safety.md C): decides, hole by hole, what a damaged
+/* Repair before joining (safety-rules.md C): decides, hole by hole, what a damaged
  * Raft log takes from its peers, what is proved uncommitted and may be
  * dropped, and what it must wait for. A pure function like replica.h:
  * events in, actions out.
@@ -21,7 +21,7 @@
  * Nothing is kept but the log, the stored term and 'term_began': after a crash
  * at any moment the repair starts again from them.
  *
- * What the caller keeps (safety.md C2): before repair_start() and before
+ * What the caller keeps (safety-rules.md C2): before repair_start() and before
  * repair_answer() may raise our term, hard state holds 'term_began' = the term
  * stored then; a restart into repair reuses it; it is cleared, durably, after
  * REPAIR_DONE and before anything is acknowledged or voted.

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rules C1-C5 of safety.md as a function of what we hold and of what our
+/* The rules C1-C5 of safety-rules.md as a function of what we hold and of what our
  * peers said in answer to one question: what may be done now?
  *
  * A verdict names identities, (index, term), never bytes: an identity names one

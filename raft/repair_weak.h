@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Weaker forms of the rules, one for each thing that a clause of safety.md C
+/* Weaker forms of the rules, one for each thing that a clause of safety-rules.md C
  * says, so that tests can show that each is needed: with any of them on, a test
  * fails. Only a test that compiles the sources with REPAIR_WEAKENED has them
  * (test/repair_weakened.h); everywhere else WEAK() is false. */

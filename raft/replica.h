@@ -10,7 +10,7 @@
  * hard state leave as actions and come back as events. The same events give
  * the same actions.
  *
- * Promises of a node (safety.md B1) are kept here: after ACTION_HARD_STATE
+ * Promises of a node (safety-rules.md B1) are kept here: after ACTION_HARD_STATE
  * every message waits inside until EVENT_HARD_STATE_DURABLE. The caller runs
  * actions in the order given; ACTION_HARD_STATE, ACTION_APPEND and ACTION_INSTALL
  * go to one FIFO, the log lane.
@@ -88,14 +88,14 @@ enum event_type {
     EVENT_TRANSFER,           /* hand leadership over; given up after two election timeouts */
     EVENT_CHANGE,         /* leader: propose 'configuration' (one server, one step) once majorities
                                  answer: ACTION_CONFIGURATION or ACTION_CHANGE_FAILED follows */
-    EVENT_LEADER_GONE,    /* follower: the leader's process is dead (safety.md I) */
+    EVENT_LEADER_GONE,    /* follower: the leader's process is dead (safety-rules.md I) */
     EVENT_SNAPSHOT_ENDED, /* the transfer of our snapshot to peer 'id' ended (or broke) */
     EVENT_TIMERS,         /* heartbeat_ms and election_ms changed */
     EVENT_FLOOR,          /* 'floor' is in force from now on */
     EVENT_PEER_LINKED,    /* a new link to peer 'id' is up: its process may have restarted */
 };
 
-/* What the log has room for, in bytes (safety.md H1). Entries of an append that find none are
+/* What the log has room for, in bytes (safety-rules.md H1). Entries of an append that find none are
  * left out: it counts as a shorter one, and they are sent again later. */
 struct replica_room {
     uint64_t all;       /* for entries of any kind */

@@ -51,7 +51,7 @@ struct peer_events {
     void (*up)(void *context, uint64_t id, const struct peer_hello *hello);
     void (*down)(void *context, uint64_t id, const char *reason);
     /* After down(), once at most: nobody listens any more where that peer listened, its
-     * address refuses connections: its process is dead (safety.md I). */
+     * address refuses connections: its process is dead (safety-rules.md I). */
     void (*dead)(void *context, uint64_t id);
     void (*message)(void *context, uint64_t id, struct bytes message); /* borrowed */
     /* Our hello was refused there. id 0: the other side did not say who it is. */

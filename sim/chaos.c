@@ -91,7 +91,7 @@ static void slow_disk(struct world *w)
 }
 
 /* A small disk, which the node itself fills: what it looks at once a second can't take
- * it by surprise (safety.md H1). */
+ * it by surprise (safety-rules.md H1). */
 static void fill_disk(struct world *w)
 {
     struct node *n = any_node(w);
@@ -341,7 +341,7 @@ static void hurt_one(struct world *w)
 }
 
 /* An image can be told from the directory only if a start that came after it
- * has been stored by the others (safety.md B2 names this limit). */
+ * has been stored by the others (safety-rules.md B2 names this limit). */
 static bool image_can_be_told(const struct world *w, const struct node *n)
 {
     struct member_status s = member_status(n->member);

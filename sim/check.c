@@ -80,7 +80,7 @@ static void count_merge(struct node *n)
     n->bytes_merged = merged;
 }
 
-/* Every node makes the same checkpoints of the same bytes (safety.md E2). */
+/* Every node makes the same checkpoints of the same bytes (safety-rules.md E2). */
 static void check_checkpoint(struct node *n, uint64_t index)
 {
     struct world *w = n->world;
@@ -105,7 +105,7 @@ static void check_checkpoint(struct node *n, uint64_t index)
     buf_deinit(&manifest);
 }
 
-/* Nothing leaves a log before a majority holds it in a checkpoint (safety.md E3). */
+/* Nothing leaves a log before a majority holds it in a checkpoint (safety-rules.md E3). */
 static void check_cut(struct node *n, const struct member_status *s)
 {
     struct world *w = n->world;
@@ -223,7 +223,7 @@ static uint64_t level_changed_index(struct node *n)
 }
 
 /* Since it is level byrl (or off, which is as that in a cluster), the local WAL
- * takes metadata alone (safety.md D2). */
+ * takes metadata alone (safety-rules.md D2). */
 static void check_copies(struct node *n)
 {
     struct wal *local = storage_wal(n->storage, STORAGE_LOCAL);

@@ -2,7 +2,7 @@
 /* Clients: what they do, and what they were told (client_internal.h).
  *
  * The rows that one write in four adds make it too large for one entry of the log in half
- * of the worlds, so that it stands in parts (safety.md G2): all its rows are there or
+ * of the worlds, so that it stands in parts (safety-rules.md W2): all its rows are there or
  * none, in every state that is read.
  *
  * A client repeats an operation with the same request id until it knows the outcome.
@@ -191,7 +191,7 @@ static void done_piece(struct member_request *r, const struct member_reply *repl
     mem_free(r);
 }
 
-/* A change that is not one (safety.md G2): half of its rows take effect by themselves. */
+/* A change that is not one (safety-rules.md W2): half of its rows take effect by themselves. */
 static void propose_piece(struct client *c)
 {
     struct node *n = pick_node(c->world);

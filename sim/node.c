@@ -345,7 +345,7 @@ static void open_member(struct node *n)
     n->member = member_open(&options, now_ms(n));
 }
 
-/* What a node without repair does (safety.md C): everything after the damage is lost. */
+/* What a node without repair does (safety-rules.md C): everything after the damage is lost. */
 static void cut_at_hole(struct node *n)
 {
     struct wal *w = storage_wal(n->storage, STORAGE_RAFT);

@@ -115,11 +115,11 @@ struct client;
 /* Rules that the simulated machines and clients break, beside those of
  * node/member/member_weaken.h that the members break. */
 enum world_weaken {
-    WORLD_WEAKEN_CHANGES = 1U << 26,   /* G2: a large write is sent in two pieces */
+    WORLD_WEAKEN_CHANGES = 1U << 26,   /* W2: a large write is sent in two pieces */
     WORLD_WEAKEN_ROLLBACKS = 1U << 27, /* B2: nothing tells a directory from its image */
     WORLD_WEAKEN_WIPES = 1U << 28,     /* B3: a wiped directory keeps its id */
     WORLD_WEAKEN_REPAIR = 1U << 29,    /* C: a log is cut at its first hole, not repaired */
-    WORLD_WEAKEN_ANSWERS = 1U << 30,   /* G1: a repeated write does not say that it is one */
+    WORLD_WEAKEN_ANSWERS = 1U << 30,   /* W1: a repeated write does not say that it is one */
 };
 
 /* What happens to the cluster version. */

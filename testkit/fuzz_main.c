@@ -4,7 +4,7 @@
  * that every build and every compiler has the target in its tests.
  *
  * No input may take more than 16 MB of memory: a length is bounded by what there is
- * to read before memory is taken for it (F11 of docs/internals/safety-tests.md).
+ * to read before memory is taken for it (DF11 of docs/internals/safety-tests.md).
  *
  *   fuzz_x FILE-OR-DIRECTORY...
  *

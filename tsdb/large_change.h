@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A change that is too large for one log entry, gathered from its parts
- * (proto/command.h, safety.md G2).
+ * (proto/command.h, safety-rules.md W2).
  *
  *   part 0, part 1, ..., last part     in entries that follow each other without
  *                                      a gap, all of one term

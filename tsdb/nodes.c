@@ -144,7 +144,7 @@ enum err_code nodes_start(struct nodes *n, struct bytes request, struct err *e)
 }
 
 /* Its log lacks all removals since its own, which a majority has stored: should it come back,
- * it gets no vote (safety.md B3). */
+ * it gets no vote (safety-rules.md B3). */
 static void forget(struct nodes *n, size_t place)
 {
     CHECK(place < n->count);

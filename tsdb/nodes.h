@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Directories that the cluster knows: their starts, so that a rolled-back one is
- * noticed, and those removed, so that an id never comes back (safety.md B2). The last
+ * noticed, and those removed, so that an id never comes back (safety-rules.md B2). The last
  * LIMIT_REMOVED_NODES_MAX of these, that is: a removal is never refused.
  *
  *   encoded:  formed u8 | cluster_id u64 | count varint | node ...     by rising directory id

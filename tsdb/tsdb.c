@@ -41,7 +41,7 @@ bool tsdb_name_is_valid(const char *name)
 
 /* --- opening --- */
 
-/* A part that is damaged, or gone, is refilled from another node (safety.md E4);
+/* A part that is damaged, or gone, is refilled from another node (safety-rules.md E4);
  * the rest of the state can be used meanwhile. */
 static enum err_code open_part(struct tsdb *db, const struct part_info *info, struct part **out,
                                struct err *e)

@@ -13,7 +13,7 @@
  *
  * In FROZEN the rows up to the checkpoint's index are immutable and are being
  * written by tsdb_checkpoint_step(), while later entries are applied to new
- * memory tables. The next CHECKPOINT entry must wait until LIVE (safety.md E2).
+ * memory tables. The next CHECKPOINT entry must wait until LIVE (safety-rules.md E2).
  *
  * Checkpoints, snapshots, repair and salvage have their own headers beside
  * this one: tsdb_checkpoint.h, tsdb_install.h, tsdb_repair.h, tsdb_rescue.h.
@@ -43,7 +43,7 @@ struct tsdb_options {
     const struct log *log;     /* may be NULL */
     const char *dir;           /* of the checkpoints alone; made if missing */
     uint64_t checkpoint_index; /* what the control file names; 0: none, the state is empty */
-    bool forget_sessions;      /* test switch for safety.md E1; a release build ignores it */
+    bool forget_sessions;      /* test switch for safety-rules.md E1; a release build ignores it */
 };
 
 /* Opens the state of a checkpoint. ERR_CORRUPT: the manifest is damaged or gone. Of
@@ -100,7 +100,7 @@ MUST_CHECK enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t te
                                     struct err *e);
 /* Owner. Entries up to 'index' are of a log that has lost some: a session that none of
  * them has opened or closed is taken for one that is open. 0: the log is over. Never for
- * entries that other nodes apply as well (safety.md G1). */
+ * entries that other nodes apply as well (safety-rules.md W1). */
 void tsdb_expect_gaps(struct tsdb *db, uint64_t index);
 /* Any other entry moves the applied index on; a membership entry also replaces
  * the stored configuration (opaque bytes). */
@@ -122,13 +122,13 @@ struct tsdb_load {
 MUST_CHECK enum err_code tsdb_validate(struct tsdb *db, const struct command *command,
                                        struct tsdb_load *load, struct err *e);
 
-/* --- retention (safety.md E5) --- */
+/* --- retention (safety-rules.md E5) --- */
 
 /* Whether the tables would lose rows in parts if the log said that it is 'now_ms'
  * since 1970, and the last time it did is long enough ago. Any thread. */
 bool tsdb_retention_due(struct tsdb *db, uint64_t now_ms);
 
-/* --- members, as the state knows them (identity, safety.md B2) --- */
+/* --- members, as the state knows them (identity, safety-rules.md B2) --- */
 
 struct tsdb_node {
     uint64_t directory_id;

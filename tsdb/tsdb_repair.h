@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Corrupt parts (safety.md E4): listing them, repairing them from a replica,
+/* Corrupt parts (safety-rules.md E4): listing them, repairing them from a replica,
  * and finding them by scrubbing.
  *
  * "Owner" is the thread that applies entries (tsdb/tsdb.h). */

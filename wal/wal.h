@@ -51,7 +51,7 @@ struct wal_entry {
 };
 
 /* How far a log reaches, as hard state (Raft log) or the control file (local
- * WAL) keep it, so that a vanished segment is noticed (safety.md A7). */
+ * WAL) keep it, so that a vanished segment is noticed (safety-rules.md A7). */
 struct wal_extent {
     uint64_t segment_first;
     uint64_t segment_last;
@@ -110,7 +110,7 @@ struct wal_options {
     bool watched;
 
     /* Makes the new extent durable before it returns; called by wal_open(),
-     * at a segment change and by a cut, on the log's thread (safety.md A3, A7). */
+     * at a segment change and by a cut, on the log's thread (safety-rules.md A3, A7). */
     enum err_code (*extent_changed)(void *context, const struct wal_extent *extent, struct err *e);
     /* May be NULL: how far wal_open() is, before it reads the segment at 'lsn'. Bytes are
      * those of whole segments. On the log's thread. */
@@ -156,7 +156,7 @@ struct wal_report {
 /* --- life --- */
 
 /* Opens or founds a log: reads every segment, classifies every slot, rewrites
- * and syncs what is not provably durable (safety.md A6), zeroes a torn tail.
+ * and syncs what is not provably durable (safety-rules.md A6), zeroes a torn tail.
  * Opening twice gives the same answer.
  * Local role: ERR_CORRUPT when the recovery mode refuses, naming segment and offset.
  * ERR_UNSUPPORTED: a newer format. ERR_INVALID: a segment of another log, cluster
@@ -242,7 +242,7 @@ MUST_CHECK enum err_code wal_rotate(struct wal *w, struct err *e);
 MUST_CHECK enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err *e);
 
 /* Up to size_max bytes of work towards zeroed files: one for the next segment, so that no
- * append has to wait for it (safety.md A2), and in the second half of a segment one more, so
+ * append has to wait for it (safety-rules.md A2), and in the second half of a segment one more, so
  * that one is always left (H1). To be called between batches until *done.
  * 'ahead': the disk has room for that; without, only the first is kept, and no spare ones.
  * ERR_NO_SPACE: there is no room for it; what is ready stays. */
@@ -255,7 +255,7 @@ MUST_CHECK enum err_code wal_prepare(struct wal *w, bool ahead, uint64_t size_ma
 uint64_t wal_room(const struct wal *w, uint64_t *unit);
 uint64_t wal_record_room(size_t payload_size);
 
-/* --- repair (safety.md A8, C1, C3) --- */
+/* --- repair (safety-rules.md A8, C1, C3) --- */
 
 /* Raft role. Fills the holes at these indexes, which rise. An entry whose index, term, size and
  * crc are those of the lost record is written in its old place, else into the segment's side

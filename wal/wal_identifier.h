@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Identifiers: what a record was, kept megabytes away from it (safety.md A5).
+/* Identifiers: what a record was, kept megabytes away from it (safety-rules.md A5).
  *
  * They stand in the identifier area of a segment, in pages:
  *

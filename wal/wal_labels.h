@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Labels: what a segment holds beside entries, and what an open needs to tell what was
- * lost: its header, its pages of identifiers (safety.md A5) and its MARKs. The scrubber
+ * lost: its header, its pages of identifiers (safety-rules.md A5) and its MARKs. The scrubber
  * reads them from the disk, one piece after the other, and writes anew what is damaged:
  *
  *   header        all of it is known
  *   identifier    from the header of its record
  *   MARK          from its identifier, and the header of a record next to it
  *
- * Written, synced, read back, then counted (safety.md A8). What can't be made again, since
+ * Written, synced, read back, then counted (safety-rules.md A8). What can't be made again, since
  * both are damaged, is counted as found in each round: the entry scrub may bring one back.
  *
  * Of the segment that is written to, only pages are read that are on the disk. */

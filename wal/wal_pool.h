@@ -5,7 +5,7 @@
  *   (nothing)  ── step ──► DIRTY
  *
  * A file that was found at open is DIRTY, zeros or not: what the cache shows may
- * never have reached the disk (safety.md A2). Zeroing goes in steps, so that a
+ * never have reached the disk (safety-rules.md A2). Zeroing goes in steps, so that a
  * busy log can do it between batches.
  *
  * A pool belongs to the thread of its log. */

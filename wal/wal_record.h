@@ -25,7 +25,7 @@
  *
  * The header begins and ends with bytes that are never zero, so that a sector
  * boundary anywhere inside leaves no piece that is legitimately all zero: a piece of
- * zeros was never written (safety.md A4).
+ * zeros was never written (safety-rules.md A4).
  *
  *   type      index                    term       before
  *   entry     its index                its term   Raft: term of the entry index - 1

@@ -379,7 +379,7 @@ static uint64_t margin_of_copies(const struct recovery *r)
 }
 
 /* The answer to a loss, for every later open: in a new segment of the next
- * timeline, after what was dropped has been set aside (safety.md A9). */
+ * timeline, after what was dropped has been set aside (safety-rules.md A9). */
 static enum err_code answer_loss(struct recovery *r, struct err *e)
 {
     CHECK(r->w->role == WAL_LOCAL);

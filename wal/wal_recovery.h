@@ -4,7 +4,7 @@
  *   find      the directory's segments, spares and side files; refuse what is
  *             not this log's; forget what lies outside the extent
  *   state     the durable position that is stated anywhere goes into the extent
- *             before anything in the log is changed (safety.md A3)
+ *             before anything in the log is changed (safety-rules.md A3)
  *   replay    every slot of every segment, judged, into the table
  *   decide    local WAL: what its recovery mode says to losses
  *   settle    what may only be in memory is written again, what is torn is

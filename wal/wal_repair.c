@@ -31,7 +31,7 @@ static void finish(struct wal *w, struct filling *f, const struct wal_place *pla
              w->dir, f->hole.index, f->entry->term, wal_place_side(place) ? "side" : "old");
 }
 
-/* --- in place: only what fits exactly (safety.md A8) --- */
+/* --- in place: only what fits exactly (safety-rules.md A8) --- */
 
 /* The header as it was: read, or built anew where all of it is known. */
 static bool old_header(const struct wal *w, struct file *file, const struct wal_hole *hole,

@@ -124,7 +124,7 @@ static bool replaced_nothing(const struct wal_replay *r, uint64_t below)
     return !r->pending && place != NULL && wal_place_state(place) == WAL_PLACE_UNKNOWN;
 }
 
-/* What an intact header at 'index' says about the slot below it (safety.md A5).
+/* What an intact header at 'index' says about the slot below it (safety-rules.md A5).
  * 'before' is that slot's term, 0: the header doesn't say. By Log Matching,
  * where the term agrees everything below is as we have it, whatever was lost. */
 static void link_below(struct wal_replay *r, uint64_t index, uint64_t before)
@@ -362,7 +362,7 @@ static void replay_raft(struct wal_replay *r, const struct wal_found *s)
 
 /* --- slots --- */
 
-/* The last segment is reached: what the log held when it was begun (safety.md A7). If it does not,
+/* The last segment is reached: what the log held when it was begun (safety-rules.md A7). If it does not,
  * records are missing in front of it. */
 static void check_extent(struct wal_replay *r)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From slots in order of LSN to what the log holds: an index -> place table with
- * holes (safety.md A1, A5, A7).
+ * holes (safety-rules.md A1, A5, A7).
  *
  * Every intact header says more than its own record: the sequence number tells
  * whether a record before it is gone, 'before' what must stand below it, 'commit'

@@ -24,7 +24,7 @@ static void note_loss(struct wal_replay *r, uint64_t lsn, uint64_t index_max)
 }
 
 /* A recovery mode answered the loss at 'lsn', the first one then, and what was lost behind it.
- * What is lost before it was whole then: it has no answer yet (safety.md A9). */
+ * What is lost before it was whole then: it has no answer yet (safety-rules.md A9). */
 static void take_answer(struct wal_replay *r, uint64_t lsn)
 {
     CHECK(r->table->sparse);

@@ -54,7 +54,7 @@ struct wal_scan_end {
 void wal_scan_segment(const struct wal_scan *scan, struct wal_scan_end *end);
 
 /* The highest durable position and commit index stated by the segment's headers
- * and identifier pages (safety.md A3). Neither is lowered. */
+ * and identifier pages (safety-rules.md A3). Neither is lowered. */
 void wal_scan_statements(const struct wal_scan *scan, uint64_t *lsn_durable, uint64_t *commit);
 
 /* Whether the pages of identifiers are whole, behind a scan that found 'records' of known

@@ -6,7 +6,7 @@
  * Header and identifier area take an eighth of the segment, at least 12 KiB, so
  * that an identifier is at least that far from its record. Everything after the last record is
  * zero: a segment is written with zeros in full and synced before its first use
- * (safety.md A2). Only where an end was lost poison follows (wal_settle.h). A record
+ * (safety-rules.md A2). Only where an end was lost poison follows (wal_settle.h). A record
  * never crosses into the next segment.
  *
  *   header:

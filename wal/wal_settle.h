@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes durable what open has read (safety.md A6): what the cache shows may have
+/* Makes durable what open has read (safety-rules.md A6): what the cache shows may have
  * been written and never synced, and a power failure would take it back.
  *
  * In the last segment, the only one that can hold such bytes: everything from
@@ -34,7 +34,7 @@ struct wal_settle {
 MUST_CHECK enum err_code wal_settle_segment(struct wal_writer *w, const struct wal_settle *s,
                                             struct err *e);
 /* Writes all records of a segment again as they read, synced: one that was being
- * repaired in place when the process ended (safety.md A8). */
+ * repaired in place when the process ended (safety-rules.md A8). */
 MUST_CHECK enum err_code wal_settle_records(struct file *file, uint64_t segment_size,
                                             struct err *e);
 /* Writes the header of a segment again, synced. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The side file of a segment: entries that repair got back and that do not fit
- * their old place exactly (safety.md A8). "<segment's name>.side"; read with the
+ * their old place exactly (safety-rules.md A8). "<segment's name>.side"; read with the
  * segment and removed with it.
  *
  *   file:  record | record | ...     as in wal_record.h, with flag SIDE and
@@ -46,7 +46,7 @@ MUST_CHECK enum err_code wal_side_path(const char *segment_path, char dst[IO_PAT
 MUST_CHECK enum err_code wal_side_load(struct file *file, uint64_t segment, uint32_t log_key,
                                        struct wal_side_list *list, uint64_t *end, struct err *e);
 /* Writes what is readable again and syncs: what was read may only have been in
- * memory (safety.md A6). */
+ * memory (safety-rules.md A6). */
 MUST_CHECK enum err_code wal_side_settle(struct file *file, struct err *e);
 /* Writes, not synced. 'record' has everything but sequence, size and crc. */
 MUST_CHECK enum err_code wal_side_write(struct file *file, uint64_t offset,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The one decision about a slot: the bytes at a position of a segment where a
- * record stands, stood, or would go (safety.md A4).
+ * record stands, stood, or would go (safety-rules.md A4).
  *
  *   WHOLE    the record, intact, whatever its identifier says
  *   DAMAGED  a record was here and is lost; header or identifier say which

@@ -2,7 +2,7 @@
 /* The end of a log: where records are appended, identifiers collected, and one
  * segment follows the other.
  *
- * Order at a segment's end (safety.md A3), never to be changed:
+ * Order at a segment's end (safety-rules.md A3), never to be changed:
  *
  *   identifiers and records of the full segment ── synced
  *   the next segment: zeros synced, named, header ── synced, directory synced

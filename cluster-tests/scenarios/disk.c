@@ -73,7 +73,7 @@ TEST(disk, a_leader_whose_sync_takes_60_s_is_replaced)
     run_rounds(&fault, "sync of the leader takes 60 s");
 }
 
-/* --- disks that are full (safety.md H1) --- */
+/* --- disks that are full (safety-rules.md H1) --- */
 
 static bool writes_are_refused(struct cluster *c, void *context)
 {

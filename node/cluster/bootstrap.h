@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Cluster bootstrap, which happens once (safety.md B4). Nodes with empty
+/* Cluster bootstrap, which happens once (safety-rules.md B4). Nodes with empty
  * directories and the same list of peers find out whether a cluster exists. If
  * any peer has one, they adopt or join it. The first address of the list
  * creates a new cluster only if every listed peer responds "empty". The module

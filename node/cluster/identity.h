@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Node identity. A member is identified by its data directory, not by its name
- * (safety.md B2). From the known starts of a directory, this module decides
+ * (safety-rules.md B2). From the known starts of a directory, this module decides
  * whether a hello comes from that directory or from an older image of it. It
  * does no I/O and reads no clock.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps that each change of ts.wal.wal_level requires.
  *
- * Raft runs if the level is 3 or the cluster has several members (safety.md
+ * Raft runs if the level is 3 or the cluster has several members (safety-rules.md
  * F1). A single node therefore switches its commit path when it enters or
  * leaves level 3. In a cluster the level only adds or removes copies in the
  * local WAL. */

@@ -60,7 +60,7 @@ struct config {
     bool test_small_segments;      /* not in --help: lets tests have segments of 64 KiB */
     uint64_t test_cluster_version; /* not in --help: of a new cluster; 0: the highest */
     enum wal_level wal_level;      /* of a new data directory of one node alone */
-    bool recovery_mode_given;      /* for this start only, else as stored (safety.md D3) */
+    bool recovery_mode_given;      /* for this start only, else as stored (safety-rules.md D3) */
     enum wal_recovery_mode recovery_mode;
     uint64_t recovery_grace_ms; /* UINT64_MAX: forever */
     uint64_t message_size_max;  /* of one request of a client */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The control file holds what a start must know before it reads a log
- * (safety.md A7, D3, F2): the format, the node id, the segment size, which log
+ * (safety-rules.md A7, D3, F2): the format, the node id, the segment size, which log
  * committed which indexes, and the newest checkpoint.
  *
  * Kept in the io_twin "control" of the data directory:

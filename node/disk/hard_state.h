@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The hard state: the node's identity and starts, the term and vote, the extent
  * of its Raft log, the configurations, and the starts that it has seen of other
- * nodes. It is durable before any message that depends on it is sent (safety.md
+ * nodes. It is durable before any message that depends on it is sent (safety-rules.md
  * B1).
  *
  * Kept in the io_twin "hard-state" of the data directory:
@@ -116,7 +116,7 @@ bool hard_state_nonce(const struct hard_state *s, uint64_t counter, uint64_t *no
  * second vote in one term. */
 MUST_CHECK enum err_code hard_state_write(struct hard_state_file *f, const struct hard_state *next,
                                           struct err *e);
-/* The directory gives up its id (safety.md B3): durably another one, which has promised nothing
+/* The directory gives up its id (safety-rules.md B3): durably another one, which has promised nothing
  * and was never started, in the same cluster, and sees the old one as removed. */
 MUST_CHECK enum err_code hard_state_renew(struct hard_state_file *f, struct err *e);
 /* The cluster version that the directory requires. It never falls, not even with a new id. */

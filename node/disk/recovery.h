@@ -7,7 +7,7 @@
  *   REDO       the entries after the checkpoint are applied: those of the local
  *              WAL, or those of the Raft log once they are known to be committed
  *   DONE       a large change whose last fragments are missing is discarded
- *              (safety.md G2). The statistics of REDO stay until the next start.
+ *              (safety-rules.md W2). The statistics of REDO stay until the next start.
  *
  *   ANALYSIS ── recovery_begin ──► LOAD ── recovery_redo ──► REDO ── recovery_end ──► DONE
  *                      └───────────── standalone ─────────────┘ */

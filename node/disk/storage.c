@@ -89,7 +89,7 @@ static unsigned segments_min(const struct storage *s)
     return count < UINT_MAX ? (unsigned)count : UINT_MAX - 1;
 }
 
-/* In a cluster the local WAL is a copy (safety.md D2), which is written again from the
+/* In a cluster the local WAL is a copy (safety-rules.md D2), which is written again from the
  * first loss on as the Raft log is applied again. Its index only rises, so with what
  * stands behind a gap kept the gap would stay. */
 static enum wal_recovery_mode recovery_mode_of(const struct storage *s)
@@ -102,7 +102,7 @@ static enum wal_recovery_mode recovery_mode_of(const struct storage *s)
 }
 
 /* The control file names a checkpoint before the log is cut there, and a crash may come in
- * between. What the checkpoint holds is no loss (safety.md A9): the cut counts already. */
+ * between. What the checkpoint holds is no loss (safety-rules.md A9): the cut counts already. */
 static struct wal_extent local_extent(const struct control *c)
 {
     struct wal_extent extent = c->local_extent;

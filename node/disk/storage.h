@@ -137,7 +137,7 @@ MUST_CHECK enum err_code storage_set_log_settings(struct storage *s,
                                                   struct err *e);
 /* The log was appended to; storage_sync() has to sync it. */
 void storage_want_sync(struct storage *s, enum storage_log log);
-/* What there is room for in the directory (safety.md H1). Sizes are of records, each
+/* What there is room for in the directory (safety-rules.md H1). Sizes are of records, each
  * counted by wal_record_room(), or (free, segment) of the file system. */
 struct storage_room {
     uint64_t taken;   /* in space that the logs have already; of the one with less */
@@ -161,7 +161,7 @@ const char *storage_failed(const struct storage *s);
 /* Notes a failure and returns its code, for jobs. */
 enum err_code storage_fail(struct storage *s, const struct err *e);
 
-/* The id of this directory may never vote again (safety.md B3): promises and logs
+/* The id of this directory may never vote again (safety-rules.md B3): promises and logs
  * go to DIR/lost/, parts stay, the cluster id is kept. No job may use the storage after
  * it: close it, and open it again as a new directory. */
 MUST_CHECK enum err_code storage_give_up_identity(struct storage *s, struct err *e);

@@ -221,7 +221,7 @@ static void on_finished(void *context)
 }
 
 /* A disk that hangs holds a lane's thread for ever: nothing can be joined or
- * closed (safety.md H2). What is durable is decided at the next start. Readers may take
+ * closed (safety-rules.md H2). What is durable is decided at the next start. Readers may take
  * longer, and so may a checkpoint that is being opened while the node is told to stop. */
 static void end_if_hung(struct host *h)
 {

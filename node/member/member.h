@@ -138,7 +138,7 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
 /* Both sides have accepted each other. */
 void member_peer_up(struct member *m, const struct peer_hello *hello);
 void member_peer_down(struct member *m, uint64_t peer_id);
-/* After down: its address refuses connections, its process is dead (safety.md I). */
+/* After down: its address refuses connections, its process is dead (safety-rules.md I). */
 void member_peer_dead(struct member *m, uint64_t peer_id);
 void member_peer_message(struct member *m, uint64_t peer_id, struct bytes message);
 

@@ -32,7 +32,7 @@ void member_durable_close(struct member *m);
 const struct hard_state *member_hard(const struct member *m);
 const struct control *member_control(const struct member *m);
 /* The term that is known to be durable. Only this one is reported to a
- * repairing peer (safety.md C2.3). */
+ * repairing peer (safety-rules.md C2.3). */
 uint64_t member_term_durable(const struct member *m);
 
 /* Submits a write of the current value to the log lane. */
@@ -48,7 +48,7 @@ void member_set_vote(struct member *m, uint64_t term, uint64_t voted_for);
 bool member_raise_term(struct member *m, uint64_t term);
 /* A write of the hard state with this term has completed. */
 void member_set_term_durable(struct member *m, uint64_t term);
-/* A log repair begins in the current term (safety.md C2). */
+/* A log repair begins in the current term (safety-rules.md C2). */
 void member_set_repair_term(struct member *m);
 void member_clear_repair_term(struct member *m);
 /* Once set, the id never changes. */
@@ -93,7 +93,7 @@ void member_set_era(struct member *m, const struct control *stored);
 void member_set_checkpoint(struct member *m, const struct durable_checkpoint *checkpoint);
 /* The checkpoint is lost. */
 void member_forget_checkpoint(struct member *m);
-/* The settings that a start needs before it can read the state (safety.md D3). */
+/* The settings that a start needs before it can read the state (safety-rules.md D3). */
 void member_set_startup_settings(struct member *m, enum wal_level level,
                                  enum wal_recovery_mode mode);
 

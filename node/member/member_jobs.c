@@ -51,7 +51,7 @@ bool member_job_ended(struct member *m, const struct job *job)
     return !member_is_ending(m);
 }
 
-/* Only while others rely on us (safety.md H2): a start reads the whole log in one job, a
+/* Only while others rely on us (safety-rules.md H2): a start reads the whole log in one job, a
  * change of the level makes new segments in one, and nothing is wrong. So does a checkpoint of
  * a peer while it is put in place: that may take longer, but not for ever. A slow disk with a
  * long queue does not hang: it finishes one sync after the other. */

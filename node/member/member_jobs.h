@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Submits the member's jobs to the lanes (lane.h) and counts them. The member
  * cannot close while a job is in flight. A log lane that makes no progress
- * means a hung disk (safety.md H2). */
+ * means a hung disk (safety-rules.md H2). */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
 
@@ -14,7 +14,7 @@
 
 enum {
     MEMBER_STOPPED_MS = 1500,     /* a longer gap between ticks means a suspended process */
-    MEMBER_DISK_HANG_MS = 2000,   /* safety.md H2 */
+    MEMBER_DISK_HANG_MS = 2000,   /* safety-rules.md H2 */
     MEMBER_SWAP_HANG_MS = 300000, /* the same while one job resets the log for a snapshot */
 };
 

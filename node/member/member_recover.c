@@ -38,7 +38,7 @@ void member_recovery_step(struct member *m, const struct recovery_step *step)
 void member_recovery_end(struct member *m)
 {
     struct recovery *r = &m->recovery.progress;
-    /* Of an open change the other parts never came: it never took effect (safety.md G2). */
+    /* Of an open change the other parts never came: it never took effect (safety-rules.md W2). */
     recovery_end(r, m->now_ms, m->state == MEMBER_STANDALONE && tsdb_has_open_change(m->db));
     log_info(m->log, "node", "recovered",
              "analysis_ms=%" PRIu64 " load_ms=%" PRIu64 " redo_ms=%" PRIu64 " entries=%" PRIu64

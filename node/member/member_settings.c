@@ -59,7 +59,7 @@ void member_load_settings(struct member *m)
     follow_settings(m);
 }
 
-/* What a restart needs before it can read the state is mirrored (safety.md D3). */
+/* What a restart needs before it can read the state is mirrored (safety-rules.md D3). */
 static void mirror_settings(struct member *m)
 {
     bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;

@@ -125,7 +125,7 @@ void member_give_up_history(struct member *m, const char *why)
     }
 }
 
-/* A node alone leaves nothing to replay (safety.md E6), unless it is still replaying. What a
+/* A node alone leaves nothing to replay (safety-rules.md E6), unless it is still replaying. What a
  * checkpoint brings with it is worth no second one, but for somebody who waits for that. */
 static bool is_checkpoint_due(const struct member *m)
 {

@@ -25,7 +25,7 @@ struct member_stop {
 void member_fail(struct member *m, const char *format, ...) ERR_FORMAT(2, 3);
 /* Stops the member, which the host then opens again from the disk. */
 void member_restart(struct member *m, const char *why);
-/* The node may no longer vote under its id (safety.md B3). Its data is set
+/* The node may no longer vote under its id (safety-rules.md B3). Its data is set
  * aside and it restarts as a new node. */
 void member_give_up_identity(struct member *m, const char *why);
 /* The same, and its checkpoints are set aside too (rule A12). */

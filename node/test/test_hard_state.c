@@ -343,7 +343,7 @@ static uint64_t vote_left(const char *rots, const char *other, bool alternating)
     return voted_for;
 }
 
-/* safety.md B1 */
+/* safety-rules.md B1 */
 TEST(hard_state, a_promise_outlives_either_copy)
 {
     EXPECT_UINT(vote_left("hard-state.0", "hard-state.1", false), 8);
@@ -501,7 +501,7 @@ TEST(hard_state, a_power_failure_leaves_the_old_or_the_new_promises)
     }
 }
 
-/* safety.md B3: the cluster is kept, and no promise. */
+/* safety-rules.md B3: the cluster is kept, and no promise. */
 TEST(hard_state, a_renewed_one_is_another_directory_of_the_same_cluster)
 {
     struct fixture *f = fixture_open();

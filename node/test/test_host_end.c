@@ -147,7 +147,7 @@ static void play_hanging_read(struct live_service *f)
     live_node_wait(&f->node);
 }
 
-/* safety.md H2: a supervisor would wait for ever to start it again. */
+/* safety-rules.md H2: a supervisor would wait for ever to start it again. */
 TEST(host_end, a_read_that_hangs_does_not_keep_a_process_whose_member_has_stopped)
 {
     EXPECT_INT(status_of(play_hanging_read), ENDED_BY_ITSELF);

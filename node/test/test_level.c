@@ -24,7 +24,7 @@ TEST(level, every_change_is_defined_and_says_what_it_means)
     }
 }
 
-/* safety.md F1 */
+/* safety-rules.md F1 */
 TEST(level, only_a_node_alone_changes_the_way_it_commits)
 {
     for (unsigned i = 0; i < LEVELS * LEVELS; i++) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The local WAL of a node that commits through Raft is a copy (safety.md D2): damage of
+/* The local WAL of a node that commits through Raft is a copy (safety-rules.md D2): damage of
  * it costs nothing, and it is filled again. With three nodes in cluster-tests. */
 #include <stdio.h>
 #include <string.h>

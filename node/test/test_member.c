@@ -116,7 +116,7 @@ static long rows_behind_damage(bool mirrored)
     return count;
 }
 
-/* safety.md A9: a crash after the checkpoint was named, before the log was cut there. */
+/* safety-rules.md A9: a crash after the checkpoint was named, before the log was cut there. */
 TEST(member, damage_below_a_checkpoint_costs_nothing_whenever_a_crash_comes)
 {
     enum { BACK = 1500 };
@@ -148,7 +148,7 @@ TEST(member, damage_below_a_checkpoint_costs_nothing_whenever_a_crash_comes)
     solo_close(&s);
 }
 
-/* safety.md D3: the setting itself stands in the log that it says how to read. */
+/* safety-rules.md D3: the setting itself stands in the log that it says how to read. */
 TEST(member, the_recovery_mode_is_known_before_the_log_is_read)
 {
     EXPECT_INT(rows_behind_damage(true), ROWS - 1);
@@ -179,7 +179,7 @@ static uint64_t checkpoint_after_start(bool damage)
     return index;
 }
 
-/* safety.md G2: its last parts are lost, so it never took effect, and that is said. */
+/* safety-rules.md W2: its last parts are lost, so it never took effect, and that is said. */
 TEST(member, a_large_change_without_its_end_is_undone)
 {
     struct solo s;
@@ -198,7 +198,7 @@ TEST(member, a_large_change_without_its_end_is_undone)
     solo_close(&s);
 }
 
-/* safety.md A9 */
+/* safety-rules.md A9 */
 TEST(member, a_loss_in_the_local_wal_is_answered_by_a_checkpoint)
 {
     EXPECT(checkpoint_after_start(true) > 0);
@@ -218,7 +218,7 @@ static void fail_a_checkpoint(struct solo *s, unsigned weaken)
     solo_run(s, 100);
 }
 
-/* safety.md D4. Without it the node stands still for ever, and says nothing. */
+/* safety-rules.md D4. Without it the node stands still for ever, and says nothing. */
 TEST(member, a_checkpoint_that_can_not_be_written_ends_the_node_with_the_reason)
 {
     struct solo s;

@@ -35,7 +35,7 @@ static void make_one_database_twice(struct solo *s, struct two_requests *two)
     buf_deinit(&body);
 }
 
-/* safety.md D4. What was valid when the leader took it can be refused where it is
+/* safety-rules.md D4. What was valid when the leader took it can be refused where it is
  * applied. A node that counts on the first ends, and ends again at each start: on
  * every node of a cluster, for they all have the entry. */
 TEST(member_apply, what_was_valid_when_it_was_proposed_is_validated_when_it_is_applied)

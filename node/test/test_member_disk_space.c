@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* safety.md H1 for a node alone; in clusters: sim/, cluster-tests/scenarios/disk.c. */
+/* safety-rules.md H1 for a node alone; in clusters: sim/, cluster-tests/scenarios/disk.c. */
 #include <string.h>
 
 #include "base/mem.h"

@@ -163,7 +163,7 @@ TEST(member_level, all_sixteen_changes_of_a_node_alone_keep_every_row_under_load
     }
 }
 
-/* Each era begins behind the one before, in terms of its own (safety.md F2). */
+/* Each era begins behind the one before, in terms of its own (safety-rules.md F2). */
 TEST(member_level, eras_and_their_terms_only_rise_and_the_index_goes_on)
 {
     enum { ROUNDS = 3 };
@@ -408,7 +408,7 @@ TEST(member_level, a_second_change_waits_for_the_first_one)
     solo_close(&s);
 }
 
-/* --- why (safety.md F2) --- */
+/* --- why (safety-rules.md F2) --- */
 
 /* Rows that are left after a change, a synced row, and a power failure. */
 static long rows_after_change(unsigned from, unsigned to, unsigned weaken)

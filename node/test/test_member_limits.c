@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node accepts it can read again when it starts: the largest change is played
- * back from the log, one byte more is refused before it gets there (F12 of
+ * back from the log, one byte more is refused before it gets there (DF12 of
  * docs/internals/safety-tests.md). And what waits in memory has a limit. */
 #include "base/check.h"
 #include "base/limits.h"

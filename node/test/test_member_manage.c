@@ -98,7 +98,7 @@ static enum err_code change(struct solo *s, enum member_change what, const char 
     return outcome;
 }
 
-/* safety.md B3: its links stay up until it is stopped, and it has no log that tells it. */
+/* safety-rules.md B3: its links stay up until it is stopped, and it has no log that tells it. */
 TEST(member_manage, a_removed_node_that_runs_on_does_not_come_back)
 {
     struct solo s;
@@ -294,7 +294,7 @@ TEST(member_manage, a_new_leader_does_not_judge_the_level_by_an_old_state)
     solo_close(&s);
 }
 
-/* The same for a node that asks by itself (safety.md F1). */
+/* The same for a node that asks by itself (safety-rules.md F1). */
 TEST(member_manage, a_new_leader_does_not_grow_by_the_level_of_an_old_state)
 {
     struct solo s;

@@ -83,7 +83,7 @@ static bool cut_large_write(unsigned level, uint64_t calls, bool power)
     return !acked;
 }
 
-/* safety.md G2 */
+/* safety-rules.md W2 */
 TEST(member_propose, a_large_write_is_there_wholly_or_not_at_all_wherever_a_crash_cuts_it)
 {
     enum { CALLS_MAX = 100 };

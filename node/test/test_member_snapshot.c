@@ -662,7 +662,7 @@ TEST(member_snapshot, a_damaged_part_that_was_merged_away_does_not_end_what_is_o
     close_scene(&s);
 }
 
-/* safety.md D3: they were changed while the taker was away. */
+/* safety-rules.md D3: they were changed while the taker was away. */
 TEST(member_snapshot, settings_that_come_with_it_are_told_like_others)
 {
     struct scene s;
@@ -690,7 +690,7 @@ static void raise_term(struct solo *s, uint64_t term)
     solo_run(s, 0);
 }
 
-/* A node that repairs: the next one's question raises its term meanwhile (safety.md C2.3). */
+/* A node that repairs: the next one's question raises its term meanwhile (safety-rules.md C2.3). */
 TEST(member_snapshot, a_term_that_rises_while_the_log_waits_for_room_stays)
 {
     struct scene s;

@@ -148,7 +148,7 @@ static void expect_answer(struct solo *s, uint64_t token, char *file, bool gone)
     tidemark__peer__v1__peer_message__free_unpacked(m, NULL);
 }
 
-/* safety.md E4: a node whose twin is damaged would give up its whole checkpoint for it. */
+/* safety-rules.md E4: a node whose twin is damaged would give up its whole checkpoint for it. */
 TEST(member_snapshot_send, a_file_that_can_not_be_read_is_not_gone)
 {
     static const enum fake_disk_call calls[] = {FAKE_DISK_OPEN, FAKE_DISK_READ};

@@ -25,7 +25,7 @@ static uint64_t replayed_after_stop(unsigned weaken)
     return status.applied_index - status.checkpoint_index;
 }
 
-/* safety.md E6 */
+/* safety-rules.md E6 */
 TEST(member_stop, a_clean_stop_of_a_node_alone_leaves_nothing_to_replay)
 {
     EXPECT_UINT(replayed_after_stop(0), 0);

@@ -280,7 +280,7 @@ static inline bool change_of(const struct member *m, const struct member *target
 }
 
 /* The last change is committed and at a majority of the old and the new voters
- * (safety.md B5), and so is an entry of this leader. */
+ * (safety-rules.md B5), and so is an entry of this leader. */
 static inline void cluster_change_members(struct cluster *c, size_t x, size_t target)
 {
     struct member *m = &c->members[x];

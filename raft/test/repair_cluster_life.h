@@ -60,7 +60,7 @@ static inline void notice(struct cluster *c)
 static inline void start(struct cluster *c, size_t x)
 {
     struct member *m = &c->members[x];
-    member_sync(m); /* safety.md A6 */
+    member_sync(m); /* safety-rules.md A6 */
     member_calm(m);
     member_read_changes(c, m);
     bool whole = lab_is_whole(m->lab);
@@ -153,7 +153,7 @@ static inline void checkpoint(struct cluster *c, struct member *m)
     }
 }
 
-/* Up to what a majority of voters has in durable checkpoints (safety.md E3). */
+/* Up to what a majority of voters has in durable checkpoints (safety-rules.md E3). */
 static inline void cut(struct cluster *c, struct member *m)
 {
     for (uint64_t i = m->lab->snapshot_index; i >= m->lab->first && i > 0; i--) {

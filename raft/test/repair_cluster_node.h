@@ -40,7 +40,7 @@ struct member {
     uint64_t snapshot_best;                 /* highest that was ever durable */
     bool was_damaged;
     bool was_rotten;
-    bool was_removed; /* its id never comes back (safety.md B3) */
+    bool was_removed; /* its id never comes back (safety-rules.md B3) */
 };
 
 /* A membership entry: what the entry (index, term) says. */
@@ -78,7 +78,7 @@ struct cluster {
     uint64_t log_cap;
     bool stubborn; /* old leaders live on; see test_repair_cluster.c */
     bool healing;  /* no more faults: messages arrive at once */
-    bool lazy;     /* what a repair writes counts before it is synced (safety.md C7 taken out) */
+    bool lazy; /* what a repair writes counts before it is synced (safety-rules.md C7 taken out) */
     struct member members[CLUSTER_NODES];
     struct cluster_message messages[CLUSTER_MESSAGES];
     size_t message_count;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What three nodes can make good among themselves, written from rule C of safety.md
+/* What three nodes can make good among themselves, written from rule C of safety-rules.md
  * alone: all are up, each reaches the others, and nobody leads yet. What it does not
  * know of: messages, their order, efforts.
  *

@@ -33,7 +33,7 @@ TEST(raft_outbox, lets_messages_through_while_no_hard_state_is_out)
     raft_outbox_deinit(&o);
 }
 
-/* safety.md B1: a promise is on disk before anybody hears of it. */
+/* safety-rules.md B1: a promise is on disk before anybody hears of it. */
 TEST(raft_outbox, holds_messages_until_the_hard_state_before_them_is_durable)
 {
     struct raft_outbox o = {0};

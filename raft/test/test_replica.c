@@ -124,7 +124,7 @@ TEST(replica, starts_from_what_the_disk_holds)
     start_deinit(&s);
 }
 
-/* safety.md D1: a voter that is not alone applies only what becomes known as committed. */
+/* safety-rules.md D1: a voter that is not alone applies only what becomes known as committed. */
 TEST(replica, applies_nothing_at_start_but_what_is_known_as_committed)
 {
     struct single s;

@@ -654,7 +654,7 @@ TEST(replica_guards, g15_a_candidate_disturbs_once)
     EXPECT(off.disrupt_leader);
 }
 
-/* --- rules of safety.md --- */
+/* --- rules of safety-rules.md --- */
 
 static bool votes_before_it_is_durable(unsigned guards_off)
 {

@@ -52,7 +52,7 @@ TEST(replica_room, leaves_out_entries_that_it_has_no_room_for)
     EXPECT_UINT(follow(true), 200);
 }
 
-/* safety.md H1: what is dropped comes again; what elects or frees space is taken. */
+/* safety-rules.md H1: what is dropped comes again; what elects or frees space is taken. */
 TEST(replica_room, leaves_out_what_the_disk_has_no_room_for)
 {
     static const struct {

@@ -261,7 +261,7 @@ TEST(replica_steps, a_transfer_to_a_peer_that_never_catches_up_is_given_up)
     single_close(&s);
 }
 
-/* --- a leader that is gone (safety.md I) --- */
+/* --- a leader that is gone (safety-rules.md I) --- */
 
 static void open_follower(struct single *s, const char *servers)
 {
@@ -378,7 +378,7 @@ TEST(replica_steps, it_is_forgotten_when_the_own_write_takes_too_long)
     single_close(&s);
 }
 
-/* --- the vote of a server that doesn't know that it has one (safety.md B5) --- */
+/* --- the vote of a server that doesn't know that it has one (safety-rules.md B5) --- */
 
 TEST(replica_steps, an_unaware_vote_keeps_what_is_applied)
 {

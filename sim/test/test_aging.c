@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whose clock decides what expires (safety.md E5). */
+/* Whose clock decides what expires (safety-rules.md E5). */
 #include "sim/world.h"
 #include "testkit/test.h"
 #include "tsdb/db.h"

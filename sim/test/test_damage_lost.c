@@ -81,7 +81,7 @@ TEST(damage_lost, an_entry_below_that_of_a_majority_is_lost)
     EXPECT_UINT(lost("11", before, (struct logs){{"11-2", "11-2", "11"}}, 0), 3);
 }
 
-/* Nobody can have committed it: the others go on without it (safety.md C2, C3). */
+/* Nobody can have committed it: the others go on without it (safety-rules.md C2, C3). */
 TEST(damage_lost, an_entry_that_one_node_alone_held_is_not_missed)
 {
     struct logs before = {{"112", "11", "11"}};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A node whose state went another way (here: it starts with its sessions forgotten,
  * as a fault of memory or of the program would have it): its checkpoints differ, the
- * others notice, and it is refilled where a majority says what is right (safety.md E4). */
+ * others notice, and it is refilled where a majority says what is right (safety-rules.md E4). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

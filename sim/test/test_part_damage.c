@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parts and manifests of one node or of several go bad, while they run or while
- * they are down: the node says so and is refilled from the others (safety.md E4),
+ * they are down: the node says so and is refilled from the others (safety-rules.md E4),
  * the clients see nothing of it, and all end in one state. */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes an intact copy of a corrupt part from the local file and from ranges
- * of its replicas (safety.md E4).
+ * of its replicas (safety-rules.md E4).
  *
  * The footer, the header, and the head and each column of every block have
  * their own checksums. Only those that fail locally are fetched. The index is

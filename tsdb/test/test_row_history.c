@@ -164,7 +164,7 @@ static void follow(struct history *h, struct replica *r)
     while (r->f.index < h->last) {
         const struct buf *entry = &h->entries[r->f.index + 1];
         if (is_checkpoint(entry)) {
-            finish_checkpoint(r); /* of the one before (safety.md E2) */
+            finish_checkpoint(r); /* of the one before (safety-rules.md E2) */
         }
         REQUIRE_OK(apply_entry(&r->f, buf_bytes(entry)));
         EXPECT_OK(r->f.result.code);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rule G1 of the safety rules, each sentence of it. */
+/* Rule W1 of the safety rules, each sentence of it. */
 #include "tsdb/sessions.h"
 
 #include <stdio.h>
@@ -269,7 +269,7 @@ TEST(sessions, a_repeat_after_reopening_gets_the_first_answer)
     fixture_close(&f);
 }
 
-/* What is applied on other nodes too must never be (safety.md G1). */
+/* What is applied on other nodes too must never be (safety-rules.md W1). */
 TEST(sessions, only_entries_of_a_log_with_gaps_bring_back_a_session)
 {
     struct fixture f = fixture_open(false);

@@ -9,7 +9,7 @@
  * other; and a second open answers the same. Then the holes are filled from the
  * truth, and the run goes on.
  *
- * Residual, as safety.md A4 names it: a fault on a slot with a zero sector after
+ * Residual, as safety-rules.md A4 names it: a fault on a slot with a zero sector after
  * the last MARK reads as torn. */
 #ifndef TIDEMARK_WAL_TEST_RANDOM_LOG_H
 #define TIDEMARK_WAL_TEST_RANDOM_LOG_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What disks and file systems may do to a log, case by case: F7, F8, F9, F11 and F14 of
+/* What disks and file systems may do to a log, case by case: DF7, DF8, DF9, DF11 and DF14 of
  * docs/internals/safety-tests.md. */
 #include "base/check.h"
 #include "base/crc32c.h"
@@ -37,7 +37,7 @@ static size_t count_holes(void)
     return count;
 }
 
-/* --- F7: 512 bytes are written wholly or not at all, and no more than that --- */
+/* --- DF7: 512 bytes are written wholly or not at all, and no more than that --- */
 
 /* HELD synced entries, then one that is not and begins 'shift' bytes into a sector. */
 static void write_shifted(uint64_t shift)
@@ -142,7 +142,7 @@ TEST(wal_faults, an_entry_that_is_read_wrongly_once_is_read_again)
     fixture_deinit(&f);
 }
 
-/* --- F8: what a recycled file held before never counts --- */
+/* --- DF8: what a recycled file held before never counts --- */
 
 /* One more entry, synced, which says that all before it is committed. */
 static void add_committed(uint64_t index, uint64_t term)
@@ -180,7 +180,7 @@ TEST(wal_faults, old_records_behind_the_end_of_a_recycled_segment_never_count)
     fixture_deinit(&f);
 }
 
-/* --- F9: what replaces a conflicting end is durable before it is acknowledged --- */
+/* --- DF9: what replaces a conflicting end is durable before it is acknowledged --- */
 
 enum { KEPT = 3, LOST = 6 }; /* entries 4 to 6 of term 1 make way for those of term 2 */
 
@@ -236,7 +236,7 @@ TEST(wal_faults, an_end_that_was_replaced_and_synced_never_comes_back)
     }
 }
 
-/* --- F11: no length of the disk is believed before it is bounded --- */
+/* --- DF11: no length of the disk is believed before it is bounded --- */
 
 enum { MEMORY_MAX = 16 * 1000 * 1000, RECORDS = 20 };
 
@@ -310,7 +310,7 @@ TEST(wal_faults, a_length_of_two_gigabytes_takes_no_memory)
     }
 }
 
-/* --- F14: several faults around the end of a segment --- */
+/* --- DF14: several faults around the end of a segment --- */
 
 /* Each of HURT segments is full: so many entries, and two records that replace the last two. */
 enum { HURT = 3, ENTRIES = 10, LAST = HURT * ENTRIES + 1, LARGE = 4200 };

@@ -126,7 +126,7 @@ TEST(wal_pool, take_gives_the_file_under_its_new_name)
     fixture_deinit(&f);
 }
 
-/* safety.md A2: an old segment is full of records whose checksums hold. */
+/* safety-rules.md A2: an old segment is full of records whose checksums hold. */
 TEST(wal_pool, a_recycled_segment_is_zeroed_before_it_is_taken)
 {
     struct fixture f;
@@ -361,7 +361,7 @@ TEST(wal_pool, a_large_file_is_synced_by_and_by)
     fixture_deinit(&f);
 }
 
-/* safety.md A2: zeros that no sync covered are no zeros. */
+/* safety-rules.md A2: zeros that no sync covered are no zeros. */
 TEST(wal_pool, a_spare_whose_sync_failed_is_not_ready)
 {
     struct fixture f;

@@ -96,7 +96,7 @@ TEST(wal_reader, a_window_is_read_at_once)
     fixture_close(f);
 }
 
-/* safety.md A7: what a short file lacks is lost, not the end of the log. */
+/* safety-rules.md A7: what a short file lacks is lost, not the end of the log. */
 TEST(wal_reader, behind_the_end_of_a_short_file_is_poison)
 {
     static const size_t sizes[] = {0, 1, 100, 511, 512, 4096, 100000, SIZE / 2, SIZE - 1};
@@ -216,7 +216,7 @@ TEST(wal_reader, nothing_is_found_among_zeros_or_at_the_end)
     fixture_close(f);
 }
 
-/* safety.md A4: a slot is torn only if all its bytes within one sector are zero. */
+/* safety-rules.md A4: a slot is torn only if all its bytes within one sector are zero. */
 TEST(wal_reader, a_zero_sector_is_one_whose_bytes_of_the_slot_are_all_zero)
 {
     static const struct {

@@ -150,7 +150,7 @@ TEST(wal_record, a_header_cut_anywhere_is_bad)
     }
 }
 
-/* So that a piece that is all zero was never written (safety.md A4). */
+/* So that a piece that is all zero was never written (safety-rules.md A4). */
 TEST(wal_record, both_ends_of_a_header_are_never_zero)
 {
     for (unsigned i = 1; i < 200; i++) {

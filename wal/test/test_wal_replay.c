@@ -154,7 +154,7 @@ TEST(wal_replay, a_header_that_agrees_below_says_that_nothing_is_lost)
     end();
 }
 
-/* safety.md A5: 1:1, then 1:2 replaces it, then 2:3; the second is lost. */
+/* safety-rules.md A5: 1:1, then 1:2 replaces it, then 2:3; the second is lost. */
 TEST(wal_replay, an_older_entry_does_not_pass_for_a_lost_replacement)
 {
     begin();

@@ -171,7 +171,7 @@ TEST(wal_scan, an_empty_segment_ends_at_its_first_record)
     fixture_deinit(f);
 }
 
-/* safety.md A4: before the durable position every damaged byte of a payload is a
+/* safety-rules.md A4: before the durable position every damaged byte of a payload is a
  * damaged record, with its identity, and costs no other record. */
 TEST(wal_scan, every_damaged_byte_of_a_payload_is_one_damaged_record)
 {
@@ -418,7 +418,7 @@ TEST(wal_scan, a_record_of_a_newer_program_stops_the_scan)
 
 /* --- files and disks --- */
 
-/* safety.md A7: a short file is no end of the log. */
+/* safety-rules.md A7: a short file is no end of the log. */
 TEST(wal_scan, a_file_cut_anywhere_has_no_end)
 {
     for (uint64_t size = RECORDS_AT; size < at(COUNT); size += 91) {
@@ -476,7 +476,7 @@ TEST(wal_scan, identifiers_whose_offsets_do_not_rise_are_left_out)
     fixture_deinit(f);
 }
 
-/* safety.md A4: a whole record is kept whatever its identifier says. */
+/* safety-rules.md A4: a whole record is kept whatever its identifier says. */
 TEST(wal_scan, damaged_identifiers_touch_no_whole_record)
 {
     for (uint64_t byte = 0; byte < COUNT * WAL_IDENTIFIER_SIZE; byte++) {

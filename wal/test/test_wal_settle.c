@@ -112,7 +112,7 @@ static enum err_code settle(struct fixture *f, uint64_t from, uint64_t end, bool
     return wal_settle_segment(&f->writer, &s, &f->err);
 }
 
-/* safety.md A6, A2: everything from the durable position to the end is on the
+/* safety-rules.md A6, A2: everything from the durable position to the end is on the
  * platter as it was read, everything behind is zero there. */
 TEST(wal_settle, what_was_read_is_durable_and_the_rest_is_zero)
 {
@@ -153,7 +153,7 @@ static uint32_t identifiers_on(const struct fixture *f, uint32_t page)
     return found;
 }
 
-/* safety.md A5: identifiers above the end are zeroed together with a torn tail. */
+/* safety-rules.md A5: identifiers above the end are zeroed together with a torn tail. */
 TEST(wal_settle, identifiers_are_those_of_the_slots_and_no_others)
 {
     static const uint32_t counts[] = {0, 1, 2, 126, 127, 128, 253, 254};
@@ -169,7 +169,7 @@ TEST(wal_settle, identifiers_are_those_of_the_slots_and_no_others)
     }
 }
 
-/* safety.md A3: zeroing a tail must not remove the only statement. */
+/* safety-rules.md A3: zeroing a tail must not remove the only statement. */
 TEST(wal_settle, each_page_states_the_durable_position)
 {
     struct fixture *f = fixture_open();
@@ -277,7 +277,7 @@ TEST(wal_settle, settle_twice_is_settle_once)
     fixture_close(f);
 }
 
-/* safety.md A8: a segment that was being repaired in place. */
+/* safety-rules.md A8: a segment that was being repaired in place. */
 TEST(wal_settle, all_records_of_a_segment_are_written_again)
 {
     struct fixture *f = fixture_open();

@@ -124,7 +124,7 @@ TEST(wal_side, what_is_appended_is_loaded)
     fixture_deinit(&f);
 }
 
-/* safety.md A8: written, synced, read back, then counted. */
+/* safety-rules.md A8: written, synced, read back, then counted. */
 TEST(wal_side, an_entry_survives_a_power_failure_that_keeps_nothing)
 {
     struct fixture f;
@@ -265,7 +265,7 @@ TEST(wal_side, a_size_that_cannot_be_had_is_an_error)
 
 /* --- settle --- */
 
-/* safety.md A6: killed between write and sync, the cache shows what no disk has. */
+/* safety-rules.md A6: killed between write and sync, the cache shows what no disk has. */
 TEST(wal_side, settle_makes_durable_what_was_only_in_memory)
 {
     struct fixture f;

@@ -89,7 +89,7 @@ TEST(wal_table, entries_are_found_at_their_index)
     wal_table_deinit(&t);
 }
 
-/* safety.md A1: a record of index i replaces every earlier one of index >= i. */
+/* safety-rules.md A1: a record of index i replaces every earlier one of index >= i. */
 TEST(wal_table, an_entry_replaces_all_from_its_index_on)
 {
     for (uint64_t at = 1; at <= 11; at++) {

@@ -56,7 +56,7 @@ TEST(wal_writer, a_record_stands_where_its_position_says)
     }
 }
 
-/* safety.md A1: without gaps, so that a lost record is noticed by its number. */
+/* safety-rules.md A1: without gaps, so that a lost record is noticed by its number. */
 TEST(wal_writer, sequence_numbers_rise_by_one_over_segments)
 {
     struct fixture f;
@@ -350,7 +350,7 @@ TEST(wal_writer, a_segment_change_is_in_the_extent)
     fixture_close(&f);
 }
 
-/* safety.md A3: when the extent names a segment, all before it is on the platter. */
+/* safety-rules.md A3: when the extent names a segment, all before it is on the platter. */
 TEST(wal_writer, the_full_segment_is_durable_before_the_next_has_a_record)
 {
     struct fixture f;

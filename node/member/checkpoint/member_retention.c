@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Puts the current time into the log, so that rows expire at the same entry on
- * all nodes (safety.md E5).
+ * all nodes (safety-rules.md E5).
  *
  * The time is the median of the voters' clocks. An unreachable voter counts as
  * far behind, so rows are kept too long rather than dropped early. The leader

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Proposes the current time when rows are due to expire (safety.md E5). */
+/* Proposes the current time when rows are due to expire (safety-rules.md E5). */
 #ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_RETENTION_H
 #define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_RETENTION_H
 

@@ -311,7 +311,7 @@ static void work_files(struct job *job)
     }
 }
 
-/* The disk is full (safety.md H1), or a file that was here is gone: what is missing is
+/* The disk is full (safety-rules.md H1), or a file that was here is gone: what is missing is
  * looked for again in a while. Without its list of files nothing was begun. */
 static void wait_for_space(struct member *m, struct install *t, const char *why)
 {

@@ -85,7 +85,7 @@ static void work_apply(struct job *job)
     }
 }
 
-/* --- local copies (safety.md D2): metadata always, data at levels 1 and 2 --- */
+/* --- local copies (safety-rules.md D2): metadata always, data at levels 1 and 2 --- */
 
 static bool is_metadata(const struct entry *entry)
 {
@@ -194,7 +194,7 @@ static void learn(struct member *m, const struct entry *entry, const struct tsdb
 }
 
 /* What a node does that takes a refusal for impossible, as the leader has validated
- * the command before it went into the log (safety.md D4). */
+ * the command before it went into the log (safety-rules.md D4). */
 static void trust_validation(struct member *m, uint64_t index, const struct tsdb_results *results)
 {
     for (size_t i = 0; i < results->count; i++) {

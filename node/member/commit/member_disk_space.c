@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Handles a full disk (safety.md H1).
+/* Handles a full disk (safety-rules.md H1).
  *
  * A write is accepted only if a reserve remains. The reserve covers one segment
  * of each log (for barriers, membership changes, checkpoints and drops), the

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tracks free disk space and refuses writes before the disk is full (safety.md
+/* Tracks free disk space and refuses writes before the disk is full (safety-rules.md
  * H1). */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_DISK_SPACE_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_DISK_SPACE_H

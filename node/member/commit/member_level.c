@@ -9,7 +9,7 @@
  *   PREPARE     wait until nothing is in flight and the state holds what Raft
  *               needs to start
  *   CHECKPOINT  write all rows to parts, in a checkpoint on this node
- *   ERA         record the new era in the control file, atomically (safety.md F2)
+ *   ERA         record the new era in the control file, atomically (safety-rules.md F2)
  *   STARTING    start Raft and wait until this node leads
  *   SETTING     apply the setting as the first change of the new era
  *
@@ -368,7 +368,7 @@ static enum err_code change_era(const struct era_job *j, struct err *e)
             code = restart_raft_log(s, j->index, j->term, e);
         }
     }
-    /* Synced before the era's first entry (safety.md F2). */
+    /* Synced before the era's first entry (safety-rules.md F2). */
     return code == ERR_OK ? storage_put_control(s, &j->control, e) : code;
 }
 
@@ -419,7 +419,7 @@ static void done_era(struct job *job)
     mem_free(j);
 }
 
-/* Terms never start again (safety.md F2): an era's first one is above all that
+/* Terms never start again (safety-rules.md F2): an era's first one is above all that
  * were stored before. */
 static void begin_era(struct member *m)
 {

@@ -164,7 +164,7 @@ void member_log_tick(struct member *m)
     member_submit(m, &b->job, LANE_LOG, work_sync, done_sync);
 }
 
-/* --- marks (safety.md A3) --- */
+/* --- marks (safety-rules.md A3) --- */
 
 struct mark_job {
     struct job job;

@@ -10,7 +10,7 @@
 #include "node/disk/storage.h"
 #include "node/member/member.h"
 
-enum { MEMBER_MARK_IDLE_MS = 50 }; /* safety.md A3 */
+enum { MEMBER_MARK_IDLE_MS = 50 }; /* safety-rules.md A3 */
 
 struct member_logs {
     struct storage_log_settings settings; /* as last submitted to the log lane */

@@ -116,7 +116,7 @@ static struct entry *pack_entry(const struct member *m)
     return entry;
 }
 
-/* One, or the parts of a large write (safety.md G2). */
+/* One, or the parts of a large write (safety-rules.md W2). */
 static size_t make_entries(const struct member *m, struct entry *entries[COMMAND_PARTS_MAX])
 {
     struct bytes all = buf_bytes(&m->proposer.batch);

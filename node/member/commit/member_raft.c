@@ -8,7 +8,7 @@
 #include "node/member/member_internal.h"
 
 enum {
-    GONE_WAIT_MS = 50,        /* safety.md I: random wait before an immediate election */
+    GONE_WAIT_MS = 50,        /* safety-rules.md I: random wait before an immediate election */
     GONE_AGAIN_TIMEOUTS = 10, /* election timeouts before it may be done again */
 };
 

@@ -16,7 +16,7 @@ struct member_raft {
     uint64_t generation; /* of the replica; jobs of an older one are ignored */
     struct actions actions;
     bool running_actions;
-    uint64_t leader_gone_ms; /* when EVENT_LEADER_GONE is due (safety.md I); 0: it is not */
+    uint64_t leader_gone_ms; /* when EVENT_LEADER_GONE is due (safety-rules.md I); 0: it is not */
     uint64_t leader_gone_id;
     uint64_t leader_gone_again_ms; /* no further such event before this */
     uint64_t progress_index;       /* the durable index at the last tick */

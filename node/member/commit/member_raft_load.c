@@ -160,7 +160,7 @@ static bool load_again(struct member *m, const struct load_job *l)
     bool stale = member_hard(m)->repair_term != 0;
     if (stale) {
         /* A repair ended, and then the process, before that was said. It is to be durable before
-         * anything is acknowledged (safety.md C2), as it is once another load has ended. */
+         * anything is acknowledged (safety-rules.md C2), as it is once another load has ended. */
         member_clear_repair_term(m);
         member_put_hard(m);
     }
@@ -286,7 +286,7 @@ static void free_loaded(struct member *m)
     m->loader.ready = false;
 }
 
-/* What a node does that trusts its own log (safety.md D1). */
+/* What a node does that trusts its own log (safety-rules.md D1). */
 static void apply_loaded(struct member *m)
 {
     for (size_t i = 0; i < m->loader.count; i++) {

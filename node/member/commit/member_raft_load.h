@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The state STARTING: loads the Raft log, waits until the reachable voters have
- * accepted this node's identity (safety.md B2), and starts the replica. */
+ * accepted this node's identity (safety-rules.md B2), and starts the replica. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_LOAD_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_RAFT_LOAD_H
 

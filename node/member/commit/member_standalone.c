@@ -107,7 +107,7 @@ void member_standalone_applied(struct member *m)
     member_upgrade_standalone(m);
     member_set_message(m, "%s", "");
     if (storage_report(m->storage, STORAGE_LOCAL)->loss_found) {
-        /* Nothing has to be read across the damage again (safety.md A9). */
+        /* Nothing has to be read across the damage again (safety-rules.md A9). */
         member_checkpoint_propose(m);
     }
     log_info(m->log, "node", "replayed", "index=%" PRIu64, m->standalone.index);
@@ -149,7 +149,7 @@ void member_standalone_start(struct member *m)
     if (m->apply.term > m->standalone.term) {
         m->standalone.term = m->apply.term;
     }
-    /* What stands in the local WAL before the era are copies (safety.md F2). */
+    /* What stands in the local WAL before the era are copies (safety-rules.md F2). */
     CHECK(m->applied_index + 1 >= era->index_first);
     member_set_message(m, "replaying the local WAL from index %" PRIu64, m->applied_index + 1);
     m->standalone.replay_next = 0;

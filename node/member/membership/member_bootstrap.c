@@ -337,7 +337,7 @@ void member_bootstrap_start(struct member *m)
 
 /* A first start that a crash cut short between hard state and control file. Who founded with
  * others has the record, and goes on with them, whatever peers it is given now. Who founded alone
- * has none, but a term. One that joined a cluster, or is under a new id in its own (safety.md B3),
+ * has none, but a term. One that joined a cluster, or is under a new id in its own (safety-rules.md B3),
  * has neither: it would answer for that cluster alone, else. */
 void member_bootstrap_resume(struct member *m)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Carries out membership changes, one server and one step at a time (safety.md
+/* Carries out membership changes, one server and one step at a time (safety-rules.md
  * B3, B5). A change is a goal. At each tick the leader compares the goal with
  * the committed configuration and proposes the next step:
  *
@@ -33,7 +33,7 @@ enum {
 };
 
 /* Out of the committed configuration, whether the state says so yet or not: an id never comes
- * back (safety.md B3). */
+ * back (safety-rules.md B3). */
 static bool is_removed(const struct member *m, uint64_t id)
 {
     for (size_t i = 0; i < m->membership.removed_count; i++) {
@@ -272,7 +272,7 @@ static void reached(struct member *m, const struct manage *g)
     member_manage_end(m, ERR_OK, "");
 }
 
-/* --- our own wishes: replacement (safety.md B3, node.replace = auto), standbys --- */
+/* --- our own wishes: replacement (safety-rules.md B3, node.replace = auto), standbys --- */
 
 bool member_manage_replaces_automatically(const struct member *m)
 {
@@ -381,7 +381,7 @@ void member_note_removed(struct member *m, const struct configuration *before)
     }
 }
 
-/* Only what the state knows to be removed never comes back under its id (safety.md
+/* Only what the state knows to be removed never comes back under its id (safety-rules.md
  * B3). Whoever leads sees to it: the one who removed it may be gone by then. */
 static void propose_removals(struct member *m)
 {

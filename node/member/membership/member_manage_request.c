@@ -256,7 +256,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
         refuse_join(m, peer_id, name, why_not);
         return;
     }
-    /* At another level a cluster takes back its own, it does not grow (safety.md F1). */
+    /* At another level a cluster takes back its own, it does not grow (safety-rules.md F1). */
     bool grows =
         member_server_named(m, name, true) == NULL && member_server_named(m, name, false) == NULL;
     if (grows && member_leadership_is_behind(m)) {

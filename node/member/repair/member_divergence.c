@@ -3,14 +3,14 @@
  *
  * Each node reports the hash of its manifest with its progress. If two hashes
  * differ at one index, the nodes read that checkpoint and report a hash of its
- * decoded content, because different encodings are no divergence (safety.md
+ * decoded content, because different encodings are no divergence (safety-rules.md
  * E2). All nodes read the same checkpoint, even if newer ones are made
  * meanwhile. A node waits for peers that still read another one, and joins a
  * read that a peer has begun. The outcome depends on who has a majority:
  *
  *   ours     the nodes that differ are logged
  *   another  this node has diverged. It drops its checkpoint and restarts from
- *            its log or from a peer's snapshot (safety.md E4).
+ *            its log or from a peer's snapshot (safety-rules.md E4).
  *   nobody   both sides report the difference, and this node sends its
  *            checkpoint to no peer */
 #include "node/member/repair/member_divergence.h"

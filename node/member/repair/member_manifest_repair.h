@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repairs a manifest that was corrupt at startup when no peer has an intact one
- * either (safety.md E4).
+ * either (safety-rules.md E4).
  *
  * A node without a checkpoint first tries to install a peer's snapshot. If that
  * makes no progress, this module fetches each peer's copy of the corrupt

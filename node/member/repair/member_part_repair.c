@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Repairs corrupt parts, one at a time, from the peers' copies of the same file
- * (safety.md E4). tsdb/repair/part_rebuild.h decides which ranges are needed and
+ * (safety-rules.md E4). tsdb/repair/part_rebuild.h decides which ranges are needed and
  * writes the new file. This module fetches the ranges and schedules the attempts.
  *
  *   IDLE ── corruption seen ──► LISTING   apply lane: list the corrupt parts

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Repairs corrupt parts from replicas (safety.md E4). */
+/* Repairs corrupt parts from replicas (safety-rules.md E4). */
 #ifndef TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_PART_REPAIR_H
 #define TIDEMARK_NODE_MEMBER_REPAIR_MEMBER_PART_REPAIR_H
 

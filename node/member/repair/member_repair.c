@@ -333,7 +333,7 @@ void member_repair_tick(struct member *m)
         return;
     }
     if (repair_is_overtaken(m->repair.protocol, member_control(m)->checkpoint_index)) {
-        leave_repair(m); /* and keep the term in which it began (safety.md C7) */
+        leave_repair(m); /* and keep the term in which it began (safety-rules.md C7) */
     } else if (m->now_ms >= repair_deadline_ms(m->repair.protocol)) {
         struct repair_event ev = {.type = REPAIR_TICK};
         step_repair(m, &ev);

@@ -30,7 +30,7 @@ void member_repair_request(struct member *m, uint64_t peer_id, struct bytes ques
 /* A peer connected or disconnected. */
 void member_repair_peers(struct member *m);
 void member_repair_installed(struct member *m, uint64_t index, uint64_t term);
-/* A peer needs an entry that is corrupt here (safety.md C6). The node leaves
+/* A peer needs an entry that is corrupt here (safety-rules.md C6). The node leaves
  * Raft, repairs its log and rejoins. False: it keeps running. */
 bool member_repair_again(struct member *m, uint64_t index, const char *what);
 void member_repair_close(struct member *m);

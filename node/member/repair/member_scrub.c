@@ -8,7 +8,7 @@
  *   a part                member_part_repair.c fetches it
  *   the manifest          the next checkpoint proposed here replaces it
  *   segment metadata      rewritten at once (wal/wal_labels.h)
- *   a Raft log entry      restored from memory or from a peer (safety.md C1, C6).
+ *   a Raft log entry      restored from memory or from a peer (safety-rules.md C1, C6).
  *                         Its term is known, because it was intact earlier. A
  *                         sole voter makes a checkpoint instead.
  *   a local WAL entry     a checkpoint makes it obsolete. In a cluster it is only
@@ -230,7 +230,7 @@ static void step_tick(struct member *m)
     }
 }
 
-/* --- filling holes of the Raft log while the node takes part (safety.md C6) --- */
+/* --- filling holes of the Raft log while the node takes part (safety-rules.md C6) --- */
 
 struct fill_job {
     struct job job;

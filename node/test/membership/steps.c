@@ -3,7 +3,7 @@
 
 #include "node/test/membership/world.h"
 
-/* Who holds the last change and answers a question asked now (safety.md B5). */
+/* Who holds the last change and answers a question asked now (safety-rules.md B5). */
 static uint32_t holders_of(struct world *w, const struct directory *d, size_t change)
 {
     uint32_t set = 1U << d->hard.directory_id;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A small world that plays the membership rules (safety.md B2 to B5) at random:
+/* A small world that plays the membership rules (safety-rules.md B2 to B5) at random:
  * six disks, three names, lost, late and repeated messages, partitions, crashes,
  * wipes, images put back, directories started twice, a second machine under a
  * name. Identity and founding are the production modules; Raft is played as far as
