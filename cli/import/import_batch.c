@@ -10,31 +10,8 @@
 #include "base/mem.h"
 #include "base/utf8.h"
 #include "csv/value_text.h"
+#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.WriteRequest, RequestId, SeriesTags and Column. */
-enum {
-    WRITE_ID = 1,
-    WRITE_DATABASE,
-    WRITE_TABLE,
-    WRITE_TAG_NAMES,
-    WRITE_SERIES,
-    WRITE_SERIES_OF_ROW,
-    WRITE_COLUMNS,
-    WRITE_TABLE_ID,
-};
-enum { ID_SESSION = 1, ID_SEQUENCE, ID_SEQUENCE_OPEN };
-enum { SERIES_VALUES = 1, SERIES_NULLS };
-enum {
-    COLUMN_NAME = 1,
-    COLUMN_INT64_VALUES,
-    COLUMN_DOUBLE_VALUES,
-    COLUMN_BOOL_VALUES,
-    COLUMN_STRING_VALUES,
-    COLUMN_NULLS,
-    COLUMN_FLOAT_VALUES = 8,
-    COLUMN_UINT64_VALUES,
-};
 
 _Static_assert(IMPORT_BATCH_SIZE_MAX + CSV_RECORD_SIZE_MAX < LIMIT_MESSAGE_SIZE_MAX,
                "a batch that takes one more record, however long, fits in a message");
@@ -442,10 +419,10 @@ static void put_value(struct import_batch *b, const struct import_column *plan, 
 {
     put_null(c, b->row_count, v->null);
     if (plan->type == TIDEMARK__V1__TYPE__STRING) {
-        wire_put_item(&c->values, COLUMN_STRING_VALUES, v->text);
+        wire_put_item(&c->values, PB_COLUMN_STRING_VALUES, v->text);
         b->string_size += v->text.size + 8;
     } else if (plan->type == TIDEMARK__V1__TYPE__BYTES) {
-        size_t mark = wire_begin(&c->values, COLUMN_STRING_VALUES);
+        size_t mark = wire_begin(&c->values, PB_COLUMN_STRING_VALUES);
         bool good = v->null || value_text_bytes(v->text, &c->values);
         CHECK(good);
         wire_end(&c->values, mark);
@@ -534,7 +511,7 @@ static void encode_series(const struct import_batch *b, const struct series *s, 
     struct cursor key = cursor_of(bytes_of(b->series_keys.data + s->at, s->size));
     uint8_t nulls[LIMIT_TAGS_MAX / 8 + 1] = {0};
     bool some_null = false;
-    size_t mark = wire_begin(out, WRITE_SERIES);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
     for (size_t i = 0; i < tag_count; i++) {
         struct bytes text = {0};
         if (cursor_u8(&key) == 0) {
@@ -544,42 +521,42 @@ static void encode_series(const struct import_batch *b, const struct series *s, 
         } else {
             text = cursor_blob(&key);
         }
-        wire_put_item(out, SERIES_VALUES, text);
+        wire_put_item(out, PB_SERIES_TAGS_VALUES, text);
     }
     CHECK(cursor_done(&key));
     if (some_null) {
-        wire_put_bytes(out, SERIES_NULLS, bytes_of(nulls, (tag_count + 7) / 8));
+        wire_put_bytes(out, PB_SERIES_TAGS_NULLS, bytes_of(nulls, (tag_count + 7) / 8));
     }
     wire_end(out, mark);
 }
 
 static void encode_column(const char *name, int type, const struct column *c, struct buf *out)
 {
-    size_t mark = wire_begin(out, WRITE_COLUMNS);
-    wire_put_str(out, COLUMN_NAME, name);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
+    wire_put_str(out, PB_COLUMN_NAME, name);
     switch (type) {
     case TIDEMARK__V1__TYPE__DOUBLE:
-        wire_put_bytes(out, COLUMN_DOUBLE_VALUES, buf_bytes(&c->values));
+        wire_put_bytes(out, PB_COLUMN_DOUBLE_VALUES, buf_bytes(&c->values));
         break;
     case TIDEMARK__V1__TYPE__UINT64:
-        wire_put_bytes(out, COLUMN_UINT64_VALUES, buf_bytes(&c->values));
+        wire_put_bytes(out, PB_COLUMN_UINT64_VALUES, buf_bytes(&c->values));
         break;
     case TIDEMARK__V1__TYPE__BOOL:
-        wire_put_bytes(out, COLUMN_BOOL_VALUES, buf_bytes(&c->values));
+        wire_put_bytes(out, PB_COLUMN_BOOL_VALUES, buf_bytes(&c->values));
         break;
     case TIDEMARK__V1__TYPE__FLOAT:
-        wire_put_bytes(out, COLUMN_FLOAT_VALUES, buf_bytes(&c->values));
+        wire_put_bytes(out, PB_COLUMN_FLOAT_VALUES, buf_bytes(&c->values));
         break;
     case TIDEMARK__V1__TYPE__STRING: /* its fields are encoded already */
     case TIDEMARK__V1__TYPE__BYTES:
         buf_put_bytes(out, buf_bytes(&c->values));
         break;
     default:
-        wire_put_bytes(out, COLUMN_INT64_VALUES, buf_bytes(&c->values));
+        wire_put_bytes(out, PB_COLUMN_INT64_VALUES, buf_bytes(&c->values));
         break;
     }
     if (c->some_null) {
-        wire_put_bytes(out, COLUMN_NULLS, buf_bytes(&c->nulls));
+        wire_put_bytes(out, PB_COLUMN_NULLS, buf_bytes(&c->nulls));
     }
     wire_end(out, mark);
 }
@@ -588,16 +565,16 @@ static void encode_body(struct import_batch *b)
 {
     const struct import_plan *p = b->plan;
     struct buf *out = &b->body;
-    wire_put_str(out, WRITE_DATABASE, p->database);
-    wire_put_str(out, WRITE_TABLE, p->table);
+    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, p->database);
+    wire_put_str(out, PB_WRITE_REQUEST_TABLE, p->table);
     for (size_t i = 0; i < p->tag_count; i++) {
-        wire_put_str(out, WRITE_TAG_NAMES, p->tags[i].name);
+        wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, p->tags[i].name);
     }
     for (size_t i = 0; i < b->series_count; i++) {
         encode_series(b, &b->series[i], out);
     }
     if (b->series_count > 1) {
-        size_t mark = wire_begin(out, WRITE_SERIES_OF_ROW);
+        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
         for (size_t i = 0; i < b->row_count; i++) {
             buf_put_varint(out, b->series_of_row[i]);
         }
@@ -607,7 +584,7 @@ static void encode_body(struct import_batch *b)
     for (size_t i = 0; i < p->column_count; i++) {
         encode_column(p->columns[i].name, p->columns[i].type, &b->columns[i], out);
     }
-    wire_put_fixed64(out, WRITE_TABLE_ID, p->table_id);
+    wire_put_fixed64(out, PB_WRITE_REQUEST_TABLE_ID, p->table_id);
 }
 
 void import_batch_encode(struct import_batch *b, const struct import_id *id, struct buf *out)
@@ -616,10 +593,10 @@ void import_batch_encode(struct import_batch *b, const struct import_id *id, str
     if (b->body.size == 0) {
         encode_body(b);
     }
-    size_t mark = wire_begin(out, WRITE_ID);
-    wire_put_uint(out, ID_SESSION, id->session);
-    wire_put_uint(out, ID_SEQUENCE, id->sequence);
-    wire_put_uint(out, ID_SEQUENCE_OPEN, id->sequence_open);
+    size_t mark = wire_begin(out, PB_WRITE_REQUEST_ID);
+    wire_put_uint(out, PB_REQUEST_ID_SESSION, id->session);
+    wire_put_uint(out, PB_REQUEST_ID_SEQUENCE, id->sequence);
+    wire_put_uint(out, PB_REQUEST_ID_SEQUENCE_OPEN, id->sequence_open);
     wire_end(out, mark);
     buf_put_bytes(out, buf_bytes(&b->body));
 }

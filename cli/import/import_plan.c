@@ -5,12 +5,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-
-/* Fields of tidemark.v1.TableDefinition, ColumnDefinition and TagDefinition. */
-enum { TABLE_DATABASE = 1, TABLE_NAME, TABLE_COLUMNS, TABLE_TAGS, TABLE_PRECISION };
-enum { COLUMN_NAME = 1, COLUMN_TYPE, COLUMN_NOT_NULL };
-enum { TAG_NAME = 1, TAG_TYPE, TAG_PRIMARY, TAG_NOT_NULL };
 
 static const char *find_constant(const struct import_request *r, const char *name)
 {
@@ -54,20 +50,20 @@ static size_t find_field(const struct csv_layout *l, const char *name)
 
 static void put_column(struct buf *out, const char *name, int type, bool not_null)
 {
-    size_t mark = wire_begin(out, TABLE_COLUMNS);
-    wire_put_str(out, COLUMN_NAME, name);
-    wire_put_uint(out, COLUMN_TYPE, (uint64_t)type);
-    wire_put_uint(out, COLUMN_NOT_NULL, not_null ? 1 : 0);
+    size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
+    wire_put_str(out, PB_COLUMN_DEFINITION_NAME, name);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, (uint64_t)type);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, not_null ? 1 : 0);
     wire_end(out, mark);
 }
 
 static void put_tag(struct buf *out, const char *name, int type, bool not_null)
 {
-    size_t mark = wire_begin(out, TABLE_TAGS);
-    wire_put_str(out, TAG_NAME, name);
-    wire_put_uint(out, TAG_TYPE, (uint64_t)type);
-    wire_put_uint(out, TAG_PRIMARY, 1);
-    wire_put_uint(out, TAG_NOT_NULL, not_null ? 1 : 0);
+    size_t mark = wire_begin(out, PB_TABLE_DEFINITION_TAGS);
+    wire_put_str(out, PB_TAG_DEFINITION_NAME, name);
+    wire_put_uint(out, PB_TAG_DEFINITION_TYPE, (uint64_t)type);
+    wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, 1);
+    wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, not_null ? 1 : 0);
     wire_end(out, mark);
 }
 
@@ -103,8 +99,8 @@ enum err_code import_guess_table(const struct import_request *request,
                        "a,b or give a value for all rows with --tag-value NAME=VALUE");
     }
     struct buf packed = {0};
-    wire_put_str(&packed, TABLE_DATABASE, request->database);
-    wire_put_str(&packed, TABLE_NAME, request->table);
+    wire_put_str(&packed, PB_TABLE_DEFINITION_DATABASE, request->database);
+    wire_put_str(&packed, PB_TABLE_DEFINITION_TABLE, request->table);
     put_column(&packed, layout->time_name, TIDEMARK__V1__TYPE__TIMESTAMP, true);
     for (size_t i = 0; i < layout->count; i++) {
         if (layout->columns[i].role == CSV_ROLE_VALUE) {
@@ -112,7 +108,7 @@ enum err_code import_guess_table(const struct import_request *request,
         }
     }
     put_tags(request, layout, &packed);
-    wire_put_uint(&packed, TABLE_PRECISION, layout->time.precision);
+    wire_put_uint(&packed, PB_TABLE_DEFINITION_PRECISION, layout->time.precision);
     *out = tidemark__v1__table_definition__unpack(NULL, packed.size, packed.data);
     CHECK(*out != NULL);
     buf_deinit(&packed);
