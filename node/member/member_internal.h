@@ -2,9 +2,9 @@
 /* struct member, for the files under node/member/ and their tests.
  *
  * Each part of the member is a module with its own header and its own struct,
- * which struct member embeds. A part changes only its own struct and calls the
- * other parts' functions for the rest. All of it runs on the loop thread.
- * node/README.md lists the parts. */
+ * which struct member holds. A part may read the other structs, and as a rule
+ * changes them through their owners' functions, on the loop thread.
+ * node/README.md lists the parts and the exceptions to that rule. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_INTERNAL_H
 
