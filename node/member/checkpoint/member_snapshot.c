@@ -557,9 +557,7 @@ static void done_swap_log(struct job *job)
         return;
     }
     member_disk_space_forget(m);
-    log_map_deinit(&m->loader.map);
-    m->loader.map = j->map;
-    j->map = (struct log_map){0};
+    member_loader_set_map(m, &j->map);
     j->before = m->db;
     m->db = NULL; /* the loop must not look at it while the lane closes it */
     member_submit(m, job, LANE_APPLY, work_swap_state, done_swap_state);
