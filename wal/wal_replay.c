@@ -362,8 +362,8 @@ static void replay_raft(struct wal_replay *r, const struct wal_found *s)
 
 /* --- slots --- */
 
-/* The last segment is reached: what the log held when it was begun (safety-rules.md A7). If it does not,
- * records are missing in front of it. */
+/* The last segment is reached: what the log held when it was begun (safety-rules.md A7). If it
+ * does not, records are missing in front of it. */
 static void check_extent(struct wal_replay *r)
 {
     CHECK(r->extent.segment_first <= r->extent.segment_last);

@@ -116,8 +116,8 @@ bool hard_state_nonce(const struct hard_state *s, uint64_t counter, uint64_t *no
  * second vote in one term. */
 MUST_CHECK enum err_code hard_state_write(struct hard_state_file *f, const struct hard_state *next,
                                           struct err *e);
-/* The directory gives up its id (safety-rules.md B3): durably another one, which has promised nothing
- * and was never started, in the same cluster, and sees the old one as removed. */
+/* The directory gives up its id (safety-rules.md B3): durably another one, which has promised
+ * nothing and was never started, in the same cluster, and sees the old one as removed. */
 MUST_CHECK enum err_code hard_state_renew(struct hard_state_file *f, struct err *e);
 /* The cluster version that the directory requires. It never falls, not even with a new id. */
 uint32_t hard_state_cluster_version(const struct hard_state_file *f);

@@ -43,7 +43,8 @@ void member_nodes_remove(struct member *m, const struct command *command)
     code = nodes_remove(&m->peers.nodes, command->body, NULL);
     CHECK(code == ERR_OK);
     member_forget_removed(m, id);
-    /* It may have been welcomed before this start knew: told so by its next hello, it joins again. */
+    /* The peer may have been accepted before recovery reached its removal. Its next hello tells
+     * it of the removal, and it joins again. */
     if (m->recovery.progress.phase != RECOVERY_DONE && member_peer_connected(m, id)) {
         m->host.disconnect(m->host.context, id, "was removed from the cluster");
     }

@@ -8,6 +8,7 @@
  *   service_scan.c         Scan, StateHash
  *   service_admin.c        settings, catalog, members, checkpoints
  *   service_upgrade.c      the cluster version
+ *   service_acknowledge.c  acknowledging a contradicted history
  *   service_status.c       NodeStatus, ClusterStatus
  *   service_node_status.c  the status message of a node
  *   service_stats.c        statistics of the logs and the process

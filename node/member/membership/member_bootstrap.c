@@ -337,8 +337,8 @@ void member_bootstrap_start(struct member *m)
 
 /* A first start that a crash cut short between hard state and control file. Who founded with
  * others has the record, and goes on with them, whatever peers it is given now. Who founded alone
- * has none, but a term. One that joined a cluster, or is under a new id in its own (safety-rules.md B3),
- * has neither: it would answer for that cluster alone, else. */
+ * has none, but a term. One that joined a cluster, or is under a new id in its own
+ * (safety-rules.md B3), has neither: it would answer for that cluster alone, else. */
 void member_bootstrap_resume(struct member *m)
 {
     CHECK(member_control(m)->era_count == 0);
