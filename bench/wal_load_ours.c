@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log of the room wal under load: a local WAL, as one node has it. */
+#include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -9,6 +12,7 @@
 #include "io/io_posix.h"
 #include "io/io_twin.h"
 #include "wal/wal.h"
+#include "wal/wal_position_file.h"
 
 enum {
     SEGMENT_SIZE = 16 * 1024 * 1024,
@@ -26,7 +30,48 @@ struct ours {
     struct io_twin *facts; /* NULL: not stored */
     struct wal_extent extent;
     uint64_t index;
+    struct wal_position_file *position;
+    pthread_t syncer; /* syncs the position record in the background, as a node does */
+    int stop[2];      /* a pipe; closing its writing end stops the thread */
 };
+
+static void *sync_position(void *context)
+{
+    enum { INTERVAL_MS = 80 };
+    struct ours *o = context;
+    struct pollfd stop = {.fd = o->stop[0], .events = POLLIN};
+    struct err e;
+    while (poll(&stop, 1, INTERVAL_MS) == 0) {
+        load_must(wal_position_file_sync_background(o->position, &e), &e);
+    }
+    return NULL;
+}
+
+/* The record is stored in a directory beside the log. */
+static void open_position(struct ours *o, const char *log_dir)
+{
+    char dir[LOAD_PATH_SIZE];
+    struct err e;
+    (void)snprintf(dir, sizeof dir, "%s-position", log_dir);
+    enum err_code code = io_mkdir(io_posix(), dir, &e);
+    load_must(code == ERR_EXISTS ? ERR_OK : code, &e);
+    const struct wal_position_options options = {
+        .io = io_posix(), .dir = dir, .role = WAL_LOCAL, .directory_id = 2, .start_counter = 1};
+    load_must(wal_position_file_open(&options, &o->position, &e), &e);
+    int rv = pipe(o->stop);
+    CHECK(rv == 0);
+    rv = pthread_create(&o->syncer, NULL, sync_position, o);
+    CHECK(rv == 0);
+}
+
+static void close_position(struct ours *o)
+{
+    (void)close(o->stop[1]);
+    int rv = pthread_join(o->syncer, NULL);
+    CHECK(rv == 0);
+    (void)close(o->stop[0]);
+    wal_position_file_close(o->position);
+}
 
 /* The node keeps it in its control file. */
 static enum err_code keep_extent(void *context, const struct wal_extent *extent, struct err *e)
@@ -62,6 +107,7 @@ static struct ours *open_log(const char *dir, const struct wal_extent *extent,
                              const struct how *how)
 {
     struct ours *o = mem_zalloc(sizeof *o);
+    open_position(o, dir);
     struct wal_options options = {
         .io = io_posix(),
         .dir = dir,
@@ -72,6 +118,7 @@ static struct ours *open_log(const char *dir, const struct wal_extent *extent,
         .segment_size = SEGMENT_SIZE,
         .recovery_mode = WAL_POINT_IN_TIME_RECOVERY,
         .fresh = extent == NULL,
+        .position = o->position,
         .segments_min = RECYCLE_SEGMENTS,
         .extent_changed = keep_extent,
         .context = o,
@@ -155,6 +202,7 @@ static void ours_close(void *log)
 {
     struct ours *o = log;
     wal_abandon(o->wal);
+    close_position(o);
     io_twin_close(o->facts);
     mem_free(o);
 }
