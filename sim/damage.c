@@ -71,6 +71,20 @@ bool damage_read_manifest(const struct node *n, struct manifest *out)
                          &e) == ERR_OK;
 }
 
+bool damage_read_manifest_copy(const struct node *n, struct manifest *out)
+{
+    const struct control *control = n->up ? storage_control(n->storage) : &n->control;
+    const struct world *w = n->world;
+    struct err e;
+    for (size_t i = 0; i < w->node_count && control->checkpoint_index != 0; i++) {
+        if (manifest_read(fake_disk_io(w->nodes[i].disk), STATE_DIR, control->checkpoint_index,
+                          true, out, &e) == ERR_OK) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static uint64_t find_checkpoint(const struct node *n)
 {
     struct manifest manifest;

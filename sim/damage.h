@@ -43,6 +43,8 @@ bool damage_block(struct node *n, enum damage_kind kind, enum damage_place place
 /* The manifest of the checkpoint that a node starts from, the caller's. False: there is
  * none, or it is damaged. */
 bool damage_read_manifest(const struct node *n, struct manifest *out);
+/* The same manifest, from any node that has an intact copy. A node repairs its own from it. */
+bool damage_read_manifest_copy(const struct node *n, struct manifest *out);
 /* A block of that manifest, or of one of its parts. With 'place' + 0, 1, 2 on three nodes a
  * whole copy of every part is left. False: there is none, or not that many parts. */
 bool damage_manifest(struct node *n, enum damage_kind kind);

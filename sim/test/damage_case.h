@@ -58,7 +58,7 @@ static inline void read_log(const struct node *n, struct oracle_log *out)
     const struct hard_state *hard = storage_hard(n->storage);
     struct manifest manifest = {0};
     struct log_map map;
-    (void)damage_read_manifest(n, &manifest);
+    (void)damage_read_manifest_copy(n, &manifest);
     log_map_take(&map, storage_wal(n->storage, STORAGE_RAFT));
     struct log_view view = log_map_view(&map);
     oracle_read(out, &view, manifest.index, manifest.term,

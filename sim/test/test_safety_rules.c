@@ -117,12 +117,12 @@ TEST(safety_rules, e3_a_log_is_cut_only_where_a_majority_has_a_checkpoint)
     expect_needed(WEAKEN_CUTS, 1, 10, "has cut its log");
 }
 
-TEST(safety_rules, g1_a_request_that_comes_again_takes_effect_once)
+TEST(safety_rules, w1_a_request_that_comes_again_takes_effect_once)
 {
     expect_needed(WORLD_WEAKEN_ANSWERS, 156, 30, "register");
 }
 
-TEST(safety_rules, g2_a_large_change_takes_effect_wholly_or_not_at_all)
+TEST(safety_rules, w2_a_large_change_takes_effect_wholly_or_not_at_all)
 {
     expect_needed(WORLD_WEAKEN_CHANGES, 1, 10, "rows that write");
 }
