@@ -663,7 +663,7 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
     const char *what = "it is being refilled from another node";
     if (!member_has_others(m)) {
         what = "no other node has it, its rows can't be read; all others can";
-    } else if (r->state == PART_WAITING) {
+    } else if (r->state == PART_WAITING || r->wait_ms > 0) { /* also during a retry */
         what = r->disk_full ? "waits for room on the disk" : "waits for a node that has it whole";
     }
     (void)snprintf(dst, size, "%s (VGroup %u, %" PRIu64 " rows) is damaged%s: %s", d->file.name,
