@@ -11,6 +11,9 @@
 #include "testkit/http_ask.h"
 #include "testkit/test.h"
 
+static const char server[] = TEST_PROGRAM_DIR "/tidemarkd";
+static const char client[] = TEST_PROGRAM_DIR "/tidemark";
+
 enum { ROWS = 20, FIRST_HISTORY = 1, SECOND_HISTORY = 2 };
 
 struct run {
@@ -118,9 +121,8 @@ static uint64_t expect_history(struct run *r, const char *dir, bool first, uint6
     uint64_t counts[2] = {0};
     struct node_scan scan = {.series = -1, .row = count_row, .context = counts};
     struct err e;
-    run_program(r,
-                (const char *const[]){TEST_PROGRAM_DIR "/tidemarkd", "salvage", dir,
-                                      cluster_data_dir(alone, 0), "--wal-segment-size=4MiB", NULL});
+    run_program(r, (const char *const[]){server, "salvage", dir, cluster_data_dir(alone, 0),
+                                         "--wal-segment-size=4MiB", NULL});
     cluster_start(alone, 0, NULL);
     EXPECT_OK(node_scan(cluster_patient(alone, cluster_wait_healthy(alone)), &scan, &e));
     EXPECT_UINT(counts[first ? 0 : 1], rows);
@@ -141,9 +143,8 @@ static void play(bool same_term, uint64_t second_rows)
     cluster_start(r.c, r.finder, NULL);
     cluster_wait(r.c, reports_contradiction, &r, 0, "the report does not survive a restart");
     EXPECT_DOUBLE(contradictions(&r), 1);
-    run_program(&r,
-                (const char *const[]){TEST_PROGRAM_DIR "/tidemark", "node", "acknowledge",
-                                      "--endpoints", cluster_client_address(r.c, r.finder), NULL});
+    run_program(&r, (const char *const[]){client, "node", "acknowledge", "--endpoints",
+                                          cluster_client_address(r.c, r.finder), NULL});
     EXPECT_DOUBLE(contradictions(&r), 0);
 
     bool first = r.finder == r.absent;

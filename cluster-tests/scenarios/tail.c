@@ -154,7 +154,8 @@ static void lose_tail(struct run *r)
 static int run_tool(struct run *r, const char *first, const char *second, const char *third)
 {
     struct buf output = {0};
-    const char *const argv[] = {TEST_PROGRAM_DIR "/tidemark", first, second, third, NULL};
+    const char *program = TEST_PROGRAM_DIR "/tidemark";
+    const char *const argv[] = {program, first, second, third, NULL};
     int code = cluster_run(r->c, argv, &output);
     buf_deinit(&output);
     return code;
