@@ -448,6 +448,8 @@ static void play_wipe(const struct world_options *options)
     play_other_disk(options, true);
 }
 
+/* A scene with a power failure or a restored image also disables rule A11. Otherwise the nodes
+ * would wait for the absent voter, which hides the missing rule until the grace period ends. */
 static void expect_needed_in(void (*scene)(const struct world_options *), unsigned rule,
                              const char *says)
 {
@@ -470,12 +472,15 @@ TEST(safety_rules, b1_a_vote_is_durable_before_it_is_given)
     if (weaken_skip()) {
         return;
     }
-    expect_needed_in(play_vote, WEAKEN_VOTES, "two leaders");
+    expect_needed_in(play_vote, WEAKEN_VOTES | WEAKEN_DOUBT, "two leaders");
 }
 
 TEST(safety_rules, b2_a_directory_that_went_back_in_time_is_refused)
 {
-    expect_needed_in(play_roll_back, WORLD_WEAKEN_ROLLBACKS, "applied entry");
+    if (weaken_skip()) {
+        return;
+    }
+    expect_needed_in(play_roll_back, WORLD_WEAKEN_ROLLBACKS | WEAKEN_DOUBT, "applied entry");
 }
 
 TEST(safety_rules, b3_a_wiped_directory_does_not_keep_its_id)
@@ -589,7 +594,10 @@ TEST(safety_rules, c6_who_votes_alone_goes_on_with_damage_on_both_sides_of_its_c
 
 TEST(safety_rules, c_a_node_with_a_hole_repairs_it_before_it_takes_part)
 {
-    expect_needed_in(play_hole, WORLD_WEAKEN_REPAIR, "applied entry");
+    if (weaken_skip()) {
+        return;
+    }
+    expect_needed_in(play_hole, WORLD_WEAKEN_REPAIR | WEAKEN_DOUBT, "applied entry");
 }
 
 /* The leader is told to go to level 1: in a cluster that adds local copies, no more. */
