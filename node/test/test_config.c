@@ -114,6 +114,7 @@ static const struct sample samples[] = {
     {"recovery-mode",
      {"absolute_consistency", "skip_any_corrupted_records", "tolerate_corrupted_tail_records"},
      false},
+    {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
     {"log-level", {"debug", "warn", "error"}, false},
@@ -533,6 +534,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (as stored by ts.wal.recovery_mode)\n"
+               "recovery-grace = 10s              # default\n"
                "message-size-max = 4MiB           # default\n"
                "drain-limit = 90s                 # file t.toml\n"
                "log-level = debug                 # variable TIDEMARK_LOG_LEVEL\n"
