@@ -324,12 +324,7 @@ uint64_t member_deadline_ms(const struct member *m)
     if (m->state == MEMBER_STARTING) {
         at = earliest(at, m->loader.gate_open_ms);
     }
-    if (m->logs.mark_due) {
-        at = earliest(at, m->logs.appended_ms + MEMBER_MARK_IDLE_MS);
-    }
-    if (m->logs.sync_ms != 0) {
-        at = earliest(at, m->logs.sync_ms);
-    }
+    at = earliest(at, member_log_deadline_ms(m));
     if (m->level != NULL || m->membership.change != NULL || member_is_installing(m) ||
         m->requests.deadline_ms != 0) {
         at = earliest(at, m->jobs.ticked_ms + (m->level != NULL ? 1 : 20));

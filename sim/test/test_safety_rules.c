@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each rule of safety.md that a simulated cluster can show to be needed: with
+/* Each rule of safety-rules.md that a simulated cluster can show to be needed: with
  * the rule a run holds, without it the same run, or one of the next few, fails.
  * docs/internals/safety-tests.md lists them all. */
 #include <inttypes.h>
