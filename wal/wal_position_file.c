@@ -85,7 +85,7 @@ static struct wal_position_record read_record(struct file *file, enum wal_role r
     bool ours = file_read_exact(file, 0, bytes, sizeof bytes, NULL) == ERR_OK &&
                 wal_position_record_decode(bytes_of(bytes, sizeof bytes), &r) && r.role == role &&
                 r.directory_id == directory_id;
-    return ours ? r : (struct wal_position_record){0};
+    return ours ? r : (struct wal_position_record){.role = role};
 }
 
 struct wal_position_record wal_position_record_read(struct io *io, const char *dir,
@@ -95,7 +95,7 @@ struct wal_position_record wal_position_record_read(struct io *io, const char *d
     CHECK(dir != NULL);
     char path[IO_PATH_MAX];
     struct file *file = NULL;
-    struct wal_position_record r = {0};
+    struct wal_position_record r = {.role = role};
     if (path_of(path, dir, role, NULL) == ERR_OK &&
         io_open(io, path, IO_READ, &file, NULL) == ERR_OK) {
         r = read_record(file, role, directory_id);

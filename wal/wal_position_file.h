@@ -48,7 +48,7 @@ void wal_position_record_encode(const struct wal_position_record *r,
                                 uint8_t dst[WAL_POSITION_RECORD_SIZE]);
 /* False: 'bytes' do not begin with an intact record of a known format. */
 bool wal_position_record_decode(struct bytes bytes, struct wal_position_record *out);
-/* Reads the record of a log without changing anything. All zeros: the file states nothing. */
+/* Reads the record of a log without changing anything. Directory id 0: it states nothing. */
 struct wal_position_record wal_position_record_read(struct io *io, const char *dir,
                                                     enum wal_role role, uint64_t directory_id);
 
