@@ -76,6 +76,8 @@ int cluster_wait_exit(struct cluster *c, size_t node);
 void cluster_wait_abort(struct cluster *c, size_t node);
 /* Whether the node has ever said it. */
 bool cluster_said(struct cluster *c, size_t node, const char *text);
+/* Whether the node still doubts the end of its log after a power failure (rule A11). */
+bool cluster_in_doubt(struct cluster *c, size_t node);
 /* What a run with these flags alone prints, and its exit code, in a directory of its own. */
 int cluster_try(struct cluster *c, const char *const *flags, struct buf *output);
 
@@ -96,8 +98,8 @@ typedef bool cluster_condition(struct cluster *c, void *context);
 /* Fails the test, with 'what', when it is not true in limit_ms (0: CLUSTER_WAIT_MS). */
 void cluster_wait(struct cluster *c, cluster_condition *condition, void *context, unsigned limit_ms,
                   const char *what);
-/* Every running, unpaused node serves, knows the leader, has no hole and has
- * applied what is committed. Returns the leader (or the node that is alone). */
+/* Every running, unpaused node serves, knows the leader, has no hole, is not in doubt
+ * and has applied what is committed. Returns the leader (or the node that is alone). */
 size_t cluster_wait_healthy(struct cluster *c);
 /* A leader that a majority follows; returns it. */
 size_t cluster_wait_leader(struct cluster *c);
