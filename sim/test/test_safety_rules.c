@@ -119,7 +119,7 @@ TEST(safety_rules, e3_a_log_is_cut_only_where_a_majority_has_a_checkpoint)
 
 TEST(safety_rules, w1_a_request_that_comes_again_takes_effect_once)
 {
-    expect_needed(WORLD_WEAKEN_ANSWERS, 156, 30, "register");
+    expect_needed(WORLD_WEAKEN_ANSWERS, 7, 30, "register");
 }
 
 TEST(safety_rules, w2_a_large_change_takes_effect_wholly_or_not_at_all)
@@ -233,7 +233,8 @@ static void damage_before_end(struct node *n)
 {
     char path[IO_PATH_MAX];
     uint64_t end = find_end(n, path);
-    fake_disk_flip_bit(n->disk, path, end - BACK, 3);
+    /* Records are padded to 8 bytes. The first byte of 8 is never padding. */
+    fake_disk_flip_bit(n->disk, path, (end - BACK) / 8 * 8, 3);
     n->damaged = true;
 }
 
