@@ -30,11 +30,11 @@ static void forget_deadline(void *member)
     member_check_invariants(member);
 }
 
-static void checkpoint_the_future(void *member)
+static void pause_no_checkpoint(void *member)
 {
-    struct durable_checkpoint checkpoint = {.index = member_applied_index(member) + 1};
-    member_set_checkpoint(member, &checkpoint);
-    member_check_invariants(member);
+    struct member *m = member;
+    m->checkpointer.paused = member; /* only compared with NULL */
+    member_check_invariants(m);
 }
 
 TEST(member_invariants, each_kind_of_broken_state_stops_the_process)
@@ -57,7 +57,7 @@ TEST(member_invariants, each_kind_of_broken_state_stops_the_process)
     EXPECT_DIES(miscount_memory, s.member, "load_size");
     EXPECT_DIES(miscount_reads, s.member, "list->count");
     EXPECT_DIES(forget_deadline, s.member, "deadline_ms");
-    EXPECT_DIES(checkpoint_the_future, s.member, "checkpoint_index");
+    EXPECT_DIES(pause_no_checkpoint, s.member, "c->running");
     s.hold[LANE_APPLY] = false;
     solo_close(&s);
 }

@@ -162,13 +162,14 @@ static void answer_repair(struct solo *s, uint64_t checkpoint)
     struct err e;
     REQUIRE(wire_next(&c, &f));
     REQUIRE_OK(repair_question_decode(wire_bytes(&c, &f), &question, &e));
+    uint64_t term = member_control(s->member)->checkpoint_term;
     struct repair_said said = {.question = question.question,
-                               .term = 1,
+                               .term = term,
                                .first = checkpoint + 1,
                                .last = checkpoint,
-                               .cut_term = 1,
+                               .cut_term = term,
                                .snapshot_index = checkpoint,
-                               .snapshot_term = 1};
+                               .snapshot_term = term};
     struct buf body = {0};
     struct buf message = {0};
     repair_said_encode(&said, &body);

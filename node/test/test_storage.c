@@ -158,7 +158,8 @@ TEST(storage, a_second_process_is_refused)
     fake_disk_destroy(d);
 }
 
-TEST(storage, a_lost_log_is_not_taken_for_an_empty_one)
+/* The position record states where the lost log ended. Without it the end is unknown. */
+static void lose_log(bool position_too)
 {
     struct fake_disk *d = new_disk();
     struct storage *s = open_on(d);
@@ -170,11 +171,25 @@ TEST(storage, a_lost_log_is_not_taken_for_an_empty_one)
     EXPECT(storage_failed(s) == NULL);
     EXPECT_OK(storage_close(s, true, NULL));
     fake_disk_remove(d, "/var/data/raft/000000010000000000000001");
+    if (position_too) {
+        fake_disk_remove(d, "/var/data/position.raft");
+    }
     s = open_on(d);
     REQUIRE(s != NULL);
-    EXPECT(wal_end_unknown(storage_wal(s, STORAGE_RAFT)));
+    const struct wal *log = storage_wal(s, STORAGE_RAFT);
+    EXPECT(wal_end_unknown(log) == position_too);
+    if (!position_too) {
+        EXPECT_UINT(wal_index_last(log), 1);
+        EXPECT(wal_hole_at(log, 1) != NULL);
+    }
     EXPECT_OK(storage_close(s, false, NULL));
     fake_disk_destroy(d);
+}
+
+TEST(storage, a_lost_log_is_not_taken_for_an_empty_one)
+{
+    lose_log(false);
+    lose_log(true);
 }
 
 /* tidemark wal verify reads them without the node's code (wal_promise.h). */
