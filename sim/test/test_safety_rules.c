@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each rule of safety-rules.md that a simulated cluster can show to be needed: with
- * the rule a run holds, without it the same run, or one of the next few, fails.
- * docs/internals/safety-tests.md lists them all. */
+/* Safety rules that a scripted scene shows to be needed: the scene passes with the rule and fails
+ * without it. docs/internals/safety-tests.md lists them all. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "node/member/member_weaken.h"
 #include "node/test/weaken_skip.h"
 #include "sim/test/change_case.h"
+#include "sim/test/child_run.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
@@ -19,113 +19,7 @@
 /* Under the address sanitizer, which is five times as slow, fewer seeds do. */
 enum { SCENES = TEST_SANITIZED ? 1 : 3, GAPS = TEST_SANITIZED ? 2 : 5 };
 
-enum { TEXT_SIZE = 4096, LIMIT_MS = 20000 };
-
-/* --- seeds that fail --- */
-
-static void play(const struct world_options *options)
-{
-    struct world *w = world_create(options);
-    world_run(w);
-    world_destroy(w);
-}
-
-struct played {
-    void (*run)(const struct world_options *options);
-    const struct world_options *options;
-};
-
-static void run_played(void *arg)
-{
-    const struct played *p = arg;
-    p->run(p->options);
-}
-
-/* In a child: a violation ends the process. */
-static bool dies(void (*run)(const struct world_options *options),
-                 const struct world_options *options, char text[TEXT_SIZE])
-{
-    struct played p = {run, options};
-    return test_aborts(run_played, &p, text, TEXT_SIZE);
-}
-
-/* One of 'count' seeds must see the violation that 'says' names, and the same seed
- * holds with the rule; it is quick while the first one does. (That a cluster stands
- * still is no violation.) */
-static void expect_needed(unsigned rule, uint64_t first, uint64_t count, const char *says)
-{
-    char text[TEXT_SIZE];
-    for (uint64_t seed = first; seed < first + count; seed++) {
-        struct world_options options = {.seed = seed, .weaken = rule};
-        if (dies(play, &options, text) && strstr(text, says) != NULL) {
-            (void)printf("(%.*s) ", (int)strcspn(text, "\n"), text);
-            options.weaken = 0;
-            EXPECT(!dies(play, &options, text));
-            return;
-        }
-    }
-    test_context("no seed from %" PRIu64 " to %" PRIu64 " needs the rule", first,
-                 first + count - 1);
-    EXPECT(false);
-}
-
-TEST(safety_rules, b1_entries_are_synced_before_they_are_acknowledged)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_APPENDS, 14, 30, "applied entry");
-}
-
-TEST(safety_rules, d1_a_start_applies_only_what_is_known_as_committed)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_APPLY, 11, 30, "applied entry");
-}
-
-TEST(safety_rules, d2_the_local_wal_of_level_byrl_holds_no_data)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_COPIES, 8, 30, "the local WAL holds a write");
-}
-
-TEST(safety_rules, e1_a_checkpoint_holds_the_sessions_too)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_SESSIONS, 7, 30, "stale read");
-}
-
-TEST(safety_rules, e2_a_slow_node_skips_no_checkpoint)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_CHECKPOINTS, 1, 30, "has another checkpoint");
-}
-
-TEST(safety_rules, e3_a_log_is_cut_only_where_a_majority_has_a_checkpoint)
-{
-    if (weaken_skip()) {
-        return;
-    }
-    expect_needed(WEAKEN_CUTS, 1, 10, "has cut its log");
-}
-
-TEST(safety_rules, w1_a_request_that_comes_again_takes_effect_once)
-{
-    expect_needed(WORLD_WEAKEN_ANSWERS, 7, 30, "register");
-}
-
-TEST(safety_rules, w2_a_large_change_takes_effect_wholly_or_not_at_all)
-{
-    expect_needed(WORLD_WEAKEN_CHANGES, 1, 10, "rows that write");
-}
+enum { LIMIT_MS = 20000 };
 
 /* --- scenes: faults chosen by hand, clients that write all the time --- */
 
