@@ -375,7 +375,8 @@ TEST(safety_rules, b2_a_directory_that_went_back_in_time_is_refused)
     if (weaken_skip()) {
         return;
     }
-    expect_needed_in(play_roll_back, WORLD_WEAKEN_ROLLBACKS | WEAKEN_DOUBT, "applied entry");
+    expect_needed_in(play_roll_back, WORLD_WEAKEN_ROLLBACKS | (unsigned)WEAKEN_DOUBT,
+                     "applied entry");
 }
 
 TEST(safety_rules, b3_a_wiped_directory_does_not_keep_its_id)
@@ -492,7 +493,7 @@ TEST(safety_rules, c_a_node_with_a_hole_repairs_it_before_it_takes_part)
     if (weaken_skip()) {
         return;
     }
-    expect_needed_in(play_hole, WORLD_WEAKEN_REPAIR | WEAKEN_DOUBT, "applied entry");
+    expect_needed_in(play_hole, WORLD_WEAKEN_REPAIR | (unsigned)WEAKEN_DOUBT, "applied entry");
 }
 
 /* The leader is told to go to level 1: in a cluster that adds local copies, no more. */
