@@ -45,8 +45,9 @@ static bool has_no_leader(struct cluster *c, void *context)
     return cluster_leader(c) == cluster_size(c);
 }
 
-/* 'same_term': the restored node has forgotten a term, so both histories use that term. */
-static void make_two_histories(struct run *r, bool same_term, uint64_t second_rows)
+/* 'same_term': the restored node has forgotten a term, so both histories use that term. Returns
+ * whether it has. That also happens if the leader steps down before the node is back. */
+static bool make_two_histories(struct run *r, bool same_term, uint64_t second_rows)
 {
     char image[IO_PATH_MAX];
     struct err e;
@@ -58,6 +59,7 @@ static void make_two_histories(struct run *r, bool same_term, uint64_t second_ro
     r->absent = cluster_wait_healthy(c);
     r->restored = (r->absent + 1) % 3;
     r->third = (r->absent + 2) % 3;
+    uint64_t image_term = cluster_wait_status(c, r->restored).term;
     cluster_stop(c, r->restored);
     workdir_path(cluster_workdir(c), "image", image);
     tree_copy(cluster_data_dir(c, r->restored), image);
@@ -67,6 +69,8 @@ static void make_two_histories(struct run *r, bool same_term, uint64_t second_ro
     }
     cluster_start(c, r->restored, NULL);
     write_rows(r, r->absent, FIRST_HISTORY, ROWS);
+    bool term_forgotten = cluster_wait_status(c, r->restored).term > image_term;
+    EXPECT(term_forgotten || !same_term);
     cluster_stop(c, r->restored);
     cluster_stop(c, r->absent);
 
@@ -76,6 +80,7 @@ static void make_two_histories(struct run *r, bool same_term, uint64_t second_ro
     cluster_start(c, r->third, NULL);
     write_rows(r, r->third, SECOND_HISTORY, second_rows);
     (void)cluster_wait_healthy(c);
+    return term_forgotten;
 }
 
 static bool reports_contradiction(struct cluster *c, void *context)
@@ -134,7 +139,7 @@ static void play(bool same_term, uint64_t second_rows)
 {
     struct run r = {.c = cluster_open(&(struct cluster_options){.name = "image", .founders = 3})};
     char kept[IO_PATH_MAX];
-    make_two_histories(&r, same_term, second_rows);
+    bool term_forgotten = make_two_histories(&r, same_term, second_rows);
     cluster_start(r.c, r.absent, NULL);
     cluster_wait(r.c, reports_contradiction, &r, 0, "no node reports the contradiction");
     EXPECT(cluster_said(r.c, r.finder, "history-contradicted"));
@@ -155,7 +160,7 @@ static void play(bool same_term, uint64_t second_rows)
     REQUIRE_OK(io_join(kept, cluster_data_dir(r.c, r.finder), "lost/contradicted-1", NULL));
     /* With one term, the follower takes the leader's later entries until it has compared. */
     uint64_t foreign = expect_history(&r, kept, first, first ? ROWS : second_rows);
-    EXPECT(foreign == 0 || same_term);
+    EXPECT(foreign == 0 || term_forgotten);
     foreign = expect_history(&r, cluster_data_dir(r.c, other), !first, first ? second_rows : ROWS);
     EXPECT_UINT(foreign, 0);
     cluster_close(r.c);
