@@ -52,9 +52,11 @@ def prepare(inputs: str, quick: bool) -> Trial:
             begin, used = time.monotonic(), seconds_of_children()
             output_of(node.command("import", "--create", "--table=bench.rows", "--tags=host", path))
             seconds, used = time.monotonic() - begin, seconds_of_children() - used
-            stored = node.nodes()["n1"]["rows_written"]
+            # Not the node's counter of written rows: that counts a retried request twice.
+            counted = output_of(node.command("scan", "bench.rows", "--aggregate=count(cpu)"))
+            stored = int(counted.split()[-1])
         if stored != rows:
-            raise Failure(f"the node counted {stored} of {rows} rows")
+            raise Failure(f"the node stored {stored} of {rows} rows")
         return {(f"{rows:,} rows of CSV", "rows/s"): rows / seconds,
                 ("processor time of the client", "ns/row"): used / rows * 1e9}
 
