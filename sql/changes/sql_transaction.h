@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The transaction of a session: statements get their view from it and hand their changes to it.
+ *
+ * One object serves all transactions of the session in turn. A transaction begins with the first
+ * call that needs one. Outside a transaction block it ends with sql_transaction_finish() or
+ * sql_transaction_fail(). Functions that return false or NULL have set the context's error. */
+#ifndef TIDEMARK_SQL_CHANGES_SQL_TRANSACTION_H
+#define TIDEMARK_SQL_CHANGES_SQL_TRANSACTION_H
+
+#include "sql/session/sql_backend.h"
+
+struct sql_session;
+struct sql_transaction;
+struct table;
+
+/* Borrows both until the close. */
+struct sql_transaction *sql_transaction_open(struct sql_session *session,
+                                             const struct sql_backend *backend);
+/* Discards what is not committed. All views must be released first. */
+void sql_transaction_close(struct sql_transaction *t);
+
+/* 'I' outside a transaction block, 'T' in one, 'E' in a failed one. */
+char sql_transaction_status(const struct sql_transaction *t);
+bool sql_transaction_is_read_only(const struct sql_transaction *t);
+
+/* The catalog to bind statements to, without waiting: that of the snapshot if there is one, else
+ * what the node has applied. One reference, the caller's. */
+struct catalog *sql_transaction_catalog(struct sql_transaction *t);
+/* The snapshot with the transaction's own writes so far. The view stays valid and unchanged until
+ * it is released, also past the end of the transaction. */
+struct tsdb_view *sql_transaction_view(struct sql_transaction *t, struct sql_context *c,
+                                       bool stale);
+void sql_transaction_release(struct sql_transaction *t, struct tsdb_view *view);
+
+/* Adds an encoded WriteRequest for 'table'. Takes the memory of 'request' and leaves it empty, also
+ * on failure. Needs no view. Fails with 54000 if the transaction grows too large. */
+bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
+                           const struct table *table, struct buf *request);
+
+/* A change of a database or table. */
+struct sql_definition {
+    enum command_kind kind;
+    struct bytes body;
+    const char *statement; /* for messages: "DROP TABLE" */
+    /* It loses data, so a transaction block defers it to COMMIT or refuses it with 25001. Any other
+     * definition takes effect at once, and the transaction's later statements see it. */
+    bool destructive;
+};
+
+/* If the state refuses the command, returns false with that error in 'refusal' and none in the
+ * context, so that the caller can choose the SQLSTATE or apply IF EXISTS. */
+bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
+                            const struct sql_definition *definition, struct err *refusal);
+
+/* The end of a simple query, or a Sync: commits, unless a transaction block is open. */
+bool sql_transaction_finish(struct sql_transaction *t, struct sql_context *c);
+/* After any error: a transaction block becomes failed, and any other transaction is rolled back. */
+void sql_transaction_fail(struct sql_transaction *t);
+
+#endif

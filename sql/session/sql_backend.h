@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a session needs from the node that serves it.
+ *
+ * Each session has its own backend, and calls it from the session's thread. The calls that return
+ * an error code may block. While they wait they should test sql_session_interruption(), and give
+ * up with ERR_CANCELLED and its text. A change that may already be in the log gives up with
+ * ERR_UNKNOWN_OUTCOME instead. */
+#ifndef TIDEMARK_SQL_SESSION_SQL_BACKEND_H
+#define TIDEMARK_SQL_SESSION_SQL_BACKEND_H
+
+#include "sql/core/sql_context.h"
+#include "tsdb/tsdb.h"
+
+struct sql_backend {
+    void *self;                   /* the first argument of each call */
+    struct io *io;                /* reads time zones; may be NULL */
+    struct sql_memory_pool *pool; /* of all sessions of the node; may be NULL */
+
+    int64_t (*now_ns)(void *self);        /* since 1970 UTC */
+    uint64_t (*monotonic_ms)(void *self); /* for timeouts */
+
+    /* What this node has applied, without waiting. One reference, the caller's. The catalog also
+     * gives the cluster version: see catalog_cluster_version(). */
+    struct catalog *(*catalog)(void *self);
+    struct settings *(*settings)(void *self);
+
+    /* Pins a view that has every change acknowledged before the call, or with 'stale' a view of
+     * what this node has applied. Afterwards catalog() and settings() are at least as new. */
+    enum err_code (*pin)(void *self, bool stale, struct tsdb_view **out, struct err *e);
+    void (*unpin)(void *self, struct tsdb_view *view);
+
+    /* Proposes one command and waits until this node has applied it. It takes effect at most once,
+     * also across a change of leader. 'body' is borrowed, and has no request id. If the state
+     * refuses the command, the call returns that code with its text. */
+    enum err_code (*propose)(void *self, enum command_kind kind, struct bytes body,
+                             struct tsdb_result *out, struct err *e);
+    /* Changes a cluster setting as the Admin service does. 'value' NULL restores the default.
+     * Appends to 'note' what else the user should know, if anything. */
+    enum err_code (*set_setting)(void *self, const char *name, const char *value, struct buf *note,
+                                 struct err *e);
+    /* Takes a checkpoint and waits until it is durable. */
+    enum err_code (*checkpoint)(void *self, struct err *e);
+    /* Appends an encoded tidemark.v1.ClusterStatusResponse. */
+    enum err_code (*cluster_status)(void *self, struct buf *answer, struct err *e);
+};
+
+#endif

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One client's SQL session: settings, prepared statements, portals and the transaction.
+ *
+ * The calls mirror the messages of the PostgreSQL protocol. They are synchronous: results go to the
+ * callbacks of struct sql_client, which may block for back-pressure. A call that returns false has
+ * passed its error to report() and has failed the transaction. In the extended protocol, the caller
+ * then skips messages up to the next Sync.
+ *
+ * A session has no socket and no thread. It belongs to one thread at a time, with a stack of
+ * SQL_LIMIT_STACK_SIZE bytes. All arguments are borrowed for the call. */
+#ifndef TIDEMARK_SQL_SESSION_SQL_SESSION_H
+#define TIDEMARK_SQL_SESSION_SQL_SESSION_H
+
+#include "sql/session/sql_backend.h"
+#include "sql/types/sql_type.h"
+
+struct sql_session;
+
+/* An error or a notice. Texts that are absent are empty, never NULL. */
+struct sql_report {
+    const char *severity; /* "FATAL" (close the connection), "ERROR", "WARNING" or "NOTICE" */
+    bool is_error;        /* FATAL or ERROR */
+    const char *state;    /* SQLSTATE */
+    const char *message;
+    const char *hint;
+    const char *where;   /* the protocol's field W: "COPY t, line 3, column x" */
+    const char *routine; /* the protocol's field R, by which drivers recognise some errors */
+    uint32_t position;   /* in characters of the statement's text, from 1; 0: none */
+};
+
+/* The columns of a result. */
+struct sql_shape {
+    bool returns_rows; /* false: NoData */
+    const struct sql_column *columns;
+    size_t column_count;
+    const bool *binary; /* for each column; NULL: all are text */
+};
+
+enum sql_copy_input {
+    SQL_COPY_DATA,
+    SQL_COPY_DONE,
+    SQL_COPY_FAILED, /* CopyFail with its message as the data, or any other end of the input */
+};
+
+/* The callbacks that return bool return false if the client is gone, which fails the statement. */
+struct sql_client {
+    void *self; /* the first argument of each callback */
+    /* RowDescription, in a simple query only. */
+    bool (*describe)(void *self, const struct sql_shape *shape);
+    /* 'count' rows of one vector for each column. 'c' is for sql_format(). */
+    bool (*rows)(void *self, const struct sql_context *c, const struct sql_shape *shape,
+                 const struct sql_vector *columns, size_t count);
+    /* CommandComplete. 'tag' NULL: EmptyQueryResponse. */
+    void (*complete)(void *self, const char *tag);
+    void (*report)(void *self, const struct sql_report *report);
+    /* ParameterStatus: for all reported settings in sql_session_open(), later for changed ones. */
+    void (*parameter)(void *self, const char *name, const char *value);
+
+    /* CopyInResponse or CopyOutResponse. */
+    bool (*copy_begin)(void *self, bool in, bool binary, size_t column_count);
+    /* Waits for the next CopyData, CopyDone or CopyFail. '*data' is valid until the next call.
+     * After an error the session stops reading, and the caller drops the remaining messages. */
+    enum sql_copy_input (*copy_read)(void *self, struct bytes *data);
+    bool (*copy_write)(void *self, struct bytes row); /* one CopyData */
+    void (*copy_end)(void *self);                     /* CopyDone */
+};
+
+struct sql_startup_parameter {
+    const char *name; /* "user", "database", "options", or the name of a setting */
+    const char *value;
+};
+
+/* Copies both tables. Returns NULL after a FATAL report, for example of an unknown database. */
+struct sql_session *sql_session_open(const struct sql_backend *backend,
+                                     const struct sql_client *client,
+                                     const struct sql_startup_parameter *parameters, size_t count);
+void sql_session_close(struct sql_session *s); /* rolls back; NULL is fine */
+
+/* For ReadyForQuery: 'I' idle, 'T' in a transaction block, 'E' in a failed one. */
+char sql_session_status(const struct sql_session *s);
+
+/* --- the simple protocol --- */
+
+/* Runs all statements of the text. Outside a transaction block they commit together. */
+bool sql_session_query(struct sql_session *s, struct bytes text);
+
+/* --- the extended protocol. The name "" is the unnamed statement or portal. The caller sends
+ * ParseComplete, BindComplete, CloseComplete, PortalSuspended and the descriptions. --- */
+
+/* 'type_oids' declares the types of the first parameters; 0: infer the type. */
+bool sql_session_parse(struct sql_session *s, const char *name, struct bytes text,
+                       const uint32_t *type_oids, size_t type_count);
+
+struct sql_argument {
+    struct bytes data;
+    bool null;
+    bool binary;
+};
+
+struct sql_bind_request {
+    const char *portal;
+    const char *statement;
+    const struct sql_argument *arguments;
+    size_t argument_count;
+    const bool *binary_results; /* none: all text; one: for all columns; else one for each */
+    size_t binary_result_count;
+};
+
+bool sql_session_bind(struct sql_session *s, const struct sql_bind_request *request);
+
+/* What a description points to is valid until the next call of the session. */
+struct sql_description {
+    struct sql_shape shape;
+    const uint32_t *parameter_oids; /* of a statement */
+    size_t parameter_count;
+};
+
+bool sql_session_describe_statement(struct sql_session *s, const char *name,
+                                    struct sql_description *out);
+bool sql_session_describe_portal(struct sql_session *s, const char *name,
+                                 struct sql_description *out);
+/* Sends at most 'row_limit' rows; 0: all. Calls complete(), unless it sets *suspended. */
+bool sql_session_execute(struct sql_session *s, const char *portal, uint64_t row_limit,
+                         bool *suspended);
+void sql_session_close_statement(struct sql_session *s, const char *name);
+void sql_session_close_portal(struct sql_session *s, const char *name);
+/* Outside a transaction block, commits what was executed since the last Sync. */
+bool sql_session_sync(struct sql_session *s);
+/* Reports an error of the caller, such as a malformed message, and fails the transaction. */
+void sql_session_fail(struct sql_session *s, const char *state, const char *message);
+
+/* --- interruptions --- */
+
+/* Any thread, until the close. Cancels the running statement; an idle session ignores it. */
+void sql_session_cancel(struct sql_session *s);
+/* Any thread, until the close. Cancels the running statement and all later ones. */
+void sql_session_terminate(struct sql_session *s);
+/* Why the running statement must stop (a cancel or statement_timeout), or NULL. */
+const char *sql_session_interruption(struct sql_session *s);
+/* How long the caller may now wait for the next message; 0: for ever. After that time it ends the
+ * connection with a FATAL error: 25P03 if sql_session_status() is not 'I', else 57P05. */
+uint64_t sql_session_idle_timeout_ms(const struct sql_session *s);
+
+#endif

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The kinds of statements, and what the session offers to their code.
+ *
+ *   text ── parse ──► tree ── bind ──► plan ── run ──► changes, rows, command tag
+ *
+ * A tree is bound again whenever the catalog or a session setting that affects plans has changed.
+ * A plan may run many times. Each step reports failure through its context (sql_context.h). */
+#ifndef TIDEMARK_SQL_SESSION_SQL_STATEMENT_KIND_H
+#define TIDEMARK_SQL_SESSION_SQL_STATEMENT_KIND_H
+
+#include "sql/session/sql_backend.h"
+#include "sql/sql.h"
+
+struct sql_session;
+struct sql_transaction;
+
+struct sql_binding {
+    struct sql_session *session;
+    struct sql_arena *arena; /* lives as long as the plan; its context has the catalog */
+    const void *tree;
+
+    /* On entry the declared types, where SQL_NONE is to be inferred; on return all types. */
+    const enum sql_type *parameter_types;
+    size_t parameter_count;
+    const struct sql_column *columns; /* of the result; NULL: the statement returns no rows */
+    size_t column_count;
+    bool needs_view; /* the run gets a view, and the plan is bound to that view's catalog */
+    const void *plan;
+};
+
+/* Binds a query that is part of the statement, and updates the parameter types and 'needs_view'.
+ * 'targets' is as in struct sql_bind_options, and may be NULL. Returns NULL on failure. */
+const struct sql_query *sql_binding_query(struct sql_binding *b, struct sql_select *select,
+                                          const struct sql_column *targets, size_t target_count);
+
+struct sql_execution {
+    struct sql_session *session;
+    const struct sql_backend *backend;
+    struct sql_transaction *transaction;
+    struct sql_context *context; /* has the catalog of the plan */
+    struct sql_arena *arena;     /* lives until the statement has ended */
+    const void *tree;
+    const void *plan;
+    const struct sql_datum *parameters;
+    struct tsdb_view *view; /* the snapshot with the transaction's writes, if the plan needs it */
+
+    const char *tag;    /* starts as the tag of the kind */
+    uint64_t row_count; /* for the tag; the session counts the rows of a result itself */
+    const char *where;  /* of an error, as in struct sql_report; may stay NULL */
+
+    /* A statement with a result either calls sql_execution_add_row(), or sets these to stream. */
+    void *source;
+    /* False: the end, or an error. The session takes at most 'wanted' rows now, and keeps the rest. */
+    bool (*next)(void *source, size_t wanted, struct sql_batch *out);
+    void (*close)(void *source); /* may be NULL */
+};
+
+/* Appends a row of one datum for each column of the result, and copies its values. */
+void sql_execution_add_row(struct sql_execution *x, const struct sql_datum *row);
+
+enum sql_statement_flag {
+    SQL_STATEMENT_COUNTS = 1,   /* the tag ends with the number of rows */
+    SQL_STATEMENT_WRITES = 2,   /* refused in a read-only transaction */
+    SQL_STATEMENT_RECOVERS = 4, /* allowed in a failed transaction block */
+};
+
+struct sql_statement_kind {
+    const char *words; /* that begin the statement, as for sql_accept(); the longest match wins */
+    const char *tag;   /* "CREATE TABLE", "INSERT 0" */
+    unsigned flags;
+    /* Parses what follows the words, and returns the tree. NULL: nothing follows. */
+    void *(*parse)(struct sql_parser *p);
+    void (*bind)(struct sql_binding *b); /* NULL: no parameters, no result and no view */
+    void (*run)(struct sql_execution *x);
+};
+
+/* The kinds of one source file. sql_statement_kind.c lists all sets. */
+struct sql_statement_set {
+    const struct sql_statement_kind *kinds;
+    size_t count;
+};
+
+/* --- the session --- */
+
+/* Sends a message of severity "NOTICE" or "WARNING". */
+void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
+                        const char *format, ...) ERR_FORMAT(4, 5);
+/* The value of a session setting, such as default_transaction_read_only; NULL: there is none. */
+const char *sql_session_setting(struct sql_session *s, const char *name);
+/* The transaction calls this each time that it ends, also an implicit one. The session then keeps
+ * or undoes its SET statements, and closes its portals after the running statement. */
+void sql_session_transaction_ended(struct sql_session *s, bool committed);
+
+#endif
