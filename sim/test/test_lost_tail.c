@@ -108,6 +108,51 @@ TEST(lost_tail, a13_a_live_leader_refills_a_follower_that_comes_back_with_less)
     }
 }
 
+/* Stops all nodes at the moment when only one has the newest checkpoint, and returns that one. It
+ * loses the end of its log from before that checkpoint, with the identifiers. */
+static struct node *lose_tail_below_checkpoint(struct world *w)
+{
+    w->log_keep = 0; /* the default, which is more than the log holds */
+    w->end_us += 20 * WORLD_SECOND;
+    world_run_for(w, 5 * WORLD_SECOND);
+    uint64_t old = w->nodes[0].checkpoint_index;
+    struct node *first = NULL;
+    for (unsigned step = 0; first == NULL; step++) {
+        CHECK(step < 100000);
+        world_run_for(w, 100);
+        for (size_t i = 0; i < 3; i++) {
+            first = w->nodes[i].checkpoint_index > old ? &w->nodes[i] : first;
+        }
+    }
+    const struct wal *log = storage_wal(first->storage, STORAGE_RAFT);
+    uint64_t size = wal_lsn_end(log) - wal_lsn_at(log, first->checkpoint_index - 2);
+    for (size_t i = 0; i < 3; i++) {
+        node_crash(&w->nodes[i], false);
+    }
+    CHECK(lost_tail_inflict(first, &(struct lost_tail){LOST_TAIL_ZEROED, size, true}));
+    return first;
+}
+
+TEST(lost_tail, a_hole_below_the_checkpoint_goes_once_a_majority_has_that_checkpoint)
+{
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        struct world *w = world_create(&(struct world_options){.seed = seed, .calm = true});
+        struct node *n = lose_tail_below_checkpoint(w);
+        for (size_t i = 0; i < 3; i++) {
+            node_start(&w->nodes[i]);
+            if (&w->nodes[i] != n) { /* its checkpoints wait */
+                w->nodes[i].lane_free_us[LANE_POOL] = w->now_us + 5 * WORLD_SECOND;
+            }
+        }
+        world_run_for(w, 10 * WORLD_SECOND); /* the world checks rule E3 after each step */
+        size_t holes = 0;
+        (void)wal_holes(storage_wal(n->storage, STORAGE_RAFT), &holes);
+        test_context("seed %llu", (unsigned long long)seed);
+        EXPECT(holes == 0);
+        world_destroy(w);
+    }
+}
+
 /* The position record never states more than was synced, so nobody waits for an entry that no
  * node has. */
 TEST(lost_tail, a_power_failure_of_all_nodes_at_any_call_never_blocks_the_cluster)

@@ -237,7 +237,10 @@ void member_truncate_logs(struct member *m)
     /* The replica still feeds followers from what is above its own cut. */
     uint64_t term = 0;
     uint64_t first = replica_status(m->replica).first_index;
-    if (first > 1 && replica_term_at(m->replica, first - 1, &term)) {
+    /* A replica also starts above a hole that only this node's checkpoint covers. */
+    bool held =
+        first - 1 <= member_checkpoint_majority(m) || is_weakened(m->options.weaken, WEAKEN_CUTS);
+    if (held && first > 1 && replica_term_at(m->replica, first - 1, &term)) {
         submit_truncate(m, STORAGE_RAFT, first - 1, term);
     }
 }

@@ -16,7 +16,7 @@ struct member_truncation {
     bool pending;          /* the Raft log is truncated once a majority has our checkpoint */
     uint64_t slot_index;   /* the lowest index that may be kept for slow replicas */
     uint64_t kept_index;   /* the lowest index that wal_keep_segments keeps */
-    uint64_t index_min;    /* a corrupt entry that a peer lacks: that peer gets a snapshot */
+    uint64_t index_min;    /* truncation goes this far despite holds, to remove a corrupt entry */
     char retained_by[200]; /* why the Raft log is not truncated up to the checkpoint */
 };
 

@@ -98,6 +98,19 @@ static uint64_t above_holes(const struct log_map *map, uint64_t snapshot_index)
     return first;
 }
 
+/* No peer can fill a hole whose term is lost. If the checkpoint covers it, the next truncation
+ * removes it. That truncation ends on an entry whose term the replica knows. */
+static void drop_unknown_holes(struct member *m)
+{
+    const struct log_map *map = &m->loader.map;
+    uint64_t checkpoint_index = member_control(m)->checkpoint_index;
+    for (size_t i = 0; i < map->hole_count && map->holes[i].index <= checkpoint_index; i++) {
+        if (map->holes[i].unknown) {
+            (void)member_truncate_past(m, checkpoint_index + 1);
+        }
+    }
+}
+
 /* The log as a continuation of the checkpoint, and the map of what it holds. */
 static enum err_code begin_load(struct load_job *l, struct err *e)
 {
@@ -303,6 +316,7 @@ void member_raft_try_start(struct member *m)
         return;
     }
     member_expect_leader(m);
+    drop_unknown_holes(m);
     struct replica_options options = {
         .id = member_hard(m)->directory_id,
         .seed = random_u64(&m->random),
