@@ -481,23 +481,6 @@ bool cluster_said(struct cluster *c, size_t node, const char *text)
     return said;
 }
 
-bool cluster_in_doubt(struct cluster *c, size_t node)
-{
-    struct buf output = {0};
-    struct err e;
-    REQUIRE_OK(io_read_file(io_posix(), node_of(c, node)->output, OUTPUT_SIZE_MAX, &output, &e));
-    buf_put_u8(&output, 0);
-    const char *last = NULL;
-    for (const char *at = (const char *)output.data; (at = strstr(at, "tail-in-doubt")) != NULL;) {
-        last = at++;
-    }
-    /* A later start opens the logs again. */
-    bool doubts =
-        last != NULL && strstr(last, "doubt-ended") == NULL && strstr(last, "wal opened") == NULL;
-    buf_deinit(&output);
-    return doubts;
-}
-
 static void show_output(const struct node *n)
 {
     enum { SHOWN_SIZE = 6000 };

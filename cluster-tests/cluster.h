@@ -76,8 +76,6 @@ int cluster_wait_exit(struct cluster *c, size_t node);
 void cluster_wait_abort(struct cluster *c, size_t node);
 /* Whether the node has ever said it. */
 bool cluster_said(struct cluster *c, size_t node, const char *text);
-/* Whether the node still doubts the end of its log after a power failure (rule A11). */
-bool cluster_in_doubt(struct cluster *c, size_t node);
 /* What a run with these flags alone prints, and its exit code, in a directory of its own. */
 int cluster_try(struct cluster *c, const char *const *flags, struct buf *output);
 

@@ -158,12 +158,6 @@ static bool all_healthy(struct cluster *c, void *context)
             return false;
         }
     }
-    for (size_t i = 0; i < cluster_size(c); i++) {
-        const struct process *p = cluster_process(c, i);
-        if (p->id != 0 && !p->paused && cluster_in_doubt(c, i)) {
-            return false;
-        }
-    }
     return s->count > 0;
 }
 

@@ -11,18 +11,21 @@ void readiness_judge(const struct member_status *s, bool draining, struct readin
     struct readiness_check *leader = &out->checks[0];
     struct readiness_check *applied = &out->checks[1];
     struct readiness_check *drained = &out->checks[2];
-    *out = (struct readiness){
-        .checks = {{.name = "leader", .passed = s->healthy},
-                   {.name = "applied", .passed = lag <= READINESS_LAG_MAX && !s->stalled},
-                   {.name = "draining", .passed = !draining}}};
+    bool current = lag <= READINESS_LAG_MAX && !s->stalled;
+    *out = (struct readiness){.checks = {{.name = "leader", .passed = s->healthy},
+                                         {.name = "applied", .passed = current && !s->in_doubt},
+                                         {.name = "draining", .passed = !draining}}};
     if (!leader->passed) {
         (void)snprintf(leader->why, sizeof leader->why, "%s",
                        s->message[0] != '\0' ? s->message : "no leader is known");
     }
-    if (!applied->passed) {
+    if (!current) {
         (void)snprintf(applied->why, sizeof applied->why,
                        "%" PRIu64 " committed changes are not applied%s", lag,
                        s->stalled ? ", and this node makes no progress" : "");
+    } else if (s->in_doubt) {
+        (void)snprintf(applied->why, sizeof applied->why,
+                       "the end of the log is not confirmed yet after a power failure");
     }
     if (!drained->passed) {
         (void)snprintf(drained->why, sizeof drained->why, "the node is stopping");

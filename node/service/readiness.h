@@ -3,7 +3,7 @@
  *
  *   leader    a leader is known, or a standalone node has replayed its log
  *   applied   at most READINESS_LAG_MAX committed changes are not yet applied on this node,
- *             and the node is not stalled
+ *             the node is not stalled, and it does not doubt the end of its log (rule A11)
  *   draining  the node has not been told to stop */
 #ifndef TIDEMARK_NODE_SERVICE_READINESS_H
 #define TIDEMARK_NODE_SERVICE_READINESS_H

@@ -48,6 +48,17 @@ TEST(readiness, each_check_can_fail_and_says_why)
     EXPECT_STR(readiness_why(&r), "the node is stopping");
 }
 
+/* If the leader failed now, this node would not vote before its grace period ends. */
+TEST(readiness, node_in_doubt_is_not_ready)
+{
+    struct readiness r;
+    struct member_status s = status_of(true, 7, 7);
+    s.in_doubt = true;
+    readiness_judge(&s, false, &r);
+    EXPECT(!r.ready);
+    EXPECT_CONTAINS(readiness_why(&r), "after a power failure");
+}
+
 /* Reads go on there: no load balancer should turn them away. */
 TEST(readiness, node_whose_disk_is_full_is_ready_but_not_healthy)
 {
