@@ -76,11 +76,11 @@ def replication_trial(quick: bool) -> Trial:
 def wal_trial(quick: bool) -> Trial:
     def trial(programs: str, folder: str) -> Figures:
         values: dict[tuple[str, str], list[float]] = {}
-        for program, rounds in (("wal_load", 5), ("wal_cost", 7)):
+        for program in ("wal_load", "wal_cost"):
             place = os.path.join(folder, program)
             os.mkdir(place)
-            size = ["1", "small"] if quick else [str(rounds), "full"]
-            lines = output_of([os.path.join(programs, program), place, *size, "no-rocksdb"])
+            size = "small" if quick else "full"
+            lines = output_of([os.path.join(programs, program), place, "1", size, "no-rocksdb"])
             for figure in map(json.loads, lines.splitlines()):
                 if figure["side"] == "ours":
                     values.setdefault((figure["case"], figure["unit"]), []).append(figure["value"])
