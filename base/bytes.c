@@ -105,11 +105,15 @@ void buf_put_u64(struct buf *b, uint64_t v)
 
 void buf_put_varint(struct buf *b, uint64_t v)
 {
-    while (v >= 0x80) {
-        buf_put_u8(b, (uint8_t)(v | 0x80));
-        v >>= 7;
+    size_t size = 1;
+    for (uint64_t rest = v >> 7; rest != 0; rest >>= 7) {
+        size++;
     }
-    buf_put_u8(b, (uint8_t)v);
+    uint8_t *at = buf_extend(b, size);
+    for (; v >= 0x80; v >>= 7) {
+        *at++ = (uint8_t)(v | 0x80);
+    }
+    *at = (uint8_t)v;
 }
 
 void buf_put_blob(struct buf *b, struct bytes bytes)

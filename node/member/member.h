@@ -274,6 +274,7 @@ struct member_status member_status(const struct member *m);
 /* The same but for the texts, which stay as they are: for who looks after every event. */
 void member_status_poll(const struct member *m, struct member_status *s);
 enum member_state member_state(const struct member *m);
+unsigned member_wal_level(const struct member *m);
 /* It ends, or has ended, because something failed. */
 bool member_has_failed(const struct member *m);
 const struct configuration *member_configuration(const struct member *m);

@@ -6,6 +6,11 @@
 
 #include "node/member/member_internal.h"
 
+unsigned member_wal_level(const struct member *m)
+{
+    return m->settings.wal_level;
+}
+
 enum member_state member_state(const struct member *m)
 {
     return m->state;

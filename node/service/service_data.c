@@ -28,7 +28,7 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
         wire_put_uint(out, field, TIDEMARK__V1__DURABILITY__MAJORITY);
         return;
     }
-    wire_put_uint(out, field, durability_of(member_status(s->member).wal_level));
+    wire_put_uint(out, field, durability_of(member_wal_level(s->member)));
     wire_put_fixed64(out, field + 1, s->start);
 }
 

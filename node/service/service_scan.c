@@ -8,7 +8,10 @@
 
 /* --- Scan --- */
 
-enum { BATCH_SIZE = 256 * 1024 };
+enum {
+    BATCH_SIZE = 256 * 1024,
+    SMALL_RESPONSE_SIZE = 512, /* a point read then needs one allocation */
+};
 
 struct scan_call {
     struct scan_task task; /* first */
@@ -26,6 +29,7 @@ static enum err_code encode_batch(struct scan_task *t, struct err *e)
 {
     struct scan_call *s = (struct scan_call *)t;
     buf_reset(&s->response);
+    buf_reserve(&s->response, SMALL_RESPONSE_SIZE);
     return tsdb_scan_next(t->scan, BATCH_SIZE, &s->response, &t->done, e);
 }
 

@@ -9,7 +9,7 @@ struct series_reader {
     const struct tsdb_view *view;
     const struct scan_request *request;
     struct row_merge *merge;
-    uint8_t *keep; /* a byte a row, for LIMIT_BLOCK_ROWS_MAX rows */
+    uint8_t *keep; /* a byte a row, for LIMIT_BLOCK_ROWS_MAX rows; NULL without predicates */
     uint64_t work;
     uint64_t rows_read;          /* of the merge, counted as work already */
     const struct series *series; /* being read */
@@ -34,7 +34,7 @@ struct series_reader *series_reader_new(const struct tsdb_view *v, const struct 
     reader->request = r;
     reader->merge = row_merge_new(&range);
     row_merge_keep_last(reader->merge, v->last_rows);
-    reader->keep = mem_array(LIMIT_BLOCK_ROWS_MAX, 1);
+    reader->keep = r->predicate_count > 0 ? mem_alloc(LIMIT_BLOCK_ROWS_MAX) : NULL;
     rows_init(&reader->rows, r->table, r->positions, r->read_count);
     rows_init(&reader->last, r->table, r->positions, r->read_count);
     return reader;
