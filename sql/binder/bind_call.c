@@ -212,9 +212,9 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
 {
     static const struct sql_call_clauses none = {0};
     const struct sql_call_clauses *clauses = node->call != NULL ? node->call : &none;
-    if (node->call == NULL &&
-        (strcmp(node->text, "locf") == 0 || strcmp(node->text, "interpolate") == 0)) {
-        return sql_bind_fill(b, scope, node);
+    struct sql_expr *fill = node->call == NULL ? sql_bind_fill(b, scope, node) : NULL;
+    if (fill != NULL) {
+        return fill;
     }
     struct sql_plan_call call = {.distinct = clauses->distinct,
                                  .order = sql_bind_order(b, scope, clauses->order)};

@@ -274,6 +274,7 @@ struct sql_expr *sql_bind_clause(struct sql_binder *b, struct sql_scope *scope,
 {
     struct sql_block *own = scope->block;
     struct sql_block restricted = {.clause = clause};
+    restricted.gaps = own != NULL && strcmp(clause, "GROUP BY") == 0 ? own->gaps : NULL;
     scope->block = &restricted;
     struct sql_expr *e = sql_bind_expression(b, scope, node);
     scope->block = own;

@@ -1,20 +1,346 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Gap filling. */
+/* Gap filling, in the forms of TimescaleDB and of KWDB.
+ *
+ * time_bucket_gapfill() groups as time_bucket() does. Above the grouping, one step adds the missing
+ * buckets, and locf() and interpolate() are window functions over the result. */
+#include <strings.h>
+
 #include "sql/binder/binder.h"
+
+enum { WIDTH, TIME, ZONE, START, FINISH, GAPFILL_ARGUMENTS };
+
+/* Puts each argument at the index of its name. The others take the first indexes, in order. */
+static void arrange(struct sql_binder *b, const struct sql_node *call, const char *const *names,
+                    size_t count, const struct sql_node **out)
+{
+    for (uint32_t i = 0; i < call->args.count; i++) {
+        const struct sql_node *arg = call->args.items[i];
+        size_t index = i;
+        if (arg->kind == SQL_NODE_NAMED) {
+            for (index = 0; index < count && strcmp(names[index], arg->text) != 0;) {
+                index++;
+            }
+            arg = arg->args.items[0];
+        }
+        if (index >= count || out[index] != NULL) {
+            sql_fail_at(b->context, arg->position, "42883", "%s() does not take this argument",
+                        call->text);
+            return;
+        }
+        out[index] = arg;
+    }
+}
+
+static void bind_gapfill_arguments(struct sql_binder *b, struct sql_scope *scope,
+                                   const struct sql_node *call, struct sql_expr **args)
+{
+    static const char *const names[] = {"bucket_width", "ts", "timezone", "start", "finish"};
+    const struct sql_node *nodes[GAPFILL_ARGUMENTS] = {0};
+    arrange(b, call, names, SQL_COUNT(names), nodes);
+    for (size_t i = 0; i < GAPFILL_ARGUMENTS; i++) {
+        args[i] =
+            nodes[i] != NULL ? sql_bind_clause(b, scope, nodes[i], "time_bucket_gapfill()") : NULL;
+    }
+    /* Without names, the zone is left out of four arguments. A third of three is a zone if it is
+     * a text that does not start as a date does. */
+    const struct sql_node *third = call->args.count > ZONE ? call->args.items[ZONE] : NULL;
+    if (third == NULL || third->kind == SQL_NODE_NAMED || args[ZONE] == NULL) {
+        return;
+    }
+    bool is_date = third->kind == SQL_NODE_STRING && strspn(third->text, "0123456789") == 4;
+    bool is_text = args[ZONE]->type == SQL_UNKNOWN || sql_type_category(args[ZONE]->type) == 'S';
+    bool fourth_is_bare = call->args.count == 4 && call->args.items[START] == nodes[START];
+    if (call->args.count < GAPFILL_ARGUMENTS && (is_date || !is_text || fourth_is_bare)) {
+        args[FINISH] = args[FINISH] != NULL ? args[FINISH] : args[START];
+        args[START] = args[ZONE];
+        args[ZONE] = NULL;
+    }
+}
+
+static bool is_timestamp(enum sql_type type)
+{
+    return type >= SQL_DATE && type <= SQL_TIMESTAMPTZ;
+}
+
+/* KWDB's form has the time first, and its width may be a number of seconds. */
+static void swap_time_and_width(struct sql_binder *b, struct sql_expr **args)
+{
+    struct sql_expr *width = args[TIME];
+    args[TIME] = args[WIDTH];
+    if (width->type >= SQL_INT2 && width->type <= SQL_INT8) {
+        struct sql_datum second = {
+            .value = sql_interval_value(b->arena, (struct sql_interval){.micros = 1000000})};
+        width = sql_bind_operator(b, "*", width, sql_constant(b->program, SQL_INTERVAL, second),
+                                  width->position);
+    }
+    args[WIDTH] = width;
+}
+
+static struct sql_expr *bind_bucket(struct sql_binder *b, struct sql_expr **args, uint32_t position)
+{
+    enum sql_type type = args[TIME]->type == SQL_DATE ? SQL_TIMESTAMP : args[TIME]->type;
+    if (!is_timestamp(type) && (type < SQL_INT2 || type > SQL_INT8)) {
+        sql_fail_at(b->context, position, "42883",
+                    "time_bucket_gapfill() needs a timestamp or an integer, not %s",
+                    sql_type_name(type));
+    }
+    for (size_t i = 0; i < GAPFILL_ARGUMENTS; i++) {
+        if (i != TIME && args[i] != NULL && (args[i]->traits & SQL_VARIES_BY_ROW) != 0) {
+            sql_fail_at(b->context, args[i]->position, "0A000",
+                        "only the time of time_bucket_gapfill() may vary from row to row");
+        }
+    }
+    const char *clause = "time_bucket_gapfill()";
+    struct sql_list list = sql_list_of(
+        b->program,
+        is_timestamp(type) ? sql_require(b, args[WIDTH], SQL_INTERVAL, clause) : args[WIDTH],
+        sql_coerce(b, args[TIME], type, SQL_CAST_IMPLICIT));
+    if (args[ZONE] != NULL) {
+        sql_list_add(b->arena, &list, sql_require(b, args[ZONE], SQL_TEXT, clause));
+    }
+    return sql_resolve(b, "time_bucket", list, NULL, position);
+}
+
+static struct sql_expr *bind_gapfill(struct sql_binder *b, struct sql_scope *scope,
+                                     const struct sql_node *node)
+{
+    struct sql_gaps *gaps = scope->block->gaps;
+    struct sql_expr *args[GAPFILL_ARGUMENTS];
+    bind_gapfill_arguments(b, scope, node, args);
+    if (gaps == NULL || args[WIDTH] == NULL || args[TIME] == NULL) {
+        sql_fail_at(
+            b->context, node->position, gaps == NULL ? "0A000" : "42883",
+            "time_bucket_gapfill() needs a width and a time, and must be a key of GROUP BY");
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    gaps->bounded_by_where = !is_timestamp(args[WIDTH]->type);
+    if (!gaps->bounded_by_where) {
+        swap_time_and_width(b, args);
+    }
+    struct sql_expr *bucket = bind_bucket(b, args, node->position);
+    if (gaps->bucket != NULL && !sql_expr_equal(gaps->bucket, bucket)) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "different calls of time_bucket_gapfill() in one query are not supported");
+    }
+    gaps->bucket = bucket;
+    for (size_t i = 0; i < 2; i++) {
+        if (args[START + i] != NULL) {
+            gaps->bounds[i] =
+                sql_require(b, args[START + i], bucket->type, "time_bucket_gapfill()");
+        }
+    }
+    return bucket;
+}
+
+/* 'known' selects the rows that keep their value; NULL: those that gap filling has not added. */
+static struct sql_expr *collect_fill(struct sql_binder *b, struct sql_block *block,
+                                     const char *name, struct sql_list args, struct sql_expr *known)
+{
+    struct sql_gaps *gaps = block->gaps;
+    if (known == NULL && gaps->real_row == NULL) {
+        gaps->real_row = sql_column_new(b->program, "is no gap", SQL_BOOL);
+    }
+    struct sql_plan_call *call = sql_new(b->arena, 1, sizeof *call);
+    call->call = sql_resolve(b, name, args, NULL, sql_expr_at(args, 0)->position);
+    call->filter = known != NULL ? known : gaps->real_row;
+    if ((call->call->traits & (SQL_HAS_WINDOW | SQL_HAS_SET)) != 0) {
+        sql_fail_at(b->context, call->call->position, "0A000",
+                    "locf() and interpolate() cannot contain window or set-returning functions");
+    }
+    struct sql_expr *result = sql_column_new(b->program, name, call->call->type);
+    result->traits |= SQL_HAS_AGGREGATE;
+    result->position = call->call->position;
+    call->results = sql_list_of(b->program, result, NULL);
+    sql_list_add(b->arena, &block->fills, call);
+    return result;
+}
+
+static struct sql_expr *is_not_null(struct sql_binder *b, struct sql_expr *value)
+{
+    struct sql_program *p = b->program;
+    struct sql_expr *null =
+        sql_expr_new(p, SQL_EXPR_IS_NULL, SQL_BOOL, sql_list_of(p, value, NULL));
+    return sql_expr_new(p, SQL_EXPR_NOT, SQL_BOOL, sql_list_of(p, null, NULL));
+}
+
+static struct sql_expr *bind_locf(struct sql_binder *b, struct sql_scope *scope,
+                                  const struct sql_node *const *nodes, struct sql_expr *value)
+{
+    struct sql_list args = sql_list_of(
+        b->program, value, nodes[1] != NULL ? sql_bind_expression(b, scope, nodes[1]) : NULL);
+    if (nodes[2] != NULL && nodes[2]->kind != SQL_NODE_BOOL) {
+        sql_fail_at(b->context, nodes[2]->position, "22023",
+                    "treat_null_as_missing must be TRUE or FALSE");
+    }
+    bool skips_nulls =
+        nodes[2] != NULL && nodes[2]->kind == SQL_NODE_BOOL && nodes[2]->text[0] == 't';
+    return collect_fill(b, scope->block, "fill previous", args,
+                        skips_nulls ? is_not_null(b, value) : NULL);
+}
+
+/* KWDB names a method, with or without quotes, or gives a constant. */
+static bool is_method(const struct sql_node *node, const char *name)
+{
+    return (node->kind == SQL_NODE_STRING ||
+            (node->kind == SQL_NODE_NAME && node->args.count == 1)) &&
+           strcasecmp(node->text, name) == 0;
+}
+
+static struct sql_expr *bind_interpolate(struct sql_binder *b, struct sql_scope *scope,
+                                         const struct sql_node *const *nodes,
+                                         struct sql_expr *value)
+{
+    const struct sql_node *method = nodes[1];
+    if (nodes[2] != NULL ||
+        (method != NULL && (method->kind == SQL_NODE_SUBQUERY || method->kind == SQL_NODE_ROW))) {
+        sql_fail_at(b->context, value->position, "0A000",
+                    "the arguments prev and next of interpolate() are not supported");
+    }
+    struct sql_expr *known = method != NULL ? is_not_null(b, value) : NULL;
+    if (method == NULL || is_method(method, "linear")) {
+        bool exact =
+            value->type >= SQL_INT2 && value->type <= SQL_FLOAT4 && value->type != SQL_NUMERIC;
+        value = exact ? value : sql_require(b, value, SQL_FLOAT8, "interpolate()");
+        return collect_fill(b, scope->block, "fill linear", sql_list_of(b->program, value, NULL),
+                            known);
+    }
+    if (is_method(method, "prev") || is_method(method, "next")) {
+        return collect_fill(b, scope->block,
+                            is_method(method, "prev") ? "fill previous" : "fill next",
+                            sql_list_of(b->program, value, NULL), known);
+    }
+    struct sql_list pair =
+        sql_list_of(b->program, value,
+                    is_method(method, "null") ? NULL : sql_bind_expression(b, scope, method));
+    struct sql_expr *filled =
+        sql_expr_new(b->program, SQL_EXPR_COALESCE, sql_unify(b, pair, "interpolate()"), pair);
+    return collect_fill(b, scope->block, "fill next", sql_list_of(b->program, filled, NULL),
+                        sql_bind_integer(b, SQL_BOOL, 1));
+}
 
 struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node)
 {
-    (void)scope;
-    sql_fail_at(b->context, node->position, "0A000", "%s() is not supported", node->text);
+    static const char *const locf_names[] = {"value", "prev", "treat_null_as_missing"};
+    static const char *const interpolate_names[] = {"value", "prev", "next"};
+    if (strcmp(node->text, "time_bucket_gapfill") == 0) {
+        return bind_gapfill(b, scope, node);
+    }
+    bool locf = strcmp(node->text, "locf") == 0;
+    if (!locf && strcmp(node->text, "interpolate") != 0) {
+        return NULL;
+    }
+    const struct sql_node *nodes[3] = {0};
+    struct sql_block *block = scope->block;
+    arrange(b, node, locf ? locf_names : interpolate_names, SQL_COUNT(nodes), nodes);
+    if (block->gaps == NULL || (block->allowed & SQL_HAS_WINDOW) == 0) {
+        sql_fail_at(b->context, node->position, "0A000", "%s() is not allowed in %s", node->text,
+                    block->clause);
+    } else if (nodes[0] == NULL) {
+        sql_fail_at(b->context, node->position, "42883", "%s() needs a value", node->text);
+    } else {
+        uint32_t before = block->fills.count;
+        struct sql_expr *value = sql_settle(b, sql_bind_expression(b, scope, nodes[0]));
+        value = locf ? bind_locf(b, scope, nodes, value) : bind_interpolate(b, scope, nodes, value);
+        if (block->fills.count > before + 1) {
+            sql_fail_at(b->context, node->position, "0A000",
+                        "calls of locf() and interpolate() cannot be nested");
+        }
+        return value;
+    }
     return sql_bind_null(b, SQL_UNKNOWN);
 }
 
-struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
-                                   const struct sql_plan *aggregate, struct sql_plan *input)
+/* The next value after a time or an integer. */
+static struct sql_expr *successor(struct sql_binder *b, struct sql_expr *e)
 {
-    (void)b;
-    (void)block;
-    (void)aggregate;
-    return input;
+    struct sql_datum step = {.value = sql_integer(1)};
+    if (is_timestamp(e->type)) {
+        step.value = sql_interval_value(b->arena, (struct sql_interval){.nanos = 1});
+    }
+    return sql_bind_operator(
+        b, "+", e, sql_constant(b->program, is_timestamp(e->type) ? SQL_INTERVAL : SQL_INT4, step),
+        e->position);
+}
+
+/* The start (0) or the exclusive finish (1): from the call, else the tightest one in WHERE. */
+static struct sql_expr *find_bound(struct sql_binder *b, const struct sql_gaps *gaps,
+                                   const struct sql_plan *where, size_t side)
+{
+    const struct sql_expr *time = gaps->bucket->args.items[1];
+    struct sql_list found = sql_list_of(b->program, sql_bind_null(b, gaps->bucket->type), NULL);
+    bool searches = gaps->bounded_by_where && where->kind == SQL_PLAN_FILTER;
+    for (uint32_t i = 0; searches && i < where->conditions.count; i++) {
+        const struct sql_expr *e = where->conditions.items[i];
+        if (e->kind != SQL_EXPR_COMPARE ||
+            (e->comparison & (side == 0 ? SQL_LESS : SQL_GREATER)) != 0 ||
+            !sql_expr_equal(e->args.items[0], time) ||
+            (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
+            continue;
+        }
+        bool inclusive = (e->comparison & SQL_EQUAL) != 0;
+        sql_list_add(b->arena, &found,
+                     inclusive == (side == 1) ? successor(b, e->args.items[1]) : e->args.items[1]);
+    }
+    struct sql_expr *tightest = sql_resolve(b, side == 0 ? "greatest" : "least", found, NULL, 0);
+    return sql_expr_new(b->program, SQL_EXPR_COALESCE, tightest->type,
+                        sql_list_of(b->program, gaps->bounds[side], tightest));
+}
+
+static struct sql_plan *plan_gaps(struct sql_binder *b, const struct sql_gaps *gaps,
+                                  const struct sql_plan *aggregate, struct sql_plan *sorted)
+{
+    struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_GAP_FILL, sorted, NULL);
+    struct sql_list args = {0};
+    sql_list_extend(b->arena, &args, gaps->bucket->args);
+    args.items[1] = sql_bind_null(b, sql_expr_at(args, 1)->type);
+    plan->order = sorted->order;
+    plan->values = sql_list_of(b->program, sql_expr_with(b->program, gaps->bucket, args),
+                               find_bound(b, gaps, aggregate->left, 0));
+    sql_list_add(b->arena, &plan->values, find_bound(b, gaps, aggregate->left, 1));
+    plan->counter = gaps->real_row;
+    if (plan->counter != NULL) {
+        sql_list_add(b->arena, &plan->columns, plan->counter);
+    }
+    return plan;
+}
+
+struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
+                                   struct sql_grouping grouping, struct sql_plan *input)
+{
+    const struct sql_gaps *gaps = block->gaps;
+    const struct sql_plan *aggregate = grouping.plan;
+    if (sql_failed(b->context) || (gaps->bucket == NULL && block->fills.count == 0)) {
+        return input;
+    }
+    size_t index = gaps->bucket != NULL ? sql_expr_find(aggregate->values, gaps->bucket) : SIZE_MAX;
+    if (index == SIZE_MAX || aggregate->sets.count > 0) {
+        sql_fail_at(
+            b->context, gaps->bucket != NULL ? gaps->bucket->position : block->select->position,
+            "0A000", "gap filling needs time_bucket_gapfill() as a key of a plain GROUP BY");
+        return input;
+    }
+    struct sql_list partition = {0};
+    for (uint32_t i = 0; i < aggregate->values.count; i++) {
+        if (i != index) {
+            sql_list_add(b->arena, &partition, aggregate->defined.items[i]);
+        }
+    }
+    struct sql_sort_key *key = sql_new(b->arena, 1, sizeof *key);
+    key->value = aggregate->defined.items[index];
+    struct sql_list order = sql_list_of(b->program, key, NULL);
+    struct sql_plan *plan =
+        plan_gaps(b, gaps, aggregate, sql_plan_partition_sort(b, input, partition, order));
+    if (block->fills.count > 0) {
+        plan = sql_plan_new(b->program, SQL_PLAN_WINDOW, plan, NULL);
+        plan->calls = block->fills;
+    }
+    for (uint32_t i = 0; i < block->fills.count && !sql_failed(b->context); i++) {
+        struct sql_plan_call *call = block->fills.items[i];
+        sql_call_visit(call, sql_regroup, &grouping);
+        call->partition = partition;
+        call->order = order;
+        sql_list_extend(b->arena, &plan->columns, call->results);
+    }
+    return plan;
 }

@@ -138,6 +138,23 @@ static struct sql_expr *bind_count(struct sql_binder *b, struct sql_scope *outer
                         : NULL;
 }
 
+static struct sql_plan *plan_limit(struct sql_binder *b, struct sql_scope *outer,
+                                   const struct sql_select *s, struct sql_plan *input,
+                                   struct sql_list order)
+{
+    struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, input, NULL);
+    plan->limit = bind_count(b, outer, s->limit, "LIMIT");
+    plan->offset = bind_count(b, outer, s->offset, "OFFSET");
+    plan->order = s->with_ties ? order : (struct sql_list){0};
+    unsigned traits = (plan->limit != NULL ? plan->limit->traits : 0U) |
+                      (plan->offset != NULL ? plan->offset->traits : 0U);
+    if (input->kind == SQL_PLAN_SORT && !s->with_ties && (traits & SQL_HAS_VOLATILE) == 0) {
+        input->limit = plan->limit;
+        input->offset = plan->offset;
+    }
+    return plan;
+}
+
 static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,
                                 const struct sql_select *s, const struct outputs *o,
                                 struct sql_plan *input)
@@ -163,10 +180,7 @@ static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,
         r.plan = plan_distinct_on(b, s, o, r);
     }
     if (s->limit != NULL || s->offset != NULL) {
-        r.plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, r.plan, NULL);
-        r.plan->limit = bind_count(b, outer, s->limit, "LIMIT");
-        r.plan->offset = bind_count(b, outer, s->offset, "OFFSET");
-        r.plan->order = s->with_ties ? order : (struct sql_list){0};
+        r.plan = plan_limit(b, outer, s, r.plan, order);
     }
     r.columns.count = o->labels.count;
     return r;
@@ -189,7 +203,8 @@ static bool is_grouped(const struct sql_block *block, const struct outputs *o)
         traits |= sql_expr_at(o->values, i)->traits;
     }
     return block->select->group.count > 0 || block->select->having != NULL ||
-           block->aggregates.count + block->fills.count > 0 || (traits & SQL_HAS_AGGREGATE) != 0;
+           block->gaps->bucket != NULL || block->aggregates.count + block->fills.count > 0 ||
+           (traits & SQL_HAS_AGGREGATE) != 0;
 }
 
 static struct sql_plan *plan_grouping(struct sql_binder *b, struct sql_scope *scope,
@@ -217,14 +232,16 @@ static struct sql_plan *plan_grouping(struct sql_binder *b, struct sql_scope *sc
     for (uint32_t i = 0; i < block->sets.count; i++) {
         sql_call_visit(block->sets.items[i], sql_regroup, &grouping);
     }
-    return sql_plan_gap_fill(b, block, grouping.plan, plan_filter(b, grouping.plan, having));
+    return sql_plan_gap_fill(b, block, grouping, plan_filter(b, grouping.plan, having));
 }
 
 struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
                                  const struct sql_select *select)
 {
     struct sql_source source = sql_bind_from(b, outer, select->from);
+    struct sql_gaps gaps = {0};
     struct sql_block block = {.select = select,
+                              .gaps = &gaps,
                               .clause = "the select list",
                               .allowed = SQL_HAS_AGGREGATE | SQL_HAS_WINDOW | SQL_HAS_SET};
     struct sql_scope scope = {.parent = outer, .names = source.names, .block = &block};

@@ -43,10 +43,9 @@ static void bind_range_offset(struct sql_binder *b, struct sql_plan_call *call, 
     }
     struct sql_sort_key *key = call->order.items[0];
     enum sql_type type = key->value->type;
-    bool is_time = type >= SQL_DATE && type <= SQL_INTERVAL && type != SQL_TIME;
+    bool is_time = type >= SQL_DATE && type <= SQL_INTERVAL;
     type = type >= SQL_INT2 && type <= SQL_INT8 ? SQL_INT8 : type;
     type = type == SQL_FLOAT4 ? SQL_FLOAT8 : type;
-    type = type == SQL_DATE ? SQL_TIMESTAMP : type;
     enum sql_type offset_type = is_time ? SQL_INTERVAL : type;
     if ((!is_time && (type < SQL_INT8 || type > SQL_FLOAT8)) ||
         sql_cast_level(call->offsets[edge]->type, offset_type) != SQL_CAST_IMPLICIT) {
@@ -54,8 +53,13 @@ static void bind_range_offset(struct sql_binder *b, struct sql_plan_call *call, 
                     "RANGE with an offset of type %s is not supported for a column of type %s",
                     sql_type_name(call->offsets[edge]->type), sql_type_name(key->value->type));
     }
-    key->value = sql_coerce(b, key->value, type, SQL_CAST_IMPLICIT);
     call->offsets[edge] = sql_coerce(b, call->offsets[edge], offset_type, SQL_CAST_IMPLICIT);
+    if (type == SQL_INT8 || type == SQL_FLOAT8 || type == SQL_TIME) {
+        return; /* the executor adds these itself */
+    }
+    if (type == SQL_DATE) {
+        key->value = sql_coerce(b, key->value, SQL_TIMESTAMP, SQL_CAST_IMPLICIT);
+    }
     bool subtract = (call->frame.edges[edge] == SQL_EDGE_PRECEDING) != key->descending;
     call->bounds[edge] =
         sql_bind_operator(b, subtract ? "-" : "+", key->value, call->offsets[edge], position);
@@ -113,19 +117,20 @@ static bool same_window(const struct sql_plan_call *a, const struct sql_plan_cal
     return a->partition.count == b->partition.count && sql_orders_equal(a->order, b->order);
 }
 
-static struct sql_plan *window_new(struct sql_binder *b, struct sql_plan *input,
-                                   const struct sql_plan_call *call)
+struct sql_plan *sql_plan_partition_sort(struct sql_binder *b, struct sql_plan *input,
+                                         struct sql_list partition, struct sql_list order)
 {
-    if (call->partition.count + call->order.count > 0) {
-        input = sql_plan_new(b->program, SQL_PLAN_SORT, input, NULL);
-        for (uint32_t i = 0; i < call->partition.count; i++) {
-            struct sql_sort_key *key = sql_new(b->arena, 1, sizeof *key);
-            key->value = call->partition.items[i];
-            sql_list_add(b->arena, &input->order, key);
-        }
-        sql_list_extend(b->arena, &input->order, call->order);
+    if (partition.count + order.count == 0) {
+        return input;
     }
-    return sql_plan_new(b->program, SQL_PLAN_WINDOW, input, NULL);
+    struct sql_plan *sort = sql_plan_new(b->program, SQL_PLAN_SORT, input, NULL);
+    for (uint32_t i = 0; i < partition.count; i++) {
+        struct sql_sort_key *key = sql_new(b->arena, 1, sizeof *key);
+        key->value = partition.items[i];
+        sql_list_add(b->arena, &sort->order, key);
+    }
+    sql_list_extend(b->arena, &sort->order, order);
+    return sort;
 }
 
 struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
@@ -136,10 +141,12 @@ struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
         if (planned[i]) {
             continue;
         }
-        input = window_new(b, input, calls.items[i]);
+        const struct sql_plan_call *first = calls.items[i];
+        input = sql_plan_partition_sort(b, input, first->partition, first->order);
+        input = sql_plan_new(b->program, SQL_PLAN_WINDOW, input, NULL);
         for (uint32_t j = i; j < calls.count; j++) {
             struct sql_plan_call *call = calls.items[j];
-            if (same_window(calls.items[i], call)) {
+            if (!planned[j] && same_window(first, call)) {
                 planned[j] = true;
                 sql_list_add(b->arena, &input->calls, call);
                 sql_list_extend(b->arena, &input->columns, call->results);

@@ -19,6 +19,14 @@ struct sql_name {
     bool needs_table; /* USING has merged it: only table.name finds it */
 };
 
+/* The call of time_bucket_gapfill() in a SELECT. */
+struct sql_gaps {
+    struct sql_expr *bucket;    /* time_bucket(width, time [, zone]); NULL: there is no such call */
+    struct sql_expr *bounds[2]; /* start and finish, if the call has them */
+    bool bounded_by_where;      /* TimescaleDB's form, where WHERE supplies missing bounds */
+    struct sql_expr *real_row;  /* a column that is null in the added rows; made on demand */
+};
+
 /* What the clauses of one SELECT collect while they are bound. */
 struct sql_block {
     const struct sql_select *select;
@@ -27,7 +35,8 @@ struct sql_block {
     struct sql_list aggregates; /* struct sql_plan_call, as are the next two */
     struct sql_list windows;
     struct sql_list sets;
-    struct sql_list fills; /* struct sql_plan_call: locf() and interpolate(), also in 'windows' */
+    struct sql_list fills; /* struct sql_plan_call: locf() and interpolate() */
+    struct sql_gaps *gaps; /* NULL where time_bucket_gapfill() is not allowed */
 };
 
 /* A query of WITH that is in scope. */
@@ -127,6 +136,9 @@ struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
 void sql_bind_window(struct sql_binder *b, struct sql_scope *scope, const struct sql_window *window,
                      struct sql_plan_call *call);
 bool sql_orders_equal(struct sql_list a, struct sql_list b);
+/* Sorts by the expressions of 'partition' and then by the keys of 'order', if there are any. */
+struct sql_plan *sql_plan_partition_sort(struct sql_binder *b, struct sql_plan *input,
+                                         struct sql_list partition, struct sql_list order);
 struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
                                   struct sql_list calls);
 
@@ -157,11 +169,12 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
                                       struct sql_list labels);
 /* A visitor that replaces the group keys in an expression, and refuses other input columns. */
 void sql_regroup(void *grouping, struct sql_expr **e);
+/* Binds a call of time_bucket_gapfill(), locf() or interpolate(). NULL: it is another call. */
 struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node);
 /* Adds the missing buckets above 'input', if a key is a call of time_bucket_gapfill(). */
 struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
-                                   const struct sql_plan *aggregate, struct sql_plan *input);
+                                   struct sql_grouping grouping, struct sql_plan *input);
 
 /* --- bind_select.c, bind_query.c --- */
 

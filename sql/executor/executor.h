@@ -103,6 +103,8 @@ struct sql_vector *sql_eval_all(struct sql_operator *op, struct sql_list list, s
 enum sql_type *sql_types_of(struct sql_arena *a, struct sql_list list);
 /* Rows with one column for each expression of the list. */
 void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sql_list list);
+/* Removes the rows and keeps their capacity. */
+void sql_clear_rows(struct sql_rows *rows);
 /* Stores the selected rows of vectors[i] as columns[i]. */
 void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
                        const struct sql_vector *vectors, const uint32_t *selection, size_t count);
@@ -167,7 +169,13 @@ void sql_key_table_deinit(struct sql_key_table *t); /* the caller initializes 'k
 void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
                         bool add, uint32_t *numbers);
 
-/* --- sort.c --- */
+/* --- streaming.c --- */
+
+/* Adds the rows to the table, and selects those that it did not have. */
+struct sql_selection sql_select_new_rows(struct sql_operator *op, struct sql_key_table *seen,
+                                         const struct sql_vector *keys, size_t count);
+
+/* --- ordering.c --- */
 
 /* The order of the key columns of some rows. */
 struct sql_ordering {

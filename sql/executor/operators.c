@@ -11,6 +11,10 @@ static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
     [SQL_PLAN_AGGREGATE] = &sql_aggregate_operator, [SQL_PLAN_DISTINCT] = &sql_distinct_operator,
     [SQL_PLAN_SORT] = &sql_sort_operator,           [SQL_PLAN_LIMIT] = &sql_limit_operator,
     [SQL_PLAN_JOIN] = &sql_join_operator,           [SQL_PLAN_APPEND] = &sql_append_operator,
+    [SQL_PLAN_INTERSECT] = &sql_match_operator,     [SQL_PLAN_EXCEPT] = &sql_match_operator,
+    [SQL_PLAN_RECURSIVE] = &sql_recursive_operator, [SQL_PLAN_WORKING] = &sql_working_operator,
+    [SQL_PLAN_WITH] = &sql_with_operator,           [SQL_PLAN_SHARED] = &sql_shared_operator,
+    [SQL_PLAN_WINDOW] = &sql_window_operator,       [SQL_PLAN_GAP_FILL] = &sql_gap_fill_operator,
 };
 
 void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_program *program,
@@ -31,10 +35,6 @@ void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_p
 
 struct sql_operator *sql_operator_open(struct sql_run *run, const struct sql_plan *plan)
 {
-    if (types[plan->kind] == NULL) {
-        sql_fail(run->context, "0A000", "this kind of query is not supported");
-        return NULL;
-    }
     struct sql_operator *op = mem_zalloc(types[plan->kind]->size);
     *op = (struct sql_operator){.run = run,
                                 .plan = plan,
@@ -61,9 +61,6 @@ void sql_operator_close(struct sql_operator *op)
 
 size_t sql_pull(struct sql_operator *op)
 {
-    if (op == NULL) {
-        return 0;
-    }
     if (op->ended || !sql_continue(op->run->context)) {
         return 0;
     }
@@ -128,6 +125,15 @@ void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struc
         op->run->columns[sql_expr_at(columns, i)->id] =
             sql_gather(&op->scratch, sql_rows_vector(rows, i, 0), selection, count);
     }
+}
+
+void sql_clear_rows(struct sql_rows *rows)
+{
+    for (size_t i = 0; i < rows->width; i++) {
+        rows->columns[i].has_nulls = false;
+    }
+    rows->count = 0;
+    sql_arena_reset(&rows->arena);
 }
 
 size_t sql_emit_defined(struct sql_operator *op, const struct sql_rows *rows, size_t *position)

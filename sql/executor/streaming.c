@@ -39,6 +39,21 @@ static size_t project_next(struct sql_operator *op)
 const struct sql_operator_type sql_project_operator = {sizeof(struct sql_operator), project_next,
                                                        NULL};
 
+struct sql_selection sql_select_new_rows(struct sql_operator *op, struct sql_key_table *seen,
+                                         const struct sql_vector *keys, size_t count)
+{
+    uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
+    size_t known = seen->keys.count;
+    size_t kept = 0;
+    sql_key_table_find(seen, keys, count, true, rows);
+    for (uint32_t i = 0; i < count; i++) {
+        if (rows[i] == known + kept) {
+            rows[kept++] = i;
+        }
+    }
+    return (struct sql_selection){rows, kept};
+}
+
 struct distinct {
     struct sql_operator op;
     struct sql_key_table seen;
@@ -51,17 +66,10 @@ static size_t distinct_next(struct sql_operator *op)
         sql_rows_init_for(op, &d->seen.keys, op->plan->values);
     }
     for (size_t count = sql_pull_left(op); count > 0; count = sql_pull_left(op)) {
-        uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
-        size_t known = d->seen.keys.count;
-        size_t kept = 0;
-        sql_key_table_find(&d->seen, sql_eval_all(op, op->plan->values, count), count, true, rows);
-        for (uint32_t i = 0; i < count; i++) {
-            if (rows[i] == known + kept) {
-                rows[kept++] = i;
-            }
-        }
-        if (kept > 0) {
-            return emit_selection(op, (struct sql_selection){rows, kept}, count);
+        struct sql_selection s =
+            sql_select_new_rows(op, &d->seen, sql_eval_all(op, op->plan->values, count), count);
+        if (s.count > 0) {
+            return emit_selection(op, s, count);
         }
         sql_arena_reset(&op->scratch);
     }

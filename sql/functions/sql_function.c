@@ -2,10 +2,8 @@
 #include "sql/functions/sql_function.h"
 
 static const struct sql_function_set *const sets[] = {
-    &sql_arithmetic_functions,
-    &sql_time_operators,
-    &sql_generic_functions,
-    &sql_basic_aggregates,
+    &sql_arithmetic_functions, &sql_time_operators,   &sql_generic_functions,
+    &sql_basic_aggregates,     &sql_window_functions,
 };
 
 const struct sql_function_set *sql_function_set_at(size_t index)

@@ -104,6 +104,7 @@ extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_time_operators;
 extern const struct sql_function_set sql_generic_functions;
 extern const struct sql_function_set sql_basic_aggregates;
+extern const struct sql_function_set sql_window_functions;
 
 /* NULL after the last. */
 const struct sql_function_set *sql_function_set_at(size_t index);

@@ -121,20 +121,3 @@ TEST(sql, a_query_of_with_is_read_once)
         "40");
     EXPECT_SQL("WITH m AS (SELECT 7 AS i) SELECT i FROM m", "7");
 }
-
-TEST(sql, what_the_executor_lacks_is_refused)
-{
-    EXPECT_SQL("SELECT 1 EXCEPT SELECT 2", "ERROR 0A000");
-    EXPECT_SQL("SELECT 1 INTERSECT SELECT 2", "ERROR 0A000");
-    EXPECT_SQL("SELECT sum(i) OVER () FROM m", "ERROR 0A000");
-    EXPECT_SQL("WITH w AS (SELECT i FROM m) SELECT * FROM w a, w b", "ERROR 0A000");
-    EXPECT_SQL(
-        "WITH RECURSIVE w(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM w WHERE n < 3) TABLE w",
-        "ERROR 0A000");
-    EXPECT_SQL("EXPLAIN SELECT 1", "ERROR 0A000");
-    EXPECT_SQL("SELECT lower(s) FROM m", "ERROR 42883");
-    EXPECT_SQL("SELECT s LIKE 'o%' FROM m", "ERROR 42883");
-    EXPECT_SQL("SELECT s || s FROM m", "ERROR 42883");
-    EXPECT_SQL("SELECT * FROM generate_series(1, 2)", "ERROR 42883");
-    EXPECT_SQL("SELECT grouping(host) FROM m GROUP BY ROLLUP (host)", "ERROR 42883");
-}

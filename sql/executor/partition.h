@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of the window operator share. window.c collects one partition at a time,
+ * window_frame.c finds the frames of its rows, and window_functions.c computes the results.
+ *
+ * Rows are numbered from the start of their partition, and each call visits them in order. */
+#ifndef TIDEMARK_SQL_EXECUTOR_PARTITION_H
+#define TIDEMARK_SQL_EXECUTOR_PARTITION_H
+
+#include "sql/executor/executor.h"
+
+struct sql_partition {
+    struct sql_operator *op;
+    size_t count;
+    /* The first row of each group of peers, and then 'count'. Only set if a call needs it. */
+    const uint32_t *groups;
+    size_t group_count;
+    struct sql_vector key; /* the first column of the window's order */
+};
+
+struct sql_span {
+    size_t start;
+    size_t end;
+};
+
+/* Where a call stands in the partition. Starts as zeros in each partition. */
+struct sql_window_progress {
+    size_t group;           /* of the current row */
+    size_t edges[2];        /* of the previous frame, in RANGE mode with an offset */
+    struct sql_span summed; /* the rows that the aggregate's state contains */
+    size_t known_before;    /* gap filling: 1 + the last row with a value; 0: none */
+    size_t known_after;     /* the next such row, or the number of rows */
+};
+
+struct sql_window_call {
+    const struct sql_plan_call *plan;
+    struct sql_datum offsets[2];
+    /* The rows of the partition. 'filter' and 'bounds' are set if the plan has them. */
+    struct sql_vector *args;
+    struct sql_vector filter;
+    struct sql_vector bounds[2];
+    struct sql_window_progress progress;
+
+    struct sql_invocation invocation; /* of an aggregate */
+    struct sql_arena state_arena;
+    void *state; /* NULL: not started in this partition */
+
+    union sql_value *values; /* the results of the output batch */
+    uint8_t *nulls;
+};
+
+/* --- window_frame.c --- */
+
+/* Evaluates and checks the offsets of the frame. */
+void sql_frame_prepare(struct sql_operator *op, struct sql_window_call *w);
+/* The peers of a row. The partition must have its groups. */
+struct sql_span sql_frame_peers(const struct sql_partition *p, struct sql_window_call *w,
+                                size_t row);
+/* The frame of a row, as up to three spans that are not empty. Returns their number. */
+size_t sql_frame_find(const struct sql_partition *p, struct sql_window_call *w, size_t row,
+                      struct sql_span spans[3]);
+
+/* --- window_functions.c --- */
+
+bool sql_window_needs_groups(const struct sql_plan_call *call);
+/* Stores the results of some rows, from index 'place' of the output on. */
+void sql_window_compute(const struct sql_partition *p, struct sql_window_call *w,
+                        struct sql_span rows, size_t place);
+
+#endif

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the frame of each row of a partition. Edge 0 is its start, and edge 1 is its end. */
+#include <math.h>
+
+#include "sql/executor/partition.h"
+
+static bool is_valid_offset(enum sql_type type, union sql_value offset)
+{
+    if (type == SQL_INTERVAL) {
+        return sql_interval_span(offset.interval) >= 0;
+    }
+    if (type == SQL_NUMERIC) {
+        return !offset.numeric->negative && offset.numeric->kind != SQL_NUMERIC_NAN;
+    }
+    return type == SQL_FLOAT8 ? offset.real >= 0 : offset.integer >= 0;
+}
+
+void sql_frame_prepare(struct sql_operator *op, struct sql_window_call *w)
+{
+    for (size_t edge = 0; edge < 2; edge++) {
+        const struct sql_expr *e = w->plan->offsets[edge];
+        if (e == NULL) {
+            continue;
+        }
+        const char *name = edge == 0 ? "starting" : "ending";
+        w->offsets[edge] = sql_eval_single(op, e);
+        if (w->offsets[edge].null) {
+            sql_fail_at(op->run->context, e->position, "22004", "frame %s offset must not be null",
+                        name);
+        } else if (!is_valid_offset(e->type, w->offsets[edge].value)) {
+            sql_fail_at(op->run->context, e->position, "22013",
+                        "frame %s offset must not be negative", name);
+        } else {
+            w->offsets[edge].value = sql_copy(&op->arena, e->type, w->offsets[edge].value);
+        }
+    }
+}
+
+struct sql_span sql_frame_peers(const struct sql_partition *p, struct sql_window_call *w,
+                                size_t row)
+{
+    while (p->groups[w->progress.group + 1] <= row) {
+        w->progress.group++;
+    }
+    return (struct sql_span){p->groups[w->progress.group], p->groups[w->progress.group + 1]};
+}
+
+/* The edge at an offset from the current one of 'count' rows or groups. */
+static size_t count_off(const struct sql_window_call *w, size_t edge, size_t current, size_t count)
+{
+    size_t offset = (size_t)w->offsets[edge].value.integer;
+    size_t at = current + edge;
+    if (w->plan->frame.edges[edge] == SQL_EDGE_PRECEDING) {
+        return at > offset ? at - offset : 0;
+    }
+    return offset < count - at ? at + offset : count;
+}
+
+/* Compares the key of a row with the current key plus or minus the offset, in the window's order.
+ * Numbers are added here, because a sum that overflows is no error in a frame. */
+static int compare_with_bound(const struct sql_partition *p, const struct sql_window_call *w,
+                              size_t edge, size_t current, size_t row)
+{
+    const struct sql_sort_key *key = w->plan->order.items[0];
+    if (sql_is_null(p->key, row)) {
+        return key->nulls_first ? -1 : 1;
+    }
+    if (w->plan->bounds[edge] != NULL) {
+        return sql_compare_datums(key, sql_datum_at(p->key, row),
+                                  sql_datum_at(w->bounds[edge], current));
+    }
+    int direction = key->descending ? -1 : 1;
+    int sign = w->plan->frame.edges[edge] == SQL_EDGE_PRECEDING ? -direction : direction;
+    union sql_value base = p->key.values[current];
+    union sql_value offset = w->offsets[edge].value;
+    union sql_value value = p->key.values[row];
+    if (w->plan->offsets[edge]->type != SQL_FLOAT8) {
+        sql_wide span = w->plan->offsets[edge]->type == SQL_INTERVAL
+                            ? sql_interval_nanos(offset.interval)
+                            : offset.integer;
+        sql_wide bound = base.integer + (sign * span);
+        return direction * ((value.integer > bound) - (value.integer < bound));
+    }
+    double bound = base.real + (sign * offset.real);
+    if (isnan(bound) && !isnan(base.real)) { /* infinity minus infinity includes all numbers */
+        bound = (edge == 0) == key->descending ? INFINITY : -INFINITY;
+    }
+    return direction * sql_compare_reals(value.real, bound);
+}
+
+static size_t find_edge(const struct sql_partition *p, struct sql_window_call *w, size_t edge,
+                        size_t row)
+{
+    enum sql_frame_edge kind = w->plan->frame.edges[edge];
+    enum sql_frame_unit unit = w->plan->frame.unit;
+    if (kind == SQL_EDGE_FIRST || kind == SQL_EDGE_LAST) {
+        return kind == SQL_EDGE_FIRST ? 0 : p->count;
+    }
+    if (unit == SQL_FRAME_ROWS) {
+        return kind == SQL_EDGE_CURRENT ? row + edge : count_off(w, edge, row, p->count);
+    }
+    struct sql_span peers = sql_frame_peers(p, w, row);
+    if (kind == SQL_EDGE_CURRENT || (unit == SQL_FRAME_RANGE && sql_is_null(p->key, row))) {
+        return edge == 0 ? peers.start : peers.end;
+    }
+    if (unit == SQL_FRAME_GROUPS) {
+        return p->groups[count_off(w, edge, w->progress.group, p->group_count)];
+    }
+    size_t *at = &w->progress.edges[edge];
+    while (*at < p->count && compare_with_bound(p, w, edge, row, *at) < (int)edge) {
+        ++*at;
+    }
+    return *at;
+}
+
+size_t sql_frame_find(const struct sql_partition *p, struct sql_window_call *w, size_t row,
+                      struct sql_span spans[3])
+{
+    struct sql_span frame = {find_edge(p, w, 0, row), find_edge(p, w, 1, row)};
+    enum sql_frame_exclusion exclusion = w->plan->frame.exclusion;
+    if (exclusion == SQL_EXCLUDE_NONE) {
+        spans[0] = frame;
+        return frame.start < frame.end ? 1 : 0;
+    }
+    struct sql_span self = {row, row + 1};
+    struct sql_span hole = exclusion == SQL_EXCLUDE_CURRENT ? self : sql_frame_peers(p, w, row);
+    const struct sql_span kept[] = {{0, hole.start},
+                                    exclusion == SQL_EXCLUDE_TIES ? self : (struct sql_span){0},
+                                    {hole.end, p->count}};
+    size_t count = 0;
+    for (size_t i = 0; i < SQL_COUNT(kept); i++) {
+        spans[count].start = kept[i].start > frame.start ? kept[i].start : frame.start;
+        spans[count].end = kept[i].end < frame.end ? kept[i].end : frame.end;
+        count += spans[count].start < spans[count].end ? 1 : 0;
+    }
+    return count;
+}

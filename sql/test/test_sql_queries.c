@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Windows, set operations, WITH and sorting. The random comparison with PostgreSQL covers more. */
+#include "sql/test/sql_fixture.h"
+
+/* The numbers from 1 to 5,000, which fill several batches. */
+#define NUMBERS "WITH RECURSIVE v(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM v WHERE n < 5000) "
+#define KEYS "FROM (VALUES (1), (2), (2), (4), (NULL)) v(k) "
+
+TEST(sql_queries, rows_are_ranked)
+{
+    EXPECT_SQL(
+        "SELECT row_number() OVER w, rank() OVER w, dense_rank() OVER w, percent_rank() OVER "
+        "w, cume_dist() OVER w, ntile(3) OVER w " KEYS "WINDOW w AS (ORDER BY k) ORDER BY 1",
+        "1|1|1|0|0.2|1\n2|2|2|0.25|0.6|1\n3|2|2|0.25|0.6|2\n4|4|3|0.75|0.8|2\n5|5|4|1|1|3");
+    EXPECT_SQL("SELECT ntile(0) OVER ()", "ERROR 22014");
+}
+
+TEST(sql_queries, lag_and_lead_stay_in_their_partition)
+{
+    EXPECT_SQL("SELECT lag(i) OVER w, lead(s, 1, 'end') OVER w FROM m WINDOW w AS (PARTITION BY "
+               "host ORDER BY time) ORDER BY host, time",
+               "NULL|two\n1|NULL\n2|end\nNULL|one\n10|end");
+    EXPECT_SQL(NUMBERS "SELECT count(d), sum(d) FROM (SELECT n - lag(n) OVER (PARTITION BY (n % "
+                       "3)::text ORDER BY n) d FROM v) t",
+               "4997|14991");
+    EXPECT_SQL(NUMBERS "SELECT sum(c) FROM (SELECT count(*) OVER (PARTITION BY n / 7) c FROM v) t",
+               "34982");
+}
+
+TEST(sql_queries, frames_count_rows_groups_or_values)
+{
+    EXPECT_SQL("SELECT sum(k) OVER (w ROWS 1 PRECEDING) r, sum(k) OVER (w GROUPS 1 PRECEDING), "
+               "sum(k) OVER (w RANGE 1 PRECEDING), sum(k) OVER w " KEYS
+               "WINDOW w AS (ORDER BY k) ORDER BY k, r",
+               "1|1|1|1\n3|5|5|5\n4|5|5|5\n6|8|4|9\n4|4|NULL|9");
+    EXPECT_SQL("SELECT count(*) OVER (ORDER BY time DESC RANGE BETWEEN CURRENT ROW AND '1s' "
+               "FOLLOWING) FROM m ORDER BY time",
+               "2\n2\n3\n2\n2");
+    EXPECT_SQL("SELECT count(*) OVER (ORDER BY i RANGE BETWEEN 1 FOLLOWING AND 9223372036854775807 "
+               "FOLLOWING) FROM m ORDER BY i",
+               "3\n2\n1\n0\n1");
+    EXPECT_SQL("SELECT sum(i) OVER (ROWS -1 PRECEDING) FROM m", "ERROR 22013");
+    EXPECT_SQL("SELECT sum(i) OVER (ROWS NULL PRECEDING) FROM m", "ERROR 22004");
+}
+
+TEST(sql_queries, frames_exclude_the_row_or_its_peers)
+{
+    EXPECT_SQL("SELECT sum(k) OVER (w GROUPS UNBOUNDED PRECEDING EXCLUDE CURRENT ROW), sum(k) OVER "
+               "(w GROUPS UNBOUNDED PRECEDING EXCLUDE GROUP), last_value(k) OVER (w GROUPS "
+               "UNBOUNDED PRECEDING EXCLUDE TIES), nth_value(k, 2) OVER w " KEYS
+               "WINDOW w AS (ORDER BY k) ORDER BY k",
+               "NULL|NULL|1|NULL\n3|1|2|2\n3|1|2|2\n5|5|4|2\n9|9|NULL|2");
+}
+
+TEST(sql_queries, intersect_and_except_count_repetitions_with_all)
+{
+    EXPECT_SQL("SELECT k " KEYS "INTERSECT VALUES (2), (2), (NULL) ORDER BY 1", "2\nNULL");
+    EXPECT_SQL("SELECT k " KEYS "INTERSECT ALL VALUES (2), (2), (2) ORDER BY 1", "2\n2");
+    EXPECT_SQL("SELECT k " KEYS "EXCEPT VALUES (1), (NULL) ORDER BY 1", "2\n4");
+    EXPECT_SQL("SELECT k " KEYS "EXCEPT ALL VALUES (2), (4) ORDER BY 1", "1\n2\nNULL");
+}
+
+TEST(sql_queries, a_query_of_with_is_shared_by_its_readers)
+{
+    EXPECT_SQL(NUMBERS "SELECT count(*) FROM v a JOIN v b ON a.n = b.n + 1", "4999");
+    EXPECT_SQL("SELECT (WITH w AS (SELECT i FROM m WHERE host = o.host) SELECT sum(a.i * b.i) FROM "
+               "w a, w b) FROM m o WHERE b ORDER BY 1",
+               "9\n1600\n1600");
+}
+
+TEST(sql_queries, a_recursion_ends_without_new_rows_or_at_a_limit)
+{
+    EXPECT_SQL("WITH RECURSIVE w(n) AS (SELECT 0 UNION SELECT (n + 1) % 3 FROM w) TABLE w",
+               "0\n1\n2");
+    EXPECT_SQL("WITH RECURSIVE w(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM w) TABLE w LIMIT 2",
+               "1\n2");
+}
+
+TEST(sql_queries, grouping_tells_totals_from_nulls)
+{
+    EXPECT_SQL("SELECT up, grouping(up), count(*) FROM m GROUP BY ROLLUP (up) ORDER BY 2, 1",
+               "t|0|3\nNULL|0|2\nNULL|1|5");
+}
+
+TEST(sql_queries, many_rows_are_sorted_by_keys_of_every_kind)
+{
+    static const char *const keys[] = {
+        "n * 7919 % 1013 - 500", "(n * 7919 % 1013 - 500) / 7::float8", "(n * 7919 % 1013) * 0.5",
+        "nullif(n % 5, 2)",      "(n * 7919 % 101 + 1e15)::text",       "(n * 7919 % 1013)::text"};
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    for (size_t i = 0; i < SQL_COUNT(keys); i++) {
+        char text[512];
+        (void)snprintf(text, sizeof text,
+                       NUMBERS
+                       "SELECT count(*), count(*) FILTER (WHERE (a, m) < (k, n)) FROM (SELECT "
+                       "k, n, lag(k) OVER w a, lag(n) OVER w m FROM (SELECT n, %s k FROM v) "
+                       "t WINDOW w AS (ORDER BY k DESC, n DESC)) u",
+                       keys[i]);
+        EXPECT_SQL_IN(&f, text, "5000|0");
+    }
+    sql_fixture_close(&f);
+}
+
+TEST(sql_queries, a_sort_with_a_limit_holds_few_rows)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    f.settings.memory_limit = (size_t)8 * 1024 * 1024;
+    EXPECT_SQL_IN(
+        &f,
+        NUMBERS
+        "SELECT a.n + b.n * 5000 FROM v a, v b WHERE b.n <= 120 ORDER BY 1 DESC LIMIT 2 OFFSET 1",
+        "604999\n604998");
+    EXPECT_SQL_IN(&f,
+                  NUMBERS "SELECT a.n + b.n * 5000 FROM v a, v b WHERE b.n <= 120 ORDER BY 1 DESC",
+                  "ERROR 53200");
+    sql_fixture_close(&f);
+}
