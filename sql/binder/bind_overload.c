@@ -15,6 +15,7 @@ struct candidate {
     struct sql_list args;  /* in the order of the signature */
     enum sql_type element; /* of SQL_ANYELEMENT */
     int64_t cost;
+    unsigned defaults; /* a bit for each argument that is a default, which costs nothing */
 };
 
 static bool is_preferred(enum sql_type type)
@@ -43,7 +44,8 @@ static int64_t argument_cost(struct candidate *c, enum sql_type from, enum sql_t
         return literal_cost(to);
     }
     if (to == SQL_ANY) {
-        return 125;
+        /* text[] || text appends an item, and does not convert the array to text. */
+        return from >= SQL_ARRAY && c->function->name[0] == '|' ? NO_MATCH : 125;
     }
     if (to == SQL_ANYELEMENT || to == SQL_ANYARRAY) {
         enum sql_type element = to == SQL_ANYARRAY ? sql_type_element(from) : from;
@@ -99,6 +101,7 @@ static bool arrange(struct sql_binder *b, struct candidate *c, const char *const
             return false;
         }
         if (arg == NULL) {
+            c->defaults |= 1U << c->args.count;
             union sql_value text =
                 sql_text(b->arena, bytes_of(at + name_size + 1, size - name_size - 1));
             arg = sql_constant(b->program, SQL_UNKNOWN, (struct sql_datum){.value = text});
@@ -117,7 +120,7 @@ static bool is_operator(const char *name)
 static struct candidate rate(struct sql_binder *b, const struct sql_function *f,
                              struct sql_list args, const char *const *names)
 {
-    struct candidate c = {f, args, SQL_UNKNOWN, NO_MATCH};
+    struct candidate c = {f, args, SQL_UNKNOWN, NO_MATCH, 0};
     size_t arity = sql_function_arity(f);
     if (f->parameters != NULL ? !arrange(b, &c, names) : names != NULL) {
         return c;
@@ -131,11 +134,15 @@ static struct candidate rate(struct sql_binder *b, const struct sql_function *f,
         if (more == NO_MATCH) {
             return c;
         }
-        cost += i < arity ? more : 0;
+        cost += i < arity && (c.defaults >> i & 1) == 0 ? more : 0;
     }
     /* An operator first assumes that a literal has the type of the other operand. */
     if (is_operator(f->name) && arity == 2 && f->args[0] == f->args[1] && cost < 10) {
         cost -= 10;
+    }
+    if (is_operator(f->name) && f->args[0] == SQL_ANYARRAY && f->args[1] == SQL_ANYARRAY &&
+        c.element != SQL_UNKNOWN) {
+        cost -= 30;
     }
     c.element = c.element == SQL_UNKNOWN ? SQL_TEXT : c.element;
     c.cost = cost;

@@ -1,10 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/functions/sql_function.h"
 
+/* clang-format off */
 static const struct sql_function_set *const sets[] = {
-    &sql_arithmetic_functions, &sql_time_operators,   &sql_generic_functions,
-    &sql_basic_aggregates,     &sql_window_functions,
+    &sql_arithmetic_functions,
+    &sql_string_functions,
+    &sql_letter_functions,
+    &sql_quoting_functions,
+    &sql_like_functions,
+    &sql_regex_functions,
+    &sql_array_functions,
+    &sql_series_functions,
+    &sql_bucket_functions,
+    &sql_time_operators,
+    &sql_generic_functions,
+    &sql_basic_aggregates,
+    &sql_window_functions,
 };
+/* clang-format on */
 
 const struct sql_function_set *sql_function_set_at(size_t index)
 {
@@ -33,13 +46,54 @@ const struct sql_function *sql_function_named(const char *name)
     return NULL;
 }
 
+size_t sql_run_end(const union sql_value *values, size_t first, size_t end)
+{
+    /* A constant is the usual case, and memcmp() confirms it fastest. */
+    if (values[end - 1].integer == values[first].integer &&
+        memcmp(values + first, values + first + 1, (end - first - 1) * sizeof *values) == 0) {
+        return end;
+    }
+    size_t i = first + 1;
+    while (i < end && values[i].integer == values[first].integer) {
+        i++;
+    }
+    return i;
+}
+
+bool sql_return_integer(struct sql_call *call, int64_t integer)
+{
+    call->result.integer = integer;
+    return !sql_failed(call->context);
+}
+
+bool sql_return_real(struct sql_call *call, double real)
+{
+    call->result.real = real;
+    return !sql_failed(call->context);
+}
+
+bool sql_return_part(struct sql_call *call, struct bytes text)
+{
+    call->result = sql_text_ref(call->arena, text);
+    return !sql_failed(call->context);
+}
+
+struct sql_array *sql_return_array(struct sql_call *call, size_t count)
+{
+    bool fits = sql_check_size(call->context, count * sizeof(union sql_value));
+    struct sql_array *array =
+        sql_array_new(call->arena, sql_type_element(call->result_type), fits ? count : 0);
+    call->result.array = array;
+    return array;
+}
+
 bool sql_return_text(struct sql_call *call, struct bytes text)
 {
     if (!sql_check_size(call->context, text.size)) {
         return false;
     }
     call->result = sql_text(call->arena, text);
-    return true;
+    return !sql_failed(call->context);
 }
 
 bool sql_return_buf(struct sql_call *call, struct buf *text)

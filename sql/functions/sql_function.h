@@ -29,7 +29,7 @@ enum sql_function_flag {
     SQL_VOLATILE = 2,       /* the same arguments may give another result within a statement */
     SQL_VARIADIC = 4,       /* the last argument may be repeated */
     SQL_RETURNS_SET = 8,
-    SQL_ORDERED_SET = 16, /* an aggregate whose last argument comes from WITHIN GROUP, sorted */
+    SQL_ORDERED_SET = 16, /* an aggregate whose last argument comes from WITHIN GROUP */
     SQL_WINDOW_ONLY =
         32, /* the executor implements it; 'variant' is its enum sql_window_function */
 };
@@ -73,7 +73,8 @@ struct sql_aggregate {
     bool (*step)(struct sql_call *call, void *state);
     /* Sets the result. A window may call step() again afterwards. 'args' is not set. */
     bool (*finish)(struct sql_call *call, void *state);
-    /* Optional and faster: step() for 'count' values of the only argument, none of them null. */
+    /* Optional and faster: step() for 'count' values of the only argument, none of them null. An
+     * ordered-set aggregate gets values of its last argument, and the others in 'args'. */
     bool (*step_many)(struct sql_call *call, void *state, const union sql_value *values,
                       size_t count);
 };
@@ -101,6 +102,25 @@ struct sql_function_set {
 };
 
 extern const struct sql_function_set sql_arithmetic_functions;
+extern const struct sql_function_set sql_string_functions;
+extern const struct sql_function_set sql_letter_functions;
+extern const struct sql_function_set sql_quoting_functions;
+extern const struct sql_function_set sql_like_functions;
+extern const struct sql_function_set sql_regex_functions;
+extern const struct sql_function_set sql_array_functions;
+extern const struct sql_function_set sql_series_functions;
+extern const struct sql_function_set sql_bucket_functions;
+extern const struct sql_function_set sql_binary_functions;
+extern const struct sql_function_set sql_math_functions;
+extern const struct sql_function_set sql_numeric_functions;
+extern const struct sql_function_set sql_field_functions;
+extern const struct sql_function_set sql_clock_functions;
+extern const struct sql_function_set sql_time_format_functions;
+extern const struct sql_function_set sql_number_format_functions;
+extern const struct sql_function_set sql_json_functions;
+extern const struct sql_function_set sql_statistics_functions;
+extern const struct sql_function_set sql_percentile_functions;
+extern const struct sql_function_set sql_time_series_functions;
 extern const struct sql_function_set sql_time_operators;
 extern const struct sql_function_set sql_generic_functions;
 extern const struct sql_function_set sql_basic_aggregates;
@@ -112,10 +132,32 @@ size_t sql_function_arity(const struct sql_function *f);
 /* The first entry of a name, or NULL. */
 const struct sql_function *sql_function_named(const char *name);
 
-/* Sets a result of text or bytea, as a copy. False: it is too large. */
+static inline struct bytes sql_text_arg(const struct sql_call *call, size_t index)
+{
+    return *call->args[index].text;
+}
+
+/* For a loop that one call may run for long. False after an error or an interruption. */
+static inline bool sql_keep_going(struct sql_call *call, size_t round)
+{
+    return round % 256 != 0 ? !sql_failed(call->context) : sql_continue(call->context);
+}
+
+/* For kernels: the first index from 'first' to 'end' whose value is not the one at 'first'. */
+size_t sql_run_end(const union sql_value *values, size_t first, size_t end);
+
+/* The functions that set the result return false after an error. */
+bool sql_return_integer(struct sql_call *call, int64_t integer);
+bool sql_return_real(struct sql_call *call, double real);
+/* Sets a result of text or bytea, as a copy. It fails if it is too large. */
 bool sql_return_text(struct sql_call *call, struct bytes text);
 /* The same, and releases the buffer. */
 bool sql_return_buf(struct sql_call *call, struct buf *text);
+/* The same without a copy, for bytes of an argument or of the arena. */
+bool sql_return_part(struct sql_call *call, struct bytes text);
 bool sql_return_null(struct sql_call *call);
+/* Sets an array as the result, for the caller to fill. If it would be too large, the statement
+ * fails and the array is empty. */
+struct sql_array *sql_return_array(struct sql_call *call, size_t count);
 
 #endif

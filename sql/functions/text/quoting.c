@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Functions that write or read the names and literals of SQL text, and format(). */
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "sql/catalog/sql_catalog.h"
+#include "sql/functions/sql_cast.h"
+#include "sql/functions/sql_function.h"
+#include "sql/functions/text/sql_chars.h"
+#include "sql/types/sql_text.h"
+
+/* Keywords that can name a column but not a function or type. PostgreSQL quotes them too. */
+static bool is_column_keyword(struct bytes name)
+{
+    static const char words[] =
+        " between bigint bit boolean char character coalesce dec decimal exists extract float"
+        " greatest grouping inout int integer interval least national nchar none normalize nullif"
+        " numeric out overlay position precision real row setof smallint substring time timestamp"
+        " treat trim values varchar xmlattributes xmlconcat xmlelement xmlexists xmlforest"
+        " xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable ";
+    for (const char *at = words + 1; *at != 0; at += strcspn(at, " ") + 1) {
+        if (bytes_equal(name, bytes_of(at, strcspn(at, " ")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void put_identifier(struct bytes name, struct buf *out)
+{
+    if (is_column_keyword(name)) {
+        buf_printf(out, "\"%.*s\"", (int)name.size, (const char *)name.data);
+    } else {
+        sql_quote_name(name, out);
+    }
+}
+
+static void put_literal(struct bytes text, struct buf *out)
+{
+    if (sql_chars_find(text, 0, bytes_str("\\")) != SQL_NOT_FOUND) {
+        buf_put_u8(out, 'E');
+    }
+    buf_put_u8(out, '\'');
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] == '\'' || text.data[i] == '\\') {
+            buf_put_u8(out, text.data[i]);
+        }
+        buf_put_u8(out, text.data[i]);
+    }
+    buf_put_u8(out, '\'');
+}
+
+static bool quote_ident(struct sql_call *call)
+{
+    struct buf out = {0};
+    put_identifier(sql_text_arg(call, 0), &out);
+    return sql_return_buf(call, &out);
+}
+
+static bool quote_literal(struct sql_call *call)
+{
+    union sql_value value = call->args[0];
+    if (call->nulls[0] != 0) {
+        return sql_return_part(call, bytes_str("NULL"));
+    }
+    if (!sql_cast(call->arena, call->types[0], SQL_TEXT, &value)) {
+        return false;
+    }
+    struct buf out = {0};
+    put_literal(*value.text, &out);
+    return sql_return_buf(call, &out);
+}
+
+struct reader {
+    struct sql_call *call;
+    struct bytes text;
+    size_t at;
+    size_t argument; /* of format(): the last that was used */
+};
+
+static uint8_t peek(const struct reader *r)
+{
+    return r->at < r->text.size ? r->text.data[r->at] : 0;
+}
+
+static bool accept(struct reader *r, uint8_t c)
+{
+    bool found = peek(r) == c;
+    r->at += found ? 1 : 0;
+    return found;
+}
+
+static void skip_blanks(struct reader *r)
+{
+    while (isspace(peek(r))) {
+        r->at++;
+    }
+}
+
+static bool read_identifier(struct reader *r, struct buf *name)
+{
+    buf_reset(name);
+    skip_blanks(r);
+    if (accept(r, '"')) {
+        while (r->at < r->text.size) {
+            if (accept(r, '"') && peek(r) != '"') {
+                return name->size > 0;
+            }
+            buf_put_u8(name, r->text.data[r->at++]);
+        }
+        return false;
+    }
+    for (uint8_t c = peek(r);
+         isalpha(c) || c == '_' || c >= 0x80 || (name->size > 0 && (isdigit(c) || c == '$'));
+         c = peek(r)) {
+        buf_put_u8(name, (uint8_t)(c < 0x80 ? tolower(c) : c));
+        r->at++;
+    }
+    return name->size > 0;
+}
+
+static bool parse_ident(struct sql_call *call)
+{
+    struct reader r = {.text = sql_text_arg(call, 0)};
+    struct sql_list names = {0};
+    struct buf name = {0};
+    bool ok = true;
+    do {
+        ok = read_identifier(&r, &name);
+        sql_list_add(call->arena, &names,
+                     (void *)(uintptr_t)sql_text(call->arena, buf_bytes(&name)).text);
+        skip_blanks(&r);
+    } while (ok && !sql_failed(call->context) && accept(&r, '.'));
+    buf_deinit(&name);
+    if (!ok || (r.at < r.text.size && call->args[1].integer != 0)) {
+        return sql_fail(call->context, "22023", "string is not a valid identifier: \"%.*s\"",
+                        (int)r.text.size, (const char *)r.text.data);
+    }
+    struct sql_array *array = sql_return_array(call, names.count);
+    for (size_t i = 0; i < array->count && i < names.count; i++) {
+        array->values[i].text = names.items[i];
+    }
+    return !sql_failed(call->context);
+}
+
+/* -1: there are no digits. */
+static int64_t read_number(struct reader *r)
+{
+    int64_t number = isdigit(peek(r)) ? 0 : -1;
+    for (; isdigit(peek(r)); r->at++) {
+        number = (number * 10) + (peek(r) - '0');
+        if (number > INT32_MAX) {
+            sql_fail(r->call->context, "22003", "number is out of range");
+            number = 1;
+        }
+    }
+    return number;
+}
+
+/* The argument with that number, or the next if it is -1. 0 after an error. */
+static size_t take_argument(struct reader *r, int64_t number)
+{
+    r->argument = number < 0 ? r->argument + 1 : (size_t)number;
+    if (number == 0) {
+        sql_fail(r->call->context, "22023", "the arguments of format() are numbered from 1");
+    } else if (r->argument >= r->call->count) {
+        sql_fail(r->call->context, "22023", "too few arguments for format()");
+    }
+    return sql_failed(r->call->context) ? 0 : r->argument;
+}
+
+/* [-][width | * | *n$]. A negative width aligns to the left. */
+static int64_t read_width(struct reader *r)
+{
+    bool left = false;
+    while (accept(r, '-')) {
+        left = true;
+    }
+    if (!accept(r, '*')) {
+        int64_t width = read_number(r);
+        return width < 0 ? 0 : (left ? -width : width);
+    }
+    int64_t number = read_number(r);
+    if (number >= 0 && !accept(r, '$')) {
+        sql_fail(r->call->context, "22023", "width argument position must be ended by \"$\"");
+    }
+    size_t i = take_argument(r, number);
+    union sql_value width = r->call->args[i];
+    if (i == 0 || r->call->nulls[i] != 0 ||
+        !sql_cast(r->call->arena, r->call->types[i], SQL_TEXT, &width) ||
+        !sql_cast(r->call->arena, SQL_TEXT, SQL_INT4, &width)) {
+        return 0;
+    }
+    return left ? -llabs(width.integer) : width.integer;
+}
+
+static void put_argument(struct sql_call *call, size_t i, uint8_t style, struct buf *out)
+{
+    if (call->nulls[i] != 0) {
+        buf_put(out, "NULL", style == 'L' ? 4 : 0);
+        if (style == 'I') {
+            sql_fail(call->context, "22004",
+                     "null values cannot be formatted as an SQL identifier");
+        }
+        return;
+    }
+    struct buf text = {0};
+    sql_format(call->context, call->types[i], call->args[i], style == 's' ? out : &text);
+    if (style != 's') {
+        (style == 'I' ? put_identifier : put_literal)(buf_bytes(&text), out);
+    }
+    buf_deinit(&text);
+}
+
+/* What follows a percent sign: [n$][width]style. */
+static void format_field(struct reader *r, struct buf *out)
+{
+    size_t start = r->at;
+    int64_t number = read_number(r);
+    if (number < 0 || !accept(r, '$')) {
+        number = -1;
+        r->at = start;
+    }
+    int64_t width = read_width(r);
+    uint8_t style = peek(r);
+    if (!accept(r, 's') && !accept(r, 'I') && !accept(r, 'L')) {
+        sql_fail(r->call->context, "22023", "a format() specifier must end with s, I or L");
+        sql_hint(r->call->context, "For a single \"%%\" use \"%%%%\".");
+    }
+    size_t i = take_argument(r, number);
+    if (i == 0 || !sql_check_size(r->call->context, (uint64_t)llabs(width))) {
+        return;
+    }
+    struct buf field = {0};
+    put_argument(r->call, i, style, &field);
+    int64_t missing = llabs(width) - (int64_t)sql_char_count(buf_bytes(&field));
+    buf_printf(out, "%*s", width > 0 && missing > 0 ? (int)missing : 0, "");
+    buf_put_bytes(out, buf_bytes(&field));
+    buf_printf(out, "%*s", width < 0 && missing > 0 ? (int)missing : 0, "");
+    buf_deinit(&field);
+}
+
+static bool format(struct sql_call *call)
+{
+    if (call->nulls[0] != 0) {
+        return sql_return_null(call);
+    }
+    struct reader r = {.call = call, .text = sql_text_arg(call, 0)};
+    struct buf out = {0};
+    while (r.at < r.text.size && out.size <= SQL_LIMIT_VALUE_SIZE && !sql_failed(call->context)) {
+        if (accept(&r, '%') && peek(&r) != '%') {
+            format_field(&r, &out);
+        } else {
+            buf_put_u8(&out, r.text.data[r.at++]);
+        }
+    }
+    return sql_return_buf(call, &out);
+}
+
+static const struct sql_function functions[] = {
+    {"quote_ident", SQL_TEXT, {SQL_TEXT}, .call = quote_ident},
+    {"quote_literal", SQL_TEXT, {SQL_ANY}, .call = quote_literal},
+    {"quote_nullable", SQL_TEXT, {SQL_ANY}, quote_literal, .flags = SQL_CALLED_ON_NULL},
+    {"parse_ident",
+     SQL_ARRAY_OF(SQL_TEXT),
+     {SQL_TEXT, SQL_BOOL},
+     parse_ident,
+     .parameters = "str,strict=true"},
+    {"format", SQL_TEXT, {SQL_TEXT}, .call = format},
+    {"format", SQL_TEXT, {SQL_TEXT, SQL_ANY}, format, .flags = SQL_CALLED_ON_NULL | SQL_VARIADIC},
+};
+
+const struct sql_function_set sql_quoting_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): memmem */
+#include "sql/functions/text/sql_chars.h"
+
+#include <ctype.h>
+#include <strings.h>
+#include <utf8proc.h>
+
+enum { SHARP_S = 0xdf, REPLACEMENT = 0xfffd };
+
+size_t sql_char_count(struct bytes text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        count += (text.data[i] & 0xc0) != 0x80 ? 1 : 0;
+    }
+    return count;
+}
+
+size_t sql_char_offset(struct bytes text, int64_t count)
+{
+    size_t at = 0;
+    for (; count > 0 && at < text.size; count--) {
+        at = sql_char_end(text, at);
+    }
+    return at;
+}
+
+int32_t sql_char_next(struct bytes text, size_t *at)
+{
+    size_t start = *at;
+    if (text.data[start] < 0x80) {
+        return text.data[(*at)++];
+    }
+    *at = sql_char_end(text, start);
+    int32_t character = 0;
+    return utf8proc_iterate(text.data + start, (utf8proc_ssize_t)(*at - start), &character) > 0
+               ? character
+               : REPLACEMENT;
+}
+
+void sql_char_put(struct buf *out, int32_t character)
+{
+    uint8_t encoded[4];
+    buf_put(out, encoded, (size_t)utf8proc_encode_char(character, encoded));
+}
+
+int32_t sql_char_lower(int32_t character)
+{
+    if (character < 0x80) {
+        return character >= 'A' && character <= 'Z' ? character + ('a' - 'A') : character;
+    }
+    return utf8proc_tolower(character);
+}
+
+int32_t sql_char_upper(int32_t character)
+{
+    if (character < 0x80) {
+        return character >= 'a' && character <= 'z' ? character - ('a' - 'A') : character;
+    }
+    /* utf8proc has a capital for the sharp s, which Unicode's simple mapping does not. */
+    return character == SHARP_S ? character : utf8proc_toupper(character);
+}
+
+bool sql_char_is_alphanumeric(int32_t character)
+{
+    if (character < 0x80) {
+        return isalnum(character) != 0;
+    }
+    utf8proc_category_t category = utf8proc_category(character);
+    return (category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_LO) ||
+           category == UTF8PROC_CATEGORY_ND || category == UTF8PROC_CATEGORY_NL;
+}
+
+size_t sql_chars_find(struct bytes text, size_t from, struct bytes needle)
+{
+    if (from > text.size || needle.size > text.size - from) {
+        return SQL_NOT_FOUND;
+    }
+    if (needle.size == 0) {
+        return from;
+    }
+    const uint8_t *found = memmem(text.data + from, text.size - from, needle.data, needle.size);
+    return found != NULL ? (size_t)(found - text.data) : SQL_NOT_FOUND;
+}
+
+bool sql_chars_are(struct bytes text, const char *word)
+{
+    return text.size == strlen(word) &&
+           (text.size == 0 || strncasecmp((const char *)text.data, word, text.size) == 0);
+}

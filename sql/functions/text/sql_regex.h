@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* PostgreSQL's regular expressions, run by PCRE2.
+ *
+ * The two differ in syntax, so regex_syntax.c parses a pattern and writes it again for PCRE2. They
+ * also differ in the match that they choose. PCRE2 takes the first that backtracking finds.
+ * PostgreSQL takes the longest, or the shortest if the first quantifier is not greedy. Where that
+ * can matter, PCRE2's automaton finds the end of the match, and backtracking then finds the groups.
+ * The automaton also takes over when backtracking reaches its limit.
+ *
+ * Errors: 2201B for a wrong pattern and for a match that reaches a limit; 0A000 for a pattern that
+ * PCRE2 cannot express. A long search can be interrupted. */
+#ifndef TIDEMARK_SQL_FUNCTIONS_TEXT_SQL_REGEX_H
+#define TIDEMARK_SQL_FUNCTIONS_TEXT_SQL_REGEX_H
+
+#include "sql/functions/sql_function.h"
+
+enum {
+    SQL_LIMIT_REGEX_SIZE = 32 * 1024,          /* bytes of a pattern */
+    SQL_LIMIT_REGEX_DEPTH = 100,               /* nested parentheses */
+    SQL_LIMIT_REGEX_STEPS = 1000 * 1000,       /* of backtracking, from one starting point */
+    SQL_LIMIT_REGEX_MEMORY = 16 * 1024 * 1024, /* of backtracking */
+};
+
+enum sql_regex_option {
+    SQL_REGEX_ANY_CASE = 1,
+    SQL_REGEX_NEWLINE_STOPS = 2,   /* . and [^x] do not match a newline */
+    SQL_REGEX_NEWLINE_ANCHORS = 4, /* ^ and $ match at a newline */
+    SQL_REGEX_EXPANDED = 8,        /* blanks and comments are ignored */
+    SQL_REGEX_LITERAL = 16,
+};
+
+/* Changes the options as a flag letter such as i asks. False: there is no such flag. */
+bool sql_regex_apply_flag(struct sql_context *c, uint8_t letter, unsigned *options);
+
+struct sql_regex;
+
+/* The compiled pattern, which the site of the call keeps. Valid until the next call with that
+ * site. NULL after an error. */
+struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options);
+size_t sql_regex_group_count(const struct sql_regex *r);
+/* Whether the pattern matches anywhere. False after an error. */
+bool sql_regex_test(struct sql_regex *r, struct bytes text);
+/* Finds the first match at or after offset 'from', which is the start of a character. */
+bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from);
+
+struct sql_span {
+    size_t first; /* SQL_NOT_FOUND: the group is not part of the match */
+    size_t end;
+};
+
+/* A group of the last match that was found. Group 0 is the whole match. */
+struct sql_span sql_regex_group(const struct sql_regex *r, size_t group);
+
+/* --- between sql_regex.c and regex_syntax.c --- */
+
+struct sql_regex_syntax {
+    unsigned options; /* a pattern can change them */
+    size_t group_count;
+    bool shortest;  /* the pattern prefers the shortest match */
+    bool ambiguous; /* backtracking may find a match of another length first */
+    bool refers;    /* it has a back reference, which the automaton cannot run */
+};
+
+/* Appends the pattern in the syntax of PCRE2. 'syntax' has the options at first. */
+bool sql_regex_translate(struct sql_context *c, struct bytes pattern,
+                         struct sql_regex_syntax *syntax, struct buf *out);
+
+#endif
