@@ -153,6 +153,7 @@ struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query
                                    struct tsdb_view *view, const struct sql_datum *parameters)
 {
     struct sql_cursor *cursor = mem_zalloc(sizeof *cursor);
+    c->view = view;
     sql_run_init(&cursor->run, c, query->program, view, parameters);
     cursor->vectors = sql_new(&cursor->run.arena, query->column_count, sizeof *cursor->vectors);
     cursor->root = sql_operator_open(&cursor->run, query->program->root);

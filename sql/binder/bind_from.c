@@ -52,9 +52,11 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
         sql_plan_new(b->program, t != NULL ? SQL_PLAN_SCAN : SQL_PLAN_VIRTUAL, NULL, NULL);
     plan->scan.table = t;
     plan->virtual = relation.virtual;
-    size_t count = t != NULL ? t->column_count + t->tag_count : relation.virtual->column_count;
+    size_t count = t != NULL ? t->column_count + t->tag_count : sql_virtual_width(plan->virtual);
+    const struct sql_column *columns =
+        t != NULL ? NULL : sql_virtual_columns(b->arena, plan->virtual);
     for (size_t i = 0; i < count; i++) {
-        struct sql_column c = t != NULL ? sql_stored_column(t, i) : relation.virtual->columns[i];
+        struct sql_column c = t != NULL ? sql_stored_column(t, i) : columns[i];
         struct sql_expr *column = sql_plan_define(b->program, plan, c.name, c.type);
         sql_info(b->program, column)->time = t != NULL ? plan->defined.items[0] : NULL;
     }

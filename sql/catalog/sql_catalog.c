@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/catalog/sql_catalog.h"
 
-#include "base/check.h"
+#include "base/hash.h"
+#include "base/suggestion.h"
+#include "sql/catalog/sql_class.h"
+#include "sql/catalog/sql_procedure.h"
 #include "sql/parser/sql_parser.h"
 #include "tsdb/catalog/catalog.h"
-
-static const struct sql_virtual_set *const sets[] = {
-    &sql_namespace_tables,
-};
 
 static const struct {
     const char *name;
@@ -16,61 +15,80 @@ static const struct {
                {"public", SQL_OID_PUBLIC},
                {"information_schema", SQL_OID_INFORMATION_SCHEMA}};
 
-static void fill_namespaces(struct sql_arena *scratch, struct sql_rows *rows)
+const char *sql_schema_at(size_t index)
 {
-    for (size_t i = 0; i < SQL_COUNT(schemas); i++) {
-        const struct sql_datum row[] = {
-            {.value = sql_integer(schemas[i].oid)},
-            {.value = sql_text_ref(scratch, bytes_str(schemas[i].name))},
-            {.value = sql_integer(SQL_OID_OWNER)},
-            {.null = true}};
-        sql_rows_add(rows, row);
-    }
+    return index < SQL_COUNT(schemas) ? schemas[index].name : NULL;
 }
 
-static const struct sql_column namespace_columns[] = {{"oid", SQL_OID, -1},
-                                                      {"nspname", SQL_NAME, -1},
-                                                      {"nspowner", SQL_OID, -1},
-                                                      {"nspacl", SQL_ARRAY_OF(SQL_TEXT), -1}};
-static const struct sql_virtual_table namespace_table = {
-    "pg_catalog",   "pg_namespace", 2615, namespace_columns, SQL_COUNT(namespace_columns),
-    fill_namespaces};
-const struct sql_virtual_set sql_namespace_tables = {&namespace_table, 1};
-
-const struct sql_virtual_table *sql_virtual_table_at(size_t index)
+uint32_t sql_schema_oid(const char *name)
 {
-    for (size_t i = 0; i < SQL_COUNT(sets); index -= sets[i++]->count) {
-        if (index < sets[i]->count) {
-            return &sets[i]->tables[index];
+    for (size_t i = 0; i < SQL_COUNT(schemas); i++) {
+        if (strcmp(name, schemas[i].name) == 0) {
+            return schemas[i].oid;
         }
     }
-    return NULL;
+    return 0;
+}
+
+const char *sql_database_next(const struct sql_context *c, size_t *position)
+{
+    static const char always[] = "defaultdb";
+    size_t count = c->catalog != NULL ? catalog_database_count(c->catalog) : 0;
+    size_t index = (*position)++;
+    if (index < count) {
+        return catalog_database(c->catalog, index);
+    }
+    bool listed = count > 0 && catalog_has_database(c->catalog, bytes_str(always));
+    return index == count && !listed ? always : NULL;
+}
+
+uint32_t sql_database_oid(const char *name)
+{
+    return SQL_OID_FIRST_DATABASE + (uint32_t)(hash64(bytes_str(name)) % SQL_OID_FIRST_INDEX);
+}
+
+static void suggest_table(struct sql_context *c, const char *name)
+{
+    const char *best = NULL;
+    const struct table *elsewhere = NULL;
+    for (size_t i = 0; c->catalog != NULL && i < catalog_table_count(c->catalog); i++) {
+        const struct table *t = catalog_table(c->catalog, i);
+        const char *pair[] = {t->name, best};
+        if (strcmp(t->database, c->settings->database) == 0) {
+            best = suggestion_find(name, pair, best != NULL ? 2 : 1);
+        } else if (strcmp(t->name, name) == 0) {
+            elsewhere = t;
+        }
+    }
+    struct buf text = {0};
+    if (elsewhere != NULL) {
+        sql_quote_name(bytes_str(elsewhere->database), &text);
+        buf_put_u8(&text, '.');
+    }
+    if (elsewhere != NULL || best != NULL) {
+        sql_quote_name(bytes_str(elsewhere != NULL ? name : best), &text);
+        sql_hint(c, "Did you mean %.*s?", (int)text.size, (const char *)text.data);
+    }
+    buf_deinit(&text);
+}
+
+static bool fail_no_relation(struct sql_context *c, struct sql_table_name name)
+{
+    sql_fail_at(c, name.position, "42P01", "relation \"%s%s%s\" does not exist",
+                name.schema != NULL ? name.schema : "", name.schema != NULL ? "." : "", name.name);
+    suggest_table(c, name.name);
+    return false;
 }
 
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out)
 {
+    struct sql_class k;
     *out = (struct sql_relation){0};
-    const struct sql_virtual_table *v = NULL;
-    for (size_t i = 0; (v = sql_virtual_table_at(i)) != NULL; i++) {
-        if (strcmp(v->name, name.name) == 0 &&
-            strcmp(v->schema, name.schema != NULL ? name.schema : "pg_catalog") == 0) {
-            out->virtual = v;
-            return true;
-        }
+    if (!sql_class_of_name(c, name, &k) || k.kind == 'i') {
+        return fail_no_relation(c, name);
     }
-    bool in_public = name.schema == NULL || strcmp(name.schema, "public") == 0;
-    const char *database = name.database != NULL ? name.database : c->settings->database;
-    struct table *table = NULL;
-    if (c->catalog != NULL && (in_public || name.database == NULL) &&
-        catalog_find(c->catalog, bytes_str(in_public ? database : name.schema),
-                     bytes_str(name.name), &table, NULL) == ERR_OK) {
-        CHECK(table != NULL);
-        out->stored = table;
-        return true;
-    }
-    sql_fail_at(c, name.position, "42P01", "relation \"%s%s%s\" does not exist",
-                name.schema != NULL ? name.schema : "", name.schema != NULL ? "." : "", name.name);
-    return false;
+    *out = (struct sql_relation){k.stored, k.virtual};
+    return true;
 }
 
 enum sql_type sql_type_of_stored(enum value_type type)
@@ -98,48 +116,100 @@ struct sql_column sql_stored_column(const struct table *t, size_t index)
                                sql_type_of_stored(type), -1};
 }
 
-static bool find_named(struct sql_context *c, enum sql_type type, const char *name, int64_t *oid)
+static int64_t find_function(struct sql_parser *p, bool required)
 {
-    if (type == SQL_REGPROC) {
-        return sql_fail(c, "0A000", "names of functions as regproc are not supported");
-    }
-    if (type == SQL_REGROLE) {
-        *oid = SQL_OID_OWNER;
-        return strcmp(name, c->settings->user) == 0 ||
-               sql_fail(c, "42704", "role \"%s\" does not exist", name);
-    }
-    for (size_t i = 0; i < SQL_COUNT(schemas); i++) {
-        *oid = schemas[i].oid;
-        if (strcmp(name, schemas[i].name) == 0) {
-            return true;
+    struct sql_table_name name = sql_parse_table_name(p);
+    struct sql_procedure f;
+    int64_t oid = 0;
+    for (size_t position = 0; sql_procedure_next(&position, &f);) {
+        if (strcmp(f.name, name.name) != 0) {
+            continue;
         }
+        if (oid != 0 && required) {
+            sql_fail(p->arena->context, "42725", "more than one function named \"%s\"", name.name);
+        }
+        if (oid != 0) {
+            return 0;
+        }
+        oid = f.oid;
     }
-    return sql_fail(c, "3F000", "schema \"%s\" does not exist", name);
+    if (oid == 0 && required) {
+        sql_fail(p->arena->context, "42883", "function \"%s\" does not exist", name.name);
+    }
+    return oid;
 }
 
-bool sql_object_find(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid)
+static int64_t find_relation(struct sql_parser *p, bool required)
 {
-    struct sql_context *c = a->context;
+    struct sql_table_name name = sql_parse_table_name(p);
+    struct sql_class k;
+    if (sql_class_of_name(p->arena->context, name, &k)) {
+        return k.oid;
+    }
+    if (required) {
+        fail_no_relation(p->arena->context, name);
+    }
+    return 0;
+}
+
+static int64_t find_type(struct sql_parser *p, bool required)
+{
+    struct sql_type_name found = sql_parse_type(p);
+    if (found.type == SQL_NONE && required) {
+        sql_fail(p->arena->context, "42704", "type \"%s\" does not exist", found.name);
+    }
+    return sql_type_oid(found.type);
+}
+
+static int64_t find_named(struct sql_parser *p, enum sql_type type, bool required)
+{
+    struct sql_context *c = p->arena->context;
+    const char *name = sql_parse_label(p);
+    if (type == SQL_REGROLE && strcmp(name, c->settings->user) == 0) {
+        return SQL_OID_OWNER;
+    }
+    int64_t oid = type == SQL_REGROLE ? 0 : sql_schema_oid(name);
+    if (oid == 0 && required) {
+        sql_fail(c, type == SQL_REGROLE ? "42704" : "3F000", "%s \"%s\" does not exist",
+                 type == SQL_REGROLE ? "role" : "schema", name);
+    }
+    return oid;
+}
+
+static bool find_object(struct sql_arena *a, enum sql_type type, struct bytes name, bool required,
+                        int64_t *oid)
+{
     struct sql_parser p;
-    struct sql_relation relation;
+    if (sql_failed(a->context)) {
+        return false;
+    }
     sql_parser_init(&p, a, name);
-    if (type == SQL_REGTYPE) {
-        struct sql_type_name found = sql_parse_type(&p);
-        *oid = sql_type_oid(found.type);
-        if (found.type == SQL_NONE) {
-            sql_fail(c, "42704", "type \"%s\" does not exist", found.name);
-        }
-    } else if (type != SQL_REGCLASS) {
-        find_named(c, type, sql_parse_label(&p), oid);
-    } else if (sql_relation_find(c, sql_parse_table_name(&p), &relation)) {
-        *oid = relation.stored != NULL ? SQL_OID_FIRST_TABLE + (int64_t)relation.stored->id
-                                       : relation.virtual->oid;
+    if (required && sql_accept(&p, "-")) {
+        *oid = 0;
+    } else if (type == SQL_REGTYPE) {
+        *oid = find_type(&p, required);
+    } else if (type == SQL_REGCLASS) {
+        *oid = find_relation(&p, required);
+    } else if (type == SQL_REGPROC) {
+        *oid = find_function(&p, required);
+    } else {
+        *oid = find_named(&p, type, required);
     }
     if (p.token.kind != SQL_TOKEN_END) {
         sql_syntax_error(&p);
     }
-    c->error.position = 0; /* it counts in the name, not in the statement */
-    return !sql_failed(c);
+    a->context->error.position = 0; /* it counts in the name, not in the statement */
+    return !sql_failed(a->context);
+}
+
+bool sql_object_find(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid)
+{
+    return find_object(a, type, name, true, oid);
+}
+
+bool sql_object_lookup(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid)
+{
+    return find_object(a, type, name, false, oid);
 }
 
 void sql_quote_name(struct bytes name, struct buf *out)
@@ -162,42 +232,31 @@ void sql_quote_name(struct bytes name, struct buf *out)
     buf_put(out, "\"", plain ? 0 : 1);
 }
 
-static bool print_name(const char *schema, const char *default_schema, const char *name,
-                       struct buf *out)
-{
-    if (strcmp(schema, default_schema) != 0) {
-        buf_printf(out, "%s.", schema);
-    }
-    sql_quote_name(bytes_str(name), out);
-    return true;
-}
-
 static bool print_relation(const struct sql_context *c, int64_t oid, struct buf *out)
 {
-    const struct sql_virtual_table *v = NULL;
-    for (size_t i = 0; (v = sql_virtual_table_at(i)) != NULL; i++) {
-        if (v->oid == oid) {
-            return print_name(v->schema, "pg_catalog", v->name, out);
-        }
+    struct sql_class k;
+    if (!sql_class_of_oid(c, oid, &k)) {
+        return false;
     }
-    for (size_t i = 0; c->catalog != NULL && i < catalog_table_count(c->catalog); i++) {
-        const struct table *t = catalog_table(c->catalog, i);
-        if (SQL_OID_FIRST_TABLE + (int64_t)t->id == oid) {
-            return print_name(t->database, c->settings->database, t->name, out);
-        }
+    if (!sql_class_is_visible(&k)) {
+        sql_quote_name(bytes_str(k.schema), out);
+        buf_put_u8(out, '.');
     }
-    return false;
+    sql_quote_name(bytes_str(k.name), out);
+    return true;
 }
 
 bool sql_object_print(const struct sql_context *c, enum sql_type type, int64_t oid, struct buf *out)
 {
-    const char *name = oid == 0 ? "-" : NULL;
-    if (type == SQL_REGCLASS && oid != 0) {
-        return print_relation(c, oid, out);
+    if (oid == 0) {
+        buf_put_u8(out, '-');
+        return true;
     }
-    if (type == SQL_REGTYPE && sql_type_of_oid((uint32_t)oid) != SQL_NONE) {
-        name = sql_type_name(sql_type_of_oid((uint32_t)oid));
+    if (type == SQL_REGCLASS || type == SQL_REGTYPE) {
+        return type == SQL_REGCLASS ? print_relation(c, oid, out) : sql_type_print(oid, -1, out);
     }
+    struct sql_procedure f;
+    const char *name = type == SQL_REGPROC && sql_procedure_of_oid(oid, &f) ? f.name : NULL;
     if (type == SQL_REGROLE && oid == SQL_OID_OWNER) {
         name = c->settings->user;
     }
@@ -205,7 +264,7 @@ bool sql_object_print(const struct sql_context *c, enum sql_type type, int64_t o
         name = schemas[i].oid == oid ? schemas[i].name : name;
     }
     if (name != NULL) {
-        buf_put_bytes(out, bytes_str(name));
+        sql_quote_name(bytes_str(name), out);
     }
     return name != NULL;
 }

@@ -6,40 +6,34 @@
 #ifndef TIDEMARK_SQL_CATALOG_SQL_CATALOG_H
 #define TIDEMARK_SQL_CATALOG_SQL_CATALOG_H
 
+#include "sql/catalog/sql_virtual.h"
 #include "sql/parser/sql_ast.h"
-#include "sql/types/sql_rows.h"
 #include "tsdb/catalog/table.h"
 
+/* All are below 2^31, because some drivers keep an OID in a signed integer. */
 enum {
+    SQL_OID_TABLE_METHOD = 2,
     SQL_OID_OWNER = 10,
     SQL_OID_PG_CATALOG = 11,
+    SQL_OID_COLLATION_DEFAULT = 100,
+    SQL_OID_INDEX_METHOD = 403,
+    SQL_OID_COLLATION_C = 950,
+    SQL_OID_PG_CLASS = 1259,
     SQL_OID_PUBLIC = 2200,
+    SQL_OID_FIRST_FUNCTION = 7000,
     SQL_OID_INFORMATION_SCHEMA = 13000,
-    SQL_OID_FIRST_TABLE = 16384, /* plus the id of a stored table */
+    SQL_OID_FIRST_TABLE = 16384,        /* plus the id of a stored table */
+    SQL_OID_FIRST_INDEX = 1 << 29,      /* likewise */
+    SQL_OID_FIRST_CONSTRAINT = 2 << 29, /* likewise */
+    SQL_OID_FIRST_DATABASE = 3 << 29,   /* plus a hash of the name */
 };
 
-/* A table whose rows are computed each time that a query reads it. */
-struct sql_virtual_table {
-    const char *schema; /* "pg_catalog" or "information_schema" */
-    const char *name;
-    uint32_t oid;
-    const struct sql_column *columns;
-    size_t column_count;
-    /* Appends all rows with sql_rows_add(), which copies their values. scratch->context gives the
-     * catalog and the settings, and takes an error. NULL: the table is empty. */
-    void (*fill)(struct sql_arena *scratch, struct sql_rows *rows);
-};
-
-/* The virtual tables of one source file. sql_catalog.c lists all sets. */
-struct sql_virtual_set {
-    const struct sql_virtual_table *tables;
-    size_t count;
-};
-
-extern const struct sql_virtual_set sql_namespace_tables;
-
-/* NULL after the last. */
-const struct sql_virtual_table *sql_virtual_table_at(size_t index);
+/* The schema with that index; NULL after the last. */
+const char *sql_schema_at(size_t index);
+uint32_t sql_schema_oid(const char *name); /* 0: there is none */
+/* Steps through the databases, which include defaultdb. *position starts at 0. */
+const char *sql_database_next(const struct sql_context *c, size_t *position);
+uint32_t sql_database_oid(const char *name);
 
 /* One of the two is set. */
 struct sql_relation {
@@ -56,6 +50,8 @@ struct sql_column sql_stored_column(const struct table *t, size_t index);
 
 /* Input and output of regclass, regtype, regnamespace, regrole and regproc. */
 bool sql_object_find(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid);
+/* The same, but gives 0 for an object that does not exist. */
+bool sql_object_lookup(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid);
 /* False, with nothing appended: no object has that OID. */
 bool sql_object_print(const struct sql_context *c, enum sql_type type, int64_t oid,
                       struct buf *out);

@@ -26,7 +26,9 @@
 
 struct catalog;
 struct io;
+struct sql_context;
 struct time_zone;
+struct tsdb_view;
 
 enum { SQL_ERROR_TEXT_SIZE = 400 };
 
@@ -47,6 +49,7 @@ struct sql_memory_pool {
 struct sql_settings {
     const char *database;
     const char *user;
+    int32_t process_id;           /* of the connection, as its client knows it */
     const struct time_zone *zone; /* NULL: UTC */
     struct io *io;                /* reads the time zones that a statement names; may be NULL */
     int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
@@ -62,6 +65,9 @@ struct sql_settings {
     const char *(*setting)(void *session, const char *name);
     /* The name of the session setting with that index; NULL after the last. */
     const char *(*setting_name)(void *session, size_t index);
+    /* As SET [LOCAL]; a NULL value resets. On failure the error is in 'c'. */
+    bool (*set_setting)(void *session, struct sql_context *c, const char *name, const char *value,
+                        bool local);
 };
 
 struct sql_cleanup;
@@ -69,6 +75,7 @@ struct sql_cleanup;
 struct sql_context {
     const struct sql_settings *settings; /* borrowed */
     const struct catalog *catalog;       /* borrowed; may be NULL for parsing */
+    const struct tsdb_view *view;        /* of the cursor, for sizes of tables; may be NULL */
     struct sql_error error;
     size_t memory_used;
     size_t memory_peak;

@@ -36,9 +36,7 @@ static size_t virtual_next(struct sql_operator *op)
     struct stored_source *s = (struct stored_source *)op;
     if (!op->started) {
         sql_rows_init_for(op, &s->rows, op->plan->defined);
-        if (op->plan->virtual->fill != NULL) {
-            op->plan->virtual->fill(&op->scratch, &s->rows);
-        }
+        sql_virtual_fill(&op->scratch, op->plan->virtual, &s->rows);
     }
     return sql_emit_defined(op, &s->rows, &s->position);
 }

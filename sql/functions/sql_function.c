@@ -16,6 +16,9 @@ static const struct sql_function_set *const sets[] = {
     &sql_generic_functions,
     &sql_basic_aggregates,
     &sql_window_functions,
+    &sql_session_functions,
+    &sql_object_functions,
+    &sql_size_functions,
 };
 /* clang-format on */
 

@@ -101,6 +101,11 @@ struct sql_function_set {
     size_t count;
 };
 
+/* In catalog/. */
+extern const struct sql_function_set sql_session_functions;
+extern const struct sql_function_set sql_object_functions;
+extern const struct sql_function_set sql_size_functions;
+
 extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_string_functions;
 extern const struct sql_function_set sql_letter_functions;

@@ -124,6 +124,11 @@ bool sql_is_reserved(const char *word)
     return bsearch(word, reserved, SQL_COUNT(reserved), sizeof *reserved, compare_words) != NULL;
 }
 
+const char *sql_reserved_word(size_t index)
+{
+    return index < SQL_COUNT(reserved) ? reserved[index] : NULL;
+}
+
 static uint8_t peek(const struct lexer *l, size_t ahead)
 {
     return l->at + ahead < l->text.size ? l->text.data[l->at + ahead] : 0;

@@ -15,3 +15,48 @@ TEST(sql_catalog, objects_are_named_by_the_reg_types)
                "m|2615|bigint|pg_catalog");
     EXPECT_SQL("SELECT 'n'::regclass", "ERROR 42P01");
 }
+
+TEST(sql_catalog, objects_that_do_not_exist_are_null_for_the_to_reg_functions)
+{
+    EXPECT_SQL("SELECT to_regclass('m'), to_regclass('m_pkey'), to_regclass('n'), "
+               "to_regtype('hstore'), to_regnamespace('x'), to_regrole('tester'), to_regproc('y')",
+               "m|m_pkey|NULL|NULL|NULL|tester|NULL");
+    EXPECT_SQL("SELECT 'greatest'::regproc, 0::regproc", "greatest|-");
+    EXPECT_SQL("SELECT 'sum'::regproc", "ERROR 42725");
+    EXPECT_SQL("SELECT * FROM m_pkey", "ERROR 42P01");
+}
+
+TEST(sql_catalog, a_missing_table_gets_a_hint)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_OK(create_table(&f.store, "readings"));
+    EXPECT_SQL_IN(&f, "SELECT * FROM readngs", "ERROR 42P01");
+    EXPECT_STR(f.error.hint, "Did you mean readings?");
+    f.settings.database = "defaultdb";
+    EXPECT_SQL_IN(&f, "SELECT * FROM readings", "ERROR 42P01");
+    EXPECT_STR(f.error.hint, "Did you mean d.readings?");
+    EXPECT_SQL_IN(&f, "SELECT 'd.m'::regclass, pg_table_is_visible('d.m'::regclass)", "d.m|f");
+    EXPECT_SQL_IN(&f, "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'", "0");
+    sql_fixture_close(&f);
+}
+
+TEST(sql_catalog, the_session_is_described)
+{
+    EXPECT_SQL("SELECT current_user, user, current_database(), current_schema, "
+               "current_schemas(true), pg_get_userbyid(10), pg_encoding_to_char(6)",
+               "tester|tester|d|public|{pg_catalog,public}|tester|UTF8");
+    EXPECT_SQL("SELECT datname FROM pg_database ORDER BY 1", "d\ndefaultdb");
+    EXPECT_SQL("SELECT current_setting('none', true)", "NULL");
+    EXPECT_SQL("SELECT current_setting('none')", "ERROR 42704");
+    EXPECT_SQL("SELECT catcode FROM pg_get_keywords() WHERE word = 'select'", "R");
+    EXPECT_SQL("SELECT pg_advisory_xact_lock(1)", "ERROR 0A000");
+}
+
+TEST(sql_catalog, privileges_need_an_existing_table)
+{
+    EXPECT_SQL("SELECT has_table_privilege('m', 'select'), has_table_privilege(1, 'select'), "
+               "has_column_privilege(user, 'm', 'x', 'select')",
+               "t|NULL|t");
+    EXPECT_SQL("SELECT has_table_privilege('n', 'select')", "ERROR 42P01");
+}

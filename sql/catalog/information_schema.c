@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The views of information_schema that have rows. */
+#include "sql/catalog/sql_class.h"
+
+static void set_table(struct sql_row *r, const struct sql_class *k)
+{
+    sql_row_text(r, "table_catalog", r->context->settings->database);
+    sql_row_text(r, "table_schema", k->schema);
+    sql_row_text(r, "table_name", k->name);
+}
+
+static void set_key(struct sql_row *r, const struct sql_class *k)
+{
+    struct sql_class key = sql_class_of_key(r->context, k->stored);
+    sql_row_text(r, "constraint_catalog", r->context->settings->database);
+    sql_row_text(r, "constraint_schema", k->schema);
+    sql_row_text(r, "constraint_name", key.name);
+    set_table(r, k);
+}
+
+static const char *yes_or_no(bool yes)
+{
+    return yes ? "YES" : "NO";
+}
+
+static void fill_catalog_name(struct sql_row *r)
+{
+    sql_row_text(r, "catalog_name", r->context->settings->database);
+    sql_row_add(r);
+}
+
+static void fill_schemata(struct sql_row *r)
+{
+    for (size_t i = 0; sql_schema_at(i) != NULL; i++) {
+        sql_row_text(r, "catalog_name", r->context->settings->database);
+        sql_row_text(r, "schema_name", sql_schema_at(i));
+        sql_row_text(r, "schema_owner", r->context->settings->user);
+        sql_row_add(r);
+    }
+}
+
+static void fill_tables(struct sql_row *r)
+{
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
+        if (k.kind != 'i') {
+            set_table(r, &k);
+            sql_row_text(r, "table_type", k.kind == 'v' ? "VIEW" : "BASE TABLE");
+            sql_row_text(r, "is_insertable_into", yes_or_no(k.stored != NULL));
+            sql_row_add(r);
+        }
+    }
+}
+
+static void fill_views(struct sql_row *r)
+{
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
+        if (k.kind == 'v') {
+            set_table(r, &k);
+            sql_row_add(r);
+        }
+    }
+}
+
+static void set_type(struct sql_row *r, struct sql_column c)
+{
+    enum { FLOAT4_BITS = 24, FLOAT8_BITS = 53, TIME_DIGITS = 6 };
+    bool is_array = sql_type_category(c.type) == 'A';
+    sql_row_text(r, "data_type", is_array ? "ARRAY" : sql_type_name(c.type));
+    if (c.type == SQL_VARCHAR && c.modifier > 4) {
+        sql_row_integer(r, "character_maximum_length", c.modifier - 4);
+        sql_row_integer(r, "character_octet_length", c.modifier - 4);
+    } else if (c.type == SQL_TEXT) {
+        sql_row_integer(r, "character_octet_length", LIMIT_STRING_SIZE_MAX);
+    } else if (c.type >= SQL_INT2 && c.type <= SQL_INT8) {
+        sql_row_integer(r, "numeric_precision", 8 * (int64_t)sql_type_size(c.type));
+        sql_row_integer(r, "numeric_precision_radix", 2);
+        sql_row_integer(r, "numeric_scale", 0);
+    } else if (c.type == SQL_FLOAT4 || c.type == SQL_FLOAT8) {
+        sql_row_integer(r, "numeric_precision", c.type == SQL_FLOAT4 ? FLOAT4_BITS : FLOAT8_BITS);
+        sql_row_integer(r, "numeric_precision_radix", 2);
+    } else if (c.type >= SQL_TIMESTAMP && c.type <= SQL_INTERVAL) {
+        sql_row_integer(r, "datetime_precision", c.modifier >= 0 ? c.modifier : TIME_DIGITS);
+    }
+    struct buf name = {0};
+    buf_printf(&name, "%s%s", c.type >= SQL_ARRAY ? "_" : "", sql_type_info(c.type)->name);
+    sql_row_text(r, "udt_catalog", r->context->settings->database);
+    sql_row_buf(r, "udt_name", &name);
+}
+
+static void fill_columns(struct sql_row *r)
+{
+    struct sql_class k;
+    struct sql_arena scratch = {.context = r->context};
+    for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
+        const struct sql_attribute *attributes = sql_class_attributes(&scratch, &k);
+        for (size_t i = 0; k.kind != 'i' && i < k.column_count; i++) {
+            struct buf number = {0};
+            buf_printf(&number, "%zu", i + 1);
+            set_table(r, &k);
+            sql_row_text(r, "column_name", attributes[i].column.name);
+            sql_row_integer(r, "ordinal_position", (int64_t)i + 1);
+            sql_row_text(r, "is_nullable", yes_or_no(!attributes[i].not_null));
+            set_type(r, attributes[i].column);
+            sql_row_buf(r, "dtd_identifier", &number);
+            sql_row_text(r, "is_updatable", yes_or_no(k.stored != NULL));
+            sql_row_add(r);
+        }
+        sql_arena_reset(&scratch);
+    }
+    sql_arena_deinit(&scratch);
+}
+
+static void fill_constraint_tables(struct sql_row *r)
+{
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
+        set_key(r, &k);
+        sql_row_add(r);
+    }
+}
+
+static void fill_constraints(struct sql_row *r)
+{
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
+        set_key(r, &k);
+        sql_row_text(r, "constraint_type", "PRIMARY KEY");
+        sql_row_add(r);
+    }
+}
+
+static void add_key_columns(struct sql_row *r, bool numbered)
+{
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
+        for (size_t i = 0; i <= k.stored->primary_count; i++) {
+            set_key(r, &k);
+            sql_row_text(r, "column_name",
+                         sql_stored_column(k.stored, sql_key_column(k.stored, i)).name);
+            if (numbered) {
+                sql_row_integer(r, "ordinal_position", (int64_t)i + 1);
+            }
+            sql_row_add(r);
+        }
+    }
+}
+
+static void fill_key_columns(struct sql_row *r)
+{
+    add_key_columns(r, true);
+}
+
+static void fill_constraint_columns(struct sql_row *r)
+{
+    add_key_columns(r, false);
+}
+
+static void fill_privileges(struct sql_row *r)
+{
+    static const char *const privileges[] = {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE"};
+    struct sql_class k;
+    for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
+        for (size_t i = 0; i < SQL_COUNT(privileges); i++) {
+            sql_row_text(r, "grantor", r->context->settings->user);
+            sql_row_text(r, "grantee", r->context->settings->user);
+            set_table(r, &k);
+            sql_row_text(r, "privilege_type", privileges[i]);
+            sql_row_add(r);
+        }
+    }
+}
+
+static void fill_roles(struct sql_row *r)
+{
+    sql_row_text(r, "role_name", r->context->settings->user);
+    sql_row_add(r);
+}
+
+static const char privilege_columns[] =
+    "grantor:name grantee:name table_catalog:name table_schema:name table_name:name "
+    "privilege_type:varchar is_grantable:varchar=NO with_hierarchy:varchar=NO";
+
+static const struct sql_virtual_table tables[] = {
+    {"information_schema_catalog_name", 13227, 'v', "catalog_name:name", fill_catalog_name},
+    {"schemata", 13382, 'v',
+     "catalog_name:name schema_name:name schema_owner:name default_character_set_catalog:name "
+     "default_character_set_schema:name default_character_set_name:name sql_path:varchar",
+     fill_schemata},
+    {"tables", 13425, 'v',
+     "table_catalog:name table_schema:name table_name:name table_type:varchar "
+     "self_referencing_column_name:name reference_generation:varchar "
+     "user_defined_type_catalog:name user_defined_type_schema:name user_defined_type_name:name "
+     "is_insertable_into:varchar is_typed:varchar=NO commit_action:varchar",
+     fill_tables},
+    {"views", 13483, 'v',
+     "table_catalog:name table_schema:name table_name:name view_definition:varchar "
+     "check_option:varchar=NONE is_updatable:varchar=NO is_insertable_into:varchar=NO "
+     "is_trigger_updatable:varchar=NO is_trigger_deletable:varchar=NO "
+     "is_trigger_insertable_into:varchar=NO",
+     fill_views},
+    {"columns", 13295, 'v',
+     "table_catalog:name table_schema:name table_name:name column_name:name "
+     "ordinal_position:int4 column_default:varchar is_nullable:varchar data_type:varchar "
+     "character_maximum_length:int4 character_octet_length:int4 numeric_precision:int4 "
+     "numeric_precision_radix:int4 numeric_scale:int4 datetime_precision:int4 "
+     "interval_type:varchar interval_precision:int4 character_set_catalog:name "
+     "character_set_schema:name character_set_name:name collation_catalog:name "
+     "collation_schema:name collation_name:name domain_catalog:name domain_schema:name "
+     "domain_name:name udt_catalog:name udt_schema:name=pg_catalog udt_name:name "
+     "scope_catalog:name scope_schema:name scope_name:name maximum_cardinality:int4 "
+     "dtd_identifier:name is_self_referencing:varchar=NO is_identity:varchar=NO "
+     "identity_generation:varchar identity_start:varchar identity_increment:varchar "
+     "identity_maximum:varchar identity_minimum:varchar identity_cycle:varchar=NO "
+     "is_generated:varchar=NEVER generation_expression:varchar is_updatable:varchar",
+     fill_columns},
+    {"table_constraints", 13411, 'v',
+     "constraint_catalog:name constraint_schema:name constraint_name:name table_catalog:name "
+     "table_schema:name table_name:name constraint_type:varchar is_deferrable:varchar=NO "
+     "initially_deferred:varchar=NO enforced:varchar=YES nulls_distinct:varchar",
+     fill_constraints},
+    {"key_column_usage", 13329, 'v',
+     "constraint_catalog:name constraint_schema:name constraint_name:name table_catalog:name "
+     "table_schema:name table_name:name column_name:name ordinal_position:int4 "
+     "position_in_unique_constraint:int4",
+     fill_key_columns},
+    {"constraint_column_usage", 13300, 'v',
+     "table_catalog:name table_schema:name table_name:name column_name:name "
+     "constraint_catalog:name constraint_schema:name constraint_name:name",
+     fill_constraint_columns},
+    {"constraint_table_usage", 13305, 'v',
+     "table_catalog:name table_schema:name table_name:name constraint_catalog:name "
+     "constraint_schema:name constraint_name:name",
+     fill_constraint_tables},
+    {"table_privileges", 13416, 'v', privilege_columns, fill_privileges},
+    {"role_table_grants", 13421, 'v', privilege_columns, fill_privileges},
+    {"enabled_roles", 13325, 'v', "role_name:name", fill_roles},
+    {"character_sets", 13250, 'v',
+     "character_set_catalog:name character_set_schema:name character_set_name:name=UTF8 "
+     "character_repertoire:name=UCS form_of_use:name=UTF8 default_collate_catalog:name "
+     "default_collate_schema:name default_collate_name:name",
+     sql_row_add},
+};
+
+const struct sql_virtual_set sql_information_tables = {tables, SQL_COUNT(tables)};

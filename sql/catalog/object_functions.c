@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The system functions that describe objects of the catalog. As in PostgreSQL, most of them give
+ * null for an OID that names no object of their kind. */
+#include "sql/catalog/sql_class.h"
+#include "sql/catalog/sql_procedure.h"
+
+static bool format_type(struct sql_call *call)
+{
+    if (call->nulls[0] != 0) {
+        return sql_return_null(call);
+    }
+    struct buf text = {0};
+    int64_t oid = call->args[0].integer;
+    if (!sql_type_print(oid, call->nulls[1] != 0 ? -1 : (int32_t)call->args[1].integer, &text)) {
+        buf_printf(&text, "%s", oid == 0 ? "-" : "???");
+    }
+    return sql_return_buf(call, &text);
+}
+
+static bool to_object(struct sql_call *call)
+{
+    bool ok = sql_object_lookup(call->arena, call->result_type, *call->args[0].text,
+                                &call->result.integer);
+    call->result_null = call->result.integer == 0;
+    return ok;
+}
+
+static bool table_is_visible(struct sql_call *call)
+{
+    struct sql_class k;
+    if (!sql_class_of_oid(call->context, call->args[0].integer, &k)) {
+        return sql_return_null(call);
+    }
+    call->result.integer = sql_class_is_visible(&k);
+    return true;
+}
+
+/* Types, functions and the like are all in pg_catalog, and the one role has all privileges. */
+static bool return_true(struct sql_call *call)
+{
+    call->result.integer = true;
+    return true;
+}
+
+static bool return_false(struct sql_call *call)
+{
+    call->result.integer = false;
+    return true;
+}
+
+/* 'variant' arguments follow that of the table. */
+static bool has_table_privilege(struct sql_call *call)
+{
+    size_t index = call->count - 1 - (size_t)call->function->variant;
+    int64_t oid = 0;
+    struct sql_class k;
+    if (sql_type_storage(call->types[index]) == SQL_AS_INTEGER) {
+        oid = call->args[index].integer;
+    } else if (sql_type_storage(call->types[index]) == SQL_AS_TEXT &&
+               !sql_object_find(call->arena, SQL_REGCLASS, *call->args[index].text, &oid)) {
+        return false;
+    }
+    return sql_class_of_oid(call->context, oid, &k) ? return_true(call) : sql_return_null(call);
+}
+
+static bool column_description(struct sql_call *call)
+{
+    struct sql_class k;
+    int64_t number = call->args[1].integer;
+    const char *comment = NULL;
+    if (sql_class_of_oid(call->context, call->args[0].integer, &k) && k.stored != NULL &&
+        k.kind == 'r' && number >= 1 && number <= (int64_t)k.column_count) {
+        comment = sql_stored_attribute(k.stored, (size_t)number - 1).comment;
+    }
+    return comment != NULL ? sql_return_text(call, bytes_str(comment)) : sql_return_null(call);
+}
+
+static bool constraint_definition(struct sql_call *call)
+{
+    struct sql_class k;
+    int64_t oid = call->args[0].integer - SQL_OID_FIRST_CONSTRAINT + SQL_OID_FIRST_INDEX;
+    if (!sql_class_of_oid(call->context, oid, &k) || k.kind != 'i') {
+        return sql_return_null(call);
+    }
+    struct buf text = {0};
+    buf_printf(&text, "PRIMARY KEY (");
+    sql_key_print_columns(k.stored, &text);
+    buf_put_u8(&text, ')');
+    return sql_return_buf(call, &text);
+}
+
+static bool index_definition(struct sql_call *call)
+{
+    struct sql_class k;
+    if (!sql_class_of_oid(call->context, call->args[0].integer, &k) || k.kind != 'i') {
+        return sql_return_null(call);
+    }
+    struct buf text = {0};
+    int64_t number = call->count > 1 ? call->args[1].integer : 0;
+    if (number == 0) {
+        sql_key_print_index(call->context, k.stored, call->count == 1 || call->args[2].integer == 0,
+                            &text);
+    } else if (number > 0 && number <= (int64_t)k.column_count) {
+        size_t index = sql_key_column(k.stored, (size_t)number - 1);
+        sql_quote_name(bytes_str(sql_stored_column(k.stored, index).name), &text);
+    }
+    return sql_return_buf(call, &text);
+}
+
+static bool function_arguments(struct sql_call *call)
+{
+    struct sql_procedure p;
+    if (!sql_procedure_of_oid(call->args[0].integer, &p) || p.function == NULL) {
+        return sql_return_null(call);
+    }
+    struct buf text = {0};
+    size_t arity = sql_function_arity(p.function);
+    for (size_t i = 0; i < arity; i++) {
+        bool variadic = i + 1 == arity && (p.function->flags & SQL_VARIADIC) != 0;
+        buf_printf(&text, "%s%s%s", i > 0 ? ", " : "", variadic ? "VARIADIC " : "",
+                   sql_signature_name(p.function->args[i]));
+    }
+    return sql_return_buf(call, &text);
+}
+
+static bool function_result(struct sql_call *call)
+{
+    struct sql_procedure p;
+    if (!sql_procedure_of_oid(call->args[0].integer, &p) || p.function == NULL) {
+        return sql_return_null(call);
+    }
+    struct buf text = {0};
+    buf_printf(&text, "%s%s", (p.function->flags & SQL_RETURNS_SET) != 0 ? "SETOF " : "",
+               sql_signature_name(p.function->result));
+    return sql_return_buf(call, &text);
+}
+
+static bool no_rows(struct sql_call *call)
+{
+    call->done = true;
+    return true;
+}
+
+static bool expand_array(struct sql_call *call)
+{
+    const struct sql_array *array = call->args[0].array;
+    call->done = call->index >= array->count;
+    if (!call->done) {
+        call->row[0] =
+            (struct sql_datum){array->values[call->index], array->nulls[call->index] != 0};
+        call->row[1].value = sql_integer((int64_t)call->index + 1);
+    }
+    return true;
+}
+
+#define EXPAND_ARRAY(array, element)                                                               \
+    {                                                                                              \
+        "_pg_expandarray", SQL_RECORD, {array}, expand_array, SQL_RETURNS_SET,                     \
+            .columns = (const struct sql_column[])                                                 \
+        {                                                                                          \
+            {"x", element, -1}, {"n", SQL_INT4, -1}, {NULL, SQL_NONE, -1}                          \
+        }                                                                                          \
+    }
+
+/* With and without the name of a role as the first argument. */
+#define PRIVILEGE(name, function)                                                                  \
+    {name, SQL_BOOL, {SQL_ANY, SQL_TEXT}, function, .variant = 1},                                 \
+        {name, SQL_BOOL, {SQL_ANY, SQL_ANY, SQL_TEXT}, function, .variant = 1}
+
+static const struct sql_function functions[] = {
+    {"format_type", SQL_TEXT, {SQL_OID, SQL_INT4}, format_type, .flags = SQL_CALLED_ON_NULL},
+    {"to_regclass", SQL_REGCLASS, {SQL_TEXT}, .call = to_object},
+    {"to_regtype", SQL_REGTYPE, {SQL_TEXT}, .call = to_object},
+    {"to_regnamespace", SQL_REGNAMESPACE, {SQL_TEXT}, .call = to_object},
+    {"to_regproc", SQL_REGPROC, {SQL_TEXT}, .call = to_object},
+    {"to_regrole", SQL_REGROLE, {SQL_TEXT}, .call = to_object},
+    {"pg_table_is_visible", SQL_BOOL, {SQL_OID}, .call = table_is_visible},
+    {"pg_type_is_visible", SQL_BOOL, {SQL_OID}, .call = return_true},
+    {"pg_function_is_visible", SQL_BOOL, {SQL_OID}, .call = return_true},
+    {"pg_operator_is_visible", SQL_BOOL, {SQL_OID}, .call = return_true},
+    {"pg_opclass_is_visible", SQL_BOOL, {SQL_OID}, .call = return_true},
+    {"pg_collation_is_visible", SQL_BOOL, {SQL_OID}, .call = return_true},
+    {"col_description", SQL_TEXT, {SQL_OID, SQL_INT4}, .call = column_description},
+    {"pg_get_constraintdef", SQL_TEXT, {SQL_OID}, .call = constraint_definition},
+    {"pg_get_constraintdef", SQL_TEXT, {SQL_OID, SQL_BOOL}, .call = constraint_definition},
+    {"pg_get_indexdef", SQL_TEXT, {SQL_OID}, .call = index_definition},
+    {"pg_get_indexdef", SQL_TEXT, {SQL_OID, SQL_INT4, SQL_BOOL}, .call = index_definition},
+    {"pg_get_function_arguments", SQL_TEXT, {SQL_OID}, .call = function_arguments},
+    {"pg_get_function_identity_arguments", SQL_TEXT, {SQL_OID}, .call = function_arguments},
+    {"pg_get_function_result", SQL_TEXT, {SQL_OID}, .call = function_result},
+    EXPAND_ARRAY(SQL_INT2VECTOR, SQL_INT2),
+    EXPAND_ARRAY(SQL_OIDVECTOR, SQL_OID),
+    EXPAND_ARRAY(SQL_ARRAY_OF(SQL_INT2), SQL_INT2),
+    EXPAND_ARRAY(SQL_ARRAY_OF(SQL_INT4), SQL_INT4),
+    EXPAND_ARRAY(SQL_ARRAY_OF(SQL_OID), SQL_OID),
+    EXPAND_ARRAY(SQL_ARRAY_OF(SQL_TEXT), SQL_TEXT),
+
+    PRIVILEGE("has_table_privilege", has_table_privilege),
+    PRIVILEGE("has_any_column_privilege", has_table_privilege),
+    {"has_column_privilege",
+     SQL_BOOL,
+     {SQL_ANY, SQL_ANY, SQL_TEXT},
+     has_table_privilege,
+     .variant = 2},
+    {"has_column_privilege",
+     SQL_BOOL,
+     {SQL_ANY, SQL_ANY, SQL_ANY, SQL_TEXT},
+     has_table_privilege,
+     .variant = 2},
+    PRIVILEGE("has_database_privilege", return_true),
+    PRIVILEGE("has_schema_privilege", return_true),
+    PRIVILEGE("has_function_privilege", return_true),
+    PRIVILEGE("has_sequence_privilege", return_true),
+    PRIVILEGE("has_tablespace_privilege", return_true),
+    PRIVILEGE("has_type_privilege", return_true),
+    PRIVILEGE("pg_has_role", return_true),
+
+    /* No object has what these describe. */
+    {"obj_description", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"obj_description", SQL_TEXT, {SQL_OID, SQL_NAME}, .call = sql_return_null},
+    {"shobj_description", SQL_TEXT, {SQL_OID, SQL_NAME}, .call = sql_return_null},
+    {"pg_get_expr", SQL_TEXT, {SQL_TEXT, SQL_OID}, .call = sql_return_null},
+    {"pg_get_expr", SQL_TEXT, {SQL_TEXT, SQL_OID, SQL_BOOL}, .call = sql_return_null},
+    {"pg_get_functiondef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_function_sqlbody", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_partkeydef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_partition_constraintdef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_ruledef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_ruledef", SQL_TEXT, {SQL_OID, SQL_BOOL}, .call = sql_return_null},
+    {"pg_get_serial_sequence", SQL_TEXT, {SQL_TEXT, SQL_TEXT}, .call = sql_return_null},
+    {"pg_get_statisticsobjdef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_statisticsobjdef_columns", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_triggerdef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_triggerdef", SQL_TEXT, {SQL_OID, SQL_BOOL}, .call = sql_return_null},
+    {"pg_get_viewdef", SQL_TEXT, {SQL_OID}, .call = sql_return_null},
+    {"pg_get_viewdef", SQL_TEXT, {SQL_OID, SQL_BOOL}, .call = sql_return_null},
+    {"pg_stat_get_numscans", SQL_INT8, {SQL_OID}, .call = sql_return_null},
+    {"pg_relation_is_publishable", SQL_BOOL, {SQL_REGCLASS}, .call = return_false},
+    {"pg_partition_ancestors", SQL_REGCLASS, {SQL_REGCLASS}, no_rows, .flags = SQL_RETURNS_SET},
+};
+
+const struct sql_function_set sql_object_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables of pg_catalog that describe databases, schemas, roles and the session. */
+#include "sql/catalog/sql_catalog.h"
+
+static void fill_database(struct sql_row *r)
+{
+    const char *name = NULL;
+    for (size_t position = 0; (name = sql_database_next(r->context, &position)) != NULL;) {
+        sql_row_integer(r, "oid", sql_database_oid(name));
+        sql_row_text(r, "datname", name);
+        sql_row_add(r);
+    }
+}
+
+static void fill_namespace(struct sql_row *r)
+{
+    for (size_t i = 0; sql_schema_at(i) != NULL; i++) {
+        sql_row_integer(r, "oid", sql_schema_oid(sql_schema_at(i)));
+        sql_row_text(r, "nspname", sql_schema_at(i));
+        sql_row_add(r);
+    }
+}
+
+/* There is one role, which owns everything and has the name of the session's user. */
+static void fill_role(struct sql_row *r)
+{
+    sql_row_text(r, "rolname", r->context->settings->user);
+    sql_row_add(r);
+}
+
+static void fill_user(struct sql_row *r)
+{
+    sql_row_text(r, "usename", r->context->settings->user);
+    sql_row_add(r);
+}
+
+static const char *type_of_setting(const char *value)
+{
+    if (strcmp(value, "on") == 0 || strcmp(value, "off") == 0) {
+        return "bool";
+    }
+    return value[0] != 0 && value[strspn(value, "0123456789")] == 0 ? "integer" : "string";
+}
+
+static void fill_settings(struct sql_row *r)
+{
+    const struct sql_settings *s = r->context->settings;
+    const char *name = NULL;
+    for (size_t i = 0; s->setting_name != NULL && (name = s->setting_name(s->session, i)) != NULL;
+         i++) {
+        const char *value = s->setting(s->session, name);
+        sql_row_text(r, "name", name);
+        sql_row_text(r, "setting", value);
+        sql_row_text(r, "vartype", value != NULL ? type_of_setting(value) : NULL);
+        sql_row_add(r);
+    }
+}
+
+static void fill_activity(struct sql_row *r)
+{
+    const struct sql_settings *s = r->context->settings;
+    sql_row_integer(r, "datid", sql_database_oid(s->database));
+    sql_row_text(r, "datname", s->database);
+    sql_row_integer(r, "pid", s->process_id);
+    sql_row_text(r, "usename", s->user);
+    sql_row_text(r, "application_name",
+                 s->setting != NULL ? s->setting(s->session, "application_name") : NULL);
+    sql_row_integer(r, "xact_start", s->now);
+    sql_row_text(r, "backend_type", "client backend");
+    sql_row_add(r);
+}
+
+static void fill_ssl(struct sql_row *r)
+{
+    sql_row_integer(r, "pid", r->context->settings->process_id);
+    sql_row_add(r);
+}
+
+static const char user_columns[] =
+    "usename:name usesysid:oid=10 usecreatedb:bool=t usesuper:bool=t userepl:bool=f "
+    "usebypassrls:bool=f passwd:text valuntil:timestamptz useconfig:_text";
+
+static const struct sql_virtual_table tables[] = {
+    {"pg_database", 1262, 'r',
+     "oid:oid datname:name datdba:oid=10 encoding:int4=6 datlocprovider:char=c "
+     "datistemplate:bool=f datallowconn:bool=t datconnlimit:int4=-1 datfrozenxid:oid=0 "
+     "datminmxid:oid=0 dattablespace:oid=1663 datcollate:text=C.UTF-8 datctype:text=C.UTF-8 "
+     "daticulocale:text datcollversion:text datacl:_text",
+     fill_database},
+    {"pg_namespace", 2615, 'r', "oid:oid nspname:name nspowner:oid=10 nspacl:_text",
+     fill_namespace},
+    {"pg_tablespace", 1213, 'r',
+     "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text",
+     sql_row_add},
+    {"pg_authid", 1260, 'r',
+     "oid:oid=10 rolname:name rolsuper:bool=t rolinherit:bool=t rolcreaterole:bool=f "
+     "rolcreatedb:bool=t rolcanlogin:bool=t rolreplication:bool=f rolbypassrls:bool=f "
+     "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz",
+     fill_role},
+    {"pg_roles", 12000, 'v',
+     "rolname:name rolsuper:bool=t rolinherit:bool=t rolcreaterole:bool=f rolcreatedb:bool=t "
+     "rolcanlogin:bool=t rolreplication:bool=f rolconnlimit:int4=-1 rolpassword:text "
+     "rolvaliduntil:timestamptz rolbypassrls:bool=f rolconfig:_text oid:oid=10",
+     fill_role},
+    {"pg_shadow", 12005, 'v', user_columns, fill_user},
+    {"pg_user", 12014, 'v', user_columns, fill_user},
+    {"pg_settings", 12104, 'v',
+     "name:text setting:text unit:text category:text short_desc:text extra_desc:text "
+     "context:text vartype:text source:text min_val:text max_val:text enumvals:_text "
+     "boot_val:text reset_val:text sourcefile:text sourceline:int4 pending_restart:bool=f",
+     fill_settings},
+    {"pg_stat_activity", 12222, 'v',
+     "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
+     "application_name:text client_addr:text client_hostname:text client_port:int4 "
+     "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
+     "state_change:timestamptz wait_event_type:text wait_event:text state:text=active "
+     "backend_xid:oid backend_xmin:oid query_id:int8 query:text backend_type:text",
+     fill_activity},
+    {"pg_stat_ssl", 12249, 'v',
+     "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
+     "client_serial:numeric issuer_dn:text",
+     fill_ssl},
+    /* Grafana groups with time_bucket(), which is pushed down, only if it finds this row. */
+    {"pg_extension", 3079, 'r',
+     "oid:oid=13001 extname:name=timescaledb extowner:oid=10 extnamespace:oid=11 "
+     "extrelocatable:bool=f extversion:text=2.0.0 extconfig:_oid extcondition:_text",
+     sql_row_add},
+};
+
+const struct sql_virtual_set sql_server_tables = {tables, SQL_COUNT(tables)};

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The system functions that describe the server and the session. */
+#include <strings.h>
+
+#include "base/version.h"
+#include "sql/catalog/sql_catalog.h"
+#include "sql/functions/sql_function.h"
+#include "sql/parser/sql_lexer.h"
+
+enum { ENCODING_UTF8 = 6 };
+enum fact { VERSION, USER, DATABASE, SCHEMA, ENCODING, EMPTY };
+
+static bool fact(struct sql_call *call)
+{
+    const struct sql_settings *s = call->context->settings;
+    const char *const facts[] = {[VERSION] = ("PostgreSQL 15.0 (Tidemark " TIDEMARK_VERSION ")"),
+                                 [USER] = s->user,
+                                 [DATABASE] = s->database,
+                                 [SCHEMA] = "public",
+                                 [ENCODING] = "UTF8",
+                                 [EMPTY] = ""};
+    return sql_return_text(call, bytes_str(facts[call->function->variant]));
+}
+
+static bool return_variant(struct sql_call *call)
+{
+    call->result.integer = call->function->variant;
+    return true;
+}
+
+static bool current_schemas(struct sql_call *call)
+{
+    size_t count = call->args[0].integer != 0 ? 2 : 1;
+    struct sql_array *array = sql_array_new(call->arena, SQL_NAME, count);
+    array->values[0] = sql_text_ref(call->arena, bytes_str("pg_catalog"));
+    array->values[count - 1] = sql_text_ref(call->arena, bytes_str("public"));
+    call->result.array = array;
+    return true;
+}
+
+static bool backend_pid(struct sql_call *call)
+{
+    call->result.integer = call->context->settings->process_id;
+    return true;
+}
+
+static bool return_setting(struct sql_call *call, const char *name, bool may_be_missing)
+{
+    const struct sql_settings *s = call->context->settings;
+    const char *value = s->setting != NULL ? s->setting(s->session, name) : NULL;
+    if (value != NULL) {
+        return sql_return_text(call, bytes_str(value));
+    }
+    return may_be_missing ? sql_return_null(call)
+                          : sql_fail(call->context, "42704",
+                                     "unrecognized configuration parameter \"%.100s\"", name);
+}
+
+static bool current_setting(struct sql_call *call)
+{
+    return return_setting(call, sql_string(call->arena, *call->args[0].text),
+                          call->count > 1 && call->args[1].integer != 0);
+}
+
+static bool set_config(struct sql_call *call)
+{
+    const struct sql_settings *s = call->context->settings;
+    if (call->nulls[0] != 0) {
+        return sql_fail(call->context, "22004", "set_config() needs the name of a setting");
+    }
+    if (s->set_setting == NULL) {
+        return sql_fail(call->context, "0A000", "set_config() is not supported here");
+    }
+    const char *name = sql_string(call->arena, *call->args[0].text);
+    const char *value = call->nulls[1] == 0 ? sql_string(call->arena, *call->args[1].text) : NULL;
+    return s->set_setting(s->session, call->context, name, value,
+                          call->nulls[2] == 0 && call->args[2].integer != 0) &&
+           return_setting(call, name, false);
+}
+
+static bool user_by_id(struct sql_call *call)
+{
+    if (call->args[0].integer == SQL_OID_OWNER) {
+        return sql_return_text(call, bytes_str(call->context->settings->user));
+    }
+    struct buf text = {0};
+    buf_printf(&text, "unknown (OID=%u)", (unsigned)call->args[0].integer);
+    return sql_return_buf(call, &text);
+}
+
+static bool encoding_to_char(struct sql_call *call)
+{
+    return sql_return_text(call, bytes_str(call->args[0].integer == ENCODING_UTF8 ? "UTF8" : ""));
+}
+
+static bool char_to_encoding(struct sql_call *call)
+{
+    const char *name = sql_string(call->arena, *call->args[0].text);
+    call->result.integer =
+        strcasecmp(name, "UTF8") == 0 || strcasecmp(name, "UTF-8") == 0 ? ENCODING_UTF8 : -1;
+    return true;
+}
+
+static bool keywords(struct sql_call *call)
+{
+    const char *word = sql_reserved_word(call->index);
+    call->done = word == NULL;
+    if (word != NULL) {
+        call->row[0].value = sql_text_ref(call->arena, bytes_str(word));
+        call->row[1].value = sql_text_ref(call->arena, bytes_str("R"));
+        call->row[2].value = sql_integer(false);
+        call->row[3].value = sql_text_ref(call->arena, bytes_str("reserved"));
+        call->row[4].value = sql_text_ref(call->arena, bytes_str("requires AS"));
+    }
+    return true;
+}
+
+static bool advisory_lock(struct sql_call *call)
+{
+    return sql_fail(call->context, "0A000", "advisory locks are not supported");
+}
+
+static const struct sql_column keyword_columns[] = {
+    {"word", SQL_TEXT, -1},    {"catcode", SQL_CHAR, -1},  {"barelabel", SQL_BOOL, -1},
+    {"catdesc", SQL_TEXT, -1}, {"baredesc", SQL_TEXT, -1}, {NULL, SQL_NONE, -1}};
+
+static const struct sql_function functions[] = {
+    {"version", SQL_TEXT, {SQL_NONE}, fact, .variant = VERSION},
+    {"current_user", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
+    {"current_role", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
+    {"session_user", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
+    {"user", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
+    {"current_database", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
+    {"current_catalog", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
+    {"current_schema", SQL_NAME, {SQL_NONE}, fact, .variant = SCHEMA},
+    {"current_schemas", SQL_ARRAY_OF(SQL_NAME), {SQL_BOOL}, .call = current_schemas},
+    {"current_setting", SQL_TEXT, {SQL_TEXT}, .call = current_setting},
+    {"current_setting", SQL_TEXT, {SQL_TEXT, SQL_BOOL}, .call = current_setting},
+    {"set_config",
+     SQL_TEXT,
+     {SQL_TEXT, SQL_TEXT, SQL_BOOL},
+     set_config,
+     .flags = SQL_CALLED_ON_NULL | SQL_VOLATILE},
+    {"pg_backend_pid", SQL_INT4, {SQL_NONE}, .call = backend_pid},
+    {"pg_get_userbyid", SQL_NAME, {SQL_OID}, .call = user_by_id},
+    {"pg_get_keywords",
+     SQL_RECORD,
+     {SQL_NONE},
+     keywords,
+     SQL_RETURNS_SET,
+     .columns = keyword_columns},
+    {"pg_client_encoding", SQL_NAME, {SQL_NONE}, fact, .variant = ENCODING},
+    {"getdatabaseencoding", SQL_NAME, {SQL_NONE}, fact, .variant = ENCODING},
+    {"pg_encoding_to_char", SQL_NAME, {SQL_INT4}, .call = encoding_to_char},
+    {"pg_char_to_encoding", SQL_INT4, {SQL_NAME}, .call = char_to_encoding},
+    {"pg_tablespace_location", SQL_TEXT, {SQL_OID}, fact, .variant = EMPTY},
+    /* Drivers ask this to find a server that takes writes, and every node does. */
+    {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, return_variant, .variant = false},
+    {"pg_my_temp_schema", SQL_OID, {SQL_NONE}, return_variant, .variant = 0},
+    {"pg_is_other_temp_schema", SQL_BOOL, {SQL_OID}, return_variant, .variant = false},
+    {"pg_advisory_lock", SQL_VOID, {SQL_INT8}, advisory_lock, .flags = SQL_VOLATILE},
+    {"pg_advisory_xact_lock", SQL_VOID, {SQL_INT8}, advisory_lock, .flags = SQL_VOLATILE},
+    {"pg_try_advisory_lock", SQL_BOOL, {SQL_INT8}, advisory_lock, .flags = SQL_VOLATILE},
+    /* Pools call this when they take a connection back. It has no lock to release. */
+    {"pg_advisory_unlock_all", SQL_VOID, {SQL_NONE}, fact, .variant = EMPTY},
+};
+
+const struct sql_function_set sql_session_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The system functions that measure tables and databases on this node.
+ *
+ * The size of a table is that of its compressed blocks, plus the fixed part of its rows that are
+ * still in memory. The size of its index is that of its series' keys and tags. */
+#include <inttypes.h>
+
+#include "sql/catalog/sql_class.h"
+#include "sql/functions/sql_cast.h"
+#include "sql/functions/sql_function.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/series.h"
+
+enum { OF_ROWS = 1, OF_INDEX = 2 };
+
+static int64_t size_of(struct sql_context *c, const struct table *t, int parts)
+{
+    uint64_t size = (parts & OF_INDEX) != 0 ? series_set_size(t->series) : 0;
+    if ((parts & OF_ROWS) != 0) {
+        size += sql_table_size_on_disk(c, t).size + sql_table_size_in_memory(c, t).size;
+    }
+    return (int64_t)size;
+}
+
+static bool relation_size(struct sql_call *call)
+{
+    struct sql_class k;
+    if (!sql_class_of_oid(call->context, call->args[0].integer, &k)) {
+        return sql_return_null(call);
+    }
+    int parts = call->function->variant;
+    if (k.kind == 'i') {
+        parts = (parts & OF_ROWS) != 0 ? OF_INDEX : 0;
+    }
+    call->result.integer = k.stored != NULL ? size_of(call->context, k.stored, parts) : 0;
+    return !sql_failed(call->context);
+}
+
+/* 'database' NULL: all. */
+static bool sum_sizes(struct sql_call *call, const char *database)
+{
+    const struct catalog *catalog = call->context->catalog;
+    call->result.integer = 0;
+    for (size_t i = 0; catalog != NULL && i < catalog_table_count(catalog); i++) {
+        const struct table *t = catalog_table(catalog, i);
+        if (database == NULL || strcmp(t->database, database) == 0) {
+            call->result.integer += size_of(call->context, t, OF_ROWS | OF_INDEX);
+        }
+    }
+    return !sql_failed(call->context);
+}
+
+static bool database_size(struct sql_call *call)
+{
+    bool by_oid = call->types[0] == SQL_OID;
+    const char *name = NULL;
+    for (size_t position = 0; (name = sql_database_next(call->context, &position)) != NULL;) {
+        if (by_oid ? sql_database_oid(name) == call->args[0].integer
+                   : bytes_equal(bytes_str(name), *call->args[0].text)) {
+            return sum_sizes(call, name);
+        }
+    }
+    return by_oid ? sql_return_null(call)
+                  : sql_fail(call->context, "3D000", "database \"%s\" does not exist",
+                             sql_string(call->arena, *call->args[0].text));
+}
+
+static bool tablespace_size(struct sql_call *call)
+{
+    return sum_sizes(call, NULL);
+}
+
+/* Takes the first unit in which the size, rounded half away from zero, is below 10240. */
+static bool size_pretty(struct sql_call *call)
+{
+    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
+    union sql_value value = call->args[0];
+    if (!sql_cast(call->arena, call->types[0], SQL_INT8, &value)) {
+        return false;
+    }
+    uint64_t size = value.integer < 0 ? -(uint64_t)value.integer : (uint64_t)value.integer;
+    uint64_t shown = size;
+    size_t unit = 0;
+    while (shown >= 10240 && unit + 1 < SQL_COUNT(units)) {
+        unit++;
+        shown = ((size >> ((10 * unit) - 1)) + 1) / 2;
+    }
+    struct buf text = {0};
+    buf_printf(&text, "%s%" PRIu64 " %s", value.integer < 0 ? "-" : "", shown, units[unit]);
+    return sql_return_buf(call, &text);
+}
+
+static const struct sql_function functions[] = {
+    {"pg_relation_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_ROWS},
+    {"pg_table_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_ROWS},
+    {"pg_indexes_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_INDEX},
+    {"pg_total_relation_size",
+     SQL_INT8,
+     {SQL_REGCLASS},
+     relation_size,
+     .variant = OF_ROWS | OF_INDEX},
+    {"pg_database_size", SQL_INT8, {SQL_NAME}, .call = database_size},
+    {"pg_database_size", SQL_INT8, {SQL_OID}, .call = database_size},
+    {"pg_tablespace_size", SQL_INT8, {SQL_OID}, .call = tablespace_size},
+    {"pg_size_pretty", SQL_TEXT, {SQL_INT8}, .call = size_pretty},
+    {"pg_size_pretty", SQL_TEXT, {SQL_NUMERIC}, .call = size_pretty},
+};
+
+const struct sql_function_set sql_size_functions = {functions, SQL_COUNT(functions)};

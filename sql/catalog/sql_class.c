@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/catalog/sql_class.h"
+
+#include <stdio.h>
+
+#include "base/check.h"
+#include "tsdb/view.h"
+
+static const char key_suffix[] = "_pkey";
+
+static size_t stored_count(const struct sql_context *c)
+{
+    return c->catalog != NULL ? catalog_table_count(c->catalog) : 0;
+}
+
+static bool is_local(const struct sql_context *c, const struct table *t)
+{
+    return strcmp(t->database, c->settings->database) == 0;
+}
+
+static struct sql_class of_table(const struct sql_context *c, const struct table *t)
+{
+    struct sql_class k = {.oid = (uint32_t)(SQL_OID_FIRST_TABLE + t->id),
+                          .kind = 'r',
+                          .schema = is_local(c, t) ? "public" : t->database,
+                          .column_count = t->column_count + t->tag_count,
+                          .stored = t};
+    memcpy(k.name, t->name, sizeof k.name);
+    return k;
+}
+
+struct sql_class sql_class_of_key(const struct sql_context *c, const struct table *t)
+{
+    struct sql_class k = of_table(c, t);
+    k.oid = (uint32_t)(SQL_OID_FIRST_INDEX + t->id);
+    k.kind = 'i';
+    k.column_count = 1 + t->primary_count;
+    size_t size = strlen(k.name);
+    while (size + sizeof key_suffix > sizeof k.name || (k.name[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    memcpy(k.name + size, key_suffix, sizeof key_suffix);
+    return k;
+}
+
+static struct sql_class of_virtual(const struct sql_virtual_table *v)
+{
+    struct sql_class k = {.oid = v->oid,
+                          .kind = v->kind,
+                          .schema = sql_virtual_schema(v),
+                          .column_count = sql_virtual_width(v),
+                          .virtual = v};
+    (void)snprintf(k.name, sizeof k.name, "%s", v->name);
+    return k;
+}
+
+bool sql_class_next_stored(struct sql_context *c, size_t *position, struct sql_class *out)
+{
+    while (*position < stored_count(c) && sql_continue(c)) {
+        const struct table *t = catalog_table(c->catalog, (*position)++);
+        if (is_local(c, t)) {
+            *out = of_table(c, t);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_class_next(struct sql_context *c, size_t *position, struct sql_class *out)
+{
+    size_t count = stored_count(c);
+    if (sql_class_next_stored(c, position, out)) {
+        return true;
+    }
+    if (sql_failed(c)) {
+        return false;
+    }
+    while (*position < 2 * count) {
+        const struct table *t = catalog_table(c->catalog, (*position)++ - count);
+        if (is_local(c, t)) {
+            *out = sql_class_of_key(c, t);
+            return true;
+        }
+    }
+    const struct sql_virtual_table *v = sql_virtual_table_at((*position)++ - (2 * count));
+    if (v != NULL) {
+        *out = of_virtual(v);
+    }
+    return v != NULL;
+}
+
+bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class *out)
+{
+    const struct sql_virtual_table *v = NULL;
+    for (size_t i = 0; oid < SQL_OID_FIRST_TABLE && (v = sql_virtual_table_at(i)) != NULL; i++) {
+        if (v->oid == oid) {
+            *out = of_virtual(v);
+            return true;
+        }
+    }
+    bool is_key = oid >= SQL_OID_FIRST_INDEX;
+    int64_t id = oid - (is_key ? SQL_OID_FIRST_INDEX : SQL_OID_FIRST_TABLE);
+    for (size_t i = 0, count = stored_count(c); id > 0 && i < count; i++) {
+        const struct table *t = catalog_table(c->catalog, i);
+        if (t->id == (uint64_t)id) {
+            *out = is_key ? sql_class_of_key(c, t) : of_table(c, t);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_key(const struct sql_context *c, const char *database, const char *name,
+                     struct sql_class *out)
+{
+    for (size_t i = 0; strstr(name, key_suffix) != NULL && i < stored_count(c); i++) {
+        const struct table *t = catalog_table(c->catalog, i);
+        *out = sql_class_of_key(c, t);
+        if (strcmp(out->name, name) == 0 && strcmp(t->database, database) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
+                       struct sql_class *out)
+{
+    const struct sql_virtual_table *v = NULL;
+    for (size_t i = 0; (v = sql_virtual_table_at(i)) != NULL; i++) {
+        if (v->name[0] == name.name[0] && strcmp(v->name, name.name) == 0 &&
+            strcmp(sql_virtual_schema(v), name.schema != NULL ? name.schema : "pg_catalog") == 0) {
+            *out = of_virtual(v);
+            return true;
+        }
+    }
+    bool in_public = name.schema == NULL || strcmp(name.schema, "public") == 0;
+    if (c->catalog == NULL || (!in_public && name.database != NULL)) {
+        return false;
+    }
+    const char *database = name.database != NULL ? name.database : c->settings->database;
+    database = in_public ? database : name.schema;
+    struct table *t = NULL;
+    if (catalog_find(c->catalog, bytes_str(database), bytes_str(name.name), &t, NULL) != ERR_OK) {
+        return find_key(c, database, name.name, out);
+    }
+    CHECK(t != NULL);
+    *out = of_table(c, t);
+    return true;
+}
+
+bool sql_class_is_visible(const struct sql_class *k)
+{
+    return strcmp(k->schema, "public") == 0 || strcmp(k->schema, "pg_catalog") == 0;
+}
+
+struct sql_attribute sql_stored_attribute(const struct table *t, size_t index)
+{
+    const struct tag *tag = index >= t->column_count ? &t->tags[index - t->column_count] : NULL;
+    uint32_t size_max = tag != NULL ? tag->size_max : t->columns[index].size_max;
+    struct sql_attribute a = {.column = sql_stored_column(t, index),
+                              .not_null = index == 0 || (tag != NULL ? tag->not_null || tag->primary
+                                                                     : t->columns[index].not_null)};
+    if (tag != NULL) {
+        /* Telegraf takes a column for a tag if its comment starts with this word. */
+        a.comment = tag->primary ? "tag (primary)" : "tag";
+    }
+    if (a.column.type == SQL_TEXT && size_max < LIMIT_STRING_SIZE_MAX) {
+        a.column.type = SQL_VARCHAR;
+        a.column.modifier = (int32_t)size_max + 4;
+    }
+    if (a.column.type == SQL_TIMESTAMPTZ && t->precision != 6) {
+        a.column.modifier = (int32_t)t->precision;
+    }
+    return a;
+}
+
+const struct sql_attribute *sql_class_attributes(struct sql_arena *a, const struct sql_class *k)
+{
+    struct sql_attribute *attributes = sql_new(a, k->column_count, sizeof *attributes);
+    const struct sql_column *columns = k->virtual != NULL ? sql_virtual_columns(a, k->virtual)
+                                                          : NULL;
+    for (size_t i = 0; i < k->column_count; i++) {
+        if (columns != NULL) {
+            attributes[i].column = columns[i];
+        } else if (k->kind == 'i') {
+            attributes[i].column =
+                sql_stored_attribute(k->stored, sql_key_column(k->stored, i)).column;
+        } else {
+            attributes[i] = sql_stored_attribute(k->stored, i);
+        }
+    }
+    return attributes;
+}
+
+size_t sql_key_column(const struct table *t, size_t position)
+{
+    for (size_t i = 0; position > 0 && i < t->tag_count; i++) {
+        if (t->tags[i].primary && --position == 0) {
+            return t->column_count + i;
+        }
+    }
+    return 0;
+}
+
+void sql_key_print_columns(const struct table *t, struct buf *out)
+{
+    for (size_t i = 0; i <= t->primary_count; i++) {
+        buf_put(out, ", ", i > 0 ? 2 : 0);
+        sql_quote_name(bytes_str(sql_stored_column(t, sql_key_column(t, i)).name), out);
+    }
+}
+
+void sql_key_print_index(const struct sql_context *c, const struct table *t, bool with_schema,
+                         struct buf *out)
+{
+    struct sql_class key = sql_class_of_key(c, t);
+    buf_printf(out, "CREATE UNIQUE INDEX ");
+    sql_quote_name(bytes_str(key.name), out);
+    buf_printf(out, " ON ");
+    if (with_schema || !sql_class_is_visible(&key)) {
+        sql_quote_name(bytes_str(key.schema), out);
+        buf_put_u8(out, '.');
+    }
+    sql_quote_name(bytes_str(t->name), out);
+    buf_printf(out, " USING btree (");
+    sql_key_print_columns(t, out);
+    buf_put_u8(out, ')');
+}
+
+struct sql_table_size sql_table_size_on_disk(const struct sql_context *c, const struct table *t)
+{
+    struct sql_table_size sum = {0};
+    for (size_t vgroup = 0; c->view != NULL && vgroup < VGROUP_COUNT; vgroup++) {
+        const struct part_set *parts = c->view->version->parts;
+        for (size_t i = 0; i < parts->counts[vgroup]; i++) {
+            const struct extent *x = extents_find(part_extents(parts->items[vgroup][i]), t->id);
+            sum.row_count += x != NULL ? x->row_count : 0;
+            sum.size += x != NULL ? x->size : 0;
+        }
+    }
+    return sum;
+}
+
+static void add_memory(const struct memory *memory, const struct series *s, uint64_t index,
+                       struct sql_table_size *sum)
+{
+    const struct memory_series *rows =
+        memory != NULL ? memtable_find(memory->tables[s->vgroup], s) : NULL;
+    const struct memory_chunk *chunk = rows != NULL ? memory_series_first(rows) : NULL;
+    for (; chunk != NULL; chunk = memory_chunk_next(chunk)) {
+        size_t count = memory_chunk_rows(chunk, index);
+        sum->row_count += count;
+        sum->size += count * chunk->table->row_size;
+    }
+}
+
+struct sql_table_size sql_table_size_in_memory(struct sql_context *c, const struct table *t)
+{
+    struct sql_table_size sum = {0};
+    size_t count = c->view != NULL ? view_series_count(c->view, t) : 0;
+    for (size_t i = 0; i < count && (i % SQL_LIMIT_BATCH_ROWS != 0 || sql_continue(c)); i++) {
+        const struct series *s = series_set_at(t->series, i);
+        add_memory(c->view->version->active, s, c->view->index, &sum);
+        add_memory(c->view->version->frozen, s, c->view->index, &sum);
+    }
+    return sum;
+}

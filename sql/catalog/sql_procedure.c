@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/catalog/sql_procedure.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "sql/catalog/sql_catalog.h"
+
+/* The input and output functions come first. Those of arrays take the place of SQL_NONE. */
+enum { IO_COUNT = (int)SQL_TYPE_END * (int)SQL_IO_END };
+
+static const struct {
+    enum sql_type type;
+    uint32_t oid;
+    const char *name;
+} polymorphic[] = {{SQL_ANY, 2276, "\"any\""},
+                   {SQL_ANYELEMENT, 2283, "anyelement"},
+                   {SQL_ANYARRAY, 2277, "anyarray"}};
+
+static void name_io(size_t index, struct sql_procedure *p)
+{
+    static const char *const endings[SQL_IO_END] = {"in", "out", "recv", "send"};
+    enum sql_type type = (enum sql_type)(index / SQL_IO_END);
+    const struct sql_type_info *info = sql_type_info(type);
+    bool separated = type == SQL_NONE || type == SQL_NUMERIC ||
+                     (type != SQL_BYTEA && strchr("DTUP", info->category) != NULL);
+    (void)snprintf(p->name, sizeof p->name, "%s%s%s", type == SQL_NONE ? "array" : info->name,
+                   separated ? "_" : "", endings[index % SQL_IO_END]);
+}
+
+static bool procedure_at(size_t index, struct sql_procedure *out)
+{
+    *out = (struct sql_procedure){.oid = (uint32_t)(SQL_OID_FIRST_FUNCTION + index)};
+    if (index < IO_COUNT) {
+        name_io(index, out);
+        return true;
+    }
+    index -= IO_COUNT;
+    const struct sql_function_set *set = NULL;
+    for (size_t i = 0; (set = sql_function_set_at(i)) != NULL; i++, index -= set->count) {
+        if (index < set->count) {
+            out->function = &set->functions[index];
+            (void)snprintf(out->name, sizeof out->name, "%s", out->function->name);
+            out->is_operator = !isalpha((uint8_t)out->name[0]) && out->name[0] != '_';
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_procedure_next(size_t *position, struct sql_procedure *out)
+{
+    while (procedure_at((*position)++, out)) {
+        if (strchr(out->name, ' ') == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_procedure_of_oid(int64_t oid, struct sql_procedure *out)
+{
+    return oid >= SQL_OID_FIRST_FUNCTION &&
+           procedure_at((size_t)(oid - SQL_OID_FIRST_FUNCTION), out) &&
+           strchr(out->name, ' ') == NULL;
+}
+
+uint32_t sql_procedure_io_oid(enum sql_type type, enum sql_type_io io)
+{
+    uint32_t place = type >= SQL_ARRAY ? SQL_NONE : type;
+    return SQL_OID_FIRST_FUNCTION + (place * SQL_IO_END) + (uint32_t)io;
+}
+
+uint32_t sql_signature_oid(enum sql_type type)
+{
+    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
+        if (polymorphic[i].type == type) {
+            return polymorphic[i].oid;
+        }
+    }
+    return sql_type_oid(type);
+}
+
+const char *sql_signature_name(enum sql_type type)
+{
+    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
+        if (polymorphic[i].type == type) {
+            return polymorphic[i].name;
+        }
+    }
+    return sql_type_name(type);
+}
+
+static void print_modified(enum sql_type type, int32_t modifier, struct buf *out)
+{
+    const char *name = sql_type_name(type);
+    if (type == SQL_NUMERIC && modifier >= 4) {
+        buf_printf(out, "numeric(%d,%d)", (modifier - 4) >> 16,
+                   (((modifier - 4) & 0x7ff) ^ 0x400) - 0x400);
+    } else if ((type == SQL_VARCHAR || type == SQL_BPCHAR) && modifier > 4) {
+        buf_printf(out, "%s(%d)", name, modifier - 4);
+    } else if (type >= SQL_TIMESTAMP && type <= SQL_INTERVAL && modifier >= 0) {
+        int word = (int)strcspn(name, " ");
+        buf_printf(out, "%.*s(%d)%s", word, name, modifier & 0xffff, name + word);
+    } else {
+        buf_printf(out, "%s", name);
+    }
+}
+
+bool sql_type_print(int64_t oid, int32_t modifier, struct buf *out)
+{
+    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
+        if (polymorphic[i].oid == oid) {
+            buf_printf(out, "%s", polymorphic[i].name);
+            return true;
+        }
+    }
+    enum sql_type type = sql_type_of_oid((uint32_t)oid);
+    if (type == SQL_NONE) {
+        return false;
+    }
+    print_modified(type >= SQL_ARRAY ? sql_type_element(type) : type, modifier, out);
+    buf_put(out, "[]", type >= SQL_ARRAY ? 2 : 0);
+    return true;
+}
+
+uint32_t sql_type_collation(enum sql_type type)
+{
+    type = type >= SQL_ARRAY ? sql_type_element(type) : type;
+    if (type == SQL_NAME) {
+        return SQL_OID_COLLATION_C;
+    }
+    return type >= SQL_TEXT && type <= SQL_BPCHAR ? SQL_OID_COLLATION_DEFAULT : 0;
+}
+
+char sql_type_alignment(enum sql_type type)
+{
+    int16_t size = sql_type_info(type)->size;
+    if (size == 8 || size == 16) {
+        return 'd';
+    }
+    if (type >= SQL_ARRAY || size == 4 || size == -1) {
+        return 'i';
+    }
+    return size == 2 ? 's' : 'c';
+}
+
+char sql_type_toast(enum sql_type type)
+{
+    if (type == SQL_NUMERIC) {
+        return 'm';
+    }
+    return sql_type_size(type) == -1 && type != SQL_INT2VECTOR && type != SQL_OIDVECTOR ? 'x' : 'p';
+}

@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/catalog/sql_virtual.h"
+
+#include "base/check.h"
+#include "sql/catalog/sql_catalog.h"
+#include "sql/types/sql_text.h"
+
+static const struct sql_virtual_set *const sets[] = {
+    &sql_relation_tables,    &sql_type_tables,  &sql_server_tables,
+    &sql_information_tables, &sql_empty_tables,
+};
+
+const struct sql_virtual_table *sql_virtual_table_at(size_t index)
+{
+    for (size_t i = 0; i < SQL_COUNT(sets); index -= sets[i++]->count) {
+        if (index < sets[i]->count) {
+            return &sets[i]->tables[index];
+        }
+    }
+    return NULL;
+}
+
+const char *sql_virtual_schema(const struct sql_virtual_table *v)
+{
+    return v->oid > SQL_OID_INFORMATION_SCHEMA ? "information_schema" : "pg_catalog";
+}
+
+size_t sql_virtual_width(const struct sql_virtual_table *v)
+{
+    size_t count = 1;
+    for (const char *at = v->columns; *at != 0; at++) {
+        count += *at == ' ' ? 1 : 0;
+    }
+    return count;
+}
+
+/* Ends the text at the separator and returns what follows it, or NULL. */
+static char *split_at(char *text, char separator)
+{
+    char *found = strchr(text, separator);
+    if (found != NULL) {
+        *found++ = 0;
+    }
+    return found;
+}
+
+/* 'defaults' may be NULL. */
+static struct sql_column *read_columns(struct sql_arena *a, const struct sql_virtual_table *v,
+                                       struct sql_datum *defaults)
+{
+    struct sql_column *columns = sql_new(a, sql_virtual_width(v), sizeof *columns);
+    char *next = sql_string(a, bytes_str(v->columns));
+    for (size_t i = 0; next != NULL; i++) {
+        char *name = next;
+        next = split_at(name, ' ');
+        const char *value = split_at(name, '=');
+        const char *type = split_at(name, ':');
+        CHECK(type != NULL);
+        columns[i] = (struct sql_column){name, sql_type_of_name(type), -1};
+        CHECK(columns[i].type != SQL_NONE);
+        if (defaults != NULL) {
+            defaults[i].null = value == NULL ||
+                               !sql_input(a, columns[i].type, bytes_str(value), &defaults[i].value);
+        }
+    }
+    return columns;
+}
+
+const struct sql_column *sql_virtual_columns(struct sql_arena *a, const struct sql_virtual_table *v)
+{
+    return read_columns(a, v, NULL);
+}
+
+void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table *v,
+                      struct sql_rows *rows)
+{
+    if (v->fill == NULL) {
+        return;
+    }
+    size_t count = sql_virtual_width(v);
+    CHECK(rows->width == count);
+    struct sql_datum *defaults = sql_new(scratch, count, sizeof *defaults);
+    struct sql_row r = {.arena = scratch,
+                        .context = scratch->context,
+                        .rows = rows,
+                        .columns = read_columns(scratch, v, defaults),
+                        .defaults = defaults,
+                        .values = sql_new(scratch, count, sizeof *r.values),
+                        .count = count};
+    memcpy(r.values, defaults, count * sizeof *defaults);
+    v->fill(&r);
+}
+
+/* The search starts at the column before, because rows mostly set their columns in order. */
+static size_t find_column(struct sql_row *r, const char *name)
+{
+    for (size_t tried = 1; strcmp(r->columns[r->position].name, name) != 0; tried++) {
+        CHECK(tried < r->count);
+        r->position = r->position + 1 < r->count ? r->position + 1 : 0;
+    }
+    return r->position;
+}
+
+void sql_row_value(struct sql_row *r, const char *column, union sql_value value)
+{
+    r->values[find_column(r, column)] = (struct sql_datum){.value = value};
+}
+
+void sql_row_integer(struct sql_row *r, const char *column, int64_t value)
+{
+    CHECK(sql_type_storage(r->columns[find_column(r, column)].type) == SQL_AS_INTEGER);
+    sql_row_value(r, column, sql_integer(value));
+}
+
+static void set_input(struct sql_row *r, const char *column, struct bytes text)
+{
+    size_t i = find_column(r, column);
+    r->values[i].null = !sql_input(r->arena, r->columns[i].type, text, &r->values[i].value);
+}
+
+void sql_row_char(struct sql_row *r, const char *column, char value)
+{
+    set_input(r, column, bytes_of(&value, 1));
+}
+
+void sql_row_text(struct sql_row *r, const char *column, const char *text)
+{
+    if (text != NULL) {
+        set_input(r, column, bytes_str(text));
+    } else {
+        r->values[find_column(r, column)].null = true;
+    }
+}
+
+void sql_row_buf(struct sql_row *r, const char *column, struct buf *text)
+{
+    set_input(r, column, text->size > 0 ? buf_bytes(text) : bytes_str(""));
+    buf_deinit(text);
+}
+
+void sql_row_add(struct sql_row *r)
+{
+    if (!sql_failed(r->context)) {
+        sql_rows_add(r->rows, r->values);
+    }
+    memcpy(r->values, r->defaults, r->count * sizeof *r->values);
+}

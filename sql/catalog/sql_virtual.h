@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Virtual tables: the tables of pg_catalog and information_schema, whose rows are computed each
+ * time that a query reads them.
+ *
+ * A table has all the columns that it has in PostgreSQL 15. A column whose type does not exist
+ * here, such as aclitem or xid, has the nearest type that does.
+ *
+ *   static void fill_squares(struct sql_row *r)
+ *   {
+ *       sql_row_integer(r, "n", 3);
+ *       sql_row_add(r);
+ *   }
+ *   {"squares", 12345, 'v', "n:int4 exact:bool=t note:text", fill_squares}
+ *
+ * Each column is name:type or name:type=default, with the type's name in pg_type. A column that a
+ * row does not set has its default, or else is null. */
+#ifndef TIDEMARK_SQL_CATALOG_SQL_VIRTUAL_H
+#define TIDEMARK_SQL_CATALOG_SQL_VIRTUAL_H
+
+#include "sql/types/sql_rows.h"
+
+/* The row that a table is about to append. */
+struct sql_row {
+    struct sql_arena *arena;     /* lives until the table is filled */
+    struct sql_context *context; /* gives the catalog and the settings, and takes an error */
+    struct sql_rows *rows;
+    const struct sql_column *columns;
+    const struct sql_datum *defaults;
+    struct sql_datum *values;
+    size_t count;
+    size_t position; /* of the column that was set last */
+};
+
+struct sql_virtual_table {
+    const char *name;
+    uint32_t oid; /* as in PostgreSQL 15; it decides the schema */
+    char kind;    /* relkind: 'r' or 'v' */
+    const char *columns;
+    void (*fill)(struct sql_row *r); /* NULL: the table is empty */
+};
+
+/* The virtual tables of one source file. sql_virtual.c lists all sets. */
+struct sql_virtual_set {
+    const struct sql_virtual_table *tables;
+    size_t count;
+};
+
+extern const struct sql_virtual_set sql_relation_tables;
+extern const struct sql_virtual_set sql_type_tables;
+extern const struct sql_virtual_set sql_server_tables;
+extern const struct sql_virtual_set sql_information_tables;
+extern const struct sql_virtual_set sql_empty_tables;
+
+/* NULL after the last. */
+const struct sql_virtual_table *sql_virtual_table_at(size_t index);
+const char *sql_virtual_schema(const struct sql_virtual_table *v);
+size_t sql_virtual_width(const struct sql_virtual_table *v);
+/* sql_virtual_width() columns, in the arena. */
+const struct sql_column *sql_virtual_columns(struct sql_arena *a,
+                                             const struct sql_virtual_table *v);
+/* Appends all rows of the table. */
+void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table *v,
+                      struct sql_rows *rows);
+
+/* --- for fill(). Each column must exist. --- */
+
+void sql_row_value(struct sql_row *r, const char *column, union sql_value value);
+void sql_row_integer(struct sql_row *r, const char *column, int64_t value);
+void sql_row_char(struct sql_row *r, const char *column, char value);
+/* Reads the text as a value of the column's type. NULL is null. */
+void sql_row_text(struct sql_row *r, const char *column, const char *text);
+/* The same, and releases the buffer. */
+void sql_row_buf(struct sql_row *r, const char *column, struct buf *text);
+/* Appends the row, and starts the next one with the defaults. */
+void sql_row_add(struct sql_row *r);
+
+#endif

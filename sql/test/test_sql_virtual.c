@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
+
+#include "sql/catalog/sql_virtual.h"
+#include "sql/test/sql_fixture.h"
+
+TEST(sql_virtual, every_table_can_be_read_and_only_the_empty_ones_have_no_rows)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    const struct sql_virtual_table *v = NULL;
+    for (size_t i = 0; (v = sql_virtual_table_at(i)) != NULL; i++) {
+        char text[200];
+        (void)snprintf(text, sizeof text, "SELECT * FROM %s.%s", sql_virtual_schema(v), v->name);
+        const char *rows = sql_fixture_run(&f, bytes_str(text));
+        EXPECT_STR(f.error.message, "");
+        bool is_empty = v->fill == NULL || strcmp(v->name, "pg_settings") == 0; /* no session */
+        EXPECT_STR(rows[0] == 0 ? v->name : "", is_empty ? v->name : "");
+    }
+    sql_fixture_close(&f);
+}
+
+TEST(sql_virtual, oids_are_unique_and_references_resolve)
+{
+    EXPECT_SQL("SELECT oid FROM (SELECT oid FROM pg_class UNION ALL SELECT oid FROM pg_type "
+               "UNION ALL SELECT oid FROM pg_proc UNION ALL SELECT oid FROM pg_constraint "
+               "UNION ALL SELECT oid FROM pg_cast UNION ALL SELECT oid FROM pg_database) o "
+               "GROUP BY oid HAVING count(*) > 1",
+               "");
+    EXPECT_SQL("SELECT attname FROM pg_attribute a LEFT JOIN pg_type t ON t.oid = atttypid "
+               "LEFT JOIN pg_class c ON c.oid = attrelid WHERE t.oid IS NULL OR c.oid IS NULL",
+               "");
+}
+
+TEST(sql_virtual, a_row_has_the_defaults_of_the_columns_that_it_does_not_set)
+{
+    EXPECT_SQL("SELECT collname, collprovider, collcollate, collencoding FROM pg_collation",
+               "default|d|NULL|-1\nC|c|C|-1\nPOSIX|c|POSIX|-1");
+}
+
+TEST(sql_virtual, information_schema_needs_its_name)
+{
+    EXPECT_SQL("SELECT table_catalog, table_type FROM information_schema.tables "
+               "WHERE table_schema = 'public'",
+               "d|BASE TABLE");
+    EXPECT_SQL("SELECT * FROM tables", "ERROR 42P01");
+}
