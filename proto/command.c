@@ -61,11 +61,22 @@ enum err_code command_read_part(struct bytes body, struct command_part *out, str
                : err_set(e, ERR_CORRUPT, "a part of a large command is malformed");
 }
 
+bool command_adds_rows(enum command_kind kind)
+{
+    return kind == COMMAND_WRITE || kind == COMMAND_TRANSACTION;
+}
+
+size_t command_size_max(enum command_kind kind)
+{
+    CHECK(command_adds_rows(kind));
+    return kind == COMMAND_WRITE ? (size_t)LIMIT_MESSAGE_SIZE_MAX : (size_t)TRANSACTION_SIZE_MAX;
+}
+
 bool command_is_metadata(enum command_kind kind)
 {
-    return kind != COMMAND_WRITE && kind != COMMAND_DELETE && kind != COMMAND_SET_TAGS &&
+    return !command_adds_rows(kind) && kind != COMMAND_DELETE && kind != COMMAND_SET_TAGS &&
            kind != COMMAND_OPEN_SESSION && kind != COMMAND_CHECKPOINT &&
-           kind != COMMAND_PART && /* only writes are large */
+           kind != COMMAND_PART && /* only rows are large */
            kind != COMMAND_PACKED; /* and metadata is not packed */
 }
 

@@ -44,6 +44,7 @@ enum command_kind {
     COMMAND_CLUSTER_VERSION = 18, /* log.v1.ClusterVersion; alone in its entry */
     /* Kinds from here on need cluster version 2. */
     COMMAND_ALTER_DATABASE = 19, /* tidemark.v1.AlterDatabaseRequest */
+    COMMAND_TRANSACTION = 20,    /* log.v1.Transaction (transaction.h) */
     COMMAND_KIND_COUNT
 };
 
@@ -63,9 +64,20 @@ MUST_CHECK enum err_code command_next(struct cursor *entry, struct command *out,
 
 enum {
     COMMAND_PART_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX - LIMIT_KIB, /* of a piece */
+    COMMAND_WRITE_PARTS_MAX =
+        (LIMIT_MESSAGE_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX) / COMMAND_PART_SIZE_MAX + 1,
+
+    /* The limits of one transaction. They decide its result, so every node must have the same. */
+    TRANSACTION_SIZE_MAX = 80 * LIMIT_MIB,
+    TRANSACTION_MEMORY_SIZE_MAX = 1024 * LIMIT_MIB, /* that its rows may take */
+    TRANSACTION_DELETES_MAX = LIMIT_TOMBSTONES / 2, /* compaction always frees that many */
+
     COMMAND_PARTS_MAX =
-        (LIMIT_MESSAGE_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX) / COMMAND_PART_SIZE_MAX + 1
+        (TRANSACTION_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX) / COMMAND_PART_SIZE_MAX + 1
 };
+
+_Static_assert((int)TRANSACTION_SIZE_MAX < (int)LIMIT_UNAPPLIED_SIZE_MAX,
+               "a leader can submit the largest transaction in one step");
 
 struct command_part {
     uint64_t place; /* 0 .. count - 1 */
@@ -77,6 +89,10 @@ void command_put_part(struct buf *entry, const struct command_part *part);
 /* 'body' is that of a PART. ERR_CORRUPT. */
 MUST_CHECK enum err_code command_read_part(struct bytes body, struct command_part *out,
                                            struct err *e);
+
+/* Whether the kind stores rows. Only such a command may be large. */
+bool command_adds_rows(enum command_kind kind);
+size_t command_size_max(enum command_kind kind); /* of the body of a kind that adds rows */
 
 bool command_is_metadata(enum command_kind kind); /* kept in the local WAL at every level */
 /* The lowest cluster version (cluster_version.h) at which a command of this kind may be proposed. */

@@ -288,12 +288,23 @@ enum err_code raft_send_log_read(struct replica *r, const struct event *event, s
     return ERR_OK;
 }
 
+/* The parts of a large transaction would overflow the queue to a peer. */
+static bool is_burst(const struct replica *r, uint64_t first, uint64_t last)
+{
+    CHECK(is_cached(r, first, last));
+    size_t size = 0;
+    for (uint64_t index = first; index <= last && size <= LIMIT_FRAME_SIZE_MAX; index++) {
+        size += raft_packet_entry_size(raft_log_entry(&r->log, index));
+    }
+    return size > LIMIT_FRAME_SIZE_MAX;
+}
+
 /* New entries go out as they come. What a peer lacks of the committed ones can be all
  * that memory holds: sent at once, it would keep everything else waiting. */
 static bool is_fed(const struct replica *r, const struct raft_peer *peer, uint64_t first,
                    uint64_t last)
 {
-    if (peer->feed.active || !is_cached(r, first, last)) {
+    if (peer->feed.active || !is_cached(r, first, last) || is_burst(r, first, last)) {
         return true;
     }
     return first <= r->commit && piece_end(r, first, last, 1) < last;

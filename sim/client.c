@@ -494,7 +494,7 @@ static size_t draw_large_rows(struct world *w)
     if (w->part_size == 0) {
         return random_between(&w->random, 1, LARGE_ROWS_MAX);
     }
-    size_t rows = (COMMAND_PARTS_MAX * w->part_size - WRITE_BASE_SIZE) / ROW_SIZE;
+    size_t rows = (COMMAND_WRITE_PARTS_MAX * w->part_size - WRITE_BASE_SIZE) / ROW_SIZE;
     rows = rows < LARGE_ROWS_MAX ? rows : LARGE_ROWS_MAX;
     return random_between(&w->random, w->part_size / ROW_SIZE, rows);
 }

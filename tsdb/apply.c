@@ -12,13 +12,12 @@
 #include "proto/wire.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
+#include "tsdb/row_insert.h"
 #include "tsdb/sections.h"
 #include "tsdb/tag_change.h"
+#include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
-
-/* What a manifest says of a series besides its tags, about. */
-enum { MANIFEST_SERIES_SIZE = 16 };
 
 /* One command being applied. */
 struct run {
@@ -65,59 +64,7 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
             size += s->key.size + s->tags.size;
         }
     }
-    if (count == 0) {
-        return ERR_OK;
-    }
-    if (db->series_count + count > LIMIT_SERIES_MAX) {
-        return err_set(e, ERR_FULL, "there are %" PRIu64 " series, at most %d are allowed",
-                       db->series_count, LIMIT_SERIES_MAX);
-    }
-    if (db->series_size + size > LIMIT_SERIES_SIZE_MAX) {
-        return err_set(e, ERR_FULL,
-                       "the tags of all series take %" PRIu64 " bytes, at most %d are allowed",
-                       db->series_size, LIMIT_SERIES_SIZE_MAX);
-    }
-    return ERR_OK;
-}
-
-/* New series get their ids in the order of the request. */
-static void make_series(struct tsdb *db, struct write_batch *w, uint64_t index)
-{
-    for (size_t i = 0; i < w->series_count; i++) {
-        struct write_series *s = &w->series[i];
-        if (!s->used || s->series != NULL) {
-            continue;
-        }
-        s->series = series_set_find(w->table->series, s->hash, s->key); /* named twice */
-        if (s->series == NULL) {
-            s->series =
-                series_set_add(w->table->series, db->series_id_next++, index, s->key, s->tags);
-            db->series_count++;
-            db->series_size += s->key.size + s->tags.size;
-            db_grow_manifest(db, MANIFEST_SERIES_SIZE + s->tags.size);
-        }
-    }
-}
-
-static void store_rows(struct tsdb *db, const struct write_batch *w, uint64_t index)
-{
-    struct memory *memory = db->versions.current->active;
-    bool unread = versions_active_is_unread(&db->versions);
-    size_t from = 0;
-    while (from < w->row_count) {
-        size_t to = w->series_of_row == NULL ? w->row_count : from + 1;
-        size_t place = w->series_of_row == NULL ? 0 : w->series_of_row[from];
-        while (to < w->row_count && w->series_of_row[to] == place) {
-            to++;
-        }
-        struct series *series = w->series[place].series;
-        struct memtable *rows = memory->tables[series->vgroup];
-        bool replaced = unread && to - from == 1 && memtable_replace(rows, series, index, w, from);
-        if (!replaced) {
-            memtable_append(rows, series, index, w, from, to);
-        }
-        from = to;
-    }
+    return count == 0 ? ERR_OK : row_insert_check_room(db, count, size, e);
 }
 
 static enum err_code apply_write(struct run *r, struct err *e)
@@ -132,8 +79,8 @@ static enum err_code apply_write(struct run *r, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    make_series(db, w, r->result->index);
-    store_rows(db, w, r->result->index);
+    row_insert_make_series(db, w, r->result->index);
+    row_insert_store(db, w, r->result->index, 0, w->row_count);
     r->result->rows = w->row_count;
     return ERR_OK;
 }
@@ -341,6 +288,8 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
         return apply_delete(r, e);
     case COMMAND_SET_TAGS:
         return tag_change_apply(r->db, r->command->body, r->result->index, &r->result->rows, e);
+    case COMMAND_TRANSACTION:
+        return transaction_apply(r->db, r->command->body, r->result->index, &r->result->rows, e);
     case COMMAND_OPEN_SESSION:
         return apply_open_session(r, e);
     case COMMAND_SET_SETTING:
@@ -432,14 +381,13 @@ static void note_applied(struct tsdb *db, uint64_t index, uint64_t term)
     atomic_store_explicit(&db->applied_index, index, memory_order_release);
 }
 
-/* Only a write may be large. */
 static enum err_code apply_large(struct tsdb *db, uint64_t index, struct tsdb_results *results,
                                  struct err *e)
 {
     struct cursor c = cursor_of(buf_bytes(&db->large.bytes));
     struct command command;
     enum err_code code = command_next(&c, &command, e);
-    if (code == ERR_OK && (c.size > 0 || command.kind != COMMAND_WRITE)) {
+    if (code == ERR_OK && (c.size > 0 || !command_adds_rows(command.kind))) {
         code = err_set(e, ERR_CORRUPT, "the parts of a large command are no write");
     }
     if (code == ERR_OK) {
@@ -644,6 +592,8 @@ static enum err_code validate_in(const struct version *v, const struct command *
         return tombstones_check(v->tombstones, v->catalog, command->body, e);
     case COMMAND_SET_TAGS:
         return tag_change_check(v->catalog, command->body, e);
+    case COMMAND_TRANSACTION:
+        return transaction_validate(v, command->body, load, e);
     case COMMAND_SET_SETTING:
         code = change_setting(v->settings, command->body, 1, &settings, e);
         settings_unref(settings);
@@ -683,8 +633,8 @@ enum err_code tsdb_validate(struct tsdb *db, const struct command *command, stru
     *load = (struct tsdb_load){0};
     CHECK(command->kind > 0);
     CHECK(command->kind < COMMAND_KIND_COUNT);
-    size_t limit = command->kind == COMMAND_WRITE
-                       ? (size_t)LIMIT_MESSAGE_SIZE_MAX
+    size_t limit = command_adds_rows(command->kind)
+                       ? command_size_max(command->kind)
                        : (size_t)LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX;
     if (command->body.size > limit) {
         return err_set(e, ERR_RANGE,

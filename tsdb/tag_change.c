@@ -7,83 +7,18 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "proto/tidemark/v1/data.fields.h"
-#include "proto/wire.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 
-/* What becomes of one tag of the table. */
-struct new_value {
-    bool given;
-    bool null;
-    struct buf stored;
-};
-
 struct change {
     struct scan_request request; /* which series */
-    struct new_value *values;    /* by place of the tag */
+    struct tag_values values;
 };
 
 static void close_change(struct change *c)
 {
-    for (size_t i = 0; c->values != NULL && i < c->request.table->tag_count; i++) {
-        buf_deinit(&c->values[i].stored);
-    }
-    mem_free(c->values);
+    tag_values_deinit(&c->values);
     scan_request_deinit(&c->request);
-}
-
-/* --- the request --- */
-
-static enum err_code take_value(struct change *c, size_t place, bool null, struct bytes text,
-                                struct err *e)
-{
-    const struct tag *tag = &c->request.table->tags[place];
-    struct new_value *v = &c->values[place];
-    if (tag->primary) {
-        return err_set(e, ERR_INVALID,
-                       "tag \"%s\" is primary: it names the series and can't change", tag->name);
-    }
-    if (v->given) {
-        return err_set(e, ERR_INVALID, "tag \"%s\" is given twice", tag->name);
-    }
-    if (null && tag->not_null) {
-        return err_set(e, ERR_INVALID, "tag \"%s\" can't be null", tag->name);
-    }
-    v->given = true;
-    v->null = null;
-    if (!null && value_parse_tag(tag->type, tag->size_max, text, &v->stored, e) != ERR_OK) {
-        return err_wrap(e, "tag \"%s\"", tag->name);
-    }
-    return ERR_OK;
-}
-
-static enum err_code read_value(struct change *c, struct bytes message, struct err *e)
-{
-    struct bytes name = {0};
-    struct bytes text = {0};
-    bool null = false;
-    struct cursor in = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&in, &f)) {
-        if (f.number == PB_TAG_VALUE_TAG) {
-            name = wire_bytes(&in, &f);
-        } else if (f.number == PB_TAG_VALUE_VALUE) {
-            text = wire_bytes(&in, &f);
-        } else if (f.number == PB_TAG_VALUE_NULL) {
-            null = wire_bool(&in, &f);
-        }
-    }
-    if (in.bad) {
-        return err_set(e, ERR_INVALID, "a tag value of the request is malformed");
-    }
-    size_t place = table_find_tag(c->request.table, name, 0);
-    if (place == SIZE_MAX) {
-        int size =
-            (int)(name.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? name.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
-        return err_set(e, ERR_NOT_FOUND, "no tag \"%.*s\" in table \"%s\"", size,
-                       (const char *)name.data, c->request.table->name);
-    }
-    return take_value(c, place, null, text, e);
 }
 
 static enum err_code open_change(struct change *c, const struct catalog *catalog,
@@ -94,13 +29,7 @@ static enum err_code open_change(struct change *c, const struct catalog *catalog
     if (code != ERR_OK) {
         return code;
     }
-    c->values = mem_array(c->request.table->tag_count + 1, sizeof *c->values);
-    struct cursor in = cursor_of(request);
-    struct wire_field f;
-    while (code == ERR_OK && wire_next(&in, &f)) {
-        code =
-            f.number == PB_SET_TAGS_REQUEST_VALUES ? read_value(c, wire_bytes(&in, &f), e) : ERR_OK;
-    }
+    code = tag_values_init(&c->values, c->request.table, request, PB_SET_TAGS_REQUEST_VALUES, e);
     if (code != ERR_OK) {
         close_change(c);
     }
@@ -118,24 +47,6 @@ enum err_code tag_change_check(const struct catalog *catalog, struct bytes reque
 }
 
 /* --- carrying it out --- */
-
-/* The tags of a series after the change. False: they are what they were. */
-static bool make_tags(const struct change *c, const struct series *s, struct buf *out)
-{
-    const struct table *t = c->request.table;
-    struct bytes before = series_tags(s, UINT64_MAX);
-    buf_reset(out);
-    for (size_t i = 0; i < t->tag_count; i++) {
-        const struct new_value *v = &c->values[i];
-        struct bytes value;
-        if (v->given && !v->null) {
-            tags_put(out, t->tags[i].id, buf_bytes(&v->stored));
-        } else if (!v->given && tags_find(before, t->tags[i].id, &value)) {
-            tags_put(out, t->tags[i].id, value);
-        }
-    }
-    return !bytes_equal(before, buf_bytes(out));
-}
 
 typedef void series_visitor(struct tsdb *db, struct series_set *set, struct series *s,
                             uint64_t index, struct bytes tags);
@@ -183,7 +94,7 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
             continue;
         }
         found++;
-        if (make_tags(c, s, &tags)) {
+        if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
             *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             if (visitor != NULL) {
                 visitor(db, candidates.set, s, index, buf_bytes(&tags));
@@ -192,6 +103,33 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
     }
     buf_deinit(&tags);
     return found;
+}
+
+static void end_change(struct tsdb *db, struct series_set *set, uint64_t index, int64_t size)
+{
+    series_set_resize(set, size);
+    void *past = series_set_forget_past(set, index);
+    versions_discard(&db->versions, past, series_past_size(past), series_free_past);
+    db->series_size += (uint64_t)size;
+    db_grow_manifest(db, size > 0 ? (uint64_t)size : 0);
+    versions_put(&db->versions, versions_copy(&db->versions)); /* so that the old ones go */
+}
+
+void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
+                         size_t key_count, uint64_t index)
+{
+    struct series_set *set = values->table->series;
+    struct buf tags = {0};
+    int64_t size = 0;
+    for (size_t i = 0; i < key_count; i++) {
+        struct series *s = series_set_find(set, series_key_hash(keys[i]), keys[i]);
+        if (s != NULL && tag_values_change(values, series_tags(s, UINT64_MAX), &tags)) {
+            size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            set_tags(db, set, s, index, buf_bytes(&tags));
+        }
+    }
+    buf_deinit(&tags);
+    end_change(db, set, index, size);
 }
 
 enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
@@ -212,12 +150,7 @@ enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t i
     } else {
         struct series_set *set = c.request.table->series;
         (void)visit(db, &c, index, set_tags, &size);
-        series_set_resize(set, size);
-        void *past = series_set_forget_past(set, index);
-        versions_discard(&db->versions, past, series_past_size(past), series_free_past);
-        db->series_size += (uint64_t)size;
-        db_grow_manifest(db, size > 0 ? (uint64_t)size : 0);
-        versions_put(&db->versions, versions_copy(&db->versions)); /* so that the old ones go */
+        end_change(db, set, index, size);
     }
     close_change(&c);
     return code;

@@ -6,6 +6,7 @@
 #ifndef TIDEMARK_TSDB_TAG_CHANGE_H
 #define TIDEMARK_TSDB_TAG_CHANGE_H
 
+#include "tsdb/catalog/tag_values.h"
 #include "tsdb/db.h"
 
 /* Refuses what tag_change_apply() would refuse for certain: ERR_NOT_FOUND (table, tag),
@@ -16,5 +17,8 @@ MUST_CHECK enum err_code tag_change_check(const struct catalog *catalog, struct 
  * is changed. */
 MUST_CHECK enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
                                           uint64_t *series, struct err *e);
+/* Apply lane. Changes those of the named series that exist. The caller has checked the limit. */
+void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
+                         size_t key_count, uint64_t index);
 
 #endif

@@ -46,21 +46,29 @@ size_t view_series_count(const struct tsdb_view *v, const struct table *t)
     return low;
 }
 
-static void add_memory(const struct tsdb_view *v, const struct memory *memory,
-                       const struct series *s, struct row_merge *m)
+size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
+                        struct view_memory out[VIEW_MEMORY_MAX])
 {
-    const struct memory_series *rows = memtable_find(memory->tables[s->vgroup], s);
-    if (rows != NULL) {
-        row_merge_add_memory(m, rows, v->index);
+    const struct memory *memories[VIEW_MEMORY_MAX] = {v->own, v->version->active,
+                                                      v->version->frozen};
+    size_t count = 0;
+    for (size_t i = 0; i < VIEW_MEMORY_MAX; i++) {
+        const struct memory_series *rows =
+            memories[i] == NULL ? NULL : memtable_find(memories[i]->tables[s->vgroup], s);
+        if (rows != NULL) {
+            out[count++] = (struct view_memory){rows, i == 0 ? v->own_index : v->index};
+        }
     }
+    return count;
 }
 
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
 {
     row_merge_hide(m, v->version->tombstones, s->id);
-    add_memory(v, v->version->active, s, m);
-    if (v->version->frozen != NULL) {
-        add_memory(v, v->version->frozen, s, m);
+    struct view_memory memory[VIEW_MEMORY_MAX];
+    size_t count = view_find_memory(v, s, memory);
+    for (size_t i = 0; i < count; i++) {
+        row_merge_add_memory(m, memory[i].rows, memory[i].index);
     }
     const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {

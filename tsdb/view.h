@@ -13,6 +13,9 @@ struct tsdb_view {
     struct version *version;     /* pinned */
     struct last_rows *last_rows; /* of the tsdb: all views share them */
     uint64_t index;
+    /* Of an overlay (transaction/overlay.h): the transaction's rows, and its last step. */
+    const struct memory *own;
+    uint64_t own_index;
     uint64_t series_id_next;
     struct hash128 sessions_hash;
     struct hash128 nodes_hash;
@@ -21,6 +24,17 @@ struct tsdb_view {
     atomic_bool stopped; /* nobody waits for its hash any more */
 };
 
+enum { VIEW_MEMORY_MAX = 3 };
+
+/* The rows of a series in one memory table. The view has those up to 'index'. */
+struct view_memory {
+    const struct memory_series *rows;
+    uint64_t index;
+};
+
+/* The memory tables that have rows of a series, newest first. Returns their number. */
+size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
+                        struct view_memory out[VIEW_MEMORY_MAX]);
 /* Series of a table that the view has are the first ones of its set. */
 size_t view_series_count(const struct tsdb_view *v, const struct table *t);
 /* Gives a merge all places where the view has rows of a series, newest first. */

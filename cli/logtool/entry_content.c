@@ -10,6 +10,7 @@
 #include "proto/packed.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/transaction.h"
 
 enum { ITEM_SIZE_MAX = 2 * (LIMIT_SCHEMA_NAME_SIZE_MAX + 1) };
 
@@ -33,6 +34,7 @@ static const char *const kind_names[COMMAND_KIND_COUNT] = {
     [COMMAND_SET_TAGS] = "set_tags",
     [COMMAND_EXPIRE] = "expire",
     [COMMAND_CLUSTER_VERSION] = "cluster_version",
+    [COMMAND_TRANSACTION] = "transaction",
 };
 
 static const char SEPARATOR[] = ", ";
@@ -125,6 +127,25 @@ static void read_tables(struct entry_content *c, const struct command *command)
     }
 }
 
+static void read_steps(struct entry_content *c, struct bytes transaction)
+{
+    struct cursor cursor = cursor_of(transaction);
+    struct step step;
+    while (cursor.size > 0 && transaction_next_step(&cursor, &step, NULL) == ERR_OK) {
+        struct series_change change;
+        if (step.kind == STEP_WRITE) {
+            read_tables(c, &(struct command){.kind = COMMAND_WRITE, .body = step.body});
+        } else if (transaction_read_change(step.body, &change, NULL) == ERR_OK &&
+                   change.database.size > 0 && change.table.size > 0) {
+            char name[ITEM_SIZE_MAX];
+            (void)snprintf(name, sizeof name, "%.*s.%.*s", (int)change.database.size,
+                           (const char *)change.database.data, (int)change.table.size,
+                           (const char *)change.table.data);
+            add(&c->tables, name);
+        }
+    }
+}
+
 static void add_command(struct entry_content *c, const struct command *command)
 {
     struct command_part part;
@@ -135,6 +156,9 @@ static void add_command(struct entry_content *c, const struct command *command)
         return;
     }
     add(&c->commands, kind_names[command->kind]);
+    if (command->kind == COMMAND_TRANSACTION) {
+        read_steps(c, command->body);
+    }
 }
 
 /* The last command that is read goes to *last. */

@@ -7,6 +7,8 @@
 #include "proto/packed.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/transaction.h"
+#include "proto/wire.h"
 #include "testkit/test.h"
 
 static void put(struct buf *entry, enum command_kind kind, struct bytes body)
@@ -86,6 +88,29 @@ TEST(entry_content, names_each_command_and_each_table_once)
     EXPECT(!entry_content_has_command(&c, "create"));
     entry_content_deinit(&c);
     buf_deinit(&entry);
+}
+
+TEST(entry_content, a_transaction_names_the_tables_of_its_steps)
+{
+    struct buf body = {0};
+    struct buf steps = {0};
+    struct buf entry = {0};
+    struct entry_content c = {0};
+    wire_put_str(&body, 2, "metrics");
+    wire_put_str(&body, 3, "cpu");
+    transaction_put_step(&steps, &(struct step){STEP_WRITE, buf_bytes(&body)});
+    buf_reset(&body);
+    transaction_put_change(&body, &(struct series_change){.database = bytes_str("metrics"),
+                                                          .table = bytes_str("disk")});
+    transaction_put_step(&steps, &(struct step){STEP_DELETE, buf_bytes(&body)});
+    put(&entry, COMMAND_TRANSACTION, buf_bytes(&steps));
+    entry_content_read(&c, buf_bytes(&entry));
+    EXPECT(is(&c.commands, "transaction"));
+    EXPECT(is(&c.tables, "metrics.cpu, metrics.disk"));
+    entry_content_deinit(&c);
+    buf_deinit(&entry);
+    buf_deinit(&steps);
+    buf_deinit(&body);
 }
 
 TEST(entry_content, a_part_says_which_it_is_and_names_no_table)

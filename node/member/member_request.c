@@ -122,8 +122,9 @@ void member_start_request(struct member *m, struct member_request *r)
 
 bool member_hold(struct request_list *list, const struct command *command, struct member_request *r)
 {
+    /* One transaction can be above the limit, and may wait alone. */
     if (list->count >= LIMIT_HELD_COMMANDS ||
-        list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX) {
+        (list->count > 0 && list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX)) {
         return false;
     }
     command_put(&r->held, command);

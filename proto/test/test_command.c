@@ -99,7 +99,7 @@ TEST(command, metadata_is_everything_but_rows_sessions_and_checkpoints)
     for (int kind = 1; kind < COMMAND_KIND_COUNT; kind++) {
         bool data = kind == COMMAND_WRITE || kind == COMMAND_DELETE || kind == COMMAND_SET_TAGS ||
                     kind == COMMAND_OPEN_SESSION || kind == COMMAND_CHECKPOINT ||
-                    kind == COMMAND_PART || kind == COMMAND_PACKED;
+                    kind == COMMAND_PART || kind == COMMAND_PACKED || kind == COMMAND_TRANSACTION;
         EXPECT(command_is_metadata((enum command_kind)kind) == !data);
     }
 }
@@ -139,7 +139,7 @@ TEST(command, a_malformed_part_is_corrupt)
 TEST(command, parts_hold_the_largest_request)
 {
     EXPECT((uint64_t)COMMAND_PARTS_MAX * COMMAND_PART_SIZE_MAX >=
-           (uint64_t)LIMIT_MESSAGE_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX);
+           (uint64_t)TRANSACTION_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX);
     struct buf piece = {0};
     struct buf entry = {0};
     buf_put_zeros(&piece, COMMAND_PART_SIZE_MAX);

@@ -244,6 +244,18 @@ struct catalog *catalog_with_cluster_version(const struct catalog *c, uint32_t v
     return n;
 }
 
+struct catalog *catalog_with_table(const struct catalog *c, struct table *t)
+{
+    size_t place = 0;
+    bool found = find_table(c, bytes_str(t->database), bytes_str(t->name), &place);
+    CHECK(found);
+    CHECK(c->tables[place]->id == t->id);
+    struct catalog *n = copy(c);
+    table_unref(n->tables[place]);
+    n->tables[place] = t;
+    return n;
+}
+
 static void insert_database(struct catalog *c, size_t place, const struct database *database)
 {
     memmove(c->databases + place + 1, c->databases + place,

@@ -66,6 +66,9 @@ MUST_CHECK enum err_code catalog_drop_table(struct catalog *c, struct bytes requ
 MUST_CHECK enum err_code catalog_alter_table(struct catalog *c, struct bytes request,
                                              struct catalog **out, struct err *e);
 
+/* With 't' in place of the table of its name and id; the caller's. Takes the reference to 't'. */
+struct catalog *catalog_with_table(const struct catalog *c, struct table *t);
+
 /* --- what has expired. The caller's; one more reference to c if it stays as it is --- */
 
 typedef int64_t catalog_floor(const void *context, const struct table *t);

@@ -386,3 +386,11 @@ struct table *table_with_floor(const struct table *t, int64_t floor)
     CHECK(code == ERR_OK); /* as it is one already */
     return n;
 }
+
+struct table *table_with_series(const struct table *t, struct series_set *series)
+{
+    struct table *n = table_with_floor(t, t->time_floor);
+    series_set_unref(n->series);
+    n->series = series;
+    return n;
+}

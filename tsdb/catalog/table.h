@@ -104,6 +104,8 @@ int64_t table_floor_at(const struct table *t, uint64_t now_ms);
 int64_t table_time_said(const struct table *t);
 /* A copy of the same version with another floor; the caller's. */
 struct table *table_with_floor(const struct table *t, int64_t floor);
+/* A copy of the same version with other series; the caller's. Takes the reference to the set. */
+struct table *table_with_series(const struct table *t, struct series_set *series);
 /* A time of the table in milliseconds since 1970, rounded down. */
 int64_t table_time_ms(const struct table *t, int64_t time);
 

@@ -13,22 +13,6 @@ static void add_times(struct series_span *x, int64_t first, int64_t last, uint64
     x->row_count += row_count;
 }
 
-/* The memory tables of a view that have rows of a series, at most two. */
-static size_t find_memory(const struct tsdb_view *v, const struct series *s,
-                          const struct memory_series *out[2])
-{
-    const struct memory *positions[] = {v->version->active, v->version->frozen};
-    size_t count = 0;
-    for (size_t i = 0; i < 2; i++) {
-        const struct memory_series *rows =
-            positions[i] == NULL ? NULL : memtable_find(positions[i]->tables[s->vgroup], s);
-        if (rows != NULL) {
-            out[count++] = rows;
-        }
-    }
-    return count;
-}
-
 /* A part whose index is lost may have rows of any series, but only of the tables and times
  * that the manifest names. NULL: the index is there, or it has nothing of the table. */
 static const struct extent *lost_extent(const struct part *p, const struct table *t)
@@ -38,12 +22,12 @@ static const struct extent *lost_extent(const struct part *p, const struct table
 
 bool series_span_is_ordered(const struct tsdb_view *v, const struct series *s)
 {
-    const struct memory_series *memory[2];
-    size_t count = find_memory(v, s, memory);
+    struct view_memory memory[VIEW_MEMORY_MAX];
+    size_t count = view_find_memory(v, s, memory);
     bool ordered = true;
     for (size_t i = 0; i < count; i++) {
-        ordered = ordered && memory_series_is_ordered(memory[i], v->index) &&
-                  !memory_series_repeats(memory[i], v->index);
+        ordered = ordered && memory_series_is_ordered(memory[i].rows, memory[i].index) &&
+                  !memory_series_repeats(memory[i].rows, memory[i].index);
     }
     return ordered;
 }
@@ -109,10 +93,10 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
     uint64_t looked = count;
     for (size_t i = 0; i < count; i++) {
         const struct series *s = series[i];
-        const struct memory_series *memory[2];
-        size_t memory_count = find_memory(v, s, memory);
+        struct view_memory memory[VIEW_MEMORY_MAX];
+        size_t memory_count = view_find_memory(v, s, memory);
         for (size_t j = 0; j < memory_count; j++) {
-            series_span_add_memory(x, memory[j], v->index);
+            series_span_add_memory(x, memory[j].rows, memory[j].index);
         }
         size_t part_count = count > MANY_SERIES ? 0 : parts->counts[s->vgroup];
         for (size_t j = 0; j < part_count; j++) {
@@ -190,10 +174,10 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
                         int64_t until, int64_t *from)
 {
     struct newest n = {.until = until};
-    const struct memory_series *memory[2];
-    size_t memory_count = find_memory(v, s, memory);
+    struct view_memory memory[VIEW_MEMORY_MAX];
+    size_t memory_count = view_find_memory(v, s, memory);
     for (size_t i = 0; i < memory_count; i++) {
-        offer_memory(&n, memory[i], v->index);
+        offer_memory(&n, memory[i].rows, memory[i].index);
     }
     const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
@@ -292,10 +276,10 @@ bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
     struct nearest n = {.down = down, .time = time};
     const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < groups->series_count; i++) {
-        const struct memory_series *memory[2];
-        size_t memory_count = find_memory(v, groups->series[i], memory);
+        struct view_memory memory[VIEW_MEMORY_MAX];
+        size_t memory_count = view_find_memory(v, groups->series[i], memory);
         for (size_t j = 0; j < memory_count; j++) {
-            offer_rows(&n, memory[j], v->index);
+            offer_rows(&n, memory[j].rows, memory[j].index);
         }
     }
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {

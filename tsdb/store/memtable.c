@@ -62,9 +62,15 @@ struct memory_series *memtable_first(const struct memtable *m)
     return m->first;
 }
 
+enum dedup_rule memtable_rule(const struct memtable *m)
+{
+    return m->rule;
+}
+
+/* By id, because the overlay of a transaction has its own copies of series. */
 static bool is_of_series(const void *item, const void *key)
 {
-    return ((const struct memory_series *)item)->series == key;
+    return ((const struct memory_series *)item)->series->id == ((const struct series *)key)->id;
 }
 
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series)

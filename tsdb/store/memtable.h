@@ -77,6 +77,7 @@ struct memory_series *memtable_first(const struct memtable *m);
 
 /* --- any thread --- */
 
+enum dedup_rule memtable_rule(const struct memtable *m);
 /* NULL: the series has no rows here. */
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series);
 /* Rows of a chunk that belong to the state after 'index'. */

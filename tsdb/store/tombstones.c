@@ -7,17 +7,11 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 
-/* All series of the table with ids in [first, last]. */
-struct run {
-    uint64_t first;
-    uint64_t last;
-};
-
 struct tombstone {
     unsigned references;
     uint64_t table_id;
     struct hidden hidden;
-    struct run *runs;
+    struct series_run *runs;
     size_t run_count;
     size_t capacity;
 };
@@ -153,9 +147,9 @@ bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t 
 
 /* --- a delete --- */
 
-static enum err_code check_room(const struct tombstones *t, struct err *e)
+enum err_code tombstones_check_room(const struct tombstones *t, size_t count, struct err *e)
 {
-    if (tombstones_count(t) < LIMIT_TOMBSTONES && runs_of(t) < LIMIT_TOMBSTONE_RUNS) {
+    if (tombstones_count(t) + count <= LIMIT_TOMBSTONES && runs_of(t) < LIMIT_TOMBSTONE_RUNS) {
         return ERR_OK;
     }
     return err_set(e, ERR_FULL,
@@ -171,7 +165,7 @@ static void add_series(struct tombstone *x, const struct series *s, bool follows
         return;
     }
     x->runs = mem_grow(x->runs, &x->capacity, x->run_count + 1, sizeof *x->runs);
-    x->runs[x->run_count++] = (struct run){s->id, s->id};
+    x->runs[x->run_count++] = (struct series_run){s->id, s->id};
 }
 
 /* The series that match now: how many. */
@@ -211,7 +205,7 @@ enum err_code tombstones_check(const struct tombstones *t, const struct catalog 
     enum err_code code = scan_protobuf_read_delete(&r, catalog, request, false, e);
     if (code == ERR_OK) {
         scan_request_deinit(&r);
-        code = check_room(t, e);
+        code = tombstones_check_room(t, 1, e);
     }
     return code;
 }
@@ -227,6 +221,35 @@ static struct tombstones *set_with(struct tombstones *t, struct tombstone *x)
     return with;
 }
 
+static struct tombstone *item_of(uint64_t table_id, const struct hidden *hidden,
+                                 const struct series_run *runs, size_t run_count)
+{
+    CHECK(run_count > 0);
+    struct tombstone *x = new_item(table_id, *hidden);
+    x->runs = mem_array(run_count, sizeof *runs);
+    memcpy(x->runs, runs, run_count * sizeof *runs);
+    x->run_count = run_count;
+    x->capacity = run_count;
+    return x;
+}
+
+struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
+                                   const struct hidden *hidden, const struct series_run *runs,
+                                   size_t run_count)
+{
+    return set_with(t, item_of(table_id, hidden, runs, run_count));
+}
+
+struct tombstones *tombstones_copy(const struct tombstones *t)
+{
+    struct tombstones *copy = make_set(tombstones_count(t));
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        const struct tombstone *x = t->items[i];
+        put_item(copy, item_of(x->table_id, &x->hidden, x->runs, x->run_count));
+    }
+    return copy;
+}
+
 enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
                              struct bytes request, struct deletion *d, struct err *e)
 {
@@ -235,7 +258,7 @@ enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog
     if (code != ERR_OK) {
         return code;
     }
-    code = check_room(t, e);
+    code = tombstones_check_room(t, 1, e);
     if (code != ERR_OK) {
         scan_request_deinit(&r);
         return code;
@@ -254,7 +277,7 @@ enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog
 
 enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e)
 {
-    enum err_code code = check_room(t, e);
+    enum err_code code = tombstones_check_room(t, 1, e);
     return code == ERR_OK ? ERR_OK : err_wrap(e, "a longer retention counts as one more delete");
 }
 
@@ -329,7 +352,7 @@ static void decode_runs(struct cursor *in, struct tombstone *x)
     in->bad = in->bad || count == 0 || count > in->size; /* each has two bytes at least */
     uint64_t before = 0;
     for (uint64_t i = 0; i < count && !in->bad; i++) {
-        struct run run = {.first = cursor_varint(in), .last = cursor_varint(in)};
+        struct series_run run = {.first = cursor_varint(in), .last = cursor_varint(in)};
         in->bad = in->bad || run.first <= before || run.last < run.first;
         x->runs = mem_grow(x->runs, &x->capacity, x->run_count + 1, sizeof *x->runs);
         x->runs[x->run_count++] = run;

@@ -33,10 +33,18 @@ struct hidden {
     int64_t until;
 };
 
+/* All series of a table with ids in [first, last]. */
+struct series_run {
+    uint64_t first;
+    uint64_t last;
+};
+
 struct tombstones; /* NULL: an empty set */
 
 struct tombstones *tombstones_ref(struct tombstones *t);
 void tombstones_unref(struct tombstones *t);
+/* Any thread. An equal set that shares nothing with 't'; the caller's. */
+struct tombstones *tombstones_copy(const struct tombstones *t);
 size_t tombstones_count(const struct tombstones *t);
 /* Whether so many are kept that the parts they concern should be written anew. */
 bool tombstones_are_many(const struct tombstones *t);
@@ -63,6 +71,13 @@ struct deletion {
 /* Sets 'after' and 'series'. ERR_FULL: too many deletes wait for a checkpoint. */
 MUST_CHECK enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
                                         struct bytes request, struct deletion *d, struct err *e);
+/* The set with one more tombstone; the caller's. The runs ascend, and there is at least one. */
+struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
+                                   const struct hidden *hidden, const struct series_run *runs,
+                                   size_t run_count);
+/* Whether there is room for 'count' more deletes. ERR_FULL, as above. Any thread. */
+MUST_CHECK enum err_code tombstones_check_room(const struct tombstones *t, size_t count,
+                                               struct err *e);
 /* ERR_FULL, as above. Any thread. */
 MUST_CHECK enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e);
 /* For a table that has series, and loses its floor with entry 'index': *after hides the rows

@@ -59,6 +59,21 @@ MUST_CHECK enum err_code write_batch_read(struct write_batch *w, const struct ca
 /* What its rows take in memory, at most, without their strings. */
 uint64_t write_batch_memory(const struct write_batch *w);
 
+static inline struct write_series *write_batch_series(const struct write_batch *w, size_t row)
+{
+    return &w->series[w->series_of_row == NULL ? 0 : w->series_of_row[row]];
+}
+
+/* The first row after 'from' that is of another series, or 'end'. */
+static inline size_t write_batch_run_end(const struct write_batch *w, size_t from, size_t end)
+{
+    size_t to = w->series_of_row == NULL ? end : from + 1;
+    while (to < end && w->series_of_row[to] == w->series_of_row[from]) {
+        to++;
+    }
+    return to;
+}
+
 static inline bool write_column_is_null(const struct write_column *c, size_t row)
 {
     return c->nulls.size > 0 && (c->nulls.data[row / 8] >> (row % 8) & 1) != 0;

@@ -14,6 +14,24 @@ static uint64_t leader_connected(const struct member *m)
     return leader != 0 && member_peer_connected(m, leader) ? leader : 0;
 }
 
+static bool send_request(struct member *m, const struct member_request *r,
+                         Tidemark__Peer__V1__Forward *forward, struct bytes request)
+{
+    forward->token = r->token;
+    forward->request.data = (uint8_t *)(uintptr_t)request.data;
+    forward->request.len = request.size;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD;
+    message.forward = forward;
+    return member_send_message(m, r->peer, &message);
+}
+
+static void refuse_unsent(struct member_request *r)
+{
+    member_reply_error(r, ERR_UNAVAILABLE, "too much waits for the leader: retry");
+}
+
 /* Puts 'r' into 'list' until the answer comes. */
 static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struct bytes request,
                          struct request_list *list, struct member_request *r)
@@ -22,18 +40,30 @@ static void send_forward(struct member *m, uint64_t leader, uint32_t kind, struc
     r->peer = leader;
     Tidemark__Peer__V1__Forward forward;
     tidemark__peer__v1__forward__init(&forward);
-    forward.token = r->token;
     forward.kind = kind;
-    forward.request.data = (uint8_t *)(uintptr_t)request.data;
-    forward.request.len = request.size;
-    Tidemark__Peer__V1__PeerMessage message;
-    tidemark__peer__v1__peer_message__init(&message);
-    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD;
-    message.forward = &forward;
-    if (member_send_message(m, leader, &message)) {
+    if (send_request(m, r, &forward, request)) {
         request_list_push(list, r);
     } else {
-        member_reply_error(r, ERR_UNAVAILABLE, "too much waits for the leader: retry");
+        refuse_unsent(r);
+    }
+}
+
+/* Sends the next piece of the transaction that 'r' holds. r->index counts the bytes sent. */
+static void send_piece(struct member *m, struct member_request *r)
+{
+    CHECK(r->index < r->held.size);
+    size_t left = r->held.size - (size_t)r->index;
+    struct bytes piece = bytes_of(r->held.data + r->index,
+                                  left < m->options.part_size ? left : m->options.part_size);
+    Tidemark__Peer__V1__Forward forward;
+    tidemark__peer__v1__forward__init(&forward);
+    forward.kind = COMMAND_TRANSACTION;
+    forward.total = r->held.size;
+    forward.offset = r->index;
+    r->index += piece.size;
+    if (!send_request(m, r, &forward, piece)) {
+        request_list_remove(&m->forwarder.commands, r);
+        refuse_unsent(r);
     }
 }
 
@@ -42,6 +72,15 @@ void member_forward(struct member *m, const struct command *command, struct memb
     uint64_t leader = leader_connected(m);
     if (leader == 0) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
+        return;
+    }
+    if (command->kind == COMMAND_TRANSACTION && command->body.size > m->options.part_size) {
+        r->token = member_next_token(m);
+        r->peer = leader;
+        r->index = 0;
+        command_put(&r->held, command);
+        request_list_push(&m->forwarder.commands, r);
+        send_piece(m, r);
         return;
     }
     struct buf request = {0};
@@ -96,6 +135,17 @@ static bool get_result(struct bytes b, struct tsdb_result *r)
     return cursor_done(&c);
 }
 
+static void send_answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__ForwardAnswer *answer)
+{
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD_ANSWER;
+    message.forward_answer = answer;
+    if (!member_is_ending(m) && !member_send_message(m, peer, &message)) {
+        member_response_lost(m, peer);
+    }
+}
+
 static void done_forwarded(struct member_request *r, const struct member_reply *reply)
 {
     struct forwarded *f = (struct forwarded *)r;
@@ -110,13 +160,7 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     answer.blocked_ms = reply->blocked_ms;
     answer.result.data = result.data;
     answer.result.len = result.size;
-    Tidemark__Peer__V1__PeerMessage message;
-    tidemark__peer__v1__peer_message__init(&message);
-    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD_ANSWER;
-    message.forward_answer = &answer;
-    if (!member_is_ending(f->owner) && !member_send_message(f->owner, f->peer, &message)) {
-        member_response_lost(f->owner, f->peer);
-    }
+    send_answer(f->owner, f->peer, &answer);
     buf_deinit(&result);
     mem_free(f);
 }
@@ -136,6 +180,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_ALTER_TABLE:
     case COMMAND_DELETE:
     case COMMAND_SET_TAGS:
+    case COMMAND_TRANSACTION:
         return true;
     case COMMAND_CHECKPOINT:
     case COMMAND_NODE_START:
@@ -151,32 +196,79 @@ static bool is_of_client(enum command_kind kind)
     return false;
 }
 
-void member_take_forward(struct member *m, uint64_t peer_id,
-                         const Tidemark__Peer__V1__Forward *forward)
+/* A request whose reply goes to the follower. It frees itself then. */
+static struct member_request *start_forwarded(struct member *m, uint64_t peer_id, uint64_t token)
 {
     struct forwarded *f = mem_zalloc(sizeof *f);
     f->request.done = done_forwarded;
     f->owner = m;
     f->peer = peer_id;
-    f->token = forward->token;
+    f->token = token;
     member_start_request(m, &f->request);
-    if (!member_is_leader(m)) {
-        member_reply_error(&f->request, ERR_UNAVAILABLE, "that node no longer leads: retry");
-    } else if (forward->kind == 0) {
-        f->request.only_index = true;
-        f->request.peer = peer_id;
-        member_raft_read(m, &f->request);
+    return &f->request;
+}
+
+static void take_command(struct member *m, struct bytes request, struct member_request *r)
+{
+    struct cursor cursor = cursor_of(request);
+    struct command command;
+    struct err e;
+    if (command_next(&cursor, &command, &e) != ERR_OK) {
+        member_reply_error(r, ERR_INVALID, "%s", e.text);
+    } else if (!is_of_client(command.kind)) {
+        member_reply_error(r, ERR_INVALID, "that is for leaders alone to say");
     } else {
-        struct cursor cursor = cursor_of(bytes_of(forward->request.data, forward->request.len));
-        struct command command;
-        struct err e;
-        if (command_next(&cursor, &command, &e) != ERR_OK) {
-            member_reply_error(&f->request, ERR_INVALID, "%s", e.text);
-        } else if (!is_of_client(command.kind)) {
-            member_reply_error(&f->request, ERR_INVALID, "that is for leaders alone to say");
-        } else {
-            member_propose(m, &command, &f->request);
-        }
+        member_propose(m, &command, r);
+    }
+}
+
+static void take_piece(struct member *m, const struct upload_piece *piece)
+{
+    struct buf whole = {0};
+    Tidemark__Peer__V1__ForwardAnswer answer;
+    switch (member_uploads_add(&m->forwarder.uploads, piece, m->now_ms, &whole)) {
+    case UPLOAD_MORE:
+        tidemark__peer__v1__forward_answer__init(&answer);
+        answer.token = piece->token;
+        answer.received = piece->offset + piece->data.size;
+        send_answer(m, piece->peer, &answer);
+        break;
+    case UPLOAD_WHOLE:
+        take_command(m, buf_bytes(&whole), start_forwarded(m, piece->peer, piece->token));
+        break;
+    case UPLOAD_REPEATED:
+        break;
+    case UPLOAD_UNKNOWN: /* it may repeat a piece of a transaction that was proposed */
+        member_reply_error(
+            start_forwarded(m, piece->peer, piece->token), ERR_UNKNOWN_OUTCOME,
+            "the leader lacks a piece of the transaction: retry with the same request id");
+        break;
+    case UPLOAD_FULL:
+        member_reply_error(start_forwarded(m, piece->peer, piece->token), ERR_UNAVAILABLE,
+                           "the leader is receiving too many large transactions: retry");
+        break;
+    }
+    buf_deinit(&whole);
+}
+
+void member_take_forward(struct member *m, uint64_t peer_id,
+                         const Tidemark__Peer__V1__Forward *forward)
+{
+    struct bytes request = bytes_of(forward->request.data, forward->request.len);
+    if (member_is_leader(m) && forward->total > 0) {
+        take_piece(m, &(struct upload_piece){peer_id, forward->token, forward->offset,
+                                             forward->total, request});
+        return;
+    }
+    struct member_request *r = start_forwarded(m, peer_id, forward->token);
+    if (!member_is_leader(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "that node no longer leads: retry");
+    } else if (forward->kind == 0) {
+        r->only_index = true;
+        r->peer = peer_id;
+        member_raft_read(m, r);
+    } else {
+        take_command(m, request, r);
     }
 }
 
@@ -204,6 +296,12 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
     r = request_list_find(&m->forwarder.commands, a->token);
     if (r == NULL || a->code >= ERR_CODE_COUNT) {
         return; /* cancelled or late */
+    }
+    if (a->received != 0) {
+        if (a->received == r->index && r->index < r->held.size) {
+            send_piece(m, r);
+        }
+        return;
     }
     request_list_remove(&m->forwarder.commands, r);
     struct member_reply reply = {
@@ -308,6 +406,7 @@ static void reads_lost(struct member *m)
 void member_leader_tick(struct member *m)
 {
     enum { PATIENCE_MS = 10000 }; /* the next leader mostly commits what the last one left */
+    member_uploads_drop(&m->forwarder.uploads, 0, m->now_ms);
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;
     if (known || m->state == MEMBER_STANDALONE) {
         m->forwarder.leader_seen_ms = m->now_ms;
@@ -327,6 +426,7 @@ void member_leader_changed(struct member *m, uint64_t leader)
 
 void member_forwards_lost(struct member *m, uint64_t peer_id)
 {
+    member_uploads_drop(&m->forwarder.uploads, peer_id, m->now_ms);
     handed_over_lost(m, peer_id, false, "the link to the leader was lost");
     struct err e;
     (void)err_set(&e, ERR_UNAVAILABLE, "the link was lost");

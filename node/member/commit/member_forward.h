@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "node/member/commit/member_upload.h"
 #include "node/member/member.h"
 #include "node/member/member_request.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -13,6 +14,7 @@
 struct member_forwarder {
     struct request_list commands;        /* sent to the leader */
     struct request_list status_requests; /* sent to peers */
+    struct member_uploads uploads;       /* received in part from followers */
     uint64_t leader_seen_ms;             /* when a leader was last known */
 };
 

@@ -38,6 +38,9 @@ static void reset_batch(struct member *m)
 {
     m->proposer.batch_count = 0;
     m->proposer.batch_load = (struct tsdb_load){0};
+    if (m->proposer.batch.size > PACKED_SIZE_MAX) {
+        buf_deinit(&m->proposer.batch); /* a large transaction is rare */
+    }
     buf_reset(&m->proposer.batch);
 }
 
@@ -94,7 +97,7 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
 
 static bool is_large(const struct member *m, const struct command *command)
 {
-    return command->kind == COMMAND_WRITE && command->body.size > m->options.part_size;
+    return command_adds_rows(command->kind) && command->body.size > m->options.part_size;
 }
 
 /* The gathered commands as one compressed entry; NULL: they stay as they are. */
@@ -116,7 +119,7 @@ static struct entry *pack_entry(const struct member *m)
     return entry;
 }
 
-/* One, or the parts of a large write (safety-rules.md W2). */
+/* One, or the parts of a large command (safety-rules.md W2). */
 static size_t make_entries(const struct member *m, struct entry *entries[COMMAND_PARTS_MAX])
 {
     struct bytes all = buf_bytes(&m->proposer.batch);
@@ -274,10 +277,10 @@ static void propose_here(struct member *m, const struct command *command, struct
     bool room =
         frees_space(command->kind) || (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
                                        member_disk_space_of_majority(m, &e) == ERR_OK);
-    if (room && command->kind == COMMAND_WRITE) {
+    if (room && command_adds_rows(command->kind)) {
         room = check_manifest_size(m, &e) == ERR_OK;
     }
-    if (room && command->kind == COMMAND_WRITE && member_memory_holds(m)) {
+    if (room && command_adds_rows(command->kind) && member_memory_holds(m)) {
         member_memory_hold(m, command, r);
     } else if (!room || is_refused(m, command, &load, &e)) {
         member_reply_error(r, e.code, "%s", e.text);
@@ -290,8 +293,8 @@ void member_propose(struct member *m, const struct command *command, struct memb
 {
     struct err e;
     member_start_request(m, r);
-    size_t limit =
-        command->kind == COMMAND_WRITE ? (size_t)LIMIT_MESSAGE_SIZE_MAX : (size_t)COMMANDS_SIZE_MAX;
+    size_t limit = command_adds_rows(command->kind) ? command_size_max(command->kind)
+                                                    : (size_t)COMMANDS_SIZE_MAX;
     if (command->kind == COMMAND_PART || command->kind == COMMAND_PACKED) {
         member_reply_error(r, ERR_INVALID, "pieces of a change are made here, from a whole one");
     } else if (command->body.size > limit) {
@@ -391,7 +394,7 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
             continue;
         }
         unslot(r);
-        if (results->items[i].code == ERR_OK && results->items[i].kind == COMMAND_WRITE) {
+        if (results->items[i].code == ERR_OK && command_adds_rows(results->items[i].kind)) {
             m->proposer.writes++;
             m->proposer.rows_written += results->items[i].rows;
         }

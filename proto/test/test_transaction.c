@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/tidemark/log/v1/log.pb-c.h"
+#include "proto/transaction.h"
+#include "proto/wire.h"
+#include "testkit/test.h"
+
+static void put_delete(struct buf *body)
+{
+    transaction_put_change(body, &(struct series_change){.database = bytes_str("d"),
+                                                         .table = bytes_str("t"),
+                                                         .table_id = 7,
+                                                         .first = -5,
+                                                         .last = 9});
+    transaction_put_key(body, bytes_str("a"));
+    transaction_put_key(body, (struct bytes){0});
+}
+
+TEST(transaction, steps_come_back_in_order_whatever_their_size)
+{
+    static const size_t sizes[] = {0, 1, 125, 126, 127, 128, 20000};
+    enum { COUNT = sizeof sizes / sizeof sizes[0] };
+    struct buf zeros = {0};
+    struct buf steps = {0};
+    buf_put_zeros(&zeros, sizes[COUNT - 1]);
+    for (size_t i = 0; i < COUNT; i++) {
+        struct step step = {(enum step_kind)(1 + i % 3), bytes_of(zeros.data, sizes[i])};
+        transaction_put_step(&steps, &step);
+    }
+    struct cursor c = cursor_of(buf_bytes(&steps));
+    for (size_t i = 0; i < COUNT; i++) {
+        struct step step;
+        REQUIRE_OK(transaction_next_step(&c, &step, NULL));
+        EXPECT_UINT(step.kind, 1 + i % 3);
+        EXPECT_UINT(step.body.size, sizes[i]);
+    }
+    EXPECT(cursor_done(&c));
+    buf_deinit(&steps);
+    buf_deinit(&zeros);
+}
+
+TEST(transaction, the_generated_code_reads_the_same_message)
+{
+    struct buf body = {0};
+    struct buf steps = {0};
+    put_delete(&body);
+    transaction_put_step(&steps, &(struct step){STEP_DELETE, buf_bytes(&body)});
+    Tidemark__Log__V1__Transaction *t =
+        tidemark__log__v1__transaction__unpack(NULL, steps.size, steps.data);
+    REQUIRE(t != NULL);
+    REQUIRE_UINT(t->n_steps, 1);
+    REQUIRE_INT(t->steps[0]->change_case, TIDEMARK__LOG__V1__STEP__CHANGE_DELETE_ROWS);
+    EXPECT_STR(t->steps[0]->delete_rows->table, "t");
+    EXPECT_INT(t->steps[0]->delete_rows->first, -5);
+    EXPECT_UINT(t->steps[0]->delete_rows->n_keys, 2);
+    tidemark__log__v1__transaction__free_unpacked(t, NULL);
+    buf_deinit(&steps);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_change_keeps_its_range_and_its_keys_also_an_empty_one)
+{
+    struct buf body = {0};
+    struct series_change change;
+    struct bytes key;
+    put_delete(&body);
+    REQUIRE_OK(transaction_read_change(buf_bytes(&body), &change, NULL));
+    EXPECT_UINT(change.table_id, 7);
+    EXPECT_INT(change.first, -5);
+    EXPECT_INT(change.last, 9);
+    EXPECT_UINT(change.key_count, 2);
+    struct cursor c = cursor_of(buf_bytes(&body));
+    EXPECT(transaction_next_key(&c, &key) && key.size == 1);
+    EXPECT(transaction_next_key(&c, &key) && key.size == 0);
+    EXPECT(!transaction_next_key(&c, &key));
+    buf_deinit(&body);
+}
+
+TEST(transaction, what_a_later_release_may_add_is_refused)
+{
+    static const char *const bodies[] = {"\x10\x01", "\x0a\x03\x22\x01x", "\x0a\x02\x08\x01",
+                                         "\x0a\x06\x0a\x01x\x0a\x01x", "\x0a\x05"};
+    for (size_t i = 0; i < sizeof bodies / sizeof bodies[0]; i++) {
+        struct cursor c = cursor_of(bytes_str(bodies[i]));
+        struct step step;
+        EXPECT_ERR(transaction_next_step(&c, &step, NULL), ERR_INVALID);
+    }
+    struct buf body = {0};
+    struct series_change change;
+    put_delete(&body);
+    wire_put_uint(&body, 10, 1);
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+    buf_deinit(&body);
+}

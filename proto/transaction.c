@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/transaction.h"
+
+#include "base/check.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "proto/wire.h"
+
+_Static_assert((int)STEP_WRITE == (int)PB_STEP_WRITE, "a kind is its field number");
+_Static_assert((int)STEP_DELETE == (int)PB_STEP_DELETE_ROWS, "a kind is its field number");
+_Static_assert((int)STEP_SET_TAGS == (int)PB_STEP_SET_TAGS, "a kind is its field number");
+
+static size_t varint_size(uint64_t v)
+{
+    size_t size = 1;
+    for (; v >= 0x80; v >>= 7) {
+        size++;
+    }
+    return size;
+}
+
+/* The size is computed first, because wire_end() would move a large body. */
+void transaction_put_step(struct buf *transaction, const struct step *step)
+{
+    wire_put_tag(transaction, PB_TRANSACTION_STEPS, WIRE_BYTES);
+    buf_put_varint(transaction, 1 + varint_size(step->body.size) + step->body.size);
+    wire_put_item(transaction, (uint32_t)step->kind, step->body);
+}
+
+enum err_code transaction_next_step(struct cursor *transaction, struct step *out, struct err *e)
+{
+    *out = (struct step){.kind = STEP_WRITE};
+    struct wire_field f;
+    if (wire_next(transaction, &f) && f.number == PB_TRANSACTION_STEPS) {
+        struct cursor step = cursor_of(wire_bytes(transaction, &f));
+        bool known = wire_next(&step, &f) && f.number >= STEP_WRITE && f.number <= STEP_SET_TAGS;
+        if (known && f.type == WIRE_BYTES && cursor_done(&step)) {
+            *out = (struct step){(enum step_kind)f.number, f.bytes};
+            return ERR_OK;
+        }
+    }
+    return err_set(e, ERR_INVALID, "a step of the transaction is malformed");
+}
+
+void transaction_put_change(struct buf *body, const struct series_change *change)
+{
+    CHECK(change->first <= change->last);
+    wire_put_bytes(body, PB_SERIES_CHANGE_DATABASE, change->database);
+    wire_put_bytes(body, PB_SERIES_CHANGE_TABLE, change->table);
+    wire_put_fixed64(body, PB_SERIES_CHANGE_TABLE_ID, change->table_id);
+    wire_put_uint(body, PB_SERIES_CHANGE_ALL_SERIES, change->all_series ? 1 : 0);
+    wire_put_fixed64(body, PB_SERIES_CHANGE_FIRST, (uint64_t)change->first);
+    wire_put_fixed64(body, PB_SERIES_CHANGE_LAST, (uint64_t)change->last);
+}
+
+void transaction_put_key(struct buf *body, struct bytes key)
+{
+    wire_put_item(body, PB_SERIES_CHANGE_KEYS, key);
+}
+
+void transaction_put_tag(struct buf *body, const char *tag, const struct bytes *text_or_null)
+{
+    size_t mark = wire_begin(body, PB_SERIES_CHANGE_VALUES);
+    wire_put_str(body, PB_TAG_VALUE_TAG, tag);
+    if (text_or_null != NULL) {
+        wire_put_bytes(body, PB_TAG_VALUE_VALUE, *text_or_null);
+    } else {
+        wire_put_uint(body, PB_TAG_VALUE_NULL, 1);
+    }
+    wire_end(body, mark);
+}
+
+static void read_field(struct cursor *c, const struct wire_field *f, struct series_change *out)
+{
+    switch (f->number) {
+    case PB_SERIES_CHANGE_DATABASE:
+        out->database = wire_bytes(c, f);
+        break;
+    case PB_SERIES_CHANGE_TABLE:
+        out->table = wire_bytes(c, f);
+        break;
+    case PB_SERIES_CHANGE_TABLE_ID:
+        out->table_id = wire_fixed64(c, f);
+        break;
+    case PB_SERIES_CHANGE_KEYS:
+        (void)wire_bytes(c, f);
+        out->key_count++;
+        break;
+    case PB_SERIES_CHANGE_ALL_SERIES:
+        out->all_series = wire_bool(c, f);
+        break;
+    case PB_SERIES_CHANGE_FIRST:
+        out->first = (int64_t)wire_fixed64(c, f);
+        break;
+    case PB_SERIES_CHANGE_LAST:
+        out->last = (int64_t)wire_fixed64(c, f);
+        break;
+    case PB_SERIES_CHANGE_VALUES:
+        (void)wire_bytes(c, f);
+        break;
+    default:
+        c->bad = true;
+    }
+}
+
+enum err_code transaction_read_change(struct bytes body, struct series_change *out, struct err *e)
+{
+    *out = (struct series_change){0};
+    struct cursor c = cursor_of(body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        read_field(&c, &f, out);
+    }
+    if (c.bad || out->first > out->last || (out->all_series && out->key_count > 0)) {
+        return err_set(e, ERR_INVALID, "a delete or tag change of the transaction is malformed");
+    }
+    return ERR_OK;
+}
+
+bool transaction_next_key(struct cursor *body, struct bytes *key)
+{
+    struct wire_field f;
+    while (wire_next(body, &f)) {
+        if (f.number == PB_SERIES_CHANGE_KEYS) {
+            *key = f.bytes;
+            return true;
+        }
+    }
+    return false;
+}

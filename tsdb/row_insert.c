@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/row_insert.h"
+
+#include <inttypes.h>
+
+/* What a manifest says of a series besides its tags, about. */
+enum { MANIFEST_SERIES_SIZE = 16 };
+
+enum err_code row_insert_check_room(const struct tsdb *db, uint64_t count, uint64_t size,
+                                    struct err *e)
+{
+    if (db->series_count + count > LIMIT_SERIES_MAX) {
+        return err_set(e, ERR_FULL, "there are %" PRIu64 " series, at most %d are allowed",
+                       db->series_count, LIMIT_SERIES_MAX);
+    }
+    if (db->series_size + size > LIMIT_SERIES_SIZE_MAX) {
+        return err_set(e, ERR_FULL,
+                       "the tags of all series take %" PRIu64 " bytes, at most %d are allowed",
+                       db->series_size, LIMIT_SERIES_SIZE_MAX);
+    }
+    return ERR_OK;
+}
+
+void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t index)
+{
+    for (size_t i = 0; i < w->series_count; i++) {
+        struct write_series *s = &w->series[i];
+        if (!s->used || s->series != NULL) {
+            continue;
+        }
+        s->series = series_set_find(w->table->series, s->hash, s->key); /* it may be named twice */
+        if (s->series == NULL) {
+            s->series =
+                series_set_add(w->table->series, db->series_id_next++, index, s->key, s->tags);
+            db->series_count++;
+            db->series_size += s->key.size + s->tags.size;
+            db_grow_manifest(db, MANIFEST_SERIES_SIZE + s->tags.size);
+        }
+    }
+}
+
+void row_insert_store(struct tsdb *db, const struct write_batch *w, uint64_t index, size_t from,
+                      size_t end)
+{
+    struct memory *memory = db->versions.current->active;
+    bool unread = versions_active_is_unread(&db->versions);
+    while (from < end) {
+        size_t to = write_batch_run_end(w, from, end);
+        struct series *series = write_batch_series(w, from)->series;
+        struct memtable *rows = memory->tables[series->vgroup];
+        bool replaced = unread && to - from == 1 && memtable_replace(rows, series, index, w, from);
+        if (!replaced) {
+            memtable_append(rows, series, index, w, from, to);
+        }
+        from = to;
+    }
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/transaction/overlay.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/core/index_map.h"
+#include "tsdb/transaction/series_step.h"
+#include "tsdb/view.h"
+
+enum { COPIED_SERIES_SIZE = 256 }; /* with its index entries and without its tags, about */
+
+/* The ids of the transaction's new series. The state never reaches them. */
+#define PRIVATE_ID_FIRST (UINT64_C(1) << 62)
+
+struct overlay {
+    struct tsdb_view view;
+    struct version version; /* owns the catalog and the tombstones, and borrows the rest */
+    struct catalog *shared; /* the catalog before any table was copied */
+    struct memory *rows;
+    /* The memory table writes to the series that it is given, so it gets stand-ins. */
+    struct index_map stand_ins;
+    struct arena arena;
+    struct write_batch batch;
+    uint64_t id_next;
+    size_t copied_size;
+};
+
+/* A newer catalog may have cleared a retention cutoff, which the snapshot still needs. */
+static int64_t higher_floor(const void *snapshot_catalog, const struct table *t)
+{
+    const struct table *old = catalog_version(snapshot_catalog, t);
+    return old != NULL && old->time_floor > t->time_floor ? old->time_floor : t->time_floor;
+}
+
+struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog)
+{
+    CHECK(snapshot->own == NULL);
+    const struct version *base = snapshot->version;
+    struct overlay *o = mem_zalloc(sizeof *o);
+    o->shared = catalog_with_floors(catalog, higher_floor, base->catalog);
+    o->version.catalog = catalog_ref(o->shared);
+    o->version.tombstones = tombstones_copy(base->tombstones);
+    o->version.settings = base->settings;
+    o->version.parts = base->parts;
+    o->version.frozen = base->frozen;
+    o->version.active = base->active;
+    o->rows = memory_new(1, memtable_rule(base->active->tables[0]));
+    o->view.version = &o->version;
+    o->view.last_rows = snapshot->last_rows;
+    o->view.index = snapshot->index;
+    o->view.own = o->rows;
+    o->view.own_index = snapshot->index;
+    o->id_next = PRIVATE_ID_FIRST;
+    return o;
+}
+
+void overlay_close(struct overlay *o)
+{
+    if (o == NULL) {
+        return;
+    }
+    memory_unref(o->rows);
+    tombstones_unref(o->version.tombstones);
+    catalog_unref(o->version.catalog);
+    catalog_unref(o->shared);
+    index_map_deinit(&o->stand_ins);
+    arena_deinit(&o->arena);
+    write_batch_deinit(&o->batch);
+    mem_free(o);
+}
+
+struct tsdb_view *overlay_view(struct overlay *o)
+{
+    return &o->view;
+}
+
+size_t overlay_size(const struct overlay *o)
+{
+    return memory_size(o->rows) + o->arena.size + o->stand_ins.size + o->copied_size;
+}
+
+/* --- series --- */
+
+static struct series *add_series(struct overlay *o, struct series_set *set, uint64_t id,
+                                 struct bytes key, struct bytes tags)
+{
+    o->copied_size += COPIED_SERIES_SIZE + key.size + tags.size;
+    return series_set_add(set, id, o->view.index, key, tags);
+}
+
+/* The overlay's own list of the table's series. */
+static struct series_set *private_series(struct overlay *o, const struct table *t)
+{
+    const struct table *current = catalog_version(o->version.catalog, t);
+    CHECK(current != NULL);
+    if (current != catalog_version(o->shared, t)) {
+        return current->series;
+    }
+    struct series_set *set = series_set_new();
+    size_t count = view_series_count(&o->view, current);
+    for (size_t i = 0; i < count; i++) {
+        const struct series *s = series_set_at(current->series, i);
+        (void)add_series(o, set, s->id, s->key, series_tags(s, o->view.index));
+    }
+    struct catalog *before = o->version.catalog;
+    o->version.catalog = catalog_with_table(before, table_with_series(current, set));
+    catalog_unref(before);
+    return set;
+}
+
+static bool has_id(const void *item, const void *id)
+{
+    return ((const struct series *)item)->id == *(const uint64_t *)id;
+}
+
+static struct series *stand_in_for(struct overlay *o, const struct series *s)
+{
+    struct series *found = index_map_find(&o->stand_ins, s->hash, has_id, &s->id);
+    if (found == NULL) {
+        found = arena_array(&o->arena, 1, sizeof *found);
+        found->id = s->id;
+        found->hash = s->hash;
+        found->vgroup = s->vgroup;
+        index_map_put(&o->stand_ins, s->hash, found);
+    }
+    return found;
+}
+
+/* --- steps --- */
+
+static enum err_code add_write(struct overlay *o, struct bytes request, struct err *e)
+{
+    struct write_batch *w = &o->batch;
+    enum err_code code = write_batch_read(w, o->version.catalog, request, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; i < w->series_count; i++) {
+        struct write_series *wanted = &w->series[i];
+        if (!wanted->used) {
+            continue;
+        }
+        const struct series *s = series_set_find(w->table->series, wanted->hash, wanted->key);
+        if (s == NULL || s->index_created > o->view.index) {
+            struct series_set *set = private_series(o, w->table);
+            s = series_set_find(set, wanted->hash, wanted->key);
+            s = s != NULL ? s : add_series(o, set, o->id_next++, wanted->key, wanted->tags);
+        }
+        wanted->series = stand_in_for(o, s);
+    }
+    for (size_t from = 0; from < w->row_count;) {
+        size_t to = write_batch_run_end(w, from, w->row_count);
+        struct series *s = write_batch_series(w, from)->series;
+        memtable_append(o->rows->tables[s->vgroup], s, o->view.own_index, w, from, to);
+        from = to;
+    }
+    return ERR_OK;
+}
+
+static void change_tags(struct overlay *o, const struct series_step *change)
+{
+    struct series_set *set = private_series(o, change->table);
+    struct buf tags = {0};
+    for (size_t i = 0; i < change->key_count; i++) {
+        struct series *s = series_set_find(set, series_key_hash(change->keys[i]), change->keys[i]);
+        if (s != NULL && tag_values_change(&change->values, series_tags(s, UINT64_MAX), &tags)) {
+            mem_free(series_set_tags(set, s, o->view.index, buf_bytes(&tags)));
+            o->copied_size += tags.size;
+        }
+    }
+    buf_deinit(&tags);
+}
+
+static enum err_code add_change(struct overlay *o, const struct step *step, struct err *e)
+{
+    struct series_step change;
+    enum err_code code = series_step_init(&change, o->version.catalog, step, false, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (step->kind == STEP_SET_TAGS) {
+        change_tags(o, &change);
+    } else {
+        struct tombstones *before = o->version.tombstones;
+        o->version.tombstones = series_step_hide(&change, before, o->view.own_index, o->view.index);
+        tombstones_unref(before);
+    }
+    series_step_deinit(&change);
+    return ERR_OK;
+}
+
+enum err_code overlay_add(struct overlay *o, struct bytes steps, struct err *e)
+{
+    struct cursor c = cursor_of(steps);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && c.size > 0) {
+        struct step step;
+        code = transaction_next_step(&c, &step, e);
+        if (code == ERR_OK) {
+            o->view.own_index++;
+            code = step.kind == STEP_WRITE ? add_write(o, step.body, e) : add_change(o, &step, e);
+        }
+    }
+    return code;
+}

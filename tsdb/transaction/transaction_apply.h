@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies a TRANSACTION command (proto/transaction.h): all its steps in order, or none.
+ *
+ * The state has no undo. A first pass therefore checks every step and every limit, and a second
+ * pass, which cannot fail, makes the changes. No step depends on what an earlier step did to tags,
+ * so the first pass needs no copy of the state.
+ *
+ * A tombstone hides only the rows of earlier log entries. A row that a later step of the same
+ * transaction deletes is therefore not stored at all. */
+#ifndef TIDEMARK_TSDB_TRANSACTION_TRANSACTION_APPLY_H
+#define TIDEMARK_TSDB_TRANSACTION_TRANSACTION_APPLY_H
+
+#include "tsdb/db.h"
+
+/* Any thread. Refuses what transaction_apply() would refuse for certain, and estimates the load.
+ * A transaction above LIMIT_MESSAGE_SIZE_MAX is not read, because the leader's event loop would
+ * miss heartbeats. */
+MUST_CHECK enum err_code transaction_validate(const struct version *v, struct bytes body,
+                                              struct tsdb_load *load, struct err *e);
+/* Apply lane. *rows: how many its writes have. The errors are those of the single commands.
+ * After an error nothing has changed. */
+MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t index,
+                                           uint64_t *rows, struct err *e);
+
+#endif
