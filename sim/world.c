@@ -117,6 +117,7 @@ unsigned world_weaken_named(const char *name)
         {"doubt", WEAKEN_DOUBT},
         {"lost-acks", WEAKEN_LOST_ACKS},
         {"changes", WORLD_WEAKEN_CHANGES},
+        {"transactions", WORLD_WEAKEN_TRANSACTIONS},
     };
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         if (strcmp(rules[i].name, name) == 0) {
@@ -159,6 +160,7 @@ struct world *world_create(const struct world_options *options)
     clients_open(w);
     leveler_open(w);
     aging_open(w, options->aging);
+    ledger_open(w, options->transactions);
     w->chaos_us = w->calm ? UINT64_MAX : w->now_us + 2 * WORLD_SECOND;
     return w;
 }
@@ -172,6 +174,7 @@ void world_destroy(struct world *w)
     leveler_close(w);
     upgrader_close(w);
     aging_close(w);
+    ledger_close(w);
     fake_net_destroy(w->net);
     mem_free(w->leader_of_term);
     mem_free(w->manifest_of_index);
@@ -221,6 +224,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, leveler_next_us(w));
     at = earliest(at, upgrader_next_us(w));
     at = earliest(at, aging_next_us(w));
+    at = earliest(at, ledger_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
 
@@ -254,6 +258,7 @@ static void check_all(struct world *w)
     check_end(w);
     upgrader_check_end(w);
     clients_check(w);
+    ledger_check_end(w);
 }
 
 /* What all nodes hold must be on their disks, too: what only memory knew is gone now. */
@@ -334,6 +339,7 @@ void world_run(struct world *w)
             leveler_run(w);
             upgrader_run(w);
             aging_run(w);
+            ledger_run(w);
         }
     }
     check_all(w);

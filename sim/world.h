@@ -12,6 +12,7 @@
  *   leveler.c changes of ts.wal.wal_level
  *   upgrader.c old and new programs, and the finalization of an upgrade
  *   aging.c   rows that expire, tags that change
+ *   ledger.c  transactions over two tables
  *   check.c   what must hold at every step, and at the end
  *
  * A violation ends the process by abort(): it says the seed, the time and what
@@ -48,7 +49,8 @@ struct world_counts {
     uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
-        aging_writes, tag_changes, expiries, lost_tails, finalizations, crossing_snapshots;
+        aging_writes, tag_changes, expiries, lost_tails, finalizations, crossing_snapshots,
+        transactions, transaction_reads;
 };
 
 /* What one side of a link knows. */
@@ -115,11 +117,12 @@ struct client;
 /* Rules that the simulated machines and clients break, beside those of
  * node/member/member_weaken.h that the members break. */
 enum world_weaken {
-    WORLD_WEAKEN_CHANGES = 1U << 26,   /* W2: a large write is sent in two pieces */
-    WORLD_WEAKEN_ROLLBACKS = 1U << 27, /* B2: nothing tells a directory from its image */
-    WORLD_WEAKEN_WIPES = 1U << 28,     /* B3: a wiped directory keeps its id */
-    WORLD_WEAKEN_REPAIR = 1U << 29,    /* C: a log is cut at its first hole, not repaired */
-    WORLD_WEAKEN_ANSWERS = 1U << 30,   /* W1: a repeated write does not say that it is one */
+    WORLD_WEAKEN_TRANSACTIONS = 1U << 25, /* W2: each table of a transaction commits by itself */
+    WORLD_WEAKEN_CHANGES = 1U << 26,      /* W2: a large write is sent in two pieces */
+    WORLD_WEAKEN_ROLLBACKS = 1U << 27,    /* B2: nothing tells a directory from its image */
+    WORLD_WEAKEN_WIPES = 1U << 28,        /* B3: a wiped directory keeps its id */
+    WORLD_WEAKEN_REPAIR = 1U << 29,       /* C: a log is cut at its first hole, not repaired */
+    WORLD_WEAKEN_ANSWERS = 1U << 30,      /* W1: a repeated write does not say that it is one */
 };
 
 /* What happens to the cluster version. */
@@ -138,6 +141,7 @@ struct world_options {
     bool calm;         /* no faults but those that the test makes; a network as it should be */
     size_t cache_size; /* of members: applied entries in memory; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
+    bool transactions; /* two more tables are changed in transactions */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
 };
@@ -172,6 +176,7 @@ struct world {
     enum world_versions versions;
     struct upgrader *upgrader;
     struct aging *aging;
+    struct ledger *ledger;
     struct world_counts counts;
     uint64_t leader_of_term_count;
     uint64_t cut_max;         /* highest checkpoint that a majority has held durably */
@@ -250,6 +255,15 @@ void aging_open(struct world *w, bool on);
 void aging_close(struct world *w);
 void aging_run(struct world *w);
 uint64_t aging_next_us(const struct world *w);
+
+/* --- ledger.c --- */
+
+void ledger_open(struct world *w, bool on);
+void ledger_close(struct world *w);
+void ledger_run(struct world *w);
+uint64_t ledger_next_us(const struct world *w);
+/* Every node has both tables as one transaction left them, and none that was acknowledged is lost. */
+void ledger_check_end(struct world *w);
 
 /* --- client.c --- */
 
