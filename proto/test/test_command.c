@@ -135,6 +135,15 @@ TEST(command, a_malformed_part_is_corrupt)
     }
 }
 
+TEST(command, a_transaction_needs_version_2_and_may_be_larger_than_a_write)
+{
+    EXPECT_UINT(command_cluster_version(COMMAND_TRANSACTION), 2);
+    EXPECT(command_adds_rows(COMMAND_TRANSACTION));
+    EXPECT(!command_adds_rows(COMMAND_DELETE));
+    EXPECT_UINT(command_size_max(COMMAND_WRITE), LIMIT_MESSAGE_SIZE_MAX);
+    EXPECT(command_size_max(COMMAND_TRANSACTION) >= (size_t)64 * LIMIT_MIB);
+}
+
 /* The largest request fits in the parts that there may be. */
 TEST(command, parts_hold_the_largest_request)
 {

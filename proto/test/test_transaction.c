@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
+#include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
@@ -89,5 +91,95 @@ TEST(transaction, what_a_later_release_may_add_is_refused)
     put_delete(&body);
     wire_put_uint(&body, 10, 1);
     EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_body_is_valid_exactly_when_it_is_cut_between_steps)
+{
+    struct buf body = {0};
+    struct buf steps = {0};
+    put_delete(&body);
+    transaction_put_step(&steps, &(struct step){STEP_DELETE, buf_bytes(&body)});
+    size_t step_size = steps.size;
+    transaction_put_step(&steps, &(struct step){STEP_SET_TAGS, buf_bytes(&body)});
+    for (size_t size = 0; size <= steps.size; size++) {
+        struct cursor c = cursor_of(bytes_of(steps.data, size));
+        struct step step;
+        enum err_code code = ERR_OK;
+        while (code == ERR_OK && c.size > 0) {
+            code = transaction_next_step(&c, &step, NULL);
+        }
+        test_context("%zu bytes", size);
+        EXPECT((code == ERR_OK) == (size % step_size == 0));
+    }
+    buf_deinit(&steps);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_change_names_either_all_series_or_keys)
+{
+    struct buf body = {0};
+    struct series_change change;
+    transaction_put_change(&body, &(struct series_change){.all_series = true});
+    EXPECT_OK(transaction_read_change(buf_bytes(&body), &change, NULL));
+    EXPECT(change.all_series);
+    transaction_put_key(&body, bytes_str("a"));
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_range_may_hold_all_times_but_not_end_before_its_start)
+{
+    struct buf body = {0};
+    struct series_change change;
+    transaction_put_change(&body, &(struct series_change){.first = INT64_MIN, .last = INT64_MAX});
+    EXPECT_OK(transaction_read_change(buf_bytes(&body), &change, NULL));
+    EXPECT(change.first == INT64_MIN);
+    EXPECT(change.last == INT64_MAX);
+    buf_reset(&body);
+    wire_put_fixed64(&body, PB_SERIES_CHANGE_FIRST, 1);
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_field_of_another_wire_type_is_refused)
+{
+    for (uint32_t field = PB_SERIES_CHANGE_DATABASE; field <= PB_SERIES_CHANGE_VALUES; field++) {
+        struct buf body = {0};
+        struct series_change change;
+        wire_put_tag(&body, field, WIRE_FIXED32);
+        buf_put_u32(&body, 1);
+        test_context("field %u", (unsigned)field);
+        EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+        buf_deinit(&body);
+    }
+}
+
+static Tidemark__V1__TagValue *unpack_value(const Tidemark__Log__V1__SeriesChange *c, size_t i)
+{
+    REQUIRE(i < c->n_values);
+    Tidemark__V1__TagValue *v =
+        tidemark__v1__tag_value__unpack(NULL, c->values[i].len, c->values[i].data);
+    REQUIRE(v != NULL);
+    return v;
+}
+
+TEST(transaction, an_empty_tag_value_is_not_null)
+{
+    struct buf body = {0};
+    transaction_put_tag(&body, "site", &(struct bytes){0});
+    transaction_put_tag(&body, "rack", NULL);
+    Tidemark__Log__V1__SeriesChange *c =
+        tidemark__log__v1__series_change__unpack(NULL, body.size, body.data);
+    REQUIRE(c != NULL);
+    Tidemark__V1__TagValue *site = unpack_value(c, 0);
+    Tidemark__V1__TagValue *rack = unpack_value(c, 1);
+    EXPECT_STR(site->tag, "site");
+    EXPECT(!site->null);
+    EXPECT_STR(rack->tag, "rack");
+    EXPECT(rack->null);
+    tidemark__v1__tag_value__free_unpacked(site, NULL);
+    tidemark__v1__tag_value__free_unpacked(rack, NULL);
+    tidemark__log__v1__series_change__free_unpacked(c, NULL);
     buf_deinit(&body);
 }
