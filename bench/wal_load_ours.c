@@ -31,6 +31,7 @@ struct ours {
     struct wal_extent extent;
     uint64_t index;
     struct wal_position_file *position;
+    bool has_syncer;
     pthread_t syncer; /* syncs the position record in the background, as a node does */
     int stop[2];      /* a pipe; closing its writing end stops the thread */
 };
@@ -58,18 +59,27 @@ static void open_position(struct ours *o, const char *log_dir)
     const struct wal_position_options options = {
         .io = io_posix(), .dir = dir, .role = WAL_LOCAL, .directory_id = 2, .start_counter = 1};
     load_must(wal_position_file_open(&options, &o->position, &e), &e);
+}
+
+/* Starts with the first sync. A second thread makes every system call a little slower, and the
+ * other sides of a case without syncs have none. */
+static void start_syncer(struct ours *o)
+{
     int rv = pipe(o->stop);
     CHECK(rv == 0);
     rv = pthread_create(&o->syncer, NULL, sync_position, o);
     CHECK(rv == 0);
+    o->has_syncer = true;
 }
 
 static void close_position(struct ours *o)
 {
-    (void)close(o->stop[1]);
-    int rv = pthread_join(o->syncer, NULL);
-    CHECK(rv == 0);
-    (void)close(o->stop[0]);
+    if (o->has_syncer) {
+        (void)close(o->stop[1]);
+        int rv = pthread_join(o->syncer, NULL);
+        CHECK(rv == 0);
+        (void)close(o->stop[0]);
+    }
     wal_position_file_close(o->position);
 }
 
@@ -181,6 +191,9 @@ static void ours_write(void *log, struct bytes payload, size_t count, bool sync)
             .index = ++o->index, .term = 1, .type = WAL_COMMAND, .payload = payload};
     }
     load_must(wal_append(o->wal, entries, count, entries[0].index - 1, &e), &e);
+    if (sync && !o->has_syncer) {
+        start_syncer(o);
+    }
     if (sync) {
         load_must(wal_sync(o->wal, &e), &e);
     }
