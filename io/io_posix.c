@@ -377,7 +377,7 @@ static enum err_code posix_list(struct io *io, const char *path, struct io_name 
 static enum err_code fail_sync_dir(struct err *e, const char *path)
 {
     return errno == EINVAL
-               ? err_set(e, ERR_UNSUPPORTED, "%s: its file system syncs no directories", path)
+               ? err_set(e, ERR_UNSUPPORTED, "%s: its file system cannot sync directories", path)
                : fail(e, path, "fsync");
 }
 

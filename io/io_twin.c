@@ -235,14 +235,14 @@ static enum err_code choose(const struct copy copies[COPIES], const struct copy 
     if (*newest == NULL) {
         bool unreadable = copies[0].verdict == UNREADABLE || copies[1].verdict == UNREADABLE;
         return err_set(e, unreadable ? ERR_IO : ERR_CORRUPT,
-                       "no copy is whole: copy 0: %.160s; copy 1: %.160s", copies[0].why.text,
+                       "neither copy is intact: copy 0: %.160s; copy 1: %.160s", copies[0].why.text,
                        copies[1].why.text);
     }
     if (copies[0].verdict == WHOLE && copies[1].verdict == WHOLE &&
         copies[0].sequence == copies[1].sequence &&
         !bytes_equal(copies[0].payload, copies[1].payload)) {
         return err_set(e, ERR_CORRUPT,
-                       "both copies are whole, have sequence %" PRIu64 " and differ",
+                       "both copies are intact, have sequence %" PRIu64 " and differ",
                        copies[0].sequence);
     }
     return ERR_OK;
@@ -373,7 +373,7 @@ enum err_code io_twin_write(struct io_twin *t, struct bytes payload, struct err 
 {
     CHECK(payload.size <= IO_TWIN_SIZE - IO_TWIN_HEADER_SIZE);
     if (t->state == BROKEN) {
-        return err_set(e, ERR_STATE, "an earlier write failed: what is on disk is unknown");
+        return err_set(e, ERR_STATE, "an earlier write failed, so the content on disk is unknown");
     }
     check_invariants(t);
     CHECK(t->sequence < UINT64_MAX);

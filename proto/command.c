@@ -23,7 +23,7 @@ enum err_code command_next(struct cursor *entry, struct command *out, struct err
     out->sequence_open = cursor_varint(entry);
     out->body = cursor_blob(entry);
     if (entry->bad) {
-        return err_set(e, ERR_CORRUPT, "a command of the log entry is cut short");
+        return err_set(e, ERR_CORRUPT, "a command of the log entry is truncated");
     }
     if (kind == 0 || kind >= COMMAND_KIND_COUNT) {
         return err_set(e, ERR_CORRUPT, "a command of the log entry has unknown kind %u", kind);

@@ -287,7 +287,7 @@ static const char *read_value(struct line_reader *r, struct line_field *f)
     }
     uint8_t first = *r->at;
     if ((first >= '0' && first <= '9') || first == '-' || first == '.') {
-        return read_number(r, f) ? NULL : "a field's value is no number, or one out of range";
+        return read_number(r, f) ? NULL : "a field's value is not a number, or is out of range";
     }
     if (first == '"') {
         return read_text(r, f) ? NULL : "a field's text has no closing quote";
@@ -317,7 +317,7 @@ static enum line_step read_time(struct line_reader *r)
     r->at = p;
     skip_blanks(r);
     if (!any || r->at < r->limit) {
-        return bad(r, "the time is no whole number");
+        return bad(r, "the time is not an integer");
     }
     r->has_time = true;
     r->time = (int64_t)(negative ? 0 - sum : sum);
@@ -341,7 +341,7 @@ enum line_step line_step(struct line_reader *r, struct line_field *field)
     }
     r->in_time = r->at >= r->limit || *r->at == ' ';
     if (!r->in_time && *r->at != ',') {
-        return bad(r, "something stands behind a field's value");
+        return bad(r, "unexpected text follows a field's value");
     }
     r->at += r->in_time ? 0 : 1;
     return LINE_FIELD;

@@ -17,10 +17,10 @@ enum err_code raft_change_ask(struct replica *r, const struct configuration *to,
         return err_set(e, ERR_STATE, "no entry of this leader's term is committed yet");
     }
     if (r->change.wanted || from->index > r->told) {
-        return err_set(e, ERR_STATE, "another membership step is under way");
+        return err_set(e, ERR_STATE, "another membership change is in progress");
     }
     if (r->transfer.wanted || raft_transferee(&r->core) != 0) {
-        return err_set(e, ERR_STATE, "leadership is being handed over");
+        return err_set(e, ERR_STATE, "leadership is being transferred");
     }
     if (configuration_check_step(from, to, e) != ERR_OK) {
         return ERR_INVALID;
@@ -126,8 +126,9 @@ void raft_change_settle(struct replica *r)
         return;
     }
     if (r->now_ms >= change->deadline_ms) {
-        raft_change_fail(r, held ? "the server to be promoted lacks too much of the log"
-                                 : "no majority of the voters answers and holds the last step");
+        raft_change_fail(
+            r, held ? "the node to be promoted lags too far"
+                    : "no majority of the voters responds and has the last membership change");
         return;
     }
     if (r->now_ms - change->round.asked_ms >= r->options.heartbeat_ms) {

@@ -62,7 +62,7 @@ static enum err_code check_submit(const struct replica *r, const struct event *e
         return err_set(e, ERR_NOT_LEADER, "this node does not lead");
     }
     if (r->transfer.wanted || raft_transferee(&r->core) != 0) {
-        return err_set(e, ERR_STATE, "leadership is being handed over");
+        return err_set(e, ERR_STATE, "leadership is being transferred");
     }
     uint64_t open = r->log.last - raft_commit_index(&r->core);
     if (open + event->count > LIMIT_UNCOMMITTED_ENTRIES) {
@@ -306,7 +306,7 @@ enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err 
         return err_set(e, ERR_NOT_LEADER, "this node does not lead");
     }
     if (r->transfer.wanted || r->change.wanted || raft_transferee(&r->core) != 0) {
-        return err_set(e, ERR_STATE, "a transfer or a membership step is under way");
+        return err_set(e, ERR_STATE, "a leadership transfer or a membership change is in progress");
     }
     if (target != 0 && (target == r->options.id || !configuration_is_voter(c, target))) {
         return err_set(e, ERR_INVALID, "server %016" PRIx64 " is no other voter", target);
@@ -315,7 +315,7 @@ enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err 
         target = best_target(r);
     }
     if (target == 0) {
-        return err_set(e, ERR_STATE, "no other voter was heard lately");
+        return err_set(e, ERR_STATE, "no other voter has responded recently");
     }
     CHECK(configuration_is_voter(c, target));
     r->transfer.wanted = true;

@@ -52,11 +52,11 @@ static const char *const said_texts[] = {
     [NOT_ASKED] = "not asked:",
     [NEVER_HELD] = "never held by",
     [WHOLE] = "whole at",
-    [UNPROVED] = "whole, not proved the same, at",
+    [UNPROVED] = "intact but not proved identical at",
     [OTHER_TERM] = "another term at",
     [DAMAGED] = "damaged at",
     [UNKNOWN] = "unknown at",
-    [CUT] = "cut away at",
+    [CUT] = "truncated at",
     [NO_CHECKPOINT] = "no such checkpoint at",
 };
 

@@ -329,7 +329,8 @@ static void give_up_answer(struct grpc_call *call)
 void call_unread(struct grpc_call *call)
 {
     CHECK(call->conn != NULL);
-    call_cancel(call, GRPC_RESOURCE_EXHAUSTED, "the answer was not read, and others need its room");
+    call_cancel(call, GRPC_RESOURCE_EXHAUSTED,
+                "the response was not read, and other calls need its memory");
     drop_output(call, true);
     end_stream(call);
 }
@@ -442,7 +443,7 @@ static void queue_message(struct grpc_call *call, struct buf *body)
         buf_deinit(body);
         drop_output(call, false);
         s->stats.calls_cancelled++;
-        end_with(call, GRPC_RESOURCE_EXHAUSTED, "no room for the answer now");
+        end_with(call, GRPC_RESOURCE_EXHAUSTED, "no memory is free for the response; retry later");
         server_set_due(s, call, net_loop_now_ms(&s->loop));
         return;
     }

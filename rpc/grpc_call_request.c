@@ -4,7 +4,7 @@
 #include "rpc/grpc_server_parts.h"
 #include "rpc/grpc_text.h"
 
-static const char no_room[] = "no room for the request now";
+static const char no_room[] = "no memory is free for the request; retry later";
 
 static void keep_timeout(struct grpc_call *call, struct bytes value)
 {
@@ -82,7 +82,7 @@ void call_headers_done(struct grpc_call *call)
         return;
     }
     if (s->call_count > s->options.calls_max) {
-        call_refuse(call, GRPC_RESOURCE_EXHAUSTED, "too many calls are under way");
+        call_refuse(call, GRPC_RESOURCE_EXHAUSTED, "too many calls are in progress");
         return;
     }
     call_count_input(call);
@@ -121,7 +121,7 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
         call_cancel(call, GRPC_INTERNAL, "the request message is not valid gzip");
         return true;
     case GRPC_INBOX_BROKEN:
-        call_cancel(call, GRPC_INTERNAL, "the request's framing is broken");
+        call_cancel(call, GRPC_INTERNAL, "the request's framing is invalid");
         return true;
     }
     return false;

@@ -121,14 +121,14 @@ static bool framing_is_bad(struct grpc_client_call *call, enum grpc_inbox_result
     case GRPC_INBOX_MESSAGE:
         return false;
     case GRPC_INBOX_TOO_LARGE:
-        force_outcome(call, GRPC_RESOURCE_EXHAUSTED, "the answer's message is too large");
+        force_outcome(call, GRPC_RESOURCE_EXHAUSTED, "the response message is too large");
         return true;
     case GRPC_INBOX_COMPRESSED:
-        force_outcome(call, GRPC_UNIMPLEMENTED, "the answer's message is compressed");
+        force_outcome(call, GRPC_UNIMPLEMENTED, "the response message is compressed");
         return true;
     case GRPC_INBOX_CORRUPT:
     case GRPC_INBOX_BROKEN:
-        force_outcome(call, GRPC_INTERNAL, "the answer's framing is broken");
+        force_outcome(call, GRPC_INTERNAL, "the response's framing is invalid");
         return true;
     }
     return false;
@@ -193,7 +193,7 @@ static bool deliver_single(struct grpc_client_call *call)
         return true;
     }
     if (result != GRPC_INBOX_MESSAGE || grpc_inbox_left(&call->inbox) > 0) {
-        force_outcome(call, GRPC_INTERNAL, "the answer is not exactly one message");
+        force_outcome(call, GRPC_INTERNAL, "the response is not exactly one message");
         return true;
     }
     return call_back(call, message);
@@ -207,7 +207,7 @@ static void finish(struct grpc_client_call *call)
         return;
     }
     if (call->status == GRPC_OK && grpc_inbox_left(&call->inbox) > 0) {
-        force_outcome(call, GRPC_INTERNAL, "the answer ends inside a message");
+        force_outcome(call, GRPC_INTERNAL, "the response ends inside a message");
     }
     complete(call);
 }
@@ -254,7 +254,7 @@ void client_call_input(struct grpc_client_call *call, struct bytes b)
     bool more = result == GRPC_INBOX_MESSAGE &&
                 grpc_inbox_left(&call->inbox) > GRPC_PREFIX_SIZE + message.size;
     if (more) {
-        force_outcome(call, GRPC_INTERNAL, "the answer is not exactly one message");
+        force_outcome(call, GRPC_INTERNAL, "the response is not exactly one message");
     }
     if (more || framing_is_bad(call, result)) {
         set_ended(call);
@@ -275,7 +275,7 @@ void client_call_closed(struct grpc_client_call *call, uint32_t error_code)
         set_outcome(call, grpc_status_of_http2_error(error_code), text);
     } else if (!call->has_status) {
         char text[ERR_TEXT_SIZE];
-        (void)snprintf(text, sizeof text, "answer without a status, HTTP %u", call->http_status);
+        (void)snprintf(text, sizeof text, "response without a status, HTTP %u", call->http_status);
         set_outcome(call, grpc_status_of_http(call->http_status), text);
     }
     finish(call);

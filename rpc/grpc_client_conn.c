@@ -297,7 +297,7 @@ void client_conn_sweep(struct client_conn *c, uint64_t now_ms)
     }
     if (c->pinged_ms != 0) {
         if (now_ms - c->pinged_ms > c->channel->options.keepalive_timeout_ms) {
-            lose(c, "no answer to a ping");
+            lose(c, "no response to a ping");
         }
         return;
     }

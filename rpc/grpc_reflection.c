@@ -340,7 +340,7 @@ static void on_message(struct grpc_call *call, struct bytes message, void *conte
         return;
     }
     if (!read_question(message, &q)) {
-        end(call, GRPC_INVALID_ARGUMENT, "not a question about this server");
+        end(call, GRPC_INVALID_ARGUMENT, "not a valid reflection request");
         return;
     }
     if (grpc_call_user(call) == NULL) {

@@ -196,8 +196,8 @@ static struct http_refusal take_version(struct bytes version, struct http_head *
         return fine;
     }
     bool other = version.size > 5 && memcmp(version.data, "HTTP/", 5) == 0;
-    return other ? refuse(HTTP_VERSION_NOT_SUPPORTED, "only HTTP/1.1 and HTTP/1.0 are spoken here")
-                 : bad("the first line is not one of HTTP");
+    return other ? refuse(HTTP_VERSION_NOT_SUPPORTED, "only HTTP/1.1 and HTTP/1.0 are supported")
+                 : bad("the first line is not an HTTP request line");
 }
 
 static struct http_refusal take_first_line(struct reader *r, struct http_head *h)
@@ -207,7 +207,7 @@ static struct http_refusal take_first_line(struct reader *r, struct http_head *h
     struct bytes target;
     if (!take_until(&line, ' ', &method) || !take_until(&line, ' ', &target) || !is_token(method) ||
         method.size > METHOD_SIZE_MAX) {
-        return bad("the first line is not one of HTTP");
+        return bad("the first line is not an HTTP request line");
     }
     h->method = put(r, method, false);
     struct http_refusal refusal = take_version(line, h);
@@ -282,7 +282,8 @@ static struct http_refusal judge_framing(struct http_head *h, bool is_old)
         h->framing = HTTP_CHUNKED;
         return strcasecmp(encoding, "chunked") == 0
                    ? fine
-                   : refuse(HTTP_NOT_IMPLEMENTED, "no transfer encoding but chunked is known");
+                   : refuse(HTTP_NOT_IMPLEMENTED,
+                            "only the transfer encoding chunked is supported");
     }
     if (lengths == 1 && !parse_size(length, &h->body_size)) {
         return bad("Content-Length is not a size");
@@ -297,7 +298,7 @@ static struct http_refusal judge_headers(struct http_head *h)
     bool is_old = !h->keep_alive;
     size_t hosts = http_pairs_count(&h->headers, "host", &value);
     if (hosts > 1 || (hosts == 0 && !is_old)) {
-        return bad("there must be one Host");
+        return bad("the request must have exactly one Host header");
     }
     const char *p = h->headers.first;
     for (size_t i = 0; i < h->headers.count; i++) {
@@ -311,7 +312,7 @@ static struct http_refusal judge_headers(struct http_head *h)
     const char *expected = http_pairs_find(&h->headers, "expect");
     if (expected != NULL && !is_old) {
         if (strcasecmp(expected, "100-continue") != 0) {
-            return refuse(HTTP_EXPECTATION_FAILED, "nothing but 100-continue can be expected");
+            return refuse(HTTP_EXPECTATION_FAILED, "only Expect: 100-continue is supported");
         }
         h->wants_go = true;
     }

@@ -84,7 +84,8 @@ struct http_refusal http_request_judge(struct http_request *r)
 {
     const char *coding = http_request_header(r, "content-encoding");
     if (is_from_elsewhere(r)) {
-        return (struct http_refusal){HTTP_FORBIDDEN, "asked for by a page of another site"};
+        return (struct http_refusal){HTTP_FORBIDDEN,
+                                     "cross-site requests from a browser are refused"};
     }
     if (r->head.framing == HTTP_NO_BODY) {
         return fine;
@@ -97,7 +98,7 @@ struct http_refusal http_request_judge(struct http_request *r)
     }
     if (strcasecmp(coding, "gzip") != 0) {
         return (struct http_refusal){HTTP_UNSUPPORTED_MEDIA_TYPE,
-                                     "no content encoding but gzip is known"};
+                                     "only the content encoding gzip is supported"};
     }
     r->gunzip = http_gunzip_open();
     return fine;
@@ -132,7 +133,7 @@ struct http_refusal http_request_whole(struct http_request *r)
     bool cut = r->gunzip != NULL && !http_gunzip_is_whole(r->gunzip);
     http_gunzip_close(r->gunzip);
     r->gunzip = NULL;
-    return cut ? (struct http_refusal){HTTP_BAD_REQUEST, "the gzip body is cut"} : fine;
+    return cut ? (struct http_refusal){HTTP_BAD_REQUEST, "the gzip body is truncated"} : fine;
 }
 
 void http_request_hand_over(struct http_request *r)

@@ -100,7 +100,8 @@ struct http_refusal http_server_route(const struct http_server *s, struct http_r
     } else if (r->route == NULL) {
         buf_put_u8(&methods, 0);
         http_request_put_header(r, "Allow", (const char *)methods.data);
-        refusal = (struct http_refusal){HTTP_METHOD_NOT_ALLOWED, "not with this method"};
+        refusal =
+            (struct http_refusal){HTTP_METHOD_NOT_ALLOWED, "this path does not support the method"};
     }
     buf_deinit(&methods);
     return refusal;

@@ -174,7 +174,8 @@ static bool take_head(struct http_conn *c)
  * many there are, the oldest end. */
 static struct http_refusal make_room(const struct http_conn *c)
 {
-    static const struct http_refusal no_room = {HTTP_UNAVAILABLE, "too many requests are held"};
+    static const struct http_refusal no_room = {HTTP_UNAVAILABLE,
+                                                "too many requests are in progress"};
     const struct http_server *s = c->server;
     struct http_request *next = LIST_FIRST(&s->requests);
     while (s->stats.input_size > s->options.input_size_max) {
@@ -197,7 +198,8 @@ static struct http_refusal take_pieces(struct http_conn *c)
         struct bytes piece;
         size_t used = http_body_take(&c->body, byte_queue_view(&c->in), &piece);
         if (c->body.state == HTTP_BODY_BAD) {
-            return (struct http_refusal){HTTP_BAD_REQUEST, "the body is not well chunked"};
+            return (struct http_refusal){HTTP_BAD_REQUEST,
+                                         "the chunked encoding of the body is invalid"};
         }
         if (piece.size > 0) {
             refusal = http_request_add(c->request, piece);
@@ -393,7 +395,7 @@ static void sweep(struct net_client *client, uint64_t now_ms)
     }
     bool sending = c->state == HTTP_CONN_BODY || (c->state == HTTP_CONN_HEAD && c->begun);
     if (sending) {
-        refuse(c, (struct http_refusal){HTTP_REQUEST_TIMEOUT, "the request came too slowly"},
+        refuse(c, (struct http_refusal){HTTP_REQUEST_TIMEOUT, "the request was sent too slowly"},
                false);
     } else {
         http_conn_end(c);

@@ -137,9 +137,9 @@ static void say_accepted(struct peer_link *link, const struct peer_hello *hello)
 static void refuse_duplicate(struct peer_link *link)
 {
     struct peer_welcome w = {.duplicate = true, .has_hello = true, .hello = link->net->hello};
-    (void)snprintf(w.refusal.reason, sizeof w.refusal.reason, "there is a link already");
+    (void)snprintf(w.refusal.reason, sizeof w.refusal.reason, "a connection exists already");
     say_welcome(link, &w);
-    finish(link, "there is a link already");
+    finish(link, "a connection exists already");
 }
 
 /* --- the owner's decision --- */
@@ -270,7 +270,7 @@ static void on_refused(struct peer_link *link, const struct peer_welcome *w)
         target->slow = target->slow || self || !w->duplicate;
     }
     if (w->duplicate) {
-        peer_link_end(link, "there is a link already");
+        peer_link_end(link, "a connection exists already");
         return;
     }
     if (log_news_take(&n->news, now_ms(link), id, w->refusal.reason)) {
@@ -333,7 +333,7 @@ static void on_frame(struct peer_link *link, struct bytes message)
         break;
     case LINK_DIALING:
     case LINK_DECIDING:
-        end_bad(link, "a message before its time");
+        end_bad(link, "a message before the end of the handshake");
         break;
     case LINK_ENDED:
         break;
@@ -432,12 +432,12 @@ void peer_link_sweep(struct peer_link *link, uint64_t now)
     struct peer_net *n = link->net;
     if (link->state != LINK_UP) {
         if (now > link->due_ms) {
-            peer_link_end(link, "the hand-shake took too long");
+            peer_link_end(link, "the handshake timed out");
         }
         return;
     }
     if (now - link->heard_ms > n->options.idle_ms) {
-        peer_link_end(link, "nothing was heard for too long");
+        peer_link_end(link, "the peer was silent for too long");
         return;
     }
     if (now - link->said_ms >= n->options.keepalive_ms && net_conn_queued(&link->conn) == 0) {

@@ -88,11 +88,11 @@ void peer_link_is_up(struct peer_net *n, struct peer_link *link)
     struct peer_link *old = p->link;
     if (old != NULL && !may_replace(n, link, old)) {
         /* It is not the peer's link: ends without down(). */
-        peer_link_end(link, "there is a link already");
+        peer_link_end(link, "a connection exists already");
         return;
     }
     if (old != NULL) {
-        peer_link_end(old, "replaced by a new link"); /* with down() */
+        peer_link_end(old, "replaced by a new connection"); /* with down() */
     }
     p->link = link;
     p->dead_until_ms = 0;
@@ -335,7 +335,7 @@ void peer_net_close(struct peer_net *n)
         peer_target_close(LIST_FIRST(&n->targets));
     }
     while (!LIST_EMPTY(&n->links)) {
-        peer_link_end(LIST_FIRST(&n->links), "this node stops");
+        peer_link_end(LIST_FIRST(&n->links), "this node is stopping");
     }
     while (!LIST_EMPTY(&n->leaving)) {
         peer_link_drop(LIST_FIRST(&n->leaving));

@@ -432,7 +432,8 @@ enum err_code wal_append(struct wal *w, const struct wal_entry *entries, size_t 
         return code;
     }
     if (w->end_unknown) {
-        return err_set(e, ERR_STATE, "log %s: its end is unknown; repair comes first", w->dir);
+        return err_set(e, ERR_STATE, "log %s: its end is unknown and must be repaired first",
+                       w->dir);
     }
     check_entries(w, entries, count);
     struct wal_draft *drafts = wal_drafts(w, count);

@@ -181,7 +181,7 @@ static enum err_code find_range(const struct wal_outline *o, const struct listed
     if (x->segment_first == 0 || x->segment_last < x->segment_first ||
         x->segment_last - x->segment_first > o->name_count + UINT16_MAX) {
         return err_set(e, ERR_CORRUPT,
-                       "log %s: segments %" PRIu64 " to %" PRIu64 " don't make a log", o->dir,
+                       "log %s: segments %" PRIu64 " to %" PRIu64 " do not form a log", o->dir,
                        x->segment_first, x->segment_last);
     }
     return ERR_OK;

@@ -50,7 +50,7 @@ static enum err_code decode(struct bytes payload, enum wal_role role, struct wal
     skip(&c, role);
     wal_extent_decode(&c, out);
     if (c.bad || out->segment_first > out->segment_last || out->index_cut == UINT64_MAX) {
-        return err_set(e, ERR_CORRUPT, "%s has no extent that can be right", files[role].name);
+        return err_set(e, ERR_CORRUPT, "%s has no valid extent", files[role].name);
     }
     return ERR_OK;
 }

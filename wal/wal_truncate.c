@@ -185,7 +185,7 @@ enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err
     }
     code = wal_writer_restart(&w->writer, index, term, e);
     if (code != ERR_OK) {
-        return err_wrap(e, "log %s: starting anew at %" PRIu64, w->dir, index);
+        return err_wrap(e, "log %s: restarting at %" PRIu64, w->dir, index);
     }
     w->holes_dropped += w->holes.count;
     wal_holes_clear(&w->holes);

@@ -117,7 +117,7 @@ TEST(cluster_client, comes_back_from_a_dead_leader_to_the_one_that_named_it)
                                     .count = FAILURES,
                                     .action = FAKE_FAIL,
                                     .status = GRPC_ABORTED,
-                                    .message = "the link to the leader was lost",
+                                    .message = "the connection to the leader was lost",
                                     .leader = leader});
     fake_start(f);
     struct cluster *c = cluster_at(fake_endpoints(f), 5000);
@@ -314,7 +314,7 @@ TEST(cluster_client, a_stream_of_which_nothing_is_used_begins_anew_once_at_each_
                                     .count = 100,
                                     .action = FAKE_FAIL,
                                     .status = GRPC_UNAVAILABLE,
-                                    .message = "being refilled",
+                                    .message = "being repaired",
                                     .begins = true});
     fake_start(f);
     struct cluster *c = cluster_at(fake_endpoints(f), 5000);
@@ -339,7 +339,7 @@ TEST(cluster_client, a_stream_that_only_waited_is_tried_again)
                                     .count = 2,
                                     .action = FAKE_FAIL,
                                     .status = GRPC_UNAVAILABLE,
-                                    .message = "being refilled",
+                                    .message = "being repaired",
                                     .waits = true});
     fake_start(f);
     struct cluster *c = cluster_at(fake_endpoints(f), 5000);

@@ -75,7 +75,7 @@ static uint64_t change_level(struct cluster *c, size_t node, size_t count, const
     if (set_level(c, node, level, &again, &e) != ERR_OK) {
         cluster_fail(c, "level %s again: %s", level, e.text);
     }
-    EXPECT_CONTAINS(again.note, "nothing was done");
+    EXPECT_CONTAINS(again.note, "nothing changed");
     EXPECT_UINT(again.blocked_ms, 0);
     return change.blocked_ms;
 }

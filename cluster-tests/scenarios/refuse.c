@@ -190,7 +190,7 @@ TEST(refuse, a_directory_of_another_cluster)
     load_run(l, ACKS);
     struct node_status s;
     cluster_wait(c, says_that_it_is_foreign, &s, 0, "the status of n3 does not say it");
-    EXPECT_CONTAINS(s.message, "another's data directory");
+    EXPECT_CONTAINS(s.message, "check the data directories");
     struct err e;
     struct node_write write = {.series = 50, .count = 1, .value = 1};
     EXPECT_ERR(node_write(cluster_client(c, 2), &write, &e), ERR_UNAVAILABLE);

@@ -156,7 +156,7 @@ TEST(restart, a_node_that_was_away_too_long_gets_a_checkpoint)
     static const struct away_case cases[] = {
         {"0", "0", "the last 1024 entries, for slow replicas", true},
         {"0", "16MiB", "slow replica n", false},
-        {"0", "384KiB", ", as far as max_slot_wal_keep_size", true},
+        {"0", "384KiB", ", limited by max_slot_wal_keep_size", true},
         {"1000", "0", "wal_keep_segments, 1000", false},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

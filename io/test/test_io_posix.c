@@ -242,7 +242,7 @@ TEST(io_posix, errors_name_the_path_the_call_and_the_reason)
     EXPECT_STR(f.err.text, story(&f, "rmdir: Not a directory", want));
     EXPECT_ERR(io_sync_dir(f.io, f.path, &f.err), ERR_IO);
     EXPECT_ERR(io_sync_dir(f.io, "/proc", &f.err), ERR_UNSUPPORTED); /* as on squashfs */
-    EXPECT_STR(f.err.text, "/proc: its file system syncs no directories");
+    EXPECT_STR(f.err.text, "/proc: its file system cannot sync directories");
     EXPECT_OK(io_unlink(f.io, f.path, &f.err));
     EXPECT_ERR(io_unlink(f.io, f.path, &f.err), ERR_NOT_FOUND);
     EXPECT_ERR(io_rename(f.io, f.path, f.dir, &f.err), ERR_NOT_FOUND);

@@ -363,7 +363,7 @@ TEST(io_twin, whole_copies_that_contradict_each_other_are_refused)
     forge(&f, "hard.0", MAGIC, 1, 7, "mine");
     forge(&f, "hard.1", MAGIC, 1, 7, "other");
     EXPECT_ERR(reopen(&f), ERR_CORRUPT);
-    EXPECT_CONTAINS(f.err.text, "both copies are whole, have sequence 7 and differ");
+    EXPECT_CONTAINS(f.err.text, "both copies are intact, have sequence 7 and differ");
     forge(&f, "hard.1", MAGIC, 1, 8, "other");
     EXPECT_OK(reopen(&f));
     EXPECT(holds(&f, text("other")));

@@ -174,7 +174,8 @@ static bool describe_fault(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_S
             return true;
         }
         if (f->others[i].said == STRANGER) {
-            add_text(text, "%s answers as %s: its advertise-peer is not as in the list of peers",
+            add_text(text,
+                     "%s answers as %s: its --advertise-peer differs from its address in --peers",
                      f->peers.items[i], f->others[i].who.peer_address);
             return true;
         }
@@ -210,18 +211,18 @@ static void describe_wait(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SI
     }
     size_t silent = count_said(f, NOTHING);
     if (f->own_at == 0) {
-        add_text(text, "cluster is not founded yet, %zu of %zu nodes are there",
+        add_text(text, "waiting to bootstrap the cluster, %zu of %zu nodes are present",
                  1 + count_said(f, EMPTY), f->peers.count);
     } else {
-        add_text(text, "waits for %s, the first of the list, to found the cluster",
+        add_text(text, "waiting for %s, the first peer in the list, to bootstrap the cluster",
                  f->peers.items[0]);
     }
     if (silent > 0) {
-        add_text(text, "; no answer yet from ");
+        add_text(text, "; no response yet from ");
         add_peers_that(f, NOTHING, text);
     }
     if (count_said(f, HOLDS_NOTHING) > 0) {
-        add_text(text, "; joined a cluster but hold nothing of it yet: ");
+        add_text(text, "; members of a cluster that have no data yet: ");
         add_peers_that(f, HOLDS_NOTHING, text);
     }
 }
@@ -399,7 +400,7 @@ static bool describe_twins(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_S
         for (size_t k = 0; k < i; k++) {
             const struct bootstrap_member *b = k == f->own_at ? &f->self : &f->others[k].who;
             if (strcmp(a->name, b->name) == 0) {
-                add_text(text, "%s and %s are both named %s: give each node a name of its own",
+                add_text(text, "%s and %s are both named %s: give each node a different name",
                          f->peers.items[k], f->peers.items[i], a->name);
                 return true;
             }
@@ -420,7 +421,7 @@ static bool may_found(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
         return false;
     }
     if (f->peers.count > LIMIT_VOTERS_MAX) {
-        add_text(text, "a cluster is founded by at most %d nodes, the list has %zu",
+        add_text(text, "a new cluster can have at most %d nodes, the list has %zu",
                  LIMIT_VOTERS_MAX, f->peers.count);
         return false;
     }
@@ -474,14 +475,14 @@ enum err_code bootstrap_open(const struct bootstrap_options *options, struct boo
     }
     size_t own_at = peers_find(&peers, own);
     if (own_at == peers.count) {
-        return err_set(e, ERR_INVALID,
-                       "the list of peers does not hold %s, the address of this node itself", own);
+        return err_set(e, ERR_INVALID, "--peers must include %s, the address of this node", own);
     }
     struct bootstrap_record record;
     if (options->record.size > 0 &&
         (bootstrap_record_decode(options->record, &record, e) != ERR_OK ||
          record.cluster_id != options->cluster_id)) {
-        return err_set(e, ERR_INVALID, "the founding record is not that of cluster %016" PRIx64,
+        return err_set(e, ERR_INVALID,
+                       "the bootstrap record does not belong to cluster %016" PRIx64,
                        options->cluster_id);
     }
     struct bootstrap *f = mem_zalloc(sizeof *f);

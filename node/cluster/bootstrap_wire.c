@@ -99,7 +99,7 @@ enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *o
     memset(out, 0, sizeof *out);
     out->configuration = bytes_of(b.data, 0);
     if (b.size > BOOTSTRAP_RECORD_SIZE_MAX) {
-        return err_set(e, ERR_CORRUPT, "founding record of %zu bytes", b.size);
+        return err_set(e, ERR_CORRUPT, "bootstrap record of %zu bytes", b.size);
     }
     struct cursor c = cursor_of(b);
     struct wire_field f;
@@ -110,7 +110,7 @@ enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *o
             break;
         case BOOTSTRAP_FOUNDERS:
             if (out->count == LIMIT_VOTERS_MAX) {
-                return err_set(e, ERR_CORRUPT, "founding record of more than %d founders",
+                return err_set(e, ERR_CORRUPT, "bootstrap record of more than %d founders",
                                LIMIT_VOTERS_MAX);
             }
             take_member(&c, &f, &out->members[out->count]);
@@ -124,7 +124,7 @@ enum err_code bootstrap_record_decode(struct bytes b, struct bootstrap_record *o
         }
     }
     if (c.bad || out->cluster_id == 0 || out->count == 0) {
-        return err_set(e, ERR_CORRUPT, "founding record of %zu bytes can't be read", b.size);
+        return err_set(e, ERR_CORRUPT, "bootstrap record of %zu bytes can't be read", b.size);
     }
     return ERR_OK;
 }

@@ -112,7 +112,7 @@ static bool judge_sender(const struct hard_state *own, const struct peer_hello *
         return false;
     }
     if (h->directory_id == 0 || h->start_counter == 0 || h->nonce == 0) {
-        judge_as(out, IDENTITY_BAD, "%s does not say which directory and start it is", h->name);
+        judge_as(out, IDENTITY_BAD, "%s did not send its directory id and start counter", h->name);
         return false;
     }
     if (h->directory_id == own->directory_id) {
@@ -125,7 +125,7 @@ static bool judge_sender(const struct hard_state *own, const struct peer_hello *
     if (h->cluster_id != 0 && own->cluster_id != 0 && h->cluster_id != own->cluster_id) {
         judge_as(out, IDENTITY_FOREIGN,
                  "%s belongs to cluster %016" PRIx64 ", %s to cluster %016" PRIx64
-                 ": one of them has another's data directory, or wrong peers",
+                 ": check the data directories and --peers of both nodes",
                  h->name, h->cluster_id, own->name, own->cluster_id);
         return false;
     }
@@ -137,8 +137,9 @@ static void judge_rolled_back(const struct peer_hello *h, const struct hard_stat
 {
     out->seen = *known;
     judge_as(out, IDENTITY_ROLLED_BACK,
-             "directory %016" PRIx64 " of %s is older than what was seen of it, or a copy: start "
-             "%" PRIu64 " (%016" PRIx64 ") after start %" PRIu64 " (%016" PRIx64 ")",
+             "directory %016" PRIx64
+             " of %s was restored from an older image or copied: start %" PRIu64 " (%016" PRIx64
+             ") after start %" PRIu64 " (%016" PRIx64 ")",
              h->directory_id, h->name, h->start_counter, h->nonce, known->counter, known->nonce);
 }
 
@@ -339,7 +340,7 @@ enum identity_fate identity_judge_refusal(const struct identity_standing *standi
     }
     return fate_as(text, IDENTITY_CONDEMNED,
                    "directory %016" PRIx64 ", start %" PRIu64
-                   ", was put back from an image or copied: start %" PRIu64 " (%016" PRIx64
+                   ", was restored from an image or copied: start %" PRIu64 " (%016" PRIx64
                    ") was seen, which was not made here",
                    s->directory_id, s->start_counter, refusal->seen_counter, refusal->seen_nonce);
 }

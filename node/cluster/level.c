@@ -24,21 +24,22 @@ enum kind {
 };
 
 #define CLUSTER "in a cluster the Raft log commits at every level: "
-#define LOCAL "the local WAL commits from here on: "
+#define LOCAL "the local WAL now commits the writes: "
 
 static const struct level_plan plans[] = {
-    [SAME] = {LEVEL_NOTHING, "it is that level already: nothing was done"},
-    [TO_OFF] = {LEVEL_SWITCH, "rows are not logged: those in a checkpoint survive a crash"},
-    [TO_SYNC] = {LEVEL_SWITCH, "rows are synced to the local WAL before a write is answered"},
-    [TO_FLUSH] = {LEVEL_SWITCH, "rows are with the file system before a write is answered"},
-    [TO_RAFT] = {LEVEL_RAFT, "Raft commits from here on: members can be added"},
+    [SAME] = {LEVEL_NOTHING, "the level is already set, so nothing changed"},
+    [TO_OFF] = {LEVEL_SWITCH, "rows are not logged, so only rows in a checkpoint survive a crash"},
+    [TO_SYNC] = {LEVEL_SWITCH, "rows are synced to the local WAL before a write is acknowledged"},
+    [TO_FLUSH] = {LEVEL_SWITCH,
+                  "rows are written to the file system before a write is acknowledged"},
+    [TO_RAFT] = {LEVEL_RAFT, "Raft now commits the writes, so members can be added"},
     [RAFT_TO_OFF] = {LEVEL_LOCAL, LOCAL "rows are not logged"},
-    [RAFT_TO_SYNC] = {LEVEL_LOCAL, LOCAL "rows are synced before a write is answered"},
+    [RAFT_TO_SYNC] = {LEVEL_LOCAL, LOCAL "rows are synced before a write is acknowledged"},
     [RAFT_TO_FLUSH] = {LEVEL_LOCAL,
-                       LOCAL "rows are with the file system before a write is answered"},
-    [ADD_COPY] = {LEVEL_SWITCH, CLUSTER "the local WAL holds a copy of the rows too"},
-    [REMOVE_COPY] = {LEVEL_SWITCH, CLUSTER "the local WAL holds no rows any more"},
-    [KEEP_COPY] = {LEVEL_SWITCH, CLUSTER "only whether the local copy is synced has changed"},
+                       LOCAL "rows are written to the file system before a write is acknowledged"},
+    [ADD_COPY] = {LEVEL_SWITCH, CLUSTER "the local WAL also stores a copy of the rows"},
+    [REMOVE_COPY] = {LEVEL_SWITCH, CLUSTER "the local WAL no longer stores rows"},
+    [KEEP_COPY] = {LEVEL_SWITCH, CLUSTER "only the syncing of the local copy has changed"},
     [KEEP_NONE] = {LEVEL_SETTING, CLUSTER "0 is as 3"},
 };
 

@@ -68,8 +68,8 @@ static void check_disk(struct member *m)
     if (takes_part && !is_weakened(m->options.weaken, WEAKEN_HANGS) && m->jobs.log_count > 0 &&
         m->now_ms >= m->jobs.log_progress_ms + limit_ms) {
         member_fail(m,
-                    "the disk of %s has not finished a write for %u ms: the node can't tell "
-                    "what is durable",
+                    "the disk of %s has not finished a write for %u ms: the node cannot know which "
+                    "writes are durable",
                     storage_dir(m->storage), limit_ms);
     }
 }

@@ -540,7 +540,7 @@ static void end_links_with_lost_responses(struct member *m)
         struct peer *p = &m->peers.items[i];
         if (p->response_lost) {
             p->response_lost = false;
-            m->host.disconnect(m->host.context, p->id, "no room for an answer");
+            m->host.disconnect(m->host.context, p->id, "the send queue is full");
         }
     }
 }
@@ -572,7 +572,7 @@ static void take_hello(struct member *m, uint64_t peer_id, struct bytes body)
     struct peer_hello hello;
     struct err e;
     if (peer_hello_decode(body, &hello, &e) != ERR_OK || hello.directory_id != peer_id) {
-        m->host.disconnect(m->host.context, peer_id, "a bad hello on an open link");
+        m->host.disconnect(m->host.context, peer_id, "an invalid handshake on an open connection");
         return;
     }
     judge(m, 0, &hello);
@@ -597,7 +597,7 @@ static void take_progress(struct member *m, uint64_t peer_id,
 static void take_join_refused(struct member *m, const Tidemark__Peer__V1__JoinRefused *refused)
 {
     char text[sizeof m->peers.refused];
-    (void)snprintf(text, sizeof text, "the leader says: %s", refused->reason);
+    (void)snprintf(text, sizeof text, "the leader reports: %s", refused->reason);
     if (strcmp(text, m->peers.refused) != 0) {
         log_warn(m->log, "node", "join-waits", "reason=\"%s\"", refused->reason);
         memcpy(m->peers.refused, text, sizeof text);

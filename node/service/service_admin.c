@@ -348,10 +348,12 @@ static void work_setting(struct job *job)
     struct admin_call *a = (struct admin_call *)call_of_job(job);
     struct tsdb *db = member_tsdb(a->call.service->member);
     struct buf setting = {0};
-    a->code = db == NULL
-                  ? err_set(&a->err, ERR_UNKNOWN_OUTCOME,
-                            "the setting is changed, but can't be shown: a checkpoint is installed")
-                  : tsdb_ask(db, TSDB_GET_SETTING, buf_bytes(&a->request), &setting, &a->err);
+    a->code =
+        db == NULL
+            ? err_set(
+                  &a->err, ERR_UNKNOWN_OUTCOME,
+                  "the setting is changed, but cannot be shown while a snapshot is being installed")
+            : tsdb_ask(db, TSDB_GET_SETTING, buf_bytes(&a->request), &setting, &a->err);
     wire_put_uint(&a->answer, PB_SET_SETTING_RESPONSE_INDEX, a->index);
     wire_put_item(&a->answer, PB_SET_SETTING_RESPONSE_SETTING, buf_bytes(&setting));
     wire_put_uint(&a->answer, PB_SET_SETTING_RESPONSE_WRITES_BLOCKED_MS, a->blocked_ms);
@@ -432,7 +434,7 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
     if (strcmp(name, "ts.dedup.rule") == 0) {
         (void)snprintf(a->note, sizeof a->note, "%s",
-                       "it holds for rows that come after the next checkpoint, which begins now");
+                       "it applies to rows written after the next checkpoint, which starts now");
     }
     struct buf body = {0};
     Tidemark__Log__V1__SetSetting setting;

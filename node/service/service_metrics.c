@@ -61,18 +61,18 @@ struct node_values {
 
 static const struct metric node_metrics[] = {
     {"tidemark_healthy", METRICS_GAUGE, "1: reads and changes can be served.", OF(healthy), false},
-    {"tidemark_has_leader", METRICS_GAUGE, "1: a leader is known. A node alone is its own.",
-     OF(has_leader), false},
+    {"tidemark_has_leader", METRICS_GAUGE,
+     "1: a leader is known. A standalone node is its own leader.", OF(has_leader), false},
     {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
     {"tidemark_stalled", METRICS_GAUGE,
      "1: this follower stores nothing although its leader has committed more.", OF(stalled), false},
     {"tidemark_contradiction", METRICS_GAUGE,
      "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
      OF(contradiction), false},
-    {"tidemark_disk_full", METRICS_GAUGE, "1: writes are refused, or a checkpoint waits for room.",
-     OF(disk_full), false},
-    {"tidemark_disk_free_bytes", METRICS_GAUGE, "Free space where the data directory is.",
-     OF(disk_free), false},
+    {"tidemark_disk_full", METRICS_GAUGE,
+     "1: writes are refused, or a checkpoint waits for disk space.", OF(disk_full), false},
+    {"tidemark_disk_free_bytes", METRICS_GAUGE,
+     "Free space on the file system of the data directory.", OF(disk_free), false},
     {"tidemark_raft_term", METRICS_GAUGE, "Current term.", OF(term), false},
     {"tidemark_commit_index", METRICS_GAUGE, "Last change known as committed.", OF(commit_index),
      false},
@@ -85,7 +85,7 @@ static const struct metric node_metrics[] = {
      "When the newest checkpoint became durable, since 1970.", OF(checkpoint_time_us), true},
     {"tidemark_checkpoint_duration_seconds", METRICS_GAUGE, "How long the newest checkpoint took.",
      OF(checkpoint_us), true},
-    {"tidemark_checkpoint_size_bytes", METRICS_GAUGE, "What the newest checkpoint wrote.",
+    {"tidemark_checkpoint_size_bytes", METRICS_GAUGE, "Bytes that the newest checkpoint wrote.",
      OF(checkpoint_size), false},
     {"tidemark_wal_level", METRICS_GAUGE, "ts.wal.wal_level: 0 off, 1 sync, 2 flush, 3 byrl.",
      OF(wal_level), false},
@@ -93,28 +93,29 @@ static const struct metric node_metrics[] = {
      OF(cluster_version), false},
     {"tidemark_starts_total", METRICS_COUNTER, "Starts of this data directory.", OF(starts), false},
     {"tidemark_writes_total", METRICS_COUNTER, "Write requests acknowledged.", OF(writes), false},
-    {"tidemark_rows_written_total", METRICS_COUNTER, "Rows of these requests.", OF(rows), false},
+    {"tidemark_rows_written_total", METRICS_COUNTER, "Rows in acknowledged write requests.",
+     OF(rows), false},
     {"tidemark_scans_total", METRICS_COUNTER, "Scans served.", OF(reads), false},
-    {"tidemark_parts_damaged_total", METRICS_COUNTER, "Parts of checkpoints found damaged.",
-     OF(parts_found), false},
-    {"tidemark_parts_refilled_total", METRICS_COUNTER, "Damaged parts taken from another node.",
+    {"tidemark_parts_damaged_total", METRICS_COUNTER, "Corrupt parts found.", OF(parts_found),
+     false},
+    {"tidemark_parts_refilled_total", METRICS_COUNTER, "Corrupt parts repaired from replicas.",
      OF(parts_refilled), false},
     {"tidemark_parts_dropped_total", METRICS_COUNTER,
-     "Damaged parts that were no longer needed before they were refilled.", OF(parts_dropped),
-     false},
-    {"tidemark_parts_waiting", METRICS_GAUGE, "Damaged parts that wait for a node that has them.",
+     "Corrupt parts that became obsolete before they were repaired.", OF(parts_dropped), false},
+    {"tidemark_parts_waiting", METRICS_GAUGE, "Corrupt parts that wait for an intact copy.",
      OF(parts_waiting), false},
-    {"tidemark_scrubbed_bytes_total", METRICS_COUNTER, "Logs and parts read to find damage.",
-     OF(scrubbed), false},
-    {"tidemark_scrub_rounds_parts_total", METRICS_COUNTER, "Times that all parts were read.",
+    {"tidemark_scrubbed_bytes_total", METRICS_COUNTER,
+     "Bytes of logs and parts that the scrubber has read.", OF(scrubbed), false},
+    {"tidemark_scrub_rounds_parts_total", METRICS_COUNTER, "Complete scrubs of all parts.",
      OF(rounds_parts), false},
-    {"tidemark_scrub_rounds_logs_total", METRICS_COUNTER, "Times that the Raft log was read.",
+    {"tidemark_scrub_rounds_logs_total", METRICS_COUNTER, "Complete scrubs of the Raft log.",
      OF(rounds_logs), false},
     {"tidemark_recovery_duration_seconds", METRICS_GAUGE,
-     "How long this start took to open and replay the log of a node alone.", OF(recovery_us), true},
-    {"tidemark_recovery_left_bytes", METRICS_GAUGE, "What is still to be replayed.",
+     "How long this start took to open and replay the log of a standalone node.", OF(recovery_us),
+     true},
+    {"tidemark_recovery_left_bytes", METRICS_GAUGE, "Bytes of log that remain to be replayed.",
      OF(recovery_left), false},
-    {"tidemark_memory_in_use_bytes", METRICS_GAUGE, "Memory asked for by the node's own code.",
+    {"tidemark_memory_in_use_bytes", METRICS_GAUGE, "Memory allocated by the node's own code.",
      OF(memory), false},
 };
 
@@ -170,7 +171,7 @@ static void put_role(struct buf *out, enum service_role role)
         [ROLE_FORMING] = "forming",   [ROLE_REPAIRING] = "repairing",
         [ROLE_SPARE] = "spare",
     };
-    metrics_text_family(out, name, METRICS_GAUGE, "1 for what this node is now.");
+    metrics_text_family(out, name, METRICS_GAUGE, "1 for the current role of this node.");
     for (size_t i = ROLE_FOLLOWER; i < COUNT(roles); i++) {
         metrics_text_uint(out, name, (struct metrics_label){"role", roles[i]}, role == i);
     }
@@ -180,9 +181,9 @@ static void put_info(struct buf *out, const struct member_status *s)
 {
     struct metrics_label version = {"version", TIDEMARK_VERSION};
     struct metrics_label node = {"name", s->name};
-    metrics_text_family(out, "tidemark_build_info", METRICS_GAUGE, "The version that runs.");
+    metrics_text_family(out, "tidemark_build_info", METRICS_GAUGE, "The running version.");
     metrics_text_uint(out, "tidemark_build_info", version, 1);
-    metrics_text_family(out, "tidemark_node_info", METRICS_GAUGE, "What people call this node.");
+    metrics_text_family(out, "tidemark_node_info", METRICS_GAUGE, "The name of this node.");
     metrics_text_uint(out, "tidemark_node_info", node, 1);
 }
 
@@ -199,11 +200,11 @@ struct log_values {
 #define OF(field) offsetof(struct log_values, field)
 
 static const struct metric log_metrics[] = {
-    {"tidemark_log_first_index", METRICS_GAUGE, "First entry held.", OF(index_first), false},
-    {"tidemark_log_last_index", METRICS_GAUGE, "Last entry held.", OF(index_last), false},
+    {"tidemark_log_first_index", METRICS_GAUGE, "First entry in the log.", OF(index_first), false},
+    {"tidemark_log_last_index", METRICS_GAUGE, "Last entry in the log.", OF(index_last), false},
     {"tidemark_log_synced_index", METRICS_GAUGE, "Last entry synced.", OF(index_durable), false},
     {"tidemark_log_end_bytes", METRICS_GAUGE, "End of the log, as a position.", OF(lsn_end), false},
-    {"tidemark_log_synced_bytes", METRICS_GAUGE, "Position up to which it is synced.",
+    {"tidemark_log_synced_bytes", METRICS_GAUGE, "Position up to which the log is synced.",
      OF(lsn_durable), false},
     {"tidemark_log_checkpoint_bytes", METRICS_GAUGE,
      "Position where a replay from the last checkpoint begins.", OF(lsn_checkpoint), false},
@@ -213,19 +214,19 @@ static const struct metric log_metrics[] = {
     {"tidemark_log_segment_size_bytes", METRICS_GAUGE, "Size of one file.", OF(segment_size),
      false},
     {"tidemark_log_records_total", METRICS_COUNTER, "Records written.", OF(records), false},
-    {"tidemark_log_written_bytes_total", METRICS_COUNTER, "Bytes of these records.", OF(size),
-     false},
+    {"tidemark_log_written_bytes_total", METRICS_COUNTER, "Bytes of the records appended.",
+     OF(size), false},
     {"tidemark_log_buffers_full_total", METRICS_COUNTER,
      "Writes made because wal_buffers was full.", OF(buffers_full), false},
-    {"tidemark_log_holes", METRICS_GAUGE, "Entries lost to damage and not repaired yet.", OF(holes),
+    {"tidemark_log_holes", METRICS_GAUGE, "Corrupt entries that are not repaired yet.", OF(holes),
      false},
-    {"tidemark_log_holes_found_total", METRICS_COUNTER, "Entries found damaged.", OF(found), false},
-    {"tidemark_log_holes_filled_total", METRICS_COUNTER, "Damaged entries taken from another node.",
+    {"tidemark_log_holes_found_total", METRICS_COUNTER, "Corrupt entries found.", OF(found), false},
+    {"tidemark_log_holes_filled_total", METRICS_COUNTER, "Corrupt entries repaired from replicas.",
      OF(filled), false},
     {"tidemark_log_holes_dropped_total", METRICS_COUNTER,
-     "Damaged entries proved as never committed.", OF(dropped), false},
+     "Corrupt entries dropped because they were never committed.", OF(dropped), false},
     {"tidemark_log_torn_records", METRICS_GAUGE,
-     "Records cut by a crash, never acknowledged, at the last open.", OF(torn), false},
+     "Torn records, never acknowledged, that the last start discarded.", OF(torn), false},
 };
 
 #undef OF
@@ -306,26 +307,26 @@ struct outer_values {
 static const struct metric outer_metrics[] = {
     {"tidemark_grpc_connections", METRICS_GAUGE, "Connections of clients.", OF(grpc_connections),
      false},
-    {"tidemark_grpc_calls_open", METRICS_GAUGE, "Calls under way.", OF(grpc_open), false},
+    {"tidemark_grpc_calls_open", METRICS_GAUGE, "Calls in progress.", OF(grpc_open), false},
     {"tidemark_grpc_calls_total", METRICS_COUNTER, "Calls begun.", OF(grpc_started), false},
     {"tidemark_grpc_calls_refused_total", METRICS_COUNTER,
      "Calls refused for their size, form or number.", OF(grpc_refused), false},
     {"tidemark_grpc_calls_cancelled_total", METRICS_COUNTER,
-     "Calls whose client left or whose time was over.", OF(grpc_cancelled), false},
+     "Calls that were cancelled or timed out.", OF(grpc_cancelled), false},
     {"tidemark_http_connections", METRICS_GAUGE, "Connections of clients.", OF(http_connections),
      false},
-    {"tidemark_http_requests_open", METRICS_GAUGE, "Requests under way.", OF(http_open), false},
+    {"tidemark_http_requests_open", METRICS_GAUGE, "Requests in progress.", OF(http_open), false},
     {"tidemark_http_requests_total", METRICS_COUNTER, "Requests begun.", OF(http_taken), false},
     {"tidemark_http_requests_refused_total", METRICS_COUNTER,
      "Requests refused for their size, form or path.", OF(http_refused), false},
     {"tidemark_http_requests_lost_total", METRICS_COUNTER,
-     "Requests whose client left before the answer.", OF(http_lost), false},
+     "Requests whose client disconnected before the response.", OF(http_lost), false},
     {"process_cpu_seconds_total", METRICS_COUNTER, "User and system time of all threads.",
      OF(cpu_us), true},
-    {"process_resident_memory_bytes", METRICS_GAUGE, "Memory that is in RAM.", OF(resident), false},
+    {"process_resident_memory_bytes", METRICS_GAUGE, "Resident memory.", OF(resident), false},
     {"process_virtual_memory_bytes", METRICS_GAUGE, "Address space.", OF(virtual_size), false},
     {"process_open_fds", METRICS_GAUGE, "Open file descriptors.", OF(files), false},
-    {"process_max_fds", METRICS_GAUGE, "How many there may be.", OF(files_max), false},
+    {"process_max_fds", METRICS_GAUGE, "Limit on open file descriptors.", OF(files_max), false},
     {"process_start_time_seconds", METRICS_GAUGE, "When the process began to serve, since 1970.",
      OF(start_us), true},
 };

@@ -207,7 +207,7 @@ static enum err_code check_sender(const struct http_request *r, const struct inf
     }
     if (influx_plan_changes(s) && strcmp(method, "POST") != 0 &&
         (strcmp(method, "GET") != 0 || is_from_browser(r))) {
-        return err_set(e, ERR_INVALID, "changes are taken by POST only from a browser");
+        return err_set(e, ERR_INVALID, "a browser must send changes with POST");
     }
     return ERR_OK;
 }

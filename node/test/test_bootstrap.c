@@ -197,7 +197,7 @@ TEST(bootstrap, a_list_without_its_own_address_is_refused)
     struct err e = {0};
     struct bootstrap_options options = {.self = member(A, "n1", "h9:1"), .peers = &peers};
     EXPECT_ERR(bootstrap_open(&options, &out, &e), ERR_INVALID);
-    EXPECT_STR(e.text, "the list of peers does not hold h9:1, the address of this node itself");
+    EXPECT_STR(e.text, "--peers must include h9:1, the address of this node");
     options.self = member(A, "n1", three[0]);
     memcpy(peers.items[0], "z", 2);
     EXPECT_ERR(bootstrap_open(&options, &out, &e), ERR_INVALID);
@@ -217,7 +217,7 @@ TEST(bootstrap, a_record_of_another_cluster_is_refused)
                                         .cluster_id = CLUSTER + 1,
                                         .record = buf_bytes(&record)};
     EXPECT_ERR(bootstrap_open(&options, &out, &e), ERR_INVALID);
-    EXPECT_STR(e.text, "the founding record is not that of cluster 0000000000000778");
+    EXPECT_STR(e.text, "the bootstrap record does not belong to cluster 0000000000000778");
     options.cluster_id = CLUSTER;
     EXPECT_OK(bootstrap_open(&options, &out, &e));
     EXPECT(bootstrap_is_settled(out));
@@ -273,14 +273,15 @@ TEST(bootstrap, it_waits_for_every_listed_peer_and_says_for_whom)
     tick(f);
     const struct bootstrap_action *wait = find_action(f, BOOTSTRAP_WAIT);
     REQUIRE(wait != NULL);
-    EXPECT_STR(wait->text, "cluster is not founded yet, 1 of 3 nodes are there; no answer yet from "
-                           "h2:1, h3:1");
+    EXPECT_STR(wait->text, "waiting to bootstrap the cluster, 1 of 3 nodes are present; no "
+                           "response yet from h2:1, h3:1");
     tick(f);
     EXPECT(find_action(f, BOOTSTRAP_WAIT) == NULL); /* nothing new */
     up(f, three[1]);
     say_empty(f, 1);
-    EXPECT_STR(bootstrap_text(f->bootstrap),
-               "cluster is not founded yet, 2 of 3 nodes are there; no answer yet from h3:1");
+    EXPECT_STR(
+        bootstrap_text(f->bootstrap),
+        "waiting to bootstrap the cluster, 2 of 3 nodes are present; no response yet from h3:1");
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     fixture_close(f);
 }
@@ -291,12 +292,12 @@ TEST(bootstrap, nobody_but_the_first_of_the_list_founds)
     up(f, three[0]);
     up(f, three[2]);
     say_empty(f, 0);
-    EXPECT_STR(bootstrap_text(f->bootstrap), "waits for h1:1, the first of the list, to found the "
-                                             "cluster; no answer yet from h3:1");
+    EXPECT_STR(bootstrap_text(f->bootstrap), "waiting for h1:1, the first peer in the list, to "
+                                             "bootstrap the cluster; no response yet from h3:1");
     say_empty(f, 2);
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "waits for h1:1, the first of the list, to found the cluster");
+               "waiting for h1:1, the first peer in the list, to bootstrap the cluster");
     fixture_close(f);
 }
 
@@ -352,7 +353,7 @@ TEST(bootstrap, two_nodes_of_one_name_are_refused)
     say_empty(f, 2);
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "h2:1 and h3:1 are both named n3: give each node a name of its own");
+               "h2:1 and h3:1 are both named n3: give each node a different name");
     twin = empty_answer(f->asked[1], 1);
     twin.answerer.directory_id = C;
     answer(f, &twin);
@@ -399,7 +400,7 @@ TEST(bootstrap, a_peer_that_answers_under_another_address_is_named)
     answer(f, &stranger);
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "h2:1 answers as other:1: its advertise-peer is not as in the list of peers");
+               "h2:1 answers as other:1: its --advertise-peer differs from its address in --peers");
     say_empty(f, 1); /* mended */
     EXPECT(find_action(f, BOOTSTRAP_FOUND) != NULL);
     fixture_close(f);
@@ -427,7 +428,7 @@ TEST(bootstrap, more_nodes_than_can_vote_join_but_do_not_found)
     }
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "a cluster is founded by at most 7 nodes, the list has 8");
+               "a new cluster can have at most 7 nodes, the list has 8");
     fixture_close(f);
 }
 
@@ -501,8 +502,8 @@ TEST(bootstrap, one_that_holds_nothing_of_its_cluster_is_neither_empty_nor_joine
     EXPECT_UINT(count_actions(f, BOOTSTRAP_WAIT), 1);
     EXPECT_UINT(f->actions.count, 1);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "cluster is not founded yet, 2 of 3 nodes are there; joined a cluster but hold "
-               "nothing of it yet: h3:1");
+               "waiting to bootstrap the cluster, 2 of 3 nodes are present; members of a cluster "
+               "that have no data yet: h3:1");
     buf_deinit(&record);
     fixture_close(f);
 }

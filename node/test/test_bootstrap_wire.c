@@ -261,7 +261,7 @@ TEST(bootstrap_wire, a_record_has_founders_and_a_size)
     static const uint8_t large[BOOTSTRAP_RECORD_SIZE_MAX + 1] = {0};
     struct err e = {0};
     EXPECT_ERR(bootstrap_record_decode(bytes_of(large, sizeof large), &out, &e), ERR_CORRUPT);
-    EXPECT_STR(e.text, "founding record of 8193 bytes");
+    EXPECT_STR(e.text, "bootstrap record of 8193 bytes");
 }
 
 /* The largest record that can be made fits where it is kept. */

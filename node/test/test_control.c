@@ -225,7 +225,7 @@ TEST(control, a_missing_one_is_told_from_a_damaged_one)
     fake_disk_flip_bit(f.disk, "control.1", 40, 3);
     fake_disk_flip_bit(f.disk, "control.0", 30, 1);
     EXPECT_ERR(reopen(&f), ERR_CORRUPT);
-    EXPECT_CONTAINS(f.err.text, "control: no copy is whole");
+    EXPECT_CONTAINS(f.err.text, "control: neither copy is intact");
     fixture_close(&f);
 }
 

@@ -427,7 +427,7 @@ TEST(hard_state, a_missing_one_is_told_from_a_damaged_one)
     fake_disk_flip_bit(f->disk, "hard-state.0", 40, 3);
     fake_disk_flip_bit(f->disk, "hard-state.1", 30, 1);
     EXPECT_ERR(reopen(f), ERR_CORRUPT);
-    EXPECT_CONTAINS(f->err.text, "hard-state: no copy is whole");
+    EXPECT_CONTAINS(f->err.text, "hard-state: neither copy is intact");
     fixture_close(f);
 }
 

@@ -103,7 +103,7 @@ TEST(host_lines, a_table_made_after_the_checkpoint_is_not_denied_while_the_log_i
     solo_start(s);
     serve(&f);
     EXPECT_INT(ask(&f, line), 503);
-    EXPECT_CONTAINS(http_ask_body(&f.answer), "this node serves no reads now: replaying");
+    EXPECT_CONTAINS(http_ask_body(&f.answer), "this node cannot serve reads now: replaying");
     s->hold[LANE_APPLY] = false;
     solo_run(s, 1500);
     EXPECT_INT(ask(&f, line), 204);

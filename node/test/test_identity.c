@@ -175,8 +175,8 @@ TEST(identity, an_older_start_is_refused_by_name)
     see(f, 6, 0x666);
     EXPECT_INT(judge(f), IDENTITY_ROLLED_BACK);
     EXPECT_STR(f->judged.text,
-               "directory 00000000000000bb of n2 is older than what was seen of it, or a copy: "
-               "start 5 (0000000000000555) after start 6 (0000000000000666)");
+               "directory 00000000000000bb of n2 was restored from an older image or copied: start "
+               "5 (0000000000000555) after start 6 (0000000000000666)");
     fixture_close(f);
 }
 
@@ -242,8 +242,8 @@ TEST(identity, another_cluster_is_refused)
     f->hello.cluster_id = CLUSTER + 1;
     EXPECT_INT(judge(f), IDENTITY_FOREIGN);
     EXPECT_STR(f->judged.text,
-               "n2 belongs to cluster 0000000000000078, n1 to cluster 0000000000000077: one of "
-               "them has another's data directory, or wrong peers");
+               "n2 belongs to cluster 0000000000000078, n1 to cluster 0000000000000077: check the "
+               "data directories and --peers of both nodes");
     fixture_close(f);
 }
 
@@ -290,7 +290,7 @@ TEST(identity, nonsense_is_refused)
     f->hello.start_counter = 5;
     f->hello.nonce = 0;
     EXPECT_INT(judge(f), IDENTITY_BAD);
-    EXPECT_STR(f->judged.text, "n2 does not say which directory and start it is");
+    EXPECT_STR(f->judged.text, "n2 did not send its directory id and start counter");
     fixture_close(f);
 }
 
@@ -414,7 +414,7 @@ TEST(identity, a_condemnation_names_both_starts)
     struct identity_standing standing = {&f->state, false, voters, 3};
     char text[IDENTITY_TEXT_SIZE];
     EXPECT_INT(identity_judge_refusal(&standing, PEER, &refusal, text), IDENTITY_CONDEMNED);
-    EXPECT_STR(text, "directory 00000000000000aa, start 3, was put back from an image or copied: "
+    EXPECT_STR(text, "directory 00000000000000aa, start 3, was restored from an image or copied: "
                      "start 4 (0000000000000444) was seen, which was not made here");
     fixture_close(f);
 }

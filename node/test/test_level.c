@@ -19,7 +19,7 @@ TEST(level, every_change_is_defined_and_says_what_it_means)
         EXPECT((plan.step == LEVEL_NOTHING) == (from == to));
         REQUIRE(plan.note != NULL);
         EXPECT(plan.note[0] != '\0');
-        EXPECT((strstr(plan.note, "nothing was done") != NULL) == (from == to));
+        EXPECT((strstr(plan.note, "nothing changed") != NULL) == (from == to));
         EXPECT((strstr(plan.note, "in a cluster") != NULL) == (!alone && from != to));
     }
 }

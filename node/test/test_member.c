@@ -30,8 +30,8 @@ TEST(member, a_directory_that_gave_up_its_id_does_not_serve_alone)
     EXPECT(status.directory_id != old_id);
     EXPECT_UINT(status.cluster_id, cluster_id);
     EXPECT(!status.healthy);
-    EXPECT_CONTAINS(status.message, "waits to take part in cluster");
-    EXPECT_CONTAINS(status.message, "start it with --peers");
+    EXPECT_CONTAINS(status.message, "waiting to join cluster");
+    EXPECT_CONTAINS(status.message, "start this node with --peers");
     EXPECT_ERR(solo_write(&s, 1000), ERR_UNAVAILABLE);
     solo_close(&s);
 }

@@ -200,8 +200,9 @@ static void expect_refused(struct solo *s, const char *manifest)
 {
     EXPECT(s->stopped);
     EXPECT_INT(s->exit_code, 1);
-    EXPECT_STR(s->reason, "/data/tsdb holds checkpoints of another node: 'tidemarkd salvage' takes "
-                          "them over");
+    EXPECT_STR(
+        s->reason,
+        "/data/tsdb contains checkpoints of another node; run 'tidemarkd salvage' to use them");
     EXPECT(fake_disk_has(s->disk, manifest));
 }
 

@@ -302,8 +302,7 @@ TEST(member_compaction, that_waits_for_room_is_told_to_the_operator)
         member_compaction_tick(m);
     }
     EXPECT_INT(lines, 1);
-    EXPECT_CONTAINS(member_status(m).message,
-                    "files of rows can't be merged before /data has room");
+    EXPECT_CONTAINS(member_status(m).message, "compaction waits until /data has another");
     m->log = NULL;
     solo_close(&s);
 }

@@ -452,7 +452,8 @@ static bool survives_a_checkpoint_without_room(unsigned weaken)
     solo_run(&s, MINUTES_MS + CHECKPOINT_MS); /* the last try is a while ago */
     bool survives = !s.stopped;
     if (survives) {
-        EXPECT_CONTAINS(member_status(s.member).message, "disk full: a checkpoint waits for room");
+        EXPECT_CONTAINS(member_status(s.member).message,
+                        "disk full: a checkpoint waits for disk space");
         EXPECT(fake_disk_faults_seen(s.disk) <= TRIES_MAX); /* each writes all over again */
     }
     fake_disk_clear_faults(s.disk);

@@ -17,7 +17,7 @@ TEST(member_leadership, a_standalone_node_has_no_leadership_to_transfer)
 {
     struct solo s;
     solo_open(&s, (struct solo_options){.wal_level = 2});
-    expect_refused(&s, "", ERR_STATE, "without Raft");
+    expect_refused(&s, "", ERR_STATE, "a standalone node");
     solo_close(&s);
 }
 

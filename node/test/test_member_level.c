@@ -148,7 +148,7 @@ TEST(member_level, all_sixteen_changes_of_a_node_alone_keep_every_row_under_load
         expect_level(&s, to);
         expect_written(&s, &l);
         if (from == to) {
-            EXPECT_CONTAINS(l.set.text, "nothing was done");
+            EXPECT_CONTAINS(l.set.text, "nothing changed");
             EXPECT_UINT(l.set.reply.blocked_ms, 0);
             EXPECT_UINT(member_status(s.member).checkpoint_index, before);
             solo_close(&s);

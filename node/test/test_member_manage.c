@@ -163,14 +163,14 @@ TEST(member_manage, who_can_not_join_now_is_told_why)
     solo_open(&s, (struct solo_options){.wal_level = 2});
     solo_run(&s, LONG_MS);
     solo_connect(&s, FIRST, "n2");
-    expect_refused(&s, FIRST, "n2", "set ts.wal.wal_level = 3");
+    expect_refused(&s, FIRST, "n2", "set ts.wal.wal_level to 3");
     solo_close(&s);
     open_leader(&s);
     solo_connect(&s, FIRST, "n2");
     expect_joins(&s, FIRST, "n2");
     EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "1"));
     solo_connect(&s, FIRST + 1, "n3");
-    expect_refused(&s, FIRST + 1, "n3", "grows at ts.wal.wal_level = 3 alone");
+    expect_refused(&s, FIRST + 1, "n3", "only at ts.wal.wal_level 3");
     member_peer_down(s.member, FIRST);
     solo_connect(&s, FIRST + 2, "n2"); /* back with an empty disk */
     expect_joins(&s, FIRST + 2, "n2");
@@ -306,7 +306,7 @@ TEST(member_manage, a_new_leader_does_not_grow_by_the_level_of_an_old_state)
     solo_connect(&s, FIRST + 1, "n3");
     keep_asking(&s, FIRST + 1, "n3");
     s.hold[LANE_APPLY] = false;
-    expect_refused(&s, FIRST + 1, "n3", "grows at ts.wal.wal_level = 3 alone");
+    expect_refused(&s, FIRST + 1, "n3", "only at ts.wal.wal_level 3");
     solo_close(&s);
 }
 
@@ -337,12 +337,12 @@ TEST(member_manage, the_name_of_a_member_that_runs_is_taken)
     solo_connect(&s, FIRST, "n2");
     expect_joins(&s, FIRST, "n2");
     solo_connect(&s, FIRST + 1, "n2");
-    expect_refused(&s, FIRST + 1, "n2", "has its name");
-    expect_refused(&s, FIRST + 1, "n1", "has its name"); /* ours */
+    expect_refused(&s, FIRST + 1, "n2", "the same name");
+    expect_refused(&s, FIRST + 1, "n1", "the same name"); /* ours */
     EXPECT_ERR(change(&s, MEMBER_ADD, "n2", FIRST + 1), ERR_STATE);
     say_progress(&s, FIRST);
     member_peer_down(s.member, FIRST); /* it restarts */
-    expect_refused(&s, FIRST + 1, "n2", "ran beside it in the last hour has its name");
+    expect_refused(&s, FIRST + 1, "n2", "ran at the same time in the last hour");
     s.now_ms += 3600000; /* it is lost */
     expect_joins(&s, FIRST + 1, "n2");
     solo_close(&s);
@@ -358,7 +358,7 @@ TEST(member_manage, a_person_puts_a_node_in_the_place_of_one_that_ran_beside_it)
     solo_run(&s, LONG_MS);
     say_progress(&s, FIRST);
     member_peer_down(s.member, FIRST);
-    expect_refused(&s, FIRST + 1, "n2", "or say 'tidemark node add'");
+    expect_refused(&s, FIRST + 1, "n2", "or run 'tidemark node add'");
     EXPECT_OK(change(&s, MEMBER_ADD, "n2", FIRST + 1));
     solo_close(&s);
 }
@@ -429,7 +429,7 @@ TEST(member_manage, a_node_that_may_not_join_shows_why)
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REFUSED;
     message.join_refused = &refused;
     solo_say(&s, FIRST, &message);
-    EXPECT_CONTAINS(member_status(s.member).message, "waits to take part in cluster");
+    EXPECT_CONTAINS(member_status(s.member).message, "waiting to join cluster");
     EXPECT_CONTAINS(member_status(s.member).message, reason);
     solo_close(&s);
 }

@@ -31,8 +31,9 @@ TEST(member_memory, the_status_says_what_writes_wait_for_until_the_checkpoint_is
     s.now_ms += 3000;
     solo_run(&s, 100);
     EXPECT_CONTAINS(member_status(s.member).message, "writes wait while");
-    EXPECT_CONTAINS(member_status(s.member).message,
-                    "ts.mem_segment_size.max_limit is 1048576: a checkpoint is written, since 3 s");
+    EXPECT_CONTAINS(
+        member_status(s.member).message,
+        "ts.mem_segment_size.max_limit is 1048576: a checkpoint has been running for 3 s");
     EXPECT(member_status(s.member).healthy); /* it serves reads */
     s.hold[LANE_POOL] = false;
     solo_run(&s, 1000);

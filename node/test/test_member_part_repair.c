@@ -66,8 +66,8 @@ static void expect_lost(struct solo *s)
     EXPECT_UINT(status.damage.parts_found, 1);
     EXPECT_UINT(status.damage.parts_waiting, 1);
     EXPECT_UINT(status.damage.parts_refilled, 0);
-    EXPECT_CONTAINS(status.message, "is damaged");
-    EXPECT_CONTAINS(status.message, "its rows can't be read; all others can");
+    EXPECT_CONTAINS(status.message, "is corrupt");
+    EXPECT_CONTAINS(status.message, "its rows cannot be read; all other rows can");
 }
 
 static void open_with_part(struct solo *s, unsigned level)
@@ -341,7 +341,7 @@ TEST(member_part_repair, a_part_waits_for_room_and_gives_back_what_it_took)
     }
     char message[ERR_TEXT_SIZE];
     member_part_repair_message(s.member, message, sizeof message);
-    EXPECT_CONTAINS(message, "waits for room on the disk");
+    EXPECT_CONTAINS(message, "waiting for disk space");
     fake_disk_set_capacity(s.disk, 0);
     run_beside_twin(&s, &t, 60000);
     EXPECT_UINT(member_status(s.member).damage.parts_refilled, 1);

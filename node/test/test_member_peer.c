@@ -257,7 +257,8 @@ TEST(member_peer, a_leader_takes_no_writes_for_followers_without_room)
         say_room(&s, id, false);
     }
     EXPECT_ERR(solo_write(&s, 1), ERR_NO_SPACE);
-    EXPECT_CONTAINS(s.text, "disk full: no majority has room, other has none");
+    EXPECT_CONTAINS(s.text,
+                    "disk full: a majority of the nodes is out of disk space, including other");
     EXPECT_OK(solo_set(&s, "wal_keep_segments", "0"));
     say_room(&s, PEER, true);
     EXPECT_OK(solo_write(&s, 1));

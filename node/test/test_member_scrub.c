@@ -140,7 +140,7 @@ TEST(member_scrub, finds_a_damaged_part_that_nobody_reads)
     solo_run(&s, 2 * ROUND_MS);
     EXPECT_UINT(damage_of(&s).parts_found, 1);
     EXPECT_UINT(damage_of(&s).parts_waiting, 1);
-    EXPECT_CONTAINS(member_status(s.member).message, "is damaged");
+    EXPECT_CONTAINS(member_status(s.member).message, "is corrupt");
     solo_close(&s);
 }
 

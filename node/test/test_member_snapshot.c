@@ -711,7 +711,7 @@ TEST(member_snapshot, a_term_that_rises_while_the_log_waits_for_room_stays)
                                                           .for_ever = true,
                                                           .code = ERR_NO_SPACE});
     use(&s);
-    EXPECT_CONTAINS(m->message, "a checkpoint from a peer waits for room");
+    EXPECT_CONTAINS(m->message, "installing a snapshot waits for disk space");
     EXPECT_UINT(member_hard(m)->term, term);
     raise_term(&s.taker, ++term);
     fake_disk_clear_faults(s.taker.disk);

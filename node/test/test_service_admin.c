@@ -98,7 +98,7 @@ TEST(service_admin, changes_the_level_and_says_what_it_means)
     Tidemark__V1__SetSettingResponse *s =
         live_reply(&f.client, &tidemark__v1__set_setting_response__descriptor);
     REQUIRE(s != NULL && s->setting != NULL);
-    EXPECT_CONTAINS(s->note, "Raft commits from here on");
+    EXPECT_CONTAINS(s->note, "Raft now commits");
     tidemark__v1__set_setting_response__free_unpacked(s, NULL);
     live_expect_durability(&f, TIDEMARK__V1__DURABILITY__MAJORITY);
     EXPECT_INT(set(&f, "ts.wal.wal_level", "1"), GRPC_OK);

@@ -56,7 +56,7 @@ TEST(service_query, nothing_is_changed_by_get_from_a_browser)
             what, sizeof what,
             "GET /query?q=CREATE%%20DATABASE%%20plant HTTP/1.1\r\n%s\r\nX-Rest:", headers[i]);
         EXPECT_INT(http_ask(port, what, &answer), 400);
-        EXPECT_CONTAINS(http_ask_body(&answer), "by POST only");
+        EXPECT_CONTAINS(http_ask_body(&answer), "with POST");
     }
     EXPECT_INT(http_ask(port, "HEAD /query?q=CREATE%20DATABASE%20plant", &answer), 400);
     EXPECT_INT(http_ask(port, "GET /query?q=SHOW%20DATABASES", &answer), 200);

@@ -54,7 +54,7 @@ TEST(command, every_cut_is_refused)
         struct command got;
         struct err e;
         EXPECT_ERR(command_next(&cursor, &got, &e), ERR_CORRUPT);
-        EXPECT_STR(e.text, "a command of the log entry is cut short");
+        EXPECT_STR(e.text, "a command of the log entry is truncated");
     }
     buf_deinit(&entry);
 }

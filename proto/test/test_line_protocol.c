@@ -163,13 +163,13 @@ TEST(line_protocol, a_bad_line_says_why_and_the_next_is_read)
         {"m v=", "a field has no value"},
         {"m v=1,w", "a field is not written as name=value"},
         {"m v=NaN", "a field's value is neither number, boolean nor text in quotes"},
-        {"m v=1x", "something stands behind a field's value"},
-        {"m v=99999999999999999999i", "a field's value is no number, or one out of range"},
+        {"m v=1x", "unexpected text follows a field's value"},
+        {"m v=99999999999999999999i", "a field's value is not a number, or is out of range"},
         {"m v=\"open", "a field's text has no closing quote"},
-        {"m v=1 12x", "the time is no whole number"},
-        {"m v=1 -", "the time is no whole number"},
+        {"m v=1 12x", "the time is not an integer"},
+        {"m v=1 -", "the time is not an integer"},
         {"m v=1 9223372036854775808", "the time is out of range"},
-        {"m v=1 1 2", "the time is no whole number"},
+        {"m v=1 1 2", "the time is not an integer"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         test_context("\"%s\"", cases[i].text);

@@ -98,7 +98,7 @@ TEST(repair_text, has_words_for_everything_that_can_be_said)
     f.said[2].last = 8;
     f.said[3].last = 5; /* not asked about 3 */
     EXPECT_TEXT(&f, "waits for entry 3 (term 2): another term at node 0000000000000002 (b@h:1), "
-                    "unknown at node 0000000000000003, cut away at node 0000000000000004 (d@h:1), "
+                    "unknown at node 0000000000000003, truncated at node 0000000000000004 (d@h:1), "
                     "not asked: node 0000000000000005");
     slot_runs_reset(&f.said[0].runs);
     says(&f, 0, SLOT_WHOLE, 3, 2);
@@ -119,9 +119,8 @@ TEST(repair_text, says_when_the_identity_is_lost)
     hole(&f, SLOT_UNKNOWN, 3, 1, 0);
     says(&f, 0, SLOT_WHOLE, 3, 2);
     f.judge.end_unknown = true;
-    EXPECT_TEXT(&f, "waits for entry 3 (term lost): whole, not proved the same, at node "
-                    "0000000000000002; what followed entry 3: never held by node "
-                    "0000000000000002");
+    EXPECT_TEXT(&f, "waits for entry 3 (term lost): intact but not proved identical at node "
+                    "0000000000000002; what followed entry 3: never held by node 0000000000000002");
     close_fixture(&f);
 }
 

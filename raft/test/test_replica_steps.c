@@ -59,7 +59,7 @@ TEST(replica_steps, one_step_at_a_time)
     EXPECT_ERR(single_step(&s, &transfer), ERR_STATE);
     answer_round(&s, 2, 1);
     EXPECT_ERR(single_change(&s, "vvvp"), ERR_STATE); /* proposed, not committed */
-    EXPECT_CONTAINS(s.err.text, "another membership step is under way");
+    EXPECT_CONTAINS(s.err.text, "another membership change is in progress");
     single_acknowledge(&s, 2);
     EXPECT_OK(single_change(&s, "vvvp"));
     single_close(&s);
@@ -141,7 +141,7 @@ TEST(replica_steps, a_promotion_that_does_not_catch_up_is_given_up)
         single_acknowledge(&s, 2);
     }
     REQUIRE_UINT(single_count(&s, ACTION_CHANGE_FAILED), 1);
-    EXPECT_CONTAINS(single_action(&s, ACTION_CHANGE_FAILED, 0)->reason, "lacks too much");
+    EXPECT_CONTAINS(single_action(&s, ACTION_CHANGE_FAILED, 0)->reason, "lags too far");
     EXPECT_OK(single_change(&s, "vvv"));
     single_close(&s);
 }
@@ -238,7 +238,7 @@ TEST(replica_steps, a_transfer_without_anybody_is_refused)
     struct event transfer = {.type = EVENT_TRANSFER};
     single_open(&s, &o);
     EXPECT_ERR(single_step(&s, &transfer), ERR_STATE);
-    EXPECT_CONTAINS(s.err.text, "no other voter was heard lately");
+    EXPECT_CONTAINS(s.err.text, "no other voter has responded recently");
     single_close(&s);
 }
 

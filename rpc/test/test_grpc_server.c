@@ -227,7 +227,7 @@ TEST(grpc_server, requests_together_have_a_limit_too)
         struct raw_stream *s = raw_stream(f->client, ids[i]);
         WAIT_FOR(&f->loop, s->closed);
         EXPECT_STR(s->grpc_status, "8");
-        EXPECT_CONTAINS(s->grpc_message, "no room");
+        EXPECT_CONTAINS(s->grpc_message, "no memory is free");
         EXPECT_STR(s->effect, GRPC_EFFECT_NONE);
     }
     EXPECT(!raw_stream(f->client, ids[0])->closed);
@@ -295,7 +295,7 @@ TEST(grpc_server, metadata_of_requests_counts_as_input)
     }
     WAIT_FOR(&f->loop, s[2]->closed);
     EXPECT_STR(s[2]->grpc_status, "8");
-    EXPECT_CONTAINS(s[2]->grpc_message, "no room");
+    EXPECT_CONTAINS(s[2]->grpc_message, "no memory is free");
     EXPECT(!s[0]->closed && !s[1]->closed);
     fixture_close(f);
 }

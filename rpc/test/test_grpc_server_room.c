@@ -51,7 +51,7 @@ TEST(grpc_server, the_newest_requests_make_room_for_the_rest_of_the_oldest)
     EXPECT_STR(s[0]->grpc_status, "0");
     EXPECT_UINT(s[0]->data.size, sizeof bytes);
     EXPECT_STR(s[CALLS - 1]->grpc_status, "8");
-    EXPECT_CONTAINS(s[CALLS - 2]->grpc_message, "no room");
+    EXPECT_CONTAINS(s[CALLS - 2]->grpc_message, "no memory is free");
     EXPECT(!s[1]->closed);
     fixture_close(&f);
 }

@@ -201,7 +201,7 @@ TEST(http_server, gzip_body_is_unpacked)
                    packed.size - less);
         buf_put(&request, packed.data, packed.size - less);
         http_client_send(f->client, buf_bytes(&request));
-        expect_answer(f, less == 0 ? "x=- unpacked" : "the gzip body is cut");
+        expect_answer(f, less == 0 ? "x=- unpacked" : "the gzip body is truncated");
         buf_deinit(&request);
     }
     buf_deinit(&packed);
@@ -228,7 +228,7 @@ static const struct {
     {"POST /echo HTTP/1.1\r\n" HOST "Content-Length: 5\r\nContent-Encoding: gzip\r\n\r\nhello",
      true, "not gzip"},
     {"POST /echo HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n\r\nx", false,
-     "not well chunked"},
+     "chunked encoding"},
     {"GET / HTTP/1.1\n" HOST "\n", false, "\"message\":\"a line does not end in CR LF\"}\n"},
     {"\x16\x03\x01\x02\n", false, "400 Bad Request"}, /* TLS */
 };

@@ -129,7 +129,7 @@ TEST(peer_net, newer_start_replaces_the_link_of_an_older_one)
     dial(again, a);
     WAIT_FOR(&f->loop, again->ups == 1 && a->ups == 2);
     EXPECT_UINT(a->downs, 1);
-    EXPECT_STR(a->down_reason, "replaced by a new link");
+    EXPECT_STR(a->down_reason, "replaced by a new connection");
     EXPECT_UINT(a->deads, 0);
     EXPECT_UINT(a->hello.start_counter, 2);
     /* And the older start does not get it back. */

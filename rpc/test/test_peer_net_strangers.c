@@ -254,7 +254,7 @@ TEST(peer_net, silent_connections_end)
     raw_close(f, r);
     r = raw_link(f, a); /* and one that falls silent */
     WAIT_FOR(&f->loop, a->downs == 1);
-    EXPECT_CONTAINS(a->down_reason, "nothing was heard");
+    EXPECT_CONTAINS(a->down_reason, "silent for too long");
     EXPECT(r->frames > 1); /* we did speak */
     raw_close(f, r);
     fixture_close(f);

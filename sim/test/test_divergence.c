@@ -121,13 +121,13 @@ TEST(divergence, a_third_node_decides_between_two)
         divert(b);
         world_run_for(w, 300 * WORLD_MS); /* it is there again, before the next checkpoint */
         node_crash(c, false);
-        EXPECT(wait_until_says(w, a, "one against one"));
-        EXPECT(wait_until_says(w, b, "one against one"));
+        EXPECT(wait_until_says(w, a, "no majority agrees"));
+        EXPECT(wait_until_says(w, b, "no majority agrees"));
         uint64_t incarnation = b->incarnation;
         world_run_for(w, 5 * WORLD_SECOND);
         EXPECT_UINT(b->incarnation, incarnation);
-        EXPECT(says(a, "nobody is refilled"));
-        EXPECT(says(b, "nobody is refilled"));
+        EXPECT(says(a, "neither node is repaired"));
+        EXPECT(says(b, "neither node is repaired"));
         node_start(c);
         world_run(w); /* ends with one state hash on all */
         EXPECT_UINT(b->incarnation, incarnation + 1);
@@ -181,12 +181,12 @@ static bool keeps_what_was_acknowledged(uint64_t seed, unsigned weaken)
     world_run_for(w, 12 * WORLD_SECOND);
     bool keeps = node_is_serving(a) && member_status(a->member).applied_index >= applied;
     if (weaken == 0) {
-        EXPECT(says(a, "one against one"));
-        EXPECT(says(b, "one against one"));
+        EXPECT(says(a, "no majority agrees"));
+        EXPECT(says(b, "no majority agrees"));
         node_start(c); /* and is given neither checkpoint */
         world_run_for(w, 5 * WORLD_SECOND);
         EXPECT(member_status(c->member).checkpoint_index <= last);
-        EXPECT(says(a, "one against one"));
+        EXPECT(says(a, "no majority agrees"));
         decide_for(a, b);
     }
     world_destroy(w);

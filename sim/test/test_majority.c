@@ -74,6 +74,6 @@ TEST(majority, a_removal_that_would_leave_none_says_so)
     change(w, MEMBER_REMOVE, others[1], &a);
     world_run_for(w, (LIMIT_S + 1) * WORLD_SECOND);
     EXPECT_ERR(a.code, ERR_DEADLINE);
-    EXPECT_CONTAINS(a.text, "no majority of the voters answers");
+    EXPECT_CONTAINS(a.text, "no majority of the voters responds");
     world_destroy(w);
 }

@@ -220,8 +220,8 @@ TEST(part_damage, a_part_that_nobody_has_is_waited_for)
         EXPECT(s.healthy);
         EXPECT(s.damage.parts_waiting > 0);
         EXPECT_UINT(s.damage.parts_refilled, 0);
-        EXPECT_CONTAINS(s.message, "is damaged");
-        EXPECT_CONTAINS(s.message, "waits for a node that has it whole");
+        EXPECT_CONTAINS(s.message, "is corrupt");
+        EXPECT_CONTAINS(s.message, "waiting for a node that has an intact copy");
     }
     (void)flip_all(&w->nodes[2], "part-", IN_BLOCK, 5);
     for (size_t i = 0; i < 3; i++) {

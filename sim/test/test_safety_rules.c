@@ -653,7 +653,8 @@ TEST(safety_rules, h1_a_repair_waits_for_room)
     world_run_for(w, 5 * WORLD_SECOND);
     EXPECT(b->up);
     EXPECT_INT(member_state(b->member), MEMBER_REPAIRING);
-    EXPECT_CONTAINS(member_status(b->member).message, "disk full: the repair waits for room: ");
+    EXPECT_CONTAINS(member_status(b->member).message,
+                    "disk full: the repair waits for disk space: ");
     fake_disk_clear_faults(b->disk);
     world_run(w); /* it ends with all of them healthy */
     EXPECT_UINT(w->counts.fail_stops, 0);

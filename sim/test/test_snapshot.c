@@ -91,7 +91,7 @@ TEST(snapshot, is_taken_from_a_node_that_does_not_lead)
     REQUIRE(leader != NULL);
     EXPECT(strcmp(s.from, leader->name) != 0);
     EXPECT(s.progress.size_done < s.progress.size);
-    EXPECT_CONTAINS(member_status(w->nodes[AWAY].member).message, "takes a checkpoint at");
+    EXPECT_CONTAINS(member_status(w->nodes[AWAY].member).message, "installing a snapshot at");
     run_until_back(w);
     world_run(w);
     world_destroy(w);

@@ -422,7 +422,9 @@ static enum err_code complete(struct tsdb_install *t, struct err *e)
         code = drop_content(t, e);
         return code != ERR_OK
                    ? code
-                   : err_set(e, ERR_CORRUPT, "what was fetched does not have the hash of its name");
+                   : err_set(
+                         e, ERR_CORRUPT,
+                         "checksum mismatch: the hash of the fetched file differs from its name");
     }
     if (code == ERR_OK) {
         code = keep_file(t, e);

@@ -253,7 +253,7 @@ static void refuse_line(struct line_batch *b, struct line_reader *r, struct err 
 {
     size_t more = r->why == NULL ? 0 : line_swallowed(r);
     if (more > 0) {
-        (void)err_wrap(e, "with %zu lines behind it (a quote may be missing)", more);
+        (void)err_wrap(e, "with %zu lines after it (a quote may be missing)", more);
     }
     if (b->options.refused != NULL) {
         b->options.refused(b->options.context, r->number, e->text);

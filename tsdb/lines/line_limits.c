@@ -62,8 +62,7 @@ void line_limits_keep(struct line_limits *r)
 enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
 {
     if (r->taken.tables == r->left.tables) {
-        return err_set(e, ERR_FULL, "there are as many tables as there may be (%d)",
-                       LIMIT_TABLES_MAX);
+        return err_set(e, ERR_FULL, "the limit on tables is reached (%d)", LIMIT_TABLES_MAX);
     }
     r->taken.tables++;
     return line_limits_take_column(r, e);
@@ -73,7 +72,7 @@ enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
 {
     if (r->taken.columns == r->left.columns) {
         return err_set(e, ERR_FULL,
-                       "all tables together have as many columns and tags as they may have (%d)",
+                       "the limit on the columns and tags of all tables is reached (%d)",
                        LIMIT_CATALOG_COLUMNS_MAX);
     }
     r->taken.columns++;
@@ -122,7 +121,7 @@ enum err_code line_limits_take_series(struct line_limits *r, const struct row_dr
         size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
     }
     if (r->taken.series == r->left.series || size > r->left.series_size) {
-        return err_set(e, ERR_FULL, "a new series: there are as many as there may be");
+        return err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");
     }
     r->taken.series++;
     r->taken.series_size += size;

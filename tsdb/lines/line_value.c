@@ -120,5 +120,5 @@ enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_
     *out = time / count;
     return time % count == 0
                ? ERR_OK
-               : err_set(e, ERR_INVALID, "the time is more exact than the table's precision");
+               : err_set(e, ERR_INVALID, "the time has more digits than the table's precision");
 }

@@ -122,8 +122,8 @@ static enum err_code add_bucket(struct buckets *b, size_t group, int64_t start, 
 {
     if (b->count >= b->size_max / buckets_item_size(b->aggregate_count)) {
         return err_set(e, ERR_FULL,
-                       "the aggregates of %zu time buckets and groups take more than %zu MiB: ask "
-                       "for less time, wider buckets or fewer series at once",
+                       "the aggregates of %zu time buckets and groups take more than %zu MiB: "
+                       "request a shorter time range, wider buckets or fewer series",
                        b->count, b->size_max / LIMIT_MIB);
     }
     size_t states_at = b->count * b->aggregate_count;

@@ -104,7 +104,7 @@ enum err_code predicate_init(struct predicate *p, const struct table *table,
     }
     const struct column *column = &table->columns[position];
     if (position == 0) {
-        return err_set(e, ERR_INVALID, "the time is chosen by its range, not by a filter of \"%s\"",
+        return err_set(e, ERR_INVALID, "use the time range instead of a filter of \"%s\"",
                        column->name);
     }
     *p = (struct predicate){.column_id = column->id,

@@ -200,11 +200,11 @@ static enum err_code set_bucket(struct scan_request *r, struct bucket_scale scal
 static enum err_code check_groups(const struct tsdb_query *q, struct err *e)
 {
     if (q->aggregate_count == 0 && (q->group_by_count > 0 || q->has_bucket)) {
-        return err_set(e, ERR_INVALID, "groups without an aggregate of their rows");
+        return err_set(e, ERR_INVALID, "grouping needs at least one aggregate");
     }
     if (q->aggregate_count > 0 && (q->column_count > 0 || q->count_only)) {
-        return err_set(e, ERR_INVALID, "aggregates beside %s",
-                       q->count_only ? "a mere count of rows" : "columns of rows");
+        return err_set(e, ERR_INVALID, "aggregates cannot be combined with %s",
+                       q->count_only ? "a plain count of rows" : "columns of rows");
     }
     return ERR_OK;
 }
@@ -212,22 +212,22 @@ static enum err_code check_groups(const struct tsdb_query *q, struct err *e)
 static enum err_code set_order(struct scan_request *r, const struct tsdb_query *q, struct err *e)
 {
     if (q->order > SCAN_TIME_DESCENDING || q->fill > BUCKET_FILL_LINEAR) {
-        return err_set(e, ERR_INVALID, "an order or a way to fill gaps that is not known");
+        return err_set(e, ERR_INVALID, "the order or the fill method is unknown");
     }
     if (q->fill != BUCKET_FILL_NONE && (!q->has_bucket || q->order != SCAN_BY_SERIES)) {
-        return err_set(e, ERR_INVALID, "gaps to fill %s",
+        return err_set(e, ERR_INVALID, "gaps cannot be filled %s",
                        q->has_bucket ? "in the order of time" : "without a time bucket");
     }
     if (q->order != SCAN_BY_SERIES &&
         (q->newest || q->count_only || (q->aggregate_count > 0 && !q->has_bucket))) {
-        return err_set(e, ERR_INVALID, "an order by time of %s",
+        return err_set(e, ERR_INVALID, "ordering by time is not supported for %s",
                        q->newest       ? "the newest row of each series"
-                       : q->count_only ? "a mere count of rows"
+                       : q->count_only ? "a plain count of rows"
                                        : "aggregates without a time bucket");
     }
     if (q->newest && (q->count_only || q->aggregate_count > 0)) {
-        return err_set(e, ERR_INVALID, "the newest row of each series beside %s",
-                       q->count_only ? "a mere count of rows" : "aggregates");
+        return err_set(e, ERR_INVALID, "the newest row of each series cannot be combined with %s",
+                       q->count_only ? "a plain count of rows" : "aggregates");
     }
     r->order = q->order;
     r->newest = q->newest;

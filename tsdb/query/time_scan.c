@@ -152,10 +152,10 @@ static enum err_code narrow(struct time_scan *s, struct err *e)
 {
     uint64_t width = (uint64_t)s->until - (uint64_t)s->from;
     if (width == 0) {
-        return err_set(e, ERR_FULL,
-                       "the rows of one time take more than %d MiB: ask for fewer "
-                       "series or columns at once",
-                       LIMIT_SORTED_SIZE_MAX / LIMIT_MIB);
+        return err_set(
+            e, ERR_FULL,
+            "the rows of one time take more than %d MiB: request fewer series or columns",
+            LIMIT_SORTED_SIZE_MAX / LIMIT_MIB);
     }
     s->windows = s->before;
     s->windows.width = width / 4 + 1;

@@ -533,7 +533,8 @@ enum err_code part_verify(struct part *p, struct err *e)
     struct hash128 hash;
     enum err_code code = content_hash_file(c->file, p->info.size, NULL, &hash, e);
     if (code == ERR_OK && !hash128_equal(hash, p->info.hash)) {
-        code = err_set(e, ERR_CORRUPT, "its content does not have the hash of its name");
+        code = err_set(e, ERR_CORRUPT,
+                       "checksum mismatch: the content hash differs from the file name");
     }
     if (code == ERR_OK) {
         code = verify_blocks(c, e);
@@ -628,7 +629,8 @@ enum err_code part_source_next(struct part_source *s, struct rows *rows, struct 
 {
     rows_clear(rows);
     if (s->lost) {
-        return err_set(e, ERR_CORRUPT, "part %s is damaged: which of the rows it has is not known",
+        return err_set(e, ERR_CORRUPT,
+                       "part %s is corrupt, and it is not known which rows it contains",
                        s->part->name);
     }
     const struct part_block *b = part_source_peek(s);

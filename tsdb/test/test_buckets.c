@@ -181,7 +181,7 @@ TEST(buckets, more_than_memory_allows_are_refused)
         code = buckets_add_empty(&b, 0, start++, &err);
     }
     EXPECT_INT(code, ERR_FULL);
-    EXPECT_CONTAINS(err.text, "time buckets and groups take more than 256 MiB: ask for less");
+    EXPECT_CONTAINS(err.text, "time buckets and groups take more than 256 MiB: request a shorter");
     EXPECT_UINT(b.count, (uint64_t)start - 1);
     EXPECT_ERR(buckets_fill(&b, 0, -10, INT64_MAX, &err), ERR_FULL);
     buckets_deinit(&b);

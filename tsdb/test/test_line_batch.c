@@ -44,7 +44,7 @@ TEST(line_batch, lines_that_a_missing_quote_takes_count_as_refused)
 {
     struct lines l = begin();
     EXPECT_STR(read_lines(&l, "m s=\"cut\nm v=1 1\nm v=2 2\nm s=\"x\" 3\nm v=4 4\n"),
-               "line 1: with 3 lines behind it (a quote may be missing): something stands behind a "
+               "line 1: with 3 lines after it (a quote may be missing): unexpected text follows a "
                "field's value");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 4);
     EXPECT_UINT(line_batch_counts(l.batch)->lines, 5);
@@ -175,7 +175,7 @@ TEST(line_batch, a_table_with_rules_of_its_own_is_obeyed)
         {"strict,host=a must=1i,s=\"abcd\"", "field \"s\": it has 4 bytes, at most 3"},
         {"strict,host=a must=1i,s=\"\xff\"", "field \"s\": it is not UTF-8"},
         {"strict,host=a must=18446744073709551615u", "field \"must\": it is outside the range"},
-        {"strict,host=a must=1i 1700000000000000001", "more exact than the table's precision"},
+        {"strict,host=a must=1i 1700000000000000001", "more digits than the table's precision"},
     };
     struct lines l = begin();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -473,7 +473,7 @@ TEST(line_batch, what_there_is_no_room_for_is_refused_line_by_line)
     (void)series_set_add(t->series, 1, 1, buf_bytes(&key), buf_bytes(&key));
     series_set_resize(t->series, LIMIT_SERIES_SIZE_MAX);
     EXPECT_STR(read_lines(&l, "m,h=a v=2 2\nm,h=b v=3 3\nm,h=a,z=c v=4 4\nm,h=a v=5 5"),
-               "line 2: a new series: there are as many as there may be");
+               "line 2: cannot add a series: the limit on series is reached");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 2);
     EXPECT_STR(changes(&l), "");
     EXPECT_STR(rows(&l), "m h=a time=2 v=2;m h=a time=5 v=5;");
@@ -505,8 +505,7 @@ TEST(line_batch, a_column_too_many_in_all_tables_costs_its_line_alone)
     (void)read_lines(&l, "m v=1 1");
     fill_catalog(&l);
     EXPECT_STR(read_lines(&l, "m v=2 2\nm v=3,a=3,b=3,c=3 3\nn,a=1,b=1 v=4 4\nm v=5 5"),
-               "line 2: all tables together have as many columns and tags as they may have "
-               "(262144)");
+               "line 2: the limit on the columns and tags of all tables is reached (262144)");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 2);
     EXPECT_STR(changes(&l), "");
     EXPECT_STR(rows(&l), "m time=2 v=2;m time=5 v=5;");

@@ -272,7 +272,7 @@ TEST(refill, nothing_but_the_twin_counts)
     enum err_code code = ERR_OK;
     (void)refill(&p, &file, &code);
     EXPECT_INT(code, ERR_CORRUPT);
-    EXPECT_CONTAINS(p.f.err.text, "does not have the hash of its name");
+    EXPECT_CONTAINS(p.f.err.text, "checksum mismatch");
     flip(&p.twin, &file, 101);
     (void)refill(&p, &file, &code);
     EXPECT_OK(code);

@@ -116,7 +116,7 @@ TEST(predicate, what_can_not_be_a_condition_is_said)
     EXPECT_ERR(read_condition(&p, t, &arena, "nope", 1, "1"), ERR_NOT_FOUND);
     EXPECT_STR(err.text, "no column \"nope\" in table \"m\"");
     EXPECT_ERR(read_condition(&p, t, &arena, "time", 1, "1"), ERR_INVALID);
-    EXPECT_STR(err.text, "the time is chosen by its range, not by a filter of \"time\"");
+    EXPECT_STR(err.text, "use the time range instead of a filter of \"time\"");
     EXPECT_ERR(read_condition(&p, t, &arena, "i", 1, "1.5"), ERR_INVALID);
     EXPECT_STR(err.text, "filter of column \"i\": not a whole number");
     EXPECT_ERR(read_condition(&p, t, &arena, "i16", 1, "40000"), ERR_RANGE);

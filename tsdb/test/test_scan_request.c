@@ -195,7 +195,7 @@ TEST(scan_request, groups_that_make_no_sense_are_refused)
     open_catalog();
     scan_of(&b, "m");
     wire_put_str(&b, 15, "host");
-    EXPECT_STR(read_bytes(&b), "groups without an aggregate of their rows");
+    EXPECT_STR(read_bytes(&b), "grouping needs at least one aggregate");
     scan_of(&b, "m");
     put_aggregate(&b, AGGREGATE_COUNT, "");
     wire_put_str(&b, 15, "host");
@@ -212,11 +212,11 @@ TEST(scan_request, groups_that_make_no_sense_are_refused)
     scan_of(&b, "m");
     put_aggregate(&b, AGGREGATE_COUNT, "");
     wire_put_str(&b, 3, "i");
-    EXPECT_STR(read_bytes(&b), "aggregates beside columns of rows");
+    EXPECT_STR(read_bytes(&b), "aggregates cannot be combined with columns of rows");
     scan_of(&b, "m");
     put_aggregate(&b, AGGREGATE_COUNT, "");
     wire_put_uint(&b, 12, 1);
-    EXPECT_STR(read_bytes(&b), "aggregates beside a mere count of rows");
+    EXPECT_STR(read_bytes(&b), "aggregates cannot be combined with a plain count of rows");
     scan_of(&b, "m");
     for (int i = 0; i <= LIMIT_COLUMNS_MAX; i++) {
         put_aggregate(&b, AGGREGATE_COUNT, "");
@@ -231,29 +231,31 @@ TEST(scan_request, orders_that_make_no_sense_are_refused)
     open_catalog();
     scan_of(&b, "m");
     put_order(&b, 3);
-    EXPECT_STR(read_bytes(&b), "an order or a way to fill gaps that is not known");
+    EXPECT_STR(read_bytes(&b), "the order or the fill method is unknown");
     scan_of(&b, "m");
     put_order(&b, SCAN_TIME_DESCENDING);
     put_aggregate(&b, AGGREGATE_COUNT, "");
-    EXPECT_STR(read_bytes(&b), "an order by time of aggregates without a time bucket");
+    EXPECT_STR(read_bytes(&b),
+               "ordering by time is not supported for aggregates without a time bucket");
     scan_of(&b, "m");
     put_order(&b, SCAN_TIME_DESCENDING);
     put_aggregate(&b, AGGREGATE_COUNT, "");
     put_bucket(&b, 5, 0);
     wire_put_uint(&b, 19, BUCKET_FILL_NULL);
-    EXPECT_STR(read_bytes(&b), "gaps to fill in the order of time");
+    EXPECT_STR(read_bytes(&b), "gaps cannot be filled in the order of time");
     scan_of(&b, "m");
     put_aggregate(&b, AGGREGATE_COUNT, "");
     wire_put_uint(&b, 19, BUCKET_FILL_NULL);
-    EXPECT_STR(read_bytes(&b), "gaps to fill without a time bucket");
+    EXPECT_STR(read_bytes(&b), "gaps cannot be filled without a time bucket");
     scan_of(&b, "m");
     put_order(&b, SCAN_TIME_DESCENDING);
     wire_put_uint(&b, 18, 1);
-    EXPECT_STR(read_bytes(&b), "an order by time of the newest row of each series");
+    EXPECT_STR(read_bytes(&b),
+               "ordering by time is not supported for the newest row of each series");
     scan_of(&b, "m");
     put_aggregate(&b, AGGREGATE_COUNT, "");
     wire_put_uint(&b, 18, 1);
-    EXPECT_STR(read_bytes(&b), "the newest row of each series beside aggregates");
+    EXPECT_STR(read_bytes(&b), "the newest row of each series cannot be combined with aggregates");
     close_all(&b);
 }
 

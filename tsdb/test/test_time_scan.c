@@ -208,7 +208,7 @@ TEST(time_scan, a_part_that_is_lost_is_no_part_without_rows)
             put_range(&b, 0, 50);
             wire_put_uint(&b, 18, 1);
         }
-        EXPECT_CONTAINS(scan_text(&f, buf_bytes(&b)), "is damaged: which of the rows");
+        EXPECT_CONTAINS(scan_text(&f, buf_bytes(&b)), "is corrupt, and it is not known which rows");
         buf_deinit(&b);
     }
     /* It has none that are newer, and none of another table. */

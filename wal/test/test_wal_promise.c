@@ -78,7 +78,7 @@ TEST(wal_promise, that_can_not_be_right_is_refused)
         struct err e = {0};
         promise_encode(WAL_LOCAL, &wrong[i], &payload);
         EXPECT_ERR(read_payload(WAL_LOCAL, buf_bytes(&payload), &e), ERR_CORRUPT);
-        EXPECT_CONTAINS(e.text, "control has no extent that can be right");
+        EXPECT_CONTAINS(e.text, "control has no valid extent");
         buf_deinit(&payload);
     }
 }

@@ -116,7 +116,7 @@ TEST(program_scan, asks_elsewhere_as_long_as_nothing_is_printed)
                                     .count = 1,
                                     .action = FAKE_FAIL,
                                     .status = GRPC_UNAVAILABLE,
-                                    .message = "being refilled",
+                                    .message = "being repaired",
                                     .begins = true});
     fake_start(f);
     const struct ran *r = RUN(fake_endpoints(f), "scan", "db.t");

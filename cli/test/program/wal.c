@@ -496,7 +496,7 @@ TEST(program_wal, verify_needs_one_copy_of_what_knows_the_end)
         const struct ran *r = RUN(NULL, "wal", "verify", d.path);
         EXPECT_INT(r->code, 1);
         EXPECT_CONTAINS(r->out, "judged by the log alone: reading ");
-        EXPECT_CONTAINS(r->out, "no copy is whole");
+        EXPECT_CONTAINS(r->out, "neither copy is intact");
         EXPECT(strstr(r->out, "segment missing") == NULL);
         EXPECT_INT(RUN(NULL, "wal", "verify", dir)->code, 1);
         REQUIRE_OK(io_unlink(io_posix(), copies[0], NULL));

@@ -94,8 +94,10 @@ void member_checkpoint(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
     if (member_is_ending(m) || !member_may_propose(m)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s",
-                           member_why_not_here(m, "a checkpoint is made by the leader: ask it"));
+        member_reply_error(
+            r, ERR_UNAVAILABLE, "%s",
+            member_why_not_here(
+                m, "only the leader can start a checkpoint; send the request to the leader"));
         return;
     }
     r->index = m->applied_index + 1; /* the next one holds at least what is applied now */
@@ -127,7 +129,8 @@ void member_schedule_reply(struct member *m, uint64_t index)
 
 void member_checkpoints_lost(struct member *m)
 {
-    member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    member_reply_list(&m->schedule.requests, ERR_UNAVAILABLE,
+                      "this node is no longer the leader; retry");
 }
 
 void member_schedule_applied(struct member *m, const struct entry *entry, bool is_change)

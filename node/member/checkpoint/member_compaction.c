@@ -190,8 +190,8 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
     dst[0] = '\0';
     if (member_compaction_lacks_space(m)) {
         (void)snprintf(dst, size,
-                       "disk nearly full: files of rows can't be merged before %s has room for "
-                       "%" PRIu64 " bytes more",
+                       "disk nearly full: compaction waits until %s has another %" PRIu64
+                       " bytes free",
                        storage_dir(m->storage), m->compaction.progress.size_max);
     }
 }

@@ -91,7 +91,7 @@ void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, ui
     t->heard_ms = m->now_ms;
     m->snapshot.install = t;
     member_apply_clear(m);
-    member_set_message(m, "takes a checkpoint at %" PRIu64 " from a peer", index);
+    member_set_message(m, "installing a snapshot at index %" PRIu64 " from a peer", index);
 }
 
 void member_install_close(struct member *m)
@@ -235,7 +235,7 @@ static void go_on(struct member *m, struct install *t)
         t->bad = 0;
     }
     if (t->giver == 0) {
-        abandon(m, "no node in reach has all its parts any more");
+        abandon(m, "no reachable node still has all of its parts");
         return;
     }
     ask(m, t);
@@ -351,7 +351,7 @@ static void done_files(struct job *job)
         } else if (j->code == ERR_NO_SPACE || j->code == ERR_STATE) {
             wait_for_space(m, t, j->err.text);
         } else if (j->code != ERR_OK) {
-            member_fail(m, "checkpoint from a peer: %s", j->err.text);
+            member_fail(m, "snapshot from a peer: %s", j->err.text);
         } else if (j->more) {
             t->giver = t->state == INSTALL_FILES ? t->giver : 0;
             t->state = INSTALL_FILES;
@@ -531,7 +531,7 @@ static void done_swap_state(struct job *job)
         }
     }
     if (go && j->code != ERR_OK) {
-        member_fail(m, "checkpoint from a peer: %s", j->err.text);
+        member_fail(m, "snapshot from a peer: %s", j->err.text);
     } else if (go && !member_is_ending(m)) {
         installed(m, m->snapshot.install);
         member_damage_seen(m); /* if a part could not be opened: those in use were not read */
@@ -551,7 +551,7 @@ static void done_swap_log(struct job *job)
     }
     m->snapshot.install->job_out = true;
     if (j->code == ERR_NO_SPACE) {
-        member_set_message(m, "disk full: a checkpoint from a peer waits for room: %s",
+        member_set_message(m, "disk full: installing a snapshot waits for disk space: %s",
                            j->err.text);
         member_disk_space_wait(m, job);
         return;
@@ -570,7 +570,7 @@ static void try_swap(struct member *m, struct install *t)
         return;
     }
     if (t->index <= member_control(m)->checkpoint_index) {
-        abandon(m, "our own checkpoint is newer");
+        abandon(m, "the local checkpoint is newer");
         return;
     }
     t->state = INSTALL_SWAPPING;
@@ -612,7 +612,7 @@ void member_install_tick(struct member *m)
     switch (t->state) {
     case INSTALL_MANIFEST:
         if (!member_peer_connected(m, t->peer)) {
-            abandon(m, "the link to the peer was lost");
+            abandon(m, "the connection to the peer was lost");
         } else if (time_ms >= t->ask_ms) {
             ask(m, t);
         }
@@ -655,7 +655,7 @@ void member_snapshot_message(const struct member *m, char *dst, size_t size)
 {
     struct member_snapshot s = member_snapshot(m);
     (void)snprintf(dst, size,
-                   "takes a checkpoint at %" PRIu64 " from %s: %zu of %zu files, %" PRIu64
+                   "installing a snapshot at index %" PRIu64 " from %s: %zu of %zu files, %" PRIu64
                    " of %" PRIu64 " MiB",
                    s.index, s.from, s.progress.files_done, s.progress.files,
                    s.progress.size_done / LIMIT_MIB, s.progress.size / LIMIT_MIB);

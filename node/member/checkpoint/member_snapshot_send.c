@@ -135,11 +135,11 @@ void member_fetch_request(struct member *m, uint64_t peer_id,
 {
     bool named = question->file[0] != '\0';
     if (named && !tsdb_name_is_valid(question->file)) {
-        m->host.disconnect(m->host.context, peer_id, "asks for a file that is no part");
+        m->host.disconnect(m->host.context, peer_id, "the requested file is not a part");
         return;
     }
     if (question->offset > INT64_MAX - LIMIT_CHUNK_SIZE_MAX) {
-        m->host.disconnect(m->host.context, peer_id, "asks for what no file has");
+        m->host.disconnect(m->host.context, peer_id, "the requested range is outside the file");
         return;
     }
     if (named && question->bad) {

@@ -61,7 +61,7 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by,
                        "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
-                       bounded ? ", as far as max_slot_wal_keep_size" : "");
+                       bounded ? ", limited by max_slot_wal_keep_size" : "");
     }
 }
 

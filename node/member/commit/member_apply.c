@@ -301,7 +301,7 @@ static void done_apply(struct job *job)
     m->apply.batch = NULL;
     bool go = member_job_ended(m, job);
     if (go && b->code != ERR_OK) {
-        member_fail(m, "the state machine stopped behind entry %" PRIu64 ": %s", m->applied_index,
+        member_fail(m, "the state machine stopped after entry %" PRIu64 ": %s", m->applied_index,
                     b->err.text);
         go = false;
     }

@@ -66,7 +66,7 @@ static void refuse_reads(struct member *m)
     m->disk_space.applied = m->applied_index;
     if (stuck) {
         char why[ERR_TEXT_SIZE];
-        (void)snprintf(why, sizeof why, "this node is behind the others: the disk of %s is full",
+        (void)snprintf(why, sizeof why, "this node lags because the disk of %s is full",
                        storage_dir(m->storage));
         member_reads_fail_above(m, m->applied_index, why);
     }
@@ -248,7 +248,9 @@ enum err_code member_disk_space_of_majority(const struct member *m, struct err *
     }
     bool few = others < configuration_voters(&m->configuration) / 2;
     return few && full != NULL && !is_weakened(m->options.weaken, WEAKEN_ROOM)
-               ? err_set(e, ERR_NO_SPACE, "disk full: no majority has room, %s has none", full)
+               ? err_set(e, ERR_NO_SPACE,
+                         "disk full: a majority of the nodes is out of disk space, including %s",
+                         full)
                : ERR_OK;
 }
 
@@ -294,8 +296,8 @@ void member_disk_space_message(const struct member *m, char *dst, size_t size)
                        storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
     } else if (member_checkpoint_lacks_space(m)) {
         (void)snprintf(dst, size,
-                       "disk full: a checkpoint waits for room, and so will all changes behind "
-                       "the next one: make some in %s",
+                       "disk full: a checkpoint waits for disk space, and all changes will wait "
+                       "after the next one; free space in %s",
                        storage_dir(m->storage));
     } else {
         member_memory_message(m, dst, size);

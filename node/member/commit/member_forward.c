@@ -29,7 +29,7 @@ static bool send_request(struct member *m, const struct member_request *r,
 
 static void refuse_unsent(struct member_request *r)
 {
-    member_reply_error(r, ERR_UNAVAILABLE, "too much waits for the leader: retry");
+    member_reply_error(r, ERR_UNAVAILABLE, "the queue to the leader is full; retry");
 }
 
 /* Puts 'r' into 'list' until the answer comes. */
@@ -216,7 +216,9 @@ static void take_command(struct member *m, struct bytes request, struct member_r
     if (command_next(&cursor, &command, &e) != ERR_OK) {
         member_reply_error(r, ERR_INVALID, "%s", e.text);
     } else if (!is_of_client(command.kind)) {
-        member_reply_error(r, ERR_INVALID, "that is for leaders alone to say");
+        member_reply_error(
+            r, ERR_INVALID,
+            "this command cannot be forwarded, because only the leader may propose it");
     } else {
         member_propose(m, &command, r);
     }
@@ -262,7 +264,7 @@ void member_take_forward(struct member *m, uint64_t peer_id,
     }
     struct member_request *r = start_forwarded(m, peer_id, forward->token);
     if (!member_is_leader(m)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "that node no longer leads: retry");
+        member_reply_error(r, ERR_UNAVAILABLE, "that node is no longer the leader; retry");
     } else if (forward->kind == 0) {
         r->only_index = true;
         r->peer = peer_id;
@@ -337,7 +339,7 @@ void member_ask_status(struct member *m, uint64_t peer_id, struct member_request
     if (member_send_message(m, peer_id, &message)) {
         request_list_push(&m->forwarder.status_requests, r);
     } else {
-        member_reply_error(r, ERR_UNAVAILABLE, "too much waits for that node");
+        member_reply_error(r, ERR_UNAVAILABLE, "the queue to that node is full");
     }
 }
 
@@ -412,8 +414,8 @@ void member_leader_tick(struct member *m)
         m->forwarder.leader_seen_ms = m->now_ms;
     } else if (m->now_ms >= m->forwarder.leader_seen_ms + PATIENCE_MS) {
         member_lost_from(m, 1,
-                         "no majority has confirmed this, and no leader is known: it may still "
-                         "take effect, retry with the same request id");
+                         "no majority has confirmed the change, and no leader is known; it may "
+                         "still take effect, so retry with the same request id");
         handed_over_lost(m, 0, true, "no leader is known");
         reads_lost(m);
     }
@@ -421,15 +423,15 @@ void member_leader_tick(struct member *m)
 
 void member_leader_changed(struct member *m, uint64_t leader)
 {
-    handed_over_lost(m, leader, true, "another node leads now");
+    handed_over_lost(m, leader, true, "another node is now the leader");
 }
 
 void member_forwards_lost(struct member *m, uint64_t peer_id)
 {
     member_uploads_drop(&m->forwarder.uploads, peer_id, m->now_ms);
-    handed_over_lost(m, peer_id, false, "the link to the leader was lost");
+    handed_over_lost(m, peer_id, false, "the connection to the leader was lost");
     struct err e;
-    (void)err_set(&e, ERR_UNAVAILABLE, "the link was lost");
+    (void)err_set(&e, ERR_UNAVAILABLE, "the connection was lost");
     list_lost(&m->forwarder.status_requests, peer_id, false, &e);
 }
 

@@ -287,7 +287,7 @@ static bool tick_prepare(struct member *m)
     }
     if (l->plan.step == LEVEL_RAFT && !is_prepared(m)) {
         if (l->prepared) {
-            fail(m, ERR_NO_SPACE, "what Raft starts from could not be logged");
+            fail(m, ERR_NO_SPACE, "the initial Raft entry could not be logged");
             return false;
         }
         prepare(m);
@@ -328,7 +328,7 @@ static bool tick_checkpoint(struct member *m)
         return true;
     }
     if (m->applied_index != member_control(m)->checkpoint_index) {
-        fail(m, ERR_UNAVAILABLE, "something was committed behind the checkpoint: retry");
+        fail(m, ERR_UNAVAILABLE, "a change was committed after the checkpoint; retry");
         return false;
     }
     begin_era(m);
@@ -497,11 +497,11 @@ static bool tick_once(struct member *m)
     const struct level_switch *l = m->level;
     if (is_lost(m)) {
         fail(m, l->phase == SETTING ? ERR_UNKNOWN_OUTCOME : ERR_UNAVAILABLE,
-             "this node no longer leads: look at the setting, then retry");
+             "this node is no longer the leader; check the setting, then retry");
         return false;
     }
     if (!is_past_return(l) && m->now_ms >= l->began_ms + SWITCH_LIMIT_MS) {
-        fail(m, ERR_DEADLINE, "its checkpoint was not made in time");
+        fail(m, ERR_DEADLINE, "its checkpoint did not finish in time");
         return false;
     }
     switch (l->phase) {
@@ -548,7 +548,7 @@ static void finish_unfinished(struct member *m)
 {
     enum wal_level to =
         m->state == MEMBER_STANDALONE ? member_control(m)->wal_level : WAL_LEVEL_BYRL;
-    begin(m, to, (struct level_plan){LEVEL_SETTING, "a change that a crash had cut off"});
+    begin(m, to, (struct level_plan){LEVEL_SETTING, "a change that a crash interrupted"});
     struct buf body = {0};
     member_put_level(&body, to);
     struct command command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)};
@@ -587,17 +587,17 @@ static bool read_target(const struct member *m, const struct command *command, e
 static const char *why_not_now(const struct member *m)
 {
     if (m->level != NULL || is_unfinished(m)) {
-        return "another change of it is under way: retry";
+        return "another change of the level is in progress; retry";
     }
     if (m->membership.change != NULL || m->membership.removed_count > 0 ||
         m->configuration.index != m->committed.index) {
-        return "a change of members is under way: retry";
+        return "a membership change is in progress; retry";
     }
     if (member_is_installing(m)) {
-        return "a checkpoint of another node is being installed: retry";
+        return "a snapshot is being installed; retry";
     }
     if (m->state != MEMBER_STANDALONE && member_leadership_is_behind(m)) {
-        return "this leader is new, and applies what was there before it: retry";
+        return "the new leader is still applying earlier log entries; retry";
     }
     return NULL;
 }

@@ -83,7 +83,7 @@ void member_memory_message(const struct member *m, char *dst, size_t size)
     }
     char doing[64] = "waits for the next checkpoint";
     if (member_checkpoint_is_running(m)) {
-        (void)snprintf(doing, sizeof doing, "a checkpoint is written, since %" PRIu64 " s",
+        (void)snprintf(doing, sizeof doing, "a checkpoint has been running for %" PRIu64 " s",
                        (m->now_ms - m->checkpointer.started_ms) / 1000);
     }
     (void)snprintf(dst, size,

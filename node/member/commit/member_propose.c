@@ -166,7 +166,7 @@ static void propose_raft(struct member *m, struct entry **entries, size_t count)
     struct err e;
     enum err_code code = member_raft_step(m, &ev, &e);
     if (code == ERR_NOT_LEADER) {
-        refuse_batch(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
+        refuse_batch(m, ERR_UNAVAILABLE, "this node is no longer the leader; retry");
     } else if (code != ERR_OK) {
         refuse_batch(m, code == ERR_FULL ? ERR_FULL : ERR_UNAVAILABLE, e.text);
     } else {
@@ -194,7 +194,7 @@ void member_flush(struct member *m, uint64_t now_ms)
     } else if (m->replica != NULL) {
         propose_raft(m, entries, count);
     } else {
-        refuse_batch(m, ERR_UNAVAILABLE, "this node no longer leads: retry");
+        refuse_batch(m, ERR_UNAVAILABLE, "this node is no longer the leader; retry");
     }
     for (size_t i = 0; i < count; i++) {
         entry_unref(entries[i]);
@@ -263,7 +263,7 @@ static enum err_code check_manifest_size(const struct member *m, struct err *e)
         return ERR_OK;
     }
     return err_set(e, ERR_FULL,
-                   "the list of all series and files of rows takes %" PRIu64
+                   "the manifest, which lists all series and parts, takes %" PRIu64
                    " MiB, at most %d are allowed: drop tables, or give them a retention, then run "
                    "'tidemark checkpoint'",
                    size / LIMIT_MIB, LIMIT_MANIFEST_SIZE_MAX / LIMIT_MIB);
@@ -296,7 +296,8 @@ void member_propose(struct member *m, const struct command *command, struct memb
     size_t limit = command_adds_rows(command->kind) ? command_size_max(command->kind)
                                                     : (size_t)COMMANDS_SIZE_MAX;
     if (command->kind == COMMAND_PART || command->kind == COMMAND_PACKED) {
-        member_reply_error(r, ERR_INVALID, "pieces of a change are made here, from a whole one");
+        member_reply_error(r, ERR_INVALID,
+                           "PART and PACKED commands are internal and cannot be proposed");
     } else if (command->body.size > limit) {
         member_reply_error(r, ERR_RANGE, "a change of %zu bytes is larger than the limit of %zu",
                            command->body.size, limit);
@@ -438,7 +439,7 @@ static struct proposal *take_proposal(struct member *m, uint64_t index)
 static void refuse_unknown(struct member *m, struct proposal *p)
 {
     refuse_one(p, ERR_UNKNOWN_OUTCOME,
-               "leadership changed before the answer was known: retry with the same request id");
+               "the leader changed before the outcome was known: retry with the same request id");
     free_proposal(m, p);
 }
 

@@ -229,7 +229,7 @@ static void done_load(struct job *job)
     struct member *m = l->member;
     bool go = member_job_ended(m, job);
     if (go && l->code == ERR_NO_SPACE) {
-        member_set_message(m, "disk full: the start waits for room: %s", l->err.text);
+        member_set_message(m, "disk full: startup waits for disk space: %s", l->err.text);
         member_disk_space_wait(m, job);
         return;
     }
@@ -354,7 +354,7 @@ void member_raft_try_start(struct member *m)
     free_loaded(m);
     m->loader.gate_ready = false;
     if (code != ERR_OK) {
-        member_fail(m, "the Raft log can't be started from: %s", e.text);
+        member_fail(m, "cannot start from the Raft log: %s", e.text);
         return;
     }
     member_set_state(m, MEMBER_RUNNING);
@@ -399,7 +399,7 @@ static void done_read(struct job *job)
     bool damaged = go && r->code != ERR_OK;
     /* Perhaps nobody else has it: a core whose log begins above it gives the checkpoint. */
     bool held = go && r->hole && r->index <= member_control(m)->checkpoint_index;
-    const char *what = damaged ? r->err.text : "a peer lacks an entry that is damaged here";
+    const char *what = damaged ? r->err.text : "a peer needs an entry that is corrupt on this node";
     bool left = (damaged || held) && member_repair_again(m, r->load.next, what);
     if (go && !left) {
         struct event ev = {.type = EVENT_LOG_READ,

@@ -77,7 +77,7 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
         m->db != NULL && (here || m->state == MEMBER_STANDALONE || m->state == MEMBER_RUNNING);
     if (member_is_ending(m) || !readable ||
         (m->state == MEMBER_STANDALONE && !m->standalone.ready && !here)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "this node serves no reads now: %s",
+        member_reply_error(r, ERR_UNAVAILABLE, "this node cannot serve reads now: %s",
                            m->message[0] != '\0' ? m->message : member_state_name(m->state));
     } else if (stale || here || m->state == MEMBER_STANDALONE) {
         member_serve_read(m, r);
@@ -100,7 +100,8 @@ uint64_t member_age_ms(const struct member *m)
 
 void member_reads_lost(struct member *m)
 {
-    member_reply_list(&m->reads.confirming, ERR_UNAVAILABLE, "this node no longer leads: retry");
+    member_reply_list(&m->reads.confirming, ERR_UNAVAILABLE,
+                      "this node is no longer the leader; retry");
 }
 
 void member_read_ready(struct member *m, const struct action *a)
@@ -125,7 +126,7 @@ void member_read_failed(struct member *m, const struct action *a)
     struct member_request *r = request_list_find(&m->reads.confirming, a->token);
     if (r != NULL) {
         request_list_remove(&m->reads.confirming, r);
-        member_reply_error(r, ERR_UNAVAILABLE, "this node no longer leads: retry");
+        member_reply_error(r, ERR_UNAVAILABLE, "this node is no longer the leader; retry");
     }
 }
 

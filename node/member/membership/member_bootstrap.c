@@ -49,10 +49,10 @@ static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e
     enum err_code code = io_list(storage_io(s), storage_tsdb_dir(s), &names, &count, e);
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         if (strncmp(names[i].name, "checkpoint-", 11) == 0 && tsdb_name_is_valid(names[i].name)) {
-            code = err_set(e, ERR_EXISTS,
-                           "%s holds checkpoints of another node: 'tidemarkd salvage' takes "
-                           "them over",
-                           storage_tsdb_dir(s));
+            code = err_set(
+                e, ERR_EXISTS,
+                "%s contains checkpoints of another node; run 'tidemarkd salvage' to use them",
+                storage_tsdb_dir(s));
         }
     }
     mem_free(names);
@@ -429,9 +429,9 @@ static void join_tick(struct member *m)
     }
     m->bootstrap.join_ms = m->now_ms + JOIN_INTERVAL_MS;
     bool lost = m->options.peer_count <= 1 && !is_anybody_connected(m);
-    member_set_message(m, "waits to take part in cluster %016" PRIx64 "%s",
-                       member_hard(m)->cluster_id,
-                       lost ? ", and reaches none of its nodes: start it with --peers" : "");
+    member_set_message(m, "waiting to join cluster %016" PRIx64 "%s", member_hard(m)->cluster_id,
+                       lost ? ", but none of its nodes is reachable; start this node with --peers"
+                            : "");
     ask_to_join(m);
 }
 

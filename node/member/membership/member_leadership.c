@@ -53,14 +53,15 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     struct event ev = {.type = EVENT_TRANSFER, .id = to == NULL ? 0 : to->id};
     struct err e;
     if (m->state == MEMBER_STANDALONE) {
-        member_reply_error(r, ERR_STATE, "this node commits without Raft: it leads nobody");
+        member_reply_error(r, ERR_STATE, "a standalone node has no leadership to transfer");
     } else if (name[0] != '\0' && to == NULL) {
         member_reply_error(r, ERR_NOT_FOUND, "no voter is named '%s'", name);
     } else if (m->level != NULL) {
-        member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
+        member_reply_error(r, ERR_UNAVAILABLE,
+                           "a change of ts.wal.wal_level is in progress; retry");
     } else if (!member_is_leader(m)) {
         member_reply_error(r, ERR_NOT_LEADER, "%s",
-                           member_why_not_here(m, "leadership is handed over by the leader"));
+                           member_why_not_here(m, "only the leader can transfer leadership"));
     } else if (ev.id == member_hard(m)->directory_id) {
         member_reply_error(r, ERR_STATE, "'%s' leads already", name);
     } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
@@ -84,12 +85,13 @@ void member_leadership_settle(struct member *m)
     }
     if (s.role == REPLICA_LEADER && s.transferee == 0) {
         request_list_remove(&m->leadership.transfers, r);
-        member_reply_error(r, ERR_DEADLINE,
-                           "no other node took the lead in time: this one leads on");
+        member_reply_error(
+            r, ERR_DEADLINE,
+            "no other node became the leader in time, so this node is still the leader");
     } else if (s.role == REPLICA_CANDIDATE) {
         request_list_remove(&m->leadership.transfers, r);
         member_reply_error(r, ERR_UNKNOWN_OUTCOME,
-                           "this node no longer leads, and heard of no other leader: look at the "
+                           "this node is no longer the leader and knows no other leader; check the "
                            "status, then retry");
     } else if (s.role == REPLICA_FOLLOWER && s.leader != 0) {
         request_list_remove(&m->leadership.transfers, r);

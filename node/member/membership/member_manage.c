@@ -92,16 +92,17 @@ const char *member_manage_why_not_add(const struct member *m, const struct manag
             continue;
         }
         if (member_manage_is_here(m, s->id)) {
-            return "a member that runs has its name: start it with another --name";
+            return "a running member has the same name; start the new node with another --name";
         }
         if (g->request == NULL && member_manage_ran_beside(m, g->id, s->id)) {
-            return "a member that ran beside it in the last hour has its name: start it with "
-                   "another --name, or say 'tidemark node add' if that one is lost";
+            return "a member with the same name ran at the same time in the last hour; start the "
+                   "new node with another --name, or run 'tidemark node add' if that member is "
+                   "lost";
         }
     }
     if (m->configuration.count == LIMIT_NODES_MAX &&
         configuration_find(&m->configuration, g->id) == NULL) {
-        return "the cluster has as many members as it can have: remove one";
+        return "the cluster has the maximum number of members; remove one first";
     }
     return NULL;
 }
@@ -230,7 +231,7 @@ static bool step_replace(struct member *m, const struct manage *g)
     const struct server *newest = configuration_find(&m->committed, g->id);
     bool votes = newest != NULL && newest->role == SERVER_VOTER;
     if (!votes && g->id != m->membership.replacement_id && member_manage_is_here(m, g->old_id)) {
-        member_manage_end(m, ERR_STATE, "the old one is back");
+        member_manage_end(m, ERR_STATE, "the old node is running again");
         return false;
     }
     bool waits = newest != NULL && newest->role == SERVER_STANDBY && has_caught_up(m, g->id);
@@ -449,8 +450,9 @@ void member_manage_tick(struct member *m)
     if (m->now_ms >= g->give_up_ms) {
         char text[ERR_TEXT_SIZE];
         (void)snprintf(text, sizeof text, "not done in %u s: %.400s", CHANGE_LIMIT_MS / 1000,
-                       g->problem[0] != '\0' ? g->problem
-                                             : "the node has not caught up; once it has, it votes");
+                       g->problem[0] != '\0'
+                           ? g->problem
+                           : "the node has not caught up yet; it becomes a voter when it has");
         member_manage_end(m, ERR_DEADLINE, text);
         return;
     }
@@ -480,7 +482,7 @@ void member_manage_role(struct member *m)
     m->membership.replacement_id = 0;
     if (m->membership.change != NULL && !member_is_leader(m)) {
         member_manage_end(m, ERR_UNKNOWN_OUTCOME,
-                          "this node no longer leads: look at the status, then retry");
+                          "this node is no longer the leader; check the status, then retry");
     }
 }
 

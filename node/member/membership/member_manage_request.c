@@ -57,10 +57,10 @@ static enum err_code goal_remove(const struct member *m, const struct member_cha
         named = has_name(s, c->name) ? s : named;
     }
     if (m->committed.count == 2 && m->settings.wal_level != WAL_LEVEL_BYRL) {
-        return err_set(e, ERR_STATE,
-                       "the last but one is removed at ts.wal.wal_level = 3 alone, it is %u: set "
-                       "it first",
-                       m->settings.wal_level);
+        return err_set(
+            e, ERR_STATE,
+            "cannot shrink the cluster to one member: ts.wal.wal_level is %u; set it to 3 first",
+            m->settings.wal_level);
     }
     g->id = c->id != 0 ? c->id : named != NULL ? named->id : 0;
     const struct server *s = configuration_find(&m->committed, g->id);
@@ -69,7 +69,7 @@ static enum err_code goal_remove(const struct member *m, const struct member_cha
                        c->id != 0 ? " and has that id" : "");
     }
     if (g->id == member_hard(m)->directory_id) {
-        return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
+        return err_set(e, ERR_STATE, "'%s' is the leader; transfer leadership first", c->name);
     }
     return ERR_OK;
 }
@@ -91,11 +91,11 @@ static enum err_code goal_replace(const struct member *m, const struct member_ch
     }
     if (old == NULL || newest == NULL) {
         return err_set(e, ERR_NOT_FOUND,
-                       "'%s' can be replaced once a new directory of that name has joined: %s",
+                       "'%s' can be replaced after a new node with that name has joined: %s",
                        c->name, old == NULL ? "no voter has that name" : "none has");
     }
     if (old->id == member_hard(m)->directory_id) {
-        return err_set(e, ERR_STATE, "'%s' leads: transfer leadership first", c->name);
+        return err_set(e, ERR_STATE, "'%s' is the leader; transfer leadership first", c->name);
     }
     g->id = newest->id;
     g->old_id = old->id;
@@ -113,8 +113,8 @@ static enum err_code goal_promote(const struct member *m, const struct member_ch
     }
     if (named != NULL && named->role != SERVER_VOTER && member_manage_is_full(m)) {
         return err_set(e, ERR_STATE,
-                       "the cluster has %d voters, as many as it can have: remove one first, or "
-                       "replace one by a new node of its name",
+                       "the cluster has %d voters, which is the maximum; remove one first, or "
+                       "replace one with a new node of the same name",
                        LIMIT_VOTERS_MAX);
     }
     if (named == NULL) {
@@ -135,8 +135,7 @@ static enum err_code make_goal(const struct member *m, const struct member_chang
         }
         if (m->settings.wal_level != WAL_LEVEL_BYRL) {
             return err_set(e, ERR_STATE,
-                           "a member is added at ts.wal.wal_level = 3 alone, it is %u: set it "
-                           "first",
+                           "cannot add a member: ts.wal.wal_level is %u; set it to 3 first",
                            m->settings.wal_level);
         }
         g->id = c->id;
@@ -163,25 +162,26 @@ void member_change(struct member *m, const struct member_change_request *change,
     struct err e;
     if (m->state == MEMBER_STANDALONE) {
         member_reply_error(r, ERR_STATE,
-                           "this node commits without Raft: set ts.wal.wal_level = 3 first");
+                           "this node is standalone; set ts.wal.wal_level to 3 first");
     } else if (!member_is_leader(m)) {
         member_reply_error(r, ERR_NOT_LEADER, "%s",
-                           member_why_not_here(m, "membership is changed at the leader"));
+                           member_why_not_here(m, "only the leader can change the membership"));
     } else if (!m->formed) {
-        member_reply_error(r, ERR_STATE,
-                           "not all founders are there yet: start the missing one, or an empty "
-                           "node of its name in its place");
+        member_reply_error(
+            r, ERR_STATE,
+            "an initial member has not joined yet; start it, or start an empty node with its name");
     } else if (m->level != NULL) {
-        member_reply_error(r, ERR_UNAVAILABLE, "a change of ts.wal.wal_level is under way: retry");
+        member_reply_error(r, ERR_UNAVAILABLE,
+                           "a change of ts.wal.wal_level is in progress; retry");
     } else if (member_leadership_is_behind(m)) {
         /* It may change the level. Until one that this leader makes is applied, 'level' is set. */
         member_reply_error(r, ERR_UNAVAILABLE,
-                           "this leader is new, and applies what was there before it: retry");
+                           "the new leader is still applying earlier log entries; retry");
     } else if (m->membership.change != NULL && m->membership.change->waiting.first != NULL) {
-        member_reply_error(r, ERR_STATE, "another membership change is under way: retry");
+        member_reply_error(r, ERR_STATE, "another membership change is in progress; retry");
     } else if (m->configuration.index != m->committed.index) {
         /* A step of our own wish: goals are made from the members that are committed. */
-        member_reply_error(r, ERR_UNAVAILABLE, "a change of members is under way: retry");
+        member_reply_error(r, ERR_UNAVAILABLE, "a membership change is in progress; retry");
     } else if (make_goal(m, change, &goal, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
@@ -238,7 +238,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
                          const char *peer_address)
 {
     if (m->state == MEMBER_STANDALONE) {
-        refuse_join(m, peer_id, name, "it commits without Raft: set ts.wal.wal_level = 3 there");
+        refuse_join(m, peer_id, name, "it is standalone; set ts.wal.wal_level to 3 on it");
         return;
     }
     if (!member_is_leader(m)) {
@@ -264,7 +264,7 @@ void member_join_request(struct member *m, uint64_t peer_id, const char *name,
     }
     if (grows && m->settings.wal_level != WAL_LEVEL_BYRL) {
         refuse_join(m, peer_id, name,
-                    "a cluster grows at ts.wal.wal_level = 3 alone: set it first");
+                    "members can be added only at ts.wal.wal_level 3; set it first");
         return;
     }
     if (m->membership.change != NULL || m->level != NULL) {

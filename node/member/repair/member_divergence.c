@@ -274,11 +274,12 @@ static void dispute(struct member *m, const struct views *v, size_t one, size_t 
     char text[sizeof m->divergence.text];
     hash128_text(m->divergence.content, ours);
     hash128_text(v->others[one], theirs);
-    (void)snprintf(text, sizeof text,
-                   "checkpoint %" PRIu64 " differs from that of %s (%.8s, %.8s): %s",
-                   m->divergence.read_index, v->names[one]->name, ours, theirs,
-                   v->with_us >= majority ? "it has diverged, a majority has ours"
-                                          : "one against one, nobody is refilled");
+    (void)snprintf(
+        text, sizeof text, "checkpoint %" PRIu64 " differs from that of %s (%.8s, %.8s): %s",
+        m->divergence.read_index, v->names[one]->name, ours, theirs,
+        v->with_us >= majority
+            ? "that node has diverged, because a majority has the same checkpoint as this node"
+            : "no majority agrees with either, so neither node is repaired");
     if (strcmp(text, m->divergence.text) != 0) {
         memcpy(m->divergence.text, text, sizeof text);
         log_error(m->log, "node", "checkpoints-differ", "reason=\"%s\"", text);
@@ -323,7 +324,7 @@ static void judge(struct member *m)
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "this node has diverged: its checkpoint %" PRIu64
-                       " is not that of a majority, of which is %s",
+                       " differs from that of a majority, which includes %s",
                        m->divergence.read_index, v.names[one]->name);
         member_checkpoint_lost(m, why);
         return;

@@ -334,7 +334,7 @@ static void work_drop(struct job *job)
     struct part_job *j = (struct part_job *)job;
     j->code = part_rebuild_discard(j->refill->rebuild, &j->err);
     if (j->code == ERR_OK) {
-        j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has no room for it beside writes");
+        j->code = err_set(&j->err, ERR_NO_SPACE, "the disk has too little free space for it");
     }
 }
 
@@ -444,7 +444,7 @@ static void give_up_part(struct member *m)
     if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
-                       "%s of checkpoint %" PRIu64 " is damaged and no other node has it any more",
+                       "%s of checkpoint %" PRIu64 " is corrupt, and no other node still has it",
                        part_of(r), member_control(m)->checkpoint_index);
         member_checkpoint_lost(m, why);
         return;
@@ -660,12 +660,13 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
         return;
     }
     const struct tsdb_damage *d = &r->parts[0];
-    const char *what = "it is being refilled from another node";
+    const char *what = "it is being repaired from a replica";
     if (!member_has_others(m)) {
-        what = "no other node has it, its rows can't be read; all others can";
+        what = "no other node has it, so its rows cannot be read; all other rows can";
     } else if (r->state == PART_WAITING || r->wait_ms > 0) { /* also during a retry */
-        what = r->disk_full ? "waits for room on the disk" : "waits for a node that has it whole";
+        what =
+            r->disk_full ? "waiting for disk space" : "waiting for a node that has an intact copy";
     }
-    (void)snprintf(dst, size, "%s (VGroup %u, %" PRIu64 " rows) is damaged%s: %s", d->file.name,
+    (void)snprintf(dst, size, "%s (VGroup %u, %" PRIu64 " rows) is corrupt%s: %s", d->file.name,
                    d->vgroup, d->row_count, r->count > 1 ? ", others too" : "", what);
 }

@@ -108,7 +108,7 @@ static void done_repair(struct job *job)
     struct member *m = r->member;
     bool go = member_job_ended(m, job) && m->repair.protocol != NULL;
     if (go && r->disk_full) {
-        member_set_message(m, "disk full: the repair waits for room: %s", r->err.text);
+        member_set_message(m, "disk full: the repair waits for disk space: %s", r->err.text);
         member_disk_space_wait(m, job);
         return;
     }
@@ -248,7 +248,7 @@ static void run_repair_actions(struct member *m)
         case REPAIR_WAITS:
             member_set_message(m, "%s%s", a->text,
                                member_is_sole_voter(m)
-                                   ? "; no other node votes, so no copy will come: restore a "
+                                   ? "; there is no other voter to repair from, so restore a "
                                      "backup or run 'tidemarkd salvage'"
                                    : "");
             break;
@@ -518,8 +518,9 @@ static void done_response(struct job *job)
     bool same = m->state == MEMBER_RUNNING && a->generation == m->raft.generation;
     /* As in member_raft.c. Above the checkpoint we stay: our going would help nobody, and the next
      * checkpoint holds it. */
-    bool left = go && same && a->hole && a->index <= member_control(m)->checkpoint_index &&
-                member_repair_again(m, a->index, "a peer lacks an entry that is damaged here");
+    bool left =
+        go && same && a->hole && a->index <= member_control(m)->checkpoint_index &&
+        member_repair_again(m, a->index, "a peer needs an entry that is corrupt on this node");
     if (go && !left) {
         m->repair.response = a;
         member_repair_request(m, a->asker, buf_bytes(&a->question));
