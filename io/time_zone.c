@@ -420,6 +420,39 @@ int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s)
     return period_at(z, utc_s).offset_s;
 }
 
+bool time_zone_is_fixed(const struct time_zone *z)
+{
+    return z->count == 1 && !z->rule.has_summer;
+}
+
+static int32_t common_divisor(int32_t divisor, int64_t seconds)
+{
+    while (seconds != 0) {
+        int32_t rest = (int32_t)((seconds < 0 ? -seconds : seconds) % divisor);
+        seconds = rest == 0 ? 0 : divisor;
+        divisor = rest == 0 ? divisor : rest;
+    }
+    return divisor;
+}
+
+int32_t time_zone_grain(const struct time_zone *z, int64_t since_s)
+{
+    const struct rule *r = &z->rule;
+    int32_t grain = common_divisor(CALENDAR_DAY_S, time_zone_offset(z, since_s));
+    for (size_t i = 1; i < z->count; i++) {
+        if (z->changes[i].start_s > since_s &&
+            z->changes[i].offset_s != z->changes[i - 1].offset_s) {
+            grain = common_divisor(grain, z->changes[i].start_s);
+            grain = common_divisor(grain, z->changes[i].offset_s);
+        }
+    }
+    const int32_t parts[] = {r->standard_s, r->summer_s, r->start.time_s, r->end.time_s};
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
+        grain = common_divisor(grain, parts[i]);
+    }
+    return grain;
+}
+
 /* Visits each period that could hold the answer, in order of time. */
 struct time_zone_utc time_zone_to_utc(const struct time_zone *z, int64_t local_s)
 {

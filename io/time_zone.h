@@ -12,6 +12,7 @@
 #ifndef TIDEMARK_IO_TIME_ZONE_H
 #define TIDEMARK_IO_TIME_ZONE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -43,6 +44,12 @@ const char *time_zone_name(const struct time_zone *z); /* as tzdata spells it */
 
 /* UTC to local: the seconds to add to 'utc_s'. */
 int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s);
+
+/* Whether the offset is the same at all times. */
+bool time_zone_is_fixed(const struct time_zone *z);
+/* A divisor of a day, in seconds, that also divides each offset and the time of each clock change
+ * from 'since_s' on. */
+int32_t time_zone_grain(const struct time_zone *z, int64_t since_s);
 
 enum time_zone_match {
     TIME_ZONE_UNIQUE,

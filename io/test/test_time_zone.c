@@ -112,3 +112,22 @@ TEST(time_zone, every_truncated_file_is_corrupt)
     time_zone_close(zone);
     buf_deinit(&file);
 }
+
+TEST(time_zone, the_grain_divides_all_offsets_and_clock_changes)
+{
+    static const struct {
+        const char *name;
+        int64_t year;
+        int32_t grain_s;
+    } cases[] = {{"UTC", 1980, CALENDAR_DAY_S},
+                 {"Europe/Berlin", 1980, 3600},
+                 {"Asia/Kathmandu", 1980, 900},
+                 {"America/St_Johns", 1980, 60},
+                 {"America/St_Johns", 2020, 1800}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct time_zone *zone = zone_of(cases[i].name);
+        EXPECT_INT(time_zone_grain(zone, at(cases[i].year, 1, 1, 0, 0)), cases[i].grain_s);
+        EXPECT(time_zone_is_fixed(zone) == (i == 0));
+        time_zone_close(zone);
+    }
+}
