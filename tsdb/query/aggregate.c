@@ -140,6 +140,19 @@ static void sum_reals(enum decimal_kind kind, struct aggregate_state *s, const u
     s->sum = sum;
 }
 
+static void sum_partial_reals(enum decimal_kind kind, struct aggregate_state *s,
+                              const uint64_t *words, size_t n)
+{
+    double sum = s->count == 0 ? -0.0 : s->sum;
+    s->sum = sum;
+    sum_reals(kind, s, words, n);
+    for (size_t i = 0; i < n && !isfinite(s->sum) && isfinite(sum); i++) {
+        double v = decimal_value(kind, words[i]);
+        sum += v;
+        s->high += isinf(sum) && isfinite(v) ? 1 : 0;
+    }
+}
+
 /* How far a value is above another, which is exact where both are large and close. */
 static double above(enum value_type type, uint64_t base, uint64_t word)
 {
@@ -199,6 +212,20 @@ static void find_real(enum value_type type, struct aggregate_state *s, const uin
     s->word = word_of_real(type, best);
 }
 
+static void find_partial_greatest(enum value_type type, struct aggregate_state *s,
+                                  const uint64_t *words, size_t n)
+{
+    enum decimal_kind kind = kind_of(type);
+    double best = decimal_value(kind, s->count == 0 ? words[0] : s->word);
+    bool nan = best != best;
+    for (size_t i = 0; i < n; i++) {
+        double v = decimal_value(kind, words[i]);
+        best = best > v ? best : v;
+        nan |= v != v;
+    }
+    s->word = word_of_real(type, nan ? (double)NAN : best);
+}
+
 /* n > 0 values without nulls. */
 static void add_values(const struct aggregate *a, struct aggregate_state *s, const uint64_t *words,
                        size_t n)
@@ -207,7 +234,9 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     switch (a->function) {
     case AGGREGATE_SUM:
     case AGGREGATE_AVG:
-        if (is_real(a->type)) {
+        if (is_real(a->type) && a->partial) {
+            sum_partial_reals(kind_of(a->type), s, words, n);
+        } else if (is_real(a->type)) {
             sum_reals(kind_of(a->type), s, words, n);
         } else if (a->type == VALUE_UINT64) {
             sum_unsigned(s, words, n);
@@ -217,7 +246,9 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
         break;
     case AGGREGATE_MIN:
     case AGGREGATE_MAX:
-        if (is_real(a->type)) {
+        if (is_real(a->type) && a->partial && !least) {
+            find_partial_greatest(a->type, s, words, n);
+        } else if (is_real(a->type)) {
             find_real(a->type, s, words, n, least);
         } else {
             find_whole(a->type, s, words, n, least);
@@ -237,13 +268,14 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
 /* The first or last value of a series, if it is before or after the one that is there. Of two
  * of one time that of the older series stays. */
 static void take_end(const struct aggregate *a, struct aggregate_state *s, int64_t time,
-                     uint64_t word, uint64_t series_id)
+                     uint64_t word, uint64_t series_id, bool null)
 {
     bool nearer = a->function == AGGREGATE_FIRST ? time < s->time : time > s->time;
     if (s->count == 0 || nearer || (time == s->time && series_id < s->high)) {
         s->time = time;
         s->word = word;
         s->high = series_id;
+        s->squares = null ? 1 : 0;
     }
 }
 
@@ -262,9 +294,11 @@ static size_t find_end(const uint8_t *nulls, size_t from, size_t to, bool first)
 static void add_end(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
                     const uint64_t *words, const uint8_t *nulls, const size_t range[2])
 {
-    size_t at = find_end(nulls, range[0], range[1], a->function == AGGREGATE_FIRST);
+    size_t at =
+        find_end(a->with_nulls ? NULL : nulls, range[0], range[1], a->function == AGGREGATE_FIRST);
     if (at < range[1]) {
-        take_end(a, s, rows->times[at], words[at], rows->series_id);
+        take_end(a, s, rows->times[at], words[at], rows->series_id,
+                 nulls != NULL && nulls[at] != 0);
         s->count++;
     }
 }
@@ -326,7 +360,11 @@ bool aggregate_knows_block(const struct aggregate *a, const struct block_column 
 {
     CHECK(aggregate_may_know_blocks(a));
     if (c == NULL || a->function == AGGREGATE_COUNT) {
-        return true;
+        return !a->with_nulls;
+    }
+    if (a->partial && a->function == AGGREGATE_MAX && is_real(c->type) &&
+        isnan(decimal_value(DECIMAL_DOUBLE, c->statistics.sum_low))) {
+        return false; /* the block may have a NaN, which its maximum skips */
     }
     if (!value_can_widen(c->type, a->type)) {
         return false;
@@ -354,7 +392,7 @@ void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
             add_values(a, s, &word, 1);
         } else {
             int64_t time = a->function == AGGREGATE_FIRST ? h->time_first : h->time_last;
-            take_end(a, s, time, word, h->series_id);
+            take_end(a, s, time, word, h->series_id, false);
         }
     }
     s->count = count;
@@ -385,6 +423,9 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
     switch (a->function) {
     case AGGREGATE_SUM:
     case AGGREGATE_AVG:
+        if (a->partial && isinf(s->sum + other->sum) && isfinite(s->sum) && isfinite(other->sum)) {
+            s->high++;
+        }
         s->sum += other->sum;
         add_wide(s, other->word, other->high);
         break;
@@ -397,7 +438,7 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
         break;
     case AGGREGATE_FIRST:
     case AGGREGATE_LAST:
-        take_end(a, s, other->time, other->word, other->high);
+        take_end(a, s, other->time, other->word, other->high, other->squares != 0);
         break;
     case AGGREGATE_COUNT:
         break;

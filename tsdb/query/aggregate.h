@@ -6,6 +6,9 @@
  * Nulls are skipped. Integer sums are exact, in 128 bits. Floating-point values are added one
  * by one in the order of the calls, so the same rows in the same order give the same bits.
  *
+ * A partial aggregate has no result: SQL reads its state. It follows PostgreSQL's rules. NaN is
+ * the greatest value, a sum of negative zeros is a negative zero, and an overflow is recorded.
+ *
  * A state belongs to one thread at a time. Several threads may each aggregate some series into
  * states of their own, which aggregate_merge() combines. */
 #ifndef TIDEMARK_TSDB_QUERY_AGGREGATE_H
@@ -23,15 +26,18 @@ struct aggregate {
     enum value_type type;        /* of the column */
     enum value_type type_result; /* of the result */
     const char *name;            /* "avg(x)"; in the arena */
+    bool partial;                /* this and the next: as in the query; set by the caller */
+    bool with_nulls;
 };
 
 struct aggregate_state {
     uint64_t count; /* values */
     uint64_t word;  /* MIN, MAX, FIRST, LAST: the value; sum of integers: lower half;
                      * STDDEV: the first value */
-    uint64_t high;  /* sum of integers: upper half; FIRST, LAST: the series' id */
+    uint64_t high;  /* sum of integers: upper half; FIRST, LAST: the series' id;
+ * partial sum of floating-point numbers: not 0 after an overflow */
     double sum;     /* of floating-point numbers; STDDEV: the mean less the first value */
-    double squares; /* STDDEV: of the distances from the mean */
+    double squares; /* STDDEV: of the distances from the mean; FIRST, LAST: 1 for a null */
     int64_t time;   /* FIRST, LAST: of the value */
 };
 

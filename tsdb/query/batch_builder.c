@@ -26,13 +26,13 @@ void batch_builder_init(struct batch_builder *b, const struct scan_request *r)
         .tag_count = grouped ? r->group_tag_count : t->tag_count,
         .columns = mem_array(1 + r->result_count + r->aggregate_count, sizeof(struct batch_column)),
     };
-    if (grouped ? r->scale.width > 0 : !r->count_only) {
+    if (grouped ? r->scale.width > 0 : !r->count_only && !r->series_only) {
         add_column(&b->batch, t->columns[0].name, VALUE_TIMESTAMP);
     }
     for (size_t i = 0; i < r->result_count; i++) {
         add_column(&b->batch, t->columns[r->positions[i]].name, t->columns[r->positions[i]].type);
     }
-    for (size_t i = 0; i < r->aggregate_count; i++) {
+    for (size_t i = 0; i < r->aggregate_count && !r->partial; i++) {
         add_column(&b->batch, r->aggregates[i].name, r->aggregates[i].type_result);
     }
 }
@@ -44,6 +44,7 @@ void batch_builder_deinit(struct batch_builder *b)
     mem_free(b->series_of_row);
     mem_free(b->words);
     mem_free(b->nulls);
+    mem_free(b->states);
 }
 
 void batch_builder_clear(struct batch_builder *b)
@@ -109,4 +110,12 @@ struct column_buffer batch_builder_column(struct batch_builder *b, size_t column
     struct column_buffer buffer = {b->words + column * row_count, b->nulls + column * row_count};
     b->batch.columns[column].words = buffer.words;
     return buffer;
+}
+
+struct aggregate_state *batch_builder_states(struct batch_builder *b, size_t width)
+{
+    b->states =
+        mem_grow(b->states, &b->state_capacity, b->batch.row_count * width, sizeof *b->states);
+    b->batch.states = b->states;
+    return b->states;
 }

@@ -18,6 +18,8 @@ struct batch_builder {
     size_t word_capacity;
     uint8_t *nulls;
     size_t null_capacity;
+    struct aggregate_state *states;
+    size_t state_capacity;
 };
 
 /* Describes the result of the request, which must outlive the builder. The builder must not move. */
@@ -40,5 +42,7 @@ struct column_buffer {
 /* Memory for the caller to fill, which becomes the column's words. The caller sets the
  * column's nulls if a value is null. */
 struct column_buffer batch_builder_column(struct batch_builder *b, size_t column);
+/* Memory for the caller to fill, which becomes the batch's states: 'width' for each row. */
+struct aggregate_state *batch_builder_states(struct batch_builder *b, size_t width);
 
 #endif

@@ -87,7 +87,7 @@ static void set_windows(struct group_scan *g)
     (void)series_span_add(&x, g->view, r, g->groups.series, g->groups.series_count);
     uint64_t groups = g->groups.count > 0 ? g->groups.count : 1;
     uint64_t most = LIMIT_BUCKETS_SIZE_MAX / 4 / buckets_item_size(r->aggregate_count) / groups;
-    uint64_t few = r->limit / groups;
+    uint64_t few = r->rows_expected / groups;
     uint64_t width = (uint64_t)r->scale.width;
     uint64_t room = UINT64_MAX / width;
     most = most == 0 ? 1 : most < room ? most : room;
@@ -127,8 +127,9 @@ static uint64_t count_buckets(const struct group_scan *g, size_t group, uint64_t
 /* Buckets worth reading before any is given: no more than are wanted, in little memory. */
 static uint64_t count_enough(const struct group_scan *g)
 {
-    uint64_t left = g->request->limit - g->total;
-    uint64_t most = RANGE_SIZE / buckets_item_size(g->request->aggregate_count);
+    const struct scan_request *r = g->request;
+    uint64_t left = (g->total < r->rows_expected ? r->rows_expected : r->limit) - g->total;
+    uint64_t most = RANGE_SIZE / buckets_item_size(r->aggregate_count);
     return left < most ? left : most;
 }
 
@@ -204,7 +205,7 @@ static enum err_code gather(struct group_scan *g, struct err *e)
 {
     const struct scan_request *r = g->request;
     size_t at[VGROUP_COUNT] = {0};
-    bool one = r->group_tag_count == 0 && r->scale.width == 0;
+    bool one = r->group_tag_count == 0 && r->scale.width == 0 && !r->partial;
     enum err_code code = one ? buckets_add_empty(&g->buckets, 0, 0, e) : ERR_OK;
     for (size_t group = g->range.first; group < g->range.end && code == ERR_OK; group++) {
         size_t first = g->buckets.count;
@@ -273,8 +274,8 @@ static size_t add_groups(struct group_scan *g, size_t count, size_t size_max,
         size_t group = items[fit].group;
         uint32_t *position = &g->group_positions[group];
         if (*position == 0) {
-            size +=
-                batch_builder_add_series(out, (struct batch_series){group, tags_of(g, group), fit});
+            size += batch_builder_add_series(
+                out, (struct batch_series){group, tags_of(g, group), fit, NULL});
             *position = (uint32_t)out->batch.series_count;
         }
         group_of_row[fit++] = *position - 1;
@@ -314,6 +315,16 @@ static enum err_code set_results(const struct group_scan *g, size_t at, struct b
     return ERR_OK;
 }
 
+static void set_states(const struct group_scan *g, struct batch_builder *out)
+{
+    size_t width = g->request->aggregate_count;
+    struct aggregate_state *states = batch_builder_states(out, width);
+    for (size_t i = 0; i < out->batch.row_count; i++) {
+        memcpy(states + i * width, buckets_states(&g->buckets, g->given + i),
+               width * sizeof *states);
+    }
+}
+
 static enum err_code fill_batch(struct group_scan *g, size_t max, size_t size_max,
                                 struct batch_builder *out, struct err *e)
 {
@@ -328,7 +339,11 @@ static enum err_code fill_batch(struct group_scan *g, size_t max, size_t size_ma
         if (g->request->scale.width > 0) {
             set_starts(g, out);
         }
-        for (size_t i = 0; i < g->request->aggregate_count && code == ERR_OK; i++) {
+        if (g->request->partial) {
+            set_states(g, out);
+        }
+        size_t result_count = g->request->partial ? 0 : g->request->aggregate_count;
+        for (size_t i = 0; i < result_count && code == ERR_OK; i++) {
             code = set_results(g, i, out, e);
         }
     }

@@ -90,6 +90,17 @@ static enum err_code read_value(struct predicate *p, const struct column *column
     return code;
 }
 
+static void take_range(struct predicate *p, const struct query_column_filter *filter,
+                       struct arena *arena)
+{
+    p->low = filter->range->low;
+    p->high = filter->range->high;
+    p->real_low = filter->range->real_low;
+    p->real_high = filter->range->real_high;
+    p->has_nan = filter->range->has_nan;
+    p->text = arena_copy(arena, filter->value);
+}
+
 enum err_code predicate_init(struct predicate *p, const struct table *table,
                              const struct query_column_filter *filter, struct arena *arena,
                              struct err *e)
@@ -111,6 +122,10 @@ enum err_code predicate_init(struct predicate *p, const struct table *table,
                             .position = position,
                             .type = column->type,
                             .comparison = filter->comparison};
+    if (filter->range != NULL) {
+        take_range(p, filter, arena);
+        return ERR_OK;
+    }
     return has_value(p->comparison) ? read_value(p, column, filter->value, arena, e) : ERR_OK;
 }
 
@@ -131,7 +146,10 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
         return true;
     }
     const struct block_statistics *s = &c->statistics;
-    if (is_real(c->type)) { /* of NaN alone both are NaN: it is in no range */
+    if (is_real(c->type) && p->has_nan && isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low))) {
+        return true;
+    }
+    if (is_real(c->type)) { /* of NaN alone both are NaN, which fails both comparisons */
         enum decimal_kind kind = c->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
         return decimal_value(kind, s->greatest) >= p->real_low &&
                decimal_value(kind, s->least) <= p->real_high;
@@ -155,9 +173,16 @@ static void judge_reals(const struct predicate *p, const uint64_t *words, size_t
 {
     enum decimal_kind kind = p->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
     uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
-    for (size_t i = 0; i < n; i++) {
+    double low = p->real_low;
+    double high = p->real_high;
+    for (size_t i = 0; i < n && p->has_nan; i++) {
         double v = decimal_value(kind, words[i]);
-        uint8_t inside = v >= p->real_low && v <= p->real_high ? 1 : 0;
+        uint8_t inside = (v < low ? 0 : 1) & (v > high ? 0 : 1);
+        keep[i] &= inside ^ outside;
+    }
+    for (size_t i = 0; i < n && !p->has_nan; i++) {
+        double v = decimal_value(kind, words[i]);
+        uint8_t inside = (v >= low ? 1 : 0) & (v <= high ? 1 : 0);
         keep[i] &= inside ^ outside;
     }
 }

@@ -3,7 +3,8 @@
  *
  * A numeric comparison is stored as the range of values that satisfy it, or for NOT_EQUAL that
  * do not. The same range then tests a row and a block's minimum and maximum. A null satisfies
- * only IS_NULL, and a NaN lies in no range. A predicate is immutable. Any thread. */
+ * only IS_NULL, and a NaN lies only in a range with 'has_nan'.
+ * A predicate is immutable. Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_PREDICATE_H
 #define TIDEMARK_TSDB_QUERY_PREDICATE_H
 
@@ -20,7 +21,8 @@ struct predicate {
     /* Both ends included; low > high: nothing is. */
     int64_t low, high;          /* integers, BOOL, TIMESTAMP */
     double real_low, real_high; /* DOUBLE, FLOAT */
-    struct bytes text;          /* STRING, BYTES: the value itself; in the arena */
+    bool has_nan;
+    struct bytes text; /* STRING, BYTES: the value itself; in the arena */
 };
 
 /* Resolves the filter against the table. ERR_INVALID, ERR_NOT_FOUND, ERR_RANGE. */

@@ -13,6 +13,8 @@
 
 #include "base/bytes.h"
 
+struct series;
+
 /* tidemark.v1.Comparison */
 enum comparison {
     COMPARISON_EQUAL = 1,
@@ -65,17 +67,28 @@ struct query_tag_filter {
     size_t count; /* 0: the tag is null */
 };
 
+/* The values from 'low' to 'high', both included. */
+struct query_range {
+    int64_t low, high;          /* of signed integers, BOOL and TIMESTAMP */
+    double real_low, real_high; /* of DOUBLE and FLOAT */
+    bool has_nan;
+};
+
 /* Selects the rows whose value satisfies the comparison. A null satisfies only
- * IS_NULL. A NaN satisfies only NOT_EQUAL and IS_NOT_NULL. */
+ * IS_NULL. A NaN satisfies only NOT_EQUAL and IS_NOT_NULL, unless a range has it. */
 struct query_column_filter {
     struct bytes column; /* not the timestamp column */
     enum comparison comparison;
     struct bytes value;
+    /* Not NULL: a number is tested against this range in place of 'value'. EQUAL selects the
+     * inside and NOT_EQUAL the outside. For STRING and BYTES, 'value' is the bytes themselves. */
+    const struct query_range *range;
 };
 
 struct query_aggregate {
     enum aggregate_function function;
     struct bytes column; /* empty with COUNT: count the rows */
+    bool with_nulls;     /* a partial FIRST or LAST takes the row even if its value is null */
 };
 
 struct tsdb_query {
@@ -111,6 +124,18 @@ struct tsdb_query {
     bool newest;     /* only the last row of each series that passes the filters */
     bool count_only; /* no rows, only their number */
     uint64_t limit;  /* result rows; 0: no limit */
+
+    /* The remaining fields serve SQL. A ScanRequest cannot set them. */
+
+    /* Not NULL: reads only these series, in this order. They come from the batches of an earlier
+     * scan of the same view. The list must outlive the scan. */
+    const struct series *const *series;
+    size_t series_count;
+    bool series_only; /* one row without columns for each series, even if it has no rows */
+    /* The batches have the states of the aggregates in place of their results, and only for
+     * groups with rows. Floating-point values follow PostgreSQL's rules (aggregate.h). */
+    bool partial;
+    uint64_t rows_expected; /* the caller will probably stop after so many rows; 0: unknown */
 };
 
 #endif

@@ -82,6 +82,14 @@ static bool next_series(struct row_scan *s)
     return s->series != NULL;
 }
 
+static size_t add_series(const struct row_scan *s, const struct series *series, size_t first_row,
+                         struct batch_builder *out)
+{
+    struct bytes tags = series_tags(series, s->view->index);
+    return batch_builder_add_series(out,
+                                    (struct batch_series){series->id, tags, first_row, series});
+}
+
 /* Up to 'max' rows, or as many as 'size_max' bytes of strings and tags allow, or a step of
  * work gives. */
 static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
@@ -105,9 +113,7 @@ static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
             return code;
         }
         if (s->rows.count > before) {
-            struct bytes tags = series_tags(s->series, s->view->index);
-            tags_size +=
-                batch_builder_add_series(out, (struct batch_series){s->series->id, tags, before});
+            tags_size += add_series(s, s->series, before, out);
         }
         if (done) {
             s->series = NULL;
@@ -190,19 +196,35 @@ static void set_rows(const struct rows *rows, struct batch_builder *out)
     }
 }
 
+static void list_series(struct row_scan *s, size_t max, struct batch_builder *out)
+{
+    while (out->batch.series_count < max && !s->ended) {
+        const struct series *series = series_search_next(&s->search);
+        if (series != NULL) {
+            (void)add_series(s, series, out->batch.series_count, out);
+        }
+        s->ended = s->search.at == s->search.end;
+    }
+    set_series_of_row(out, out->batch.series_count);
+    batch_builder_set_row_count(out, out->batch.series_count);
+    s->total += out->batch.series_count;
+}
+
 enum err_code row_scan_next(struct row_scan *s, size_t row_count_max, size_t size_max,
                             struct batch_builder *out, struct err *e)
 {
     enum err_code code = ERR_OK;
     if (s->request->count_only) {
         code = count_rows(s, e);
+    } else if (s->request->series_only) {
+        list_series(s, row_count_max, out);
     } else if (!s->ended) {
         code = collect(s, row_count_max, size_max > 0 ? size_max : 1, out, e);
     }
     if (code != ERR_OK) {
         return code;
     }
-    if (out->batch.series_count > 0) {
+    if (out->batch.series_count > 0 && !s->request->series_only) {
         set_rows(&s->rows, out);
     }
     out->batch.done = s->ended;

@@ -8,6 +8,8 @@
  *   rows (any order, newest) timestamp, selected columns   all
  *   aggregates               bucket start (with buckets),  those of group_by
  *                            one for each aggregate
+ *   partial aggregates       bucket start (with buckets)   those of group_by
+ *   series_only              none                          all
  *   count_only               no rows; see rows_total
  *
  * One thread at a time may use a scan, except in tsdb_scan_read_share(). */

@@ -16,6 +16,9 @@
 
 #include "tsdb/catalog/table.h"
 
+struct aggregate_state;
+struct series;
+
 struct batch_column {
     const char *name; /* of an aggregate: "avg(x)" */
     enum value_type type;
@@ -25,9 +28,10 @@ struct batch_column {
 
 /* A series that has rows in the batch. With aggregates it stands for a group. */
 struct batch_series {
-    uint64_t id;       /* the same in all batches of a scan; of a group: its ordinal */
-    struct bytes tags; /* for scan_batch_tag(); valid as long as the view */
-    size_t first_row;  /* in series order, its rows end where those of the next begin */
+    uint64_t id;                 /* the same in all batches of a scan; of a group: its ordinal */
+    struct bytes tags;           /* for scan_batch_tag(); valid as long as the view */
+    size_t first_row;            /* in series order, its rows end where those of the next begin */
+    const struct series *series; /* for tsdb_query.series; NULL for a group */
 };
 
 struct scan_batch {
@@ -43,8 +47,9 @@ struct scan_batch {
     size_t row_count;
     const struct batch_series *series; /* in the order of their first rows */
     size_t series_count;
-    const uint32_t *series_of_row; /* positions in 'series'; NULL if there is only one */
-    struct bytes strings;          /* the heap that string handles refer to */
+    const uint32_t *series_of_row;        /* positions in 'series'; NULL if there is only one */
+    struct bytes strings;                 /* the heap that string handles refer to */
+    const struct aggregate_state *states; /* if partial: for each row, one of each aggregate */
 
     /* Progress. */
     bool first;          /* this is the first batch */

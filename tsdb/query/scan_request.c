@@ -65,7 +65,7 @@ static enum err_code add_columns(struct scan_request *r, const struct tsdb_query
 {
     r->positions =
         arena_array(&r->arena, r->table->column_count + q->column_count, sizeof *r->positions);
-    if (q->count_only || q->aggregate_count > 0) {
+    if (q->count_only || q->series_only || q->aggregate_count > 0) {
         return ERR_OK;
     }
     for (size_t position = 1; position < r->table->column_count && q->column_count == 0;
@@ -167,6 +167,8 @@ static enum err_code add_aggregate(struct scan_request *r, const struct query_ag
     enum err_code code = aggregate_init(a, r->table, wanted, &r->arena, e);
     if (code == ERR_OK) {
         a->column = a->position == 0 ? 0 : read_too(r, a->position);
+        a->partial = r->partial;
+        a->with_nulls = r->partial && wanted->with_nulls;
         r->aggregate_count++;
     }
     return code;
@@ -270,6 +272,12 @@ static void set_range(struct scan_request *r, const struct tsdb_query *q)
     r->limit = q->limit == 0 ? UINT64_MAX : q->limit;
     r->index = UINT64_MAX;
     r->count_only = q->count_only;
+    r->series = q->series;
+    r->series_count = q->series_count;
+    r->series_only = q->series_only;
+    r->partial = q->partial;
+    r->rows_expected =
+        q->rows_expected > 0 && q->rows_expected < r->limit ? q->rows_expected : r->limit;
 }
 
 enum err_code scan_request_init_range(struct scan_request *r, const struct catalog *catalog,

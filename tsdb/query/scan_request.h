@@ -47,6 +47,11 @@ struct scan_request {
     uint64_t limit; /* UINT64_MAX: all */
     uint64_t index; /* whose tags count; UINT64_MAX: those of now */
     bool count_only;
+    const struct series *const *series; /* this and the next three: as in the query */
+    size_t series_count;
+    bool series_only;
+    bool partial;
+    uint64_t rows_expected; /* at most the limit */
     struct arena arena;
 };
 

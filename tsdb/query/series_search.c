@@ -75,6 +75,10 @@ void series_search_init(struct series_search *x, const struct tsdb_view *v,
     if (r->empty) {
         return;
     }
+    if (r->series != NULL) {
+        x->end = r->series_count;
+        return;
+    }
     x->end = view_series_count(v, r->table);
     const struct scan_filter *best = NULL;
     size_t least = x->end / FEW + 1;
@@ -99,6 +103,9 @@ void series_search_deinit(struct series_search *x)
 
 const struct series *series_search_at(const struct series_search *x, size_t at)
 {
+    if (x->request->series != NULL) {
+        return x->request->series[at];
+    }
     return x->found != NULL ? x->found[at] : series_set_at(x->request->table->series, at);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Iterates over the series that match a scan request's tag filters, in order of creation.
  *
+ * A request with a list of series gets them in the order of that list.
  * If a filter is selective, the search examines only the candidates from the tag index
  * (tag_index.h). Otherwise it examines all series of the table. One thread at a time. The view
  * and the request must outlive it. */

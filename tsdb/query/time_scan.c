@@ -100,8 +100,8 @@ static void set_windows(struct time_scan *s)
     struct series_span x = {0};
     (void)series_span_add(&x, s->view, r, s->groups.series, s->groups.series_count);
     double wanted = (double)LIMIT_SORTED_SIZE_MAX / 2 / (double)row_size(s);
-    if (r->limit < UINT64_MAX) {
-        double few = (double)(r->limit > FEW_ROWS ? r->limit : FEW_ROWS);
+    if (r->rows_expected < UINT64_MAX) {
+        double few = (double)(r->rows_expected > FEW_ROWS ? r->rows_expected : FEW_ROWS);
         wanted = few < wanted ? few : wanted;
     }
     uint64_t span = (uint64_t)x.last - (uint64_t)x.first;
@@ -261,7 +261,8 @@ static size_t add_series(struct time_scan *s, size_t count, size_t size_max,
         if (*position == 0) {
             const struct series *series = s->groups.series[p->series];
             struct bytes tags = series_tags(series, s->view->index);
-            size += batch_builder_add_series(out, (struct batch_series){series->id, tags, fit});
+            size +=
+                batch_builder_add_series(out, (struct batch_series){series->id, tags, fit, series});
             *position = (uint32_t)out->batch.series_count;
         }
         series_of_row[fit++] = *position - 1;

@@ -11,7 +11,7 @@ static enum err_code read_aggregate(struct aggregate *a, const struct table *t, 
                                     int function, const char *column)
 {
     /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): also invalid ones. */
-    struct query_aggregate wanted = {(enum aggregate_function)function, bytes_str(column)};
+    struct query_aggregate wanted = {(enum aggregate_function)function, bytes_str(column), false};
     return aggregate_init(a, t, &wanted, arena, &err);
 }
 

@@ -12,7 +12,7 @@ static enum err_code read_condition(struct predicate *p, const struct table *t, 
 {
     /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): also invalid ones. */
     struct query_column_filter filter = {bytes_str(column), (enum comparison)comparison,
-                                         bytes_str(value)};
+                                         bytes_str(value), NULL};
     return predicate_init(p, t, &filter, arena, &err);
 }
 

@@ -94,7 +94,8 @@ TEST(scan, filters_select_the_rows_that_are_returned_or_counted)
     const struct bytes time = bytes_str("time");
     const struct bytes host = bytes_str("a");
     const struct query_tag_filter tag = {bytes_str("host"), &host, 1};
-    const struct query_column_filter where = {bytes_str("x"), COMPARISON_GREATER, bytes_str("1")};
+    const struct query_column_filter where = {bytes_str("x"), COMPARISON_GREATER, bytes_str("1"),
+                                              NULL};
     struct tsdb_query q = whole_table();
     q.columns = &time;
     q.column_count = 1;
@@ -116,7 +117,7 @@ TEST(scan, aggregates_come_by_group_and_bucket)
 {
     struct fixture f = open_with_rows();
     const struct query_aggregate aggregates[] = {{.function = AGGREGATE_COUNT},
-                                                 {AGGREGATE_SUM, bytes_str("i")}};
+                                                 {AGGREGATE_SUM, bytes_str("i"), false}};
     const struct bytes host = bytes_str("host");
     struct tsdb_query q = whole_table();
     q.aggregates = aggregates;
