@@ -169,12 +169,14 @@ static bool next_plan_lines(struct sql_cursor *cursor, struct sql_batch *out)
     static const enum sql_type text = SQL_TEXT;
     struct sql_rows *lines = &cursor->plan_lines;
     if (lines->columns == NULL) {
+        struct io *io = cursor->run.context->settings->io;
+        uint64_t start_us = io != NULL ? io_monotonic_us(io) : 0;
         size_t count = cursor->run.program->analyze ? 1 : 0;
         while (count > 0) {
             count = sql_pull(cursor->root);
         }
         sql_rows_init(lines, cursor->run.context, &text, 1);
-        sql_explain(&cursor->run, lines);
+        sql_explain(&cursor->run, io != NULL ? io_monotonic_us(io) - start_us : 0, lines);
     }
     cursor->vectors[0] = sql_rows_vector(lines, 0, cursor->lines_sent);
     *out = (struct sql_batch){sql_batch_size(lines->count - cursor->lines_sent), cursor->vectors};

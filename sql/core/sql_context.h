@@ -46,6 +46,14 @@ struct sql_memory_pool {
     size_t limit;
 };
 
+/* Threads that take over parts of a scan. Any thread. */
+struct sql_helpers {
+    /* Calls job(argument, i) for each i below 'count', and returns when all calls have ended. */
+    void (*run)(void *threads, size_t count, void (*job)(void *argument, size_t index),
+                void *argument);
+    void *threads;
+};
+
 struct sql_settings {
     const char *database;
     const char *user;
@@ -54,9 +62,10 @@ struct sql_settings {
     struct io *io;                /* reads the time zones that a statement names; may be NULL */
     int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
     uint64_t random_seed;         /* of random(); should differ between statements */
-    bool push_down_off;           /* the executor does all the work of the scans itself */
+    bool push_down_off;           /* read while binding: scans return all rows, in no order */
     size_t memory_limit;          /* 0: SQL_LIMIT_STATEMENT_MEMORY */
     struct sql_memory_pool *pool; /* may be NULL */
+    const struct sql_helpers *helpers; /* may be NULL */
 
     void *session; /* for the callbacks, each of which may be NULL */
     /* Called at least once a batch. Returns the message of error 57014 to stop, else NULL. */

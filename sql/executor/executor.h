@@ -27,6 +27,7 @@ struct sql_expr_state {
 struct sql_counts {
     uint64_t rows;
     uint64_t loops;
+    uint64_t series; /* that a scan has listed */
 };
 
 /* One execution of a program. */
@@ -165,6 +166,7 @@ struct sql_key_table {
 };
 
 void sql_key_table_deinit(struct sql_key_table *t); /* the caller initializes 'keys' */
+void sql_key_table_clear(struct sql_key_table *t);
 /* Sets numbers[i] for each row. A new key is added, or without 'add' gives SQL_NO_ROW. */
 void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
                         bool add, uint32_t *numbers);
@@ -191,8 +193,42 @@ void sql_sort_rows(const struct sql_ordering *o, uint32_t *rows, size_t count);
 /* Appends the expressions of sort keys to a list. */
 void sql_add_key_values(struct sql_arena *a, struct sql_list *list, struct sql_list keys);
 
-/* --- explain.c --- */
+/* --- time_grain.c, key_runs.c --- */
 
-void sql_explain(struct sql_run *run, struct sql_rows *lines);
+/* From the time 'since' on, some buckets change only at origin + n * width, in nanoseconds. */
+struct sql_grain {
+    int64_t width;  /* 1: nothing is known */
+    int64_t origin; /* from 0 to width - 1 */
+    int64_t since;
+};
+
+struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets);
+
+struct sql_run_finder {
+    struct sql_operator *op;
+    struct sql_list inputs; /* the columns that the keys read */
+    struct sql_list buckets;
+    const struct sql_expr *time; /* the column of the buckets, or NULL */
+    struct sql_grain grain;
+    bool every_row; /* a key is volatile */
+};
+
+/* Run i has the rows from starts[i] up to before starts[i + 1]. */
+struct sql_runs {
+    uint32_t *starts;
+    size_t count;
+};
+
+/* 'buckets' as in struct sql_plan. */
+void sql_run_finder_init(struct sql_run_finder *f, struct sql_operator *op, struct sql_list keys,
+                         struct sql_list buckets);
+/* Of the current batch, which has rows. Two runs may have equal keys. */
+struct sql_runs sql_find_runs(struct sql_run_finder *f, size_t count);
+
+/* --- explain.c, explain_expression.c --- */
+
+/* With ANALYZE, call it after the run, which took 'elapsed_us'. */
+void sql_explain(struct sql_run *run, uint64_t elapsed_us, struct sql_rows *lines);
+void sql_print_expression(const struct sql_run *run, const struct sql_expr *e, struct buf *out);
 
 #endif

@@ -11,6 +11,14 @@ void sql_key_table_deinit(struct sql_key_table *t)
     *t = (struct sql_key_table){0};
 }
 
+void sql_key_table_clear(struct sql_key_table *t)
+{
+    if (t->entries != NULL) {
+        memset(t->entries, 0, t->capacity * sizeof *t->entries);
+        sql_clear_rows(&t->keys);
+    }
+}
+
 static void grow(struct sql_key_table *t)
 {
     size_t capacity = t->capacity > 0 ? 2 * t->capacity : 16;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/planner/sql_optimizer.h"
 
-enum { SUBSTITUTE_SIZE_MAX = 64 };
+#include "sql/planner/push_down.h"
 
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions);
@@ -24,43 +24,14 @@ static bool can_move(const struct sql_expr *e, struct sql_list columns)
     return (e->traits & SQL_HAS_VOLATILE) == 0 && reads_only(e, columns);
 }
 
-/* The expression with values[i] in place of columns[i]; NULL if it reads another column, or if
- * a value should not be computed twice. */
-static struct sql_expr *substitute(struct sql_program *p, struct sql_expr *e,
-                                   struct sql_list columns, struct sql_list values)
-{
-    if (e->kind == SQL_EXPR_COLUMN) {
-        size_t index = sql_expr_find(columns, e);
-        struct sql_expr *value = index != SIZE_MAX ? values.items[index] : NULL;
-        return value != NULL && (value->traits & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0 &&
-                       value->size <= SUBSTITUTE_SIZE_MAX
-                   ? value
-                   : NULL;
-    }
-    if ((e->traits & SQL_HAS_COLUMN) == 0) {
-        return e;
-    }
-    struct sql_list args = {0};
-    size_t growth = 0;
-    for (uint32_t i = 0; i < e->args.count; i++) {
-        struct sql_expr *arg = substitute(p, e->args.items[i], columns, values);
-        if (arg == NULL) {
-            return NULL;
-        }
-        growth += arg->size > sql_expr_at(e->args, i)->size ? arg->size : 0;
-        sql_list_add(p->arena, &args, arg);
-    }
-    return growth <= SUBSTITUTE_SIZE_MAX ? sql_expr_with(p, e, args) : NULL;
-}
-
 static void rewrite_subqueries(void *context, struct sql_expr **at)
 {
     struct sql_expr *e = *at;
     if ((e->traits & SQL_HAS_SUBQUERY) == 0) {
         return;
     }
-    if (e->kind == SQL_EXPR_SUBQUERY && !e->subquery->optimized) {
-        e->subquery->optimized = true;
+    if (e->kind == SQL_EXPR_SUBQUERY && e->subquery->number == 0) {
+        e->subquery->number = ++((struct sql_program *)context)->subquery_count;
         e->subquery->plan = rewrite(context, e->subquery->plan, (struct sql_list){0});
     }
     for (uint32_t i = 0; i < e->args.count; i++) {
@@ -106,7 +77,7 @@ static void derive_conditions(struct sql_program *p, struct sql_list from, struc
             (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
             continue;
         }
-        struct sql_expr *derived = substitute(p, e, keys, other_keys);
+        struct sql_expr *derived = sql_substitute(p, e, keys, other_keys);
         if (derived != NULL && sql_expr_find(*to, derived) == SIZE_MAX) {
             sql_list_add(p->arena, to, derived);
         }
@@ -164,7 +135,7 @@ static struct sql_expr *move_below(struct sql_program *p, const struct sql_plan 
     bool grouped =
         plan->kind == SQL_PLAN_AGGREGATE && plan->values.count > 0 && plan->sets.count == 0;
     if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND || grouped) {
-        return substitute(p, e, plan->defined, plan->values);
+        return sql_substitute(p, e, plan->defined, plan->values);
     }
     if (plan->kind == SQL_PLAN_DISTINCT) {
         return keeps_groups(e, plan->values) ? e : NULL;
@@ -190,7 +161,7 @@ static void split_conditions(struct sql_program *p, struct sql_plan *plan,
         struct sql_expr *left = move_below(p, plan, e);
         if (left != NULL && plan->kind == SQL_PLAN_APPEND) {
             struct sql_expr *right = (e->traits & SQL_HAS_SUBQUERY) == 0
-                                         ? substitute(p, e, plan->defined, plan->right_values)
+                                         ? sql_substitute(p, e, plan->defined, plan->right_values)
                                          : NULL;
             if (right != NULL) {
                 sql_list_add(p->arena, &s->right, right);
@@ -224,6 +195,10 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         plan->left = plan->shared->plan;
         plan->values = plan->shared->columns;
     }
+    bool pushes = !p->arena->context->settings->push_down_off;
+    if (plan->kind == SQL_PLAN_SCAN && pushes) {
+        return sql_plan_filter(p, plan, sql_push_conditions(p, plan, conditions));
+    }
     struct split s = {0};
     split_conditions(p, plan, conditions, &s);
     if (plan->left != NULL) {
@@ -231,6 +206,9 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
     }
     if (plan->right != NULL) {
         plan->right = rewrite(p, plan->right, s.right);
+    }
+    if (plan->kind == SQL_PLAN_AGGREGATE && pushes && !sql_failed(p->arena->context)) {
+        sql_push_aggregates(p, plan);
     }
     return sql_plan_filter(p, plan, s.above);
 }
@@ -310,6 +288,9 @@ void sql_optimize(struct sql_program *p)
     p->root = rewrite(p, p->root, (struct sql_list){0});
     if (sql_failed(p->arena->context)) {
         return;
+    }
+    if (!p->arena->context->settings->push_down_off) {
+        p->root = sql_push_order(p, p->root);
     }
     struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};
     mark_columns(&r, p->outputs);

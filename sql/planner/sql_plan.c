@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/planner/sql_plan.h"
 
+enum { SUBSTITUTE_SIZE_MAX = 64 };
+
 struct sql_list sql_list_of(struct sql_program *p, void *first, void *second)
 {
     struct sql_list list = {0};
@@ -146,6 +148,33 @@ bool sql_is_call(const struct sql_expr *e, const char *name)
     return e->kind == SQL_EXPR_CALL && strcmp(e->function->name, name) == 0;
 }
 
+struct sql_expr *sql_substitute(struct sql_program *p, struct sql_expr *e, struct sql_list columns,
+                                struct sql_list values)
+{
+    if (e->kind == SQL_EXPR_COLUMN) {
+        size_t index = sql_expr_find(columns, e);
+        struct sql_expr *value = index != SIZE_MAX ? values.items[index] : NULL;
+        return value != NULL && (value->traits & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0 &&
+                       value->size <= SUBSTITUTE_SIZE_MAX
+                   ? value
+                   : NULL;
+    }
+    if ((e->traits & SQL_HAS_COLUMN) == 0) {
+        return e;
+    }
+    struct sql_list args = {0};
+    size_t growth = 0;
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        struct sql_expr *arg = sql_substitute(p, e->args.items[i], columns, values);
+        if (arg == NULL) {
+            return NULL;
+        }
+        growth += arg->size > sql_expr_at(e->args, i)->size ? arg->size : 0;
+        sql_list_add(p->arena, &args, arg);
+    }
+    return growth <= SUBSTITUTE_SIZE_MAX ? sql_expr_with(p, e, args) : NULL;
+}
+
 void sql_split_conjuncts(struct sql_program *p, struct sql_expr *e, struct sql_list *out)
 {
     if (e->kind != SQL_EXPR_AND) {
@@ -206,7 +235,9 @@ static void visit_list(struct sql_list list, sql_expr_visitor *visit, void *cont
     for (uint32_t i = 0; i < list.count; i++) {
         struct sql_expr *e = list.items[i];
         visit(context, &e);
-        list.items[i] = e;
+        if (e != list.items[i]) {
+            list.items[i] = e;
+        }
     }
 }
 

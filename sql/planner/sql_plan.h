@@ -79,7 +79,8 @@ struct sql_subquery {
     struct sql_plan *plan;
     struct sql_expr *column; /* NULL for EXISTS */
     struct sql_correlation correlation;
-    bool optimized;
+    uint32_t number; /* from 1, once it is optimized */
+    bool ordered;
     bool pruned;
 };
 
@@ -133,28 +134,37 @@ struct sql_shared {
 struct sql_pushed {
     struct sql_expr *condition;
     size_t source;          /* the index of the column in the table, as of sql_stored_column() */
-    uint8_t comparison;     /* 0: IS NULL; all outcomes: IS NOT NULL */
+    uint8_t comparison;     /* without a value: 0 is IS NULL, and all outcomes are IS NOT NULL */
     struct sql_expr *value; /* the same for all rows. An array: any of its items. May be NULL. */
 };
 
-/* What a scan of a stored table leaves to the storage engine. */
-struct sql_scan {
-    const struct table *table;
-    struct sql_list pushed; /* struct sql_pushed */
-    int time_order;         /* 1: ascending; -1: descending; 0: series by series */
-    bool newest;            /* only the last row of each series */
-    /* With aggregates, 'defined' has the keys and then the results. */
-    struct sql_list aggregates; /* struct sql_pushed_aggregate */
-    struct sql_list keys;       /* struct sql_expr: tags, and at most one bucket of the time */
-};
-
+/* An aggregate over some rows of a group. The aggregation above the scan combines these. */
 struct sql_pushed_aggregate {
     int function; /* enum aggregate_function */
     size_t source;
+    bool with_nulls;
+    struct sql_expr *count; /* this and the next two are columns of the scan, or NULL */
+    struct sql_expr *value;
+    struct sql_expr *extra; /* of a sum: aggregate_state.high; of FIRST and LAST: the time */
+};
+
+/* What a scan of a stored table leaves to the storage engine. The conditions and the order of the
+ * scan's plan node read only tags. They select and sort the series. */
+struct sql_scan {
+    const struct table *table;
+    struct sql_list pushed; /* struct sql_pushed */
+    bool newest;            /* only the last row of each series */
+    int time_order;         /* 1: ascending; -1: descending; 0: series by series */
+    uint32_t leading_keys;  /* with a time order: the keys of the series that rank above the time */
+    /* With aggregates, a row stands for the rows of one group of series in one span of time. The
+     * timestamp column has a time of that span, within which no bucket changes. */
+    struct sql_list aggregates; /* struct sql_pushed_aggregate */
+    struct sql_list tags;       /* the columns that define the groups */
+    struct sql_list buckets;    /* struct sql_expr: see sql_bucket_time() */
 };
 
 enum sql_plan_kind {
-    SQL_PLAN_SCAN,      /* scan; limit and offset bound the rows that are needed */
+    SQL_PLAN_SCAN,      /* scan; limit and offset estimate the rows that are needed */
     SQL_PLAN_VIRTUAL,   /* virtual */
     SQL_PLAN_VALUES,    /* values: 'row_count' rows, one after the other */
     SQL_PLAN_FILTER,    /* conditions */
@@ -191,8 +201,10 @@ struct sql_plan {
     struct sql_list order;      /* struct sql_sort_key */
     struct sql_list calls;      /* struct sql_plan_call */
     struct sql_list sets;       /* grouping sets: for each, one bool for each key */
-    struct sql_expr *counter;   /* a column; may be NULL */
-    struct sql_expr *limit;     /* may be NULL, and so may the offset */
+    struct sql_list clusters;   /* key columns of an aggregation whose equal values are adjacent */
+    struct sql_list buckets;  /* of one column, which the aggregation's keys read in no other way */
+    struct sql_expr *counter; /* a column; may be NULL */
+    struct sql_expr *limit;   /* may be NULL, and so may the offset */
     struct sql_expr *offset;
     size_t row_count;
     bool all;
@@ -222,6 +234,7 @@ struct sql_program {
     uint32_t site_count;
     uint32_t plan_count;
     uint32_t shared_count;
+    uint32_t subquery_count;
     bool explain;
     bool analyze;
 };
@@ -256,6 +269,10 @@ bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b);
 /* The index of an equal expression in the list, or SIZE_MAX. */
 size_t sql_expr_find(struct sql_list list, const struct sql_expr *e);
 bool sql_is_call(const struct sql_expr *e, const char *name);
+/* The expression with values[i] in place of columns[i]; NULL if it reads another column, or if
+ * a value should not be computed twice. */
+struct sql_expr *sql_substitute(struct sql_program *p, struct sql_expr *e, struct sql_list columns,
+                                struct sql_list values);
 /* Appends the operands of nested ANDs, or the expression itself. */
 void sql_split_conjuncts(struct sql_program *p, struct sql_expr *e, struct sql_list *out);
 

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Requests partial aggregates from the storage engine, and outputs their states as columns. */
+#include "sql/executor/scan/scans.h"
+#include "tsdb/query/aggregate.h"
+
+static bool has_rows_before(struct sql_operator *op, struct tsdb_query query, int64_t time)
+{
+    if (query.from >= time) {
+        return false;
+    }
+    query.until = query.has_until && query.until < time ? query.until : time;
+    query.has_until = true;
+    query.count_only = true;
+    query.limit = 1;
+    struct sql_reader reader;
+    sql_reader_open(&reader, op, &query);
+    (void)sql_reader_next(&reader);
+    bool found = reader.batch == NULL || reader.batch->rows_total > 0;
+    sql_reader_close(&reader);
+    return found;
+}
+
+static bool set_buckets(struct sql_operator *op, struct tsdb_query *query)
+{
+    int64_t unit = sql_time_unit(op->plan->scan.table);
+    struct sql_grain grain = sql_grain_of(op, op->plan->scan.buckets);
+    if (grain.width <= unit || grain.width % unit != 0 ||
+        (grain.since > INT64_MIN && has_rows_before(op, *query, grain.since / unit))) {
+        return false;
+    }
+    query->has_bucket = true;
+    query->bucket = (struct bucket_scale){grain.width / unit, (grain.origin + unit - 1) / unit};
+    return true;
+}
+
+bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query)
+{
+    const struct sql_scan *scan = &op->plan->scan;
+    const struct table *t = scan->table;
+    if (scan->buckets.count > 0 && !set_buckets(op, query)) {
+        return false;
+    }
+    struct query_aggregate *wanted = sql_new(&op->arena, scan->aggregates.count, sizeof *wanted);
+    for (uint32_t i = 0; i < scan->aggregates.count; i++) {
+        const struct sql_pushed_aggregate *a = scan->aggregates.items[i];
+        wanted[i] = (struct query_aggregate){(enum aggregate_function)a->function,
+                                             bytes_str(t->columns[a->source].name), a->with_nulls};
+    }
+    struct bytes *tags = sql_new(&op->arena, scan->tags.count, sizeof *tags);
+    for (uint32_t i = 0; i < scan->tags.count; i++) {
+        tags[i] = bytes_str(
+            sql_stored_column(t, sql_info(op->run->program, scan->tags.items[i])->source).name);
+    }
+    query->partial = true;
+    query->aggregates = wanted;
+    query->aggregate_count = scan->aggregates.count;
+    query->group_by = tags;
+    query->group_by_count = scan->tags.count;
+    return true;
+}
+
+static void emit(struct sql_reader *r, const struct sql_expr *column, const union sql_value *values,
+                 const uint8_t *nulls)
+{
+    if (column != NULL) {
+        r->op->run->columns[column->id] = (struct sql_vector){values, nulls};
+    }
+}
+
+void sql_emit_partial(struct sql_reader *r, size_t index)
+{
+    const struct sql_scan *scan = &r->op->plan->scan;
+    const struct sql_pushed_aggregate *a = scan->aggregates.items[index];
+    struct sql_arena *scratch = &r->op->scratch;
+    bool sums = a->function == AGGREGATE_SUM;
+    bool timed = a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST;
+    union sql_value *counts = sql_take(scratch, r->count * sizeof *counts);
+    uint64_t *words = sql_take(scratch, r->count * sizeof *words);
+    uint64_t *extras = sql_take(scratch, r->count * sizeof *extras);
+    uint8_t *empty = sql_take(scratch, r->count);
+    uint8_t *nulls = sql_take(scratch, r->count);
+    for (size_t i = 0; i < r->count; i++) {
+        const struct aggregate_state *s =
+            &r->batch->states[((r->first + i) * scan->aggregates.count) + index];
+        counts[i].integer = (int64_t)s->count;
+        words[i] =
+            sums && a->value->type == SQL_FLOAT8 ? (uint64_t)sql_real(s->sum).integer : s->word;
+        extras[i] = timed ? (uint64_t)s->time : s->high;
+        empty[i] = s->count == 0;
+        nulls[i] = s->count == 0 || s->squares != 0;
+    }
+    emit(r, a->count, counts, NULL);
+    if (a->value != NULL) {
+        enum value_type type = sums ? VALUE_INT64 : scan->table->columns[a->source].type;
+        emit(r, a->value, sql_reader_values(r, type, words), nulls);
+    }
+    emit(r, a->extra, sql_reader_values(r, timed ? VALUE_TIMESTAMP : VALUE_INT64, extras), empty);
+}
+
+void sql_emit_row_as_partial(struct sql_reader *r, size_t index, struct sql_vector column)
+{
+    const struct sql_pushed_aggregate *a = r->op->plan->scan.aggregates.items[index];
+    bool sums = a->function == AGGREGATE_SUM;
+    union sql_value *counts = sql_take(&r->op->scratch, r->count * sizeof *counts);
+    union sql_value *carries = sql_take(&r->op->scratch, r->count * sizeof *carries);
+    for (size_t i = 0; i < r->count; i++) {
+        counts[i].integer = !sql_is_null(column, i);
+        carries[i].integer =
+            sums && a->value->type == SQL_INT8 && column.values[i].integer < 0 ? -1 : 0;
+    }
+    emit(r, a->count, counts, NULL);
+    emit(r, a->value, column.values, column.nulls);
+    emit(r, a->extra, a->count != NULL ? carries : sql_reader_column(r, 0).values, NULL);
+}

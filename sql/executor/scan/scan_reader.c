@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Fetches the batches of a scan, and converts their words to SQL values. */
+#include "sql/executor/scan/scans.h"
+#include "tsdb/catalog/series.h"
+
+enum { FETCH_SIZE_MAX = 256 * 1024, FETCH_ROWS_MIN = 16, VALUE_SIZE = 9 };
+
+int64_t sql_time_unit(const struct table *t)
+{
+    if (t->precision == 3) {
+        return 1000000;
+    }
+    return t->precision == 6 ? 1000 : 1;
+}
+
+void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct tsdb_query *query)
+{
+    *r = (struct sql_reader){
+        .op = op, .fetch_size = FETCH_SIZE_MAX, .arena = {.context = op->run->context}};
+    if (query->rows_expected > 0 && query->rows_expected < FETCH_SIZE_MAX) {
+        size_t size = (query->rows_expected + FETCH_ROWS_MIN) * VALUE_SIZE *
+                      (1 + query->column_count + query->aggregate_count);
+        r->fetch_size = size < FETCH_SIZE_MAX ? size : FETCH_SIZE_MAX;
+    }
+    struct err e;
+    if (tsdb_scan_open_query(op->run->view, query, &r->scan, &e) != ERR_OK) {
+        sql_fail_with(op->run->context, &e);
+    }
+}
+
+void sql_reader_close(struct sql_reader *r)
+{
+    if (r->op != NULL) {
+        tsdb_scan_close(r->scan);
+        sql_account(r->op->run->context, r->accounted, 0);
+        sql_arena_deinit(&r->arena);
+    }
+    *r = (struct sql_reader){0};
+}
+
+struct share_reads {
+    struct tsdb_scan *scan;
+    enum err_code codes[VGROUP_COUNT];
+    struct err errors[VGROUP_COUNT];
+};
+
+static void read_share(void *argument, size_t index)
+{
+    struct share_reads *reads = argument;
+    reads->codes[index] = tsdb_scan_read_share(reads->scan, index, &reads->errors[index]);
+}
+
+static bool read_ahead(struct sql_reader *r)
+{
+    struct sql_context *c = r->op->run->context;
+    const struct sql_helpers *helpers = c->settings->helpers;
+    size_t count = tsdb_scan_share_count(r->scan);
+    if (helpers == NULL || count < 2) {
+        return true;
+    }
+    CHECK(count <= VGROUP_COUNT);
+    struct share_reads reads = {.scan = r->scan};
+    helpers->run(helpers->threads, count, read_share, &reads);
+    for (size_t i = 0; i < count; i++) {
+        if (reads.codes[i] != ERR_OK) {
+            return sql_fail_with(c, &reads.errors[i]);
+        }
+    }
+    return true;
+}
+
+static bool fetch(struct sql_reader *r)
+{
+    struct sql_context *c = r->op->run->context;
+    struct err e;
+    if (r->scan == NULL || (r->batch != NULL && r->batch->done) || !sql_continue(c) ||
+        !read_ahead(r)) {
+        return false;
+    }
+    if (tsdb_scan_next_batch(r->scan, r->fetch_size, &r->batch, &e) != ERR_OK) {
+        return sql_fail_with(c, &e);
+    }
+    const struct scan_batch *b = r->batch;
+    r->first = 0;
+    r->fetch_size = r->fetch_size < FETCH_SIZE_MAX / 4 ? 4 * r->fetch_size : FETCH_SIZE_MAX;
+    sql_arena_reset(&r->arena);
+    r->tags = sql_new(&r->arena, b->tag_count, sizeof *r->tags);
+    size_t held =
+        tsdb_scan_size(r->scan) + (b->row_count * b->column_count * VALUE_SIZE) + b->strings.size;
+    sql_account(c, r->accounted, held);
+    r->accounted = held;
+    return true;
+}
+
+size_t sql_reader_next(struct sql_reader *r)
+{
+    r->first += r->count;
+    r->count = 0;
+    while (r->batch == NULL || r->first == r->batch->row_count) {
+        if (!fetch(r)) {
+            return 0;
+        }
+    }
+    r->count = sql_batch_size(r->batch->row_count - r->first);
+    return r->count;
+}
+
+static union sql_value value_of_word(struct sql_arena *a, const struct table *t,
+                                     enum value_type type, uint64_t word)
+{
+    union sql_value value = sql_integer((int64_t)word);
+    if (type == VALUE_TIMESTAMP) {
+        value.integer = sql_time_clamp((sql_wide)value.integer * sql_time_unit(t));
+    } else if (type == VALUE_FLOAT) {
+        value.integer = (int64_t)value_widen(VALUE_FLOAT, VALUE_DOUBLE, word);
+    } else if (type == VALUE_UINT64) {
+        value.numeric = sql_numeric_of(a, word, 0);
+    }
+    return value;
+}
+
+const union sql_value *sql_reader_values(struct sql_reader *r, enum value_type type,
+                                         const uint64_t *words)
+{
+    if (type != VALUE_TIMESTAMP && type != VALUE_FLOAT && type != VALUE_UINT64) {
+        return (const union sql_value *)words;
+    }
+    const struct table *t = r->batch->table;
+    size_t count = r->count;
+    union sql_value *values = sql_take(&r->op->scratch, count * sizeof *values);
+    int64_t unit = sql_time_unit(t);
+    uint64_t exact = type == VALUE_TIMESTAMP ? (uint64_t)(SQL_TIME_EXACT / unit) : 0;
+    for (size_t i = 0; i < count; i++) {
+        values[i] = words[i] < exact ? sql_integer((int64_t)words[i] * unit)
+                                     : value_of_word(&r->op->scratch, t, type, words[i]);
+    }
+    return values;
+}
+
+struct sql_vector sql_reader_column(struct sql_reader *r, size_t index)
+{
+    const struct batch_column *column = &r->batch->columns[index];
+    const uint64_t *words = column->words + r->first;
+    struct sql_vector v = {.nulls = column->nulls != NULL ? column->nulls + r->first : NULL};
+    if (!value_is_long(column->type)) {
+        v.values = sql_reader_values(r, column->type, words);
+        return v;
+    }
+    union sql_value *values = sql_take(&r->op->scratch, r->count * sizeof *values);
+    struct bytes *texts = sql_take(&r->op->scratch, r->count * sizeof *texts);
+    for (size_t i = 0; i < r->count; i++) {
+        texts[i] = sql_is_null(v, i) ? (struct bytes){0} : scan_batch_string(r->batch, words[i]);
+        texts[i] = texts[i].size > 0 ? texts[i] : bytes_of("", 0);
+        values[i].text = &texts[i];
+    }
+    v.values = values;
+    return v;
+}
+
+/* One value for each series of the batch. */
+static struct sql_vector read_tags(struct sql_reader *r, size_t index)
+{
+    const struct scan_batch *b = r->batch;
+    enum value_type type = b->table->tags[b->tag_positions[index]].type;
+    union sql_value *values = sql_new(&r->arena, b->series_count, sizeof *values);
+    uint8_t *nulls = sql_take(&r->arena, b->series_count);
+    bool any_null = false;
+    for (size_t i = 0; i < b->series_count; i++) {
+        struct batch_tag tag = scan_batch_tag(b, i, index);
+        nulls[i] = tag.null;
+        any_null |= tag.null;
+        if (!tag.null) {
+            values[i] = value_is_long(type) ? sql_text_ref(&r->arena, tag.text)
+                                            : value_of_word(&r->arena, b->table, type, tag.word);
+        }
+    }
+    return (struct sql_vector){values, any_null ? nulls : NULL};
+}
+
+struct sql_vector sql_reader_tag(struct sql_reader *r, size_t index)
+{
+    if (r->tags[index].values == NULL) {
+        r->tags[index] = read_tags(r, index);
+    }
+    const uint32_t *series = r->batch->series_of_row;
+    if (series == NULL) {
+        return sql_repeat(&r->op->scratch, sql_datum_at(r->tags[index], 0), r->count);
+    }
+    series += r->first;
+    return memcmp(series, series + 1, (r->count - 1) * sizeof *series) == 0
+               ? sql_repeat(&r->op->scratch, sql_datum_at(r->tags[index], series[0]), r->count)
+               : sql_gather(&r->op->scratch, r->tags[index], series, r->count);
+}

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads stored tables through the typed scan interface (tsdb/query/scan.h). This header joins the
+ * files of the scan operator.
+ *
+ * The operator evaluates the pushed values, lists the series if the plan selects or sorts them by
+ * their tags, and then reads the rows or the partial aggregates of those series. */
+#ifndef TIDEMARK_SQL_EXECUTOR_SCAN_SCANS_H
+#define TIDEMARK_SQL_EXECUTOR_SCAN_SCANS_H
+
+#include "sql/executor/executor.h"
+#include "tsdb/query/scan.h"
+
+/* --- scan_reader.c: one scan of the storage engine, as vectors --- */
+
+struct sql_reader {
+    struct sql_operator *op; /* its plan is the scan; its scratch arena holds the vectors */
+    struct tsdb_scan *scan;
+    const struct scan_batch *batch;
+    size_t first; /* the current rows of the batch */
+    size_t count;
+    size_t fetch_size;
+    size_t accounted;        /* bytes that the scan holds */
+    struct sql_arena arena;  /* holds the next array, for one batch */
+    struct sql_vector *tags; /* by tag of the batch: its value in each series, once it was read */
+};
+
+/* Nanoseconds in a unit of the table's times. */
+int64_t sql_time_unit(const struct table *t);
+
+void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct tsdb_query *query);
+void sql_reader_close(struct sql_reader *r); /* one of zeros is fine */
+/* Moves to the next rows, and returns their number; 0 at the end and after an error. */
+size_t sql_reader_next(struct sql_reader *r);
+/* Of the current rows. 'index' is a position among the columns or the tags of the batch. */
+struct sql_vector sql_reader_column(struct sql_reader *r, size_t index);
+struct sql_vector sql_reader_tag(struct sql_reader *r, size_t index);
+/* Converts one stored word for each current row. It may return the words themselves. */
+const union sql_value *sql_reader_values(struct sql_reader *r, enum value_type type,
+                                         const uint64_t *words);
+
+/* --- scan_filters.c --- */
+
+/* Sets the table, the time range and the filters of a query, in op->arena. False: no row can
+ * satisfy the conditions. */
+bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query);
+
+/* --- scan_series.c --- */
+
+struct sql_series_list {
+    const struct series **series;
+    size_t count;
+    /* With a time order: whether a series differs from the one before it in a leading key. */
+    bool *starts;
+};
+
+/* The series that pass the query's tag filters and the plan's conditions, in the plan's order. */
+struct sql_series_list sql_list_series(struct sql_operator *op, const struct tsdb_query *query);
+
+/* --- scan_partials.c --- */
+
+/* Sets the aggregates, the groups and the buckets of a query. False, with nothing set: the buckets
+ * of this execution do not fit those of the storage engine. */
+bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query);
+/* Outputs the columns of aggregate 'index' for the current rows of a partial scan. */
+void sql_emit_partial(struct sql_reader *r, size_t index);
+/* The same for a scan of rows, each of which is a group of its own. */
+void sql_emit_row_as_partial(struct sql_reader *r, size_t index, struct sql_vector column);
+
+#endif

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The operator that reads a stored table.
+ *
+ * An order by tags and then by time needs the rows of some series merged. The operator then runs
+ * one scan for each such set of series. */
+#include "sql/executor/scan/scans.h"
+
+struct table_scan {
+    struct sql_operator op;
+    struct tsdb_query query;
+    size_t *places; /* by source: the position among the columns or the tags of a batch */
+    struct sql_series_list list; /* without series: all that the query selects */
+    size_t series_read;
+    bool more; /* another scan is to be opened */
+    struct sql_reader reader;
+};
+
+static void request_column(struct table_scan *s, struct bytes *names, size_t source)
+{
+    const struct table *t = s->op.plan->scan.table;
+    if (source > 0 && source < t->column_count && s->places[source] == 0) {
+        s->places[source] = s->query.column_count;
+        names[s->query.column_count++] = bytes_str(t->columns[source].name);
+    }
+}
+
+static void request_rows(struct table_scan *s)
+{
+    const struct sql_plan *plan = s->op.plan;
+    const struct table *t = plan->scan.table;
+    struct bytes *names = sql_take(&s->op.arena, t->column_count * sizeof *names);
+    names[0] = bytes_str(t->columns[0].name);
+    s->query.columns = names;
+    s->query.column_count = 1;
+    s->query.newest = plan->scan.newest;
+    for (uint32_t i = 0; i < plan->columns.count; i++) {
+        request_column(s, names, sql_info(s->op.run->program, plan->columns.items[i])->source);
+    }
+    for (uint32_t i = 0; i < plan->scan.aggregates.count; i++) {
+        request_column(
+            s, names,
+            ((const struct sql_pushed_aggregate *)plan->scan.aggregates.items[i])->source);
+    }
+    for (size_t i = 0; i < t->tag_count; i++) {
+        s->places[t->column_count + i] = i;
+    }
+}
+
+static void prepare(struct table_scan *s)
+{
+    struct sql_operator *op = &s->op;
+    const struct sql_plan *plan = op->plan;
+    const struct table *t = plan->scan.table;
+    if (!sql_scan_filters(op, &s->query)) {
+        return;
+    }
+    if (plan->conditions.count + plan->order.count > 0) {
+        s->list = sql_list_series(op, &s->query);
+        s->query.series = s->list.series;
+        s->query.series_count = s->list.count;
+        s->query.tag_filter_count = 0;
+        op->run->counts[plan->id].series += s->list.count;
+    }
+    s->places = sql_new(&op->arena, t->column_count + t->tag_count, sizeof *s->places);
+    if (plan->scan.aggregates.count > 0 && sql_request_partials(op, &s->query)) {
+        for (uint32_t i = 0; i < plan->scan.tags.count; i++) {
+            s->places[sql_info(op->run->program, plan->scan.tags.items[i])->source] = i;
+        }
+    } else {
+        request_rows(s);
+    }
+    size_t offset = 0;
+    size_t needed = sql_rows_needed(op, &offset);
+    s->query.rows_expected = needed < SIZE_MAX ? needed : 0;
+    s->more = s->list.series == NULL || s->list.count > 0;
+}
+
+static void open_next(struct table_scan *s)
+{
+    int order = s->op.plan->scan.time_order;
+    size_t first = s->series_read;
+    size_t end = s->list.count;
+    if (order != 0 && s->list.series != NULL) {
+        const bool *starts = s->list.starts;
+        end = first + 1;
+        while (end < s->list.count && !starts[end]) {
+            end++;
+        }
+        /* Each series is in ascending order already. One scan reads all that need no merge. */
+        order = order > 0 && end == first + 1 && !s->query.partial ? 0 : order;
+        while (order == 0 && end < s->list.count && (end + 1 == s->list.count || starts[end + 1])) {
+            end++;
+        }
+    }
+    if (s->list.series != NULL) {
+        s->query.series = s->list.series + first;
+        s->query.series_count = end - first;
+    }
+    s->query.order = order > 0 ? SCAN_TIME_ASCENDING : SCAN_TIME_DESCENDING;
+    s->query.order = order != 0 ? s->query.order : SCAN_BY_SERIES;
+    s->series_read = end;
+    s->more = end < s->list.count;
+    sql_reader_close(&s->reader);
+    sql_reader_open(&s->reader, &s->op, &s->query);
+}
+
+static void emit_columns(struct table_scan *s)
+{
+    struct sql_operator *op = &s->op;
+    const struct sql_scan *scan = &op->plan->scan;
+    for (uint32_t i = 0; i < op->plan->columns.count; i++) {
+        const struct sql_expr *column = op->plan->columns.items[i];
+        size_t source = sql_info(op->run->program, column)->source;
+        if (source < scan->table->column_count) {
+            op->run->columns[column->id] = sql_reader_column(&s->reader, s->places[source]);
+        } else if (source != SIZE_MAX) {
+            op->run->columns[column->id] = sql_reader_tag(&s->reader, s->places[source]);
+        }
+    }
+    for (uint32_t i = 0; i < scan->aggregates.count; i++) {
+        size_t source = ((const struct sql_pushed_aggregate *)scan->aggregates.items[i])->source;
+        if (s->query.partial) {
+            sql_emit_partial(&s->reader, i);
+        } else {
+            sql_emit_row_as_partial(&s->reader, i,
+                                    sql_reader_column(&s->reader, s->places[source]));
+        }
+    }
+}
+
+static size_t scan_next(struct sql_operator *op)
+{
+    struct table_scan *s = (struct table_scan *)op;
+    if (!op->started) {
+        prepare(s);
+    }
+    size_t count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
+    while (count == 0 && s->more && !sql_failed(op->run->context)) {
+        open_next(s);
+        count = sql_reader_next(&s->reader);
+    }
+    if (count > 0) {
+        emit_columns(s);
+    }
+    return count;
+}
+
+static void scan_close(struct sql_operator *op)
+{
+    sql_reader_close(&((struct table_scan *)op)->reader);
+}
+
+const struct sql_operator_type sql_scan_operator = {sizeof(struct table_scan), scan_next,
+                                                    scan_close};

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds spans of time of one width, within which none of some buckets changes. */
+#include "sql/executor/executor.h"
+#include "sql/functions/time/sql_bucket.h"
+#include "sql/planner/push_down.h"
+
+/* 1980. Earlier, some zones had offsets of odd minutes and seconds. */
+#define ZONES_SINCE_S INT64_C(315532800)
+
+/* The spans must begin at 'origin' and at every multiple of 'width' from there. */
+struct edges {
+    sql_wide width; /* 0: there is no edge yet */
+    sql_wide origin;
+    int64_t since;
+};
+
+static sql_wide common_divisor(sql_wide a, sql_wide b)
+{
+    while (b != 0) {
+        sql_wide rest = a % b;
+        a = b;
+        b = rest;
+    }
+    return a < 0 ? -a : a;
+}
+
+static void add_edges(struct edges *x, sql_wide width, sql_wide origin)
+{
+    x->origin = x->width == 0 ? origin : x->origin;
+    x->width = common_divisor(common_divisor(x->width, width), origin - x->origin);
+}
+
+static void add_local_edges(struct edges *x, sql_wide width, sql_wide origin,
+                            const struct time_zone *zone)
+{
+    if (zone == NULL || time_zone_is_fixed(zone)) {
+        add_edges(x, width, sql_to_utc(zone, origin));
+        return;
+    }
+    add_edges(x, width, origin);
+    add_edges(x, (sql_wide)time_zone_grain(zone, ZONES_SINCE_S) * SQL_SECOND, 0);
+    x->since = ZONES_SINCE_S * SQL_SECOND;
+}
+
+static bool add_call(struct sql_operator *op, const struct sql_expr *e, struct edges *x)
+{
+    union sql_value args[SQL_SIGNATURE_SIZE] = {{0}};
+    for (uint32_t i = 0; i < e->args.count && i < SQL_SIGNATURE_SIZE; i++) {
+        struct sql_datum arg = {0};
+        if ((int)i != sql_bucket_time_argument(e->function)) {
+            arg = sql_eval_single(op, e->args.items[i]);
+        }
+        if (arg.null) {
+            return false;
+        }
+        args[i] = arg.value;
+    }
+    struct sql_context *c = op->run->context;
+    struct sql_bucket bucket;
+    if (sql_failed(c) || !sql_bucket_of_call(c, e->function, args, &bucket)) {
+        return false;
+    }
+    add_local_edges(x, bucket.months != 0 ? SQL_DAY : bucket.width, bucket.origin, bucket.zone);
+    return true;
+}
+
+static bool add_epoch(struct sql_operator *op, const struct sql_expr *seconds, struct edges *x)
+{
+    int64_t width = SQL_SECOND;
+    if (seconds != NULL) {
+        struct sql_datum datum = sql_eval_single(op, seconds);
+        if (datum.null || datum.value.numeric->scale > 9 ||
+            sql_numeric_magnitude(datum.value.numeric) > 9 ||
+            !sql_numeric_integer(sql_numeric_multiply(&op->scratch, datum.value.numeric,
+                                                      sql_numeric_of(&op->scratch, SQL_SECOND, 0)),
+                                 &width)) {
+            return false;
+        }
+    }
+    add_edges(x, width, 0);
+    return width > 0;
+}
+
+struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets)
+{
+    struct edges x = {.since = INT64_MIN};
+    bool known = true;
+    for (uint32_t i = 0; i < buckets.count && known; i++) {
+        struct sql_bucket_shape shape = sql_bucket_shape_of(buckets.items[i]);
+        if (shape.form == SQL_BUCKET_CALL) {
+            known = add_call(op, buckets.items[i], &x);
+        } else if (shape.form == SQL_BUCKET_EPOCH) {
+            known = add_epoch(op, shape.seconds, &x);
+        } else {
+            add_local_edges(&x, shape.width, 0, op->run->context->settings->zone);
+        }
+    }
+    if (!known || x.width <= 0 || x.width > SQL_TIME_EXACT / 64) {
+        return (struct sql_grain){.width = 1, .since = INT64_MIN};
+    }
+    sql_wide origin = x.origin - (sql_floor_divide(x.origin, x.width) * x.width);
+    return (struct sql_grain){(int64_t)x.width, (int64_t)origin, x.since};
+}

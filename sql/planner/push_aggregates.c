@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Splits an aggregation in two steps. The scan aggregates by tags and spans of time. The plan's
+ * aggregation then evaluates its keys for those few rows, and combines the partial results. */
+#include "sql/planner/push_down.h"
+#include "tsdb/query/query.h"
+
+enum { AGGREGATE_COUNT_MAX = 1024 }; /* below the scan's limit */
+
+/* The scan as it would be. It replaces the real one only if all calls can be split. */
+struct splitter {
+    struct sql_program *program;
+    const struct sql_plan *input; /* of the aggregation */
+    const struct sql_plan *source;
+    struct sql_scan scan;
+    struct sql_list columns; /* the new ones */
+    bool failed;
+};
+
+static void lower(void *context, struct sql_expr **at)
+{
+    struct splitter *s = context;
+    struct sql_expr *e = sql_below_projections(s->program, s->input, *at);
+    s->failed |= e == NULL;
+    *at = e != NULL ? e : *at;
+}
+
+/* A copy of a call, over the columns of the scan. */
+static struct sql_plan_call *lower_call(struct splitter *s, const struct sql_plan_call *call)
+{
+    struct sql_program *p = s->program;
+    struct sql_plan_call *copy = memcpy(sql_take(p->arena, sizeof *call), call, sizeof *call);
+    struct sql_list args = {0};
+    sql_list_extend(p->arena, &args, call->call->args);
+    copy->call = sql_expr_with(p, call->call, args);
+    copy->order = (struct sql_list){0};
+    for (uint32_t i = 0; i < call->order.count; i++) {
+        size_t size = sizeof(struct sql_sort_key);
+        sql_list_add(p->arena, &copy->order,
+                     memcpy(sql_take(p->arena, size), call->order.items[i], size));
+    }
+    sql_call_visit(copy, lower, s);
+    return copy;
+}
+
+static void add_tags(struct splitter *s, struct sql_expr *e)
+{
+    if (e->kind == SQL_EXPR_COLUMN && sql_reads_only_tags(s->program, s->source, e) &&
+        sql_expr_find(s->scan.tags, e) == SIZE_MAX) {
+        sql_list_add(s->program->arena, &s->scan.tags, e);
+    }
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        add_tags(s, e->args.items[i]);
+    }
+}
+
+/* Makes the groups of the scan so fine that the expression has one value in each. */
+static void group_by(void *context, struct sql_expr **at)
+{
+    struct splitter *s = context;
+    s->failed |=
+        (sql_reads(s->program, s->source, *at) & SQL_READS_VALUE) != 0 ||
+        !sql_collect_buckets(s->program, *at, s->source->defined.items[0], &s->scan.buckets);
+    add_tags(s, *at);
+}
+
+static bool is_extreme(const struct sql_plan_call *call)
+{
+    return sql_is_call(call->call, "min") || sql_is_call(call->call, "max");
+}
+
+/* Whether the result stays the same if a row is repeated. */
+static bool ignores_repeats(const struct sql_plan_call *call)
+{
+    return call->distinct || is_extreme(call);
+}
+
+static void add_reads(void *context, struct sql_expr **at)
+{
+    struct splitter *s = context;
+    s->failed |= !sql_reads_only_tags(s->program, s->source, *at);
+}
+
+static bool call_reads_only_tags(const struct splitter *s, struct sql_plan_call *call)
+{
+    struct splitter probe = {.program = s->program, .source = s->source};
+    sql_call_visit(call, add_reads, &probe);
+    return !probe.failed;
+}
+
+static bool is_time(const struct splitter *s, const struct sql_expr *e)
+{
+    return sql_expr_equal(e, s->source->defined.items[0]);
+}
+
+static bool is_never_null(const struct splitter *s, const struct sql_expr *e)
+{
+    const struct table *t = s->scan.table;
+    if (e->kind != SQL_EXPR_COLUMN) {
+        return e->kind == SQL_EXPR_CONSTANT && !e->constant.null;
+    }
+    size_t source = sql_info(s->program, e)->source;
+    return source == 0 || (source < t->column_count && t->columns[source].not_null);
+}
+
+static bool needs_only_newest(const struct splitter *s, struct sql_plan_call *call)
+{
+    struct sql_list args = call->call->args;
+    if (ignores_repeats(call) && call_reads_only_tags(s, call)) {
+        return true;
+    }
+    if (args.count == 0 || !is_time(s, args.items[args.count - 1]) || call->order.count > 0 ||
+        (call->filter != NULL && !sql_reads_only_tags(s->program, s->source, call->filter))) {
+        return false;
+    }
+    return sql_is_call(call->call, "max") || sql_is_call(call->call, "last") ||
+           (sql_is_call(call->call, "last value") &&
+            (is_never_null(s, args.items[0]) ||
+             sql_reads_only_tags(s->program, s->source, args.items[0])));
+}
+
+static struct sql_expr *add_column(struct splitter *s, const char *name, enum sql_type type)
+{
+    struct sql_expr *column = sql_column_new(s->program, name, type);
+    sql_info(s->program, column)->source = SIZE_MAX;
+    sql_list_add(s->program->arena, &s->columns, column);
+    return column;
+}
+
+static const struct sql_pushed_aggregate *
+add_partial(struct splitter *s, int function, const struct sql_expr *column, bool with_nulls)
+{
+    size_t source = sql_info(s->program, column)->source;
+    for (uint32_t i = 0; i < s->scan.aggregates.count; i++) {
+        const struct sql_pushed_aggregate *a = s->scan.aggregates.items[i];
+        if (a->function == function && a->source == source && a->with_nulls == with_nulls) {
+            return a;
+        }
+    }
+    struct sql_pushed_aggregate *a = sql_take(s->program->arena, sizeof *a);
+    *a = (struct sql_pushed_aggregate){
+        .function = function, .source = source, .with_nulls = with_nulls};
+    if (function == AGGREGATE_COUNT || function == AGGREGATE_SUM) {
+        a->count = add_column(s, "count", SQL_INT8);
+    }
+    if (function == AGGREGATE_SUM) {
+        a->value = add_column(s, "sum", column->type <= SQL_INT8 ? SQL_INT8 : SQL_FLOAT8);
+        a->extra = add_column(s, "carry", SQL_INT8);
+    } else if (function != AGGREGATE_COUNT) {
+        a->value = add_column(s, sql_info(s->program, column)->name, column->type);
+    }
+    if (function == AGGREGATE_FIRST || function == AGGREGATE_LAST) {
+        a->extra = add_column(s, "time", SQL_TIMESTAMPTZ);
+    }
+    sql_list_add(s->program->arena, &s->scan.aggregates, a);
+    return a;
+}
+
+static const struct form {
+    const char *name;
+    enum aggregate_function partial;
+    bool with_nulls;
+    const struct sql_function *combine; /* NULL: the function itself */
+} forms[] = {
+    {"count", AGGREGATE_COUNT, false, &sql_combine_count},
+    {"sum", AGGREGATE_SUM, false, &sql_combine_sum},
+    {"avg", AGGREGATE_SUM, false, &sql_combine_average},
+    {"min", AGGREGATE_MIN, false, NULL},
+    {"max", AGGREGATE_MAX, false, NULL},
+    {"bool_and", AGGREGATE_MIN, false, NULL},
+    {"every", AGGREGATE_MIN, false, NULL},
+    {"bool_or", AGGREGATE_MAX, false, NULL},
+    {"first", AGGREGATE_FIRST, true, NULL},
+    {"last", AGGREGATE_LAST, true, NULL},
+    {"first value", AGGREGATE_FIRST, false, NULL},
+    {"last value", AGGREGATE_LAST, false, NULL},
+};
+
+/* The column that the scan can aggregate for a call, or NULL. */
+static const struct sql_expr *column_for(const struct splitter *s, const struct form *form,
+                                         const struct sql_expr *call)
+{
+    bool counts = form->partial == AGGREGATE_COUNT;
+    if (counts && (call->args.count == 0 || is_never_null(s, call->args.items[0]))) {
+        return s->source->defined.items[0];
+    }
+    const struct sql_expr *column = sql_expr_at(call->args, 0);
+    if (column->kind != SQL_EXPR_COLUMN || sql_reads_only_tags(s->program, s->source, column) ||
+        (call->args.count > 1 && !is_time(s, call->args.items[1]))) {
+        return NULL;
+    }
+    /* The sum of real is rounded to real after each row. */
+    bool same = sql_type_storage(column->type) <= SQL_AS_REAL &&
+                (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
+    return counts || same ? column : NULL;
+}
+
+static void split_call(struct splitter *s, struct sql_plan_call *call)
+{
+    struct sql_program *p = s->program;
+    const struct form *form = forms;
+    while (form < forms + SQL_COUNT(forms) && !sql_is_call(call->call, form->name)) {
+        form++;
+    }
+    const struct sql_expr *column =
+        form < forms + SQL_COUNT(forms) && !call->distinct && call->order.count == 0
+            ? column_for(s, form, call->call)
+            : NULL;
+    if (column == NULL) {
+        s->failed |= !ignores_repeats(call);
+        sql_call_visit(call, group_by, s);
+        return;
+    }
+    if (call->filter != NULL) {
+        group_by(s, &call->filter);
+    }
+    const struct sql_pushed_aggregate *a =
+        add_partial(s, (int)form->partial, column, form->with_nulls);
+    struct sql_list args = sql_list_of(p, a->count, a->value);
+    if (a->extra != NULL) {
+        sql_list_add(p->arena, &args, a->extra);
+    }
+    call->call = sql_call_new(p, form->combine != NULL ? form->combine : call->call->function,
+                              call->call->type, args);
+}
+
+/* Returns false if the aggregation needs more than the newest row of each series. */
+static bool push_newest(const struct splitter *s, struct sql_list keys, struct sql_list calls)
+{
+    bool newest = !s->failed;
+    for (uint32_t i = 0; i < keys.count && newest; i++) {
+        newest = sql_reads_only_tags(s->program, s->source, keys.items[i]);
+    }
+    for (uint32_t i = 0; i < calls.count && newest; i++) {
+        newest = needs_only_newest(s, calls.items[i]);
+    }
+    return newest;
+}
+
+static void push_into_scan(struct sql_program *p, struct sql_plan *plan, struct sql_plan *scan)
+{
+    struct splitter s = {.program = p, .input = plan->left, .source = scan, .scan = scan->scan};
+    struct sql_list keys = {0};
+    struct sql_list calls = {0};
+    for (uint32_t i = 0; i < plan->values.count; i++) {
+        struct sql_expr *key = plan->values.items[i];
+        lower(&s, &key);
+        sql_list_add(p->arena, &keys, key);
+    }
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        sql_list_add(p->arena, &calls, lower_call(&s, plan->calls.items[i]));
+    }
+    if (push_newest(&s, keys, calls)) {
+        scan->scan.newest = true;
+        return;
+    }
+    for (uint32_t i = 0; i < keys.count && !s.failed; i++) {
+        struct sql_expr *key = keys.items[i];
+        group_by(&s, &key);
+    }
+    for (uint32_t i = 0; i < calls.count && !s.failed; i++) {
+        split_call(&s, calls.items[i]);
+    }
+    if (s.failed || s.scan.aggregates.count > AGGREGATE_COUNT_MAX) {
+        return;
+    }
+    if (s.scan.aggregates.count == 0) {
+        (void)add_partial(&s, AGGREGATE_COUNT, scan->defined.items[0], false);
+    }
+    scan->scan = s.scan;
+    sql_list_extend(p->arena, &scan->columns, s.columns);
+    plan->left = scan;
+    plan->values = keys;
+    plan->calls = calls;
+}
+
+static struct sql_expr *find_bucketed_column(const struct sql_expr *e)
+{
+    struct sql_expr *time = sql_bucket_shape_of(e).time;
+    for (uint32_t i = 0; time == NULL && i < e->args.count; i++) {
+        time = find_bucketed_column(e->args.items[i]);
+    }
+    return time;
+}
+
+/* Lets the executor evaluate the keys once for each run of rows in one bucket. */
+static void find_key_buckets(struct sql_program *p, struct sql_plan *plan)
+{
+    struct sql_expr *time = NULL;
+    for (uint32_t i = 0; time == NULL && i < plan->values.count; i++) {
+        time = find_bucketed_column(plan->values.items[i]);
+    }
+    struct sql_list buckets = {0};
+    for (uint32_t i = 0; time != NULL && i < plan->values.count; i++) {
+        time = sql_collect_buckets(p, plan->values.items[i], time, &buckets) ? time : NULL;
+    }
+    plan->buckets = time != NULL ? buckets : (struct sql_list){0};
+}
+
+void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation)
+{
+    struct sql_plan *scan = sql_scan_below(aggregation->left);
+    if (scan != NULL) {
+        push_into_scan(p, aggregation, scan);
+    }
+    find_key_buckets(p, aggregation);
+}

@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sorts the conditions on a stored table into those on time, on tags and on columns. */
+#include "sql/planner/push_down.h"
+
+enum { PUSHED_COUNT_MAX = 64 }; /* far below the scan's limits of filters */
+
+unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
+                   const struct sql_expr *e)
+{
+    if ((e->traits & SQL_HAS_VOLATILE) != 0) {
+        return SQL_READS_VALUE;
+    }
+    if (e->kind == SQL_EXPR_COLUMN) {
+        size_t source = sql_info(p, e)->source;
+        if (source == 0) {
+            return SQL_READS_TIME;
+        }
+        const struct table *t = scan->scan.table;
+        return source >= t->column_count && source < t->column_count + t->tag_count
+                   ? SQL_READS_TAG
+                   : SQL_READS_VALUE;
+    }
+    unsigned reads = 0;
+    for (uint32_t i = 0; i < e->args.count && (e->traits & SQL_HAS_COLUMN) != 0; i++) {
+        reads |= sql_reads(p, scan, e->args.items[i]);
+    }
+    return reads;
+}
+
+bool sql_reads_only_tags(const struct sql_program *p, const struct sql_plan *scan,
+                         const struct sql_expr *e)
+{
+    return e != NULL && sql_reads(p, scan, e) <= SQL_READS_TAG;
+}
+
+struct sql_plan *sql_scan_below(struct sql_plan *plan)
+{
+    while (plan->kind == SQL_PLAN_PROJECT) {
+        plan = plan->left;
+    }
+    return plan->kind == SQL_PLAN_SCAN && plan->scan.aggregates.count == 0 ? plan : NULL;
+}
+
+struct sql_expr *sql_below_projections(struct sql_program *p, const struct sql_plan *plan,
+                                       struct sql_expr *e)
+{
+    for (; e != NULL && plan->kind == SQL_PLAN_PROJECT; plan = plan->left) {
+        e = sql_substitute(p, e, plan->defined, plan->values);
+    }
+    return e;
+}
+
+/* The column whose stored values an expression has, or NULL. */
+static const struct sql_expr *stored_column(const struct sql_expr *e)
+{
+    if (sql_is_call(e, "cast") && e->modifier < 0) {
+        enum sql_type from = sql_expr_at(e->args, 0)->type;
+        bool same = (from >= SQL_INT2 && from < e->type && e->type <= SQL_INT8) ||
+                    (from == SQL_FLOAT4 && e->type == SQL_FLOAT8);
+        e = same ? e->args.items[0] : e;
+    }
+    return e->kind == SQL_EXPR_COLUMN && e->type != SQL_NUMERIC ? e : NULL;
+}
+
+/* Returns the column that the condition tests, or NULL if the scan has no such test. */
+static const struct sql_expr *read_test(struct sql_program *p, struct sql_expr *e,
+                                        struct sql_pushed *out)
+{
+    static const uint8_t all = SQL_LESS | SQL_EQUAL | SQL_GREATER;
+    bool negated = e->kind == SQL_EXPR_NOT;
+    *out = (struct sql_pushed){.condition = e};
+    e = negated ? e->args.items[0] : e;
+    if (e->kind == SQL_EXPR_COLUMN) {
+        out->comparison = SQL_EQUAL;
+        out->value = sql_constant(p, SQL_BOOL, (struct sql_datum){.value.integer = !negated});
+        return e;
+    }
+    if (e->kind == SQL_EXPR_IS_NULL) {
+        out->comparison = negated ? all : 0;
+        return stored_column(e->args.items[0]);
+    }
+    bool listed =
+        e->kind == SQL_EXPR_ANY && e->function == NULL && e->comparison == SQL_EQUAL && !negated;
+    if ((e->kind != SQL_EXPR_COMPARE && !listed) ||
+        (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
+        return NULL;
+    }
+    out->comparison = negated ? e->comparison ^ all : e->comparison;
+    out->value = e->args.items[1];
+    return stored_column(e->args.items[0]);
+}
+
+static bool can_test(const struct table *t, const struct sql_expr *column,
+                     const struct sql_pushed *test)
+{
+    if (test->source >= t->column_count) { /* the tag index finds candidates */
+        return test->value != NULL && test->comparison == SQL_EQUAL &&
+               (column->type == SQL_TEXT || (column->type >= SQL_INT2 && column->type <= SQL_INT8));
+    }
+    if (test->value == NULL) {
+        return test->source > 0;
+    }
+    return test->condition->kind != SQL_EXPR_ANY &&
+           (test->source > 0 || test->comparison != (SQL_LESS | SQL_GREATER));
+}
+
+struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan,
+                                    struct sql_list conditions)
+{
+    struct sql_list rest = {0};
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        struct sql_expr *e = conditions.items[i];
+        struct sql_pushed *test = sql_take(p->arena, sizeof *test);
+        const struct sql_expr *column = read_test(p, e, test);
+        test->source = column != NULL ? sql_info(p, column)->source : 0;
+        bool pushed = column != NULL && scan->scan.pushed.count < PUSHED_COUNT_MAX &&
+                      can_test(scan->scan.table, column, test);
+        if (pushed) {
+            sql_list_add(p->arena, &scan->scan.pushed, test);
+        }
+        if (sql_reads_only_tags(p, scan, e)) {
+            sql_list_add(p->arena, &scan->conditions, e);
+        } else if (!pushed) {
+            sql_list_add(p->arena, &rest, e);
+        }
+    }
+    return rest;
+}

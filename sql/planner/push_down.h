@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Moves work into the scans of stored tables (struct sql_scan), wherever the result is the same.
+ * This header joins the files that do so.
+ *
+ *   conditions   a time range; any condition on tags; a column compared with a value
+ *   aggregates   the scan returns partial aggregates by tags and time, which the plan combines
+ *   order        by any expressions of tags, by time, or by both
+ *   newest rows  where the plan discards all other rows of a series
+ *
+ * A value may be any expression that is the same for all rows, so it is known only when the scan
+ * starts. Nothing here runs with the setting push_down_off. */
+#ifndef TIDEMARK_SQL_PLANNER_PUSH_DOWN_H
+#define TIDEMARK_SQL_PLANNER_PUSH_DOWN_H
+
+#include "sql/planner/sql_plan.h"
+
+/* --- push_conditions.c --- */
+
+/* What an expression over the columns of a scan depends on. */
+enum sql_reads {
+    SQL_READS_TAG = 1,
+    SQL_READS_TIME = 2,
+    SQL_READS_VALUE = 4, /* another column, or a volatile function */
+};
+
+unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
+                   const struct sql_expr *e);
+/* Whether there is an expression, and it is the same for all rows of a series. */
+bool sql_reads_only_tags(const struct sql_program *p, const struct sql_plan *scan,
+                         const struct sql_expr *e);
+/* The scan of rows that a node reads through nothing but projections, or NULL. */
+struct sql_plan *sql_scan_below(struct sql_plan *plan);
+/* An expression over the columns of 'plan', in terms of the first node from there down that is no
+ * projection. NULL: it cannot be moved. */
+struct sql_expr *sql_below_projections(struct sql_program *p, const struct sql_plan *plan,
+                                       struct sql_expr *e);
+/* Returns the conditions that the scan did not take. */
+struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan,
+                                    struct sql_list conditions);
+
+/* --- push_aggregates.c, combine.c --- */
+
+/* Call after the conditions below the aggregation are pushed down. */
+void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation);
+
+/* They take the columns of a struct sql_pushed_aggregate. */
+extern const struct sql_function sql_combine_count;
+extern const struct sql_function sql_combine_sum;
+extern const struct sql_function sql_combine_average;
+
+/* --- push_order.c --- */
+
+/* Removes the sorts that a scan can do, from the root down. Returns the node that replaces 'plan'. */
+struct sql_plan *sql_push_order(struct sql_program *p, struct sql_plan *plan);
+
+/* --- push_newest.c --- */
+
+/* Marks the scan below a DISTINCT, a LIMIT or a filter that keeps only newest rows. */
+void sql_push_newest(struct sql_program *p, struct sql_plan *plan);
+
+/* --- time_buckets.c --- */
+
+/* A bucket is an expression of a timestamptz column that changes only at the ends of known spans
+ * of time. Its other arguments are the same for all rows. */
+enum sql_bucket_form {
+    SQL_BUCKET_NONE,
+    SQL_BUCKET_CALL,  /* time_bucket(), date_bin() or date_trunc() */
+    SQL_BUCKET_EPOCH, /* floor(extract(epoch FROM time) / seconds) */
+    SQL_BUCKET_FIELD, /* a cast to date, or extract() of a field of the session's local time */
+};
+
+struct sql_bucket_shape {
+    enum sql_bucket_form form;
+    struct sql_expr *time;
+    const struct sql_expr *seconds; /* EPOCH; NULL: 1 */
+    int64_t width;                  /* FIELD: in nanoseconds */
+};
+
+struct sql_bucket_shape sql_bucket_shape_of(const struct sql_expr *e);
+/* Appends the buckets of the column 'time' in an expression. False: it reads that column in
+ * another way too. */
+bool sql_collect_buckets(struct sql_program *p, struct sql_expr *e, const struct sql_expr *time,
+                         struct sql_list *buckets);
+/* Whether a later time never gives a smaller value. */
+bool sql_rises_with(const struct sql_program *p, const struct sql_expr *e,
+                    const struct sql_expr *time);
+
+#endif

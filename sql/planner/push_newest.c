@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the plans that can keep only the newest row of each series. They stay as they are, and
+ * choose among those rows. */
+#include "sql/planner/push_down.h"
+
+static bool is_one(const struct sql_expr *e)
+{
+    return e != NULL && e->kind == SQL_EXPR_CONSTANT && !e->constant.null && e->type >= SQL_INT2 &&
+           e->type <= SQL_INT8 && e->constant.value.integer == 1;
+}
+
+/* Whether expressions over the output of 'input' are the same for all rows of a series. */
+static bool are_tags(struct sql_program *p, struct sql_plan *input, struct sql_list list)
+{
+    const struct sql_plan *scan = sql_scan_below(input);
+    for (uint32_t i = 0; i < list.count && scan != NULL; i++) {
+        if (!sql_reads_only_tags(p, scan, sql_below_projections(p, input, list.items[i]))) {
+            return false;
+        }
+    }
+    return scan != NULL;
+}
+
+/* Whether a node sorts the rows of a scan, and puts the newest row of each series before its
+ * other rows. */
+static bool sorts_newest_first(struct sql_program *p, const struct sql_plan *sort)
+{
+    const struct sql_plan *scan = sort->kind == SQL_PLAN_SORT ? sql_scan_below(sort->left) : NULL;
+    for (uint32_t i = 0; scan != NULL && i < sort->order.count; i++) {
+        const struct sql_sort_key *key = sort->order.items[i];
+        const struct sql_expr *e = sql_below_projections(p, sort->left, key->value);
+        if (!sql_reads_only_tags(p, scan, e)) {
+            return e != NULL && key->descending && sql_expr_equal(e, scan->defined.items[0]);
+        }
+    }
+    return false;
+}
+
+/* Of a filter such as row_number() OVER (PARTITION BY host ORDER BY time DESC) = 1: the window. */
+static const struct sql_plan *first_row_window(struct sql_program *p, const struct sql_plan *filter)
+{
+    const struct sql_plan *window = filter->left;
+    while (window->kind == SQL_PLAN_PROJECT) {
+        window = window->left;
+    }
+    if (window->kind != SQL_PLAN_WINDOW || window->calls.count != 1) {
+        return NULL;
+    }
+    const struct sql_plan_call *call = window->calls.items[0];
+    for (uint32_t i = 0; i < filter->conditions.count; i++) {
+        const struct sql_expr *e = filter->conditions.items[i];
+        if (e->kind != SQL_EXPR_COMPARE || (e->comparison & SQL_GREATER) != 0 ||
+            !is_one(e->args.items[1])) {
+            continue;
+        }
+        e = sql_below_projections(p, filter->left, e->args.items[0]);
+        if (e != NULL && sql_expr_equal(e, call->results.items[0]) &&
+            (sql_is_call(call->call, "row_number") || sql_is_call(call->call, "rank"))) {
+            return window;
+        }
+    }
+    return NULL;
+}
+
+/* The input of a node that needs only newest rows, below its sort; or NULL. */
+static struct sql_plan *find_input(struct sql_program *p, const struct sql_plan *plan)
+{
+    const struct sql_plan *window =
+        plan->kind == SQL_PLAN_FILTER ? first_row_window(p, plan) : NULL;
+    if (window != NULL) {
+        const struct sql_plan_call *call = window->calls.items[0];
+        return sorts_newest_first(p, window->left) &&
+                       are_tags(p, window->left->left, call->partition)
+                   ? window->left->left
+                   : NULL;
+    }
+    if (plan->kind == SQL_PLAN_LIMIT) {
+        return is_one(plan->limit) && plan->offset == NULL && plan->order.count == 0 &&
+                       sorts_newest_first(p, plan->left)
+                   ? plan->left->left
+                   : NULL;
+    }
+    if (plan->kind != SQL_PLAN_DISTINCT) {
+        return NULL;
+    }
+    struct sql_plan *input = plan->left->kind == SQL_PLAN_SORT ? plan->left->left : plan->left;
+    return are_tags(p, input, sorts_newest_first(p, plan->left) ? plan->values : plan->columns)
+               ? input
+               : NULL;
+}
+
+void sql_push_newest(struct sql_program *p, struct sql_plan *plan)
+{
+    struct sql_plan *input = find_input(p, plan);
+    struct sql_plan *scan = input != NULL ? sql_scan_below(input) : NULL;
+    if (scan != NULL) {
+        scan->scan.newest = true;
+    }
+}
