@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/bytes.h"
+
 enum { COMMAND_WIDTH = 34, FLAG_WIDTH = 30, LINE_WIDTH = 96 };
 
 static void put_blanks(FILE *out, size_t count)
@@ -51,30 +53,36 @@ static void put_command(FILE *out, const struct cli_command *c)
     put_entry(out, left, COMMAND_WIDTH, c->summary);
 }
 
-static void put_flag(FILE *out, const struct flag_definition *f)
+struct help_flag help_flag_of(const struct flag_definition *f)
 {
-    char left[128];
-    char text[512];
+    struct help_flag h;
     if (f->type == FLAG_SWITCH) {
-        (void)snprintf(left, sizeof left, "--%s", f->name);
+        (void)snprintf(h.usage, sizeof h.usage, "--%s", f->name);
     } else {
-        (void)snprintf(left, sizeof left, "--%s %s", f->name,
+        (void)snprintf(h.usage, sizeof h.usage, "--%s %s", f->name,
                        f->type == FLAG_CHOICE ? f->choices : f->value_name);
     }
-    int used = snprintf(text, sizeof text, "%s", f->help);
-    size_t at = used < 0 ? 0 : (size_t)used;
-    if (f->default_value != NULL && at < sizeof text) {
-        used = snprintf(text + at, sizeof text - at, " (default %s)", f->default_value);
-        at += used < 0 ? 0 : (size_t)used;
+    struct buf text = {0};
+    buf_printf(&text, "%s", f->help);
+    if (f->default_value != NULL) {
+        buf_printf(&text, " (default %s)", f->default_value);
     }
-    if (f->type == FLAG_LIST && at < sizeof text) {
-        used = snprintf(text + at, sizeof text - at, "; may be given again");
-        at += used < 0 ? 0 : (size_t)used;
+    if (f->type == FLAG_LIST) {
+        buf_printf(&text, "; may be repeated");
     }
-    if (f->environment != NULL && at < sizeof text) {
-        (void)snprintf(text + at, sizeof text - at, " [%s]", f->environment);
+    if (f->environment != NULL) {
+        buf_printf(&text, " [%s]", f->environment);
     }
-    put_entry(out, left, FLAG_WIDTH, text);
+    buf_put_u8(&text, 0);
+    (void)snprintf(h.text, sizeof h.text, "%s", (const char *)text.data);
+    buf_deinit(&text);
+    return h;
+}
+
+static void put_flag(FILE *out, const struct flag_definition *f)
+{
+    struct help_flag h = help_flag_of(f);
+    put_entry(out, h.usage, FLAG_WIDTH, h.text);
 }
 
 static void put_global_flags(FILE *out)

@@ -7,6 +7,13 @@
 
 #include "cli/cli.h"
 
+struct help_flag {
+    char usage[128]; /* "--timeout TIME" */
+    char text[512];  /* its help, default and variable */
+};
+
+struct help_flag help_flag_of(const struct flag_definition *f);
+
 /* All commands, one line each, and the global flags. */
 void help_overview(const struct cli_command *commands, size_t count, FILE *out);
 /* The commands whose first word is 'group'. */

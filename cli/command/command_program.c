@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark version, completion bash */
+/* tidemark version, completion bash, man-page */
 #include <string.h>
 
 #include "base/version.h"
 #include "cli/commands.h"
 #include "cli/completion.h"
+#include "cli/man_page.h"
 
 static enum cli_exit run_version(struct cli *cli)
 {
@@ -29,6 +30,16 @@ static enum cli_exit run_completion(struct cli *cli)
     return cli_done(cli);
 }
 
+static enum cli_exit run_man_page(struct cli *cli)
+{
+    struct buf page = {0};
+    man_page_put(cli->commands, cli->command_count, TIDEMARK_VERSION, &page);
+    buf_put_u8(&page, 0);
+    text_sink_str(&cli->out, (const char *)page.data);
+    buf_deinit(&page);
+    return cli_done(cli);
+}
+
 static const struct cli_command commands[] = {
     {.path = "version",
      .arguments = "",
@@ -39,6 +50,11 @@ static const struct cli_command commands[] = {
      .summary = "print the script by which bash completes command lines",
      .details = "  Add to ~/.bashrc:  source <(tidemark completion bash)",
      .run = run_completion},
+    {.path = "man-page",
+     .arguments = "",
+     .summary = "print the man page",
+     .details = "  To read it without installing it:\n    tidemark man-page | man -l -",
+     .run = run_man_page},
 };
 
 struct cli_commands commands_of_program(void)

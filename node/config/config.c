@@ -484,36 +484,6 @@ void config_print_origin(const struct config *c, struct buf *out)
     }
 }
 
-static const char *value_help(const struct config_option *option)
-{
-    if (option->value_help != NULL) {
-        return option->value_help;
-    }
-    switch (option->kind) {
-    case OPTION_TEXT:
-        return "TEXT";
-    case OPTION_NAME:
-        return "NAME";
-    case OPTION_ADDRESS:
-        return "HOST:PORT";
-    case OPTION_LISTEN:
-        return "HOST:PORT|off";
-    case OPTION_PEERS:
-        return "HOST:PORT,...";
-    case OPTION_SIZE:
-        return "SIZE";
-    case OPTION_DURATION:
-        return "TIME";
-    case OPTION_NUMBER:
-        return "N";
-    case OPTION_CHOICE:
-        return "WORD";
-    case OPTION_SWITCH:
-        return "";
-    }
-    return "";
-}
-
 /* 'text' in lines from HELP_COLUMN to HELP_WIDTH, broken at blanks. */
 static void print_wrapped(struct bytes text, struct buf *out)
 {
@@ -535,18 +505,11 @@ static void print_wrapped(struct bytes text, struct buf *out)
 static void print_option_help(const struct config_option *option, struct buf *out)
 {
     size_t start = out->size;
-    buf_printf(out, "  --%s %s", option->name, value_help(option));
+    buf_printf(out, "  --%s %s", option->name, config_option_value_name(option));
     size_t used = out->size - start;
     buf_printf(out, "%*s", used < HELP_COLUMN ? (int)(HELP_COLUMN - used) : 1, "");
     struct buf text = {0};
-    buf_printf(&text, "%s", option->help);
-    for (size_t i = 0; option->choices != NULL && option->choices[i] != NULL; i++) {
-        buf_printf(&text, "%s%s", i == 0 ? ": " : ", ", option->choices[i]);
-    }
-    const char *fallback = option->fallback != NULL ? option->fallback : option->fallback_help;
-    if (option->kind != OPTION_SWITCH) {
-        buf_printf(&text, " [%s]", fallback);
-    }
+    config_option_describe(option, &text);
     print_wrapped(buf_bytes(&text), out);
     buf_deinit(&text);
 }

@@ -429,6 +429,50 @@ void config_option_format(const struct config_option *option, const struct confi
     }
 }
 
+/* --- help --- */
+
+const char *config_option_value_name(const struct config_option *option)
+{
+    if (option->value_help != NULL) {
+        return option->value_help;
+    }
+    switch (option->kind) {
+    case OPTION_TEXT:
+        return "TEXT";
+    case OPTION_NAME:
+        return "NAME";
+    case OPTION_ADDRESS:
+        return "HOST:PORT";
+    case OPTION_LISTEN:
+        return "HOST:PORT|off";
+    case OPTION_PEERS:
+        return "HOST:PORT,...";
+    case OPTION_SIZE:
+        return "SIZE";
+    case OPTION_DURATION:
+        return "TIME";
+    case OPTION_NUMBER:
+        return "N";
+    case OPTION_CHOICE:
+        return "WORD";
+    case OPTION_SWITCH:
+        return "";
+    }
+    return "";
+}
+
+void config_option_describe(const struct config_option *option, struct buf *out)
+{
+    buf_printf(out, "%s", option->help);
+    for (size_t i = 0; option->choices != NULL && option->choices[i] != NULL; i++) {
+        buf_printf(out, "%s%s", i == 0 ? ": " : ", ", option->choices[i]);
+    }
+    const char *fallback = option->fallback != NULL ? option->fallback : option->fallback_help;
+    if (option->kind != OPTION_SWITCH) {
+        buf_printf(out, " [%s]", fallback);
+    }
+}
+
 /* --- did you mean --- */
 
 const char *config_option_guess(const char *unknown, const char *const *names, size_t count)

@@ -51,6 +51,11 @@ MUST_CHECK enum err_code config_option_set(const struct config_option *option, c
 void config_option_format(const struct config_option *option, const struct config *c,
                           struct buf *out);
 
+/* The placeholder for its value in help, such as "HOST:PORT"; "" for a switch. */
+const char *config_option_value_name(const struct config_option *option);
+/* Appends its help text with the choices and the default. */
+void config_option_describe(const struct config_option *option, struct buf *out);
+
 /* The known name that 'unknown' is most like, NULL: none is near. 'names' are
  * 'count' texts. */
 const char *config_option_guess(const char *unknown, const char *const *names, size_t count);

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Generates docs/reference/options.md from the table of node options. */
+/* Generates what documents the options of tidemarkd from their table. Each function appends to
+ * 'out' and leaves hidden options out. */
 #ifndef TIDEMARK_NODE_CONFIG_OPTIONS_DOC_H
 #define TIDEMARK_NODE_CONFIG_OPTIONS_DOC_H
 
 #include "base/bytes.h"
 
-/* Appends the page to 'out'. Options that --help hides are left out. */
+/* docs/reference/options.md */
 void options_doc(struct buf *out);
+/* tidemarkd(1), in roff */
+void options_doc_man_page(const char *version, struct buf *out);
+/* The script with which bash completes a command line of tidemarkd. */
+void options_doc_completion(struct buf *out);
 
 #endif

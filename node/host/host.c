@@ -15,6 +15,7 @@
 #include "base/version.h"
 #include "node/disk/storage.h"
 #include "node/host/host_lanes.h"
+#include "node/host/host_notify.h"
 #include "node/member/member.h"
 #include "node/service/service.h"
 #include "proto/cluster_version.h"
@@ -37,6 +38,8 @@ struct host {
     uv_signal_t term, interrupt;
     bool asked_to_stop; /* by a signal */
     struct storage *storage;
+    const struct storage_progress *opening; /* while the directory is opened */
+    struct host_notify *notify;
     struct host_lanes *lanes;
     struct member *member;
     struct peer_net *net;
@@ -284,6 +287,9 @@ static void on_prepare(uv_prepare_t *prepare)
         member_tick(h->member, now_ms(h));
     }
     member_flush(h->member, now_ms(h));
+    if (member_has_read_logs(h->member)) {
+        host_notify_ready(h->notify);
+    }
     uint64_t at = member_deadline_ms(h->member);
     uint64_t now = now_ms(h);
     uint64_t wait = at > now ? at - now : 0;
@@ -311,6 +317,7 @@ static void on_signal(uv_signal_t *handle, int number)
 {
     struct host *h = handle->data;
     log_info(h->options->log, "node", "signal", "number=%d", number);
+    host_notify_stopping(h->notify, h->options->config->drain_limit_ms);
     bool runs = h->member != NULL && h->service != NULL; /* nor has it ended by itself */
     if (!h->asked_to_stop && runs) {
         begin_stop(h);
@@ -355,6 +362,7 @@ static void on_left(uv_handle_t *handle, void *context)
 /* False: a name is still being looked up. That can take minutes, and nobody can stop it. */
 static bool empty_loop(struct host *h)
 {
+    host_notify_close(h->notify);
     uv_close((uv_handle_t *)&h->term, NULL);
     uv_close((uv_handle_t *)&h->interrupt, NULL);
     uv_update_time(&h->loop);
@@ -419,12 +427,14 @@ static enum err_code open_storage(struct host *h, struct err *e)
     o->host = h;
     int rv = uv_async_init(&h->loop, &o->ended, on_opened);
     CHECK(rv == 0);
-    service_opening(h->service, &o->progress);
+    h->opening = &o->progress;
+    service_opening(h->service, h->opening);
     rv = uv_thread_create(&thread, work_opening, o);
     CHECK(rv == 0);
     (void)uv_run(&h->loop, UV_RUN_DEFAULT);
     rv = uv_thread_join(&thread);
     CHECK(rv == 0);
+    h->opening = NULL;
     service_opening(h->service, NULL);
     enum err_code code = o->code;
     if (code != ERR_OK && e != NULL) {
@@ -504,6 +514,21 @@ static void open_signals(struct host *h)
     CHECK(rv == 0);
     uv_unref((uv_handle_t *)&h->term); /* no reason for the loop to turn */
     uv_unref((uv_handle_t *)&h->interrupt);
+}
+
+static void describe_start(void *context, struct buf *text)
+{
+    const struct host *h = context;
+    if (h->member != NULL) {
+        struct member_status s = member_status(h->member);
+        buf_printf(text, "%s",
+                   s.message[0] != '\0' ? s.message : "loading the checkpoint and logs");
+    } else if (h->opening != NULL && h->opening->began_us != 0) {
+        buf_printf(text, "checking the logs: %" PRIu64 " MiB left",
+                   h->opening->bytes_left / LIMIT_MIB);
+    } else {
+        buf_printf(text, "opening the data directory");
+    }
 }
 
 static const struct member_host member_ops = {
@@ -614,6 +639,11 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
     int rv = uv_loop_init(&h->loop);
     CHECK(rv == 0);
     open_signals(h);
+    h->notify = host_notify_open(&(struct host_notify_options){.loop = &h->loop,
+                                                               .log = options->log,
+                                                               .address = options->notify_socket,
+                                                               .describe = describe_start,
+                                                               .context = h});
     enum err_code code = ERR_OK;
     bool again = false;
     do {

@@ -64,7 +64,18 @@ static enum err_code fit_address_space(struct host_options *o, struct err *e)
     return ERR_OK;
 }
 
-static int run(const struct config *config, struct io *io)
+static const char *notify_socket_of(char *const *environment)
+{
+    static const char name[] = "NOTIFY_SOCKET=";
+    for (char *const *p = environment; p != NULL && *p != NULL; p++) {
+        if (strncmp(*p, name, sizeof name - 1) == 0) {
+            return *p + sizeof name - 1;
+        }
+    }
+    return NULL;
+}
+
+static int run(const struct config *config, struct io *io, const char *notify_socket)
 {
     struct log log = {
         .level = config->log_level,
@@ -74,7 +85,8 @@ static int run(const struct config *config, struct io *io)
         .json = config->log_format == CONFIG_LOG_JSON,
     };
     (void)snprintf(log.node, sizeof log.node, "%s", config->name);
-    struct host_options options = {.config = config, .log = &log, .io = io};
+    struct host_options options = {
+        .config = config, .log = &log, .io = io, .notify_socket = notify_socket};
     ignore_signals();
     raise_file_limit();
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
@@ -106,7 +118,7 @@ static int open_and_run(const struct host_program *program, const struct config 
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_FAILED;
     }
-    return run(config, io);
+    return run(config, io, notify_socket_of(program->environment));
 }
 
 static int print_and_free(struct buf *text)

@@ -275,6 +275,9 @@ struct member_status member_status(const struct member *m);
 void member_status_poll(const struct member *m, struct member_status *s);
 enum member_state member_state(const struct member *m);
 unsigned member_wal_level(const struct member *m);
+/* The start has read the checkpoint and the logs, and a standalone node has replayed its WAL.
+ * This never depends on a peer. False again once the member stops. */
+bool member_has_read_logs(const struct member *m);
 /* It ends, or has ended, because something failed. */
 bool member_has_failed(const struct member *m);
 const struct configuration *member_configuration(const struct member *m);

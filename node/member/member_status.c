@@ -201,6 +201,12 @@ struct member_status member_status(const struct member *m)
     return s;
 }
 
+bool member_has_read_logs(const struct member *m)
+{
+    return m->state == MEMBER_FORMING || m->state == MEMBER_REPAIRING ||
+           (m->state == MEMBER_STARTING && m->loader.ready) || member_is_active(m);
+}
+
 bool member_is_active(const struct member *m)
 {
     return m->state == MEMBER_RUNNING || (m->state == MEMBER_STANDALONE && m->standalone.ready);

@@ -26,3 +26,22 @@ TEST(member_recover, a_replay_says_how_far_it_is_and_keeps_its_figures)
     EXPECT_INT(solo_count(&s), MANY);
     solo_close(&s);
 }
+
+TEST(member_recover, the_logs_count_as_read_only_after_the_replay)
+{
+    struct solo s;
+    solo_open(&s, (struct solo_options){.wal_level = 2});
+    EXPECT_OK(solo_make_table(&s));
+    EXPECT_OK(solo_write(&s, 1));
+    solo_crash(&s, false);
+    s.options.hold_apply_when_open = true;
+    solo_start(&s);
+    solo_run(&s, 100);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
+    EXPECT(!member_has_read_logs(s.member));
+    s.options.hold_apply_when_open = false;
+    s.hold[LANE_APPLY] = false;
+    solo_run(&s, 100);
+    EXPECT(member_has_read_logs(s.member));
+    solo_close(&s);
+}
