@@ -3,7 +3,7 @@
 #
 #   everything compiled    sanitizers, coverage, frame pointers, hardening: also
 #                          libraft and the generated code
-#   tidemark_warnings      what our own sources must satisfy, all errors
+#   tidemark_warnings      what our own sources must satisfy; errors with TIDEMARK_TESTS
 #
 # NDEBUG is never defined: CHECK and libraft's assertions stay on.
 
@@ -18,15 +18,16 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 check_pie_supported(LANGUAGES C)
 
-if(NOT CMAKE_BUILD_TYPE)
-    set(CMAKE_BUILD_TYPE Debug CACHE STRING "Debug or Release" FORCE)
-endif()
 if(NOT CMAKE_BUILD_TYPE MATCHES "^(Debug|Release)$")
     message(FATAL_ERROR "CMAKE_BUILD_TYPE is ${CMAKE_BUILD_TYPE}: only Debug and Release are defined")
 endif()
 # Debug optimises a little: simulations run in it, and gcc finds more that way.
 set(CMAKE_C_FLAGS_DEBUG "-O1 -g")
-set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+if(TIDEMARK_OPTIMIZE)
+    set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+else()
+    set(CMAKE_C_FLAGS_RELEASE "-O0")
+endif()
 
 # Objects name their sources from the project's root on, wherever that is: all clones
 # share one cache, and a failed CHECK reads "wal/wal.c:12". ccache makes paths relative
@@ -57,7 +58,7 @@ add_compile_options(-fno-omit-frame-pointer -fno-strict-aliasing)
 
 # Also in Debug, because glibc marks results that must be used only with it. The
 # sanitizers check the same and more, and do not work with it.
-if(TIDEMARK_SANITIZE STREQUAL "")
+if(TIDEMARK_SANITIZE STREQUAL "" AND TIDEMARK_OPTIMIZE)
     add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 endif()
 
@@ -73,12 +74,17 @@ else()
         endif()
     endforeach()
     add_link_options(LINKER:-z,relro LINKER:-z,now LINKER:-z,noexecstack)
+endif()
+
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND TIDEMARK_OPTIMIZE)
     check_ipo_supported(RESULT TIDEMARK_LTO OUTPUT lto_reason LANGUAGES C)
     if(TIDEMARK_LTO)
         set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
         # For the programs. Hundreds of tests are linked without it, in a second instead of many
         # each: so objects hold machine code, too.
-        add_compile_options(-ffat-lto-objects)
+        if(TIDEMARK_TESTS)
+            add_compile_options(-ffat-lto-objects)
+        endif()
     else()
         message(STATUS "No link-time optimisation: ${lto_reason}")
     endif()
@@ -109,9 +115,10 @@ if(TIDEMARK_COVERAGE)
     add_link_options(--coverage)
 endif()
 
-# gcc warns about the code that its sanitizers insert: errors only without them.
+# gcc warns about the code that its sanitizers insert: errors only without them. A user's
+# compiler may be newer than ours, and its warnings must not stop an installation.
 set(warnings_are_errors -Werror)
-if(sanitizers AND CMAKE_C_COMPILER_ID STREQUAL "GNU")
+if(NOT TIDEMARK_TESTS OR (sanitizers AND CMAKE_C_COMPILER_ID STREQUAL "GNU"))
     set(warnings_are_errors "")
 endif()
 

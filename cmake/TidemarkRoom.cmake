@@ -40,7 +40,7 @@ function(tidemark_own_code target)
 endfunction()
 
 foreach(main test_main fuzz_main)
-    add_library(tidemark_${main} OBJECT "${CMAKE_SOURCE_DIR}/testkit/${main}.c")
+    add_library(tidemark_${main} OBJECT EXCLUDE_FROM_ALL "${CMAKE_SOURCE_DIR}/testkit/${main}.c")
     tidemark_own_code(tidemark_${main})
 endforeach()
 

@@ -47,7 +47,7 @@ RUN scripts/setup --programs && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY . .
 ARG COMMIT
 # In one layer, without what is left over: it stays in the builder's cache.
-RUN TIDEMARK_COMMIT=${COMMIT} cmake --preset release >/dev/null \
+RUN TIDEMARK_COMMIT=${COMMIT} cmake --preset release -D TIDEMARK_TESTS=OFF >/dev/null \
     && cmake --build --preset release --target tidemarkd tidemark \
     && install -s -D -t /programs build/release/bin/tidemarkd build/release/bin/tidemark \
     && rm -rf build

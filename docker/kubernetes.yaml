@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: Apache-2.0
+# A cluster of three nodes. docs/kubernetes.md explains how to use and change it.
+
+# Gives each pod a stable name. The nodes must find each other before any of them is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tidemark-nodes
+  labels: &labels
+    app.kubernetes.io/name: tidemark
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: *labels
+  ports:
+    - {name: peer, port: 7071, targetPort: peer}
+    - {name: grpc, port: 7070, targetPort: grpc}
+---
+# For clients: any node that is ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tidemark
+  labels: &labels
+    app.kubernetes.io/name: tidemark
+spec:
+  selector: *labels
+  ports:
+    - {name: grpc, port: 7070, targetPort: grpc}
+    - {name: http, port: 8080, targetPort: http}
+---
+# An eviction never takes the majority away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tidemark
+  labels: &labels
+    app.kubernetes.io/name: tidemark
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: *labels
+---
+# Whoever reaches the peer port can join the cluster, so only the nodes may.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: tidemark
+  labels: &labels
+    app.kubernetes.io/name: tidemark
+spec:
+  podSelector:
+    matchLabels: *labels
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: *labels
+    # Clients: every pod of this namespace.
+    - from:
+        - podSelector: {}
+      ports:
+        - port: grpc
+        - port: http
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: tidemark
+  labels: &labels
+    app.kubernetes.io/name: tidemark
+spec:
+  serviceName: tidemark-nodes
+  replicas: 3
+  # With OrderedReady the first pod would wait forever for peers that are not started.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: *labels
+  template:
+    metadata:
+      labels: *labels
+    spec:
+      # Longer than drain-limit (30 s), so that a stop is never a kill.
+      terminationGracePeriodSeconds: 60
+      # The services would add TIDEMARK_* variables that are not options.
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: *labels
+      containers:
+        - name: tidemark
+          image: tidemark:0.2.0
+          env:
+            - name: TIDEMARK_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            - name: TIDEMARK_PEERS
+              value: tidemark-0.tidemark-nodes:7071,tidemark-1.tidemark-nodes:7071,tidemark-2.tidemark-nodes:7071
+            - name: TIDEMARK_ADVERTISE_PEER
+              value: $(TIDEMARK_NAME).tidemark-nodes:7071
+            - name: TIDEMARK_ADVERTISE_CLIENT
+              value: $(TIDEMARK_NAME).tidemark-nodes.$(POD_NAMESPACE).svc:7070
+            - {name: TIDEMARK_LISTEN_CLIENT, value: "0.0.0.0:7070"}
+            - {name: TIDEMARK_LISTEN_PEER, value: "0.0.0.0:7071"}
+            - {name: TIDEMARK_LISTEN_HTTP, value: "0.0.0.0:8080"}
+            # Not the root of the volume, which may hold lost+found.
+            - {name: TIDEMARK_DATA_DIR, value: /var/lib/tidemark/data}
+            - {name: TIDEMARK_LOG_FORMAT, value: json}
+          ports:
+            - {name: grpc, containerPort: 7070}
+            - {name: peer, containerPort: 7071}
+            - {name: http, containerPort: 8080}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 3
+          # Succeeds without a leader and while the node reads its logs.
+          livenessProbe:
+            httpGet: {path: /livez, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            requests: {cpu: "1", memory: 4Gi}
+            limits: {memory: 4Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/tidemark}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}

@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+# Prometheus alert rules for nodes that are scraped under the job name "tidemark".
+# After a change, run: promtool test rules alerts_test.yaml
+groups:
+  - name: tidemark
+    rules:
+      - alert: TidemarkDown
+        expr: up{job="tidemark"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          description: The node is down, or it is reading its logs at startup. Check its log.
+
+      - alert: TidemarkNoLeader
+        expr: tidemark_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader"
+          description: >-
+            The node accepts no writes. Check that a majority of the voters run and can reach each
+            other.
+
+      - alert: TidemarkUnhealthy
+        expr: tidemark_healthy == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been unhealthy for 10 minutes"
+          description: Run "tidemark status" to see the reason.
+
+      - alert: TidemarkContradiction
+        expr: tidemark_contradiction == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster contradicts the history of {{ $labels.instance }}
+          description: >-
+            Acknowledged writes may be missing. Follow "Two histories" in docs/lost-writes.md, then
+            run "tidemark node acknowledge".
+
+      - alert: TidemarkFollowerStalled
+        expr: tidemark_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} stores no new log entries"
+          description: The cluster has one replica less. Check the node's disk and its log.
+
+      - alert: TidemarkApplyLag
+        expr: tidemark_commit_index - tidemark_applied_index > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} committed entries left to apply"
+          description: The node is slower than the write load. Check its CPU and its disk.
+
+      - alert: TidemarkFrequentElections
+        expr: changes(tidemark_raft_term[1h]) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} saw at least {{ $value }} elections in one hour"
+          description: Each election pauses writes. Check the network and the disk latency.
+
+      - alert: TidemarkRestarting
+        expr: changes(tidemark_starts_total[30m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
+          description: The last log line before each exit gives the reason.
+
+      - alert: TidemarkDiskFull
+        expr: tidemark_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is full
+          description: Writes are rejected or checkpoints wait. Free space or enlarge the volume.
+
+      - alert: TidemarkDiskFilling
+        expr: predict_linear(tidemark_disk_free_bytes[6h], 24 * 3600) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The disk of {{ $labels.instance }} will be full within a day
+          description: Enlarge the volume, shorten a retention or delete rows.
+
+      - alert: TidemarkSlowDisk
+        expr: histogram_quantile(0.99, rate(tidemark_log_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs of the {{ $labels.log }} log on {{ $labels.instance }} are slow"
+          description: One sync in a hundred takes more than 100 ms. Commits wait for syncs.
+
+      - alert: TidemarkCorruptionFound
+        expr: >-
+          increase(tidemark_log_holes_found_total[1h]) > 0
+          or increase(tidemark_parts_damaged_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found corrupt data"
+          description: A node of a cluster repairs the data from its peers. Check the disk.
+
+      - alert: TidemarkCorruptionUnrepaired
+        expr: tidemark_log_holes > 0 or tidemark_parts_waiting > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair corrupt data"
+          description: >-
+            No reachable node has an intact copy. Start the nodes that are down, and see
+            docs/corruption.md.
+
+      - alert: TidemarkFileLimit
+        expr: process_open_fds{job="tidemark"} / process_max_fds{job="tidemark"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files"
+          description: Raise the limit of open files, which is LimitNOFILE under systemd.

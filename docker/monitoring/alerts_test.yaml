@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: Apache-2.0
+# Unit tests of alerts.yaml for "promtool test rules". Each rule must fire for the instances
+# "bad" and "worse", and stay silent for "good". Series have one sample a minute.
+rule_files: [alerts.yaml]
+evaluation_interval: 1m
+tests:
+  # A node that stays down, but not a quick restart or another job.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="tidemark", instance="bad"}', values: 0x5}
+      - {series: 'up{job="tidemark", instance="good"}', values: 1 1 1 0 1 1}
+      - {series: 'up{job="other", instance="other"}', values: 0x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TidemarkDown", instance="bad"}', value: 1}
+
+  # A lasting loss of the leader, but not an election.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_has_leader{instance="bad"}', values: 1 0x4}
+      - {series: 'tidemark_has_leader{instance="good"}', values: 1 1 1 0 1}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TidemarkNoLeader", instance="bad"}', value: 1}
+
+  # Ten unhealthy minutes, but not five.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_healthy{instance="bad"}', values: 0x12}
+      - {series: 'tidemark_healthy{instance="good"}', values: 1x5 0x6}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="TidemarkUnhealthy", instance="bad"}', value: 1}
+
+  # A contradiction, at once.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_contradiction{instance="bad"}', values: 0 1}
+      - {series: 'tidemark_contradiction{instance="good"}', values: 0 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="TidemarkContradiction", instance="bad"}', value: 1}
+
+  # A follower that stays stalled.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_stalled{instance="bad"}', values: 1x3}
+      - {series: 'tidemark_stalled{instance="good"}', values: 0 0 1 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="TidemarkFollowerStalled", instance="bad"}', value: 1}
+
+  # A large lag, but not a small one.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_commit_index{instance="bad"}', values: 0+9000x10}
+      - {series: 'tidemark_applied_index{instance="bad"}', values: 0+1000x10}
+      - {series: 'tidemark_commit_index{instance="good"}', values: 500+9000x10}
+      - {series: 'tidemark_applied_index{instance="good"}', values: 0+9000x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="TidemarkApplyLag", instance="bad"}', value: 1}
+
+  # Many elections, but not one jump of the term.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_raft_term{instance="bad"}', values: 1+1x10}
+      - {series: 'tidemark_raft_term{instance="good"}', values: 1x4 40x5}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="TidemarkFrequentElections", instance="bad"}', value: 1}
+
+  # Repeated restarts, but not one.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_starts_total{instance="bad"}', values: 7+1x5}
+      - {series: 'tidemark_starts_total{instance="good"}', values: 7 7 8x3}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="TidemarkRestarting", instance="bad"}', value: 1}
+
+  # A disk that stays full.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_disk_full{instance="bad"}', values: 1x3}
+      - {series: 'tidemark_disk_full{instance="good"}', values: 0 0 1 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="TidemarkDiskFull", instance="bad"}', value: 1}
+
+  # Free space that lasts for hours, but not for a week.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_disk_free_bytes{instance="bad"}', values: 10000-10x70}
+      - {series: 'tidemark_disk_free_bytes{instance="good"}', values: 10000-1x70}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="TidemarkDiskFilling", instance="bad"}', value: 1}
+
+  # A tenth of the syncs is slow, but not a thousandth.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="0.065536"}', values: 0+900x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="0.524288"}', values: 0+1000x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="+Inf"}', values: 0+1000x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="0.065536"}', values: 0+999x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="0.524288"}', values: 0+1000x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="+Inf"}', values: 0+1000x15}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="TidemarkSlowDisk", instance="bad"}', value: 1}
+
+  # New corruption of a log or a part, but not old corruption.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_log_holes_found_total{instance="bad"}', values: 0 0 2 2}
+      - {series: 'tidemark_parts_damaged_total{instance="worse"}', values: 0 0 1 1}
+      - {series: 'tidemark_parts_damaged_total{instance="good"}', values: 4x3}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="TidemarkCorruptionFound", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkCorruptionFound", instance="worse"}', value: 1}
+
+  # Corruption that stays, but not a repair in progress.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_log_holes{instance="bad"}', values: 3x11}
+      - {series: 'tidemark_parts_waiting{instance="worse"}', values: 1x11}
+      - {series: 'tidemark_parts_waiting{instance="good"}', values: 0x8 1x2}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="worse"}', value: 1}
+
+  # Nearly all file descriptors in use.
+  - interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="tidemark", instance="bad"}', values: 900x6}
+      - {series: 'process_max_fds{job="tidemark", instance="bad"}', values: 1024x6}
+      - {series: 'process_open_fds{job="tidemark", instance="good"}', values: 500x6}
+      - {series: 'process_max_fds{job="tidemark", instance="good"}', values: 1024x6}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="TidemarkFileLimit", instance="bad"}', value: 1}

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Installs a build into a temporary prefix and gives each file to the tool that will read it.
+
+    test_installed_files.py BUILD_DIRECTORY
+"""
+
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+
+
+def run(*command):
+    """The output of a command that must succeed without a warning."""
+    done = subprocess.run(command, capture_output=True, text=True, timeout=100, check=False,
+                          env={"PATH": "/usr/bin:/bin"})
+    if done.returncode != 0 or done.stderr:
+        raise AssertionError(f"{command}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+class Installed(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.prefix = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        run(shutil.which("cmake"), "--install", BUILD, "--prefix", cls.prefix)
+        cls.unit = cls.prefix / "lib/systemd/system/tidemark.service"
+
+    def help_of(self, program, *words):
+        return run(self.prefix / "bin" / program, *words, "--help")
+
+    def page_of(self, program):
+        return run("groff", "-man", "-Tascii", "-ww", "-P-cbou",
+                   self.prefix / f"share/man/man1/{program}.1")
+
+    def completions(self, *words):
+        script = self.prefix / "share/bash-completion/completions" / words[0]
+        return run("bash", "-c", 'source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); '
+                   '"_$1"; echo "${COMPREPLY[*]}"', script, *words).split()
+
+    def test_only_the_two_programs_are_installed(self):
+        self.assertEqual({path.name for path in (self.prefix / "bin").iterdir()},
+                         {"tidemark", "tidemarkd"})
+
+    def test_the_node_page_and_completion_have_every_option_of_help(self):
+        options = re.findall(r"^  (--[\w-]+)", self.help_of("tidemarkd"), re.MULTILINE)
+        self.assertIn("--data-dir", options)
+        page = self.page_of("tidemarkd")
+        for option in options:
+            self.assertRegex(page, rf"\n +{option}\s")
+        self.assertEqual(self.completions("tidemarkd", "--"), options)
+
+    def test_the_client_page_has_every_command_with_its_flags(self):
+        sections = re.split(r"^   tidemark ", self.page_of("tidemark"), flags=re.MULTILINE)[1:]
+        listed = self.help_of("tidemark").split("Commands:")[1].split("\n\n")[0]
+        commands = re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)\s", listed, re.MULTILINE)
+        self.assertIn("table create", commands)
+        self.assertEqual(len(sections), len(commands))
+        for command, section in zip(commands, sections):
+            self.assertTrue(section.startswith(command), command)
+            own = self.help_of("tidemark", *command.split()).rsplit("\n\n", 1)[0]
+            for flag in re.findall(r"^  (--[\w-]+)", own, re.MULTILINE):
+                self.assertIn(flag, section)
+
+    def test_completion_offers_commands_and_values(self):
+        self.assertEqual(self.completions("tidemark", "table", "cr"), ["create"])
+        self.assertEqual(self.completions("tidemarkd", "sal"), ["salvage"])
+        self.assertEqual(self.completions("tidemarkd", "--log-format", ""), ["text", "json"])
+        self.assertEqual(self.completions("tidemarkd", "--data-dir", ""), [])
+        self.assertEqual(self.completions("tidemarkd", "salvage", "a", "b", "--u"), ["--until"])
+
+    def test_the_proto_files_compile(self):
+        run("protoc", "-I", self.prefix / "include", "-o", self.prefix / "descriptors",
+            "tidemark/v1/admin.proto", "tidemark/v1/data.proto")
+
+    def test_the_sample_configuration_is_valid_with_and_without_its_cluster_lines(self):
+        sample = self.prefix / "share/tidemark/tidemark.toml"
+        cluster = self.prefix / "cluster.toml"
+        cluster.write_text(re.sub(r"^#(?=\w)", "", sample.read_text(), flags=re.MULTILINE))
+        for path, peers in ((sample, ""), (cluster, "n1:7071,n2:7071,n3:7071")):
+            printed = run(self.prefix / "bin/tidemarkd", "--config", path, "--print-config")
+            self.assertRegex(printed, r"data-dir = /var/lib/tidemark ")
+            self.assertRegex(printed, rf"peers = {peers} +#")
+            self.assertNotRegex(printed, r"listen-.*# default")
+
+    def test_the_unit_starts_the_installed_program(self):
+        self.assertIn(f"\nExecStart={self.prefix}/bin/tidemarkd ", self.unit.read_text())
+
+    @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd-analyze is not installed")
+    def test_systemd_accepts_the_unit_and_rates_it_as_hardened(self):
+        run("systemd-analyze", "verify", "--man=no", "--recursive-errors=no", self.unit)
+        run("systemd-analyze", "security", "--offline=yes", "--threshold=20", self.unit)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
