@@ -9,7 +9,11 @@ bool raft_guard_is_on(const struct raft_guards *g, enum raft_guard_number number
 {
     CHECK(g != NULL);
     CHECK(number > 0 && (unsigned)number < 8 * sizeof g->off);
+#ifdef TIDEMARK_VERIFY
     return (g->off & 1U << (unsigned)number) == 0;
+#else
+    return true; /* a release has no test switches */
+#endif
 }
 
 /* libraft answers with its own, newer term and leaves last_log_index as the
