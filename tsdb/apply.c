@@ -152,27 +152,6 @@ static enum err_code apply_set_setting(struct run *r, struct err *e)
     return ERR_OK;
 }
 
-static enum err_code change_catalog(struct catalog *c, const struct command *command,
-                                    uint64_t index, struct catalog **out, struct err *e)
-{
-    switch ((int)command->kind) {
-    case COMMAND_CREATE_DATABASE:
-        return catalog_create_database(c, command->body, out, e);
-    case COMMAND_ALTER_DATABASE:
-        return catalog_alter_database(c, command->body, out, e);
-    case COMMAND_DROP_DATABASE:
-        return catalog_drop_database(c, command->body, out, e);
-    case COMMAND_CREATE_TABLE:
-        return catalog_create_table(c, command->body, index, out, e);
-    case COMMAND_DROP_TABLE:
-        return catalog_drop_table(c, command->body, out, e);
-    case COMMAND_ALTER_TABLE:
-        return catalog_alter_table(c, command->body, out, e);
-    default:
-        PANIC("command kind %d changes no catalog", (int)command->kind);
-    }
-}
-
 /* The table that lost its floor by a change (alteration.h) and may have rows; NULL: none. */
 static const struct table *find_lost_floor(const struct catalog *before,
                                            const struct catalog *after)
@@ -192,7 +171,7 @@ static enum err_code apply_catalog(struct run *r, struct err *e)
     const struct version *now = r->db->versions.current;
     struct catalog *changed = NULL;
     struct tombstones *expired = NULL; /* NULL: as before */
-    enum err_code code = change_catalog(now->catalog, r->command, r->result->index, &changed, e);
+    enum err_code code = catalog_change(now->catalog, r->command, r->result->index, &changed, e);
     const struct table *t = code == ERR_OK ? find_lost_floor(now->catalog, changed) : NULL;
     if (t != NULL) {
         code = tombstones_add_expired(now->tombstones, t, r->result->index, &expired, e);
@@ -604,7 +583,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
     case COMMAND_CREATE_TABLE:
     case COMMAND_DROP_TABLE:
     case COMMAND_ALTER_TABLE:
-        code = change_catalog(v->catalog, command, 1, &catalog, e);
+        code = catalog_change(v->catalog, command, 1, &catalog, e);
         if (code == ERR_OK && find_lost_floor(v->catalog, catalog) != NULL) {
             code = tombstones_check_expired(v->tombstones, e);
         }

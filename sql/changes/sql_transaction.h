@@ -7,11 +7,17 @@
 #ifndef TIDEMARK_SQL_CHANGES_SQL_TRANSACTION_H
 #define TIDEMARK_SQL_CHANGES_SQL_TRANSACTION_H
 
+#include "proto/transaction.h"
 #include "sql/session/sql_backend.h"
 
 struct sql_session;
 struct sql_transaction;
+struct sql_statement_set;
 struct table;
+
+enum { SQL_SAVEPOINTS_MAX = 10000, SQL_DEFERRED_DEFINITIONS_MAX = 10000 };
+
+extern const struct sql_statement_set sql_transaction_statements; /* BEGIN, COMMIT, ... */
 
 /* Borrows both until the close. */
 struct sql_transaction *sql_transaction_open(struct sql_session *session,
@@ -37,13 +43,19 @@ void sql_transaction_release(struct sql_transaction *t, struct tsdb_view *view);
 bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
                            const struct table *table, struct buf *request);
 
+/* Adds a delete or a tag change. 'body' has its keys and values, and is taken as above. The
+ * function sets the table of 'change'. */
+bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
+                            const struct table *table, enum step_kind kind,
+                            struct series_change change, struct buf *body);
+
 /* A change of a database or table. */
 struct sql_definition {
     enum command_kind kind;
     struct bytes body;
     const char *statement; /* for messages: "DROP TABLE" */
-    /* It loses data, so a transaction block defers it to COMMIT or refuses it with 25001. Any other
-     * definition takes effect at once, and the transaction's later statements see it. */
+    /* It loses data, so it waits for the commit, and so do all definitions after it. Any other
+     * definition takes effect at once. The transaction's later statements see both kinds. */
     bool destructive;
 };
 
@@ -51,6 +63,10 @@ struct sql_definition {
  * context, so that the caller can choose the SQLSTATE or apply IF EXISTS. */
 bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
                             const struct sql_definition *definition, struct err *refusal);
+
+/* The catalog that the next definition will change: the node's, with the definitions that wait for
+ * the commit. One reference, the caller's. */
+struct catalog *sql_transaction_definitions(struct sql_transaction *t);
 
 /* The end of a simple query, or a Sync: commits, unless a transaction block is open. */
 bool sql_transaction_finish(struct sql_transaction *t, struct sql_context *c);

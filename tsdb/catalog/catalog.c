@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "proto/command.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/alteration.h"
@@ -190,6 +191,11 @@ enum err_code catalog_find(const struct catalog *c, struct bytes database, struc
         (int)(table.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? table.size : LIMIT_SCHEMA_NAME_SIZE_MAX);
     return err_set(e, ERR_NOT_FOUND, "no table \"%.*s\" in database \"%.*s\"", shown,
                    (const char *)table.data, (int)database.size, (const char *)database.data);
+}
+
+uint64_t catalog_table_id_next(const struct catalog *c)
+{
+    return c->table_id_next;
 }
 
 struct table *catalog_version(const struct catalog *c, const struct table *t)
@@ -540,6 +546,27 @@ enum err_code catalog_alter_table(struct catalog *c, struct bytes request, struc
     (*out)->tables[place] = altered;
     check_invariants(*out);
     return ERR_OK;
+}
+
+enum err_code catalog_change(struct catalog *c, const struct command *command, uint64_t index,
+                             struct catalog **out, struct err *e)
+{
+    switch ((int)command->kind) {
+    case COMMAND_CREATE_DATABASE:
+        return catalog_create_database(c, command->body, out, e);
+    case COMMAND_ALTER_DATABASE:
+        return catalog_alter_database(c, command->body, out, e);
+    case COMMAND_DROP_DATABASE:
+        return catalog_drop_database(c, command->body, out, e);
+    case COMMAND_CREATE_TABLE:
+        return catalog_create_table(c, command->body, index, out, e);
+    case COMMAND_DROP_TABLE:
+        return catalog_drop_table(c, command->body, out, e);
+    case COMMAND_ALTER_TABLE:
+        return catalog_alter_table(c, command->body, out, e);
+    default:
+        PANIC("command kind %d changes no catalog", (int)command->kind);
+    }
 }
 
 struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, const void *context)

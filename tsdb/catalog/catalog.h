@@ -25,6 +25,7 @@
 #include "tsdb/catalog/table.h"
 
 struct catalog;
+struct command;
 
 struct catalog *catalog_new(void); /* empty; one reference, the caller's */
 struct catalog *catalog_ref(struct catalog *c);
@@ -40,6 +41,7 @@ bool catalog_has_database(const struct catalog *c, struct bytes name);
 /* NULL: there is none. Borrowed from the catalog. */
 const struct database *catalog_find_database(const struct catalog *c, struct bytes name);
 size_t catalog_table_count(const struct catalog *c);
+uint64_t catalog_table_id_next(const struct catalog *c); /* that the next new table gets */
 /* The version in this catalog of a table in another; NULL: the table is gone. */
 struct table *catalog_version(const struct catalog *c, const struct table *t);
 struct table *catalog_table(const struct catalog *c, size_t i); /* by database and name */
@@ -66,6 +68,9 @@ MUST_CHECK enum err_code catalog_drop_table(struct catalog *c, struct bytes requ
 MUST_CHECK enum err_code catalog_alter_table(struct catalog *c, struct bytes request,
                                              struct catalog **out, struct err *e);
 
+/* The one of these that the kind of the command names. */
+MUST_CHECK enum err_code catalog_change(struct catalog *c, const struct command *command,
+                                        uint64_t index, struct catalog **out, struct err *e);
 /* With 't' in place of the table of its name and id; the caller's. Takes the reference to 't'. */
 struct catalog *catalog_with_table(const struct catalog *c, struct table *t);
 

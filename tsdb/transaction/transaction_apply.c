@@ -12,7 +12,8 @@
 
 /* What the first pass finds. */
 struct survey {
-    const struct version *version;
+    const struct catalog *catalog;
+    const struct tombstones *tombstones;
     bool after_gaps;
     struct write_batch *batch;
     struct arena arena;
@@ -67,7 +68,7 @@ static enum err_code survey_write(struct survey *s, struct bytes request, struct
 {
     struct write_batch *w = s->batch;
     w->after_gaps = s->after_gaps;
-    enum err_code code = write_batch_read(w, s->version->catalog, request, e);
+    enum err_code code = write_batch_read(w, s->catalog, request, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -90,7 +91,7 @@ static enum err_code survey_write(struct survey *s, struct bytes request, struct
 static enum err_code survey_change(struct survey *s, const struct step *step, struct err *e)
 {
     struct series_step change;
-    enum err_code code = series_step_init(&change, s->version->catalog, step, s->after_gaps, e);
+    enum err_code code = series_step_init(&change, s->catalog, step, s->after_gaps, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -121,8 +122,18 @@ static enum err_code survey_all(struct survey *s, struct bytes body, struct err 
         }
     }
     if (code == ERR_OK && s->delete_count > 0) {
-        code = tombstones_check_room(s->version->tombstones, s->delete_count, e);
+        code = tombstones_check_room(s->tombstones, s->delete_count, e);
     }
+    return code;
+}
+
+enum err_code transaction_check(const struct catalog *catalog, struct bytes body, struct err *e)
+{
+    struct write_batch batch = {0};
+    struct survey s = {.catalog = catalog, .batch = &batch};
+    enum err_code code = survey_all(&s, body, e);
+    close_survey(&s);
+    write_batch_deinit(&batch);
     return code;
 }
 
@@ -134,7 +145,7 @@ enum err_code transaction_validate(const struct version *v, struct bytes body,
         return ERR_OK;
     }
     struct write_batch batch = {0};
-    struct survey s = {.version = v, .batch = &batch};
+    struct survey s = {.catalog = v->catalog, .tombstones = v->tombstones, .batch = &batch};
     enum err_code code = survey_all(&s, body, e);
     if (code == ERR_OK) {
         *load = (struct tsdb_load){s.load.vgroups, s.load.memory_size + body.size};
@@ -260,12 +271,13 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t ind
                                 struct err *e)
 {
     struct survey s = {
-        .version = db->versions.current,
+        .catalog = db->versions.current->catalog,
+        .tombstones = db->versions.current->tombstones,
         .after_gaps = index <= db->gaps_until,
         .batch = &db->batch,
     };
     enum err_code code = survey_all(&s, body, e);
-    s.version = NULL; /* the second pass replaces it */
+    s.tombstones = NULL; /* the second pass replaces them */
     if (code == ERR_OK && (s.new_series.count > 0 || s.series_size > 0)) {
         code = row_insert_check_room(db, s.new_series.count, s.series_size, e);
     }

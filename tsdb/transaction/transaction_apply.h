@@ -12,6 +12,9 @@
 
 #include "tsdb/db.h"
 
+/* Any thread. Whether all steps are valid under a catalog. */
+MUST_CHECK enum err_code transaction_check(const struct catalog *catalog, struct bytes body,
+                                           struct err *e);
 /* Any thread. Refuses what transaction_apply() would refuse for certain, and estimates the load.
  * A transaction above LIMIT_MESSAGE_SIZE_MAX is not read, because the leader's event loop would
  * miss heartbeats. */

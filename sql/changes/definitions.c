@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Definitions inside a transaction.
+ *
+ * A definition is a log command of its own, and cannot be undone. One that loses no data takes
+ * effect at once. One that loses data waits for the commit, and the transaction sees a private
+ * catalog meanwhile. TRUNCATE is an ordinary delete step. */
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "sql/changes/transaction_state.h"
+#include "tsdb/query/scan_protobuf.h"
+#include "tsdb/query/scan_request.h"
+#include "tsdb/transaction/transaction_apply.h"
+
+void sql_transaction_keep_deferred(struct sql_transaction *t, size_t count)
+{
+    while (t->now.deferred_count > count) {
+        struct sql_deferred *d = &t->deferred[--t->now.deferred_count];
+        buf_deinit(&d->body);
+        catalog_unref(d->catalog);
+    }
+}
+
+struct catalog *sql_transaction_definitions(struct sql_transaction *t)
+{
+    size_t count = t->now.deferred_count;
+    return count > 0 ? catalog_ref(t->deferred[count - 1].catalog)
+                     : t->backend->catalog(t->backend->self);
+}
+
+/* The catalog after the definition, the caller's; NULL: the state would refuse it. */
+static struct catalog *predict(struct sql_transaction *t, const struct sql_definition *d,
+                               struct err *refusal)
+{
+    struct catalog *before = sql_transaction_definitions(t);
+    if (t->now.deferred_count == 0) {
+        t->table_id_seen = catalog_table_id_next(before) - 1;
+    }
+    struct catalog *after = NULL;
+    enum err_code code = catalog_change(before, &(struct command){.kind = d->kind, .body = d->body},
+                                        1, &after, refusal);
+    catalog_unref(before);
+    return code == ERR_OK ? after : NULL;
+}
+
+static bool check_deferral(const struct sql_transaction *t, struct sql_context *c,
+                           const struct sql_definition *d)
+{
+    if (t->now.deferred_count > 0 && !t->now.rows_first && t->steps.size > 0) {
+        sql_fail(c, "25001", "a transaction cannot change rows between %s and %s",
+                 t->deferred[0].statement, d->statement);
+        sql_hint(c, "Commit the transaction first, or move the definitions to its start or end.");
+        return false;
+    }
+    return t->now.deferred_count < SQL_DEFERRED_DEFINITIONS_MAX ||
+           sql_fail(c, "54000", "at most %d definitions may wait for one commit",
+                    SQL_DEFERRED_DEFINITIONS_MAX);
+}
+
+/* The snapshot comes first, because an overlay needs a catalog that is at least as new. */
+static bool defer(struct sql_transaction *t, struct sql_context *c, const struct sql_definition *d,
+                  struct err *refusal)
+{
+    struct catalog *after = NULL;
+    if (!check_deferral(t, c, d) || !sql_transaction_pin(t, c, false) ||
+        (after = predict(t, d, refusal)) == NULL) {
+        return false;
+    }
+    t->deferred = mem_grow(t->deferred, &t->deferred_capacity, t->now.deferred_count + 1,
+                           sizeof *t->deferred);
+    struct sql_deferred *added = &t->deferred[t->now.deferred_count++];
+    *added = (struct sql_deferred){.kind = d->kind, .catalog = after};
+    buf_put_bytes(&added->body, d->body);
+    (void)snprintf(added->statement, sizeof added->statement, "%s", d->statement);
+    t->now.rows_first = t->steps.size > 0;
+    sql_transaction_use_catalog(t, catalog_ref(after));
+    return true;
+}
+
+/* Whether the steps so far would be refused after the definition, as after renaming a column. */
+static bool breaks_steps(struct sql_transaction *t, const struct sql_definition *d)
+{
+    struct err e;
+    struct catalog *after =
+        t->steps.size > 0 && d->kind == COMMAND_ALTER_TABLE ? predict(t, d, &e) : NULL;
+    bool breaks = after != NULL && transaction_check(after, buf_bytes(&t->steps), &e) != ERR_OK;
+    catalog_unref(after);
+    return breaks;
+}
+
+static bool define_now(struct sql_transaction *t, struct sql_context *c,
+                       const struct sql_definition *d, struct err *refusal)
+{
+    struct tsdb_result result;
+    enum err_code code = t->backend->propose(t->backend->self, d->kind, d->body, &result, refusal);
+    if (code != ERR_OK) {
+        bool by_state = code == ERR_INVALID || code == ERR_NOT_FOUND || code == ERR_EXISTS ||
+                        code == ERR_RANGE || code == ERR_STATE;
+        return by_state ? false : sql_fail_with(c, refusal);
+    }
+    t->now.defined_count++;
+    if (t->snapshot != NULL) {
+        sql_transaction_use_catalog(t, sql_transaction_definitions(t));
+    }
+    return true;
+}
+
+static bool truncate_table(struct sql_transaction *t, struct sql_context *c, struct bytes request,
+                           struct err *refusal)
+{
+    struct catalog *catalog = sql_transaction_definitions(t);
+    struct scan_request r;
+    bool ok = scan_protobuf_read_delete(&r, catalog, request, false, refusal) == ERR_OK;
+    if (ok) {
+        struct series_change all = {.all_series = true, .first = INT64_MIN, .last = INT64_MAX};
+        ok = sql_transaction_change(t, c, r.table, STEP_DELETE, all, &(struct buf){0});
+        scan_request_deinit(&r);
+    }
+    catalog_unref(catalog);
+    return ok;
+}
+
+bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
+                            const struct sql_definition *definition, struct err *refusal)
+{
+    if (definition->kind == COMMAND_DELETE) {
+        return truncate_table(t, c, definition->body, refusal);
+    }
+    if (definition->destructive || t->now.deferred_count > 0 || breaks_steps(t, definition)) {
+        return defer(t, c, definition, refusal);
+    }
+    return define_now(t, c, definition, refusal);
+}
