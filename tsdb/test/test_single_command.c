@@ -20,11 +20,12 @@ TEST(single_command, writes_to_one_table_become_one_write_at_version_1)
 {
     struct fixture f = fixture_open(false);
     struct buf steps = {0};
-    step_write(&steps, "m", "a 1 true", "1 10 0.5 1 x\n2 - - - -\n");
-    step_write(&steps, "m", "b - -", "1 11 - 0 -\n");
+    step_write(&steps, "m", "a 1 true", "1 10 0.5 true x\n2 - - - -\n");
+    step_write(&steps, "m", "b - -", "1 11 - false -\n");
     step_write(&steps, "m", "a 1 false", "2 12 1.5 - y\n");
     EXPECT_OK(apply_single(&f, &steps));
-    EXPECT_STR(scan_all(&f), "a,1,true 1 10 0.5 1 x\na,1,true 2 12 1.5 - y\nb,-,- 1 11 - 0 -\n");
+    EXPECT_STR(scan_all(&f),
+               "a,1,true 1 10 0.5 true x\na,1,true 2 12 1.5 - y\nb,-,- 1 11 - false -\n");
     step_delete(&steps, NULL, INT64_MIN, 1);
     EXPECT_OK(apply_single(&f, &steps));
     EXPECT_STR(scan_all(&f), "a,1,true 2 12 1.5 - y\n");
