@@ -89,6 +89,11 @@ struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
     struct sql_list *list = kind == SQL_HAS_AGGREGATE ? &block->aggregates : &block->windows;
     list = kind == SQL_HAS_SET ? &block->sets : list;
     check_placement(b, block, call, kind);
+    if (list->count >= 2 * SQL_LIMIT_COLUMNS) {
+        sql_fail_at(b->context, call->call->position, "54001",
+                    "a query may have at most %d different calls of one kind",
+                    2 * SQL_LIMIT_COLUMNS);
+    }
     for (uint32_t i = 0; i < list->count; i++) {
         const struct sql_plan_call *earlier = list->items[i];
         if (calls_equal(earlier, call)) {
@@ -141,6 +146,33 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
     return node->text;
 }
 
+/* NULLIF compares in the common type. Between integers, floats or times, it keeps the first. */
+static struct sql_expr *bind_nullif(struct sql_binder *b, struct sql_list args, uint32_t position)
+{
+    enum sql_type own = sql_expr_at(args, 0)->type;
+    enum sql_type type = sql_operand_type(own, sql_expr_at(args, 1)->type);
+    if (type == SQL_VARCHAR) {
+        type = SQL_TEXT;
+    }
+    for (uint32_t i = 0; i < args.count && type > SQL_UNKNOWN; i++) {
+        args.items[i] = sql_coerce(b, args.items[i], type, SQL_CAST_IMPLICIT);
+    }
+    struct sql_expr *call = sql_resolve(b, "nullif", args, NULL, position);
+    bool keeps = own == SQL_FLOAT4 || own == SQL_DATE || own == SQL_TIMESTAMP ||
+                 (own >= SQL_INT2 && own <= SQL_INT8 && type <= SQL_INT8);
+    return keeps ? sql_coerce(b, call, own, SQL_CAST_EXPLICIT) : call;
+}
+
+/* A period of OVERLAPS ends at a time, or after an interval. */
+static void add_period_lengths(struct sql_binder *b, struct sql_list args, uint32_t position)
+{
+    for (uint32_t i = 1; i < args.count; i += 2) {
+        if (sql_expr_at(args, i)->type == SQL_INTERVAL) {
+            args.items[i] = sql_bind_operator(b, "+", args.items[i - 1], args.items[i], position);
+        }
+    }
+}
+
 static struct sql_expr *resolve_call(struct sql_binder *b, struct sql_scope *scope,
                                      const struct sql_node *node, struct sql_list order)
 {
@@ -165,6 +197,12 @@ static struct sql_expr *resolve_call(struct sql_binder *b, struct sql_scope *sco
     }
     if (strcmp(node->text, "greatest") == 0 || strcmp(node->text, "least") == 0) {
         sql_unify(b, args, node->text);
+    }
+    if (strcmp(node->text, "nullif") == 0 && args.count == 2) {
+        return bind_nullif(b, args, node->position);
+    }
+    if (strcmp(node->text, "overlaps") == 0) {
+        add_period_lengths(b, args, node->position);
     }
     enum sql_type type = sql_type_of_name(node->text);
     if (type != SQL_NONE && args.count == 1) {
@@ -228,6 +266,7 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     }
     const struct sql_function *f = call.call->function;
     check_clauses(b, node, clauses, &call);
+    b->volatile_count += (f->flags & SQL_VOLATILE) != 0 ? 1 : 0;
     if (strcmp(f->name, "grouping") == 0) {
         check_placement(b, scope->block, &call, SQL_HAS_AGGREGATE);
         call.call->traits |= SQL_HAS_AGGREGATE;

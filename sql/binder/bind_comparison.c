@@ -55,20 +55,25 @@ static struct sql_expr *compare_rows(struct sql_binder *b, const char *name, str
         return sql_expr_new(b->program, comparison == SQL_EQUAL ? SQL_EXPR_AND : SQL_EXPR_OR,
                             SQL_BOOL, fields);
     }
-    if (left.count > SQL_SIGNATURE_SIZE) {
-        sql_fail_at(b->context, position, "0A000",
-                    "ordering rows of more than %d fields is not supported", SQL_SIGNATURE_SIZE);
+    /* The first field that is unequal or null decides. */
+    struct sql_list steps = {0};
+    for (uint32_t i = 0; i < left.count; i++) {
+        if (i + 1 < left.count) {
+            sql_list_add(b->arena, &steps,
+                         logic(b, SQL_EXPR_COALESCE,
+                               sql_bind_operator(b, "<>", left.items[i], right.items[i], position),
+                               sql_bind_integer(b, SQL_BOOL, 1)));
+        }
+        sql_list_add(b->arena, &steps,
+                     sql_bind_operator(b, name, left.items[i], right.items[i], position));
     }
-    struct sql_expr *e = sql_bind_operator(b, name, left.items[left.count - 1],
-                                           right.items[left.count - 1], position);
-    for (uint32_t i = left.count - 1; i-- > 0 && !sql_failed(b->context);) {
-        struct sql_expr *decides = sql_bind_operator(b, (comparison & SQL_LESS) != 0 ? "<" : ">",
-                                                     left.items[i], right.items[i], position);
-        e = logic(b, SQL_EXPR_OR, decides,
-                  logic(b, SQL_EXPR_AND,
-                        sql_bind_operator(b, "=", left.items[i], right.items[i], position), e));
-    }
-    return e;
+    struct sql_expr *e = sql_expr_new(b->program, SQL_EXPR_CASE, SQL_BOOL, steps);
+    /* A scan can use the bound on the first field, as in paging by (time, host) > (...). */
+    const char *bound = (comparison & SQL_LESS) != 0 ? "<=" : ">=";
+    return (sql_expr_at(steps, 0)->traits & SQL_HAS_VOLATILE) != 0
+               ? e
+               : logic(b, SQL_EXPR_AND,
+                       sql_bind_operator(b, bound, left.items[0], right.items[0], position), e);
 }
 
 struct sql_expr *sql_bind_operator(struct sql_binder *b, const char *name, struct sql_expr *left,
@@ -130,7 +135,11 @@ static struct sql_expr *bind_is(struct sql_binder *b, struct sql_expr *value,
                                 const struct sql_node *node)
 {
     if (node->text[0] == 'n' && sql_is_call(value, "row of")) {
-        sql_fail_at(b->context, node->position, "0A000", "IS NULL of a row is not supported");
+        struct sql_list fields = {0};
+        for (uint32_t i = 0; i < value->args.count; i++) {
+            sql_list_add(b->arena, &fields, logic(b, SQL_EXPR_IS_NULL, value->args.items[i], NULL));
+        }
+        return sql_expr_new(b->program, node->flag ? SQL_EXPR_OR : SQL_EXPR_AND, SQL_BOOL, fields);
     }
     if (node->text[0] == 'n') {
         return logic(b, SQL_EXPR_IS_NULL, value, NULL);
@@ -254,13 +263,41 @@ static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope
                     sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type)));
 }
 
+/* (a, b) = (SELECT x, y): the row of the subquery becomes a record, which is split again. */
+static struct sql_expr *bind_row_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                          const struct sql_node *node)
+{
+    struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
+    struct sql_result result = sql_bind_subquery(b, scope, node->select, subquery);
+    if (result.columns.count == 0) {
+        sql_fail_at(b->context, node->position, "42601", "subquery has too few columns");
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    struct sql_expr *row = sql_resolve(b, "row of", result.columns, NULL, node->position);
+    struct sql_result packed =
+        sql_project(b, result.plan, sql_list_of(b->program, row, NULL), (struct sql_list){0});
+    subquery->plan = packed.plan;
+    subquery->column = packed.columns.items[0];
+    struct sql_expr *record = sql_subquery_expr(b, subquery, SQL_RECORD);
+    struct sql_list fields = {0};
+    for (uint32_t i = 0; i < result.columns.count; i++) {
+        sql_list_add(b->arena, &fields,
+                     sql_record_field(b, record, i, sql_expr_at(result.columns, i)->type));
+    }
+    return sql_resolve(b, "row of", fields, NULL, node->position);
+}
+
 struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scope,
                                     const struct sql_node *node)
 {
     struct sql_list args =
         sql_list_of(b->program, bind_operand(b, scope, node->args.items[0]), NULL);
     for (uint32_t i = 1; i < node->args.count; i++) {
-        sql_list_add(b->arena, &args, bind_operand(b, scope, node->args.items[i]));
+        const struct sql_node *arg = node->args.items[i];
+        bool is_row = node->kind == SQL_NODE_OPERATOR && arg->kind == SQL_NODE_SUBQUERY &&
+                      sql_is_call(args.items[0], "row of");
+        sql_list_add(b->arena, &args,
+                     is_row ? bind_row_subquery(b, scope, arg) : bind_operand(b, scope, arg));
     }
     struct sql_expr *left = args.items[0];
     if (node->kind == SQL_NODE_IS) {

@@ -63,20 +63,30 @@ static struct sql_expr *bind_case(struct sql_binder *b, struct sql_scope *scope,
     struct sql_list parts = sql_bind_list(b, scope, node->args);
     struct sql_expr *operand = node->flag ? sql_settle(b, parts.items[0]) : NULL;
     uint32_t first = node->flag ? 1 : 0;
-    if (operand != NULL && (operand->traits & SQL_HAS_VOLATILE) != 0) {
-        sql_fail_at(b->context, node->position, "0A000",
-                    "CASE with a volatile operand is not supported");
-    }
     struct sql_list results = sql_list_of(b->program, parts.items[parts.count - 1], NULL);
     for (uint32_t i = first + 1; i < parts.count; i += 2) {
         sql_list_add(b->arena, &results, parts.items[i]);
     }
     enum sql_type type = sql_unify(b, results, "CASE");
     struct sql_list args = {0};
+    /* A volatile operand stays in the expression, which computes it once for all its tests. */
+    bool keeps_operand = operand != NULL && (operand->traits & SQL_HAS_VOLATILE) != 0;
+    struct sql_list compared = sql_list_of(b->program, operand, NULL);
+    for (uint32_t i = 1; keeps_operand && i + 1 < parts.count; i += 2) {
+        sql_list_add(b->arena, &compared, parts.items[i]);
+    }
+    if (keeps_operand) {
+        sql_unify(b, compared, "CASE/WHEN");
+        sql_list_add(b->arena, &args, compared.items[0]);
+    }
     for (uint32_t i = 1; i < results.count; i++) {
         struct sql_expr *test = parts.items[first + (2 * (i - 1))];
-        test = operand != NULL ? sql_bind_operator(b, "=", operand, test, test->position) : test;
-        sql_list_add(b->arena, &args, sql_require(b, test, SQL_BOOL, "CASE/WHEN"));
+        if (operand != NULL && !keeps_operand) {
+            test = sql_bind_operator(b, "=", operand, test, test->position);
+        }
+        sql_list_add(b->arena, &args,
+                     keeps_operand ? compared.items[i]
+                                   : sql_require(b, test, SQL_BOOL, "CASE/WHEN"));
         sql_list_add(b->arena, &args, results.items[i]);
     }
     sql_list_add(b->arena, &args, results.items[0]);
@@ -140,12 +150,14 @@ struct sql_result sql_bind_subquery(struct sql_binder *b, struct sql_scope *scop
                                     const struct sql_select *select, struct sql_subquery *subquery)
 {
     scope->capture = &subquery->correlation;
+    uint32_t volatile_count = b->volatile_count;
     b->repeat_level++;
     struct sql_result result =
         sql_coerce_result(b, sql_bind_select(b, scope, select), NULL, SQL_CAST_IMPLICIT);
     b->repeat_level--;
     scope->capture = NULL;
     subquery->plan = result.plan;
+    subquery->repeatable = b->volatile_count == volatile_count && !subquery->correlation.dependent;
     return result;
 }
 
@@ -210,16 +222,15 @@ static struct sql_expr *bind_field(struct sql_binder *b, struct sql_scope *scope
                                    const struct sql_node *node)
 {
     struct sql_expr *record = sql_bind_expression(b, scope, node->args.items[0]);
-    const struct sql_column *fields =
-        record->kind == SQL_EXPR_COLUMN ? sql_info(b->program, record)->fields : NULL;
-    for (int64_t i = 0; fields != NULL && fields[i].name != NULL; i++) {
-        if (strcmp(fields[i].name, node->text) == 0) {
-            return sql_call_new(
-                b->program, sql_function_named("item of"), fields[i].type,
-                sql_list_of(b->program, record, sql_bind_integer(b, SQL_INT4, i + 1)));
+    struct sql_list values = {0};
+    struct sql_list labels = {0};
+    bool named = sql_expand_record(b, record, &values, &labels) && !node->flag;
+    for (uint32_t i = 0; named && i < labels.count; i++) {
+        if (strcmp(labels.items[i], node->text) == 0) {
+            return values.items[i];
         }
     }
-    sql_fail_at(b->context, node->position, fields != NULL ? "42703" : "0A000",
+    sql_fail_at(b->context, node->position, named ? "42703" : "0A000",
                 "cannot select the field \"%s\" of this value", node->text);
     return record;
 }
@@ -274,7 +285,6 @@ struct sql_expr *sql_bind_clause(struct sql_binder *b, struct sql_scope *scope,
 {
     struct sql_block *own = scope->block;
     struct sql_block restricted = {.clause = clause};
-    restricted.gaps = own != NULL && strcmp(clause, "GROUP BY") == 0 ? own->gaps : NULL;
     scope->block = &restricted;
     struct sql_expr *e = sql_bind_expression(b, scope, node);
     scope->block = own;

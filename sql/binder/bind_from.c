@@ -66,46 +66,30 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     return (struct sql_result){plan, plan->defined};
 }
 
-struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls)
-{
-    struct sql_plan *plan = input;
-    for (uint32_t i = 0; i < calls.count; i++) {
-        struct sql_plan_call *call = calls.items[i];
-        if (i == 0) {
-            plan = sql_plan_new(b->program, SQL_PLAN_EXPAND, input, NULL);
-        } else if ((call->call->traits & SQL_HAS_SET) != 0) {
-            sql_fail_at(b->context, call->call->position, "0A000",
-                        "nested set-returning functions are not supported");
-        }
-        sql_list_add(b->arena, &plan->calls, call);
-        sql_list_extend(b->arena, &plan->columns, call->results);
-    }
-    return plan;
-}
-
-static struct sql_result bind_function(struct sql_binder *b, struct sql_scope *lateral,
-                                       const struct sql_from *from)
+/* The functions run in lockstep, and each gives one column or the fields of its records. */
+static struct sql_result bind_functions(struct sql_binder *b, struct sql_scope *lateral,
+                                        const struct sql_from *from)
 {
     struct sql_block block = {.clause = "functions in FROM", .allowed = SQL_HAS_SET};
     struct sql_scope scope = {.parent = lateral, .block = &block};
-    struct sql_expr *value = sql_settle(b, sql_bind_expression(b, &scope, from->function));
-    struct sql_plan *plan = sql_plan_sets(b, sql_one_row(b), block.sets);
-    const struct sql_column *fields =
-        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->fields : NULL;
+    struct sql_list calls = from->function->args;
     struct sql_list values = {0};
     struct sql_list labels = {0};
-    for (int64_t i = 0; fields != NULL && fields[i].name != NULL; i++) {
-        struct sql_list args = sql_list_of(b->program, value, sql_bind_integer(b, SQL_INT4, i + 1));
-        sql_list_add(b->arena, &values,
-                     sql_call_new(b->program, sql_function_named("item of"), fields[i].type, args));
-        sql_list_add(b->arena, &labels, (void *)(uintptr_t)fields[i].name);
+    for (uint32_t i = 0; i < calls.count; i++) {
+        struct sql_expr *value = sql_settle(b, sql_bind_expression(b, &scope, calls.items[i]));
+        if (calls.count > 1 && (value->traits & SQL_HAS_SET) == 0) {
+            sql_fail_at(b->context, value->position, "0A000",
+                        "ROWS FROM supports only set-returning functions");
+        }
+        if (!sql_expand_record(b, value, &values, &labels)) {
+            bool aliased = from->alias != NULL && calls.count == 1;
+            sql_list_add(b->arena, &values, value);
+            sql_list_add(
+                b->arena, &labels,
+                (void *)(uintptr_t)(aliased ? from->alias : sql_column_label(calls.items[i])));
+        }
     }
-    if (fields == NULL) {
-        sql_list_add(b->arena, &values, value);
-        sql_list_add(b->arena, &labels,
-                     (void *)(uintptr_t)(from->alias != NULL ? from->alias
-                                                             : sql_column_label(from->function)));
-    }
+    struct sql_plan *plan = sql_plan_sets(b, sql_one_row(b), block.sets);
     if (from->ordinality) {
         if (plan->kind == SQL_PLAN_EXPAND) {
             plan->counter = sql_plan_define(b->program, plan, "ordinality", SQL_INT8);
@@ -262,8 +246,8 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
     } else if (from->kind == SQL_FROM_TABLE) {
         source = source_of(b, bind_table(b, around.outer, from->table), from->table.name);
     } else if (from->kind == SQL_FROM_FUNCTION) {
-        source =
-            source_of(b, bind_function(b, around.lateral, from), sql_column_label(from->function));
+        source = source_of(b, bind_functions(b, around.lateral, from),
+                           sql_column_label(from->function->args.items[0]));
     } else {
         b->repeat_level += from->lateral ? 1 : 0;
         struct sql_result result =

@@ -43,9 +43,8 @@ static void bind_keys(struct key_binder *k, const struct sql_node *node, struct 
     bool is_input = node->kind == SQL_NODE_NAME && sql_scope_has(k->scope, node->text);
     size_t target =
         is_input ? SIZE_MAX : sql_find_target(b, node, k->targets, k->labels, "GROUP BY");
-    struct sql_expr *value =
-        sql_settle(b, target != SIZE_MAX ? k->targets.items[target]
-                                         : sql_bind_clause(b, k->scope, node, "GROUP BY"));
+    struct sql_expr *value = sql_settle(
+        b, target != SIZE_MAX ? k->targets.items[target] : sql_bind_expression(b, k->scope, node));
     if (target != SIZE_MAX) {
         k->targets.items[target] = value;
     }
@@ -57,9 +56,10 @@ static void bind_keys(struct key_binder *k, const struct sql_node *node, struct 
         sql_fail_at(b->context, value->position, "42P20",
                     "window functions are not allowed in GROUP BY");
     }
-    if ((value->traits & SQL_HAS_SET) != 0) {
-        sql_fail_at(b->context, value->position, "0A000",
-                    "set-returning functions in GROUP BY are not supported");
+    if (k->plan->values.count >= SQL_LIMIT_COLUMNS) {
+        sql_fail_at(b->context, node->position, "54011", "GROUP BY may have at most %d keys",
+                    SQL_LIMIT_COLUMNS);
+        return;
     }
     size_t index = sql_expr_find(k->plan->values, value);
     if (index == SIZE_MAX) {
@@ -109,6 +109,11 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
     struct sql_list group = scope->block->select->group;
     struct sql_list sets = {0};
     add_set(&k, &sets, sets, sets);
+    scope->block->allowed = SQL_HAS_SET;
+    scope->block->clause = "GROUP BY";
+    if (group.count > SQL_LIMIT_COLUMNS) {
+        sql_fail(b->context, "54011", "GROUP BY may have at most %d keys", SQL_LIMIT_COLUMNS);
+    }
     for (uint32_t i = 0; i < group.count && !sql_failed(b->context); i++) {
         struct sql_list item = bind_item(&k, group.items[i]);
         struct sql_list product = {0};
@@ -128,6 +133,7 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
         plan->counter = sql_column_new(b->program, "grouping set", SQL_INT4);
         sql_list_add(b->arena, &plan->columns, plan->counter);
     }
+    plan->left = sql_plan_sets_of_keys(b, input, plan->values, &scope->block->sets);
     plan->calls = scope->block->aggregates;
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         sql_list_extend(b->arena, &plan->columns,

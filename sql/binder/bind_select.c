@@ -55,12 +55,53 @@ static void add_target(struct sql_binder *b, struct outputs *o, struct sql_expr 
     }
 }
 
+/* KWDB's last(*) and its like stand for one call for each column. */
+static bool is_call_for_all_columns(const struct sql_node *node)
+{
+    static const char *const names[] = {"first", "last", "first_row", "last_row"};
+    for (size_t i = 0; i < SQL_COUNT(names) && node->kind == SQL_NODE_CALL; i++) {
+        if (node->call != NULL && node->call->star && strcmp(node->text, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct sql_expr *bind_call_for(struct sql_binder *b, struct sql_scope *scope,
+                                      const struct sql_node *call, const struct sql_name *column)
+{
+    struct sql_node name = {
+        .kind = SQL_NODE_NAME, .position = call->position, .text = column->name};
+    name.args =
+        sql_list_of(b->program, (void *)(uintptr_t)column->table, (void *)(uintptr_t)column->name);
+    struct sql_call_clauses clauses = *call->call;
+    clauses.star = false;
+    struct sql_node node = *call;
+    node.args = sql_list_of(b->program, &name, NULL);
+    node.call = &clauses;
+    return sql_bind_expression(b, scope, &node);
+}
+
+static void bind_record_targets(struct sql_binder *b, struct sql_scope *scope,
+                                const struct sql_node *node, struct outputs *o)
+{
+    struct sql_expr *record = sql_bind_expression(b, scope, node->args.items[0]);
+    if (!sql_expand_record(b, record, &o->values, &o->labels)) {
+        sql_fail_at(b->context, node->position, "0A000", "cannot select the fields of this value");
+    }
+}
+
 static void bind_targets(struct sql_binder *b, struct sql_scope *scope, struct sql_list targets,
                          struct outputs *o)
 {
     for (uint32_t i = 0; i < targets.count && !sql_failed(b->context); i++) {
         const struct sql_target *t = targets.items[i];
-        if (t->value->kind != SQL_NODE_STAR) {
+        bool calls = is_call_for_all_columns(t->value);
+        if (t->value->kind == SQL_NODE_FIELD && t->value->flag) {
+            bind_record_targets(b, scope, t->value, o);
+            continue;
+        }
+        if (t->value->kind != SQL_NODE_STAR && !calls) {
             add_target(b, o, sql_bind_expression(b, scope, t->value),
                        t->alias != NULL ? t->alias : sql_column_label(t->value));
             continue;
@@ -68,7 +109,7 @@ static void bind_targets(struct sql_binder *b, struct sql_scope *scope, struct s
         struct sql_list names = sql_expand_star(b, scope, t->value);
         for (uint32_t j = 0; j < names.count; j++) {
             const struct sql_name *n = names.items[j];
-            add_target(b, o, n->value, n->name);
+            add_target(b, o, calls ? bind_call_for(b, scope, t->value, n) : n->value, n->name);
         }
     }
 }
@@ -92,6 +133,10 @@ static size_t bind_output(struct sql_binder *b, struct sql_scope *scope,
 static void bind_ordering(struct sql_binder *b, struct sql_scope *scope, const struct sql_select *s,
                           struct outputs *o)
 {
+    if (s->order.count + s->distinct_on.count > SQL_LIMIT_COLUMNS) {
+        sql_fail(b->context, "54011", "ORDER BY and DISTINCT ON may have at most %d keys",
+                 SQL_LIMIT_COLUMNS);
+    }
     o->order = sql_new(b->arena, s->order.count, sizeof *o->order);
     o->distinct_on = sql_new(b->arena, s->distinct_on.count, sizeof *o->distinct_on);
     for (uint32_t i = 0; i < s->order.count; i++) {

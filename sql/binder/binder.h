@@ -67,8 +67,9 @@ struct sql_binder {
     size_t parameter_capacity;
     const struct sql_bind_options *options;
     const struct sql_select *top;
-    uint32_t repeat_level; /* enclosing parts that may run once for each row of something */
-    uint32_t with_depth;   /* the greatest depth of the queries of WITH read so far */
+    uint32_t repeat_level;   /* enclosing parts that may run once for each row of something */
+    uint32_t volatile_count; /* calls of volatile functions so far */
+    uint32_t with_depth;     /* the greatest depth of the queries of WITH read so far */
 };
 
 /* A bound query. The names of its columns are in their struct sql_column_info. */
@@ -154,7 +155,18 @@ const char *sql_column_label(const struct sql_node *node);
 struct sql_plan *sql_one_row(struct sql_binder *b);
 struct sql_source sql_bind_from(struct sql_binder *b, struct sql_scope *outer,
                                 const struct sql_from *from);
+
+/* --- bind_sets.c --- */
+
 struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls);
+/* Plans the calls that the keys of GROUP BY contain, and removes them from the list. */
+struct sql_plan *sql_plan_sets_of_keys(struct sql_binder *b, struct sql_plan *input,
+                                       struct sql_list keys, struct sql_list *calls);
+struct sql_expr *sql_record_field(struct sql_binder *b, struct sql_expr *record, size_t index,
+                                  enum sql_type type);
+/* Appends the fields and their names. False: the value is no record with named fields. */
+bool sql_expand_record(struct sql_binder *b, struct sql_expr *record, struct sql_list *values,
+                       struct sql_list *labels);
 
 /* --- bind_group.c, bind_gap_fill.c --- */
 

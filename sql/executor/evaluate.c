@@ -260,16 +260,36 @@ static void eval_into(struct sql_operator *op, const struct sql_expr *e, struct 
     }
 }
 
+/* Whether the operand of a CASE, which has all its rows, equals the values of the open rows. */
+static struct sql_vector match_operand(struct sql_operator *op, enum sql_type type,
+                                       struct sql_vector operand, struct sql_vector values,
+                                       struct open_rows open)
+{
+    union sql_value *equal = sql_take(&op->scratch, open.count * sizeof *equal);
+    for (size_t i = 0; i < open.count; i++) {
+        struct sql_datum own = sql_datum_at(operand, open.places[i]);
+        equal[i].integer = !own.null && !sql_is_null(values, i) &&
+                           sql_compare(type, own.value, values.values[i]) == 0;
+    }
+    return (struct sql_vector){equal, NULL};
+}
+
 static struct sql_vector eval_case(struct sql_operator *op, const struct sql_expr *e,
                                    struct sql_selection s)
 {
     struct output o = output_new(op, s.count);
     struct open_rows open = open_rows_new(op, s);
     struct open_rows taken = open_rows_new(op, s);
-    for (uint32_t arg = 0; arg + 1 < e->args.count && open.count > 0; arg += 2) {
+    bool has_operand = e->args.count % 2 == 0;
+    struct sql_vector operand =
+        has_operand ? sql_eval(op, e->args.items[0], s) : (struct sql_vector){0};
+    for (uint32_t arg = has_operand ? 1 : 0; arg + 1 < e->args.count && open.count > 0; arg += 2) {
         struct open_rows before = open;
         struct sql_vector test =
             sql_eval(op, e->args.items[arg], (struct sql_selection){open.rows, open.count});
+        if (has_operand) {
+            test = match_operand(op, sql_expr_at(e->args, 0)->type, operand, test, open);
+        }
         open.count = 0;
         taken.count = 0;
         for (size_t i = 0; i < before.count; i++) {

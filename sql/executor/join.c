@@ -3,6 +3,12 @@
  * chain. A lateral join stores its right side again for each left row. */
 #include "sql/executor/executor.h"
 
+struct pairs {
+    uint32_t left[SQL_LIMIT_BATCH_ROWS];
+    uint32_t right[SQL_LIMIT_BATCH_ROWS];
+    size_t count;
+};
+
 struct join {
     struct sql_operator op;
     struct sql_operator input; /* its scratch arena holds what belongs to the left batch */
@@ -16,11 +22,12 @@ struct join {
     const struct sql_vector *args;
     uint32_t *numbers; /* the key of each left row */
     bool *left_matched;
-    size_t count;      /* rows of the left batch */
-    uint32_t row;      /* the next left row to pair */
-    uint32_t next;     /* its next right row; SQL_NO_ROW: the row has not begun */
-    uint32_t padded;   /* left rows that were checked for a missing partner */
-    uint32_t leftover; /* the same of right rows */
+    size_t count;       /* rows of the left batch */
+    uint32_t row;       /* the next left row to pair */
+    uint32_t next;      /* its next right row; SQL_NO_ROW: the row has not begun */
+    uint32_t padded;    /* left rows that were checked for a missing partner */
+    uint32_t leftover;  /* the same of right rows */
+    struct pairs pairs; /* of the output batch; too large for the stack of a deep plan */
 };
 
 static void store_right(struct join *j)
@@ -86,12 +93,6 @@ static bool load_left(struct join *j)
     }
     return true;
 }
-
-struct pairs {
-    uint32_t left[SQL_LIMIT_BATCH_ROWS];
-    uint32_t right[SQL_LIMIT_BATCH_ROWS];
-    size_t count;
-};
 
 static void add_pair(struct pairs *p, uint32_t left, uint32_t right)
 {
@@ -166,21 +167,22 @@ static size_t join_next(struct sql_operator *op)
             build(j);
         }
     }
-    struct pairs p = {.count = 0};
-    while (p.count == 0 && sql_continue(op->run->context)) {
+    struct pairs *p = &j->pairs;
+    p->count = 0;
+    while (p->count == 0 && sql_continue(op->run->context)) {
         sql_arena_reset(&op->scratch);
         if (j->row < j->count) {
-            find_matches(j, &p);
+            find_matches(j, p);
         } else if (j->padded < j->count && (kind == SQL_JOIN_LEFT || kind == SQL_JOIN_FULL)) {
-            pad_left(j, &p);
+            pad_left(j, p);
         } else if (!load_left(j)) {
             if (kind >= SQL_JOIN_RIGHT) {
-                pad_right(j, &p);
+                pad_right(j, p);
             }
             break;
         }
     }
-    return p.count > 0 ? emit(j, &p) : 0;
+    return p->count > 0 ? emit(j, p) : 0;
 }
 
 static void join_close(struct sql_operator *op)

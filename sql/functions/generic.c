@@ -85,6 +85,31 @@ static bool slice(struct sql_call *call)
     return true;
 }
 
+/* Two periods, each with its ends in any order. A null end is one that is not known. */
+static bool overlaps(struct sql_call *call)
+{
+    enum sql_type type = call->types[0];
+    union sql_value starts[2];
+    struct sql_datum ends[2];
+    for (size_t i = 0; i < 2; i++) {
+        const union sql_value *pair = call->args + (2 * i);
+        const uint8_t *nulls = call->nulls + (2 * i);
+        if (nulls[0] != 0 && nulls[1] != 0) {
+            return sql_return_null(call);
+        }
+        size_t first = nulls[0] != 0 || (nulls[1] == 0 && sql_compare(type, pair[0], pair[1]) > 0);
+        starts[i] = pair[first];
+        ends[i] = (struct sql_datum){pair[1 - first], nulls[1 - first] != 0};
+    }
+    int order = sql_compare(type, starts[0], starts[1]);
+    size_t earlier = order > 0 ? 1 : 0;
+    bool inside = order != 0 && !ends[earlier].null &&
+                  sql_compare(type, starts[1 - earlier], ends[earlier].value) < 0;
+    call->result.integer = inside || order == 0;
+    call->result_null = !inside && (ends[0].null || ends[1].null);
+    return true;
+}
+
 static bool type_of(struct sql_call *call)
 {
     call->result.integer = sql_type_oid(call->types[0]);
@@ -103,6 +128,11 @@ static const struct sql_function functions[] = {
      .flags = SQL_CALLED_ON_NULL},
     {"num_nulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 1},
     {"num_nonnulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 0},
+    {"overlaps",
+     SQL_BOOL,
+     {SQL_ANYELEMENT, SQL_ANYELEMENT, SQL_ANYELEMENT, SQL_ANYELEMENT},
+     overlaps,
+     .flags = SQL_CALLED_ON_NULL},
     {"pg_typeof", SQL_REGTYPE, {SQL_ANY}, type_of, .flags = SQL_CALLED_ON_NULL},
     {"is distinct",
      SQL_BOOL,

@@ -167,10 +167,11 @@ struct sql_list sql_parse_order(struct sql_parser *p)
     do {
         struct sql_order *order = sql_new(p->arena, 1, sizeof *order);
         order->value = sql_parse_expression(p);
+        order->descending = !sql_accept(p, "asc") && !sql_accept(p, "using <") &&
+                            (sql_accept(p, "desc") || sql_accept(p, "using >"));
         if (sql_at(p, "using")) {
-            sql_unsupported(p, "ORDER BY with USING");
+            sql_unsupported(p, "ORDER BY with this operator");
         }
-        order->descending = !sql_accept(p, "asc") && sql_accept(p, "desc");
         order->nulls_first =
             sql_accept(p, "nulls first") || (!sql_accept(p, "nulls last") && order->descending);
         sql_list_add(p->arena, &list, order);

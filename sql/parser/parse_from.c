@@ -34,26 +34,54 @@ static struct sql_from *parse_parenthesized(struct sql_parser *p)
     return from;
 }
 
+/* ROWS FROM (f(), g()). unnest(a, b) is short for ROWS FROM (unnest(a), unnest(b)). */
+static struct sql_node *parse_functions(struct sql_parser *p)
+{
+    struct sql_node *calls = sql_node_new(p, SQL_NODE_ROW, p->token.position, NULL, NULL, NULL);
+    bool listed = sql_accept(p, "rows from (");
+    do {
+        struct sql_node *call = sql_parse_primary(p);
+        bool splits = call->kind == SQL_NODE_CALL && call->call == NULL && call->args.count > 1 &&
+                      strcmp(call->text, "unnest") == 0;
+        for (uint32_t i = 0; i < (splits ? call->args.count : 1); i++) {
+            sql_node_add(p, calls,
+                         splits ? sql_node_new(p, SQL_NODE_CALL, call->position, call->text,
+                                               call->args.items[i], NULL)
+                                : call);
+        }
+    } while (listed && sql_accept(p, ","));
+    if (listed) {
+        sql_expect(p, ")");
+    }
+    return calls;
+}
+
 static struct sql_from *parse_table_or_function(struct sql_parser *p)
 {
     struct sql_from *from = from_new(p, SQL_FROM_TABLE);
-    if (sql_at(p, "rows from")) {
-        sql_unsupported(p, "ROWS FROM");
-    }
     (void)sql_accept(p, "only");
     struct sql_parser start = *p;
-    bool keyword = sql_at(p, "current_schema") || sql_at(p, "current_user");
+    bool keyword = sql_at(p, "current_schema") || sql_at(p, "current_user") ||
+                   sql_at(p, "current_date") || sql_at(p, "current_timestamp") ||
+                   sql_at(p, "cast (") || sql_at(p, "rows from");
     if (!keyword) {
         from->table = sql_parse_table_name(p);
     }
     if (keyword || sql_at(p, "(")) {
         *p = start;
         from->kind = SQL_FROM_FUNCTION;
-        from->function = sql_parse_primary(p);
+        from->function = parse_functions(p);
         from->ordinality = sql_accept(p, "with ordinality");
         sql_deepen(p, &from->depth, from->function->depth);
     }
     return from;
+}
+
+/* Whether the list of column names at the next token also gives their types. */
+static bool at_column_definitions(const struct sql_parser *p)
+{
+    struct sql_parser ahead = *p;
+    return sql_accept(&ahead, "(") && sql_peek_second(&ahead).kind == SQL_TOKEN_WORD;
 }
 
 static struct sql_from *parse_item(struct sql_parser *p)
@@ -65,7 +93,13 @@ static struct sql_from *parse_item(struct sql_parser *p)
     struct sql_from *from = sql_at(p, "(") ? parse_parenthesized(p) : parse_table_or_function(p);
     from->lateral = lateral;
     if (sql_accept(p, "as") || sql_at_name(p)) {
-        from->alias = sql_parse_name(p);
+        from->alias = sql_at(p, "(") ? NULL : sql_parse_name(p);
+        if (from->kind == SQL_FROM_FUNCTION && at_column_definitions(p)) {
+            sql_unsupported(p, "a column definition list");
+        }
+        if (from->alias == NULL) {
+            sql_syntax_error(p);
+        }
         if (sql_at(p, "(")) {
             from->column_aliases = sql_parse_names(p);
         }
@@ -131,6 +165,9 @@ static struct sql_from *parse_joins(struct sql_parser *p)
         left->natural = natural;
         if (conditional && sql_accept(p, "using")) {
             left->using = sql_parse_names(p);
+            if (sql_at(p, "as")) {
+                sql_unsupported(p, "an alias after USING");
+            }
         } else if (conditional) {
             sql_expect(p, "on");
             left->on = sql_parse_expression(p);

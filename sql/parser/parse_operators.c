@@ -66,11 +66,20 @@ static struct sql_node *negate_if(struct sql_parser *p, bool negated, struct sql
     return negated ? sql_node_new(p, SQL_NODE_NOT, node->position, NULL, node, NULL) : node;
 }
 
+/* The flag tells the binder of a negation, because IS NOT NULL of a row is more than that. */
+static struct sql_node *test_node(struct sql_parser *p, struct sql_node *value, const char *text,
+                                  bool negated, uint32_t position)
+{
+    struct sql_node *node = sql_node_new(p, SQL_NODE_IS, position, text, value, NULL);
+    node->flag = negated;
+    return negate_if(p, negated, node);
+}
+
 static struct sql_node *parse_is(struct sql_parser *p, struct sql_node *left, uint32_t position)
 {
     if (!sql_accept(p, "is")) {
         bool negated = strcmp(sql_advance(p).text, "notnull") == 0;
-        return negate_if(p, negated, sql_node_new(p, SQL_NODE_IS, position, "null", left, NULL));
+        return test_node(p, left, "null", negated, position);
     }
     bool negated = sql_accept(p, "not");
     if (sql_accept(p, "distinct from")) {
@@ -78,11 +87,13 @@ static struct sql_node *parse_is(struct sql_parser *p, struct sql_node *left, ui
         return negate_if(p, negated,
                          sql_node_new(p, SQL_NODE_DISTINCT, position, NULL, left, right));
     }
+    if (sql_at(p, "normalized") || sql_at(p, "document") || sql_at(p, "json")) {
+        sql_unsupported(p, "this test");
+    }
     if (!sql_at(p, "null") && !sql_at(p, "true") && !sql_at(p, "false") && !sql_at(p, "unknown")) {
         sql_syntax_error(p);
     }
-    return negate_if(p, negated,
-                     sql_node_new(p, SQL_NODE_IS, position, sql_advance(p).text, left, NULL));
+    return test_node(p, left, sql_advance(p).text, negated, position);
 }
 
 /* Makes a parenthesized query or expression the right side of a quantified comparison. */
@@ -134,6 +145,23 @@ static struct sql_node *parse_right_side(struct sql_parser *p, struct sql_node *
     return node;
 }
 
+static struct sql_node *parse_overlaps(struct sql_parser *p, struct sql_node *left,
+                                       uint32_t position)
+{
+    const struct sql_node *periods[] = {left, sql_parse_operand(p, SQL_BINDS_SIGN)};
+    struct sql_node *call = sql_node_new(p, SQL_NODE_CALL, position, "overlaps", NULL, NULL);
+    for (size_t i = 0; i < SQL_COUNT(periods); i++) {
+        if (periods[i]->kind != SQL_NODE_ROW || periods[i]->args.count != 2) {
+            sql_fail_at(p->arena->context, periods[i]->position, "42601",
+                        "each side of OVERLAPS must be a row of two values");
+            break;
+        }
+        sql_node_add(p, call, periods[i]->args.items[0]);
+        sql_node_add(p, call, periods[i]->args.items[1]);
+    }
+    return call;
+}
+
 static struct sql_node *parse_predicate(struct sql_parser *p, struct sql_node *left,
                                         uint32_t position)
 {
@@ -155,8 +183,8 @@ static struct sql_node *parse_predicate(struct sql_parser *p, struct sql_node *l
         }
         return sql_node_new(p, SQL_NODE_OPERATOR, position, negated ? "!~" : "~", left, pattern);
     }
-    if (sql_at(p, "overlaps")) {
-        sql_unsupported(p, "OVERLAPS");
+    if (sql_accept(p, "overlaps")) {
+        return parse_overlaps(p, left, position);
     }
     sql_expect(p, "between");
     bool symmetric = !sql_accept(p, "asymmetric") && sql_accept(p, "symmetric");

@@ -87,25 +87,39 @@ static struct sql_node *parse_items(struct sql_parser *p, struct sql_node *node,
     return node;
 }
 
+/* The fields in INTERVAL '1:30' HOUR TO MINUTE, where they do not change what the text means. */
+static void parse_interval_fields(struct sql_parser *p, const char *text)
+{
+    bool has_time = strchr(text, ':') != NULL && text[strspn(text, "+-0123456789 :.")] == 0;
+    bool has_seconds = strchr(text, ':') != strrchr(text, ':') || strchr(text, '.') != NULL;
+    bool accepted =
+        has_time ? sql_accept(p, "day to second") || sql_accept(p, "hour to second") ||
+                       (!has_seconds &&
+                        (sql_accept(p, "day to minute") || sql_accept(p, "hour to minute")))
+                 : text[0] != 0 && strchr(text + 1, '-') != NULL &&
+                       text[strspn(text, "-0123456789")] == 0 && sql_accept(p, "year to month");
+    if (!accepted) {
+        sql_unsupported(p, "this text with a range of interval fields");
+    }
+}
+
 /* The unit in INTERVAL '5' MINUTE. */
 static const char *parse_interval_unit(struct sql_parser *p, const char *text)
 {
-    static const char *const units[] = {"year", "month", "day", "hour", "minute", "second"};
-    for (size_t i = 0; i < SQL_COUNT(units); i++) {
-        if (!sql_at(p, units[i])) {
-            continue;
-        }
-        if (text[strspn(text, i + 1 < SQL_COUNT(units) ? "+-0123456789 " : "+-0123456789 .")] !=
-                0 ||
-            strcmp(sql_peek_second(p).text, "to") == 0) {
-            sql_unsupported(p, "an interval unit after anything but an integer");
-        }
-        size_t size = strlen(text) + 10;
-        char *with_unit = sql_take(p->arena, size);
-        (void)snprintf(with_unit, size, "%s %s", text, sql_advance(p).text);
-        return with_unit;
+    if (!sql_at_interval_unit(p)) {
+        return text;
     }
-    return text;
+    if (strcmp(sql_peek_second(p).text, "to") == 0) {
+        parse_interval_fields(p, text);
+        return text;
+    }
+    if (text[strspn(text, sql_at(p, "second") ? "+-0123456789 ." : "+-0123456789 ")] != 0) {
+        sql_unsupported(p, "an interval unit after anything but an integer");
+    }
+    size_t size = strlen(text) + 10;
+    char *with_unit = sql_take(p->arena, size);
+    (void)snprintf(with_unit, size, "%s %s", text, sql_advance(p).text);
+    return with_unit;
 }
 
 /* TYPE 'text'. Returns NULL, and consumes nothing, if the next tokens are something else. */
@@ -284,10 +298,10 @@ struct sql_node *sql_parse_primary(struct sql_parser *p)
         } else if (sql_accept(p, "[")) {
             node = parse_subscript(p, node, position);
         } else if (sql_accept(p, ".")) {
-            if (sql_at(p, "*")) {
-                sql_unsupported(p, "expanding a record");
-            }
-            node = sql_node_new(p, SQL_NODE_FIELD, position, sql_parse_label(p), node, NULL);
+            bool all = sql_accept(p, "*");
+            node = sql_node_new(p, SQL_NODE_FIELD, position, all ? "*" : sql_parse_label(p), node,
+                                NULL);
+            node->flag = all;
         } else {
             return node;
         }

@@ -21,7 +21,7 @@ enum sql_node_kind {
     SQL_NODE_AND,       /* any number of args */
     SQL_NODE_OR,
     SQL_NODE_NOT,
-    SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown" */
+    SQL_NODE_IS,         /* text: "null", "true", "false" or "unknown". flag: under its NOT */
     SQL_NODE_DISTINCT,   /* IS DISTINCT FROM */
     SQL_NODE_BETWEEN,    /* value, low, high. flag: SYMMETRIC */
     SQL_NODE_IN,         /* the value, then the list */
@@ -33,7 +33,7 @@ enum sql_node_kind {
     SQL_NODE_ROW,
     SQL_NODE_ARRAY,     /* args, or select */
     SQL_NODE_SUBSCRIPT, /* array, index; or array, low, high */
-    SQL_NODE_FIELD,     /* (args[0]).text */
+    SQL_NODE_FIELD,     /* (args[0]).text. flag: all fields, with * */
     SQL_NODE_SUBQUERY,  /* select */
     SQL_NODE_EXISTS,    /* select */
     SQL_NODE_GROUPING,  /* in GROUP BY. text: "rollup", "cube" or "sets" */
@@ -126,7 +126,7 @@ struct sql_from {
     struct sql_list column_aliases; /* strings */
     struct sql_table_name table;
     struct sql_select *select;
-    struct sql_node *function;
+    struct sql_node *function; /* a row of calls: several only for ROWS FROM */
     bool lateral;
     bool ordinality;
     enum sql_join_kind join;

@@ -265,6 +265,12 @@ static void parse_modifier(struct sql_parser *p, struct sql_type_name *t, bool i
     }
 }
 
+bool sql_at_interval_unit(const struct sql_parser *p)
+{
+    return sql_at(p, "year") || sql_at(p, "month") || sql_at(p, "day") || sql_at(p, "hour") ||
+           sql_at(p, "minute") || sql_at(p, "second");
+}
+
 struct sql_type_name sql_parse_type(struct sql_parser *p)
 {
     struct sql_type_name t = {.modifier = -1, .name = p->token.text};
@@ -287,6 +293,9 @@ struct sql_type_name sql_parse_type(struct sql_parser *p)
         sql_accept(p, "with time zone")) {
         t.type = t.type == SQL_TIMESTAMP ? SQL_TIMESTAMPTZ : SQL_NONE;
         t.name = "timetz";
+    }
+    if (t.type == SQL_INTERVAL && sql_at_interval_unit(p)) {
+        sql_unsupported(p, "an interval type with fields");
     }
     t.name = t.type != SQL_NONE ? sql_type_info(t.type)->name : t.name;
     bool array = sql_accept(p, "array");

@@ -28,7 +28,7 @@ enum sql_expr_kind {
     SQL_EXPR_OR,
     SQL_EXPR_NOT,
     SQL_EXPR_IS_NULL,
-    SQL_EXPR_CASE, /* when, then, ..., else */
+    SQL_EXPR_CASE, /* [operand,] when, then, ..., else; an operand is tested for equality */
     SQL_EXPR_COALESCE,
     SQL_EXPR_SUBQUERY, /* subquery; the args fill the slots of its correlation */
 };
@@ -81,6 +81,7 @@ struct sql_subquery {
     struct sql_correlation correlation;
     uint32_t number; /* from 1, once it is optimized */
     bool ordered;
+    bool repeatable; /* the same arguments give the same result */
     bool pruned;
 };
 

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Plans the calls of set-returning functions, and selects the fields of their records. */
+#include "sql/binder/binder.h"
+
+/* How many set-returning calls are nested in an expression. The column of a result has its own
+ * number as its source. */
+static size_t set_depth(const struct sql_binder *b, const struct sql_expr *e)
+{
+    if ((e->traits & SQL_HAS_SET) == 0) {
+        return 0;
+    }
+    size_t depth = e->kind == SQL_EXPR_COLUMN ? sql_info(b->program, e)->source : 0;
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        size_t inner = set_depth(b, e->args.items[i]);
+        depth = inner > depth ? inner : depth;
+    }
+    return depth;
+}
+
+struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls)
+{
+    size_t depth_max = 0;
+    for (uint32_t i = 0; i < calls.count; i++) {
+        const struct sql_plan_call *call = calls.items[i];
+        size_t depth = 1 + set_depth(b, call->call);
+        sql_info(b->program, call->results.items[0])->source = depth;
+        depth_max = depth > depth_max ? depth : depth_max;
+    }
+    for (size_t depth = 1; depth <= depth_max; depth++) {
+        struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_EXPAND, input, NULL);
+        for (uint32_t i = 0; i < calls.count; i++) {
+            struct sql_plan_call *call = calls.items[i];
+            if (sql_info(b->program, call->results.items[0])->source == depth) {
+                sql_list_add(b->arena, &plan->calls, call);
+                sql_list_extend(b->arena, &plan->columns, call->results);
+            }
+        }
+        input = plan->calls.count > 0 ? plan : input;
+    }
+    return input;
+}
+
+static void mark_sets(struct sql_list expressions, bool *used)
+{
+    for (uint32_t i = 0; i < expressions.count; i++) {
+        const struct sql_expr *e = expressions.items[i];
+        if (e->kind == SQL_EXPR_COLUMN) {
+            used[e->id] = true;
+        } else if ((e->traits & SQL_HAS_SET) != 0) {
+            mark_sets(e->args, used);
+        }
+    }
+}
+
+struct sql_plan *sql_plan_sets_of_keys(struct sql_binder *b, struct sql_plan *input,
+                                       struct sql_list keys, struct sql_list *calls)
+{
+    if (calls->count == 0) {
+        return input;
+    }
+    bool *used = sql_new(b->arena, b->program->infos.count, sizeof *used);
+    mark_sets(keys, used);
+    for (uint32_t i = calls->count; i-- > 0;) { /* a call is listed after those in its arguments */
+        const struct sql_plan_call *call = calls->items[i];
+        if (used[sql_expr_at(call->results, 0)->id]) {
+            mark_sets(call->call->args, used);
+        }
+    }
+    struct sql_list below = {0};
+    struct sql_list above = {0};
+    for (uint32_t i = 0; i < calls->count; i++) {
+        struct sql_plan_call *call = calls->items[i];
+        sql_list_add(b->arena, used[sql_expr_at(call->results, 0)->id] ? &below : &above, call);
+    }
+    *calls = above;
+    return sql_plan_sets(b, input, below);
+}
+
+struct sql_expr *sql_record_field(struct sql_binder *b, struct sql_expr *record, size_t index,
+                                  enum sql_type type)
+{
+    struct sql_expr *number = sql_bind_integer(b, SQL_INT4, (int64_t)index + 1);
+    return sql_call_new(b->program, sql_function_named("item of"), type,
+                        sql_list_of(b->program, record, number));
+}
+
+bool sql_expand_record(struct sql_binder *b, struct sql_expr *record, struct sql_list *values,
+                       struct sql_list *labels)
+{
+    const struct sql_column *fields =
+        record->kind == SQL_EXPR_COLUMN ? sql_info(b->program, record)->fields : NULL;
+    for (size_t i = 0; fields != NULL && fields[i].name != NULL; i++) {
+        sql_list_add(b->arena, values, sql_record_field(b, record, i, fields[i].type));
+        sql_list_add(b->arena, labels, (void *)(uintptr_t)fields[i].name);
+    }
+    return fields != NULL;
+}
