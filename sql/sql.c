@@ -30,6 +30,16 @@ static void parse_explain(struct sql_parser *p, struct sql_statement *s)
     }
 }
 
+struct sql_statement *sql_parse_query(struct sql_parser *p)
+{
+    struct sql_statement *s = sql_new(p->arena, 1, sizeof *s);
+    if (sql_accept(p, "explain")) {
+        parse_explain(p, s);
+    }
+    s->select = sql_parse_select(p);
+    return s;
+}
+
 bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_other,
                struct sql_list *out)
 {
@@ -39,17 +49,14 @@ bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_o
         if (sql_accept(&p, ";")) {
             continue;
         }
-        struct sql_statement *s = sql_new(a, 1, sizeof *s);
-        s->start = p.token.position - 1;
+        uint32_t start = p.token.position - 1;
         p.deepest = 0;
-        if (sql_accept(&p, "explain")) {
-            parse_explain(&p, s);
-        }
-        if (sql_at_query(&p) || sql_at(&p, "(")) {
-            s->select = sql_parse_select(&p);
-        } else if (parse_other != NULL) {
+        bool is_query = sql_at(&p, "explain") || sql_at_query(&p) || sql_at(&p, "(");
+        struct sql_statement *s = is_query ? sql_parse_query(&p) : sql_new(a, 1, sizeof *s);
+        if (!is_query && parse_other != NULL) {
             s->other = parse_other(&p);
         }
+        s->start = start;
         s->end = p.previous_end;
         if ((s->select == NULL && s->other == NULL) ||
             (p.token.kind != SQL_TOKEN_END && !sql_at(&p, ";"))) {

@@ -25,6 +25,9 @@ struct sql_statement {
     void *other; /* what the parser of other statements returned */
 };
 
+/* Parses a query, or EXPLAIN and a query. */
+struct sql_statement *sql_parse_query(struct sql_parser *p);
+
 /* Parses a statement that is not a query, up to its semicolon. Returns NULL, without consuming
  * anything, if it does not know the statement. */
 typedef void *sql_other_parser(struct sql_parser *p);

@@ -15,6 +15,7 @@ struct sql_backend {
     void *self;                   /* the first argument of each call */
     struct io *io;                /* reads time zones; may be NULL */
     struct sql_memory_pool *pool; /* of all sessions of the node; may be NULL */
+    int32_t process_id;           /* as the client knows it from BackendKeyData */
 
     int64_t (*now_ns)(void *self);        /* since 1970 UTC */
     uint64_t (*monotonic_ms)(void *self); /* for timeouts */

@@ -11,6 +11,9 @@
 #include "sql/session/sql_backend.h"
 #include "sql/sql.h"
 
+#define SQL_DEFAULT_DATABASE "defaultdb"
+
+struct sql_client;
 struct sql_session;
 struct sql_transaction;
 
@@ -32,6 +35,11 @@ struct sql_binding {
  * 'targets' is as in struct sql_bind_options, and may be NULL. Returns NULL on failure. */
 const struct sql_query *sql_binding_query(struct sql_binding *b, struct sql_select *select,
                                           const struct sql_column *targets, size_t target_count);
+/* The same for a query or an EXPLAIN. */
+const struct sql_query *sql_binding_statement(struct sql_binding *b,
+                                              const struct sql_statement *statement,
+                                              const struct sql_column *targets,
+                                              size_t target_count);
 
 struct sql_execution {
     struct sql_session *session;
@@ -57,11 +65,19 @@ struct sql_execution {
 
 /* Appends a row of one datum for each column of the result, and copies its values. */
 void sql_execution_add_row(struct sql_execution *x, const struct sql_datum *row);
+/* The same for a result whose columns are all text. NULL items are nulls. */
+void sql_execution_add_texts(struct sql_execution *x, const char *const *texts);
+/* Waits for every acknowledged change, unless 'may_be_stale' and the session reads stale data.
+ * Returns sql_transaction_definitions(), which also becomes the context's catalog, or NULL. */
+const struct catalog *sql_execution_newest_catalog(struct sql_execution *x, bool may_be_stale);
+/* Fails with 25006 in a read-only transaction. */
+bool sql_execution_may_write(struct sql_execution *x);
 
 enum sql_statement_flag {
     SQL_STATEMENT_COUNTS = 1,   /* the tag ends with the number of rows */
     SQL_STATEMENT_WRITES = 2,   /* refused in a read-only transaction */
     SQL_STATEMENT_RECOVERS = 4, /* allowed in a failed transaction block */
+    SQL_STATEMENT_REBINDS = 8,  /* its plan depends on the session, so each run binds it again */
 };
 
 struct sql_statement_kind {
@@ -80,8 +96,30 @@ struct sql_statement_set {
     size_t count;
 };
 
+extern const struct sql_statement_set sql_database_statements;
+extern const struct sql_statement_set sql_create_table_statements;
+extern const struct sql_statement_set sql_insert_statements;
+extern const struct sql_statement_set sql_variable_statements;
+
+struct sql_parsed {
+    const struct sql_statement_kind *kind;
+    const void *tree;
+};
+
+/* Parses one statement of any kind, up to its semicolon. Returns NULL on failure. */
+const struct sql_parsed *sql_parse_statement(struct sql_parser *p);
+/* Appends a struct sql_parsed for each statement. The trees may point into the text. */
+MUST_CHECK bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out);
+/* A name with dots. */
+const char *sql_parse_setting_name(struct sql_parser *p);
+/* Words, numbers and strings with commas between them; NULL for DEFAULT. */
+const char *sql_parse_setting_value(struct sql_parser *p, bool of_names);
+
 /* --- the session --- */
 
+const struct sql_client *sql_session_client(const struct sql_session *s);
+/* Fails after a callback of the client has returned false. */
+bool sql_fail_without_client(struct sql_context *c);
 /* Sends a message of severity "NOTICE" or "WARNING". */
 void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
                         const char *format, ...) ERR_FORMAT(4, 5);

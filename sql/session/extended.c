@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The extended protocol: Parse, Bind, Describe, Execute, Close and Sync. */
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "sql/session/session_state.h"
+#include "sql/types/sql_binary.h"
+#include "sql/types/sql_text.h"
+
+static enum sql_type *declared_types(struct sql_context *c, const uint32_t *oids, size_t count)
+{
+    enum sql_type *types = mem_array(count + 1, sizeof *types);
+    sql_defer(c, mem_free, types);
+    for (size_t i = 0; i < count; i++) {
+        types[i] = oids[i] != 0 ? sql_type_of_oid(oids[i]) : SQL_UNKNOWN;
+        if (types[i] == SQL_NONE) {
+            sql_fail(c, "0A000", "parameter $%zu has the type with OID %u, which is not supported",
+                     i + 1, oids[i]);
+        }
+        types[i] = types[i] != SQL_UNKNOWN ? types[i] : SQL_NONE;
+    }
+    return types;
+}
+
+static void prepare(struct sql_request *r, const char *name, struct sql_script *script,
+                    const enum sql_type *types, size_t type_count)
+{
+    struct sql_context *c = &r->context;
+    if (script->statements.count > 1) {
+        sql_fail(c, "42601", "cannot insert multiple commands into a prepared statement");
+        return;
+    }
+    const struct sql_parsed *parsed =
+        script->statements.count > 0 ? script->statements.items[0] : NULL;
+    struct sql_prepared *p = sql_prepared_new(script, parsed, types, type_count);
+    if (sql_session_admit(r->session, c, parsed) && sql_prepared_bind(r->session, c, p, NULL)) {
+        sql_prepared_add(r->session, c, name, p);
+    }
+    sql_prepared_unref(p);
+}
+
+bool sql_session_parse(struct sql_session *s, const char *name, struct bytes text,
+                       const uint32_t *type_oids, size_t type_count)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    r.text = text;
+    if (name[0] == 0) {
+        sql_prepared_remove(s, name);
+    }
+    const enum sql_type *types = declared_types(&r.context, type_oids, type_count);
+    struct sql_script *script =
+        sql_failed(&r.context) ? NULL : sql_script_parse(s, &r.context, text);
+    if (script != NULL) {
+        prepare(&r, name, script, types, type_count);
+        sql_script_unref(script);
+    }
+    return sql_request_end(&r);
+}
+
+static void read_argument(struct sql_portal *portal, size_t index, struct sql_argument argument)
+{
+    enum sql_type type = portal->prepared->parameter_types[index];
+    struct sql_datum *datum = &portal->parameters[index];
+    datum->null = argument.null;
+    if (argument.null) {
+        return;
+    }
+    if (argument.binary) {
+        sql_binary_input(&portal->arena, type, argument.data, &datum->value);
+    } else if (sql_check_encoding(&portal->context, argument.data)) {
+        sql_input(&portal->arena, type, argument.data, &datum->value);
+    }
+    if (sql_failed(&portal->context)) {
+        char where[32];
+        (void)snprintf(where, sizeof where, "parameter $%zu", index + 1);
+        portal->execution.where = sql_string(&portal->arena, bytes_str(where));
+    }
+}
+
+static void choose_formats(struct sql_portal *portal, const struct sql_bind_request *request)
+{
+    size_t given = request->binary_result_count;
+    size_t count = portal->shape.column_count;
+    if (given == 0 || !portal->shape.returns_rows) {
+        return;
+    }
+    if (given > 1 && given != count) {
+        sql_fail(&portal->context, "08P01",
+                 "bind message has %zu result formats but query has %zu columns", given, count);
+        return;
+    }
+    bool *binary = sql_new(&portal->arena, count, sizeof *binary);
+    for (size_t i = 0; i < count; i++) {
+        binary[i] = request->binary_results[given > 1 ? i : 0];
+    }
+    portal->shape.binary = binary;
+}
+
+static void bind_portal(struct sql_request *r, struct sql_prepared *p,
+                        const struct sql_bind_request *request)
+{
+    if (request->argument_count != p->parameter_count) {
+        sql_fail(&r->context, "08P01",
+                 "bind message supplies %zu parameters, but prepared statement \"%s\" requires %zu",
+                 request->argument_count, p->name, p->parameter_count);
+        return;
+    }
+    struct sql_portal *portal = sql_portal_new(r->session, p);
+    for (size_t i = 0; i < p->parameter_count && !sql_failed(&portal->context); i++) {
+        read_argument(portal, i, request->arguments[i]);
+    }
+    choose_formats(portal, request);
+    if (sql_failed(&portal->context) || !sql_portal_add(r->session, portal, request->portal)) {
+        sql_request_adopt(r, portal);
+        sql_portal_free(portal);
+    }
+}
+
+/* The named statement with a current plan, or NULL. */
+static struct sql_prepared *current_statement(struct sql_request *r, const char *name)
+{
+    struct sql_prepared *p = sql_prepared_find(r->session, &r->context, name);
+    if (p == NULL || !sql_session_admit(r->session, &r->context, p->parsed)) {
+        return NULL;
+    }
+    r->text = p->script->text;
+    return sql_prepared_bind(r->session, &r->context, p, NULL) ? p : NULL;
+}
+
+bool sql_session_bind(struct sql_session *s, const struct sql_bind_request *request)
+{
+    struct sql_request r;
+    if (request->portal[0] == 0) {
+        sql_session_close_portal(s, "");
+    }
+    sql_request_begin(&r, s);
+    struct sql_prepared *p = current_statement(&r, request->statement);
+    if (p != NULL) {
+        bind_portal(&r, p, request);
+    }
+    return sql_request_end(&r);
+}
+
+bool sql_session_describe_statement(struct sql_session *s, const char *name,
+                                    struct sql_description *out)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    const struct sql_prepared *p = current_statement(&r, name);
+    *out = (struct sql_description){0};
+    if (p != NULL) {
+        const struct sql_binding *b = &p->bound->binding;
+        *out = (struct sql_description){
+            .shape = {b->columns != NULL, b->columns, b->column_count, NULL},
+            .parameter_oids = p->parameter_oids,
+            .parameter_count = p->parameter_count};
+    }
+    return sql_request_end(&r);
+}
+
+static struct sql_portal *need_portal(struct sql_request *r, const char *name)
+{
+    struct sql_portal *portal = sql_portal_find(r->session, name);
+    if (portal == NULL) {
+        sql_fail(&r->context, "34000", "portal \"%.255s\" does not exist", name);
+    }
+    return portal;
+}
+
+bool sql_session_describe_portal(struct sql_session *s, const char *name,
+                                 struct sql_description *out)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    const struct sql_portal *portal = need_portal(&r, name);
+    *out = (struct sql_description){0};
+    if (portal != NULL) {
+        out->shape = portal->shape;
+    }
+    return sql_request_end(&r);
+}
+
+static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t row_limit,
+                    bool *suspended)
+{
+    struct sql_session *s = r->session;
+    r->text = portal->prepared->script->text;
+    if (portal->state == SQL_PORTAL_DONE && !portal->shape.returns_rows &&
+        portal->prepared->parsed != NULL) {
+        sql_fail(&r->context, "55000", "portal \"%.255s\" cannot be run", portal->name);
+        return;
+    }
+    portal->execution.row_count = 0;
+    if (portal->state == SQL_PORTAL_READY) {
+        sql_portal_start(portal);
+    }
+    if (!sql_request_adopt(r, portal) || !sql_request_send_rows(r, portal, row_limit)) {
+        return;
+    }
+    *suspended = portal->state != SQL_PORTAL_DONE;
+    if (portal->prepared->parsed == NULL) {
+        s->client.complete(s->client.self, NULL);
+    } else if (!*suspended) {
+        char tag[SQL_TAG_SIZE];
+        sql_portal_tag(portal, tag);
+        s->client.complete(s->client.self, tag);
+    }
+}
+
+bool sql_session_execute(struct sql_session *s, const char *portal, uint64_t row_limit,
+                         bool *suspended)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    *suspended = false;
+    struct sql_portal *found = need_portal(&r, portal);
+    if (found != NULL && sql_session_admit(s, &r.context, found->prepared->parsed)) {
+        execute(&r, found, row_limit, suspended);
+    }
+    return sql_request_end(&r);
+}
+
+void sql_session_close_statement(struct sql_session *s, const char *name)
+{
+    sql_prepared_remove(s, name);
+}
+
+void sql_session_close_portal(struct sql_session *s, const char *name)
+{
+    struct sql_portal *portal = sql_portal_find(s, name);
+    if (portal != NULL) {
+        portal->closed = true;
+        sql_portal_sweep(s);
+    }
+}
+
+bool sql_session_sync(struct sql_session *s)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    sql_request_commit(&r);
+    return sql_request_end(&r);
+}

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Portals: one run of a prepared statement with its parameters, and the rows that it yields. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "sql/session/session_state.h"
+#include "tsdb/catalog/catalog.h"
+
+static void adopt_plan(struct sql_portal *portal)
+{
+    struct sql_bound *bound = portal->prepared->bound;
+    bound->references++;
+    sql_bound_unref(portal->bound);
+    portal->bound = bound;
+    portal->context.catalog = bound->catalog;
+    portal->shape.returns_rows = bound->binding.columns != NULL;
+    portal->shape.columns = bound->binding.columns;
+    portal->shape.column_count = bound->binding.column_count;
+}
+
+struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *prepared)
+{
+    struct sql_portal *portal = mem_zalloc(sizeof *portal);
+    portal->serial = ++s->portal_serial;
+    portal->prepared = prepared;
+    prepared->references++;
+    sql_context_init(&portal->context, &s->settings, NULL);
+    portal->arena.context = &portal->context;
+    portal->parameters =
+        sql_new(&portal->arena, prepared->parameter_count, sizeof *portal->parameters);
+    portal->execution = (struct sql_execution){.session = s,
+                                               .backend = &s->backend,
+                                               .transaction = s->transaction,
+                                               .context = &portal->context,
+                                               .arena = &portal->arena,
+                                               .parameters = portal->parameters};
+    adopt_plan(portal);
+    return portal;
+}
+
+/* Releases what a portal needs only while it has rows to give. */
+static void stop(struct sql_portal *portal)
+{
+    struct sql_execution *x = &portal->execution;
+    if (x->close != NULL) {
+        x->close(x->source);
+    }
+    x->close = NULL;
+    x->next = NULL;
+    if (x->view != NULL) {
+        sql_transaction_release(x->transaction, x->view);
+    }
+    x->view = NULL;
+    portal->state = SQL_PORTAL_DONE;
+}
+
+void sql_portal_free(struct sql_portal *portal)
+{
+    stop(portal);
+    sql_rows_deinit(&portal->rows);
+    sql_arena_deinit(&portal->arena);
+    sql_context_deinit(&portal->context);
+    sql_bound_unref(portal->bound);
+    sql_prepared_unref(portal->prepared);
+    mem_free(portal);
+}
+
+struct sql_portal *sql_portal_find(struct sql_session *s, const char *name)
+{
+    struct sql_portal *portal = s->portals;
+    while (portal != NULL && (portal->closed || strcmp(portal->name, name) != 0)) {
+        portal = portal->next;
+    }
+    return portal;
+}
+
+bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char *name)
+{
+    struct sql_context *c = &portal->context;
+    if (sql_portal_find(s, name) != NULL) {
+        return sql_fail(c, "42P03", "cursor \"%.255s\" already exists", name);
+    }
+    if (s->portal_count == SQL_SESSION_PORTALS_MAX) {
+        sql_fail(c, "54000", "a session may have at most %d open portals and cursors",
+                 SQL_SESSION_PORTALS_MAX);
+        sql_hint(c, "Close those that are no longer needed, or end the transaction.");
+        return false;
+    }
+    portal->name = sql_string(&portal->arena, bytes_str(name));
+    portal->next = s->portals;
+    s->portals = portal;
+    s->portal_count++;
+    return true;
+}
+
+void sql_portal_sweep(struct sql_session *s)
+{
+    for (struct sql_portal **at = &s->portals; *at != NULL;) {
+        struct sql_portal *portal = *at;
+        if (portal->closed) {
+            *at = portal->next;
+            s->portal_count--;
+            sql_portal_free(portal);
+        } else {
+            at = &portal->next;
+        }
+    }
+}
+
+/* Makes the plan current, and pins the view that it needs. */
+static bool prepare(struct sql_portal *portal)
+{
+    struct sql_execution *x = &portal->execution;
+    struct sql_session *s = x->session;
+    if (!sql_prepared_bind(s, x->context, portal->prepared, NULL)) {
+        return false;
+    }
+    if (portal->prepared->bound->binding.needs_view) {
+        bool writes = (portal->prepared->parsed->kind->flags & SQL_STATEMENT_WRITES) != 0;
+        x->view = sql_transaction_view(x->transaction, x->context, s->stale_reads && !writes);
+        if (x->view == NULL || !sql_prepared_bind(s, x->context, portal->prepared, x->view)) {
+            return false;
+        }
+    }
+    adopt_plan(portal);
+    return true;
+}
+
+bool sql_execution_may_write(struct sql_execution *x)
+{
+    return !sql_transaction_is_read_only(x->transaction) ||
+           sql_fail(x->context, "25006", "cannot execute %.*s in a read-only transaction",
+                    (int)strcspn(x->tag, "0") - (strchr(x->tag, '0') != NULL ? 1 : 0), x->tag);
+}
+
+bool sql_portal_start(struct sql_portal *portal)
+{
+    CHECK(portal->state == SQL_PORTAL_READY);
+    struct sql_execution *x = &portal->execution;
+    const struct sql_parsed *parsed = portal->prepared->parsed;
+    portal->state = SQL_PORTAL_RUNNING;
+    if (parsed == NULL) {
+        return true;
+    }
+    x->tag = parsed->kind->tag;
+    x->tree = parsed->tree;
+    portal->counts = (parsed->kind->flags & SQL_STATEMENT_COUNTS) != 0;
+    x->session->transaction_has_time = true;
+    x->session->settings.random_seed += UINT64_C(0x9e3779b97f4a7c15);
+    if (((parsed->kind->flags & SQL_STATEMENT_WRITES) != 0 && !sql_execution_may_write(x)) ||
+        !sql_continue(x->context) || !prepare(portal)) {
+        return false;
+    }
+    x->plan = portal->bound->binding.plan;
+    parsed->kind->run(x);
+    if (portal->shape.returns_rows) {
+        portal->vectors = sql_new(x->arena, portal->shape.column_count, sizeof *portal->vectors);
+    }
+    return !sql_failed(x->context);
+}
+
+void sql_execution_add_row(struct sql_execution *x, const struct sql_datum *row)
+{
+    struct sql_portal *portal = sql_portal_of(x);
+    if (portal->rows.columns == NULL) {
+        size_t count = portal->shape.column_count;
+        enum sql_type *types = sql_new(x->arena, count, sizeof *types);
+        for (size_t i = 0; i < count; i++) {
+            types[i] = portal->shape.columns[i].type;
+        }
+        sql_rows_init(&portal->rows, x->context, types, count);
+    }
+    sql_rows_add(&portal->rows, row);
+}
+
+void sql_execution_add_texts(struct sql_execution *x, const char *const *texts)
+{
+    size_t count = sql_portal_of(x)->shape.column_count;
+    struct sql_datum *row = sql_new(x->arena, count, sizeof *row);
+    for (size_t i = 0; i < count; i++) {
+        row[i].null = texts[i] == NULL;
+        if (texts[i] != NULL) {
+            row[i].value = sql_text_ref(x->arena, bytes_str(texts[i]));
+        }
+    }
+    sql_execution_add_row(x, row);
+}
+
+static void release_catalog(void *catalog)
+{
+    catalog_unref(catalog);
+}
+
+const struct catalog *sql_execution_newest_catalog(struct sql_execution *x, bool may_be_stale)
+{
+    if (!sql_session_catch_up(x->session, x->context, may_be_stale && x->session->stale_reads)) {
+        return NULL;
+    }
+    struct catalog *catalog = sql_transaction_definitions(x->transaction);
+    sql_defer(x->context, release_catalog, catalog);
+    x->context->catalog = catalog;
+    return catalog;
+}
+
+static size_t take_added(struct sql_portal *portal, size_t wanted)
+{
+    size_t left = portal->rows.count - portal->rows_taken;
+    size_t count = left < wanted ? left : wanted;
+    for (size_t i = 0; count > 0 && i < portal->shape.column_count; i++) {
+        portal->vectors[i] = sql_rows_vector(&portal->rows, i, portal->rows_taken);
+    }
+    portal->rows_taken += count;
+    return count;
+}
+
+static size_t take_streamed(struct sql_portal *portal, size_t wanted)
+{
+    struct sql_execution *x = &portal->execution;
+    if (portal->batch_taken == portal->batch.row_count) {
+        portal->batch_taken = 0;
+        if (!x->next(x->source, wanted, &portal->batch)) {
+            portal->batch.row_count = 0;
+        }
+    }
+    size_t first = portal->batch_taken;
+    size_t left = portal->batch.row_count - first;
+    size_t count = left < wanted ? left : wanted;
+    for (size_t i = 0; count > 0 && i < portal->shape.column_count; i++) {
+        struct sql_vector v = portal->batch.columns[i];
+        portal->vectors[i] =
+            (struct sql_vector){v.values + first, v.nulls != NULL ? v.nulls + first : NULL};
+    }
+    portal->batch_taken += count;
+    return count;
+}
+
+bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch *out)
+{
+    struct sql_execution *x = &portal->execution;
+    size_t count = 0;
+    wanted = wanted < SQL_LIMIT_BATCH_ROWS ? wanted : SQL_LIMIT_BATCH_ROWS;
+    if (portal->state == SQL_PORTAL_RUNNING && portal->shape.returns_rows &&
+        sql_continue(x->context)) {
+        count = (x->next != NULL ? take_streamed : take_added)(portal, wanted);
+    }
+    if (count == 0 || sql_failed(x->context)) {
+        stop(portal);
+        return false;
+    }
+    x->row_count += count;
+    *out = (struct sql_batch){count, portal->vectors};
+    return true;
+}
+
+void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE])
+{
+    const struct sql_execution *x = &portal->execution;
+    if (portal->counts) {
+        (void)snprintf(tag, SQL_TAG_SIZE, "%s %" PRIu64, x->tag, x->row_count);
+    } else {
+        (void)snprintf(tag, SQL_TAG_SIZE, "%s", x->tag);
+    }
+}

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How the startup message and the variables of a session take effect. */
+#include <stdio.h>
+#include <strings.h>
+
+#include "base/utf8.h"
+#include "base/version.h"
+#include "sql/session/session_state.h"
+#include "sql/types/sql_time.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
+
+const char *sql_session_setting(struct sql_session *s, const char *name)
+{
+    if (strcasecmp(name, "transaction_read_only") == 0) {
+        return sql_transaction_is_read_only(s->transaction) ? "on" : "off";
+    }
+    return sql_variables_get(s->variables, name);
+}
+
+static bool is_on(const struct sql_session *s, const char *name)
+{
+    return strcmp(sql_variables_get(s->variables, name), "on") == 0;
+}
+
+void sql_session_apply_variables(struct sql_session *s)
+{
+    const struct sql_variables *v = s->variables;
+    if (s->variables_applied == sql_variables_generation(v)) {
+        return;
+    }
+    s->variables_applied = sql_variables_generation(v);
+    s->statement_timeout_ms = sql_variables_get_ms(v, "statement_timeout");
+    s->idle_timeout_ms = sql_variables_get_ms(v, "idle_session_timeout");
+    s->idle_transaction_timeout_ms = sql_variables_get_ms(v, "idle_in_transaction_session_timeout");
+    s->stale_reads = is_on(s, "stale_reads");
+
+    const char *database = sql_variables_get(v, "database");
+    const char *zone_name = sql_variables_get(v, "TimeZone");
+    const struct time_zone *zone =
+        strcmp(zone_name, "UTC") == 0 ? NULL : sql_zone_find(&s->zones, bytes_str(zone_name));
+    bool push_down_off = !is_on(s, "push_down");
+    if (zone != s->settings.zone || push_down_off != s->settings.push_down_off ||
+        strcmp(database, s->database) != 0) {
+        s->epoch++;
+    }
+    s->settings.zone = zone;
+    s->settings.push_down_off = push_down_off;
+    (void)snprintf(s->database, sizeof s->database, "%s", database);
+}
+
+static bool has_database(const struct sql_session *s, const char *name)
+{
+    struct catalog *catalog = s->backend.catalog(s->backend.self);
+    bool found = catalog_has_database(catalog, bytes_str(name));
+    catalog_unref(catalog);
+    return found;
+}
+
+static bool check_database(struct sql_session *s, struct sql_context *c, const char *name)
+{
+    if (strcmp(name, SQL_DEFAULT_DATABASE) == 0 || has_database(s, name) ||
+        (sql_session_catch_up(s, c, s->stale_reads) && has_database(s, name))) {
+        return true;
+    }
+    sql_fail(c, "3D000", "database \"%.255s\" does not exist", name);
+    sql_hint(c, "The database " SQL_DEFAULT_DATABASE
+                " always accepts connections. SHOW DATABASES lists the others.");
+    return false;
+}
+
+bool sql_session_check_not_cluster_setting(struct sql_context *c, const char *verb,
+                                           const char *name)
+{
+    size_t index = 0;
+    if (settings_find(bytes_str(name), &index, NULL) != ERR_OK) {
+        return true;
+    }
+    sql_fail(c, "55P02", "\"%s\" is a cluster setting", name);
+    sql_hint(c, "Use %s CLUSTER SETTING %s.", verb, name);
+    return false;
+}
+
+bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
+                     const char *value, enum sql_variable_scope scope)
+{
+    if (value != NULL && strcasecmp(name, "database") == 0 && !check_database(s, c, value)) {
+        return false;
+    }
+    /* SET ts.wal.wal_level = 1 must not pass as a setting of the application. */
+    if (sql_variables_get(s->variables, name) == NULL &&
+        !sql_session_check_not_cluster_setting(c, "SET", name)) {
+        return false;
+    }
+    bool ok = sql_variables_set(s->variables, c, name, value, scope);
+    sql_session_apply_variables(s);
+    return ok;
+}
+
+/* Moves the next word of the options into 'word'. A backslash protects the next character. */
+static const char *read_option_word(const char *text, struct buf *word)
+{
+    buf_reset(word);
+    for (text += strspn(text, " \t"); *text != 0 && *text != ' ' && *text != '\t'; text++) {
+        text += text[0] == '\\' && text[1] != 0 ? 1 : 0;
+        buf_put_u8(word, (uint8_t)*text);
+    }
+    buf_put_u8(word, 0);
+    return text + strspn(text, " \t");
+}
+
+/* The startup parameter "options": -c name=value, -cname=value or --name=value. */
+static void apply_options(struct sql_session *s, struct sql_context *c, const char *text)
+{
+    struct buf word = {0};
+    for (text += strspn(text, " \t"); *text != 0 && !sql_failed(c);) {
+        text = read_option_word(text, &word);
+        char *name = (char *)word.data;
+        bool known = strncmp(name, "-c", 2) == 0 || strncmp(name, "--", 2) == 0;
+        if (strcmp(name, "-c") == 0) {
+            text = read_option_word(text, &word);
+            name = (char *)word.data;
+        } else if (known) {
+            name += 2;
+        }
+        char *equals = strchr(name, '=');
+        if (!known || equals == NULL) {
+            sql_fail(c, "42601", "invalid word in the connection's options: \"%.100s\"", name);
+            sql_hint(c, "Write each option as -c name=value.");
+            break;
+        }
+        *equals = 0;
+        for (char *dash = strchr(name, '-'); dash != NULL; dash = strchr(dash, '-')) {
+            *dash = '_';
+        }
+        sql_session_set(s, c, name, equals + 1, SQL_VARIABLE_STARTUP);
+    }
+    buf_deinit(&word);
+}
+
+static void apply_parameter(struct sql_session *s, struct sql_context *c,
+                            struct sql_startup_parameter p)
+{
+    if (strcmp(p.name, "options") == 0) {
+        apply_options(s, c, p.value);
+    } else if (strcmp(p.name, "replication") == 0) {
+        sql_fail(c, "0A000", "replication connections are not supported");
+    } else if (strcmp(p.name, "user") != 0 && strcmp(p.name, "database") != 0) {
+        sql_session_set(s, c, p.name, p.value, SQL_VARIABLE_STARTUP);
+    }
+}
+
+static const char *interrupted(void *session)
+{
+    return sql_session_interruption(session);
+}
+
+static const char *setting(void *session, const char *name)
+{
+    return sql_session_setting(session, name);
+}
+
+static const char *setting_name(void *session, size_t index)
+{
+    (void)session;
+    return sql_variables_name(index);
+}
+
+static bool set_setting(void *session, struct sql_context *c, const char *name, const char *value,
+                        bool local)
+{
+    return sql_session_set(session, c, name, value,
+                           local ? SQL_VARIABLE_LOCAL : SQL_VARIABLE_SESSION);
+}
+
+static const char *parameter_value(const struct sql_startup_parameter *parameters, size_t count,
+                                   const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(parameters[i].name, name) == 0) {
+            return parameters[i].value;
+        }
+    }
+    return "";
+}
+
+bool sql_session_configure(struct sql_session *s, struct sql_context *c,
+                           const struct sql_startup_parameter *parameters, size_t count)
+{
+    s->settings = (struct sql_settings){.database = s->database,
+                                        .user = s->user,
+                                        .process_id = s->backend.process_id,
+                                        .io = s->backend.io,
+                                        .random_seed = (uint64_t)s->backend.now_ns(s->backend.self),
+                                        .pool = s->backend.pool,
+                                        .session = s,
+                                        .interrupted = interrupted,
+                                        .setting = setting,
+                                        .setting_name = setting_name,
+                                        .set_setting = set_setting};
+    const char *user = parameter_value(parameters, count, "user");
+    const char *database = parameter_value(parameters, count, "database");
+    if (user[0] == 0 || strlen(user) > SQL_LIMIT_NAME_SIZE || !utf8_is_valid(bytes_str(user))) {
+        return sql_fail(c, "28000", "the startup message needs a user name of up to %d bytes",
+                        SQL_LIMIT_NAME_SIZE);
+    }
+    (void)snprintf(s->user, sizeof s->user, "%s", user);
+    sql_variables_set(s->variables, c, "session_authorization", user, SQL_VARIABLE_SERVER);
+    sql_variables_set(s->variables, c, "server_version", "15.0 (Tidemark " TIDEMARK_VERSION ")",
+                      SQL_VARIABLE_SERVER);
+    sql_session_apply_variables(s);
+    for (size_t i = 0; i < count && !sql_failed(c); i++) {
+        apply_parameter(s, c, parameters[i]);
+    }
+    /* Clients that are given no database ask for the one named after the user. */
+    bool implied =
+        database[0] == 0 || (strcmp(database, user) == 0 && !has_database(s, user) &&
+                             sql_session_catch_up(s, c, s->stale_reads) && !has_database(s, user));
+    return !sql_failed(c) &&
+           (implied || sql_session_set(s, c, "database", database, SQL_VARIABLE_STARTUP));
+}

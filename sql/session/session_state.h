@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parts of a session, shared by the sources of this folder.
+ *
+ *   portal ──► prepared ──► script
+ *      └──► bound ◄──┘
+ *
+ * Each arrow is a counted reference. A portal can therefore outlive the name of its statement, and
+ * keep a plan that the statement has replaced. */
+#ifndef TIDEMARK_SQL_SESSION_SESSION_STATE_H
+#define TIDEMARK_SQL_SESSION_SESSION_STATE_H
+
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_session.h"
+#include "sql/session/sql_statement_kind.h"
+#include "sql/session/sql_variables.h"
+#include "sql/types/sql_rows.h"
+
+#define SQL_MESSAGE_RESULT_CHANGED "cached plan must not change result type"
+
+enum { SQL_TAG_SIZE = 64, SQL_SESSION_STATEMENTS_MAX = 10000, SQL_SESSION_PORTALS_MAX = 1000 };
+
+/* A parsed text. */
+struct sql_script {
+    unsigned references;
+    struct sql_context context;
+    struct sql_arena arena;
+    struct bytes text;          /* a copy, to which trees may point */
+    struct sql_list statements; /* struct sql_parsed */
+};
+
+/* A bound statement. */
+struct sql_bound {
+    unsigned references;
+    struct sql_context context;
+    struct sql_arena arena;
+    struct catalog *catalog; /* one reference */
+    uint64_t epoch;          /* of the session, when it was bound */
+    struct sql_binding binding;
+};
+
+struct sql_prepared {
+    unsigned references;
+    struct sql_prepared *next; /* in the session's list */
+    char *name;                /* NULL: it is in no list */
+    struct sql_script *script;
+    const struct sql_parsed *parsed; /* NULL: the text has no statement */
+    struct sql_bound *bound;         /* NULL before the first binding */
+    bool described;                  /* a client may rely on the types of its result */
+    enum sql_type *parameter_types;  /* declared, and complete after the first binding */
+    uint32_t *parameter_oids;
+    size_t parameter_count;
+};
+
+/*   READY ── start ──► RUNNING ── last row ──► DONE */
+enum sql_portal_state { SQL_PORTAL_READY, SQL_PORTAL_RUNNING, SQL_PORTAL_DONE };
+
+struct sql_portal {
+    struct sql_execution execution; /* first: see sql_portal_of() */
+    struct sql_portal *next;        /* in the session's list */
+    const char *name;
+    uint64_t serial;
+    enum sql_portal_state state;
+    bool counts; /* its tag ends with the number of rows */
+    bool held;   /* a cursor that outlives the commit of its transaction */
+    bool kept;   /* it has outlived that commit */
+    bool closed; /* it is freed after the running statement */
+    struct sql_prepared *prepared;
+    struct sql_bound *bound;
+    struct sql_context context;
+    struct sql_arena arena;
+    struct sql_shape shape;
+    struct sql_datum *parameters;
+    struct sql_rows rows; /* from sql_execution_add_row() */
+    size_t rows_taken;
+    struct sql_batch batch; /* from the source, and how much of it was passed on */
+    size_t batch_taken;
+    struct sql_vector *vectors; /* the rest of the batch */
+};
+
+struct sql_session {
+    struct sql_backend backend;
+    struct sql_client client;
+    struct sql_transaction *transaction;
+    bool transaction_has_time; /* settings.now is fixed until the transaction ends */
+
+    struct sql_variables *variables;
+    uint64_t variables_applied; /* the generations that the fields below and the client follow */
+    uint64_t variables_reported;
+    struct sql_settings settings;
+    struct sql_context zones; /* keeps the session's time zones open */
+    char user[SQL_LIMIT_NAME_SIZE + 1];
+    char database[SQL_LIMIT_NAME_SIZE + 1];
+    uint64_t epoch; /* grows with each change of a setting that affects plans */
+    uint64_t statement_timeout_ms;
+    uint64_t idle_timeout_ms;
+    uint64_t idle_transaction_timeout_ms;
+    bool stale_reads;
+
+    struct sql_prepared *prepared; /* the most recently used first */
+    size_t prepared_count;
+    struct sql_portal *portals;
+    size_t portal_count;
+    uint64_t portal_serial;
+
+    uint64_t deadline_ms; /* of the running statement; 0: none */
+    atomic_bool cancelled;
+    atomic_bool terminated;
+};
+
+/* --- prepared.c. Errors go to 'c'. --- */
+
+struct sql_script *sql_script_parse(struct sql_session *s, struct sql_context *c,
+                                    struct bytes text);
+void sql_script_unref(struct sql_script *script);
+void sql_bound_unref(struct sql_bound *bound); /* NULL is fine */
+
+/* One reference, the caller's. */
+struct sql_prepared *sql_prepared_new(struct sql_script *script, const struct sql_parsed *parsed,
+                                      const enum sql_type *types, size_t type_count);
+void sql_prepared_unref(struct sql_prepared *p);
+/* Binds unless the plan is current. 'view' NULL: to the transaction's catalog. */
+bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_prepared *p,
+                       const struct tsdb_view *view);
+/* Gives the session a reference under that name. */
+bool sql_prepared_add(struct sql_session *s, struct sql_context *c, const char *name,
+                      struct sql_prepared *p);
+/* 'c' may be NULL, for no error. */
+struct sql_prepared *sql_prepared_find(struct sql_session *s, struct sql_context *c,
+                                       const char *name);
+void sql_prepared_remove(struct sql_session *s, const char *name); /* NULL: all */
+
+/* --- portal.c. Errors go to the portal's context. --- */
+
+/* With room for the parameters, which are not null. The caller owns it. */
+struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *prepared);
+void sql_portal_free(struct sql_portal *portal);
+/* Passes the portal to the session, under that name. On failure the caller keeps it. */
+bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char *name);
+struct sql_portal *sql_portal_find(struct sql_session *s, const char *name);
+void sql_portal_sweep(struct sql_session *s); /* frees the closed portals */
+bool sql_portal_start(struct sql_portal *portal);
+/* The next rows, at most 'wanted'. False: the end, or an error. */
+bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch *out);
+void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE]);
+
+static inline struct sql_portal *sql_portal_of(struct sql_execution *x)
+{
+    return (struct sql_portal *)x;
+}
+
+/* --- session_settings.c --- */
+
+/* Fills s->settings, and applies the parameters of the startup message. */
+bool sql_session_configure(struct sql_session *s, struct sql_context *c,
+                           const struct sql_startup_parameter *parameters, size_t count);
+bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
+                     const char *value, enum sql_variable_scope scope);
+/* Fails if the name is that of a cluster setting. The hint names the statement 'verb'. */
+bool sql_session_check_not_cluster_setting(struct sql_context *c, const char *verb,
+                                           const char *name);
+/* Brings the fields of the session in line with its variables. */
+void sql_session_apply_variables(struct sql_session *s);
+
+/* --- sql_session.c --- */
+
+/* One call of the protocol. */
+struct sql_request {
+    struct sql_session *session;
+    struct sql_context context; /* takes the error */
+    struct bytes text;          /* in which the error's position counts */
+    const char *where;
+};
+
+void sql_request_begin(struct sql_request *r, struct sql_session *s);
+/* Takes over the error of a portal, and closes it. True: it has none. */
+bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal);
+/* Passes rows of a started portal to the client. 'limit' 0: all. */
+bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uint64_t limit);
+bool sql_request_commit(struct sql_request *r); /* unless a transaction block is open */
+/* Reports the error, if there is one, and the settings that have changed. False after an error. */
+bool sql_request_end(struct sql_request *r);
+
+/* Fails with 25P02 if the transaction block has failed and the statement does not end that. */
+bool sql_session_admit(struct sql_session *s, struct sql_context *c,
+                       const struct sql_parsed *parsed);
+/* Waits until this node has every acknowledged change. With 'stale' it returns at once. */
+bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool stale);
+
+extern const struct sql_statement_kind sql_query_kind; /* query.c */
+extern const struct sql_statement_kind sql_explain_kind;
+
+#endif

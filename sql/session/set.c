@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The statements on a session's settings: SET, RESET, SHOW, USE and DISCARD. */
+#include "sql/catalog/sql_catalog.h"
+#include "sql/session/session_state.h"
+
+struct assignment {
+    const char *name;  /* NULL: all settings */
+    const char *value; /* NULL: the default */
+    uint32_t position;
+    bool local;
+};
+
+const char *sql_parse_setting_name(struct sql_parser *p)
+{
+    struct buf name = {0};
+    do {
+        buf_printf(&name, "%s%s", name.size > 0 ? "." : "", sql_parse_label(p));
+    } while (sql_accept(p, "."));
+    const char *text = sql_string(p->arena, buf_bytes(&name));
+    buf_deinit(&name);
+    return text;
+}
+
+static void parse_item(struct sql_parser *p, bool is_name, struct buf *out)
+{
+    bool negative = sql_accept(p, "-");
+    bool is_signed = negative || sql_accept(p, "+");
+    enum sql_token_kind kind = p->token.kind;
+    bool is_number = kind == SQL_TOKEN_NUMBER || kind == SQL_TOKEN_DURATION;
+    if (!is_number && (is_signed || (kind != SQL_TOKEN_WORD && kind != SQL_TOKEN_QUOTED &&
+                                     kind != SQL_TOKEN_STRING))) {
+        sql_syntax_error(p);
+    }
+    buf_put(out, "-", negative ? 1 : 0);
+    struct bytes text = bytes_str(sql_advance(p).text);
+    if (is_name) {
+        sql_quote_name(text, out);
+    } else {
+        buf_put_bytes(out, text);
+    }
+}
+
+const char *sql_parse_setting_value(struct sql_parser *p, bool of_names)
+{
+    if (sql_accept(p, "default")) {
+        return NULL;
+    }
+    struct buf value = {0};
+    parse_item(p, of_names, &value);
+    while (sql_accept(p, ",")) {
+        buf_printf(&value, ", ");
+        parse_item(p, of_names, &value);
+    }
+    const char *text = sql_string(p->arena, buf_bytes(&value));
+    buf_deinit(&value);
+    return text;
+}
+
+static struct assignment *new_assignment(struct sql_parser *p)
+{
+    struct assignment *a = sql_new(p->arena, 1, sizeof *a);
+    a->position = p->token.position;
+    return a;
+}
+
+/* INTERVAL '+05:30' HOUR TO MINUTE counts east, but the name of a fixed zone counts west. */
+static const char *parse_zone_interval(struct sql_parser *p)
+{
+    const char *offset = sql_parse_string(p);
+    (void)(sql_accept(p, "hour to minute") || sql_accept(p, "hour"));
+    struct buf name = {0};
+    buf_printf(&name, "UTC%c%s", offset[0] == '-' ? '+' : '-', offset + strspn(offset, "+-"));
+    const char *text = sql_string(p->arena, buf_bytes(&name));
+    buf_deinit(&name);
+    return text;
+}
+
+static void refuse_roles(struct sql_parser *p)
+{
+    if (sql_at(p, "role") || sql_at(p, "authorization")) {
+        sql_unsupported(p, "changing the user of a session");
+    } else if (sql_at(p, "constraints")) {
+        sql_unsupported(p, "SET CONSTRAINTS");
+    }
+}
+
+static void *parse_set(struct sql_parser *p)
+{
+    bool local = sql_accept(p, "local");
+    (void)(local || sql_accept(p, "session"));
+    struct assignment *a = new_assignment(p);
+    a->local = local;
+    if (sql_accept(p, "authorization default") || sql_accept(p, "role none")) {
+        a->name = "";
+        return a;
+    }
+    refuse_roles(p);
+    if (sql_accept(p, "time zone")) {
+        a->name = "TimeZone";
+        if (sql_accept(p, "interval")) {
+            a->value = parse_zone_interval(p);
+        } else if (!sql_accept(p, "local")) {
+            a->value = sql_parse_setting_value(p, false);
+        }
+        return a;
+    }
+    if (sql_accept(p, "names")) {
+        a->name = "client_encoding";
+    } else if (sql_accept(p, "schema")) {
+        a->name = "search_path";
+    } else {
+        a->name = sql_parse_setting_name(p);
+        if (!sql_accept(p, "to")) {
+            sql_expect(p, "=");
+        }
+    }
+    a->value = sql_parse_setting_value(p, strcmp(a->name, "search_path") == 0);
+    return a;
+}
+
+/* What SHOW and RESET name. */
+static void *parse_subject(struct sql_parser *p)
+{
+    struct assignment *a = new_assignment(p);
+    if (sql_accept(p, "time zone")) {
+        a->name = "TimeZone";
+    } else if (sql_accept(p, "transaction isolation level")) {
+        a->name = "transaction_isolation";
+    } else if (sql_accept(p, "session authorization")) {
+        a->name = "session_authorization";
+    } else if (!sql_accept(p, "all")) {
+        a->name = sql_parse_setting_name(p);
+    }
+    return a;
+}
+
+static void *parse_reset(struct sql_parser *p)
+{
+    struct assignment *a = parse_subject(p);
+    if (a->name != NULL &&
+        (strcmp(a->name, "role") == 0 || strcmp(a->name, "session_authorization") == 0)) {
+        a->name = "";
+    }
+    return a;
+}
+
+static void *parse_use(struct sql_parser *p)
+{
+    struct assignment *a = new_assignment(p);
+    a->name = "database";
+    a->value = sql_parse_name(p);
+    return a;
+}
+
+/* The name "" restores the session's user, which never changes. */
+static void run_set(struct sql_execution *x)
+{
+    const struct assignment *a = x->tree;
+    struct sql_session *s = x->session;
+    if (a->name == NULL) {
+        sql_variables_reset_all(s->variables);
+        sql_session_apply_variables(s);
+    } else if (a->name[0] != 0) {
+        sql_session_set(s, x->context, a->name, a->value,
+                        a->local ? SQL_VARIABLE_LOCAL : SQL_VARIABLE_SESSION);
+    }
+}
+
+static void bind_show(struct sql_binding *b)
+{
+    static const struct sql_column all[] = {
+        {"name", SQL_TEXT, -1}, {"setting", SQL_TEXT, -1}, {"description", SQL_TEXT, -1}};
+    const struct assignment *a = b->tree;
+    b->columns = all;
+    b->column_count = SQL_COUNT(all);
+    if (a->name != NULL) {
+        const char *spelling = sql_variables_spelling(b->session->variables, a->name);
+        struct sql_column *column = sql_take(b->arena, sizeof *column);
+        *column = (struct sql_column){spelling != NULL ? spelling : a->name, SQL_TEXT, -1};
+        b->columns = column;
+        b->column_count = 1;
+    }
+}
+
+static void run_show(struct sql_execution *x)
+{
+    const struct assignment *a = x->tree;
+    const char *name = NULL;
+    for (size_t i = 0; a->name == NULL && (name = sql_variables_name(i)) != NULL; i++) {
+        const char *row[] = {name, sql_session_setting(x->session, name),
+                             sql_variables_description(i)};
+        sql_execution_add_texts(x, row);
+    }
+    if (a->name == NULL) {
+        return;
+    }
+    const char *value = sql_session_setting(x->session, a->name);
+    if (value != NULL) {
+        sql_execution_add_texts(x, &value);
+    } else if (sql_session_check_not_cluster_setting(x->context, "SHOW", a->name)) {
+        sql_fail_at(x->context, a->position, "42704", "unrecognized configuration parameter \"%s\"",
+                    a->name);
+        sql_hint(x->context, "SHOW ALL lists the settings of the session.");
+    }
+}
+
+static void run_discard_all(struct sql_execution *x)
+{
+    struct sql_session *s = x->session;
+    if (sql_transaction_status(x->transaction) != 'I') {
+        sql_fail(x->context, "25001", "DISCARD ALL cannot run inside a transaction block");
+        return;
+    }
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        portal->closed = true;
+    }
+    sql_prepared_remove(s, NULL);
+    sql_variables_reset_all(s->variables);
+    sql_session_apply_variables(s);
+}
+
+static void run_discard_plans(struct sql_execution *x)
+{
+    x->session->epoch++;
+}
+
+/* Connection pools send these to clean up objects that no session here can have. */
+static void run_nothing(struct sql_execution *x)
+{
+    (void)x;
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"set", "SET", 0, parse_set, NULL, run_set},
+    {"reset", "RESET", 0, parse_reset, NULL, run_set},
+    {"use", "SET", 0, parse_use, NULL, run_set},
+    {"show", "SHOW", 0, parse_subject, bind_show, run_show},
+    {"discard all", "DISCARD ALL", 0, NULL, NULL, run_discard_all},
+    {"discard plans", "DISCARD PLANS", 0, NULL, NULL, run_discard_plans},
+    {"discard sequences", "DISCARD SEQUENCES", 0, NULL, NULL, run_nothing},
+    {"discard temp", "DISCARD TEMP", 0, NULL, NULL, run_nothing},
+    {"discard temporary", "DISCARD TEMP", 0, NULL, NULL, run_nothing},
+    {"unlisten *", "UNLISTEN", 0, NULL, NULL, run_nothing},
+};
+const struct sql_statement_set sql_variable_statements = {kinds, SQL_COUNT(kinds)};

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The life of a session, its reports, and the simple protocol. extended.c has the other one. */
+#include "sql/session/sql_session.h"
+
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "sql/session/session_state.h"
+
+static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
+                   struct bytes text, const char *where)
+{
+    /* JDBC and asyncpg prepare a statement again only if they see this routine. */
+    bool outdated = strcmp(error->message, SQL_MESSAGE_RESULT_CHANGED) == 0;
+    struct sql_report r = {
+        .severity = severity,
+        .is_error = strcmp(severity, "ERROR") == 0 || strcmp(severity, "FATAL") == 0,
+        .state = error->state,
+        .message = error->message,
+        .hint = error->hint,
+        .where = where != NULL ? where : "",
+        .routine = outdated ? "RevalidateCachedQuery" : "",
+        .position = text.size > 0 ? sql_error_character(error, text) : 0,
+    };
+    s->client.report(s->client.self, &r);
+}
+
+void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
+                        const char *format, ...)
+{
+    const char *lowest = sql_variables_get(s->variables, "client_min_messages");
+    if (strcmp(lowest, "error") == 0 ||
+        (strcmp(lowest, "warning") == 0 && strcmp(severity, "WARNING") != 0)) {
+        return;
+    }
+    char message[SQL_ERROR_TEXT_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(message, sizeof message, format, arguments);
+    va_end(arguments);
+    struct sql_context c;
+    sql_context_init(&c, &s->settings, NULL);
+    sql_fail(&c, state, "%s", message); /* repairs a character that was cut */
+    report(s, severity, &c.error, (struct bytes){0}, NULL);
+}
+
+void sql_session_transaction_ended(struct sql_session *s, bool committed)
+{
+    s->transaction_has_time = false;
+    sql_variables_end_transaction(s->variables, committed);
+    sql_session_apply_variables(s);
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        portal->kept |= portal->held && committed;
+        portal->closed |= !portal->kept;
+    }
+}
+
+bool sql_session_admit(struct sql_session *s, struct sql_context *c,
+                       const struct sql_parsed *parsed)
+{
+    return parsed == NULL || (parsed->kind->flags & SQL_STATEMENT_RECOVERS) != 0 ||
+           sql_transaction_status(s->transaction) != 'E' ||
+           sql_fail(c, "25P02",
+                    "current transaction is aborted, commands ignored until end of transaction "
+                    "block");
+}
+
+bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool stale)
+{
+    struct tsdb_view *view = NULL;
+    struct err e;
+    if (stale) {
+        return true;
+    }
+    if (s->backend.pin(s->backend.self, false, &view, &e) != ERR_OK) {
+        return sql_fail_with(c, &e);
+    }
+    s->backend.unpin(s->backend.self, view);
+    return true;
+}
+
+static void start_timer(struct sql_session *s)
+{
+    s->deadline_ms = s->statement_timeout_ms > 0
+                         ? s->backend.monotonic_ms(s->backend.self) + s->statement_timeout_ms
+                         : 0;
+    if (!s->transaction_has_time) {
+        /* Clients get microseconds, and a time that they send back must equal now(). */
+        s->settings.now = s->backend.now_ns(s->backend.self) / 1000 * 1000;
+    }
+}
+
+void sql_request_begin(struct sql_request *r, struct sql_session *s)
+{
+    r->session = s;
+    r->text = (struct bytes){0};
+    r->where = NULL;
+    sql_context_init(&r->context, &s->settings, NULL);
+    atomic_store_explicit(&s->cancelled, false, memory_order_relaxed);
+    start_timer(s);
+}
+
+bool sql_request_end(struct sql_request *r)
+{
+    struct sql_session *s = r->session;
+    bool ok = !sql_failed(&r->context);
+    if (!ok) {
+        report(s, "ERROR", &r->context.error, r->text, r->where);
+        sql_transaction_fail(s->transaction);
+        if (sql_transaction_status(s->transaction) == 'I') {
+            sql_session_transaction_ended(s, false);
+        }
+    }
+    sql_context_deinit(&r->context);
+    sql_portal_sweep(s);
+    s->deadline_ms = 0;
+    if (s->variables_reported != s->variables_applied) {
+        s->variables_reported = s->variables_applied;
+        sql_variables_report(s->variables, s->client.parameter, s->client.self);
+    }
+    return ok;
+}
+
+bool sql_request_commit(struct sql_request *r)
+{
+    struct sql_session *s = r->session;
+    if (!sql_transaction_finish(s->transaction, &r->context)) {
+        return false;
+    }
+    if (sql_transaction_status(s->transaction) == 'I') {
+        sql_session_transaction_ended(s, true);
+    }
+    return true;
+}
+
+bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal)
+{
+    if (!sql_failed(&portal->context)) {
+        return true;
+    }
+    r->context.error = portal->context.error;
+    if (portal->execution.where != NULL) {
+        char *where = mem_strdup(portal->execution.where);
+        sql_defer(&r->context, mem_free, where);
+        r->where = where;
+    }
+    portal->closed = true;
+    return false;
+}
+
+bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uint64_t limit)
+{
+    const struct sql_client *client = &r->session->client;
+    struct sql_batch batch;
+    uint64_t left = limit > 0 ? limit : UINT64_MAX;
+    while (left > 0 && sql_portal_pull(portal, left, &batch)) {
+        left -= batch.row_count;
+        if (!client->rows(client->self, &portal->context, &portal->shape, batch.columns,
+                          batch.row_count)) {
+            sql_fail_without_client(&portal->context);
+        }
+    }
+    return sql_request_adopt(r, portal);
+}
+
+bool sql_fail_without_client(struct sql_context *c)
+{
+    return sql_continue(c) && sql_fail(c, "08006", "connection to client lost");
+}
+
+const struct sql_client *sql_session_client(const struct sql_session *s)
+{
+    return &s->client;
+}
+
+struct sql_session *sql_session_open(const struct sql_backend *backend,
+                                     const struct sql_client *client,
+                                     const struct sql_startup_parameter *parameters, size_t count)
+{
+    struct sql_session *s = mem_zalloc(sizeof *s);
+    s->backend = *backend;
+    s->client = *client;
+    s->variables = sql_variables_open();
+    sql_context_init(&s->zones, &s->settings, NULL);
+    s->transaction = sql_transaction_open(s, &s->backend);
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    if (!sql_session_configure(s, &r.context, parameters, count)) {
+        report(s, "FATAL", &r.context.error, r.text, NULL);
+        sql_context_deinit(&r.context);
+        sql_session_close(s);
+        return NULL;
+    }
+    sql_request_end(&r);
+    return s;
+}
+
+void sql_session_close(struct sql_session *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        portal->closed = true;
+    }
+    sql_portal_sweep(s);
+    sql_prepared_remove(s, NULL);
+    sql_transaction_close(s->transaction);
+    sql_variables_close(s->variables);
+    sql_context_deinit(&s->zones);
+    mem_free(s);
+}
+
+char sql_session_status(const struct sql_session *s)
+{
+    return sql_transaction_status(s->transaction);
+}
+
+static bool send_result(struct sql_request *r, struct sql_portal *portal)
+{
+    const struct sql_client *client = &r->session->client;
+    if (portal->prepared->parameter_count > 0) {
+        return sql_fail(&r->context, "42P02", "there is no parameter $%zu",
+                        portal->prepared->parameter_count);
+    }
+    if (sql_portal_start(portal) && portal->shape.returns_rows &&
+        !client->describe(client->self, &portal->shape)) {
+        sql_fail_without_client(&portal->context);
+    }
+    return sql_request_adopt(r, portal) && sql_request_send_rows(r, portal, 0);
+}
+
+/* The last statement commits before its tag is sent, so that the tag is an acknowledgement. */
+static bool run_statement(struct sql_request *r, struct sql_script *script, uint32_t index)
+{
+    struct sql_session *s = r->session;
+    const struct sql_parsed *parsed = script->statements.items[index];
+    struct sql_prepared *prepared = sql_prepared_new(script, parsed, NULL, 0);
+    char tag[SQL_TAG_SIZE] = "";
+    bool ok = sql_session_admit(s, &r->context, parsed) &&
+              sql_prepared_bind(s, &r->context, prepared, NULL);
+    if (ok) {
+        struct sql_portal *portal = sql_portal_new(s, prepared);
+        ok = send_result(r, portal);
+        if (ok) {
+            sql_portal_tag(portal, tag);
+        }
+        sql_portal_free(portal);
+    }
+    sql_prepared_unref(prepared);
+    sql_portal_sweep(s);
+    ok = ok && (index + 1 < script->statements.count || sql_request_commit(r));
+    if (ok) {
+        s->client.complete(s->client.self, tag);
+    }
+    return ok;
+}
+
+bool sql_session_query(struct sql_session *s, struct bytes text)
+{
+    struct sql_request r;
+    sql_session_close_portal(s, "");
+    sql_session_close_statement(s, "");
+    sql_request_begin(&r, s);
+    r.text = text;
+    struct sql_script *script = sql_script_parse(s, &r.context, text);
+    if (script == NULL) {
+        return sql_request_end(&r);
+    }
+    if (script->statements.count == 0 && sql_request_commit(&r)) {
+        s->client.complete(s->client.self, NULL);
+    }
+    for (uint32_t i = 0; i < script->statements.count && run_statement(&r, script, i); i++) {
+        start_timer(s);
+    }
+    sql_script_unref(script);
+    return sql_request_end(&r);
+}
+
+void sql_session_fail(struct sql_session *s, const char *state, const char *message)
+{
+    struct sql_request r;
+    sql_request_begin(&r, s);
+    sql_fail(&r.context, state, "%s", message);
+    sql_request_end(&r);
+}
+
+void sql_session_cancel(struct sql_session *s)
+{
+    atomic_store(&s->cancelled, true);
+}
+
+void sql_session_terminate(struct sql_session *s)
+{
+    atomic_store(&s->terminated, true);
+}
+
+const char *sql_session_interruption(struct sql_session *s)
+{
+    if (atomic_load(&s->terminated)) {
+        return "canceling statement because the connection is closing";
+    }
+    if (atomic_load(&s->cancelled)) {
+        return "canceling statement due to user request";
+    }
+    if (s->deadline_ms > 0 && s->backend.monotonic_ms(s->backend.self) >= s->deadline_ms) {
+        return "canceling statement due to statement timeout";
+    }
+    return NULL;
+}
+
+uint64_t sql_session_idle_timeout_ms(const struct sql_session *s)
+{
+    return sql_session_status(s) == 'I' ? s->idle_timeout_ms : s->idle_transaction_timeout_ms;
+}

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/session/sql_statement_kind.h"
+
+#include <ctype.h>
+
+#include "sql/session/session_state.h"
+
+static const struct sql_statement_set *const sets[] = {
+    &sql_insert_statements,   &sql_database_statements,    &sql_create_table_statements,
+    &sql_variable_statements, &sql_transaction_statements,
+};
+
+/* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as
+ * syntax errors. The first match gives the hint. */
+static const struct {
+    const char *words;
+    const char *hint;
+} unsupported[] = {
+    {"create index", "Every table is indexed by its tags and its time."},
+    {"create unique", "The time and the primary tags are the key of a table."},
+    {"create schema", "Use a database, and name its tables as database.table."},
+    {"create extension", "time_bucket and the other time-series functions are built in."},
+    {"create temp", "Use a WITH query, or an ordinary table."},
+    {"create temporary", "Use a WITH query, or an ordinary table."},
+    {"create", NULL},
+    {"alter", NULL},
+    {"drop", NULL},
+    {"comment", NULL},
+    {"grant", NULL},
+    {"revoke", NULL},
+    {"reassign", NULL},
+    {"security", NULL},
+    {"vacuum", NULL},
+    {"analyze", "Plans need no statistics."},
+    {"analyse", "Plans need no statistics."},
+    {"reindex", NULL},
+    {"cluster", NULL},
+    {"refresh", NULL},
+    {"lock", NULL},
+    {"listen", NULL},
+    {"notify", NULL},
+    {"load", NULL},
+    {"call", NULL},
+    {"do", NULL},
+    {"merge", "Use INSERT with ON CONFLICT."},
+    {"upsert", "Use INSERT with ON CONFLICT."},
+    {"export", "Use COPY TO STDOUT."},
+    {"import", "Use COPY FROM STDIN."},
+};
+
+static void refuse(struct sql_parser *p)
+{
+    for (size_t i = 0; i < SQL_COUNT(unsupported); i++) {
+        if (!sql_at(p, unsupported[i].words)) {
+            continue;
+        }
+        bool has_object = sql_at(p, "create") || sql_at(p, "alter") || sql_at(p, "drop");
+        struct buf name = {0};
+        buf_printf(&name, "%s%s%.40s", p->token.text, has_object ? " " : "",
+                   has_object ? sql_peek_second(p).text : "");
+        char *what = sql_string(p->arena, buf_bytes(&name));
+        buf_deinit(&name);
+        for (char *at = what; *at != 0; at++) {
+            *at = (char)toupper((uint8_t)*at);
+        }
+        if (has_object && sql_peek_second(p).kind != SQL_TOKEN_WORD) {
+            sql_advance(p);
+            break;
+        }
+        sql_unsupported(p, what);
+        sql_hint(p->arena->context, "%s", unsupported[i].hint != NULL ? unsupported[i].hint : "");
+        return;
+    }
+    sql_syntax_error(p);
+}
+
+static const struct sql_statement_kind *accept_kind(struct sql_parser *p)
+{
+    if (sql_at(p, "explain")) {
+        return &sql_explain_kind;
+    }
+    if (sql_at_query(p) || sql_at(p, "(")) {
+        return &sql_query_kind;
+    }
+    const struct sql_statement_kind *best = NULL;
+    for (size_t i = 0; i < SQL_COUNT(sets); i++) {
+        for (size_t k = 0; k < sets[i]->count; k++) {
+            const struct sql_statement_kind *kind = &sets[i]->kinds[k];
+            if (sql_at(p, kind->words) &&
+                (best == NULL || strlen(kind->words) > strlen(best->words))) {
+                best = kind;
+            }
+        }
+    }
+    if (best != NULL) {
+        sql_expect(p, best->words);
+    }
+    return best;
+}
+
+const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
+{
+    struct sql_parsed *parsed = sql_new(p->arena, 1, sizeof *parsed);
+    p->deepest = 0;
+    parsed->kind = accept_kind(p);
+    if (parsed->kind == NULL) {
+        refuse(p);
+        return NULL;
+    }
+    if (parsed->kind->parse != NULL) {
+        parsed->tree = parsed->kind->parse(p);
+    }
+    if (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
+        sql_syntax_error(p);
+    }
+    return sql_failed(p->arena->context) ? NULL : parsed;
+}
+
+bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out)
+{
+    struct sql_parser p;
+    sql_parser_init(&p, a, text);
+    while (p.token.kind != SQL_TOKEN_END && !sql_failed(a->context)) {
+        if (!sql_accept(&p, ";")) {
+            sql_list_add(a, out, (void *)(uintptr_t)sql_parse_statement(&p));
+        }
+    }
+    return !sql_failed(a->context);
+}

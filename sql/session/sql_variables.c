@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/session/sql_variables.h"
+
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/suggestion.h"
+#include "base/utf8.h"
+#include "sql/session/variable_definitions.h"
+
+enum { CUSTOM_COUNT_MAX = 1000, VALUE_SIZE_MAX = 8192, SUGGESTED_COUNT_MAX = 128 };
+
+/* All texts are owned. */
+struct variable {
+    const struct sql_variable_definition *definition; /* NULL: of the application */
+    char *name;
+    char *value;
+    char *initial;     /* what RESET restores */
+    char *if_commit;   /* NULL: the transaction has not changed the setting */
+    char *if_rollback; /* likewise */
+    char *reported;    /* NULL: never */
+};
+
+struct sql_variables {
+    struct variable *items;
+    size_t count;
+    size_t capacity;
+    size_t defined_count;
+    uint64_t generation;
+    bool changed_in_transaction;
+};
+
+static void replace(char **text, const char *value)
+{
+    char *copy = value != NULL ? mem_strdup(value) : NULL;
+    mem_free(*text);
+    *text = copy;
+}
+
+static struct variable *add(struct sql_variables *v, const char *name, const char *initial)
+{
+    v->items = mem_grow(v->items, &v->capacity, v->count + 1, sizeof *v->items);
+    v->items[v->count] = (struct variable){
+        .name = mem_strdup(name), .value = mem_strdup(initial), .initial = mem_strdup(initial)};
+    return &v->items[v->count++];
+}
+
+struct sql_variables *sql_variables_open(void)
+{
+    struct sql_variables *v = mem_zalloc(sizeof *v);
+    const struct sql_variable_definition *d = NULL;
+    while ((d = sql_variable_definition_at(v->count)) != NULL) {
+        add(v, d->name, d->initial)->definition = d;
+    }
+    v->defined_count = v->count;
+    v->generation = 1;
+    return v;
+}
+
+void sql_variables_close(struct sql_variables *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        const struct variable *item = &v->items[i];
+        mem_free(item->name);
+        mem_free(item->value);
+        mem_free(item->initial);
+        mem_free(item->if_commit);
+        mem_free(item->if_rollback);
+        mem_free(item->reported);
+    }
+    mem_free(v->items);
+    mem_free(v);
+}
+
+static struct variable *find(const struct sql_variables *v, const char *name)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        if ((v->items[i].name[0] | ' ') == (name[0] | ' ') &&
+            strcasecmp(v->items[i].name, name) == 0) {
+            return &v->items[i];
+        }
+    }
+    return NULL;
+}
+
+const char *sql_variables_get(const struct sql_variables *v, const char *name)
+{
+    const struct variable *item = find(v, name);
+    return item != NULL ? item->value : NULL;
+}
+
+uint64_t sql_variables_get_ms(const struct sql_variables *v, const char *name)
+{
+    uint64_t ms = 0;
+    const char *text = sql_variables_get(v, name);
+    CHECK(text != NULL);
+    return sql_variable_read_ms(text, &ms) ? ms : 0;
+}
+
+const char *sql_variables_spelling(const struct sql_variables *v, const char *name)
+{
+    const struct variable *item = find(v, name);
+    return item != NULL ? item->name : NULL;
+}
+
+const char *sql_variables_name(size_t index)
+{
+    const struct sql_variable_definition *d = sql_variable_definition_at(index);
+    return d != NULL ? d->name : NULL;
+}
+
+const char *sql_variables_description(size_t index)
+{
+    const struct sql_variable_definition *d = sql_variable_definition_at(index);
+    return d != NULL ? d->description : NULL;
+}
+
+static void assign(struct sql_variables *v, struct variable *item, const char *value,
+                   enum sql_variable_scope scope)
+{
+    if (scope == SQL_VARIABLE_SERVER || scope == SQL_VARIABLE_STARTUP) {
+        replace(&item->initial, value);
+    } else if (item->if_rollback == NULL) {
+        replace(&item->if_rollback, item->value);
+        replace(&item->if_commit, item->value);
+        v->changed_in_transaction = true;
+    }
+    if (scope == SQL_VARIABLE_SESSION) {
+        replace(&item->if_commit, value);
+    }
+    replace(&item->value, value);
+    v->generation++;
+}
+
+static void fail_unknown(struct sql_context *c, const char *name)
+{
+    const char *names[SUGGESTED_COUNT_MAX];
+    size_t count = 0;
+    while (count < SUGGESTED_COUNT_MAX && (names[count] = sql_variables_name(count)) != NULL) {
+        count++;
+    }
+    sql_fail(c, "42704", "unrecognized configuration parameter \"%.100s\"", name);
+    const char *meant = suggestion_find(name, names, count);
+    if (meant != NULL) {
+        sql_hint(c, "Did you mean %s?", meant);
+    }
+}
+
+static struct variable *find_or_add(struct sql_variables *v, struct sql_context *c,
+                                    const char *name)
+{
+    struct variable *item = find(v, name);
+    if (item != NULL) {
+        return item;
+    }
+    if (strchr(name, '.') == NULL || strlen(name) > SQL_LIMIT_NAME_SIZE) {
+        fail_unknown(c, name);
+        return NULL;
+    }
+    if (v->count - v->defined_count == CUSTOM_COUNT_MAX) {
+        sql_fail(c, "54000", "a session may have at most %d settings of its own", CUSTOM_COUNT_MAX);
+        return NULL;
+    }
+    return add(v, name, "");
+}
+
+bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const char *name,
+                       const char *value, enum sql_variable_scope scope)
+{
+    struct variable *item = find_or_add(v, c, name);
+    if (item == NULL) {
+        return false;
+    }
+    const struct sql_variable_definition *d = item->definition;
+    if (d != NULL && d->read == NULL && scope != SQL_VARIABLE_SERVER) {
+        return sql_fail(c, "55P02", "parameter \"%s\" cannot be changed", item->name);
+    }
+    if (value != NULL && (strlen(value) > VALUE_SIZE_MAX || !utf8_is_valid(bytes_str(value)))) {
+        return sql_fail(c, "22023", "the value of parameter \"%s\" must be UTF-8 of up to %d bytes",
+                        item->name, VALUE_SIZE_MAX);
+    }
+    if (value == NULL || d == NULL || d->read == NULL) {
+        assign(v, item, value != NULL ? value : item->initial, scope);
+        return true;
+    }
+    struct buf canonical = {0};
+    bool valid = d->read(c, d, value, &canonical);
+    if (valid) {
+        buf_put_u8(&canonical, 0);
+        assign(v, item, (const char *)canonical.data, scope);
+    }
+    buf_deinit(&canonical);
+    return valid;
+}
+
+void sql_variables_reset_all(struct sql_variables *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        struct variable *item = &v->items[i];
+        if (item->if_commit != NULL || strcmp(item->value, item->initial) != 0) {
+            assign(v, item, item->initial, SQL_VARIABLE_SESSION);
+        }
+    }
+}
+
+void sql_variables_end_transaction(struct sql_variables *v, bool committed)
+{
+    for (size_t i = 0; v->changed_in_transaction && i < v->count; i++) {
+        struct variable *item = &v->items[i];
+        if (item->if_commit != NULL) {
+            replace(&item->value, committed ? item->if_commit : item->if_rollback);
+            replace(&item->if_commit, NULL);
+            replace(&item->if_rollback, NULL);
+            v->generation++;
+        }
+    }
+    v->changed_in_transaction = false;
+}
+
+uint64_t sql_variables_generation(const struct sql_variables *v)
+{
+    return v->generation;
+}
+
+void sql_variables_report(struct sql_variables *v,
+                          void (*report)(void *self, const char *name, const char *value),
+                          void *self)
+{
+    for (size_t i = 0; i < v->defined_count; i++) {
+        struct variable *item = &v->items[i];
+        if (item->definition->reported &&
+            (item->reported == NULL || strcmp(item->reported, item->value) != 0)) {
+            replace(&item->reported, item->value);
+            report(self, item->name, item->value);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The settings of one session, which SET changes and SHOW prints.
+ *
+ * Names ignore letter case. A value is checked, and kept in a canonical form. A change belongs to
+ * the current transaction: a rollback undoes it, and a local change ends with the transaction. A
+ * name with a dot that is not in the table is a setting of the application, and takes any text. */
+#ifndef TIDEMARK_SQL_SESSION_SQL_VARIABLES_H
+#define TIDEMARK_SQL_SESSION_SQL_VARIABLES_H
+
+#include "sql/core/sql_context.h"
+
+struct sql_variables;
+
+struct sql_variables *sql_variables_open(void); /* with the defaults */
+void sql_variables_close(struct sql_variables *v);
+
+/* Texts are valid until the next change. NULL: there is no such setting. */
+const char *sql_variables_get(const struct sql_variables *v, const char *name);
+uint64_t sql_variables_get_ms(const struct sql_variables *v, const char *name); /* of a timeout */
+/* The name as the table spells it, or NULL. */
+const char *sql_variables_spelling(const struct sql_variables *v, const char *name);
+/* The settings in the table, in order of name; NULL after the last. */
+const char *sql_variables_name(size_t index);
+const char *sql_variables_description(size_t index);
+
+enum sql_variable_scope {
+    SQL_VARIABLE_SERVER,  /* as STARTUP, and also for settings that users cannot change */
+    SQL_VARIABLE_STARTUP, /* the value becomes the one that RESET restores */
+    SQL_VARIABLE_SESSION,
+    SQL_VARIABLE_LOCAL,
+};
+
+/* 'value' NULL resets. Fails with 42704 (no such setting), 55P02 (read-only), 22023 or 0A000. */
+bool sql_variables_set(struct sql_variables *v, struct sql_context *c, const char *name,
+                       const char *value, enum sql_variable_scope scope);
+void sql_variables_reset_all(struct sql_variables *v);
+void sql_variables_end_transaction(struct sql_variables *v, bool committed);
+
+/* A number that grows with each change of a value. */
+uint64_t sql_variables_generation(const struct sql_variables *v);
+/* Calls 'report' for each setting that clients follow, unless its value was reported last time. */
+void sql_variables_report(struct sql_variables *v,
+                          void (*report)(void *self, const char *name, const char *value),
+                          void *self);
+
+#endif

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The table of session settings, and the checks of their values. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "sql/session/variable_definitions.h"
+#include "sql/types/sql_time.h"
+
+enum { APPLICATION_NAME_SIZE_MAX = 63, ZONE_HOURS_MAX = 24 };
+
+static bool invalid(struct sql_context *c, const struct sql_variable_definition *d,
+                    const char *text)
+{
+    return sql_fail(c, "22023", "invalid value for parameter \"%s\": \"%.100s\"", d->name, text);
+}
+
+static bool unsupported(struct sql_context *c, const struct sql_variable_definition *d,
+                        const char *text)
+{
+    sql_fail(c, "0A000", "the value \"%.100s\" of parameter \"%s\" is not supported", text,
+             d->name);
+    sql_hint(c, "Supported values: %s.", d->choices);
+    return false;
+}
+
+static bool read_text(struct sql_context *c, const struct sql_variable_definition *d,
+                      const char *text, struct buf *out)
+{
+    (void)c;
+    (void)d;
+    buf_put_bytes(out, bytes_str(text));
+    return true;
+}
+
+static bool read_label(struct sql_context *c, const struct sql_variable_definition *d,
+                       const char *text, struct buf *out)
+{
+    (void)c;
+    (void)d;
+    for (size_t i = 0; text[i] != 0 && i < APPLICATION_NAME_SIZE_MAX; i++) {
+        buf_put_u8(out, text[i] >= ' ' && text[i] <= '~' ? (uint8_t)text[i] : '?');
+    }
+    return true;
+}
+
+static bool read_choice(struct sql_context *c, const struct sql_variable_definition *d,
+                        const char *text, struct buf *out)
+{
+    for (const char *choice = d->choices; *choice != 0;) {
+        size_t size = strcspn(choice, "|");
+        if (strlen(text) == size && strncasecmp(text, choice, size) == 0) {
+            buf_put(out, choice, size);
+            return true;
+        }
+        choice += size + (choice[size] != 0 ? 1 : 0);
+    }
+    return unsupported(c, d, text);
+}
+
+static bool read_bool(struct sql_context *c, const struct sql_variable_definition *d,
+                      const char *text, struct buf *out)
+{
+    static const char *const words[] = {"off", "on", "false", "true", "no",
+                                        "yes", "0",  "1",     "f",    "t"};
+    for (size_t i = 0; i < SQL_COUNT(words); i++) {
+        if (strcasecmp(text, words[i]) == 0) {
+            return (d->choices != NULL ? read_choice : read_text)(c, d, words[i % 2], out);
+        }
+    }
+    return sql_fail(c, "22023", "parameter \"%s\" requires a Boolean value", d->name);
+}
+
+static bool read_integer(struct sql_context *c, const struct sql_variable_definition *d,
+                         const char *text, struct buf *out)
+{
+    char *end = NULL;
+    long value = strtol(text, &end, 10);
+    if (end == text || *end != 0 || value < INT32_MIN || value > INT32_MAX) {
+        return invalid(c, d, text);
+    }
+    buf_printf(out, "%ld", value);
+    return true;
+}
+
+static const struct {
+    const char *name;
+    uint64_t ms;
+} time_units[] = {{"d", 86400000}, {"h", 3600000}, {"min", 60000}, {"s", 1000}, {"ms", 1}, {"", 1}};
+
+bool sql_variable_read_ms(const char *text, uint64_t *ms)
+{
+    char *end = NULL;
+    double number = strtod(text, &end);
+    const char *unit = end + strspn(end, " ");
+    for (size_t i = 0; end != text && i < SQL_COUNT(time_units); i++) {
+        double total = ceil(number * (double)time_units[i].ms);
+        if (strcmp(unit, time_units[i].name) == 0 && total >= 0 && total <= INT32_MAX) {
+            *ms = (uint64_t)total;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool read_timeout(struct sql_context *c, const struct sql_variable_definition *d,
+                         const char *text, struct buf *out)
+{
+    uint64_t ms = 0;
+    if (!sql_variable_read_ms(text, &ms)) {
+        invalid(c, d, text);
+        sql_hint(c, "Give up to 24 days, with the unit ms, s, min, h or d. 0 means no limit.");
+        return false;
+    }
+    size_t unit = 0;
+    while (ms % time_units[unit].ms != 0) {
+        unit++;
+    }
+    buf_printf(out, "%" PRIu64 "%s", ms / time_units[unit].ms, ms > 0 ? time_units[unit].name : "");
+    return true;
+}
+
+static bool read_encoding(struct sql_context *c, const struct sql_variable_definition *d,
+                          const char *text, struct buf *out)
+{
+    char letters[16] = "";
+    for (size_t i = 0, size = 0; text[i] != 0 && size + 1 < sizeof letters; i++) {
+        if (isalnum((uint8_t)text[i])) {
+            letters[size++] = (char)tolower((uint8_t)text[i]);
+        }
+    }
+    if (strcmp(letters, "utf8") == 0 || strcmp(letters, "unicode") == 0) {
+        return read_text(c, d, "UTF8", out);
+    }
+    return read_choice(c, d, text, out);
+}
+
+static bool read_date_style(struct sql_context *c, const struct sql_variable_definition *d,
+                            const char *text, struct buf *out)
+{
+    for (const char *word = text; *word != 0; word += strspn(word, ", ")) {
+        size_t size = strcspn(word, ", ");
+        if (!(size == 3 &&
+              (strncasecmp(word, "iso", 3) == 0 || strncasecmp(word, "mdy", 3) == 0)) &&
+            !(size == 2 && strncasecmp(word, "us", 2) == 0) && size > 0) {
+            return unsupported(c, d, text);
+        }
+        word += size;
+    }
+    return read_text(c, d, d->initial, out);
+}
+
+/* A bare number counts hours east of Greenwich, but the name of a fixed zone counts west. */
+static bool read_zone(struct sql_context *c, const struct sql_variable_definition *d,
+                      const char *text, struct buf *out)
+{
+    char fixed[32];
+    char *end = NULL;
+    double hours = strtod(text, &end);
+    if (end != text && *end == 0 && fabs(hours) <= ZONE_HOURS_MAX) {
+        long minutes = lround(fabs(hours) * 60);
+        (void)snprintf(fixed, sizeof fixed, "UTC%c%02d:%02d", hours > 0 ? '-' : '+',
+                       (int)(minutes / 60), (int)(minutes % 60));
+        text = fixed;
+    }
+    const struct time_zone *zone = sql_zone_find(c, bytes_str(text));
+    return zone != NULL && read_text(c, d, time_zone_name(zone), out);
+}
+
+#define ISOLATION_LEVELS "read uncommitted|read committed|repeatable read"
+#define NO_EFFECT "Accepted for compatibility, and has no effect."
+
+static const struct sql_variable_definition definitions[] = {
+    {"application_name", "", read_label, NULL, true, "The name of the client program."},
+    {"bytea_output", "hex", read_choice, "hex", false, "The output format of bytea."},
+    {"check_function_bodies", "on", read_bool, NULL, false, NO_EFFECT},
+    {"client_encoding", "UTF8", read_encoding, "UTF8|SQL_ASCII", true,
+     "The client's character set."},
+    {"client_min_messages", "notice", read_choice,
+     "debug5|debug4|debug3|debug2|debug1|debug|log|info|notice|warning|error", false,
+     "The lowest level of the messages that the client gets."},
+    {"database", "defaultdb", read_text, NULL, false,
+     "The database of the tables that are named without one."},
+    {"DateStyle", "ISO, MDY", read_date_style, "ISO, MDY", true, "The format of dates."},
+    {"default_table_access_method", "heap", read_text, NULL, false, NO_EFFECT},
+    {"default_tablespace", "", read_text, NULL, false, NO_EFFECT},
+    {"default_transaction_deferrable", "off", read_bool, NULL, false, NO_EFFECT},
+    {"default_transaction_isolation", "repeatable read", read_choice, ISOLATION_LEVELS, false,
+     "Every transaction reads one snapshot, whatever the level."},
+    {"default_transaction_read_only", "off", read_bool, NULL, true,
+     "Whether new transactions refuse changes."},
+    {"escape_string_warning", "on", read_bool, NULL, false, NO_EFFECT},
+    {"extra_float_digits", "1", read_integer, NULL, false,
+     "Floats always have the shortest exact form, whatever the value."},
+    {"idle_in_transaction_session_timeout", "10min", read_timeout, NULL, false,
+     "Ends a session that is idle for this long in a transaction block."},
+    {"idle_session_timeout", "0", read_timeout, NULL, false,
+     "Ends a session that is idle for this long outside a transaction block."},
+    {"in_hot_standby", "off", NULL, NULL, true, "Every node accepts writes."},
+    {"integer_datetimes", "on", NULL, NULL, true, "Binary times are integers."},
+    {"IntervalStyle", "postgres", read_choice, "postgres", true, "The format of intervals."},
+    {"is_superuser", "on", NULL, NULL, true, "Whether the user has all rights."},
+    {"jit", "off", read_bool, NULL, false, NO_EFFECT},
+    {"lc_collate", "C", NULL, NULL, false, "Text is ordered by code point."},
+    {"lc_ctype", "C.UTF-8", NULL, NULL, false, "Letter case follows Unicode."},
+    {"lc_messages", "C", read_text, NULL, false, NO_EFFECT},
+    {"lc_monetary", "C", read_text, NULL, false, NO_EFFECT},
+    {"lc_numeric", "C", read_text, NULL, false, NO_EFFECT},
+    {"lc_time", "C", read_text, NULL, false, NO_EFFECT},
+    {"lock_timeout", "0", read_timeout, NULL, false, NO_EFFECT},
+    {"max_identifier_length", "255", NULL, NULL, false, "The bytes that a name may have."},
+    {"max_index_keys", "32", NULL, NULL, false, "Reported for compatibility."},
+    {"max_parallel_workers_per_gather", "0", read_integer, NULL, false, NO_EFFECT},
+    {"push_down", "on", read_bool, NULL, false,
+     "Whether storage evaluates conditions and aggregates. Answers are the same without it."},
+    {"row_security", "on", read_bool, NULL, false, NO_EFFECT},
+    {"search_path", "\"$user\", public", read_text, NULL, false,
+     "Stored tables are always found in the schema public, whatever the value."},
+    {"server_encoding", "UTF8", NULL, NULL, true, "The character set of stored text."},
+    {"server_version", "15.0", NULL, NULL, true, "The PostgreSQL version that clients may expect."},
+    {"server_version_num", "150000", NULL, NULL, false, "That version as an integer."},
+    {"session_authorization", "", NULL, NULL, true, "The user of the session."},
+    {"stale_reads", "off", read_bool, NULL, false,
+     "Whether queries read what this node has applied, without asking a quorum."},
+    {"standard_conforming_strings", "on", read_bool, "on", true,
+     "A backslash in a plain string is an ordinary character."},
+    {"statement_timeout", "0", read_timeout, NULL, false,
+     "Cancels a statement that takes longer than this."},
+    {"synchronous_commit", "on", read_choice, "on|off|local|remote_write|remote_apply", false,
+     "Durability follows the cluster setting ts.wal.wal_level, whatever the value."},
+    {"TimeZone", "UTC", read_zone, NULL, true, "The zone in which times are read and printed."},
+    {"transaction_deferrable", "off", NULL, NULL, false, "Reported for compatibility."},
+    {"transaction_isolation", "repeatable read", NULL, NULL, false,
+     "Every transaction reads one snapshot."},
+    {"transaction_read_only", "off", NULL, NULL, false,
+     "Whether the current transaction refuses changes."},
+    {"transaction_timeout", "0", read_choice, "0", false, NO_EFFECT},
+    {"work_mem", "4MB", read_text, NULL, false, NO_EFFECT},
+    {"xmloption", "content", read_text, NULL, false, NO_EFFECT},
+};
+
+const struct sql_variable_definition *sql_variable_definition_at(size_t index)
+{
+    return index < SQL_COUNT(definitions) ? &definitions[index] : NULL;
+}

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* CREATE, ALTER and DROP DATABASE. The default database is stored only once it is needed, but to
+ * these statements it always exists. */
+#include <strings.h>
+
+#include "proto/cluster_version.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire.h"
+#include "sql/statements/definitions.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/schema_rules.h"
+
+struct database_change {
+    const char *name;
+    bool tolerant; /* IF EXISTS or IF NOT EXISTS */
+    bool cascade;
+    bool has_retention;
+    uint64_t retention_ms;
+    const char *ignored; /* the name of a clause, or NULL */
+};
+
+static bool parse_clause(struct sql_parser *p, struct database_change *d)
+{
+    const char *ignored = sql_parse_ignored_clause(p);
+    if (ignored != NULL) {
+        d->ignored = ignored;
+        return true;
+    }
+    if (sql_accept(p, "retentions") || sql_accept(p, "retention")) {
+        d->has_retention = true;
+        d->retention_ms = sql_parse_period(p);
+        return true;
+    }
+    if (sql_accept(p, "encoding")) {
+        sql_accept(p, "=");
+        if (strcasecmp(p->token.text, "utf8") != 0 && strcasecmp(p->token.text, "utf-8") != 0) {
+            sql_unsupported(p, "an encoding other than UTF8");
+        }
+        sql_advance(p);
+        return true;
+    }
+    if (p->token.kind == SQL_TOKEN_WORD) {
+        sql_unsupported(p, "this option of a database");
+    }
+    return false;
+}
+
+static void *parse_create(struct sql_parser *p)
+{
+    struct database_change *d = sql_new(p->arena, 1, sizeof *d);
+    d->tolerant = sql_accept(p, "if not exists");
+    d->name = sql_parse_name(p);
+    sql_accept(p, "with");
+    for (bool more = true; more;) {
+        more = parse_clause(p, d);
+    }
+    return d;
+}
+
+static void *parse_alter(struct sql_parser *p)
+{
+    struct database_change *d = sql_new(p->arena, 1, sizeof *d);
+    d->name = sql_parse_name(p);
+    sql_accept(p, "set");
+    if (!parse_clause(p, d)) {
+        sql_syntax_error(p);
+    }
+    return d;
+}
+
+static void *parse_drop(struct sql_parser *p)
+{
+    struct database_change *d = sql_new(p->arena, 1, sizeof *d);
+    d->tolerant = sql_accept(p, "if exists");
+    d->name = sql_parse_name(p);
+    d->cascade =
+        sql_accept(p, "cascade") || sql_accept(p, "with ( force )") || sql_accept(p, "( force )");
+    (void)(d->cascade || sql_accept(p, "restrict"));
+    return d;
+}
+
+static bool check_retention(struct sql_context *c)
+{
+    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_2) {
+        return true;
+    }
+    sql_fail(c, "55000", "the retention of a database needs cluster version 2");
+    sql_hint(c, "Run 'tidemark upgrade finalize', or give each table its own RETENTIONS.");
+    return false;
+}
+
+static bool check_name(struct sql_context *c, const char *name)
+{
+    struct err e;
+    if (schema_check_database(catalog_cluster_version(c->catalog), bytes_str(name), &e) != ERR_OK) {
+        return sql_fail(c, "42602", "%s", e.text);
+    }
+    return true;
+}
+
+static void run_create(struct sql_execution *x)
+{
+    const struct database_change *d = x->tree;
+    if (sql_execution_newest_catalog(x, false) == NULL || !check_name(x->context, d->name) ||
+        (d->retention_ms > 0 && !check_retention(x->context))) {
+        return;
+    }
+    bool created = false;
+    if (strcmp(d->name, SQL_DEFAULT_DATABASE) != 0) {
+        struct buf body = {0};
+        wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, d->name);
+        wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, d->retention_ms);
+        created = sql_define(x, COMMAND_CREATE_DATABASE, &body, false, ERR_EXISTS);
+    }
+    if (created) {
+        sql_notice_ignored(x, d->ignored);
+    } else if (!d->tolerant) {
+        sql_fail(x->context, "42P04", "database \"%s\" already exists", d->name);
+    } else if (!sql_failed(x->context)) {
+        sql_session_notice(x->session, "NOTICE", "42P04",
+                           "database \"%s\" already exists, skipping", d->name);
+    }
+}
+
+static void run_alter(struct sql_execution *x)
+{
+    const struct database_change *d = x->tree;
+    if (sql_execution_newest_catalog(x, false) == NULL ||
+        (d->has_retention && !check_retention(x->context)) || !sql_need_database(x, d->name)) {
+        return;
+    }
+    sql_notice_ignored(x, d->ignored);
+    if (!d->has_retention) {
+        return;
+    }
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, d->name);
+    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, d->retention_ms);
+    if (sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK)) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "the retention applies to new tables; existing tables keep theirs");
+    }
+}
+
+static bool has_tables(const struct catalog *catalog, const char *database)
+{
+    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
+        if (strcmp(catalog_table(catalog, i)->database, database) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void run_drop(struct sql_execution *x)
+{
+    const struct database_change *d = x->tree;
+    const struct catalog *catalog = sql_execution_newest_catalog(x, false);
+    if (catalog == NULL) {
+        return;
+    }
+    if (!d->cascade && has_tables(catalog, d->name)) {
+        sql_fail(x->context, "2BP01", "cannot drop database \"%s\" because it has tables", d->name);
+        sql_hint(x->context, "Use DROP DATABASE ... CASCADE to drop the tables too.");
+        return;
+    }
+    bool dropped = false;
+    if (catalog_has_database(catalog, bytes_str(d->name))) {
+        struct buf body = {0};
+        wire_put_str(&body, PB_DROP_DATABASE_REQUEST_DATABASE, d->name);
+        wire_put_uint(&body, PB_DROP_DATABASE_REQUEST_CASCADE, d->cascade ? 1 : 0);
+        dropped = sql_define(x, COMMAND_DROP_DATABASE, &body, true, ERR_NOT_FOUND);
+    }
+    if (dropped || sql_failed(x->context) || strcmp(d->name, SQL_DEFAULT_DATABASE) == 0) {
+        return;
+    }
+    if (d->tolerant) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "database \"%s\" does not exist, skipping", d->name);
+    } else {
+        sql_fail(x->context, "3D000", "database \"%s\" does not exist", d->name);
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"create database", "CREATE DATABASE", SQL_STATEMENT_WRITES, parse_create, NULL, run_create},
+    {"create ts database", "CREATE TS DATABASE", SQL_STATEMENT_WRITES, parse_create, NULL,
+     run_create},
+    {"alter database", "ALTER DATABASE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"alter ts database", "ALTER TS DATABASE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"drop database", "DROP DATABASE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
+    {"drop ts database", "DROP DATABASE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
+};
+const struct sql_statement_set sql_database_statements = {kinds, SQL_COUNT(kinds)};

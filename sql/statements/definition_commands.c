@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs definitions as commands, and translates what the state answers. */
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire.h"
+#include "sql/statements/definitions.h"
+#include "tsdb/catalog/catalog.h"
+
+void sql_notice_ignored(struct sql_execution *x, const char *clause)
+{
+    if (clause != NULL) {
+        sql_session_notice(x->session, "NOTICE", "00000", "%s has no effect and is not stored",
+                           clause);
+    }
+}
+
+void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *field)
+{
+    size_t mark = wire_begin(out, number);
+    if (field->is_tag) {
+        wire_put_str(out, PB_TAG_DEFINITION_NAME, field->name);
+        wire_put_uint(out, PB_TAG_DEFINITION_TYPE, field->type);
+        wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, field->primary ? 1 : 0);
+        wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, field->not_null ? 1 : 0);
+        wire_put_uint(out, PB_TAG_DEFINITION_SIZE_MAX, field->size_max);
+    } else {
+        wire_put_str(out, PB_COLUMN_DEFINITION_NAME, field->name);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, field->type);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, field->not_null ? 1 : 0);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_SIZE_MAX, field->size_max);
+    }
+    wire_end(out, mark);
+}
+
+bool sql_fail_definition(struct sql_context *c, const struct err *e)
+{
+    if (e->code == ERR_INVALID) {
+        return sql_fail(c, "42P16", "%s", e->text);
+    }
+    if (e->code == ERR_RANGE || e->code == ERR_FULL) {
+        return sql_fail(c, "54000", "%s", e->text);
+    }
+    return sql_fail_with(c, e);
+}
+
+bool sql_define(struct sql_execution *x, enum command_kind kind, struct buf *body, bool destructive,
+                enum err_code tolerated)
+{
+    struct sql_definition definition = {kind, buf_bytes(body), x->tag, destructive};
+    struct err refusal = {0};
+    bool done = !sql_failed(x->context) &&
+                sql_transaction_define(x->transaction, x->context, &definition, &refusal);
+    buf_deinit(body);
+    if (!done && !sql_failed(x->context) && refusal.code != tolerated) {
+        sql_fail_definition(x->context, &refusal);
+    }
+    return done;
+}
+
+bool sql_need_database(struct sql_execution *x, const char *name)
+{
+    if (catalog_has_database(x->context->catalog, bytes_str(name))) {
+        return true;
+    }
+    if (strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
+        sql_fail(x->context, "3D000", "database \"%s\" does not exist", name);
+        sql_hint(x->context, "SHOW DATABASES lists the databases, and CREATE DATABASE adds one.");
+        return false;
+    }
+    struct buf body = {0};
+    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, name);
+    wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
+    return sql_define(x, COMMAND_CREATE_DATABASE, &body, false, ERR_OK);
+}
+
+const struct table *sql_need_table(struct sql_execution *x, struct sql_table_name name,
+                                   bool if_exists)
+{
+    struct sql_context lookup;
+    struct sql_relation relation;
+    sql_context_init(&lookup, x->context->settings, x->context->catalog);
+    if (sql_relation_find(if_exists ? &lookup : x->context, name, &relation)) {
+        if (relation.stored == NULL) {
+            sql_fail_at(x->context, name.position, "42501",
+                        "permission denied: \"%s\" is a system catalog", name.name);
+        }
+    } else if (if_exists) {
+        sql_session_notice(x->session, "NOTICE", "00000", "table \"%s\" does not exist, skipping",
+                           name.name);
+    }
+    sql_context_deinit(&lookup);
+    return relation.stored;
+}

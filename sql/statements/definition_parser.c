@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The syntax of columns, stored types and retention periods. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "sql/statements/definitions.h"
+
+enum { MODIFIER_BIAS = 4, UTF8_SIZE_MAX = 4 };
+
+/* Names that the API and other time-series databases have, and that PostgreSQL lacks. */
+static const struct {
+    const char *name;
+    enum value_type type;
+} aliases[] = {
+    {"string", VALUE_STRING},  {"bytes", VALUE_BYTES},        {"blob", VALUE_BYTES},
+    {"tinyint", VALUE_INT16},  {"int16", VALUE_INT16},        {"int32", VALUE_INT32},
+    {"int64", VALUE_INT64},    {"uint64", VALUE_UINT64},      {"float32", VALUE_FLOAT},
+    {"float64", VALUE_DOUBLE}, {"datetime", VALUE_TIMESTAMP},
+};
+
+static enum value_type stored_type_of(struct sql_type_name t)
+{
+    static const enum value_type types[SQL_TYPE_END] = {
+        [SQL_BOOL] = VALUE_BOOL,           [SQL_INT2] = VALUE_INT16,
+        [SQL_INT4] = VALUE_INT32,          [SQL_INT8] = VALUE_INT64,
+        [SQL_FLOAT4] = VALUE_FLOAT,        [SQL_FLOAT8] = VALUE_DOUBLE,
+        [SQL_TEXT] = VALUE_STRING,         [SQL_VARCHAR] = VALUE_STRING,
+        [SQL_BPCHAR] = VALUE_STRING,       [SQL_BYTEA] = VALUE_BYTES,
+        [SQL_TIMESTAMP] = VALUE_TIMESTAMP, [SQL_TIMESTAMPTZ] = VALUE_TIMESTAMP,
+    };
+    for (size_t i = 0; t.type == SQL_NONE && i < SQL_COUNT(aliases); i++) {
+        if (strcmp(t.name, aliases[i].name) == 0) {
+            return aliases[i].type;
+        }
+    }
+    return types[t.type < SQL_TYPE_END ? t.type : SQL_NONE];
+}
+
+void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field)
+{
+    struct sql_context *c = p->arena->context;
+    uint32_t position = p->token.position;
+    bool counts_characters = sql_at(p, "nchar") || sql_at(p, "nvarchar");
+    struct sql_type_name t = sql_parse_type(p);
+    field->type = stored_type_of(t);
+    if (!value_type_is_valid(field->type)) {
+        sql_fail_at(c, position, "0A000", "a column of type %s is not supported",
+                    t.type != SQL_NONE ? sql_type_name(t.type) : t.name);
+        sql_hint(c, "A table stores timestamptz, smallint, integer, bigint, uint64, real, "
+                    "double precision, boolean, text, varchar(n) and bytea.");
+    } else if (field->type == VALUE_TIMESTAMP && t.modifier >= 0) {
+        int32_t digits = t.type == SQL_NONE ? t.modifier - MODIFIER_BIAS : t.modifier;
+        field->precision = (uint32_t)digits;
+        if (digits != 3 && digits != 6 && digits != 9) {
+            sql_fail_at(c, position, "0A000", "the precision of a stored time must be 3, 6 or 9");
+        }
+    } else if (value_is_long(field->type) && t.modifier > MODIFIER_BIAS) {
+        uint32_t size =
+            (uint32_t)(t.modifier - MODIFIER_BIAS) * (counts_characters ? UTF8_SIZE_MAX : 1);
+        field->size_max = size < LIMIT_STRING_SIZE_MAX ? size : 0;
+    }
+}
+
+static bool parse_constraint(struct sql_parser *p, struct sql_field *field)
+{
+    static const char *const refused[][2] = {
+        {"default", "a default value other than NULL"},
+        {"unique", "a UNIQUE constraint"},
+        {"check", "a CHECK constraint"},
+        {"references", "a foreign key"},
+        {"generated", "a generated column"},
+        {"collate", "the collation of a column"},
+    };
+    if (sql_accept(p, "constraint")) {
+        sql_parse_name(p);
+    } else if (sql_accept(p, "not null")) {
+        field->not_null = true;
+    } else if (sql_accept(p, "null")) {
+        field->nullable = true;
+    } else if (sql_accept(p, "primary key")) {
+        field->primary = true;
+    } else if (!sql_accept(p, "default null")) {
+        for (size_t i = 0; i < SQL_COUNT(refused); i++) {
+            if (sql_at(p, refused[i][0])) {
+                sql_unsupported(p, refused[i][1]);
+            }
+        }
+        return false;
+    }
+    return true;
+}
+
+struct sql_field *sql_parse_field(struct sql_parser *p)
+{
+    struct sql_field *field = sql_new(p->arena, 1, sizeof *field);
+    field->position = p->token.position;
+    field->name = sql_parse_name(p);
+    sql_parse_stored_type(p, field);
+    for (bool more = true; more;) {
+        more = parse_constraint(p, field);
+    }
+    if (field->not_null && field->nullable) {
+        sql_fail_at(p->arena->context, field->position, "42601",
+                    "conflicting NULL/NOT NULL declarations for column \"%s\"", field->name);
+    }
+    return field;
+}
+
+static const struct {
+    const char *name;
+    const char *word; /* also with an s at the end */
+    uint64_t ms;
+} period_units[] = {
+    {"d", "day", 86400000},
+    {"h", "hour", 3600000},
+    {"m", "minute", 60000},
+    {"s", "second", 1000},
+    {"ms", "millisecond", 1},
+    {"min", "minute", 60000},
+    {"w", "week", UINT64_C(7) * 86400000},
+    {"mon", "month", UINT64_C(30) * 86400000},
+    {"y", "year", UINT64_C(365) * 86400000},
+};
+
+static uint64_t period_unit_ms(const char *unit)
+{
+    for (size_t i = 0; i < SQL_COUNT(period_units); i++) {
+        size_t size = strlen(period_units[i].word);
+        if (strcasecmp(unit, period_units[i].name) == 0 ||
+            (strncasecmp(unit, period_units[i].word, size) == 0 &&
+             (unit[size] == 0 || strcasecmp(unit + size, "s") == 0))) {
+            return period_units[i].ms;
+        }
+    }
+    return 0;
+}
+
+uint64_t sql_parse_period(struct sql_parser *p)
+{
+    (void)(sql_accept(p, "=") || sql_accept(p, "to"));
+    sql_accept(p, "interval");
+    struct sql_token token = sql_advance(p);
+    char *end = NULL;
+    uint64_t count = strtoull(token.text, &end, 10);
+    const char *unit = end + strspn(end, " ");
+    if (token.kind == SQL_TOKEN_NUMBER && *unit == 0 && p->token.kind == SQL_TOKEN_WORD &&
+        period_unit_ms(p->token.text) > 0) {
+        unit = sql_advance(p).text;
+    }
+    uint64_t ms = 0;
+    if (!isdigit((uint8_t)token.text[0]) ||
+        (period_unit_ms(unit) == 0 && (count > 0 || *unit != 0)) ||
+        __builtin_mul_overflow(count, period_unit_ms(unit), &ms)) {
+        sql_fail_at(p->arena->context, token.position, "22023", "invalid period \"%.40s\"",
+                    token.text);
+        sql_hint(p->arena->context, "Write a whole number and one of the units ms, s, m, h, d, w, "
+                                    "mon and y, such as 30d. 0 keeps rows for ever.");
+    }
+    return ms;
+}
+
+void sql_print_period(uint64_t ms, struct buf *out)
+{
+    size_t unit = 0;
+    while (ms % period_units[unit].ms != 0) {
+        unit++;
+    }
+    buf_printf(out, "%" PRIu64 "%s", ms / period_units[unit].ms, period_units[unit].name);
+}
+
+const char *sql_parse_ignored_clause(struct sql_parser *p)
+{
+    if (sql_accept(p, "partition interval")) {
+        sql_parse_period(p);
+        return "PARTITION INTERVAL";
+    }
+    if (sql_accept(p, "activetime")) {
+        sql_parse_period(p);
+        return "ACTIVETIME";
+    }
+    if (sql_accept(p, "comment")) {
+        sql_accept(p, "=");
+        sql_parse_string(p);
+        return "COMMENT";
+    }
+    if (sql_accept(p, "with hash (")) {
+        sql_parse_integer(p);
+        sql_expect(p, ")");
+        return "WITH HASH";
+    }
+    return NULL;
+}

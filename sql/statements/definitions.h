@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the statements that define databases and tables share. */
+#ifndef TIDEMARK_SQL_STATEMENTS_DEFINITIONS_H
+#define TIDEMARK_SQL_STATEMENTS_DEFINITIONS_H
+
+#include "sql/catalog/sql_catalog.h"
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_statement_kind.h"
+
+enum { SQL_DEFAULT_PRECISION = 6 };
+
+/* A column or tag as a statement declares it. */
+struct sql_field {
+    const char *name;
+    uint32_t position;
+    enum value_type type;
+    uint32_t size_max;  /* 0: the largest */
+    uint32_t precision; /* of a timestamp: 3, 6 or 9; 0: not given */
+    bool not_null;
+    bool nullable; /* NULL is spelled out */
+    bool is_tag;
+    bool primary;
+    uint32_t rank; /* its place in the declaration, from 1; 0: columns come before tags */
+};
+
+/* --- definition_parser.c --- */
+
+void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field);
+struct sql_field *sql_parse_field(struct sql_parser *p); /* name, type and constraints */
+/* [=] 30d, 30 days or '30 days', in milliseconds. */
+uint64_t sql_parse_period(struct sql_parser *p);
+void sql_print_period(uint64_t ms, struct buf *out);
+/* Consumes one of KWDB's clauses that have no meaning here, and returns its name; else NULL. */
+const char *sql_parse_ignored_clause(struct sql_parser *p);
+
+/* --- definition_commands.c --- */
+
+void sql_notice_ignored(struct sql_execution *x, const char *clause); /* NULL is fine */
+/* Appends a ColumnDefinition or TagDefinition as that field of a message. */
+void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *field);
+/* Runs a command and releases its body. If the state refuses it with the code 'tolerated', returns
+ * false without an error. ERR_OK tolerates nothing. */
+bool sql_define(struct sql_execution *x, enum command_kind kind, struct buf *body, bool destructive,
+                enum err_code tolerated);
+/* Fails with the SQLSTATE that a refused definition has. */
+bool sql_fail_definition(struct sql_context *c, const struct err *e);
+/* Makes sure that a database exists, and creates the default database on first use. */
+bool sql_need_database(struct sql_execution *x, const char *name);
+/* The stored table in the context's catalog. If there is none, returns NULL after an error or, with
+ * 'if_exists', after a notice. */
+const struct table *sql_need_table(struct sql_execution *x, struct sql_table_name name,
+                                   bool if_exists);
+
+#endif

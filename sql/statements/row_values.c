@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Converts and checks single values, and appends them to a row writer. The common text forms are
+ * parsed here without allocation, and sql_input() judges all others. */
+#include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
+
+#include "proto/number_text.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "proto/wire.h"
+#include "sql/functions/sql_cast.h"
+#include "sql/statements/row_writer_state.h"
+#include "sql/types/sql_text.h"
+#include "sql/types/sql_time.h"
+
+enum { ITEM_HEADER_SIZE_MAX = 4, TIME_TEXT_SIZE_MIN = 19 };
+
+struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w)
+{
+    w->scratch_used = true;
+    return &w->scratch;
+}
+
+static void put_item(struct buf *b, uint32_t field, struct bytes item)
+{
+    if (item.size == 0 || item.size >= 0x80) {
+        wire_put_item(b, field, item);
+        return;
+    }
+    uint8_t *at = row_extend(b, item.size + 2);
+    at[0] = (uint8_t)(field << 3 | WIRE_BYTES);
+    at[1] = (uint8_t)item.size;
+    memcpy(at + 2, item.data, item.size);
+}
+
+static bool put_tag(struct sql_row_writer *w, struct bytes text)
+{
+    put_item(&w->tags, PB_SERIES_TAGS_VALUES, text);
+    return true;
+}
+
+/* Tags travel in their text form. */
+static bool put_tag_word(struct sql_row_writer *w, const struct row_field *f, uint64_t word)
+{
+    char text[NUMBER_TEXT_SIZE];
+    if (f->stored == VALUE_BOOL) {
+        return put_tag(w, bytes_str(word != 0 ? "true" : "false"));
+    }
+    bool negative = f->stored != VALUE_UINT64 && (int64_t)word < 0;
+    size_t at = sizeof text;
+    for (uint64_t rest = negative ? 0 - word : word; rest > 0 || at == sizeof text; rest /= 10) {
+        text[--at] = (char)('0' + (rest % 10));
+    }
+    if (negative) {
+        text[--at] = '-';
+    }
+    return put_tag(w, bytes_of(text + at, sizeof text - at));
+}
+
+static inline bool put_word(struct sql_row_writer *w, struct row_field *f, uint64_t word)
+{
+    if (f->is_tag) {
+        return put_tag_word(w, f, word);
+    }
+    if (f->stored == VALUE_BOOL) {
+        *row_extend(&f->values, 1) = (uint8_t)word;
+    } else {
+        bytes_put_u64(row_extend(&f->values, 8), word);
+    }
+    w->size += 8;
+    return true;
+}
+
+static bool put_real(struct sql_row_writer *w, struct row_field *f, double real)
+{
+    float narrow = f->stored == VALUE_FLOAT ? (float)real : 0;
+    if (f->is_tag) {
+        char text[NUMBER_TEXT_SIZE];
+        if (!isfinite(real)) {
+            return sql_fail(w->context, "22003", "tag \"%s\" must be a finite number", f->name);
+        }
+        return put_tag(w, bytes_str(f->stored == VALUE_FLOAT ? number_print_float(narrow, text)
+                                                             : number_print_double(real, text)));
+    }
+    if (f->stored == VALUE_FLOAT) {
+        uint32_t bits = 0;
+        memcpy(&bits, &narrow, sizeof bits);
+        bytes_put_u32(row_extend(&f->values, 4), bits);
+        w->size += 4;
+        return true;
+    }
+    uint64_t bits = 0;
+    memcpy(&bits, &real, sizeof bits);
+    return put_word(w, f, bits);
+}
+
+static bool put_long(struct sql_row_writer *w, struct row_field *f, struct bytes value)
+{
+    if (value.size > f->size_max) {
+        return sql_fail(w->context, "22001",
+                        "value too long for column \"%s\": it has %zu bytes, the limit is %u",
+                        f->name, value.size, f->size_max);
+    }
+    if (!f->is_tag) {
+        put_item(&f->values, PB_COLUMN_STRING_VALUES, value);
+        w->size += value.size + ITEM_HEADER_SIZE_MAX;
+        return true;
+    }
+    if (f->stored == VALUE_STRING) {
+        return put_tag(w, value);
+    }
+    struct buf hex = {0};
+    value_print_tag(VALUE_BYTES, value, &hex);
+    put_tag(w, buf_bytes(&hex));
+    buf_deinit(&hex);
+    return true;
+}
+
+static bool fail_time_range(struct sql_row_writer *w, const struct row_field *f)
+{
+    return sql_fail(w->context, "22008", "timestamp out of range for column \"%s\"", f->name);
+}
+
+static bool put_nanos(struct sql_row_writer *w, struct row_field *f, sql_wide nanos)
+{
+    sql_wide units = sql_floor_divide(nanos + (w->time_unit / 2), w->time_unit);
+    if (units <= INT64_MIN || units >= INT64_MAX ||
+        !sql_time_is_finite(sql_time_clamp(units * w->time_unit))) {
+        return fail_time_range(w, f);
+    }
+    return put_word(w, f, (uint64_t)(int64_t)units);
+}
+
+static bool put_time(struct sql_row_writer *w, struct row_field *f, int64_t code)
+{
+    if (code >= 0 && code < SQL_TIME_EXACT) {
+        /* Constant divisors become multiplications. */
+        int64_t units = w->time_unit == 1000 ? (code + 500) / 1000 : (code + 500000) / 1000000;
+        return put_word(w, f, (uint64_t)(w->time_unit == 1 ? code : units));
+    }
+    return sql_time_is_finite(code) ? put_nanos(w, f, sql_time_nanos(code)) : fail_time_range(w, f);
+}
+
+static bool put_epoch(struct sql_row_writer *w, struct row_field *f, int64_t count)
+{
+    if (put_nanos(w, f, (sql_wide)count * (w->time_unit == 1 ? 1 : 1000000))) {
+        return true;
+    }
+    sql_hint(w->context, "An integer counts %s since 1970. Use to_timestamp() for seconds.",
+             w->time_unit == 1 ? "nanoseconds" : "milliseconds");
+    return false;
+}
+
+static bool put_unsigned(struct sql_row_writer *w, struct row_field *f, const struct sql_numeric *x)
+{
+    x = sql_numeric_round(sql_row_writer_scratch(w), x, 0, SQL_ROUND_HALF_AWAY);
+    uint64_t word = 0;
+    bool overflow = x->kind != SQL_NUMERIC_FINITE || x->negative;
+    for (uint32_t i = x->count; i > 0 && !overflow; i--) {
+        overflow = __builtin_mul_overflow(word, UINT64_C(1000000000), &word) ||
+                   __builtin_add_overflow(word, x->limbs[i - 1], &word);
+    }
+    return overflow ? sql_fail(w->context, "22003",
+                               "value out of range for column \"%s\": it holds 0 to %" PRIu64,
+                               f->name, UINT64_MAX)
+                    : put_word(w, f, word);
+}
+
+static bool put_typed(struct sql_row_writer *w, struct row_field *f, union sql_value value)
+{
+    if (f->stored == VALUE_DOUBLE || f->stored == VALUE_FLOAT) {
+        return put_real(w, f, value.real);
+    }
+    if (f->stored == VALUE_TIMESTAMP) {
+        return put_time(w, f, value.integer);
+    }
+    if (value_is_long(f->stored)) {
+        return put_long(w, f, *value.text);
+    }
+    return f->stored == VALUE_UINT64 ? put_unsigned(w, f, value.numeric)
+                                     : put_word(w, f, (uint64_t)value.integer);
+}
+
+static bool counts_time(enum sql_type from, enum sql_type to)
+{
+    return to == SQL_TIMESTAMPTZ && from >= SQL_INT2 && from <= SQL_INT8;
+}
+
+bool sql_targets_accept(struct sql_context *c, const struct sql_targets *targets, size_t target,
+                        enum sql_type type)
+{
+    const struct sql_column *column = &targets->columns[target];
+    if (counts_time(type, column->type) ||
+        sql_cast_level(type, column->type) <= SQL_CAST_ASSIGNMENT) {
+        return true;
+    }
+    sql_fail(c, "42804", "column \"%s\" is of type %s but expression is of type %s", column->name,
+             sql_type_name(column->type), sql_type_name(type));
+    sql_hint(c, "Rewrite or cast the expression.");
+    return false;
+}
+
+bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type type,
+                        union sql_value value)
+{
+    struct row_field *f = &w->fields[target];
+    if (type == f->type) {
+        return put_typed(w, f, value);
+    }
+    if (counts_time(type, f->type)) {
+        return put_epoch(w, f, value.integer);
+    }
+    return sql_targets_accept(w->context, w->targets, target, type) &&
+           sql_cast(sql_row_writer_scratch(w), type, f->type, &value) && put_typed(w, f, value);
+}
+
+bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target)
+{
+    struct row_field *f = &w->fields[target];
+    if (f->not_null) {
+        return sql_row_writer_fail_null(w, f->name);
+    }
+    if (f->is_tag) {
+        w->tag_nulls[f->tag_position / 8] |= (uint8_t)(1U << (f->tag_position % 8));
+        w->has_null_tag = true;
+        return put_tag(w, bytes_str(""));
+    }
+    size_t row = w->row_count;
+    if (f->nulls.size <= row / 8) {
+        buf_put_zeros(&f->nulls, (row / 8) + 1 - f->nulls.size);
+    }
+    f->nulls.data[row / 8] |= (uint8_t)(1U << (row % 8));
+    if (value_is_long(f->stored)) {
+        return put_long(w, f, bytes_str(""));
+    }
+    return f->stored == VALUE_FLOAT ? put_real(w, f, 0) : put_word(w, f, 0);
+}
+
+/* --- text forms. Each returns false for a text that it leaves to sql_input(). --- */
+
+static bool read_integer(struct bytes text, int64_t *out)
+{
+    size_t start = text.size > 0 && text.data[0] == '-' ? 1 : 0;
+    int64_t value = 0;
+    if (text.size == start || text.size > 18) {
+        return false;
+    }
+    for (size_t i = start; i < text.size; i++) {
+        unsigned digit = text.data[i] - (unsigned)'0';
+        if (digit > 9) {
+            return false;
+        }
+        value = (value * 10) + digit;
+    }
+    *out = start > 0 ? -value : value;
+    return true;
+}
+
+/* Two digits; 100 or more if they are none. */
+static unsigned read_pair(const uint8_t *at)
+{
+    unsigned high = at[0] - (unsigned)'0';
+    unsigned low = at[1] - (unsigned)'0';
+    return high <= 9 && low <= 9 ? (high * 10) + low : 100;
+}
+
+static bool read_date(struct sql_row_writer *w, const uint8_t *at)
+{
+    if (memcmp(at, w->date, ROW_DATE_SIZE) == 0) {
+        return true;
+    }
+    unsigned century = read_pair(at);
+    unsigned year = read_pair(at + 2);
+    unsigned month = read_pair(at + 5);
+    unsigned day = read_pair(at + 8);
+    /* The centuries in which the code of a timestamp is its nanoseconds. */
+    if (century < 17 || century > 21 || year > 99 || at[4] != '-' || at[7] != '-' || month < 1 ||
+        month > 12 || day < 1 || (int)day > sql_days_in_month((century * 100) + year, (int)month)) {
+        return false;
+    }
+    memcpy(w->date, at, ROW_DATE_SIZE);
+    w->date_s = sql_days_of((century * 100) + year, (int)month, (int)day) * 86400;
+    return true;
+}
+
+/* Z, +HH or +HH:MM. */
+static bool read_offset(const uint8_t *at, size_t size, int64_t *seconds)
+{
+    if (size == 1 && at[0] == 'Z') {
+        return true;
+    }
+    if ((size != 3 && (size != 6 || at[3] != ':')) || (at[0] != '+' && at[0] != '-')) {
+        return false;
+    }
+    unsigned hours = read_pair(at + 1);
+    unsigned minutes = size == 6 ? read_pair(at + 4) : 0;
+    *seconds += (int64_t)((hours * 3600) + (minutes * 60)) * (at[0] == '+' ? -1 : 1);
+    return hours <= 15 && minutes <= 59;
+}
+
+/* 2024-01-02 03:04:05[.fraction][offset], also with a T. */
+static bool read_time(struct sql_row_writer *w, struct bytes text, int64_t *out)
+{
+    const uint8_t *at = text.data;
+    if (text.size < TIME_TEXT_SIZE_MIN || !read_date(w, at) || (at[10] != ' ' && at[10] != 'T') ||
+        at[13] != ':' || at[16] != ':') {
+        return false;
+    }
+    unsigned hour = read_pair(at + 11);
+    unsigned minute = read_pair(at + 14);
+    unsigned second = read_pair(at + 17);
+    int64_t seconds = w->date_s + (hour * 3600) + (minute * 60) + second;
+    int64_t nanos = 0;
+    size_t i = TIME_TEXT_SIZE_MIN;
+    if (i + 1 < text.size && at[i] == '.') {
+        uint32_t weight = 100000000;
+        for (i++; i < text.size && at[i] - (unsigned)'0' <= 9 && weight > 0; i++, weight /= 10) {
+            nanos += (int64_t)(at[i] - '0') * weight;
+        }
+    }
+    bool known = i < text.size ? read_offset(at + i, text.size - i, &seconds)
+                               : w->context->settings->zone == NULL;
+    *out = (seconds * SQL_SECOND) + nanos;
+    return known && hour <= 23 && minute <= 59 && second <= 59;
+}
+
+static bool read_double(struct bytes text, uint64_t *bits)
+{
+    struct number n = number_read(text);
+    *bits = n.word;
+    /* A zero with an exponent may be an underflow, which is an error. */
+    return n.type == NUMBER_FLOAT && n.size == text.size && (n.word << 1 != 0 || text.size <= 4);
+}
+
+bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text)
+{
+    struct row_field *f = &w->fields[target];
+    union sql_value value = {0};
+    uint64_t bits = 0;
+    if (f->stored == VALUE_DOUBLE && !f->is_tag && read_double(text, &bits)) {
+        return put_word(w, f, bits);
+    }
+    if (f->stored == VALUE_STRING) {
+        return put_long(w, f, text);
+    }
+    if (f->stored == VALUE_TIMESTAMP && read_time(w, text, &value.integer)) {
+        return put_time(w, f, value.integer);
+    }
+    if (f->type >= SQL_INT2 && f->type <= SQL_INT8 && read_integer(text, &value.integer) &&
+        value_word_is_valid(f->stored, (uint64_t)value.integer)) {
+        return put_word(w, f, (uint64_t)value.integer);
+    }
+    return sql_input(sql_row_writer_scratch(w), f->type, text, &value) && put_typed(w, f, value);
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Encodes rows of one table as write requests, and hands them to the transaction.
+ *
+ *   open ──► put each target in order ──► end_row ──► ... ──► finish ──► close
+ *
+ * Values are converted as by an assignment, checked against the table's definition, and appended
+ * directly in the form that the request has. Times are rounded to the table's precision. An integer
+ * that is assigned to a time counts milliseconds since 1970, or nanoseconds at precision 9.
+ *
+ * After a failure, which is in the context, only the close is allowed. */
+#ifndef TIDEMARK_SQL_STATEMENTS_SQL_ROW_WRITER_H
+#define TIDEMARK_SQL_STATEMENTS_SQL_ROW_WRITER_H
+
+#include "sql/catalog/sql_catalog.h"
+
+struct sql_transaction;
+
+/* The columns and tags that a statement gives values to. */
+struct sql_targets {
+    const struct table *table;
+    size_t count;
+    const size_t *indexes; /* as for sql_stored_column() */
+    const struct sql_column *columns;
+};
+
+/* Resolves a stored table and a list of names in it. An empty list means all columns. */
+bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sql_list names,
+                      struct sql_targets *out);
+/* Fails with 42804 unless a value of that type can be assigned to the target. */
+bool sql_targets_accept(struct sql_context *c, const struct sql_targets *targets, size_t target,
+                        enum sql_type type);
+
+struct sql_row_writer;
+
+/* Borrows all arguments until the close. */
+struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_transaction *t,
+                                           const struct sql_targets *targets);
+void sql_row_writer_close(struct sql_row_writer *w);
+
+bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target);
+bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type type,
+                        union sql_value value);
+/* The text form of a value of the target's type. 'text' is UTF-8 without zero bytes. */
+bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text);
+bool sql_row_writer_end_row(struct sql_row_writer *w);
+/* Hands over the remaining rows. */
+bool sql_row_writer_finish(struct sql_row_writer *w);
+
+/* Memory for values that are needed until the end of the current row. */
+struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w);
+uint64_t sql_row_writer_row_count(const struct sql_row_writer *w);
+/* The bytes of the requests that were handed over. It changes only between rows. */
+uint64_t sql_row_writer_size(const struct sql_row_writer *w);
+
+#endif

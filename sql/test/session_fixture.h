@@ -1,0 +1,347 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sessions on a tsdb on a fake disk, with a client that prints what it gets.
+ *
+ *   struct session_node node;
+ *   struct session_client c;
+ *   session_node_open(&node);
+ *   session_connect(&c, &node);
+ *   EXPECT_RUN(&c, "INSERT INTO m (time, host, rack) VALUES (1, 'c', 3); SELECT 1, NULL",
+ *              "INSERT 0 1\n1|NULL");
+ *
+ * The output has a line for each row, for the tag of each statement without a result, and for each
+ * report ("ERROR 42P01", "NOTICE 00000"). The node is at cluster version 2, and has the empty table
+ * d.m of tsdb/test/fixture.h. Sessions start in the database d. Now is 2024-01-02 03:04:05 UTC. */
+#ifndef TIDEMARK_SQL_TEST_SESSION_FIXTURE_H
+#define TIDEMARK_SQL_TEST_SESSION_FIXTURE_H
+
+#include "io/io_posix.h"
+#include "sql/session/sql_session.h"
+#include "sql/types/sql_text.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/test/fixture.h"
+
+struct session_node {
+    struct fixture store;
+    struct sql_memory_pool pool;
+    int64_t now_ns;
+    uint64_t monotonic_ms;
+    uint64_t tick_ms;     /* added to monotonic_ms by each reading */
+    size_t barrier_count; /* pins that were not stale */
+    size_t proposal_count;
+    size_t pinned_count;     /* views that are pinned now */
+    enum err_code failure;   /* of the next proposal, which then has no effect */
+    struct catalog *lagging; /* owned; what catalog() returns until the next barrier */
+    struct buf status;       /* the answer of cluster_status() */
+};
+
+struct session_client {
+    struct sql_session *session;
+    struct buf output;
+    bool described; /* the running statement has a result */
+    char tag[64];   /* of the last statement */
+    char message[SQL_ERROR_TEXT_SIZE];
+    char hint[SQL_ERROR_TEXT_SIZE];
+    char where[SQL_ERROR_TEXT_SIZE];
+    uint32_t position;
+    struct buf parameters;   /* "name=value\n" for each ParameterStatus */
+    struct bytes copy_input; /* what COPY FROM reads */
+    size_t copy_piece_size;  /* of each CopyData; 0: all at once */
+    bool copy_fails;         /* CopyFail in place of CopyDone */
+    struct buf copy_output;  /* of the last COPY TO */
+    bool gone;               /* rows and copied data are refused */
+};
+
+/* --- the backend --- */
+
+static int64_t session_node_now(void *self)
+{
+    return ((struct session_node *)self)->now_ns;
+}
+
+static uint64_t session_node_monotonic(void *self)
+{
+    struct session_node *n = self;
+    return n->monotonic_ms += n->tick_ms;
+}
+
+static struct catalog *session_node_catalog(void *self)
+{
+    struct session_node *n = self;
+    return n->lagging != NULL ? catalog_ref(n->lagging) : tsdb_catalog(n->store.db);
+}
+
+static struct settings *session_node_settings(void *self)
+{
+    return tsdb_settings(((struct session_node *)self)->store.db);
+}
+
+static enum err_code session_node_pin(void *self, bool stale, struct tsdb_view **out, struct err *e)
+{
+    struct session_node *n = self;
+    (void)e;
+    n->barrier_count += stale ? 0 : 1;
+    n->pinned_count++;
+    catalog_unref(n->lagging);
+    n->lagging = NULL;
+    *out = tsdb_view_pin(n->store.db);
+    return ERR_OK;
+}
+
+static void session_node_unpin(void *self, struct tsdb_view *view)
+{
+    ((struct session_node *)self)->pinned_count--;
+    tsdb_view_unpin(view);
+}
+
+static enum err_code session_node_result(struct session_node *n, enum err_code code, struct err *e)
+{
+    return code == ERR_OK ? code : err_set(e, code, "%s", n->store.result.text);
+}
+
+static enum err_code session_node_propose(void *self, enum command_kind kind, struct bytes body,
+                                          struct tsdb_result *out, struct err *e)
+{
+    struct session_node *n = self;
+    enum err_code code = n->failure;
+    n->failure = ERR_OK;
+    n->proposal_count++;
+    if (code != ERR_OK) {
+        return err_set(e, code, "injected");
+    }
+    code = apply_body(&n->store, kind, body);
+    *out = n->store.result;
+    return session_node_result(n, code, e);
+}
+
+static enum err_code session_node_set(void *self, const char *name, const char *value,
+                                      struct buf *note, struct err *e)
+{
+    struct session_node *n = self;
+    (void)note;
+    return session_node_result(n, set_setting(&n->store, name, value), e);
+}
+
+static enum err_code session_node_checkpoint(void *self, struct err *e)
+{
+    struct session_node *n = self;
+    return session_node_result(n, checkpoint(&n->store, NULL), e);
+}
+
+static enum err_code session_node_status(void *self, struct buf *answer, struct err *e)
+{
+    (void)e;
+    buf_put_bytes(answer, buf_bytes(&((struct session_node *)self)->status));
+    return ERR_OK;
+}
+
+UNUSED_OK static void session_node_open_at(struct session_node *n, uint32_t cluster_version)
+{
+    *n = (struct session_node){.store = fixture_open(false),
+                               .pool = {.limit = SIZE_MAX},
+                               .now_ns = INT64_C(1704164645000000000)};
+    if (cluster_version > 1) {
+        EXPECT_OK(raise_cluster_version(&n->store, cluster_version));
+    }
+}
+
+UNUSED_OK static void session_node_open(struct session_node *n)
+{
+    session_node_open_at(n, 2);
+}
+
+UNUSED_OK static void session_node_close(struct session_node *n)
+{
+    EXPECT_UINT(n->pinned_count, 0);
+    EXPECT_UINT(atomic_load(&n->pool.used), 0);
+    catalog_unref(n->lagging);
+    buf_deinit(&n->status);
+    fixture_close(&n->store);
+}
+
+/* --- the client --- */
+
+static bool session_client_describe(void *self, const struct sql_shape *shape)
+{
+    ((struct session_client *)self)->described = shape->returns_rows;
+    return true;
+}
+
+static bool session_client_rows(void *self, const struct sql_context *context,
+                                const struct sql_shape *shape, const struct sql_vector *columns,
+                                size_t count)
+{
+    struct session_client *c = self;
+    for (size_t row = 0; row < count; row++) {
+        for (size_t i = 0; i < shape->column_count; i++) {
+            buf_put(&c->output, "|", i > 0 ? 1 : 0);
+            if (sql_is_null(columns[i], row)) {
+                buf_printf(&c->output, "NULL");
+            } else {
+                sql_format(context, shape->columns[i].type, columns[i].values[row], &c->output);
+            }
+        }
+        buf_put_u8(&c->output, '\n');
+    }
+    return !c->gone;
+}
+
+static void session_client_complete(void *self, const char *tag)
+{
+    struct session_client *c = self;
+    (void)snprintf(c->tag, sizeof c->tag, "%s", tag != NULL ? tag : "EMPTY");
+    if (!c->described) {
+        buf_printf(&c->output, "%s\n", c->tag);
+    }
+    c->described = false;
+}
+
+static void session_client_report(void *self, const struct sql_report *r)
+{
+    struct session_client *c = self;
+    buf_printf(&c->output, "%s %s\n", r->severity, r->state);
+    (void)snprintf(c->message, sizeof c->message, "%s", r->message);
+    (void)snprintf(c->hint, sizeof c->hint, "%s", r->hint);
+    (void)snprintf(c->where, sizeof c->where, "%s", r->where);
+    c->position = r->position;
+    c->described &= !r->is_error;
+}
+
+static void session_client_parameter(void *self, const char *name, const char *value)
+{
+    struct session_client *c = self;
+    buf_printf(&c->parameters, "%s=%s\n", name, value);
+    buf_put_u8(&c->parameters, 0);
+    c->parameters.size--;
+}
+
+static bool session_client_copy_begin(void *self, bool in, bool binary, size_t column_count)
+{
+    (void)binary;
+    (void)column_count;
+    if (!in) {
+        buf_reset(&((struct session_client *)self)->copy_output);
+    }
+    return true;
+}
+
+static enum sql_copy_input session_client_copy_read(void *self, struct bytes *data)
+{
+    struct session_client *c = self;
+    if (c->copy_input.size == 0) {
+        *data = bytes_str("stopped by the test");
+        return c->copy_fails ? SQL_COPY_FAILED : SQL_COPY_DONE;
+    }
+    size_t size = c->copy_piece_size > 0 && c->copy_piece_size < c->copy_input.size
+                      ? c->copy_piece_size
+                      : c->copy_input.size;
+    *data = bytes_of(c->copy_input.data, size);
+    c->copy_input = bytes_of(c->copy_input.data + size, c->copy_input.size - size);
+    return SQL_COPY_DATA;
+}
+
+static bool session_client_copy_write(void *self, struct bytes row)
+{
+    struct session_client *c = self;
+    buf_put_bytes(&c->copy_output, row);
+    return !c->gone;
+}
+
+static void session_client_copy_end(void *self)
+{
+    struct session_client *c = self;
+    buf_put_u8(&c->copy_output, 0);
+    c->copy_output.size--;
+}
+
+/* c->session is NULL if the session was refused. */
+UNUSED_OK static void session_connect_with(struct session_client *c, struct session_node *n,
+                                           const struct sql_startup_parameter *parameters,
+                                           size_t count)
+{
+    const struct sql_backend backend = {.self = n,
+                                        .io = io_posix(),
+                                        .pool = &n->pool,
+                                        .now_ns = session_node_now,
+                                        .monotonic_ms = session_node_monotonic,
+                                        .catalog = session_node_catalog,
+                                        .settings = session_node_settings,
+                                        .pin = session_node_pin,
+                                        .unpin = session_node_unpin,
+                                        .propose = session_node_propose,
+                                        .set_setting = session_node_set,
+                                        .checkpoint = session_node_checkpoint,
+                                        .cluster_status = session_node_status};
+    const struct sql_client client = {.self = c,
+                                      .describe = session_client_describe,
+                                      .rows = session_client_rows,
+                                      .complete = session_client_complete,
+                                      .report = session_client_report,
+                                      .parameter = session_client_parameter,
+                                      .copy_begin = session_client_copy_begin,
+                                      .copy_read = session_client_copy_read,
+                                      .copy_write = session_client_copy_write,
+                                      .copy_end = session_client_copy_end};
+    *c = (struct session_client){0};
+    c->session = sql_session_open(&backend, &client, parameters, count);
+}
+
+UNUSED_OK static void session_connect(struct session_client *c, struct session_node *n)
+{
+    const struct sql_startup_parameter parameters[] = {{"user", "tester"}, {"database", "d"}};
+    session_connect_with(c, n, parameters, SQL_COUNT(parameters));
+    REQUIRE(c->session != NULL);
+}
+
+UNUSED_OK static void session_disconnect(struct session_client *c)
+{
+    sql_session_close(c->session);
+    buf_deinit(&c->output);
+    buf_deinit(&c->parameters);
+    buf_deinit(&c->copy_output);
+}
+
+/* The output since the last call, without its last newline. Valid until there is more. */
+UNUSED_OK static const char *session_output(struct session_client *c)
+{
+    c->output.size -= c->output.size > 0 ? 1 : 0;
+    buf_put_u8(&c->output, 0);
+    buf_reset(&c->output);
+    return (const char *)c->output.data;
+}
+
+UNUSED_OK static const char *session_run(struct session_client *c, const char *text)
+{
+    c->message[0] = 0;
+    sql_session_query(c->session, bytes_str(text));
+    return session_output(c);
+}
+
+UNUSED_OK static void session_expect(struct session_client *c, const char *text, const char *want,
+                                     struct test_place place)
+{
+    const char *got = session_run(c, text);
+    test_str(got, want, c->message[0] != 0 ? c->message : text, place);
+}
+
+#define EXPECT_RUN(c, text, want) session_expect((c), (text), (want), TEST_HERE(false))
+
+/* A node with one client. */
+struct session_fixture {
+    struct session_node node;
+    struct session_client client;
+};
+
+UNUSED_OK static struct session_client *session_fixture_open(struct session_fixture *f)
+{
+    session_node_open(&f->node);
+    session_connect(&f->client, &f->node);
+    return &f->client;
+}
+
+UNUSED_OK static void session_fixture_close(struct session_fixture *f)
+{
+    session_disconnect(&f->client);
+    session_node_close(&f->node);
+}
+
+#endif
