@@ -16,13 +16,13 @@ static const struct flag_definition global_flags[] = {
      .value_name = "ADDRESS,...",
      .default_value = "127.0.0.1:7070",
      .environment = "TIDEMARK_ENDPOINTS",
-     .help = "servers to ask, tried in turn; the leader is found from any of them"},
+     .help = "gRPC addresses of nodes, tried in order; any node leads the client to the leader"},
     {.name = "timeout",
      .type = FLAG_DURATION,
      .value_name = "TIME",
      .default_value = "10s",
      .environment = "TIDEMARK_TIMEOUT",
-     .help = "give up after this long without an answer",
+     .help = "how long to wait for a response",
      .min = 1,
      .max = UINT64_C(24) * 3600 * 1000},
     {.name = "format",
@@ -30,17 +30,17 @@ static const struct flag_definition global_flags[] = {
      .value_name = "FORMAT",
      .choices = "table|json|csv",
      .environment = "TIDEMARK_FORMAT",
-     .help = "form of the output; table on a terminal, else csv"},
+     .help = "output format; the default is table on a terminal and csv otherwise"},
     {.name = "database",
      .type = FLAG_TEXT,
      .value_name = "NAME",
-     .help = "database of the table; the table is then named without \"DB.\". Needed if the "
+     .help = "database of the table, which is then named without \"DB.\"; required if the "
              "database's name has a dot"},
     {.name = "quiet",
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_QUIET",
-     .help = "no messages and no progress on standard error, only errors"},
-    {.name = "help", .type = FLAG_SWITCH, .help = "say what the command does, and end"},
+     .help = "print no progress and no messages except errors"},
+    {.name = "help", .type = FLAG_SWITCH, .help = "describe the command and exit"},
 };
 
 const struct flag_definition *cli_global_flags(size_t *count)
@@ -127,7 +127,7 @@ static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
 {
     bool group = is_group(cli, w->text[0]);
     if (group && w->count == 1) {
-        (void)cli_usage(cli, "'%s' needs one more word", w->text[0]);
+        (void)cli_usage(cli, "'%s' needs one of these subcommands:", w->text[0]);
         help_group(cli->commands, cli->command_count, w->text[0], cli->err);
         return CLI_USAGE;
     }
@@ -152,7 +152,7 @@ static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
         (void)cli_usage(cli, "unknown command '%s%s%s'; did you mean '%s'?",
                         group ? w->text[0] : "", group ? " " : "", word, near);
     } else {
-        (void)cli_usage(cli, "unknown command '%s%s%s'; 'tidemark --help' lists them",
+        (void)cli_usage(cli, "unknown command '%s%s%s'; 'tidemark --help' lists the commands",
                         group ? w->text[0] : "", group ? " " : "", word);
     }
     mem_free(words);
@@ -205,10 +205,10 @@ static enum cli_exit check_arguments(struct cli *cli)
         return CLI_OK;
     }
     if (count > c->arguments_max) {
-        return cli_usage(cli, "'%s' is one argument too many for: tidemark %s %s",
+        return cli_usage(cli, "unexpected argument '%s'; usage: tidemark %s %s",
                          flag_argument(cli->flags, c->arguments_max), c->path, c->arguments);
     }
-    return cli_usage(cli, "missing argument: tidemark %s %s", c->path, c->arguments);
+    return cli_usage(cli, "missing argument; usage: tidemark %s %s", c->path, c->arguments);
 }
 
 /* argv without the words of the command. */
@@ -244,7 +244,7 @@ static enum cli_exit run_command(struct cli *cli, int argc, char **argv,
         code = c->run(cli);
     }
     if (!text_sink_flush(&cli->out) && code == CLI_OK) {
-        (void)fprintf(cli->err, "tidemark: standard output: cannot be written\n");
+        (void)fprintf(cli->err, "tidemark: cannot write to standard output\n");
         code = CLI_FAILED;
     }
     cluster_close(cli->cluster);
@@ -372,11 +372,11 @@ enum err_code cli_table_of(const struct cli *cli, const char *text, struct cli_t
         return cli_table_name(text, out, e);
     }
     if (database[0] == '\0' || text[0] == '\0') {
-        return err_set(e, ERR_INVALID, "the name of the database or of the table is empty");
+        return err_set(e, ERR_INVALID, "the database name or the table name is empty");
     }
     int size = snprintf(out->copy, sizeof out->copy, "%s.%s", database, text);
     if (size < 0 || (size_t)size >= sizeof out->copy) {
-        return err_set(e, ERR_INVALID, "the name of the database or of the table is too long");
+        return err_set(e, ERR_INVALID, "the database name or the table name is too long");
     }
     out->copy[strlen(database)] = '\0';
     out->database = out->copy;
@@ -452,7 +452,7 @@ enum cli_exit cli_fail(struct cli *cli, const struct err *e)
 enum cli_exit cli_fail_change(struct cli *cli, struct err *e, bool ambiguous)
 {
     if (ambiguous) {
-        (void)err_wrap(e, "an earlier attempt may have taken effect, look first");
+        (void)err_wrap(e, "an earlier attempt may have taken effect, so check before you retry");
     }
     return cli_fail(cli, e);
 }
@@ -462,6 +462,6 @@ enum cli_exit cli_done(struct cli *cli)
     if (text_sink_flush(&cli->out)) {
         return CLI_OK;
     }
-    print_error(cli, "standard output: cannot be written");
+    print_error(cli, "cannot write to standard output");
     return CLI_FAILED;
 }

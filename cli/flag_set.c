@@ -147,7 +147,7 @@ static enum err_code unknown_flag(const struct flag_set *f, const char *name, si
         return err_set(e, ERR_INVALID, "unknown flag --%.*s; did you mean --%s?", shown, name,
                        near);
     }
-    return err_set(e, ERR_INVALID, "unknown flag --%.*s", shown, name);
+    return err_set(e, ERR_INVALID, "unknown flag --%.*s; --help lists the flags", shown, name);
 }
 
 /* argv[*i] is a flag; leaves *i at the last word that belongs to it. */
@@ -200,7 +200,7 @@ static enum err_code take_all(struct flag_set *f, int argc, char **argv, struct 
         } else if (strcmp(argv[i], "-h") == 0 && find(f, "help", 4) != NULL) {
             code = add_value(find(f, "help", 4), "true", "-h", e);
         } else if (argv[i][1] != '-') {
-            code = err_set(e, ERR_INVALID, "unknown flag %s", argv[i]);
+            code = err_set(e, ERR_INVALID, "unknown flag %s; --help lists the flags", argv[i]);
         } else {
             code = take_flag(f, argc, argv, &i, e);
         }

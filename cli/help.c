@@ -89,7 +89,7 @@ static void put_global_flags(FILE *out)
 {
     size_t count = 0;
     const struct flag_definition *flags = cli_global_flags(&count);
-    (void)fprintf(out, "\nFor every command:\n");
+    (void)fprintf(out, "\nFlags for every command:\n");
     for (size_t i = 0; i < count; i++) {
         put_flag(out, &flags[i]);
     }
@@ -103,9 +103,10 @@ void help_overview(const struct cli_command *commands, size_t count, FILE *out)
         put_command(out, &commands[i]);
     }
     put_global_flags(out);
-    (void)fprintf(out, "\nExit codes: 0 done, 1 failed, 2 wrong usage, 3 unreachable or too late, "
-                       "4 unhealthy.\n"
-                       "'tidemark COMMAND --help' says more.\n");
+    (void)fprintf(out, "\n"
+                       "Exit codes: 0 success, 1 failure, 2 wrong usage, 3 unreachable or timed "
+                       "out, 4 unhealthy.\n"
+                       "Run 'tidemark COMMAND --help' for the details of a command.\n");
 }
 
 void help_group(const struct cli_command *commands, size_t count, const char *group, FILE *out)

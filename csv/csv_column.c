@@ -275,8 +275,8 @@ static enum err_code not_a_number(const struct csv_column *c, struct bytes text,
         return ERR_OK;
     }
     return err_set(e, ERR_INVALID,
-                   "column '%s': '%s' is no %s: use --missing if it marks a missing value, or drop "
-                   "the table and name a type with --types",
+                   "column '%s': '%s' is not a valid %s: use --missing if it marks a missing "
+                   "value, or drop the table and name a type with --types",
                    c->name, csv_name_shown(text).text, value_text_type_name(c->type));
 }
 

@@ -141,8 +141,7 @@ static enum err_code apply_type(struct builder *b, struct bytes item, struct err
     }
     b->layout->columns[field].type = value_text_type(type);
     if (b->layout->columns[field].type == 0) {
-        return err_set(e, ERR_INVALID,
-                       "--types: '%s' is no type of a column: use " VALUE_TEXT_TYPES,
+        return err_set(e, ERR_INVALID, "--types: '%s' is not a column type: use " VALUE_TEXT_TYPES,
                        csv_name_shown(type).text);
     }
     return ERR_OK;

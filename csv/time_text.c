@@ -346,7 +346,7 @@ enum err_code time_text_format(const char *text, struct time_format *out, struct
     if (strlen(text) >= TIME_TEXT_PATTERN_SIZE || !pattern_is_usable(text)) {
         return err_set(
             e, ERR_INVALID,
-            "'%s' is no time format: use auto, epoch_s, epoch_ms, epoch_us, epoch_ns, "
+            "'%s' is not a time format: use auto, epoch_s, epoch_ms, epoch_us, epoch_ns, "
             "rfc3339, ymd, dmy, mdy, serial, or a pattern of %%Y %%y %%m %%b %%d %%j %%a "
             "%%H %%I %%p %%M %%S %%f %%z %%Z %%F %%T",
             text);

@@ -96,7 +96,7 @@ static void on_message(void *context, struct bytes message)
     }
     const Tidemark__V1__WriteLinesResponse *r = (const Tidemark__V1__WriteLinesResponse *)answer;
     if (r->refused > 0) {
-        (void)err_set(failure, ERR_INVALID, "%" PRIu64 " of %" PRIu64 " lines were refused: %s",
+        (void)err_set(failure, ERR_INVALID, "%" PRIu64 " of %" PRIu64 " lines were rejected: %s",
                       r->refused, r->lines, r->n_refusals == 0 ? "" : r->refusals[0]->reason);
     }
     protobuf_c_message_free_unpacked(answer, NULL);
@@ -265,8 +265,8 @@ static enum err_code make_table(struct bench *b, struct err *e)
          * one that was there before, with rows that are not ours to drop. */
         if (code == ERR_EXISTS) {
             (void)err_wrap(e,
-                           "it would be dropped after the bench: write into it with --keep, or "
-                           "remove it with 'tidemark table drop %s.%s'",
+                           "the benchmark would drop an existing table: write into it with --keep, "
+                           "or remove it with 'tidemark table drop %s.%s'",
                            b->name.database, b->name.table);
         }
     }
@@ -525,20 +525,20 @@ static const struct flag_definition flags[] = {
      .default_value = "1000",
      .min = 1,
      .max = HOSTS_MAX,
-     .help = "that report; each is a series"},
+     .help = "number of simulated hosts; each is one series"},
     {.name = "duration",
      .type = FLAG_DURATION,
      .value_name = "TIME",
      .default_value = "1h",
      .min = FLEET_STEP_MS,
      .max = DURATION_MAX_MS,
-     .help = "that the data spans; a row per host and 10 s"},
+     .help = "time span of the data; each host has one row every 10 s"},
     {.name = "seed",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "1",
      .max = UINT32_MAX,
-     .help = "the same seed gives the same data"},
+     .help = "seed of the generated data; the same seed gives the same data"},
     {.name = "connections",
      .type = FLAG_UINT,
      .value_name = "N",
@@ -552,48 +552,53 @@ static const struct flag_definition flags[] = {
      .default_value = "16",
      .min = 1,
      .max = IN_FLIGHT_MAX,
-     .help = "requests under way at once, on each connection"},
+     .help = "concurrent requests on each connection"},
     {.name = "rows",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "1000",
      .min = 1,
      .max = ROWS_MAX,
-     .help = "rows of one request"},
+     .help = "rows in each request"},
     {.name = "rate",
      .type = FLAG_UINT,
      .value_name = "ROWS",
      .default_value = "0",
      .max = UINT32_MAX,
-     .help = "rows a second; 0: as many as go"},
+     .help = "rows per second, or 0 for no limit"},
     {.name = "protocol",
      .type = FLAG_CHOICE,
      .choices = "grpc|lines",
      .default_value = "grpc",
-     .help = "how rows are sent: as columns, or as lines of the line protocol"},
+     .help = "send rows as columns over gRPC, or as line protocol"},
     {.name = "queries",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "10",
      .max = QUERIES_MAX,
-     .help = "times that each question is asked after the load; 0: none is"},
+     .help = "how many times each query runs after the load, or 0 to skip the queries"},
     {.name = "table",
      .type = FLAG_TEXT,
      .value_name = "DB.TABLE",
      .default_value = "bench.cpu",
-     .help = "made for the bench, and dropped after it"},
-    {.name = "keep", .type = FLAG_SWITCH, .help = "leave the table; it may exist before"},
-    {.name = "lines", .type = FLAG_SWITCH, .help = "print the data as line protocol, ask nobody"},
+     .help = "the table to create, load and drop"},
+    {.name = "keep",
+     .type = FLAG_SWITCH,
+     .help = "keep the table afterwards, and accept an existing one"},
+    {.name = "lines",
+     .type = FLAG_SWITCH,
+     .help = "only print the data as line protocol, without connecting to a node"},
 };
 
 static const struct cli_command commands[] = {
     {.path = "bench",
      .arguments = "",
-     .summary = "measure how fast the cluster takes and finds the rows of a fleet of hosts",
+     .summary = "measure ingest and query speed with the metrics of simulated hosts",
      .details =
-         "  Each host reports 10 figures with two decimals, and has 10 tags. A request that\n"
-         "  fails counts as an error and is sent again until --timeout is over. Then come five\n"
-         "  questions, one at a time, each time about another host and other hours.",
+         "  Each host has 10 tags and reports 10 values with two decimals. A failed request "
+         "counts\n"
+         "  as an error and is retried until --timeout expires. After the load, five queries run\n"
+         "  one at a time, on varying hosts and time ranges.",
      .flags = flags,
      .flag_count = sizeof flags / sizeof flags[0],
      .run = run},

@@ -147,7 +147,7 @@ static void give_up(const struct trial *t, struct err *e)
         *e = t->response;
         explain(t->cluster, t->responder, e);
     }
-    (void)err_wrap(e, "gave up after %" PRIu64 " ms", t->cluster->timeout_ms);
+    (void)err_wrap(e, "timed out after %" PRIu64 " ms (--timeout)", t->cluster->timeout_ms);
     e->code = ERR_DEADLINE;
 }
 
@@ -171,7 +171,9 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
         t->responder = endpoint;
     }
     if (t->unreachable >= c->endpoints.given) {
-        (void)err_set(e, ERR_UNAVAILABLE, "no server can be reached: %s", outcome->message);
+        (void)err_set(e, ERR_UNAVAILABLE,
+                      "no node can be reached: %s; check that a node is running at --endpoints",
+                      outcome->message);
         return false;
     }
     bool named = outcome->leader[0] != '\0' && t->failures == 1;
@@ -297,7 +299,7 @@ static void run_stream(struct stream *s, uint64_t patience_ms)
         uint64_t quiet = s->working ? 0 : cluster_now_ms(c) - s->heard_ms;
         if (quiet >= (s->started ? c->timeout_ms : patience_ms)) {
             grpc_client_call_cancel(s->call);
-            end_stream(s, GRPC_DEADLINE_EXCEEDED, "nothing came in time");
+            end_stream(s, GRPC_DEADLINE_EXCEEDED, "the node sent nothing within the timeout");
             return;
         }
         uint64_t left = (s->started ? c->timeout_ms : patience_ms) - quiet;
@@ -387,7 +389,7 @@ enum err_code cluster_count_rows(struct cluster *c, struct bytes scan, uint64_t 
     struct row_count count = {0};
     enum err_code code = cluster_stream(c, &request, take_count, &count, e);
     if (code == ERR_OK && !count.done) {
-        code = err_set(e, ERR_CORRUPT, "the answer ended before its last message");
+        code = err_set(e, ERR_CORRUPT, "the node's response ended early");
     }
     *rows = count.rows;
     return code;
@@ -410,7 +412,7 @@ enum err_code cluster_unpack(const ProtobufCMessageDescriptor *type, struct byte
     *out = protobuf_c_message_unpack(type, NULL, packed.size,
                                      packed.size == 0 ? nothing : packed.data);
     if (*out == NULL) {
-        return err_set(e, ERR_CORRUPT, "the server's answer is no valid %s", type->name);
+        return err_set(e, ERR_CORRUPT, "the node's response is not a valid %s", type->name);
     }
     return ERR_OK;
 }
@@ -445,7 +447,7 @@ static enum err_code open_session(struct cluster *c, uint64_t *session, struct e
     }
     buf_deinit(&reply);
     if (code == ERR_OK && *session == 0) {
-        code = err_set(e, ERR_CORRUPT, "the answer names no session");
+        code = err_set(e, ERR_CORRUPT, "the node's response has no session id");
     }
     return code;
 }

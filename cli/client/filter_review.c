@@ -136,7 +136,9 @@ struct filter_doubt filter_review_condition(const char *text)
         return d;
     }
     if (find_second_filter((const char *)typed.data, &d)) {
-        note_value(&d, value, "a condition has no 'and' or 'or'; quote the value if it is meant");
+        note_value(
+            &d, value,
+            "a condition cannot contain 'and' or 'or'; quote the value if the word is part of it");
     } else if (quoted || is_one_of(value.data[0], "'\"")) {
         note_value(&d, value, "only a pair of quotes around the whole value is removed");
     } else if (is_one_of(value.data[0], "=<>~")) {

@@ -42,7 +42,7 @@ static enum err_code put_filter(const char *text, struct buf *out, struct err *e
 {
     const char *equals = strchr(text, '=');
     if (equals == NULL || equals == text) {
-        return err_set(e, ERR_INVALID, "--tags: '%.80s' is not TAG=VALUE,...", text);
+        return err_set(e, ERR_INVALID, "--tags: '%.80s' is not of the form TAG=VALUE,...", text);
     }
     size_t mark = wire_begin(out, PB_SCAN_REQUEST_TAGS);
     wire_put_bytes(out, PB_TAG_FILTER_TAG, bytes_of(text, (size_t)(equals - text)));

@@ -15,15 +15,20 @@
     {.name = "tags",                                                                               \
      .type = FLAG_LIST,                                                                            \
      .value_name = "TAG=VALUE,...",                                                                \
-     .help = "only series with one of these values (a comma in one: \\,); all given must "         \
+     .help = "only series whose tag has one of these values; write \\, for a comma in a value, "   \
+             "and TAG= for a missing tag; every --tags must match"                                 \
              "hold; TAG= where it has none"}
 
 #define ROW_SELECTION_FLAGS                                                                        \
     {.name = "from",                                                                               \
      .type = FLAG_TEXT,                                                                            \
      .value_name = "TIME",                                                                         \
-     .help = "first time, included: 2014-02-14T14:30:00Z, 2014-02-14, or a number since 1970"},    \
-        {.name = "until", .type = FLAG_TEXT, .value_name = "TIME", .help = "last time, excluded"}, \
+     .help = "start of the time range, inclusive: 2014-02-14T14:30:00Z, 2014-02-14 or a Unix "     \
+             "timestamp"},                                                                         \
+        {.name = "until",                                                                          \
+         .type = FLAG_TEXT,                                                                        \
+         .value_name = "TIME",                                                                     \
+         .help = "end of the time range, exclusive"},                                              \
         ROW_SELECTION_TAGS_FLAG
 
 /* What can be seen without the table. ERR_INVALID names the flag. */

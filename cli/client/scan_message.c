@@ -203,7 +203,7 @@ static enum err_code check_whole(const struct scan_message *m, struct err *e)
     }
     for (size_t i = 0; i < m->column_count; i++) {
         if (!column_fits(m, i)) {
-            return err_set(e, ERR_CORRUPT, "column '%s' has not a value for every row",
+            return err_set(e, ERR_CORRUPT, "column '%s' does not have a value for every row",
                            m->columns[i].name);
         }
     }
@@ -212,7 +212,7 @@ static enum err_code check_whole(const struct scan_message *m, struct err *e)
     }
     for (size_t i = 0; i < m->of_row_count; i++) {
         if (m->series_of_row[i] >= m->series_count) {
-            return err_set(e, ERR_CORRUPT, "a row of a series that is not there");
+            return err_set(e, ERR_CORRUPT, "a row refers to an unknown series");
         }
     }
     return ERR_OK;
@@ -236,7 +236,7 @@ enum err_code scan_message_read(struct scan_message *m, struct bytes message, st
         read_field(m, &in, &f);
     }
     if (in.bad) {
-        return err_set(e, ERR_CORRUPT, "the server's answer is no valid scan");
+        return err_set(e, ERR_CORRUPT, "the node's scan response is invalid");
     }
     return check_whole(m, e);
 }

@@ -97,7 +97,8 @@ enum err_code scan_put_condition(struct buf *request, const char *text, struct e
         put_condition(request, column, TIDEMARK__V1__COMPARISON__IS_NULL, (struct bytes){0});
         return ERR_OK;
     }
-    return err_set(e, ERR_INVALID, "'%.80s' is not like 'load > 90' or 'load is null'", text);
+    return err_set(e, ERR_INVALID, "'%.80s' is not a condition like 'load > 90' or 'load is null'",
+                   text);
 }
 
 /* --- aggregates --- */

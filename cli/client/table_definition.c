@@ -165,12 +165,13 @@ static enum err_code read_parts(const char *text, const char *form, const char *
                                 struct parts *out, struct err *e)
 {
     if (!split(text, out)) {
-        return err_set(e, ERR_INVALID, "'%.100s' is not %s", text, form);
+        return err_set(e, ERR_INVALID, "'%.100s' is not of the form %s", text, form);
     }
     out->type = value_text_sized_type(out->items[1], &out->size_max);
     if (out->type == 0) {
-        return err_set(e, ERR_INVALID, "'%.100s': '%.*s' is no type here: use " VALUE_TEXT_TYPES,
-                       text, out->items[1].size > 40 ? 40 : (int)out->items[1].size,
+        return err_set(e, ERR_INVALID,
+                       "'%.100s': '%.*s' is not a valid type; use " VALUE_TEXT_TYPES, text,
+                       out->items[1].size > 40 ? 40 : (int)out->items[1].size,
                        (const char *)out->items[1].data);
     }
     for (size_t i = 2; i < out->count; i++) {
@@ -179,7 +180,7 @@ static enum err_code read_parts(const char *text, const char *form, const char *
             memcpy(word, out->items[i].data, out->items[i].size);
         }
         if (!flag_is_choice(words, word)) {
-            return err_set(e, ERR_INVALID, "'%.100s' is not %s", text, form);
+            return err_set(e, ERR_INVALID, "'%.100s' is not of the form %s", text, form);
         }
     }
     return ERR_OK;
@@ -239,7 +240,7 @@ static enum err_code put_rename(struct buf *out, const char *text, struct err *e
 {
     size_t size = strcspn(text, "=");
     if (size == 0 || text[size] == '\0' || text[size + 1] == '\0') {
-        return err_set(e, ERR_INVALID, "'%.100s' is not NAME=NEW_NAME", text);
+        return err_set(e, ERR_INVALID, "'%.100s' is not of the form NAME=NEW_NAME", text);
     }
     wire_put_bytes(out, PB_ALTER_TABLE_REQUEST_RENAME, bytes_of(text, size));
     wire_put_str(out, PB_ALTER_TABLE_REQUEST_RENAME_TO, text + size + 1);
@@ -264,7 +265,7 @@ enum err_code table_read_retention(const char *text, uint64_t *ms, struct err *e
     uint64_t number = 0;
     bool bare = value_text_uint64(bytes_str(text), &number) && number != 0;
     if (bare || !value_text_duration_ms(bytes_str(text), ms)) {
-        return err_set(e, ERR_INVALID, "'%.100s' is not a duration with its unit, like 36h or 30d",
+        return err_set(e, ERR_INVALID, "'%.100s' is not a duration with a unit, like 36h or 30d",
                        text);
     }
     return ERR_OK;
@@ -331,8 +332,8 @@ enum err_code table_put_change(struct buf *request, const struct flag_set *flags
     }
     if (code == ERR_OK && count != 1) {
         code = err_set(e, ERR_INVALID,
-                       "one change at a time: --add-column, --add-tag, --drop, --rename, --widen "
-                       "or --retention");
+                       "give exactly one of --add-column, --add-tag, --drop, --rename, --widen and "
+                       "--retention");
     }
     return code;
 }

@@ -361,7 +361,9 @@ static enum cli_exit run_table_describe(struct cli *cli)
         if (lookup.table->retention_ms != 0) {
             (void)value_text_print_duration(lookup.table->retention_ms, retention);
         }
-        cli_note(cli, "version %" PRIu32 ", times have %u digits of a second, rows are kept for %s",
+        cli_note(cli,
+                 "schema version %" PRIu32
+                 ", timestamps have %u fractional digits, rows are kept for %s",
                  lookup.table->version, precision, retention);
     }
     table_lookup_deinit(&lookup);
@@ -373,7 +375,7 @@ static const struct flag_definition db_alter_flags[] = {
      .type = FLAG_TEXT,
      .value_name = "DURATION",
      .help =
-         "retention of tables that are created from now on; 0: none. Existing tables keep theirs"},
+         "default retention of new tables, or 0 for none; existing tables keep their retention"},
 };
 
 static const struct flag_definition db_list_flags[] = {
@@ -384,85 +386,86 @@ static const struct flag_definition db_create_flags[] = {
     {.name = "retention",
      .type = FLAG_TEXT,
      .value_name = "DURATION",
-     .help = "default retention of its tables, \"30d\"; without it rows are kept for ever"},
-    {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "it is fine if it is there already"},
+     .help = "default retention of its tables, such as 30d; without it, rows are kept forever"},
+    {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "succeed if it already exists"},
 };
 
 static const struct flag_definition db_drop_flags[] = {
-    {.name = "cascade", .type = FLAG_SWITCH, .help = "also its tables with all rows"},
-    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask (only a terminal is asked)"},
+    {.name = "cascade", .type = FLAG_SWITCH, .help = "also drop its tables and all their rows"},
+    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask for confirmation on a terminal"},
 };
 
 static const struct flag_definition table_create_flags[] = {
     {.name = "column",
      .type = FLAG_LIST,
      .value_name = "NAME:TYPE[:not_null]",
-     .help = "a column; types are int16, int32, int64, uint64, float32, double, bool, string, "
-             "varbytes, "
-             "timestamp; string(100) has at most 100 bytes"},
+     .help = "a column; the types are int16, int32, int64, uint64, float32, double, bool, string, "
+             "varbytes and timestamp; string(100) holds at most 100 bytes"},
     {.name = "tag",
      .type = FLAG_LIST,
      .value_name = "NAME:TYPE[:primary][:nullable]",
-     .help = "a tag; types as of columns; primary tags name a series and must have a "
-             "value unless nullable"},
+     .help = "a tag, with the same types as columns; the primary tags identify a series and need a "
+             "value unless they are nullable"},
     {.name = "timestamp",
      .type = FLAG_TEXT,
      .value_name = "NAME",
      .default_value = "ts",
-     .help = "name of the column with the time"},
+     .help = "name of the time column"},
     {.name = "precision",
      .type = FLAG_CHOICE,
      .choices = "3|6|9",
      .default_value = "3",
-     .help = "digits of a second that times have"},
+     .help = "fractional digits of timestamps: 3 for milliseconds, 6 for microseconds, 9 for "
+             "nanoseconds"},
     {.name = "retention",
      .type = FLAG_TEXT,
      .value_name = "DURATION",
-     .help = "how old rows may get before they expire, \"30d\"; 0: for ever; without it, as the "
-             "database says"},
+     .help = "age at which rows expire, such as 30d, or 0 to keep them forever; the default is the "
+             "database's retention"},
     {.name = "join-rows",
      .type = FLAG_SWITCH,
-     .help = "a row may come in parts: with ts.dedup.rule=override, too, a later one of its series "
-             "and time replaces only the values that it has"},
-    {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "it is fine if it is there already"},
+     .help = "allow partial rows: a later row with the same series and time replaces only the "
+             "values that it has, even with ts.dedup.rule=override"},
+    {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "succeed if it already exists"},
 };
 
 static const struct flag_definition table_alter_flags[] = {
     {.name = "add-column",
      .type = FLAG_TEXT,
      .value_name = "NAME:TYPE",
-     .help = "one more column, null in the rows that are there"},
+     .help = "add a column, which is null in existing rows"},
     {.name = "add-tag",
      .type = FLAG_TEXT,
      .value_name = "NAME:TYPE[:primary]",
-     .help = "one more tag, null of the series that are there"},
+     .help = "add a tag, which is null in existing series"},
     {.name = "drop",
      .type = FLAG_TEXT,
      .value_name = "NAME",
-     .help = "remove a column, or a tag that is not primary, with its values"},
+     .help = "drop a column or a non-primary tag, with its values"},
     {.name = "rename",
      .type = FLAG_TEXT,
      .value_name = "NAME=NEW_NAME",
-     .help = "give a column or tag another name"},
+     .help = "rename a column or tag"},
     {.name = "widen",
      .type = FLAG_TEXT,
      .value_name = "NAME:TYPE",
-     .help = "int16 to int32 or int64, int32 to int64, float32 to double (columns), a greater "
-             "size: string(200)"},
+     .help = "widen a type: int16 to int32 or int64, int32 to int64, float32 to double (columns "
+             "only), or a string to a larger size such as string(200)"},
     {.name = "version",
      .type = FLAG_UINT,
      .value_name = "N",
      .min = 1,
      .max = UINT32_MAX,
-     .help = "only if the table has this version (table describe shows it)"},
+     .help = "apply the change only if the table has this schema version, as shown by 'table "
+             "describe'"},
     {.name = "retention",
      .type = FLAG_TEXT,
      .value_name = "DURATION",
-     .help = "how old rows may get before they expire; 0: for ever. What has expired stays gone"},
+     .help = "age at which rows expire, or 0 to keep them forever; expired rows do not come back"},
 };
 
 static const struct flag_definition table_drop_flags[] = {
-    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask (only a terminal is asked)"},
+    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask for confirmation on a terminal"},
 };
 
 #define ONE_ARGUMENT .arguments_min = 1, .arguments_max = 1
@@ -471,7 +474,7 @@ static const struct cli_command db_commands[] = {
     {.path = "db create",
      .arguments = "NAME",
      ONE_ARGUMENT,
-     .summary = "make a database",
+     .summary = "create a database",
      .flags = db_create_flags,
      .flag_count = 2,
      .run = run_db_create},
@@ -485,13 +488,13 @@ static const struct cli_command db_commands[] = {
     {.path = "db drop",
      .arguments = "NAME",
      ONE_ARGUMENT,
-     .summary = "remove a database",
+     .summary = "drop a database",
      .flags = db_drop_flags,
      .flag_count = 2,
      .run = run_db_drop},
     {.path = "db list",
      .arguments = "",
-     .summary = "the databases",
+     .summary = "list the databases",
      .flags = db_list_flags,
      .flag_count = 1,
      .run = run_db_list},
@@ -501,7 +504,7 @@ static const struct cli_command table_commands[] = {
     {.path = "table create",
      .arguments = "DB.TABLE",
      ONE_ARGUMENT,
-     .summary = "make a table",
+     .summary = "create a table",
      .details = "  Example:\n    tidemark table create metrics.cpu --column usage:double "
                 "--tag host:string:primary",
      .flags = table_create_flags,
@@ -519,19 +522,19 @@ static const struct cli_command table_commands[] = {
     {.path = "table drop",
      .arguments = "DB.TABLE",
      ONE_ARGUMENT,
-     .summary = "remove a table with its rows",
+     .summary = "drop a table and its rows",
      .flags = table_drop_flags,
      .flag_count = 1,
      .run = run_table_drop},
     {.path = "table list",
      .arguments = "[DB]",
      .arguments_max = 1,
-     .summary = "the tables",
+     .summary = "list the tables",
      .run = run_table_list},
     {.path = "table describe",
      .arguments = "DB.TABLE",
      ONE_ARGUMENT,
-     .summary = "columns and tags of a table",
+     .summary = "show the columns and tags of a table",
      .run = run_table_describe},
 };
 

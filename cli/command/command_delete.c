@@ -125,7 +125,7 @@ static const struct flag_definition flags[] = {
     ROW_SELECTION_FLAGS,
     {.name = "yes",
      .type = FLAG_SWITCH,
-     .help = "do not count the rows first, and do not ask (only a terminal is asked)"},
+     .help = "do not count the rows and do not ask for confirmation on a terminal"},
 };
 
 static const struct cli_command commands[] = {
@@ -135,8 +135,9 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .summary = "delete rows of a table",
      .details =
-         "  Those of a time range and of series with given tags, as scan prints them. What is\n"
-         "  written after the delete stays.\n\n"
+         "  Deletes the rows that scan prints for the same --from, --until and --tags. Rows that\n"
+         "  are written after the delete are not affected.\n"
+         "\n"
          "  Example:\n"
          "    tidemark delete metrics.cpu --tags host=web1 --until 2026-01-01",
      .flags = flags,

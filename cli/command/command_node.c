@@ -97,8 +97,8 @@ static enum cli_exit run_add(struct cli *cli)
     tidemark__v1__add_node_request__init(&request);
     const char *peer = flag_text(cli->flags, "peer");
     if (peer == NULL || flag_text(cli->flags, "id") == NULL || !read_id(cli, &request.id)) {
-        return cli_usage(cli, "--id (16 hexadecimal digits) and --peer HOST:PORT are needed; the "
-                              "newcomer's 'tidemark status --local --format json' shows both");
+        return cli_usage(cli, "--id (16 hexadecimal digits) and --peer HOST:PORT are required; "
+                              "'tidemark status --local --format json' on the new node shows both");
     }
     request.name = (char *)(uintptr_t)cli_argument(cli, 0);
     request.peer_address = (char *)(uintptr_t)peer;
@@ -119,11 +119,12 @@ static enum cli_exit run_remove(struct cli *cli)
     tidemark__v1__remove_node_request__init(&request);
     request.name = (char *)(uintptr_t)cli_argument(cli, 0);
     if (!read_id(cli, &request.id)) {
-        return cli_usage(cli, "--id: up to 16 hexadecimal digits are needed");
+        return cli_usage(cli, "--id: expected up to 16 hexadecimal digits");
     }
     char question[200];
     (void)snprintf(question, sizeof question,
-                   "Remove node '%.80s'? Its directory can never be a member again.", request.name);
+                   "Remove node '%.80s'? It can rejoin only as a new node, without its data.",
+                   request.name);
     if (!flag_switch(cli->flags, "yes") && !cli_confirm(cli, question)) {
         cli_note(cli, "nothing was removed");
         return CLI_FAILED;
@@ -192,31 +193,31 @@ static enum cli_exit run_acknowledge(struct cli *cli)
 }
 
 static const struct flag_definition add_flags[] = {
-    {.name = "id", .type = FLAG_TEXT, .value_name = "ID", .help = "directory id of the newcomer"},
+    {.name = "id", .type = FLAG_TEXT, .value_name = "ID", .help = "id of the new node"},
     {.name = "peer",
      .type = FLAG_TEXT,
      .value_name = "HOST:PORT",
-     .help = "where other nodes reach the newcomer"},
+     .help = "peer address of the new node"},
 };
 
 static const struct flag_definition remove_flags[] = {
     {.name = "id",
      .type = FLAG_TEXT,
      .value_name = "ID",
-     .help = "directory id, when two nodes have the name"},
-    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask (only a terminal is asked)"},
+     .help = "id of the node, if two nodes have the same name"},
+    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask for confirmation on a terminal"},
 };
 
 static const struct cli_command commands[] = {
     {.path = "node list",
      .arguments = "",
-     .summary = "the members of the cluster",
+     .summary = "list the members of the cluster",
      .run = run_list},
     {.path = "node add",
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "let a new node in, as a spare",
+     .summary = "add a new node as a spare, which holds no data and does not vote",
      .flags = add_flags,
      .flag_count = 2,
      .run = run_add},
@@ -224,13 +225,13 @@ static const struct cli_command commands[] = {
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "make a node a voter, once it has caught up",
+     .summary = "make a node a voter once it has caught up",
      .run = run_promote},
     {.path = "node remove",
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "take a node out of the cluster",
+     .summary = "remove a node from the cluster",
      .flags = remove_flags,
      .flag_count = 2,
      .run = run_remove},
@@ -238,12 +239,12 @@ static const struct cli_command commands[] = {
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "give the seat of a lost directory to the new one of that name",
+     .summary = "replace a member that lost its data with the new node of the same name",
      .run = run_replace},
     {.path = "node transfer",
      .arguments = "[NAME]",
      .arguments_max = 1,
-     .summary = "hand leadership to a node; to the most up to date if none is named",
+     .summary = "transfer leadership to a node, by default the most up-to-date one",
      .run = run_transfer},
     {.path = "node acknowledge",
      .arguments = "",

@@ -43,12 +43,14 @@ static enum cli_exit run_man_page(struct cli *cli)
 static const struct cli_command commands[] = {
     {.path = "version",
      .arguments = "",
-     .summary = "what this program was built from",
+     .summary = "print the version and commit",
      .run = run_version},
     {.path = "completion bash",
      .arguments = "",
-     .summary = "print the script by which bash completes command lines",
-     .details = "  Add to ~/.bashrc:  source <(tidemark completion bash)",
+     .summary = "print the bash completion script",
+     .details =
+         "  The package installs this script. To load it yourself, add this line to ~/.bashrc:\n"
+         "    source <(tidemark completion bash)",
      .run = run_completion},
     {.path = "man-page",
      .arguments = "",

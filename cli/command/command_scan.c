@@ -312,7 +312,7 @@ static enum cluster_wish on_message(void *context, struct bytes message)
     }
     if (s->message.rows > 0 && !s->timeless &&
         s->message.columns[0].type != TIDEMARK__V1__TYPE__TIMESTAMP) {
-        (void)err_set(&s->failure, ERR_CORRUPT, "the server's answer has rows without a time");
+        (void)err_set(&s->failure, ERR_CORRUPT, "the node's response has rows without a time");
         return CLUSTER_STOP;
     }
     if (!s->started && s->message.index > 0) { /* the first one, of each server that is asked */
@@ -320,7 +320,8 @@ static enum cluster_wish on_message(void *context, struct bytes message)
         find_tag_places(s);
     }
     if (s->message.rows > 0 && !find_places(s)) {
-        (void)err_set(&s->failure, ERR_STATE, "the table has changed meanwhile, ask again");
+        (void)err_set(&s->failure, ERR_STATE,
+                      "the table was altered during the scan; run the scan again");
         return CLUSTER_STOP;
     }
     if (!s->started && (s->message.rows > 0 || s->message.done)) {
@@ -335,7 +336,7 @@ static enum cluster_wish on_message(void *context, struct bytes message)
         s->age_ms = s->message.age_ms;
     }
     if (s->cli->out.failed) {
-        (void)err_set(&s->failure, ERR_IO, "standard output: cannot be written");
+        (void)err_set(&s->failure, ERR_IO, "cannot write to standard output");
         return CLUSTER_STOP;
     }
     return s->started ? CLUSTER_GO_ON : CLUSTER_UNUSED;
@@ -393,14 +394,14 @@ static enum err_code run_request(struct scan *s, struct bytes message, struct er
         code = err_set(e, s->failure.code, "%s", s->failure.text);
     }
     if (code == ERR_OK && !s->done) {
-        code = err_set(e, ERR_CORRUPT, "the answer ended before its last message");
+        code = err_set(e, ERR_CORRUPT, "the node's response ended early");
     }
     end_output(s);
     if (code == ERR_OK && s->count_only) {
         put_count(s);
     }
     if (code != ERR_OK && s->started && !s->count_only) {
-        return err_wrap(e, "the rows above are not all");
+        return err_wrap(e, "the output is incomplete");
     }
     return code;
 }
@@ -415,7 +416,7 @@ static enum err_code scan_table(struct scan *s, struct err *e)
     const Tidemark__V1__TableDefinition *t = s->lookup.table;
     s->precision = t->precision == 0 ? 3 : t->precision;
     if (t->n_columns == 0 || s->precision > 9) {
-        return err_set(e, ERR_CORRUPT, "the server's definition of the table makes no sense");
+        return err_set(e, ERR_CORRUPT, "the node sent an invalid table definition");
     }
     struct buf request = {0};
     code = s->aggregate_count > 0 ? choose_aggregates(s, e) : choose_columns(s, e);
@@ -454,7 +455,9 @@ static enum err_code read_question(struct scan *s, struct err *e)
     }
     s->timeless = s->aggregate_count > 0 && flag_uint(flags, "bucket") == 0;
     if (s->aggregate_count > 0 && flag_text(flags, "columns") != NULL) {
-        return err_set(e, ERR_INVALID, "--columns: the answer has those of --aggregate");
+        return err_set(
+            e, ERR_INVALID,
+            "--columns cannot be combined with --aggregate, which determines the columns");
     }
     return ERR_OK;
 }
@@ -501,45 +504,46 @@ static const struct flag_definition flags[] = {
     {.name = "columns",
      .type = FLAG_TEXT,
      .value_name = "NAME,...",
-     .help = "only these columns, besides time and tags"},
+     .help = "print only these columns, in addition to the time and the tags"},
     {.name = "where",
      .type = FLAG_LIST,
      .value_name = "CONDITION",
-     .help = "only rows with 'load > 90', 'state = ok', 'load is not null'; all given must hold"},
+     .help = "only rows that match a condition such as 'load > 90', 'state = ok' or 'load is not "
+             "null'; every --where must match"},
     {.name = "aggregate",
      .type = FLAG_LIST,
      .value_name = "FUNCTION(COLUMN),...",
-     .help = "instead of rows their count, sum, avg, min, max, first, last or stddev"},
+     .help = "print aggregates instead of rows: count, sum, avg, min, max, first, last or stddev"},
     {.name = "group-by",
      .type = FLAG_TEXT,
      .value_name = "TAG,...",
-     .help = "aggregates for each value of these tags"},
+     .help = "group the aggregates by these tags"},
     {.name = "bucket",
      .type = FLAG_DURATION,
      .value_name = "TIME",
      .default_value = "0ms",
      .max = BUCKET_MS_MAX,
-     .help = "aggregates for each stretch of time: 10s, 1m, 1h"},
+     .help = "group the aggregates into time buckets of this width, such as 10s, 1m or 1h"},
     {.name = "fill",
      .type = FLAG_CHOICE,
      .choices = "null|previous|linear",
-     .help = "also buckets without rows: with no values, those of the bucket before, or between "
-             "those on both sides"},
+     .help = "also print empty buckets, and fill them with nulls, with the previous values or by "
+             "linear interpolation"},
     {.name = "order",
      .type = FLAG_CHOICE,
      .choices = "time|-time",
-     .help = "over all series by rising or (-time) falling time"},
+     .help = "sort the rows of all series by ascending (time) or descending (-time) time"},
     {.name = "last", .type = FLAG_SWITCH, .help = "only the newest row of each series"},
     {.name = "limit",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "0",
      .max = UINT64_MAX,
-     .help = "rows at most; 0: all"},
+     .help = "maximum number of rows, or 0 for all"},
     {.name = "stale",
      .type = FLAG_SWITCH,
-     .help = "what the asked node has now, without making sure that nothing newer was stored"},
-    {.name = "count", .type = FLAG_SWITCH, .help = "only how many rows there are"},
+     .help = "read the node's local data, which may lack the latest writes"},
+    {.name = "count", .type = FLAG_SWITCH, .help = "print only the number of rows"},
     {.name = "escape-formulas",
      .type = FLAG_SWITCH,
      .help = "in CSV, put ' before text that a spreadsheet would run as a formula"},
@@ -547,8 +551,8 @@ static const struct flag_definition flags[] = {
      .type = FLAG_CHOICE,
      .choices = "rfc3339|epoch",
      .default_value = "rfc3339",
-     .help = "times as text, or as a number in the table's unit (import: epoch_ms, epoch_us, "
-             "epoch_ns)"},
+     .help = "print times as text, or as Unix timestamps in the table's precision (import reads "
+             "those as epoch_ms, epoch_us or epoch_ns)"},
 };
 
 static const struct cli_command commands[] = {
@@ -558,11 +562,12 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .summary = "print the rows of a table",
      .details =
-         "  Series by series, by rising time within a series. --timeout is the longest silence.\n\n"
+         "  Rows are printed series by series, in time order within each series. --timeout limits\n"
+         "  the time without progress, not the whole scan.\n"
+         "\n"
          "  Examples:\n"
          "    tidemark scan metrics.cpu --tags host=web1,web2 --from 2026-01-01 --format csv\n"
-         "    tidemark scan metrics.cpu --aggregate 'avg(load),max(load)' --group-by host --bucket "
-         "1h\n"
+         "    tidemark scan metrics.cpu --aggregate 'avg(load)' --group-by host --bucket 1h\n"
          "    tidemark scan metrics.cpu --where 'load > 90' --order -time --limit 10",
      .flags = flags,
      .flag_count = sizeof flags / sizeof flags[0],

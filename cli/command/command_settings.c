@@ -145,15 +145,18 @@ static enum cli_exit run_reset(struct cli *cli)
 }
 
 static const struct flag_definition list_flags[] = {
-    {.name = "changed", .type = FLAG_SWITCH, .help = "only those that differ from their default"},
+    {.name = "changed",
+     .type = FLAG_SWITCH,
+     .help = "only settings that differ from their default"},
 };
 
 static const struct cli_command commands[] = {
     {.path = "settings list",
      .arguments = "[PREFIX]",
      .arguments_max = 1,
-     .summary = "the cluster's settings and their values",
-     .details = "  CSV and JSON also have scope, restart, changed_index and description.",
+     .summary = "list the cluster settings and their values",
+     .details = "  CSV and JSON output also have the fields scope, restart, changed_index and "
+                "description.",
      .flags = list_flags,
      .flag_count = 1,
      .run = run_list},
@@ -161,21 +164,22 @@ static const struct cli_command commands[] = {
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "everything about one setting",
+     .summary = "show one setting with its value, default and description",
      .run = run_get},
     {.path = "settings set",
      .arguments = "NAME VALUE",
      .arguments_min = 2,
      .arguments_max = 2,
      .summary = "change a setting on all nodes while they run",
-     .details = "  Times are written 500ms, 90s, 1m30s; sizes 64KiB, 16MiB. Says for how long "
-                "writes\n  had to wait for the change.",
+     .details =
+         "  Write durations as 500ms, 90s or 1m30s, and sizes as 64KiB or 16MiB. The output shows\n"
+         "  how long writes had to wait for the change.",
      .run = run_set},
     {.path = "settings reset",
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "back to the default",
+     .summary = "reset a setting to its default",
      .run = run_reset},
 };
 

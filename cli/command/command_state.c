@@ -141,8 +141,8 @@ static void ask_hash(struct hashes *h, struct node *node)
     enum err_code code =
         node->endpoint == ENDPOINTS_MAX
             ? err_set(&e, ERR_UNAVAILABLE,
-                      "it does not answer at %s: if it runs, add its address to --endpoints",
-                      node->address[0] != '\0' ? node->address : "any address that is known")
+                      "no response at %s; if the node is running, add its address to --endpoints",
+                      node->address[0] != '\0' ? node->address : "any known address")
             : cluster_ask_one(h->cli->cluster, node->endpoint, &call,
                               &tidemark__v1__state_hash_response__descriptor, &message, &e);
     buf_deinit(&packed);
@@ -234,7 +234,8 @@ static enum cli_exit judge(struct hashes *h)
     enum cli_exit exit = cli_done(h->cli);
     if (!together) {
         (void)err_set(&e, ERR_UNAVAILABLE,
-                      "the nodes never stood at one index: too many writes just now");
+                      "cannot compare the nodes: they were never at the same log index; retry when "
+                      "there are fewer writes");
         return cli_fail(h->cli, &e);
     }
     if (!equal) {
@@ -242,7 +243,9 @@ static enum cli_exit judge(struct hashes *h)
         return cli_fail(h->cli, &e);
     }
     if (reached < h->count) {
-        (void)err_set(&e, ERR_UNAVAILABLE, "%zu of %zu nodes could be asked", reached, h->count);
+        (void)err_set(&e, ERR_UNAVAILABLE,
+                      "the comparison is incomplete: only %zu of %zu nodes responded", reached,
+                      h->count);
         return cli_fail(h->cli, &e);
     }
     return exit;
@@ -267,12 +270,12 @@ static enum cli_exit run_hash(struct cli *cli)
 static const struct cli_command commands[] = {
     {.path = "checkpoint",
      .arguments = "",
-     .summary = "move rows from memory to disk on every node, so that the logs can be cut",
+     .summary = "write a checkpoint on every node, so that the logs can be truncated",
      .run = run_checkpoint},
     {.path = "hash",
      .arguments = "",
-     .summary = "compare the state of all nodes at one index",
-     .details = "  Exit code 1 when they differ, 3 when not every node could be asked.",
+     .summary = "compare the state of all nodes at one log index",
+     .details = "  Exits with 1 if the states differ, and with 3 if a node did not respond.",
      .run = run_hash},
 };
 

@@ -548,7 +548,7 @@ static enum cli_exit run_status(struct cli *cli)
     enum cli_exit exit = CLI_OK;
     bool watches = flag_switch(cli->flags, "watch");
     if (watches && flag_switch(cli->flags, "check")) {
-        return cli_usage(cli, "--check gives one exit code, --watch never ends: use one of them");
+        return cli_usage(cli, "--check cannot be combined with --watch, which never exits");
     }
     struct cluster *cluster = cli_cluster(cli, &exit);
     if (cluster == NULL) {
@@ -560,28 +560,33 @@ static enum cli_exit run_status(struct cli *cli)
 static const struct flag_definition flags[] = {
     {.name = "check",
      .type = FLAG_SWITCH,
-     .help = "exit code 4 unless there is a leader and all voters are reachable, whole, up to date "
-             "and have room on their disks; 3 when no endpoint answers"},
+     .help = "exit with 4 unless there is a leader and every voter is reachable, intact, up to "
+             "date and has free disk space; exit with 3 if no endpoint responds"},
     {.name = "local", .type = FLAG_SWITCH, .help = "only the node at the first endpoint"},
-    {.name = "logs", .type = FLAG_SWITCH, .help = "a line for each log of each node"},
-    {.name = "watch", .type = FLAG_SWITCH, .help = "again every second, until interrupted"},
+    {.name = "logs", .type = FLAG_SWITCH, .help = "print one line for each log of each node"},
+    {.name = "watch", .type = FLAG_SWITCH, .help = "repeat every second until interrupted"},
 };
 
 static const struct cli_command commands[] = {
     {.path = "status",
      .arguments = "",
-     .summary = "how the nodes are: role, term, commit, lag, health of their logs",
-     .details = "  lag   changes that the node has not applied yet, of all known to be committed\n"
-                "  log   ok; or damage: records and parts found bad since the start, and how many\n"
-                "        were filled, dropped as never committed, or wait for a whole copy\n"
-                "With --logs, a line for each log of each node:\n"
-                "  lsn, index            where it ends; what is synced; what the last checkpoint\n"
-                "                        holds and where a replay from it begins\n"
-                "  segments_current      files that hold what is behind the checkpoint\n"
-                "  segments_checkpoint   files that hold only what the checkpoint holds too\n"
-                "  segments_recycled     spare files, for new segments\n"
-                "  retained_by           for whom the log keeps what the checkpoint holds\n"
-                "JSON has everything that the nodes report.",
+     .summary = "show each node's role, term, commit index, lag and log health",
+     .details =
+         "  Columns:\n"
+         "    lag   committed entries that the node has not applied yet\n"
+         "    log   ok, or the corrupt records and parts found since the node started: how many\n"
+         "          were repaired (filled), were never committed (dropped), or wait for a copy\n"
+         "\n"
+         "  Columns with --logs:\n"
+         "    lsn, index            the end of the log, as a byte position and as an entry\n"
+         "    *_synced              how far the log would survive a power failure\n"
+         "    *_checkpoint          how far the latest checkpoint covers the log\n"
+         "    segments_current      files with entries after the checkpoint\n"
+         "    segments_checkpoint   files that the checkpoint covers\n"
+         "    segments_recycled     spare files for new segments\n"
+         "    retained_by           what keeps the log from being truncated\n"
+         "\n"
+         "  JSON output has every field that the nodes report.",
      .flags = flags,
      .flag_count = sizeof flags / sizeof flags[0],
      .run = run_status},

@@ -15,7 +15,7 @@ static enum err_code put_value(const char *text, struct buf *out, struct err *e)
 {
     const char *equals = strchr(text, '=');
     if (equals == NULL || equals == text) {
-        return err_set(e, ERR_INVALID, "'%.80s' is not TAG=VALUE", text);
+        return err_set(e, ERR_INVALID, "'%.80s' is not of the form TAG=VALUE", text);
     }
     size_t mark = wire_begin(out, PB_SET_TAGS_REQUEST_VALUES);
     wire_put_bytes(out, PB_TAG_VALUE_TAG, bytes_of(text, (size_t)(equals - text)));
@@ -85,7 +85,7 @@ static const struct flag_definition flags[] = {
     ROW_SELECTION_TAGS_FLAG,
     {.name = "yes",
      .type = FLAG_SWITCH,
-     .help = "do not ask (only a terminal is asked, and only without --tags)"},
+     .help = "do not ask for confirmation, which a terminal gets if --tags is missing"},
 };
 
 static const struct cli_command commands[] = {
@@ -93,8 +93,9 @@ static const struct cli_command commands[] = {
      .arguments = "DB.TABLE TAG=VALUE...",
      .arguments_min = 2,
      .arguments_max = 1 + LIMIT_TAGS_MAX,
-     .summary = "give series that exist new values of tags",
-     .details = "  Of tags that are not primary; TAG= takes the value away.\n\n"
+     .summary = "change the tag values of existing series",
+     .details = "  Only non-primary tags can change. TAG= removes the value.\n"
+                "\n"
                 "  Example:\n"
                 "    tidemark tags set metrics.cpu rack=7 --tags host=web1,web2",
      .flags = flags,

@@ -177,7 +177,7 @@ static enum cli_exit run_finalize(struct cli *cli)
 }
 
 static const struct flag_definition finalize_flags[] = {
-    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask (only a terminal is asked)"},
+    {.name = "yes", .type = FLAG_SWITCH, .help = "do not ask for confirmation on a terminal"},
 };
 
 static const struct cli_command commands[] = {

@@ -59,7 +59,8 @@ static enum err_code read_dialect(const struct flag_set *flags, struct csv_optio
     o->no_annotations = flag_switch(flags, "no-annotations");
     o->missing = flag_text(flags, "missing");
     if (o->no_header && (o->names == NULL || o->header_line != 0)) {
-        return err_set(e, ERR_INVALID, "--no-header needs --names, and excludes --header-line");
+        return err_set(e, ERR_INVALID,
+                       "--no-header requires --names and cannot be combined with --header-line");
     }
     if (o->data_line != 0 && o->data_line <= o->header_line) {
         return err_set(e, ERR_INVALID, "--data-line must come after --header-line");
@@ -105,13 +106,13 @@ static enum err_code read_table(const struct flag_set *flags, struct cli_table *
                                 struct csv_options *o, struct err *e)
 {
     if (flag_text(flags, "table") == NULL) {
-        return err_set(e, ERR_INVALID, "--table DATABASE.TABLE is needed");
+        return err_set(e, ERR_INVALID, "--table DATABASE.TABLE is required");
     }
     if (cli_table_name(flag_text(flags, "table"), table, e) != ERR_OK) {
         return err_wrap(e, "--table");
     }
     if (flag_list_count(flags, "tags") > 1) {
-        return err_set(e, ERR_INVALID, "--tags: all fields in one list, a,b");
+        return err_set(e, ERR_INVALID, "--tags takes one comma-separated list, such as a,b");
     }
     o->tags = flag_list_count(flags, "tags") == 0 ? NULL : flag_list_item(flags, "tags", 0);
     o->types = flag_text(flags, "types");
@@ -164,26 +165,28 @@ static const struct flag_definition flags[] = {
     {.name = "table",
      .type = FLAG_TEXT,
      .value_name = "DB.TABLE",
-     .help = "where the rows of a CSV file go"},
+     .help = "the table that receives the rows of a CSV file"},
     {.name = "lines",
      .type = FLAG_TEXT,
      .value_name = "DATABASE",
-     .help = "the file is line protocol; its measurements are tables of this database"},
+     .help = "read line protocol, and store its measurements as tables of this database"},
     {.name = "map",
      .type = FLAG_LIST,
      .value_name = "DB[/POLICY]=NAME",
-     .help =
-         "with --lines: the database for one database or retention policy of an InfluxDB export"},
+     .help = "with --lines: store one database or retention policy of an InfluxDB export in the "
+             "database NAME"},
     {.name = "create",
      .type = FLAG_SWITCH,
-     .help = "make database and table if they are missing, guessing types from the first rows"},
+     .help = "create the database and the table if they are missing, and infer the types from the "
+             "first rows"},
     {.name = "dry-run",
      .type = FLAG_SWITCH,
-     .help = "print what was understood and the first rows, and store nothing"},
+     .help = "print the detected format and the first rows, and store nothing"},
     {.name = "time-column",
      .type = FLAG_TEXT,
      .value_name = "FIELD,...",
-     .help = "field with the time, or its parts from year to second; found by default"},
+     .help = "the field with the time, or the fields with its parts from year to second; detected "
+             "by default"},
     {.name = "time-format",
      .type = FLAG_TEXT,
      .value_name = "FORMAT",
@@ -193,7 +196,8 @@ static const struct flag_definition flags[] = {
     {.name = "time-zone",
      .type = FLAG_TEXT,
      .value_name = "ZONE",
-     .help = "zone of times without an offset, such as Europe/Berlin or +02:00; else UTC"},
+     .help = "time zone of times without an offset, such as Europe/Berlin or +02:00; the default "
+             "is UTC"},
     {.name = "clock-change",
      .type = FLAG_CHOICE,
      .value_name = "RULE",
@@ -204,7 +208,7 @@ static const struct flag_definition flags[] = {
      .type = FLAG_CHOICE,
      .value_name = "UNIT",
      .choices = "ms|us|ns|3|6|9",
-     .help = "with --create: the table's precision; else that of the first rows"},
+     .help = "with --create: the precision of timestamps; inferred from the first rows by default"},
     {.name = "tags",
      .type = FLAG_LIST, /* given twice it is refused */
      .value_name = "FIELD,...",
@@ -212,11 +216,11 @@ static const struct flag_definition flags[] = {
     {.name = "types",
      .type = FLAG_TEXT,
      .value_name = "FIELD:TYPE,...",
-     .help = "with --create: types not to be guessed"},
+     .help = "with --create: types to use instead of the inferred ones"},
     {.name = "tag-value",
      .type = FLAG_LIST,
      .value_name = "TAG=VALUE",
-     .help = "a tag that is not in the file, the same for all rows"},
+     .help = "a tag that is not in the file and has the same value in all rows"},
     {.name = "skip", .type = FLAG_TEXT, .value_name = "FIELD,...", .help = "fields to leave out"},
     {.name = "missing",
      .type = FLAG_TEXT,
@@ -226,7 +230,7 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "CHAR",
      .default_value = "auto",
-     .help = "between fields: one character, or tab"},
+     .help = "the field separator: one character, or tab"},
     {.name = "decimal",
      .type = FLAG_CHOICE,
      .value_name = "MARK",
@@ -270,9 +274,7 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "NAME,...",
      .help = "names of the fields in order; an empty one keeps the header's"},
-    {.name = "exact-names",
-     .type = FLAG_SWITCH,
-     .help = "letter case counts when names are matched"},
+    {.name = "exact-names", .type = FLAG_SWITCH, .help = "match field names case-sensitively"},
     {.name = "keep-blanks", .type = FLAG_SWITCH, .help = "keep the blanks around unquoted values"},
     {.name = "keep-rows",
      .type = FLAG_SWITCH,
@@ -283,27 +285,28 @@ static const struct flag_definition flags[] = {
     {.name = "rejects",
      .type = FLAG_FILE,
      .value_name = "FILE",
-     .help = "write refused lines here as line,reason; else the first are shown"},
+     .help = "write rejected lines to this file as line,reason; without it, the first ones are "
+             "printed"},
     {.name = "max-rejects",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "0",
      .max = UINT64_MAX,
-     .help = "go on past so many refused lines"},
+     .help = "how many rejected lines to tolerate before the import stops"},
     {.name = "batch-rows",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "1000",
      .min = 1,
      .max = 10000,
-     .help = "rows of one write, at most"},
+     .help = "maximum number of rows in one write"},
     {.name = "in-flight",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "4",
      .min = 1,
      .max = WINDOW_BATCHES_MAX,
-     .help = "writes under way at once; rows that override each other stay in order"},
+     .help = "maximum number of concurrent writes; rows that override each other stay in order"},
 };
 
 static const struct cli_command commands[] = {
@@ -311,21 +314,23 @@ static const struct cli_command commands[] = {
      .arguments = "FILE",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "store the rows of a file, CSV or line protocol (- for standard input)",
+     .summary = "import a CSV or line protocol file (- for standard input)",
      .details =
          "  The dialect of a CSV file, its time column and the types of a new table are detected\n"
-         "  from the first MiB and printed. An ambiguous file is refused before any row is "
+         "  from the first MiB and printed. An ambiguous file is rejected before any row is "
          "stored.\n"
-         "  An empty field is null, and \"\" is an empty text.\n\n"
-         "  Lost writes are repeated with the same request id, so no row is lost or stored twice.\n"
-         "  Of rows with the same series and time, the last in the file stays. The import gives "
-         "up\n"
-         "  when nothing was acknowledged for --timeout (here one minute by default).\n\n"
-         "  With --lines the node reads the lines as it does over HTTP, and makes tables and "
-         "columns;\n"
-         "  of the flags --time-format (epoch_s, epoch_ms, epoch_us; else nanoseconds), --map,\n"
-         "  --rejects and --max-rejects count. An InfluxDB export of several databases keeps\n"
-         "  their names.\n\n"
+         "  An empty field is null, and \"\" is an empty string.\n"
+         "\n"
+         "  A failed write is retried with the same request id, so no row is lost or stored "
+         "twice.\n"
+         "  Among rows with the same series and time, the last one in the file wins. The import\n"
+         "  fails if no write is acknowledged for --timeout, which defaults to one minute here.\n"
+         "\n"
+         "  With --lines the node parses the lines as it does over HTTP, and creates tables and\n"
+         "  columns as needed. Only --time-format (epoch_s, epoch_ms, epoch_us or the default\n"
+         "  epoch_ns), --map, --rejects and --max-rejects apply. The databases of an InfluxDB\n"
+         "  export keep their names if there are several.\n"
+         "\n"
          "  Examples:\n"
          "    tidemark import --create --table metrics.cpu --tags host,core cpu.csv\n"
          "    tidemark import --lines metrics cpu.lines",

@@ -115,8 +115,9 @@ static enum err_code check_rejects(const struct import *m, struct err *e)
     return m->rejects.count <= m->rejects.count_max
                ? ERR_OK
                : err_set(e, ERR_INVALID,
-                         "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
-                         "); the other lines before are stored, and some after the last one",
+                         "stopped after %" PRIu64 " rejected lines (--max-rejects %" PRIu64
+                         "); the valid lines before the last rejected one are stored, and some "
+                         "after it may be",
                          m->rejects.count, m->rejects.count_max);
 }
 
@@ -410,14 +411,15 @@ enum cli_exit command_import_lines(struct cli *cli)
     const char *precision = precision_of(flag_text(cli->flags, "time-format"));
     enum cli_exit exit = CLI_OK;
     if (precision == NULL) {
-        return cli_usage(cli, "--time-format: times of lines are epoch_s, epoch_ms, epoch_us, "
-                              "or epoch_ns");
+        return cli_usage(
+            cli, "--time-format: with --lines, use epoch_s, epoch_ms, epoch_us or epoch_ns");
     }
     if (flag_text(cli->flags, "table") != NULL) {
-        return cli_usage(cli, "--table: the lines themselves name their tables");
+        return cli_usage(cli, "--table cannot be combined with --lines: each line names its table");
     }
     if (flag_text(cli->flags, "database") != NULL) {
-        return cli_usage(cli, "--database: the value of --lines names the database");
+        return cli_usage(
+            cli, "--database cannot be combined with --lines, whose value names the database");
     }
     if (!flag_is_set(cli->flags, "timeout")) {
         cli->timeout_ms = PATIENCE_MS;

@@ -128,7 +128,7 @@ void import_batch_reset(struct import_batch *b)
 static enum err_code not_a(struct bytes text, const struct import_column *c, const char *kind,
                            struct err *e)
 {
-    return err_set(e, ERR_INVALID, "%s '%s': '%.*s' is no %s", kind, c->name,
+    return err_set(e, ERR_INVALID, "%s '%s': '%.*s' is not a valid %s", kind, c->name,
                    text.size > 40 ? 40 : (int)text.size, (const char *)text.data,
                    value_text_type_name(c->type));
 }
@@ -142,7 +142,7 @@ static enum err_code check_text(struct bytes text, const struct import_column *c
                        c->name, text.size, size_max);
     }
     if (!utf8_is_valid(text)) {
-        return err_set(e, ERR_INVALID, "%s '%s': not UTF-8", kind, c->name);
+        return err_set(e, ERR_INVALID, "%s '%s': not valid UTF-8", kind, c->name);
     }
     return ERR_OK;
 }
@@ -254,7 +254,8 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
         out->text = text;
         return check_text(text, c, kind, e);
     default:
-        return err_set(e, ERR_UNSUPPORTED, "%s '%s' has a type that this program does not know",
+        return err_set(e, ERR_UNSUPPORTED,
+                       "%s '%s' has a type that this client does not know; upgrade the client",
                        kind, c->name);
     }
 }
@@ -447,7 +448,7 @@ enum err_code import_batch_add(struct import_batch *b, const struct csv_record *
     }
     size_t primary = make_key(b);
     if (b->key.size > LIMIT_SERIES_KEY_SIZE_MAX) {
-        return err_set(e, ERR_RANGE, "the tags together are too long");
+        return err_set(e, ERR_RANGE, "the combined size of the row's tags is over the limit");
     }
     uint64_t primary_hash = hash64(bytes_of(b->key.data, primary));
     uint8_t row[16];

@@ -141,8 +141,9 @@ static enum err_code find_table(struct import *m, struct err *e)
 {
     enum err_code code = table_lookup(m->cli, m->name, false, &m->lookup, e);
     if (code == ERR_NOT_FOUND) {
-        return flag_switch(m->cli->flags, "create") ? ERR_OK
-                                                    : err_wrap(e, "use --create to have it made");
+        return flag_switch(m->cli->flags, "create")
+                   ? ERR_OK
+                   : err_wrap(e, "the table does not exist (--create creates it)");
     }
     if (code != ERR_OK) {
         return code;
@@ -150,7 +151,8 @@ static enum err_code find_table(struct import *m, struct err *e)
     unsigned given = m->options.precision;
     code = import_plan_targets(m->lookup.table, &m->options, &m->targets, e);
     if (code == ERR_OK && given != 0 && given != m->options.precision) {
-        cli_note(m->cli, "--precision is ignored: the table exists, with %u digits of a second",
+        cli_note(m->cli,
+                 "--precision is ignored: the table already exists, with %u fractional digits",
                  m->options.precision);
     }
     return code;
@@ -186,7 +188,7 @@ static enum err_code create_table(struct import *m, Tidemark__V1__TableDefinitio
     }
     buf_deinit(&message);
     if (code != ERR_OK) {
-        return err_wrap(e, "create %s.%s", m->name->database, m->name->table);
+        return err_wrap(e, "cannot create table %s.%s", m->name->database, m->name->table);
     }
     code = table_lookup(m->cli, m->name, false, &m->lookup, e);
     if (code != ERR_OK) {
@@ -243,7 +245,7 @@ static enum err_code check_first_row(struct import *m, struct err *e)
     t = (struct trial){.reports_rejects = true};
     try_sample(m, &t);
     return err_set(e, ERR_INVALID,
-                   "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
+                   "stopped after %" PRIu64 " rejected lines (--max-rejects %" PRIu64
                    ") and no accepted row; the table was not created",
                    t.rejected, m->rejects.count_max);
 }
@@ -259,7 +261,7 @@ static enum err_code dry_run(struct import *m, struct err *e)
     if (t.rejected > m->rejects.count_max) {
         return err_set(e, ERR_INVALID,
                        "dry run: the import would stop after %" PRIu64
-                       " refused lines (--max-rejects %" PRIu64 "); nothing was stored",
+                       " rejected lines (--max-rejects %" PRIu64 "); nothing was stored",
                        t.rejected, m->rejects.count_max);
     }
     cli_note(m->cli, "dry run: checked the first %" PRIu64 " rows; nothing was stored",
@@ -397,13 +399,13 @@ static enum err_code pump(struct import *m, struct err *e)
     uint64_t stored = import_sender_counts(m->sender).rows_acknowledged;
     if (fill == FILL_REJECTED) {
         return err_set(e, ERR_INVALID,
-                       "stopped after %" PRIu64 " refused lines (--max-rejects %" PRIu64
-                       "); the rows before are stored: %" PRIu64 " up to line %" PRIu64,
+                       "stopped after %" PRIu64 " rejected lines (--max-rejects %" PRIu64
+                       "); rows stored: %" PRIu64 ", up to line %" PRIu64,
                        m->rejects.count, m->rejects.count_max, stored, m->line - 1);
     }
     struct err fault = {0};
     if (csv_source_status(m->source, &fault) != ERR_OK) {
-        return err_set(e, fault.code, "%s; the rows before are stored: %" PRIu64, fault.text,
+        return err_set(e, fault.code, "%s; rows stored before this error: %" PRIu64, fault.text,
                        stored);
     }
     return ERR_OK;

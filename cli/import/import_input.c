@@ -45,7 +45,7 @@ enum err_code import_input_read(struct import_input *in, struct bytes *piece, st
         got = read(in->fd, in->piece, sizeof in->piece);
     } while (got < 0 && errno == EINTR);
     if (got < 0) {
-        return err_set(e, ERR_IO, "the file can't be read: %s", strerror(errno));
+        return err_set(e, ERR_IO, "cannot read the file: %s", strerror(errno));
     }
     in->ended = got == 0;
     *piece = bytes_of(in->piece, (size_t)got);

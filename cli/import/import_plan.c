@@ -24,7 +24,7 @@ static enum err_code check_constants(const struct import_request *r, struct err 
 {
     for (size_t i = 0; i < r->constant_count; i++) {
         if (strchr(r->constants[i], '=') == NULL) {
-            return err_set(e, ERR_INVALID, "--tag-value: '%.80s' is not NAME=VALUE",
+            return err_set(e, ERR_INVALID, "--tag-value: '%.80s' is not of the form NAME=VALUE",
                            r->constants[i]);
         }
     }
@@ -122,7 +122,7 @@ static enum err_code precision_of(const Tidemark__V1__TableDefinition *t, unsign
 {
     *precision = t->precision == 0 ? 3 : t->precision;
     if (t->n_columns == 0 || *precision > 9) {
-        return err_set(e, ERR_CORRUPT, "the server's definition of the table makes no sense");
+        return err_set(e, ERR_CORRUPT, "the node sent an invalid table definition");
     }
     return ERR_OK;
 }
@@ -208,7 +208,7 @@ static enum err_code plan_tag(struct import_plan *p, const struct import_request
     size_t field = find_field(l, tag->name);
     const char *constant = find_constant(r, tag->name);
     if (field != IMPORT_NO_FIELD && constant != NULL) {
-        return err_set(e, ERR_INVALID, "--tag-value: the file has a field '%s' itself", tag->name);
+        return err_set(e, ERR_INVALID, "--tag-value: the file already has a field '%s'", tag->name);
     }
     bool given = field != IMPORT_NO_FIELD || constant != NULL;
     if (!given && tag->not_null) {

@@ -38,7 +38,7 @@ enum err_code import_rejects_close(struct import_rejects *r, struct err *e)
     text_sink_deinit(&r->sink);
     good = fclose(r->file) == 0 && good;
     r->file = NULL;
-    return good ? ERR_OK : err_set(e, ERR_IO, "--rejects: the file could not be written");
+    return good ? ERR_OK : err_set(e, ERR_IO, "--rejects: cannot write the file");
 }
 
 static void show(struct import_rejects *r, uint64_t line, const char *reason)
@@ -52,8 +52,8 @@ static void show(struct import_rejects *r, uint64_t line, const char *reason)
     }
     (void)fputc('\n', r->err);
     if (r->count == IMPORT_REJECTS_SHOWN && r->count_max > r->count) {
-        (void)fprintf(r->err,
-                      "more refused lines are counted, not shown; --rejects FILE keeps them\n");
+        (void)fprintf(r->err, "further rejected lines are counted but not shown; --rejects FILE "
+                              "records all of them\n");
     }
 }
 

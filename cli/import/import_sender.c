@@ -62,13 +62,13 @@ static enum err_code open_session(struct import_sender *s, struct err *e)
                 f.number == PB_OPEN_SESSION_RESPONSE_SESSION ? wire_uint(&c, &f) : s->session;
         }
         if (c.bad || s->session == 0) {
-            code = err_set(e, ERR_CORRUPT, "the answer names no session");
+            code = err_set(e, ERR_CORRUPT, "the node's response has no session id");
         }
     }
     buf_deinit(&message);
     buf_deinit(&answer);
     s->counts.sessions++;
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "open a session");
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "cannot open a write session");
 }
 
 enum err_code import_sender_open(const struct import_sender_options *options,
@@ -284,7 +284,7 @@ static enum err_code check_state(struct import_sender *s, struct err *e)
     uint64_t now = cluster_now_ms(s->options.cluster);
     if (!import_window_is_empty(s->window) && now - s->progress_ms > s->options.patience_ms) {
         (void)err_set(e, ERR_DEADLINE, "not acknowledged for %" PRIu64 " ms: %s",
-                      now - s->progress_ms, s->last.code == ERR_OK ? "no answer" : s->last.text);
+                      now - s->progress_ms, s->last.code == ERR_OK ? "no response" : s->last.text);
         return give_up(s, e->code, e);
     }
     return ERR_OK;

@@ -67,8 +67,8 @@ enum err_code import_promise_add(struct import_promise *p, int durability, uint6
     p->start = start != 0 ? start : p->start;
     return !lost ? ERR_OK
                  : err_set(e, ERR_UNKNOWN_OUTCOME,
-                           "the node has started again, and rows acknowledged before were on no "
-                           "disk yet: some may be lost, run the import again");
+                           "the node restarted before it had synced all acknowledged rows, so some "
+                           "may be lost; run the import again");
 }
 
 static void set_state(struct import_window *w, enum window_state next)
@@ -285,13 +285,13 @@ static void settle_lost_session(struct import_window *w)
     }
     if (some_uncertain(w)) {
         (void)err_set(&w->failure, ERR_UNKNOWN_OUTCOME,
-                      "the session was forgotten by the cluster; whether rows that were sent and "
-                      "not answered are stored can't be known");
+                      "the cluster no longer has this import's session, so it is unknown whether "
+                      "the unacknowledged rows are stored; run the import again");
         set_state(w, FAILED);
     } else if (w->promise.unsafe) {
         (void)err_set(&w->failure, ERR_UNKNOWN_OUTCOME,
-                      "the session was forgotten by the cluster, and rows acknowledged before "
-                      "were on no disk yet: some may be lost, run the import again");
+                      "the cluster lost this import's session before all acknowledged rows were "
+                      "synced, so some may be lost; run the import again");
         set_state(w, FAILED);
     } else {
         set_state(w, SESSION_NEEDED);

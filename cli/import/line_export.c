@@ -71,7 +71,8 @@ enum err_code line_export_map(struct line_export *x, const char *mapping, struct
     size_t size = equals == NULL ? 0 : (size_t)(equals - mapping);
     size_t slash = strcspn(mapping, "/");
     if (size == 0 || equals[1] == '\0' || slash == 0 || slash + 1 == size) {
-        return err_set(e, ERR_INVALID, "'%.100s' is not DATABASE=NAME or DATABASE/POLICY=NAME",
+        return err_set(e, ERR_INVALID,
+                       "'%.100s' is not of the form DATABASE=NAME or DATABASE/POLICY=NAME",
                        mapping);
     }
     struct mapping m = {.database = bytes_of(mapping, slash < size ? slash : size),
@@ -240,7 +241,8 @@ static enum marker take_marker(struct bytes *line)
 static enum line_export_kind set_context(char dst[NAME_SIZE], struct bytes name, struct err *e)
 {
     if (name.size >= NAME_SIZE || memchr(name.data, 0, name.size) != NULL) {
-        (void)err_set(e, ERR_INVALID, "a context needs a name of at most %d bytes", NAME_SIZE - 1);
+        (void)err_set(e, ERR_INVALID, "a CONTEXT line needs a name of at most %d bytes",
+                      NAME_SIZE - 1);
         return LINE_EXPORT_FATAL;
     }
     memcpy(dst, name.data, name.size);
@@ -258,7 +260,9 @@ static enum line_export_kind take_statements(struct line_export *x, struct bytes
             return LINE_EXPORT_REFUSED;
         }
         if (q.statement != INFLUX_CREATE_DATABASE && q.statement != INFLUX_CREATE_POLICY) {
-            (void)err_set(e, ERR_INVALID, "an import only creates databases and policies");
+            (void)err_set(
+                e, ERR_INVALID,
+                "unsupported statement: an import only creates databases and retention policies");
             return LINE_EXPORT_REFUSED;
         }
         struct source *s = find_source(x, q.database, q.policy, e);
@@ -367,8 +371,10 @@ enum err_code line_export_end_survey(struct line_export *x, struct err *e)
     enum err_code code = settle(x, e);
     for (size_t i = 0; i < x->mapping_count && code == ERR_OK; i++) {
         if (!x->mappings[i].used) {
-            code = err_set(e, ERR_INVALID, "--map '%.200s': the file has no rows of that source",
-                           (const char *)x->mappings[i].database.data);
+            code =
+                err_set(e, ERR_INVALID,
+                        "--map '%.200s': the file has no rows of that database or retention policy",
+                        (const char *)x->mappings[i].database.data);
         }
     }
     return code;

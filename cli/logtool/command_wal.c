@@ -59,7 +59,7 @@ static bool read_promise(struct log_place *p, const char *data_dir, enum wal_rol
     if (code == ERR_OK) {
         return p->extent.segment_last != 0;
     }
-    (void)err_wrap(&p->why, "judged by the log alone");
+    (void)err_wrap(&p->why, "missing first or last segments cannot be detected");
     return code != ERR_NOT_FOUND ||
            (io_exists(io_posix(), p->dir, &exists, NULL) == ERR_OK && exists);
 }
@@ -228,7 +228,7 @@ static bool has_enough(const struct dump *d)
 static void note_missing(void *context, const struct wal_problem *problem)
 {
     const struct dump *d = context;
-    cli_note(d->cli, "%s: %s: %" PRIu64 " (cut before it was read)", d->log, problem->what,
+    cli_note(d->cli, "%s: %s: %" PRIu64 " (truncated before it was read)", d->log, problem->what,
              problem->segment);
 }
 
@@ -507,14 +507,14 @@ static void summarize(struct verify *v, const struct logs *logs)
             continue;
         }
         cli_note(v->cli,
-                 "%s: %s: %u segments, %s to %s, %" PRIu64 " records whole, %" PRIu64
+                 "%s: %s: %u segments, %s to %s, %" PRIu64 " records intact, %" PRIu64
                  " torn (never acknowledged), %" PRIu64 " damaged, %" PRIu64 " unknown: %" PRIu64
                  " repaired, %" PRIu64 " settled, %" PRIu64 " problems left%s",
                  logs->items[i].name, v->problems[i] == 0 ? "ok" : "damaged", r->segments,
                  wal_lsn_text(r->lsn_first, first), wal_lsn_text(r->lsn_end, end), r->records_whole,
                  r->records_torn, r->records_damaged, r->records_unknown, v->repaired[i],
                  v->settled[i], v->problems[i],
-                 has_extent(&logs->items[i]) ? "" : " (judged by the log alone)");
+                 has_extent(&logs->items[i]) ? "" : " (expected segment range unknown)");
     }
 }
 
@@ -547,34 +547,37 @@ static const struct flag_definition dump_flags[] = {
     {.name = "index",
      .type = FLAG_TEXT,
      .value_name = "RANGE",
-     .help = "only records of these indexes: 7, 7..20, 7.. or ..20"},
+     .help = "only records with these indexes: 7, 7..20, 7.. or ..20"},
     {.name = "lsn",
      .type = FLAG_TEXT,
      .value_name = "RANGE",
-     .help = "only records at these positions: 0/16B3D80.."},
-    {.name = "term", .type = FLAG_TEXT, .value_name = "RANGE", .help = "only of these terms"},
+     .help = "only records at these log positions, such as 0/16B3D80.."},
+    {.name = "term",
+     .type = FLAG_TEXT,
+     .value_name = "RANGE",
+     .help = "only records of these Raft terms"},
     {.name = "vgroup",
      .type = FLAG_TEXT,
      .value_name = "RANGE",
-     .help = "only records with a write to one of these VGroups"},
+     .help = "only records that write to one of these VGroups (hash shards)"},
     {.name = "type",
      .type = FLAG_TEXT,
      .value_name = "TYPE",
-     .help = "only records of this kind (command, metadata, mark, drop, ...), or with a command "
-             "like write or create_table in them"},
+     .help = "only records of this kind (command, metadata, mark, drop, ...), or with a command of "
+             "this type, such as write or create_table"},
     {.name = "table",
      .type = FLAG_TEXT,
      .value_name = "DATABASE.TABLE",
-     .help = "only records with a command about this table"},
+     .help = "only records with a command for this table"},
     {.name = "limit",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "0",
      .max = UINT64_MAX,
-     .help = "records at most; 0: all"},
+     .help = "maximum number of records, or 0 for all"},
     {.name = "follow",
      .type = FLAG_SWITCH,
-     .help = "go on with what a running node writes, until interrupted"},
+     .help = "keep printing the records that a running node writes, until interrupted"},
 };
 
 static const struct cli_command commands[] = {
@@ -583,11 +586,11 @@ static const struct cli_command commands[] = {
      .arguments_min = 1,
      .arguments_max = 1,
      .summary = "print the records of a node's logs",
-     .details = "  DIR is a node's data directory (both logs) or the directory of one log. Nothing "
-                "is\n"
-                "  changed and no lock taken. Of a running node use --follow: its files are read\n"
-                "  along, records as they become whole; csv, or with --format json one document\n"
-                "  for each record. A large write stands in parts, which name no table.",
+     .details =
+         "  DIR is a node's data directory (both logs) or the directory of one log. The command\n"
+         "  changes nothing and takes no lock. For a running node use --follow, which prints each\n"
+         "  new record as a CSV line, or as a JSON document with --format json. A large write is\n"
+         "  stored in fragments, which name no table.",
      .arguments_are_files = true,
      .flags = dump_flags,
      .flag_count = sizeof dump_flags / sizeof dump_flags[0],
@@ -598,12 +601,14 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .summary = "check every record of a stopped node's logs",
      .details =
-         "  Lists everything that is not whole. State lost: missing now. repaired: the entry was\n"
-         "  fetched from another node and stands beside its old place. settled: a later record\n"
-         "  or a recovery mode has answered it. How far a log must reach is read from hard state\n"
-         "  and control file, also when DIR is raft/ or wal/ in a data directory. Exit code 0 "
-         "when\n"
-         "  nothing is lost, 1 when something is, or can't be told. Nothing is changed.",
+         "  Lists every record and segment that is not intact, with one of these states:\n"
+         "    lost       it is missing now\n"
+         "    repaired   the entry was fetched from another node and stored again\n"
+         "    settled    a later record or a recovery mode has dealt with the loss\n"
+         "\n"
+         "  The expected range of segments is read from the hard state and the control file, also\n"
+         "  when DIR is raft/ or wal/ in a data directory. The command changes nothing. It exits\n"
+         "  with 0 if nothing is lost, and with 1 if something is lost or may be.",
      .arguments_are_files = true,
      .run = run_verify},
 };

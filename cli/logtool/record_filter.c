@@ -82,7 +82,7 @@ enum err_code record_vgroups_read(const char *text, uint64_t *out, struct err *e
         *out |= i >= range.first && i <= range.last ? UINT64_C(1) << i : 0;
     }
     if (code == ERR_OK && text != NULL && *out == 0) {
-        return err_set(e, ERR_INVALID, "'%s' is no VGroup, they are 0 .. 63", text);
+        return err_set(e, ERR_INVALID, "'%s' is not a VGroup: use a number from 0 to 63", text);
     }
     return code;
 }

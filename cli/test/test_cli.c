@@ -112,10 +112,11 @@ TEST(cli, says_what_is_wrong_with_a_command_line)
     } cases[] = {
         {{"thingg", "show"}, "tidemark: unknown command 'thingg'; did you mean 'thing'?\n"},
         {{"thing", "shoow"}, "tidemark: unknown command 'thing shoow'; did you mean 'show'?\n"},
-        {{"frobnicate"}, "tidemark: unknown command 'frobnicate'; 'tidemark --help' lists them\n"},
+        {{"frobnicate"},
+         "tidemark: unknown command 'frobnicate'; 'tidemark --help' lists the commands\n"},
         {{"thing", "show", "a", "b"},
-         "tidemark: 'b' is one argument too many for: tidemark thing show [NAME]\n"},
-        {{"thing", "fail"}, "tidemark: missing argument: tidemark thing fail WHAT\n"},
+         "tidemark: unexpected argument 'b'; usage: tidemark thing show [NAME]\n"},
+        {{"thing", "fail"}, "tidemark: missing argument; usage: tidemark thing fail WHAT\n"},
         {{"thing", "show", "--limt", "3"},
          "tidemark: unknown flag --limt; did you mean --limit?\n"},
         {{"thing", "show", "--timeout", "0s"},
@@ -163,7 +164,7 @@ TEST(cli, help_is_data_when_asked_for_and_a_message_when_not)
     EXPECT_CONTAINS(r.out, "thing fail WHAT");
     r = RUN("thing");
     EXPECT_INT(r.code, CLI_USAGE);
-    EXPECT_CONTAINS(r.err, "'thing' needs one more word");
+    EXPECT_CONTAINS(r.err, "'thing' needs one of these subcommands:");
     EXPECT_CONTAINS(r.err, "thing fail WHAT");
 }
 
@@ -177,7 +178,7 @@ TEST(cli, output_that_cannot_be_written_is_a_failure)
     EXPECT_INT(cli_run(table, 3, 3, argv, &world), CLI_FAILED);
     char err[256];
     test_read_back(world.err, err, sizeof err);
-    EXPECT_CONTAINS(err, "standard output: cannot be written");
+    EXPECT_CONTAINS(err, "cannot write to standard output");
     (void)fclose(world.out);
 }
 

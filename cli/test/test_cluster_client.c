@@ -62,7 +62,7 @@ TEST(cluster_client, gives_up_at_once_when_nobody_is_there)
     struct cluster *c = cluster_at(endpoints, 60000);
     struct err e = {0};
     EXPECT_ERR(create(c, NULL, &e), ERR_UNAVAILABLE);
-    EXPECT_CONTAINS(e.text, "no server can be reached: connect to 127.0.0.1:");
+    EXPECT_CONTAINS(e.text, "no node can be reached: connect to 127.0.0.1:");
     cluster_close(c);
 }
 
@@ -218,7 +218,7 @@ TEST(cluster_client, gives_up_when_time_is_over)
     struct err e = {0};
     EXPECT_ERR(create(c, NULL, &e), ERR_DEADLINE);
     /* The last attempt may be cut short by the end of the time itself. */
-    EXPECT_CONTAINS(e.text, "gave up after 300 ms: ");
+    EXPECT_CONTAINS(e.text, "timed out after 300 ms (--timeout): ");
     cluster_close(c);
     fake_stop(f);
     EXPECT(fake_calls(f, "CreateDatabase") >= 2);
@@ -299,7 +299,7 @@ TEST(cluster_client, a_scan_that_is_counted_is_heard_to_its_end)
     EXPECT_OK(cluster_count_rows(c, (struct bytes){0}, &rows, &e));
     EXPECT_UINT(rows, 350);
     EXPECT_ERR(cluster_count_rows(c, (struct bytes){0}, &rows, &e), ERR_CORRUPT);
-    EXPECT_STR(e.text, "the answer ended before its last message");
+    EXPECT_STR(e.text, "the node's response ended early");
     cluster_close(c);
     fake_close(f);
 }
@@ -427,7 +427,8 @@ TEST(cluster_client, reports_a_live_node_before_a_dead_one)
         struct cluster *c = cluster_at(endpoints[i], 1000);
         struct err e = {0};
         EXPECT_ERR(create(c, NULL, &e), ERR_DEADLINE);
-        EXPECT_CONTAINS(e.text, "gave up after 1000 ms: UNAVAILABLE: no leader (node n1: 1 of 3");
+        EXPECT_CONTAINS(
+            e.text, "timed out after 1000 ms (--timeout): UNAVAILABLE: no leader (node n1: 1 of 3");
         cluster_close(c);
     }
     fake_close(f);

@@ -139,8 +139,8 @@ TEST(flag_set, the_last_of_a_flag_given_twice_counts)
 TEST(flag_set, says_what_is_wrong)
 {
     expect_refused(WORDS("--limt", "3"), "unknown flag --limt; did you mean --limit?");
-    expect_refused(WORDS("--zzzzzzzz"), "unknown flag --zzzzzzzz");
-    expect_refused(WORDS("-x"), "unknown flag -x");
+    expect_refused(WORDS("--zzzzzzzz"), "unknown flag --zzzzzzzz; --help lists the flags");
+    expect_refused(WORDS("-x"), "unknown flag -x; --help lists the flags");
     expect_refused(WORDS("--limit"), "--limit needs a value");
     expect_refused(WORDS("--limit", "11"), "--limit: '11' is not a number between 1 and 10");
     expect_refused(WORDS("--limit", "x"), "--limit: 'x' is not a number between 1 and 10");

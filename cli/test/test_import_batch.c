@@ -111,12 +111,12 @@ TEST(import_batch, a_refused_row_leaves_no_trace)
     static const struct {
         const char *line, *why;
     } cases[] = {
-        {"1,one,1,1,x,web,1", "column 'd': 'one' is no double"},
-        {"1,1,1.5,1,x,web,1", "column 'i': '1.5' is no int64"},
-        {"1,1,1,maybe,x,web,1", "column 'b': 'maybe' is no bool"},
-        {"1,1,1,1,\xff,web,1", "column 's': not UTF-8"},
+        {"1,one,1,1,x,web,1", "column 'd': 'one' is not a valid double"},
+        {"1,1,1.5,1,x,web,1", "column 'i': '1.5' is not a valid int64"},
+        {"1,1,1,maybe,x,web,1", "column 'b': 'maybe' is not a valid bool"},
+        {"1,1,1,1,\xff,web,1", "column 's': not valid UTF-8"},
         {"1,1,1,1,x,,1", "tag 'host' has no value"},
-        {"1,1,1,1,x,web,one", "tag 'rack': 'one' is no int64"},
+        {"1,1,1,1,x,web,one", "tag 'rack': 'one' is not a valid int64"},
     };
     struct import_batch *b = import_batch_open(&plan, 10);
     struct err e = {0};
@@ -339,7 +339,7 @@ TEST(import_batch, encodes_narrow_numbers_floats_and_bytes)
     EXPECT_OK(add_line(b, 2, "1,-32768,2147483647,21.57,\\x00ff,5,0.10", &e));
     EXPECT_OK(add_line(b, 3, "2,,,,,,.1", &e));
     EXPECT_ERR(add_line(b, 4, "3,32768,,,,,0.1", &e), ERR_INVALID);
-    EXPECT_STR(e.text, "column 'i16': '32768' is no int16");
+    EXPECT_STR(e.text, "column 'i16': '32768' is not a valid int16");
     EXPECT_ERR(add_line(b, 4, "3,,-2147483649,,,,0.1", &e), ERR_INVALID);
     EXPECT_ERR(add_line(b, 4, "3,,,1e39,,,0.1", &e), ERR_INVALID);
     EXPECT_ERR(add_line(b, 4, "3,,,,00,,0.1", &e), ERR_INVALID);

@@ -145,7 +145,7 @@ TEST(import_csv, a_contradiction_after_the_sample_stops_it_and_says_what_was_sto
         RUN(fake_endpoints(f), CREATE, "--batch-rows", "7", file_of(buf_bytes(&text)));
     EXPECT_INT(r->code, 1);
     EXPECT_CONTAINS(r->err, "line 22: column 'v': the decimal mark of '2,5'");
-    EXPECT_CONTAINS(r->err, "the rows before are stored: 20 up to line 21\n");
+    EXPECT_CONTAINS(r->err, "rows stored: 20, up to line 21\n");
     fake_stop(f);
     EXPECT_UINT(fake_row_count(f), 20);
     buf_deinit(&text);
@@ -169,7 +169,7 @@ TEST(import_csv, each_flag_reaches_the_reader)
         {"--line-ends=lf", "ts,site\r1,a\r", NULL, "carriage return"},
         {"--exact-names", "ts,Site\n1,a\n", NULL, "no field 'site'"},
         {"--keep-rows", "ts,site\n1,a\n,\n", NULL, "line 3: time"},
-        {"--no-header", "1,a\n", NULL, "--no-header needs --names"},
+        {"--no-header", "1,a\n", NULL, "--no-header requires --names"},
     };
     struct fake *f = started();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

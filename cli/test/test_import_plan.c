@@ -131,7 +131,7 @@ TEST(import_plan, refuses_a_constant_without_a_value)
     request.constants = constants;
     request.constant_count = 1;
     EXPECT(guess("ts,host\n", &e) == NULL);
-    EXPECT_STR(e.text, "--tag-value: 'novalue' is not NAME=VALUE");
+    EXPECT_STR(e.text, "--tag-value: 'novalue' is not of the form NAME=VALUE");
 }
 
 /* --- plans --- */
@@ -218,7 +218,7 @@ TEST(import_plan, a_constant_stands_in_for_a_tag)
     import_plan_deinit(&p);
     EXPECT_ERR(plan(&p, "ts,v,host", LIST("v:double"), LIST("host:string:primary"), &e),
                ERR_INVALID);
-    EXPECT_CONTAINS(e.text, "has a field 'host' itself");
+    EXPECT_CONTAINS(e.text, "already has a field 'host'");
     import_plan_deinit(&p);
     EXPECT_ERR(plan(&p, "ts,v", LIST("v:double"), LIST("other:string:primary"), &e), ERR_NOT_FOUND);
     import_plan_deinit(&p);

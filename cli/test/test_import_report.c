@@ -23,7 +23,8 @@ TEST(import_report, shows_the_first_refused_lines)
     EXPECT_OK(import_rejects_close(&r, &e));
     test_read_back(err, text, sizeof text);
     EXPECT_CONTAINS(text, "line 1: bad ?[2J\nline 2: bad\n");
-    EXPECT_CONTAINS(text, "line 20: bad\nmore refused lines are counted, not shown");
+    EXPECT_CONTAINS(text, "line 20: bad\n"
+                          "further rejected lines are counted but not shown");
     EXPECT(strstr(text, "line 21") == NULL);
 }
 

@@ -208,7 +208,7 @@ TEST(import_sender, a_forgotten_session_is_the_end_when_rows_were_on_no_disk)
         start(&f, 5000);
         EXPECT_ERR(send(&f, 20), i < 2 ? ERR_UNKNOWN_OUTCOME : ERR_OK);
         if (i < 2) {
-            EXPECT_CONTAINS(f.err.text, "some may be lost, run the import again");
+            EXPECT_CONTAINS(f.err.text, "some may be lost; run the import again");
         }
         end(&f);
     }
@@ -229,7 +229,7 @@ TEST(import_sender, a_new_start_of_a_node_alone_is_the_end_when_rows_were_on_no_
         start(&f, 5000);
         EXPECT_ERR(send(&f, 20), i < 1 ? ERR_UNKNOWN_OUTCOME : ERR_OK);
         if (i < 1) {
-            EXPECT_CONTAINS(f.err.text, "some may be lost, run the import again");
+            EXPECT_CONTAINS(f.err.text, "some may be lost; run the import again");
         }
         end(&f);
     }
@@ -257,7 +257,7 @@ TEST(import_sender, a_forgotten_session_is_the_end_when_an_outcome_is_not_known)
     start(&f, 5000);
     EXPECT_ERR(send(&f, 20), ERR_UNKNOWN_OUTCOME);
     EXPECT_CONTAINS(f.err.text, "lines ");
-    EXPECT_CONTAINS(f.err.text, "can't be known");
+    EXPECT_CONTAINS(f.err.text, "it is unknown whether");
     end(&f);
 }
 
@@ -327,7 +327,7 @@ TEST(import_sender, without_a_server_there_is_no_session)
     struct import_sender_options o = {
         .cluster = cluster, .plan = &plan, .in_flight = 1, .batch_rows = 1, .patience_ms = 100};
     EXPECT_ERR(import_sender_open(&o, &sender, &e), ERR_UNAVAILABLE);
-    EXPECT_CONTAINS(e.text, "open a session: no server can be reached");
+    EXPECT_CONTAINS(e.text, "cannot open a write session: no node can be reached");
     import_sender_close(NULL);
     cluster_close(cluster);
 }

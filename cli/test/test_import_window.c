@@ -298,7 +298,7 @@ TEST(import_window, a_new_start_ends_the_import_when_rows_were_on_no_disk)
     EXPECT(acknowledge(w, 3, SYNC, 9) == &batches[3]);
     EXPECT(import_window_failed(w, &e));
     EXPECT_INT(e.code, ERR_UNKNOWN_OUTCOME);
-    EXPECT_CONTAINS(e.text, "the node has started again");
+    EXPECT_CONTAINS(e.text, "the node restarted");
     import_window_close(w);
 }
 

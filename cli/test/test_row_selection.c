@@ -79,6 +79,6 @@ TEST(row_selection, says_which_flag_is_wrong)
     flag_set_close(flags);
     flags = open_flags(bad_tag, 2);
     EXPECT_ERR(row_selection_check(flags, &e), ERR_INVALID);
-    EXPECT_STR(e.text, "--tags: 'host' is not TAG=VALUE,...");
+    EXPECT_STR(e.text, "--tags: 'host' is not of the form TAG=VALUE,...");
     flag_set_close(flags);
 }

@@ -112,16 +112,16 @@ TEST(scan_message, refuses_what_does_not_fit_together)
 {
     make_message();
     put_column("short", DOUBLE, 3, doubles, 8);
-    expect_refused("column 'short' has not a value for every row");
+    expect_refused("column 'short' does not have a value for every row");
     make_message();
     put_column("few", STRING, 5, strings, 1);
-    expect_refused("column 'few' has not a value for every row");
+    expect_refused("column 'few' does not have a value for every row");
     make_message();
     put_column("other", DOUBLE, 2, integers, sizeof integers);
-    expect_refused("column 'other' has not a value for every row");
+    expect_refused("column 'other' does not have a value for every row");
     make_message();
     put_column("odd", 11, 3, doubles, sizeof doubles);
-    expect_refused("the server's answer is no valid scan");
+    expect_refused("the node's scan response is invalid");
     make_message();
     wire_put_bytes(&message, 5, bytes_of(of_row, 1));
     expect_refused("rows without a series");
@@ -138,7 +138,7 @@ TEST(scan_message, refuses_what_does_not_fit_together)
     put_series("a", "b");
     wire_put_bytes(&message, 5, bytes_of(nowhere, 2));
     wire_put_uint(&message, 7, 2);
-    expect_refused("a row of a series that is not there");
+    expect_refused("a row refers to an unknown series");
     buf_reset(&message);
     wire_put_uint(&message, 7, UINT64_MAX);
     expect_refused("too many rows in one message");

@@ -40,10 +40,11 @@ TEST(scan_query, a_condition_is_a_column_an_operator_and_a_value)
     EXPECT_STR(condition("s != x"), "s|2|x");
     EXPECT_STR(condition("load is null"), "load|7|");
     EXPECT_STR(condition("load IS NOT NULL "), "load|8|");
-    EXPECT_STR(condition("load"), "'load' is not like 'load > 90' or 'load is null'");
-    EXPECT_STR(condition("> 5"), "'> 5' is not like 'load > 90' or 'load is null'");
-    EXPECT_STR(condition(" is null"), "' is null' is not like 'load > 90' or 'load is null'");
-    EXPECT_STR(condition("a ! b"), "'a ! b' is not like 'load > 90' or 'load is null'");
+    EXPECT_STR(condition("load"), "'load' is not a condition like 'load > 90' or 'load is null'");
+    EXPECT_STR(condition("> 5"), "'> 5' is not a condition like 'load > 90' or 'load is null'");
+    EXPECT_STR(condition(" is null"),
+               "' is null' is not a condition like 'load > 90' or 'load is null'");
+    EXPECT_STR(condition("a ! b"), "'a ! b' is not a condition like 'load > 90' or 'load is null'");
 }
 
 /* "NAME;" of each, or the error. */

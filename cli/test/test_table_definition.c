@@ -86,9 +86,9 @@ TEST(table_definition, refuses_what_it_does_not_understand)
     }
     EXPECT_UINT(b.size, 0);
     EXPECT_ERR(table_put_column(&b, "v:money", &e), ERR_INVALID);
-    EXPECT_STR(e.text, "'v:money': 'money' is no type here: use " VALUE_TEXT_TYPES);
+    EXPECT_STR(e.text, "'v:money': 'money' is not a valid type; use " VALUE_TEXT_TYPES);
     EXPECT_ERR(table_put_tag(&b, "h", &e), ERR_INVALID);
-    EXPECT_STR(e.text, "'h' is not NAME:TYPE[:primary][:nullable]");
+    EXPECT_STR(e.text, "'h' is not of the form NAME:TYPE[:primary][:nullable]");
     buf_deinit(&b);
 }
 
@@ -169,7 +169,7 @@ TEST(table_definition, a_retention_without_a_unit_is_refused)
     enum err_code echo = ERR_OK;
     struct err e = {0};
     EXPECT(changed("--retention=30", NULL, &echo, &e) == NULL);
-    EXPECT_STR(e.text, "--retention: '30' is not a duration with its unit, like 36h or 30d");
+    EXPECT_STR(e.text, "--retention: '30' is not a duration with a unit, like 36h or 30d");
     EXPECT(changed("--retention=a month", NULL, &echo, &e) == NULL);
 }
 
@@ -178,12 +178,12 @@ TEST(table_definition, a_change_that_is_none_or_two_is_refused)
     enum err_code echo = ERR_OK;
     struct err e = {0};
     EXPECT(changed(NULL, NULL, &echo, &e) == NULL);
-    EXPECT_STR(e.text,
-               "one change at a time: --add-column, --add-tag, --drop, --rename, --widen or "
-               "--retention");
+    EXPECT_STR(
+        e.text,
+        "give exactly one of --add-column, --add-tag, --drop, --rename, --widen and --retention");
     EXPECT(changed("--drop=a", "--rename=b=c", &echo, &e) == NULL);
     EXPECT(changed("--rename=b", NULL, &echo, &e) == NULL);
-    EXPECT_STR(e.text, "--rename: 'b' is not NAME=NEW_NAME");
+    EXPECT_STR(e.text, "--rename: 'b' is not of the form NAME=NEW_NAME");
     EXPECT(changed("--rename=b=", NULL, &echo, &e) == NULL);
     EXPECT(changed("--widen=b", NULL, &echo, &e) == NULL);
     EXPECT(changed("--add-column=b:money", NULL, &echo, &e) == NULL);

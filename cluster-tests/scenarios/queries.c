@@ -133,7 +133,7 @@ TEST(queries, are_answered_from_memory_and_from_parts)
     EXPECT_CONTAINS(refused, "no avg of column \"state\", which is string");
     mem_free(refused);
     refused = ask(c, ASKED("scan", "d.cpu", "--where", "load"), 2);
-    EXPECT_CONTAINS(refused, "--where: 'load' is not like 'load > 90'");
+    EXPECT_CONTAINS(refused, "--where: 'load' is not a condition like 'load > 90'");
     mem_free(refused);
     cluster_close(c);
 }

@@ -94,7 +94,7 @@ TEST(salvage, rows_of_a_node_that_no_other_can_help_are_served_again)
     write_rows(c, 0, WRITES);
     (void)cluster_wait_healthy(c); /* node 0 has applied them all */
     EXPECT_INT(salvage(c, cluster_data_dir(saved, 0), &output), 1);
-    EXPECT_CONTAINS((const char *)output.data, "a node runs in ");
+    EXPECT_CONTAINS((const char *)output.data, "a node is running in ");
     for (size_t node = 0; node < cluster_size(c); node++) {
         cluster_kill(c, node);
     }

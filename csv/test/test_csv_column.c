@@ -47,7 +47,8 @@ TEST(csv_column, text_among_numbers_is_refused_until_a_flag_settles_it)
     EXPECT_CONTAINS(READ(file, 0)->rows, "line 3: column 'v' holds mostly numbers, but 'err'");
     EXPECT_CONTAINS(READ(file, .missing = "err")->rows, ":02|\n");
     EXPECT_CONTAINS(READ(file, .types = "v:string")->rows, ":02|err\n");
-    EXPECT_CONTAINS(READ(file, .rejects_max = 1)->rows, "line 3: column 'v': 'err' is no double");
+    EXPECT_CONTAINS(READ(file, .rejects_max = 1)->rows,
+                    "line 3: column 'v': 'err' is not a valid double");
 }
 
 TEST(csv_column, the_decimal_mark_comes_from_the_column_then_from_the_file)

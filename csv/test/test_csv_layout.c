@@ -38,7 +38,7 @@ TEST(csv_layout, names_that_do_not_fit_are_refused)
     EXPECT_CONTAINS(READ(file, .types = "zzzzzzzz:int64")->rows,
                     "its fields are 'ts', 'v', 'host'");
     EXPECT_STR(READ(file, .types = "host")->rows, "--types: 'host' is not NAME:TYPE");
-    EXPECT_CONTAINS(READ(file, .types = "v:decimal")->rows, "'decimal' is no type of a column");
+    EXPECT_CONTAINS(READ(file, .types = "v:decimal")->rows, "'decimal' is not a column type");
     EXPECT_CONTAINS(READ(file, .skip = "nothing")->rows, "--skip: the file has no field");
     EXPECT_STR(READ(file, .names = "a,b,c,d")->rows, "--names: the file has only 3 fields");
     EXPECT_CONTAINS(READ("ts,v,v\n1,2,3\n", 0)->rows, "line 1: the header names 'v' twice");

@@ -67,7 +67,7 @@ TEST(csv_source, a_contradiction_after_the_sample_is_a_bad_row)
     const struct reading *r = reading_of(buf_bytes(&text), &(struct csv_options){0}, 65536);
     EXPECT_CONTAINS(r->rows, "time: '01/14/2026' is not a time");
     EXPECT_CONTAINS(r->rows, "the decimal mark of '2,5'");
-    EXPECT_CONTAINS(r->rows, "'low' is no double: use --missing");
+    EXPECT_CONTAINS(r->rows, "'low' is not a valid double: use --missing");
     EXPECT_CONTAINS(r->rows, "'007' would be changed");
     EXPECT_CONTAINS(r->rows, "--skip field_3\n2026-01-14T00:00:00|\n");
     buf_deinit(&text);

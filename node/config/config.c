@@ -199,13 +199,13 @@ static enum err_code value_text(const struct config_option *option, const struct
     case TOML_INTEGER:
         if (!number) {
             return err_set(e, ERR_INVALID, "expected %s, not a number",
-                           option->kind == OPTION_SWITCH ? "true or false" : "a text in quotes");
+                           option->kind == OPTION_SWITCH ? "true or false" : "a quoted string");
         }
         buf_printf(text, "%" PRId64, entry->integer);
         break;
     case TOML_BOOLEAN:
         if (option->kind != OPTION_SWITCH) {
-            return err_set(e, ERR_INVALID, "expected a text in quotes, not true or false");
+            return err_set(e, ERR_INVALID, "expected a quoted string, not true or false");
         }
         buf_printf(text, "%s", entry->boolean ? "true" : "false");
         break;
@@ -321,7 +321,7 @@ static enum err_code derive(struct config *c, struct err *e)
         char text[sizeof c->name];
         memcpy(text, c->name, sizeof text);
         if (config_option_set(&config_options(&count)[name], text, c, e) != ERR_OK) {
-            return err_wrap(e, "--name is needed: the one made from advertise-peer");
+            return err_wrap(e, "set --name, because none can be derived from advertise-peer");
         }
     }
     c->name_given = !is_default(c, "name");
@@ -350,13 +350,15 @@ static enum err_code check_cluster(const struct config *c, struct err *e)
         return ERR_OK;
     }
     if (!is_reachable(c->advertise_peer)) {
-        return err_set(e, ERR_INVALID, "advertise-peer is needed: other nodes can't connect to %s",
+        return err_set(e, ERR_INVALID,
+                       "other nodes cannot connect to %s: set advertise-peer to the address at "
+                       "which they reach this node",
                        c->advertise_peer);
     }
     if (!is_reachable(c->advertise_client)) {
         return err_set(e, ERR_INVALID,
-                       "advertise-client is needed: clients sent here by another node can't "
-                       "connect to %s",
+                       "clients that another node redirects here cannot connect to %s: set "
+                       "advertise-client to the address at which they reach this node",
                        c->advertise_client);
     }
     for (size_t i = 0; i < c->peers.count; i++) {
@@ -365,8 +367,8 @@ static enum err_code check_cluster(const struct config *c, struct err *e)
         }
     }
     return err_set(e, ERR_INVALID,
-                   "peers does not hold this node's own address, %s: give every node the list of "
-                   "all, and its own as advertise-peer",
+                   "peers does not contain this node's address, %s: list all nodes in peers, and "
+                   "set advertise-peer to this node's entry in that list",
                    c->advertise_peer);
 }
 
@@ -518,21 +520,27 @@ void config_print_help(struct buf *out)
 {
     size_t count = 0;
     const struct config_option *options = config_options(&count);
-    buf_printf(out,
-               "tidemarkd runs one node of Tidemark, alone or in a cluster.\n\n"
-               "usage: tidemarkd [--OPTION VALUE | --OPTION=VALUE]...\n"
-               "       tidemarkd salvage SRC NEWDIR [--until ENTRY] [--name NAME] "
-               "[--wal-segment-size SIZE]\n"
-               "         takes what still checks in SRC, a damaged directory or a backup, into "
-               "a new cluster;\n"
-               "         of the logs, nothing behind ENTRY: what was before a mistake\n\n");
+    buf_printf(
+        out, "tidemarkd runs one node of Tidemark, either standalone or as a member of a cluster.\n"
+             "\n"
+             "usage: tidemarkd [--OPTION VALUE | --OPTION=VALUE]...\n"
+             "       tidemarkd salvage SRC NEWDIR [--until ENTRY] [--name NAME] "
+             "[--wal-segment-size SIZE]\n"
+             "\n"
+             "salvage copies the intact data of SRC, a damaged data directory or a backup, into "
+             "NEWDIR, which\n"
+             "starts a new cluster. With --until it leaves out the log entries after ENTRY.\n"
+             "\n"
+             "Options, with their defaults in brackets:\n");
     for (size_t i = 0; i < count; i++) {
         if (!options[i].hidden) {
             print_option_help(&options[i], out);
         }
     }
-    buf_printf(out, "\nEvery option above --config is also a variable (TIDEMARK_WAL_SEGMENT_SIZE) "
-                    "and a key of that\nfile (wal-segment-size). A flag counts before a variable, "
-                    "a variable before the file.\n"
-                    "TIDEMARK_CONFIG names the file, too.\n");
+    buf_printf(out,
+               "\n"
+               "Every option above --config is also a variable (TIDEMARK_DATA_DIR) and a key of "
+               "the configuration\n"
+               "file (data-dir). A flag overrides a variable, and a variable overrides the file.\n"
+               "TIDEMARK_CONFIG can name the file.\n");
 }

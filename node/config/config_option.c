@@ -42,44 +42,46 @@ static const char *const wal_levels[] = {
 /* In the order of --help. */
 static const struct config_option options[] = {
     {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
-     .help = "what people call this node; without it, a member keeps the name that it has"},
+     .help = "the name of this node; without this option, a member keeps its current name"},
     {"data-dir", OPTION_TEXT, FIELD(data_dir), .fallback = "tidemark-data", .value_help = "DIR",
-     .help = "where everything is kept"},
-    {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: one node alone",
-     .help = "peer addresses of all nodes that found the cluster, this one's own among them; the "
-             "same list on every node"},
+     .help = "the data directory; it is created if it is missing"},
+    {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
+     .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
+             "the same list"},
     {"listen-client", OPTION_ADDRESS, FIELD(listen_client), .fallback = "127.0.0.1:7070",
-     .help = "where programs and operators connect (gRPC)"},
+     .help = "the address for gRPC clients, such as the tidemark command"},
     {"advertise-client", OPTION_ADDRESS, FIELD(advertise_client), .fallback_help = "listen-client",
-     .help = "the same address as clients reach it"},
+     .help = "the address at which clients reach listen-client"},
     {"listen-peer", OPTION_ADDRESS, FIELD(listen_peer), .fallback = "127.0.0.1:7071",
-     .help = "where other nodes connect"},
+     .help = "the address for connections from other nodes"},
     {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
-     .help = "the same address as other nodes reach it, as it stands in their peers"},
+     .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
     {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
      .help = "where Prometheus, probes and load balancers connect (HTTP/1.1), or off; the default "
              "is left out when another program has it"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
-     .help = "size of one log file, a power of two from 4MiB to 1GiB; fixed when the data "
-             "directory is made"},
+     .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "
+             "directory is created"},
     {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
-     .help = "level of a new data directory of one node alone; later ts.wal.wal_level"},
+     .help = "the initial WAL level of a standalone node, which the setting ts.wal.wal_level "
+             "changes later"},
     {"recovery-mode", OPTION_CHOICE, FIELD(recovery_mode), .choices = wal_recovery_mode_names,
-     .fallback_help = "as stored by ts.wal.recovery_mode",
-     .help = "how a damaged local log is opened, for this start only"},
+     .fallback_help = "the setting ts.wal.recovery_mode",
+     .help = "how to recover a corrupt local WAL, for this start only"},
     {"recovery-grace", OPTION_DURATION, FIELD(recovery_grace_ms), .max = 24 * (uint64_t)HOUR_MS,
      .forever = true, .fallback = "10s",
      .help = "after a power failure, how long the node waits for all other voters before it votes "
              "without them; or forever"},
     {"message-size-max", OPTION_SIZE, FIELD(message_size_max), .min = 64 * LIMIT_KIB,
-     .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB", .help = "largest request of a client"},
+     .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB",
+     .help = "the maximum size of a client's request"},
     {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
-     .help = "how long a stop waits for open requests"},
+     .help = "how long a shutdown waits for open requests"},
     {"log-level", OPTION_CHOICE, FIELD(log_level), .choices = log_levels, .fallback = "info",
-     .help = "lines below it are left out"},
+     .help = "the lowest level of log lines to print"},
     {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",
-     .help = "of the lines on standard error"},
+     .help = "the format of the log on standard error"},
     {"test-small-segments", OPTION_SWITCH, FIELD(test_small_segments), .fallback = "false",
      .help = "lets wal-segment-size go down to 64KiB", .hidden = true},
     {"test-cluster-version", OPTION_NUMBER, FIELD(test_cluster_version), .min = CLUSTER_VERSION_MIN,
@@ -88,12 +90,12 @@ static const struct config_option options[] = {
     {"until", OPTION_NUMBER, FIELD(until), .min = 1, .max = UINT64_MAX, .fallback_help = "all",
      .help = "the last entry that salvage takes", .hidden = true, .flag_only = true},
     {"config", OPTION_TEXT, FIELD(file), .fallback_help = "none", .value_help = "FILE",
-     .help = "a TOML file with any of the options above as keys", .flag_only = true},
+     .help = "a TOML file that sets any of the options above", .flag_only = true},
     {"print-config", OPTION_SWITCH, FIELD(print_config), .fallback = "false",
-     .help = "print every option, its value and where it came from, and exit", .flag_only = true},
+     .help = "print every option with its value and source, and exit", .flag_only = true},
     {"version", OPTION_SWITCH, FIELD(version), .fallback = "false",
      .help = "print the version and exit", .flag_only = true},
-    {"help", OPTION_SWITCH, FIELD(help), .fallback = "false", .help = "print this and exit",
+    {"help", OPTION_SWITCH, FIELD(help), .fallback = "false", .help = "print this help and exit",
      .flag_only = true},
 };
 
@@ -150,7 +152,7 @@ static const struct {
     const char *what;
 } numbers[] = {
     [OPTION_SIZE] = {size_units, "size such as 16MiB (units: KiB, MiB, GiB)"},
-    [OPTION_DURATION] = {NULL, "time such as 30s (units: ms, s, m, h)"},
+    [OPTION_DURATION] = {NULL, "duration such as 30s (units: ms, s, m, h)"},
     [OPTION_NUMBER] = {no_units, "number"},
 };
 
@@ -207,8 +209,8 @@ static enum err_code set_number(const struct config_option *option, const char *
         buf_printf(&range, " to ");
         format_number(option->max, units, &range);
         buf_put_u8(&range, 0);
-        enum err_code code =
-            err_set(e, ERR_INVALID, "%.100s is not from %s", text, (const char *)range.data);
+        enum err_code code = err_set(e, ERR_INVALID, "%.100s is outside the range %s", text,
+                                     (const char *)range.data);
         buf_deinit(&range);
         return code;
     }
@@ -232,8 +234,8 @@ static enum err_code check_name(const char *text, struct err *e)
     }
     return good ? ERR_OK
                 : err_set(e, ERR_INVALID,
-                          "'%.100s' is not a name: letters, digits, '_', '-' and '.', not first "
-                          "'-' or '.'",
+                          "'%.100s' is not a valid name: use letters, digits, '_', '-' and '.', "
+                          "and do not begin with '-' or '.'",
                           text);
 }
 
@@ -249,10 +251,11 @@ static enum err_code set_text(const struct config_option *option, const char *te
     size_t size = strlen(text);
     size_t size_max = option->kind == OPTION_TEXT ? DATA_DIR_SIZE_MAX : option->size - 1;
     if (size == 0) {
-        return err_set(e, ERR_INVALID, "it is empty");
+        return err_set(e, ERR_INVALID, "the value is empty");
     }
     if (size > size_max) {
-        return err_set(e, ERR_INVALID, "it has %zu bytes, more than %zu", size, size_max);
+        return err_set(e, ERR_INVALID, "the value has %zu bytes, but at most %zu are allowed", size,
+                       size_max);
     }
     enum err_code code = ERR_OK;
     if (option->kind == OPTION_NAME) {
@@ -278,8 +281,8 @@ static enum err_code add_peer(struct config_peers *peers, struct bytes text, str
 {
     char address[LIMIT_ADDRESS_SIZE_MAX + 1];
     if (text.size > LIMIT_ADDRESS_SIZE_MAX) {
-        return err_set(e, ERR_INVALID, "an address of %zu bytes, more than %d", text.size,
-                       LIMIT_ADDRESS_SIZE_MAX);
+        return err_set(e, ERR_INVALID, "an address has %zu bytes, but at most %d are allowed",
+                       text.size, LIMIT_ADDRESS_SIZE_MAX);
     }
     memcpy(address, text.data, text.size);
     address[text.size] = '\0';

@@ -140,7 +140,7 @@ static enum err_code check_utf8(const struct parser *start)
     while (p.at < p.size) {
         size_t size = utf8_size(bytes_of(p.text + p.at, p.size - p.at));
         if (size == 0) {
-            return fail_at(&p, p.at, "not UTF-8");
+            return fail_at(&p, p.at, "invalid UTF-8");
         }
         p.at += size;
         if (size == 1 && p.text[p.at - 1] == '\n') {
@@ -201,7 +201,7 @@ static enum err_code take_unicode(struct parser *p, size_t digits)
         p->at++;
     }
     if (code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) {
-        return fail_at(p, start, "U+%04" PRIX32 " is not a character that can stand here", code);
+        return fail_at(p, start, "the character U+%04" PRIX32 " is not allowed here", code);
     }
     put_code(p->out, code);
     return ERR_OK;
@@ -219,7 +219,7 @@ static enum err_code take_escape(struct parser *p)
     }
     const char *found = c > 0 ? strchr(names, c) : NULL;
     if (found == NULL) {
-        return fail_at(p, p->at, "unknown escape");
+        return fail_at(p, p->at, "unknown escape sequence; write \\\\ for a backslash");
     }
     p->at++;
     put_char(p->out, (uint8_t)values[found - names]);
@@ -233,14 +233,14 @@ static enum err_code take_string(struct parser *p, const char **out)
     size_t start = p->at;
     CHECK(quote == '"' || quote == '\'');
     if (peek_at(p, 1) == quote && peek_at(p, 2) == quote) {
-        return fail_at(p, p->at, "strings over several lines are not supported");
+        return fail_at(p, p->at, "multi-line strings are not supported");
     }
     p->at++;
     *out = p->out->strings + p->out->string_size;
     while (peek(p) != quote) {
         int c = peek(p);
         if (c == END || c == '\n' || c == '\r') {
-            return fail_at(p, start, "the string does not end on its line");
+            return fail_at(p, start, "the string has no closing quote on its line");
         }
         if (is_control(c)) {
             return fail_at(p, p->at, "control character in a string");
@@ -330,7 +330,7 @@ static enum err_code check_new_key(const struct parser *p, size_t start, const c
             return fail_at(p, start, "'%s' is given twice, first on line %u", key, other->line);
         }
         if (is_inside(key, other->text) || is_inside(other->text, key)) {
-            return fail_at(p, start, "'%s' does not go with '%s' on line %u", key, other->text,
+            return fail_at(p, start, "'%s' conflicts with '%s' on line %u", key, other->text,
                            other->line);
         }
     }
@@ -366,7 +366,7 @@ static enum err_code take_items(struct parser *p, const char **items, size_t *co
             return code;
         }
         if (peek(p) == END) {
-            return fail_at(p, p->at, "the array does not end");
+            return fail_at(p, p->at, "the array has no closing ']'");
         }
         if (peek(p) != '"' && peek(p) != '\'') {
             return fail_at(p, p->at, "only arrays of strings are supported");
@@ -497,7 +497,9 @@ static enum err_code take_value(struct parser *p, struct toml_entry *entry)
     }
     c = peek(p);
     if (code == ERR_OK && (is_bare(c) || c == '.' || c == ':')) {
-        return fail_at(p, start, "only strings, integers, true and false are supported");
+        return fail_at(
+            p, start,
+            "only strings, integers, true and false are supported; put the value in quotes");
     }
     return code;
 }
@@ -530,7 +532,7 @@ static enum err_code take_header(struct parser *p)
     }
     for (size_t i = 0; i < t->count; i++) {
         if (strcmp(t->keys[i].text, p->prefix) == 0) {
-            return fail_at(p, start, "'%s' is a value, given on line %u", p->prefix,
+            return fail_at(p, start, "'%s' is already defined as a value on line %u", p->prefix,
                            t->keys[i].line);
         }
     }

@@ -70,7 +70,7 @@ static enum err_code decode_eras(struct cursor *c, struct control *out, struct e
 {
     size_t count = cursor_u16(c);
     if (count > CONTROL_ERAS_MAX) {
-        return err_set(e, ERR_CORRUPT, "%zu eras", count);
+        return err_set(e, ERR_CORRUPT, "invalid number of eras: %zu", count);
     }
     for (size_t i = 0; i < count; i++) {
         struct control_era *era = &out->eras[i];
@@ -81,8 +81,9 @@ static enum err_code decode_eras(struct cursor *c, struct control *out, struct e
         bool rises = i == 0 || (era->index_first > era[-1].index_first &&
                                 era->term_first >= era[-1].term_first);
         if ((log != CONTROL_LOG_RAFT && log != CONTROL_LOG_LOCAL) || !rises) {
-            return err_set(e, ERR_CORRUPT, "era %zu: log %u, index %" PRIu64 ", term %" PRIu64, i,
-                           log, era->index_first, era->term_first);
+            return err_set(e, ERR_CORRUPT,
+                           "era %zu is invalid: log %u, index %" PRIu64 ", term %" PRIu64, i, log,
+                           era->index_first, era->term_first);
         }
         out->era_count = i + 1;
     }
@@ -98,8 +99,8 @@ static enum err_code decode_settings(struct cursor *c, struct control *out, stru
     uint8_t flags = cursor_u8(c);
     if (level > WAL_LEVEL_BYRL || mode > WAL_SKIP_ANY_CORRUPTED_RECORDS ||
         (flags & ~FLAG_CLEAN) != 0) {
-        return err_set(e, ERR_CORRUPT, "WAL level %u, recovery mode %u, flags %u", level, mode,
-                       flags);
+        return err_set(e, ERR_CORRUPT, "invalid values: WAL level %u, recovery mode %u, flags %u",
+                       level, mode, flags);
     }
     out->wal_level = (enum wal_level)level;
     out->recovery_mode = (enum wal_recovery_mode)mode;
@@ -130,14 +131,15 @@ static enum err_code decode_body(struct cursor *c, uint32_t format, struct contr
         out->checkpoint_bytes = cursor_u64(c);
     }
     if (!cursor_done(c)) {
-        return err_set(e, ERR_CORRUPT, "it has the wrong size, %zu bytes unread", c->size);
+        return err_set(e, ERR_CORRUPT, "wrong size: %zu bytes are left over", c->size);
     }
     if (out->directory_id == 0 || !is_segment_size(out->segment_size)) {
-        return err_set(e, ERR_CORRUPT, "directory %016" PRIx64 ", segments of %" PRIu64 " bytes",
+        return err_set(e, ERR_CORRUPT,
+                       "invalid values: node id %016" PRIx64 ", segments of %" PRIu64 " bytes",
                        out->directory_id, out->segment_size);
     }
     if ((out->checkpoint_index == 0) != (out->checkpoint_term == 0)) {
-        return err_set(e, ERR_CORRUPT, "checkpoint at index %" PRIu64 ", term %" PRIu64,
+        return err_set(e, ERR_CORRUPT, "invalid checkpoint at index %" PRIu64 ", term %" PRIu64,
                        out->checkpoint_index, out->checkpoint_term);
     }
     return ERR_OK;
@@ -151,11 +153,11 @@ enum err_code control_decode(struct bytes b, struct control *out, struct err *e)
     if (!c.bad && format > CONTROL_FORMAT) {
         return err_set(e, ERR_UNSUPPORTED,
                        "the control file was written by a newer tidemarkd (format %" PRIu32
-                       ", this one knows up to %d)",
+                       ", this one knows up to %d): run the newer release",
                        format, CONTROL_FORMAT);
     }
     if (c.bad || format == 0) {
-        return err_set(e, ERR_CORRUPT, "control file of format %" PRIu32, format);
+        return err_set(e, ERR_CORRUPT, "control file has the invalid format %" PRIu32, format);
     }
     enum err_code code = decode_body(&c, format, out, e);
     if (code != ERR_OK) {
@@ -194,8 +196,10 @@ enum err_code control_open(struct io *io, const char *dir, uint64_t directory_id
     }
     if (code == ERR_OK && f->control.directory_id != directory_id) {
         code = err_set(e, ERR_INVALID,
-                       "the control file is of directory %016" PRIx64 ", hard state of %016" PRIx64
-                       ": files of two directories were mixed",
+                       "the control file belongs to node id %016" PRIx64
+                       " and the hard state to %016" PRIx64
+                       ", so files of two directories were mixed: restore one complete directory, "
+                       "or start with an empty one",
                        f->control.directory_id, directory_id);
     }
     if (code != ERR_OK) {
@@ -257,8 +261,8 @@ enum err_code control_add_era(struct control *c, const struct control_era *era, 
     if (last != NULL &&
         (era->index_first < last->index_first || era->term_first < last->term_first)) {
         return err_set(e, ERR_INVALID,
-                       "an era at index %" PRIu64 ", term %" PRIu64 " can't follow one at %" PRIu64
-                       ", %" PRIu64,
+                       "an era at index %" PRIu64 ", term %" PRIu64
+                       " cannot follow one at index %" PRIu64 ", term %" PRIu64,
                        era->index_first, era->term_first, last->index_first, last->term_first);
     }
     if (last != NULL && era->index_first == last->index_first) {
@@ -266,7 +270,10 @@ enum err_code control_add_era(struct control *c, const struct control_era *era, 
         return ERR_OK;
     }
     if (c->era_count == CONTROL_ERAS_MAX) {
-        return err_set(e, ERR_FULL, "%d eras", CONTROL_ERAS_MAX);
+        return err_set(
+            e, ERR_FULL,
+            "the control file already records %d switches between the Raft log and the local WAL",
+            CONTROL_ERAS_MAX);
     }
     c->eras[c->era_count++] = *era;
     return ERR_OK;

@@ -65,7 +65,7 @@ static enum err_code decode_blob(struct cursor *c, const char *what, struct hard
     uint64_t index = cursor_u64(c);
     struct bytes data = cursor_blob(c);
     if (index == 0 && data.size > 0) {
-        return err_set(e, ERR_CORRUPT, "%s of no index", what);
+        return err_set(e, ERR_CORRUPT, "%s has no index", what);
     }
     if (hard_state_set_blob(blob, index, data, e) != ERR_OK) {
         (void)err_wrap(e, "%s", what);
@@ -113,7 +113,7 @@ static enum err_code decode_starts(struct cursor *c, struct hard_state *out, str
     out->start_counter = cursor_u64(c);
     size_t count = cursor_u16(c);
     if (count > HARD_STATE_STARTS_MAX) {
-        return err_set(e, ERR_CORRUPT, "%zu starts", count);
+        return err_set(e, ERR_CORRUPT, "invalid number of starts: %zu", count);
     }
     uint64_t before = 0;
     for (size_t i = 0; i < count; i++) {
@@ -121,13 +121,14 @@ static enum err_code decode_starts(struct cursor *c, struct hard_state *out, str
         start->counter = cursor_u64(c);
         start->nonce = cursor_u64(c);
         if (start->counter <= before || start->nonce == 0) {
-            return err_set(e, ERR_CORRUPT, "start %" PRIu64 " after %" PRIu64, start->counter,
-                           before);
+            return err_set(e, ERR_CORRUPT, "start %" PRIu64 " cannot follow start %" PRIu64,
+                           start->counter, before);
         }
         before = start->counter;
     }
     if (before != out->start_counter) {
-        return err_set(e, ERR_CORRUPT, "start counter %" PRIu64 ", last start %" PRIu64,
+        return err_set(e, ERR_CORRUPT,
+                       "start counter %" PRIu64 " does not match the last start %" PRIu64,
                        out->start_counter, before);
     }
     out->start_count = count;
@@ -138,7 +139,7 @@ static enum err_code decode_seen(struct cursor *c, struct hard_state *out, struc
 {
     size_t count = cursor_u16(c);
     if (count > HARD_STATE_SEEN_MAX) {
-        return err_set(e, ERR_CORRUPT, "%zu starts seen", count);
+        return err_set(e, ERR_CORRUPT, "invalid number of peer starts: %zu", count);
     }
     for (size_t i = 0; i < count; i++) {
         struct hard_state_seen *seen = &out->seen[i];
@@ -149,7 +150,7 @@ static enum err_code decode_seen(struct cursor *c, struct hard_state *out, struc
         uint8_t flags = cursor_u8(c);
         bool twice = hard_state_find_seen(out, seen->directory_id) != NULL;
         if (twice || seen->directory_id == 0 || (flags & ~FLAG_REMOVED) != 0) {
-            return err_set(e, ERR_CORRUPT, "start seen of directory %016" PRIx64 ", flags %u",
+            return err_set(e, ERR_CORRUPT, "invalid start of peer %016" PRIx64 ", flags %u",
                            seen->directory_id, flags);
         }
         seen->removed = (flags & FLAG_REMOVED) != 0;
@@ -165,7 +166,7 @@ static enum err_code decode_rest(struct cursor *c, struct hard_state *out, struc
     out->repair_term = cursor_u64(c);
     uint8_t flags = cursor_u8(c);
     if ((flags & ~FLAG_FORMED) != 0) {
-        return err_set(e, ERR_CORRUPT, "flags %u", flags);
+        return err_set(e, ERR_CORRUPT, "invalid flags %u", flags);
     }
     out->cluster_formed = (flags & FLAG_FORMED) != 0;
     wal_extent_decode(c, &out->raft_extent);
@@ -174,7 +175,7 @@ static enum err_code decode_rest(struct cursor *c, struct hard_state *out, struc
         code = decode_blob(c, "pending configuration", &out->pending, e);
     }
     if (code == ERR_OK) {
-        code = decode_blob(c, "founding record", &out->bootstrap, e);
+        code = decode_blob(c, "bootstrap record", &out->bootstrap, e);
     }
     return code == ERR_OK ? decode_seen(c, out, e) : code;
 }
@@ -187,11 +188,11 @@ enum err_code hard_state_decode(struct bytes b, struct hard_state *out, struct e
     if (!c.bad && format > HARD_STATE_FORMAT) {
         return err_set(e, ERR_UNSUPPORTED,
                        "hard state was written by a newer tidemarkd (format %" PRIu32
-                       ", this one knows up to %d)",
+                       ", this one knows up to %d): run the newer release",
                        format, HARD_STATE_FORMAT);
     }
     if (format != HARD_STATE_FORMAT) {
-        return err_set(e, ERR_CORRUPT, "hard state of format %" PRIu32, format);
+        return err_set(e, ERR_CORRUPT, "hard state has the invalid format %" PRIu32, format);
     }
     out->cluster_id = cursor_u64(&c);
     out->directory_id = cursor_u64(&c);
@@ -201,10 +202,11 @@ enum err_code hard_state_decode(struct bytes b, struct hard_state *out, struct e
         code = decode_rest(&c, out, e);
     }
     if (code == ERR_OK && !cursor_done(&c)) {
-        code = err_set(e, ERR_CORRUPT, "it has %zu bytes, %zu of them unread", b.size, c.size);
+        code =
+            err_set(e, ERR_CORRUPT, "wrong size: of %zu bytes, %zu are left over", b.size, c.size);
     }
     if (code == ERR_OK && (out->directory_id == 0 || out->name[0] == '\0')) {
-        code = err_set(e, ERR_CORRUPT, "no directory id or no name");
+        code = err_set(e, ERR_CORRUPT, "the node id or the name is missing");
     }
     if (code != ERR_OK) {
         (void)err_wrap(e, "hard state");
@@ -546,7 +548,8 @@ enum err_code hard_state_see(struct hard_state *s, const struct hard_state_seen 
     }
     struct hard_state_seen *place = forgettable(s, members, member_count);
     if (place == NULL) {
-        return err_set(e, ERR_FULL, "%d directories are known, all of them members",
+        return err_set(e, ERR_FULL,
+                       "cannot record another node: all %d known node ids belong to members",
                        HARD_STATE_SEEN_MAX);
     }
     /* The one that was met first goes; the newest stands last. */

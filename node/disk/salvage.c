@@ -68,7 +68,7 @@ static enum err_code lock_source(struct salvage *s, struct err *e)
         code = io_lock_read(s->options->io, path, &s->lock, e);
     }
     if (code == ERR_STATE) {
-        return err_wrap(e, "a node runs in %s", s->options->from);
+        return err_wrap(e, "a node is running in %s, and must be stopped first", s->options->from);
     }
     return code == ERR_NOT_FOUND ? ERR_OK : code;
 }
@@ -99,8 +99,10 @@ static enum err_code check_target(struct salvage *s, struct err *e)
     }
     bool begins = strncmp(s->options->to, s->options->from, size) == 0;
     if (begins && (s->options->to[size] == '\0' || s->options->to[size] == '/')) {
-        return err_set(e, ERR_INVALID, "%s is in %s, which must stay as it is", s->options->to,
-                       s->options->from);
+        return err_set(
+            e, ERR_INVALID,
+            "%s is inside %s, which salvage must not change: choose a directory outside it",
+            s->options->to, s->options->from);
     }
     enum err_code code = io_list(s->options->io, s->options->to, &names, &count, e);
     mem_free(names);
@@ -108,7 +110,8 @@ static enum err_code check_target(struct salvage *s, struct err *e)
         return ERR_OK;
     }
     if (code == ERR_OK && count > 0) {
-        return err_set(e, ERR_EXISTS, "%s is not empty", s->options->to);
+        return err_set(e, ERR_EXISTS, "%s is not empty: choose a new or empty directory",
+                       s->options->to);
     }
     return code;
 }
@@ -182,8 +185,8 @@ static void note_ends(struct source *source, const struct wal_extent *extent)
         (first > extent->segment_first || last < extent->segment_last)) {
         source->lost++;
         buf_printf(source->text,
-                   "dropped: %s: of segments %" PRIu64 " to %" PRIu64 " only %" PRIu64
-                   " to %" PRIu64 " are there\n",
+                   "dropped: %s: expected segments %" PRIu64 " to %" PRIu64 ", found only %" PRIu64
+                   " to %" PRIu64 "\n",
                    source->name, extent->segment_first, extent->segment_last, first, last);
     }
 }
@@ -391,7 +394,8 @@ static enum err_code apply_entry(struct salvage *s, struct source *source, struc
         (command && !is_checkpoint(entry->payload) && !filter_entry(s, entry->payload))) {
         buf_printf(s->text, "dropped: %s: entry %" PRIu64 " of term %" PRIu64 ": %s\n",
                    source->name, entry->index, entry->term,
-                   entry->term < s->term ? "a term that fell" : "no commands");
+                   entry->term < s->term ? "its term is lower than that of an earlier entry"
+                                         : "it has no valid command");
         return ERR_OK;
     }
     s->term = entry->term;
@@ -554,11 +558,11 @@ static void sum_up(struct salvage *s)
     if (f->index > f->commit && f->index > f->checkpoint_index) {
         uint64_t known = f->commit > f->checkpoint_index ? f->commit : f->checkpoint_index;
         buf_printf(s->text,
-                   "note: nothing says that entries %" PRIu64 " to %" PRIu64 " were committed\n",
+                   "note: entries %" PRIu64 " to %" PRIu64 " are not known to be committed\n",
                    known + 1, f->index);
     }
     buf_printf(s->text,
-               "salvaged %s into %s: cluster %016" PRIx64 ", directory %016" PRIx64
+               "salvaged %s into %s: cluster %016" PRIx64 ", node id %016" PRIx64
                ", up to entry %" PRIu64 "\n",
                s->options->from, s->options->to, f->cluster_id, f->directory_id, f->index);
 }
@@ -570,7 +574,9 @@ static enum err_code check_sources(const struct salvage *s, bool checkpoint, str
 {
     if (!checkpoint && s->sources[RAFT].inspection == NULL &&
         s->sources[LOCAL].inspection == NULL) {
-        return err_set(e, ERR_NOT_FOUND, "%s: no log and no checkpoint can be read",
+        return err_set(e, ERR_NOT_FOUND,
+                       "%s: no log and no checkpoint can be read; check that it is a data "
+                       "directory or a backup, and that this user may read it",
                        s->options->from);
     }
     return ERR_OK;
@@ -588,8 +594,8 @@ static enum err_code check_any(const struct salvage *s, struct err *e)
     uint64_t oldest = code == ERR_OK && exists ? tsdb_rescue_oldest(s->options->io, path) : 0;
     if (oldest > s->until) {
         return err_set(e, ERR_NOT_FOUND,
-                       "the oldest checkpoint in %s is of entry %" PRIu64 ", later than %" PRIu64
-                       ": put tsdb/ of an older backup there",
+                       "the oldest checkpoint in %s is at entry %" PRIu64 ", after --until %" PRIu64
+                       ": replace that directory with the tsdb/ of an older backup",
                        path, oldest, s->until);
     }
     return code == ERR_OK ? check_sources(s, exists, e) : code;

@@ -249,8 +249,9 @@ static enum err_code check_segment_size(const struct storage *s, const struct st
         return ERR_OK;
     }
     return err_set(e, ERR_INVALID,
-                   "%s was made with wal-segment-size %" PRIu64 "KiB, which can't be changed to "
-                   "%" PRIu64 "KiB: leave the option out, or use a new directory",
+                   "%s was created with wal-segment-size %" PRIu64
+                   "KiB, which cannot be changed to %" PRIu64
+                   "KiB: leave the option out, or use a new directory",
                    s->dir, size / LIMIT_KIB, o->segment_size / LIMIT_KIB);
 }
 
@@ -277,7 +278,10 @@ static enum err_code open_promises(struct storage *s, const struct storage_optio
         return create_control(s, o, e); /* a first start that a crash cut short */
     }
     if (code == ERR_NOT_FOUND) {
-        return err_set(e, ERR_CORRUPT, "%s: the control file is missing", s->dir);
+        return err_set(e, ERR_CORRUPT,
+                       "%s: the control file is missing; in a cluster, start this node with an "
+                       "empty directory, otherwise run 'tidemarkd salvage'",
+                       s->dir);
     }
     return code == ERR_OK ? check_segment_size(s, o, e) : code;
 }
@@ -348,16 +352,34 @@ static enum err_code sync_data_dir(struct storage *s, struct err *e)
     return survives ? ERR_OK : code;
 }
 
-static enum err_code open_all(struct storage *s, const struct storage_options *o, struct err *e)
+static enum err_code lock_data_dir(struct storage *s, struct err *e)
 {
-    enum err_code code = storage_make_dir(s->io, s->dir, e);
+    struct err cause;
+    enum err_code code = storage_make_dir(s->io, s->dir, &cause);
     char path[IO_PATH_MAX];
     if (code == ERR_OK) {
-        code = io_join(path, s->dir, "lock", e);
+        code = io_join(path, s->dir, "lock", &cause);
     }
     if (code == ERR_OK) {
-        code = io_lock(s->io, path, &s->lock, e);
+        code = io_lock(s->io, path, &s->lock, &cause);
     }
+    if (code == ERR_OK) {
+        return ERR_OK;
+    }
+    const char *advice = "check that this user may write to it";
+    if (code == ERR_STATE) {
+        advice = "stop that process, or choose another --data-dir";
+    } else if (code == ERR_NOT_FOUND) {
+        advice = "create its parent directory first";
+    } else if (code == ERR_NO_SPACE) {
+        advice = "free some disk space";
+    }
+    return err_set(e, code, "cannot use the data directory: %s; %s", cause.text, advice);
+}
+
+static enum err_code open_all(struct storage *s, const struct storage_options *o, struct err *e)
+{
+    enum err_code code = lock_data_dir(s, e);
     if (code == ERR_OK) {
         code = storage_make_dirs(s, e);
     }

@@ -32,7 +32,8 @@ static enum err_code find_free_name(struct storage *s, const char *name, char ds
             return code;
         }
     }
-    return err_set(e, ERR_FULL, "%s/lost: too many things set aside", s->dir);
+    return err_set(e, ERR_FULL, "%s/lost has too many entries: move the old ones elsewhere",
+                   s->dir);
 }
 
 /* Both names are relative to the data directory. The move is durable on return. */

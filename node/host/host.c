@@ -546,6 +546,16 @@ static const struct member_host member_ops = {
     .stopped = host_stopped,
 };
 
+static enum err_code fail_to_listen(struct err *e, const char *whom)
+{
+    struct err cause = *e;
+    return err_set(
+        e, cause.code, "cannot accept %s: %s; %s", whom, cause.text,
+        cause.code == ERR_EXISTS
+            ? "stop the program that uses the port, or choose another in the --listen-* options"
+            : "check the --listen-* options");
+}
+
 static enum err_code open_service(struct host *h, struct err *e)
 {
     const struct config *c = h->options->config;
@@ -561,7 +571,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .client_address = c->advertise_client,
     };
     enum err_code code = service_open(&options, &h->service, e);
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "clients");
+    return code == ERR_OK ? ERR_OK : fail_to_listen(e, "clients");
 }
 
 /* No other thread writes lines yet. */
@@ -583,7 +593,7 @@ static enum err_code open_all(struct host *h, struct err *e)
         name_log(h);
     }
     if (code == ERR_OK && open_net(h, e) != ERR_OK) {
-        code = err_wrap(e, "peers");
+        code = fail_to_listen(e, "peers");
     }
     if (code == ERR_OK) {
         code = host_lanes_open(&h->loop, h->storage, on_finished, h, &h->lanes, e);

@@ -107,7 +107,8 @@ static void start_worker(struct host_lanes *l, size_t i)
     w->lane = i < LANE_POOL ? (enum lane)i : LANE_POOL;
     int rv = uv_thread_create(&w->thread, work, w);
     if (rv != 0) {
-        PANIC("a thread can't be made: %s", uv_strerror(rv));
+        PANIC("cannot create a thread: %s; raise the limit of processes or memory",
+              uv_strerror(rv));
     }
 }
 

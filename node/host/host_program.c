@@ -92,11 +92,10 @@ static int run(const struct config *config, struct io *io, const char *notify_so
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);
     if (config_is_hidden_from_clients(config)) {
-        log_warn(
-            &log, "node", "hidden-from-clients",
-            "client=%s reason=\"it has another meaning on other machines, which reach this node "
-            "as a peer: give it an --advertise-client\"",
-            config->advertise_client);
+        log_warn(&log, "node", "hidden-from-clients",
+                 "client=%s reason=\"clients on other machines cannot reach this address; set "
+                 "--advertise-client\"",
+                 config->advertise_client);
     }
     int exit_code = HOST_PROGRAM_FAILED;
     struct err e;
@@ -177,7 +176,7 @@ static enum err_code load(const struct host_program *program, struct config *con
     };
     enum err_code code = config_load(&input, config, e);
     if (code == ERR_OK && skipped == 0 && config->until != 0) {
-        return err_set(e, ERR_INVALID, "--until is for tidemarkd salvage SRC NEWDIR alone");
+        return err_set(e, ERR_INVALID, "--until applies only to tidemarkd salvage SRC NEWDIR");
     }
     return code;
 }

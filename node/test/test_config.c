@@ -204,7 +204,7 @@ TEST(config, the_last_entry_of_a_salvage_is_a_number)
     expect_refused(f, "--until: '1KiB' is not a number");
     f = fixture_open();
     arg(f, "--until=0");
-    expect_refused(f, "--until: 0 is not from 1 to 18446744073709551615");
+    expect_refused(f, "--until: 0 is outside the range 1 to 18446744073709551615");
 }
 
 TEST(config, an_empty_variable_is_none)
@@ -339,20 +339,20 @@ TEST(config, values_say_where_they_stood)
 {
     struct fixture *f = fixture_open();
     arg(f, "--drain-limit=soon");
-    expect_refused(f, "--drain-limit: 'soon' is not a time such as 30s (units: ms, s, m, h)");
+    expect_refused(f, "--drain-limit: 'soon' is not a duration such as 30s (units: ms, s, m, h)");
     f = fixture_open();
     variable(f, "TIDEMARK_LOG_LEVEL=loud");
     expect_refused(f, "TIDEMARK_LOG_LEVEL: 'loud' is not one of debug, info, warn, error");
     f = fixture_open();
     file(f, "\nname = 'a b'\n");
-    expect_refused(f, "configuration file t.toml: line 2: name: 'a b' is not a name: letters, "
-                      "digits, '_', '-' and '.', not first '-' or '.'");
+    expect_refused(f, "configuration file t.toml: line 2: name: 'a b' is not a valid name: use "
+                      "letters, digits, '_', '-' and '.', and do not begin with '-' or '.'");
     /* A wrong value is an error also where it does not count. */
     f = fixture_open();
     arg(f, "--name=good");
     variable(f, "TIDEMARK_NAME=a b");
-    expect_refused(f, "TIDEMARK_NAME: 'a b' is not a name: letters, digits, '_', '-' and '.', not "
-                      "first '-' or '.'");
+    expect_refused(f, "TIDEMARK_NAME: 'a b' is not a valid name: use letters, digits, '_', '-' and "
+                      "'.', and do not begin with '-' or '.'");
 }
 
 TEST(config, a_value_of_the_wrong_type_is_refused)
@@ -361,10 +361,10 @@ TEST(config, a_value_of_the_wrong_type_is_refused)
         const char *text;
         const char *why;
     } cases[] = {
-        {"name = 5", "name: expected a text in quotes, not a number"},
-        {"name = true", "name: expected a text in quotes, not true or false"},
+        {"name = 5", "name: expected a quoted string, not a number"},
+        {"name = true", "name: expected a quoted string, not true or false"},
         {"name = ['a']", "name: expected one value, not an array"},
-        {"drain-limit = 30", "drain-limit: expected a text in quotes, not a number"},
+        {"drain-limit = 30", "drain-limit: expected a quoted string, not a number"},
         {"test-small-segments = 'true'",
          "test-small-segments: expected true or false without quotes"},
         {"test-small-segments = 1", "test-small-segments: expected true or false, not a number"},
@@ -425,8 +425,8 @@ TEST(config, a_cluster_needs_its_own_address_among_the_peers)
 
     f = fixture_open();
     arg(f, "--peers=n2:7071,n1:7071");
-    expect_refused(f, "peers does not hold this node's own address, 127.0.0.1:7071: give every "
-                      "node the list of all, and its own as advertise-peer");
+    expect_refused(f, "peers does not contain this node's address, 127.0.0.1:7071: list all nodes "
+                      "in peers, and set advertise-peer to this node's entry in that list");
 }
 
 TEST(config, a_cluster_needs_addresses_that_others_can_reach)
@@ -439,7 +439,9 @@ TEST(config, a_cluster_needs_addresses_that_others_can_reach)
         (void)snprintf(listen, sizeof listen, "--listen-peer=%s", wild[i]);
         arg(f, "--peers=n1:7071");
         arg(f, listen);
-        (void)snprintf(why, sizeof why, "advertise-peer is needed: other nodes can't connect to %s",
+        (void)snprintf(why, sizeof why,
+                       "other nodes cannot connect to %s: set advertise-peer to the address at "
+                       "which they reach this node",
                        wild[i]);
         expect_refused(f, why);
     }
@@ -447,8 +449,8 @@ TEST(config, a_cluster_needs_addresses_that_others_can_reach)
     arg(f, "--peers=n1:7071");
     arg(f, "--advertise-peer=n1:7071");
     arg(f, "--listen-client=0.0.0.0:7070");
-    expect_refused(f, "advertise-client is needed: clients sent here by another node can't "
-                      "connect to 0.0.0.0:7070");
+    expect_refused(f, "clients that another node redirects here cannot connect to 0.0.0.0:7070: "
+                      "set advertise-client to the address at which they reach this node");
     f = fixture_open(); /* alone it does not matter */
     arg(f, "--listen-client=0.0.0.0:7070");
     arg(f, "--listen-peer=0.0.0.0:0");
@@ -495,7 +497,8 @@ TEST(config, the_name_is_made_from_the_address)
     struct fixture *f = fixture_open();
     arg(f, "--advertise-peer=a~b:7071");
     EXPECT_ERR(load(f), ERR_INVALID);
-    EXPECT_CONTAINS(f->err.text, "--name is needed: the one made from advertise-peer: 'a~b'");
+    EXPECT_CONTAINS(f->err.text,
+                    "set --name, because none can be derived from advertise-peer: 'a~b'");
     fixture_close(f);
 }
 
@@ -533,7 +536,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-http = 127.0.0.1:8080      # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
-               "recovery-mode =                   # default (as stored by ts.wal.recovery_mode)\n"
+               "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
                "recovery-grace = 10s              # default\n"
                "message-size-max = 4MiB           # default\n"
                "drain-limit = 90s                 # file t.toml\n"
@@ -557,9 +560,10 @@ TEST(config, help_names_every_option_but_the_hidden)
         (void)snprintf(flag, sizeof flag, "\n  --%s ", options[i].name);
         EXPECT((strstr(text, flag) != NULL) == !options[i].hidden);
     }
-    EXPECT_CONTAINS(text, "  --wal-segment-size SIZE         size of one log file, a power of two "
-                          "from 4MiB to 1GiB; fixed when\n                                  the "
-                          "data directory is made [16MiB]\n");
+    EXPECT_CONTAINS(text,
+                    "  --wal-segment-size SIZE         the size of one log segment, a power of two "
+                    "from 4MiB to 1GiB;\n                                  fixed when the "
+                    "data directory is created [16MiB]\n");
     size_t line = 0;
     for (const char *p = text; *p != '\0'; p++) {
         line = *p == '\n' ? 0 : line + 1;

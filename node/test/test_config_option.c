@@ -80,9 +80,9 @@ TEST(config_option, sizes_have_units)
                        bad[i]);
         expect_refused("wal-segment-size", bad[i], why);
     }
-    expect_refused("wal-segment-size", "65535", "65535 is not from 64KiB to 1GiB");
-    expect_refused("wal-segment-size", "1025MiB", "1025MiB is not from 64KiB to 1GiB");
-    expect_refused("message-size-max", "5MiB", "5MiB is not from 64KiB to 4MiB");
+    expect_refused("wal-segment-size", "65535", "65535 is outside the range 64KiB to 1GiB");
+    expect_refused("wal-segment-size", "1025MiB", "1025MiB is outside the range 64KiB to 1GiB");
+    expect_refused("message-size-max", "5MiB", "5MiB is outside the range 64KiB to 4MiB");
 }
 
 TEST(config_option, times_have_units)
@@ -93,8 +93,8 @@ TEST(config_option, times_have_units)
     expect_value("drain-limit", "120s", "2m");
     expect_value("drain-limit", "1h", "1h");
     expect_value("drain-limit", "1m30s", "90s");
-    expect_refused("drain-limit", "30", "'30' is not a time such as 30s (units: ms, s, m, h)");
-    expect_refused("drain-limit", "3601s", "3601s is not from 0ms to 1h");
+    expect_refused("drain-limit", "30", "'30' is not a duration such as 30s (units: ms, s, m, h)");
+    expect_refused("drain-limit", "3601s", "3601s is outside the range 0ms to 1h");
 }
 
 TEST(config_option, names_are_plain)
@@ -106,14 +106,14 @@ TEST(config_option, names_are_plain)
     expect_value("name", "Rack-2_n.1", "Rack-2_n.1");
     longest[LIMIT_NAME_SIZE_MAX] = 'n';
     longest[LIMIT_NAME_SIZE_MAX + 1] = '\0';
-    expect_refused("name", longest, "it has 64 bytes, more than 63");
-    expect_refused("name", "", "it is empty");
+    expect_refused("name", longest, "the value has 64 bytes, but at most 63 are allowed");
+    expect_refused("name", "", "the value is empty");
     expect_refused("name", "a b",
-                   "'a b' is not a name: letters, digits, '_', '-' and '.', not "
-                   "first '-' or '.'");
+                   "'a b' is not a valid name: use letters, digits, '_', '-' and '.', and do not "
+                   "begin with '-' or '.'");
     expect_refused("name", "-x",
-                   "'-x' is not a name: letters, digits, '_', '-' and '.', not "
-                   "first '-' or '.'");
+                   "'-x' is not a valid name: use letters, digits, '_', '-' and '.', and do not "
+                   "begin with '-' or '.'");
 }
 
 TEST(config_option, addresses_have_a_port)
@@ -153,7 +153,7 @@ TEST(config_option, peers_are_sorted_and_counted_once)
     char address[LIMIT_ADDRESS_SIZE_MAX + 2];
     memset(address, 'x', sizeof address);
     address[LIMIT_ADDRESS_SIZE_MAX + 1] = '\0';
-    expect_refused("peers", address, "an address of 256 bytes, more than 255");
+    expect_refused("peers", address, "an address has 256 bytes, but at most 255 are allowed");
 }
 
 TEST(config_option, choices_suggest_the_nearest)
@@ -180,8 +180,8 @@ TEST(config_option, paths_leave_room_for_what_is_inside)
     expect_value("data-dir", path, path);
     path[IO_PATH_MAX - 128] = 'd';
     path[IO_PATH_MAX - 127] = '\0';
-    expect_refused("data-dir", path, "it has 897 bytes, more than 896");
-    expect_refused("data-dir", "", "it is empty");
+    expect_refused("data-dir", path, "the value has 897 bytes, but at most 896 are allowed");
+    expect_refused("data-dir", "", "the value is empty");
 }
 
 TEST(config_option, guesses_only_what_is_near)

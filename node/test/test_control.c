@@ -156,7 +156,7 @@ TEST(control, a_newer_format_is_refused_with_both_numbers)
     static const uint8_t newer[] = {9, 0, 0, 0};
     EXPECT_ERR(control_decode(bytes_of(newer, sizeof newer), &back, &e), ERR_UNSUPPORTED);
     EXPECT_STR(e.text, "the control file was written by a newer tidemarkd (format 9, this one "
-                       "knows up to 2)");
+                       "knows up to 2): run the newer release");
 }
 
 /* One byte of the example changed to a value that can't be. */
@@ -181,9 +181,9 @@ TEST(control, impossible_values_are_refused)
     expect_corrupt(MODE, 4, "recovery mode 4");
     expect_corrupt(FLAGS, 2, "flags 2");
     expect_corrupt(CHECKPOINT_TERM, 0, "checkpoint at index 77, term 0");
-    expect_corrupt(ERAS, CONTROL_ERAS_MAX + 1, "65 eras");
-    expect_corrupt(ERAS + 2, 3, "era 0: log 3");
-    expect_corrupt(ERAS + 2 + 17 + 1, 1, "era 1: log 1, index 1");
+    expect_corrupt(ERAS, CONTROL_ERAS_MAX + 1, "invalid number of eras: 65");
+    expect_corrupt(ERAS + 2, 3, "era 0 is invalid: log 3");
+    expect_corrupt(ERAS + 2 + 17 + 1, 1, "era 1 is invalid: log 1, index 1");
 }
 
 TEST(control, holds_what_was_written)
@@ -207,8 +207,9 @@ TEST(control, files_of_two_directories_are_told_apart)
     struct fixture f = fixture_open();
     struct control_file *out = NULL;
     EXPECT_ERR(control_open(f.io, "/", 0xd2, &out, &f.err), ERR_INVALID);
-    EXPECT_STR(f.err.text, "the control file is of directory 00000000000000d1, hard state of "
-                           "00000000000000d2: files of two directories were mixed");
+    EXPECT_STR(f.err.text, "the control file belongs to node id 00000000000000d1 and the hard "
+                           "state to 00000000000000d2, so files of two directories were mixed: "
+                           "restore one complete directory, or start with an empty one");
     EXPECT(out == NULL);
     fixture_close(&f);
 }
@@ -352,7 +353,7 @@ TEST(control, index_and_term_of_eras_never_go_back)
     EXPECT_OK(control_add_era(&c, &era, &e));
     era.index_first = 9;
     EXPECT_ERR(control_add_era(&c, &era, &e), ERR_INVALID);
-    EXPECT_STR(e.text, "an era at index 9, term 4 can't follow one at 10, 4");
+    EXPECT_STR(e.text, "an era at index 9, term 4 cannot follow one at index 10, term 4");
     era = (struct control_era){CONTROL_LOG_RAFT, 11, 3};
     EXPECT_ERR(control_add_era(&c, &era, &e), ERR_INVALID);
     EXPECT_UINT(c.era_count, 1);

@@ -140,7 +140,7 @@ TEST(hard_state, a_newer_format_is_refused_with_both_numbers)
     static const uint8_t newer[] = {2, 0, 0, 0, 99};
     EXPECT_ERR(hard_state_decode(bytes_of(newer, sizeof newer), back, &e), ERR_UNSUPPORTED);
     EXPECT_STR(e.text, "hard state was written by a newer tidemarkd (format 2, this one knows up "
-                       "to 1)");
+                       "to 1): run the newer release");
     static const uint8_t zero[4] = {0};
     EXPECT_ERR(hard_state_decode(bytes_of(zero, sizeof zero), back, &e), ERR_CORRUPT);
     mem_free(back);
@@ -309,7 +309,7 @@ TEST(hard_state, a_full_list_forgets_who_is_no_member_and_never_a_member)
     members[5] = 901;
     seen.directory_id = 902;
     EXPECT_ERR(hard_state_see(s, &seen, members, HARD_STATE_SEEN_MAX, &f->err), ERR_FULL);
-    EXPECT_STR(f->err.text, "64 directories are known, all of them members");
+    EXPECT_STR(f->err.text, "cannot record another node: all 64 known node ids belong to members");
     fixture_close(f);
 }
 

@@ -195,7 +195,7 @@ TEST(salvage, says_that_the_log_went_on)
     salvage_and_start(&s);
     EXPECT(solo_count(&s) >= row - SOLO_ROWS_MAX);
     EXPECT_UINT(figures.slots_lost, 1);
-    EXPECT_CONTAINS(report(), "dropped: local WAL: of segments 1 to 3 only 1 to 2 are there\n");
+    EXPECT_CONTAINS(report(), "dropped: local WAL: expected segments 1 to 3, found only 1 to 2\n");
     solo_close(&s);
     buf_deinit(&text);
 }
@@ -275,7 +275,7 @@ TEST(salvage, a_running_node_keeps_its_directory)
     struct err e;
     open_and_fill(&s, 2);
     EXPECT_ERR(salvage(&s, "/data", "/new", &e), ERR_STATE);
-    EXPECT_CONTAINS(e.text, "a node runs in /data");
+    EXPECT_CONTAINS(e.text, "a node is running in /data");
     EXPECT(!fake_disk_has(s.disk, "/new"));
     EXPECT_INT(solo_count(&s), ROWS);
     solo_close(&s);
@@ -436,8 +436,8 @@ TEST(salvage, a_backup_that_is_newer_than_the_mistake_is_refused)
     copy(&s, "raft");
     EXPECT_ERR(salvage(&s, "/backup", "/new", &e), ERR_NOT_FOUND);
     (void)snprintf(expected, sizeof expected,
-                   "the oldest checkpoint in /backup/tsdb is of entry %llu, later than %llu: put "
-                   "tsdb/ of an older backup there",
+                   "the oldest checkpoint in /backup/tsdb is at entry %llu, after --until %llu: "
+                   "replace that directory with the tsdb/ of an older backup",
                    (unsigned long long)until + 1, (unsigned long long)until);
     EXPECT_STR(e.text, expected);
     EXPECT(!fake_disk_has(s.disk, "/new"));

@@ -272,8 +272,8 @@ TEST(storage, the_size_of_segments_is_that_of_the_directory)
     options.segment_size = 128 * 1024;
     options.segment_size_given = true;
     EXPECT_ERR(storage_open(&options, &s, &e), ERR_INVALID);
-    EXPECT_STR(e.text, "/var/data was made with wal-segment-size 64KiB, which can't be changed to "
-                       "128KiB: leave the option out, or use a new directory");
+    EXPECT_STR(e.text, "/var/data was created with wal-segment-size 64KiB, which cannot be changed "
+                       "to 128KiB: leave the option out, or use a new directory");
     options.segment_size_given = false;
     REQUIRE_OK(storage_open(&options, &s, &e));
     EXPECT_UINT(storage_segment_size(s), 64 * 1024);

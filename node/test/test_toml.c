@@ -137,37 +137,36 @@ TEST(toml, refuses_numbers_that_are_no_integers)
     expect_refused("i = 99999999999999999999999", "line 1, column 5: the number is too large");
     expect_refused("i = 010", "line 1, column 5: a number must not begin with 0");
     expect_refused("i = 1__0", "line 1, column 5: only strings, integers, true and false are "
-                               "supported");
+                               "supported; put the value in quotes");
     expect_refused("i = 1_", "line 1, column 5: only strings, integers, true and false are "
-                             "supported");
+                             "supported; put the value in quotes");
     expect_refused("i = 0x", "line 1, column 7: expected a digit");
     expect_refused("i = -", "line 1, column 6: expected a digit");
     expect_refused("i = 1.5", "line 1, column 5: only strings, integers, true and false are "
-                              "supported");
+                              "supported; put the value in quotes");
     expect_refused("i = 1e3", "line 1, column 5: only strings, integers, true and false are "
-                              "supported");
-    expect_refused("d = 2024-01-01", "line 1, column 5: only strings, integers, true and false "
-                                     "are supported");
+                              "supported; put the value in quotes");
+    expect_refused("d = 2024-01-01", "line 1, column 5: only strings, integers, true and false are "
+                                     "supported; put the value in quotes");
 }
 
 TEST(toml, refuses_strings_that_do_not_end_or_hold_controls)
 {
-    expect_refused("s = \"abc", "line 1, column 5: the string does not end on its line");
-    expect_refused("s = 'abc\n'", "line 1, column 5: the string does not end on its line");
+    expect_refused("s = \"abc", "line 1, column 5: the string has no closing quote on its line");
+    expect_refused("s = 'abc\n'", "line 1, column 5: the string has no closing quote on its line");
     expect_refused("s = \"a\x01\"", "line 1, column 7: control character in a string");
     expect_refused("s = \"a\x7f\"", "line 1, column 7: control character in a string");
     expect_refused("# a\x02", "line 1, column 4: control character in a comment");
-    expect_refused("s = \"\\x\"", "line 1, column 7: unknown escape");
-    expect_refused("s = \"\\", "line 1, column 7: unknown escape");
+    expect_refused("s = \"\\x\"",
+                   "line 1, column 7: unknown escape sequence; write \\\\ for a backslash");
+    expect_refused("s = \"\\",
+                   "line 1, column 7: unknown escape sequence; write \\\\ for a backslash");
     expect_refused("s = \"\\u12\"", "line 1, column 10: expected 4 hexadecimal digits");
-    expect_refused("s = \"\\ud800\"",
-                   "line 1, column 8: U+D800 is not a character that can stand here");
-    expect_refused("s = \"\\u0000\"",
-                   "line 1, column 8: U+0000 is not a character that can stand here");
+    expect_refused("s = \"\\ud800\"", "line 1, column 8: the character U+D800 is not allowed here");
+    expect_refused("s = \"\\u0000\"", "line 1, column 8: the character U+0000 is not allowed here");
     expect_refused("s = \"\\U00110000\"",
-                   "line 1, column 8: U+110000 is not a character that can stand here");
-    expect_refused("s = \"\"\"abc\"\"\"",
-                   "line 1, column 5: strings over several lines are not supported");
+                   "line 1, column 8: the character U+110000 is not allowed here");
+    expect_refused("s = \"\"\"abc\"\"\"", "line 1, column 5: multi-line strings are not supported");
 }
 
 TEST(toml, refuses_what_it_does_not_know_with_line_and_column)
@@ -180,17 +179,17 @@ TEST(toml, refuses_what_it_does_not_know_with_line_and_column)
     expect_refused("= 1", "line 1, column 1: expected a key");
     expect_refused("a. = 1", "line 1, column 4: expected a key");
     expect_refused("a = 1 b = 2", "line 1, column 7: expected the end of the line");
-    expect_refused("a = truefalse",
-                   "line 1, column 5: only strings, integers, true and false are supported");
+    expect_refused("a = truefalse", "line 1, column 5: only strings, integers, true and false are "
+                                    "supported; put the value in quotes");
     expect_refused("[[a]]", "line 1, column 1: arrays of tables are not supported");
     expect_refused("[a", "line 1, column 3: expected ']'");
     expect_refused("[]", "line 1, column 2: expected a key");
     expect_refused("\"a.b\" = 1", "line 1, column 1: a dot inside a quoted key is not supported");
     expect_refused("x = [1]", "line 1, column 6: only arrays of strings are supported");
     expect_refused("x = ['a' 'b']", "line 1, column 10: expected ',' or ']'");
-    expect_refused("x = ['a',\n", "line 2, column 1: the array does not end");
+    expect_refused("x = ['a',\n", "line 2, column 1: the array has no closing ']'");
     expect_refused("x = [,]", "line 1, column 6: only arrays of strings are supported");
-    expect_refused("x = [\"a]", "line 1, column 6: the string does not end on its line");
+    expect_refused("x = [\"a]", "line 1, column 6: the string has no closing quote on its line");
     expect_refused("a\r = 1", "line 1, column 2: expected '=' after 'a'");
 }
 
@@ -213,7 +212,7 @@ TEST(toml, refuses_bytes_that_are_not_utf8)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         char text[32];
         (void)snprintf(text, sizeof text, "\ns = '%s'", bad[i]);
-        expect_refused(text, "line 2, column 6: not UTF-8");
+        expect_refused(text, "line 2, column 6: invalid UTF-8");
     }
 }
 
@@ -223,9 +222,9 @@ TEST(toml, refuses_a_key_or_a_table_given_twice)
     expect_refused("[t]\na = 1\n[u]\n[t]\n",
                    "line 4, column 1: table 't' is given twice, first on line 1");
     expect_refused("[t]\na = 1\na=1\n", "line 3, column 1: 't.a' is given twice, first on line 2");
-    expect_refused("a = 1\na.b = 2\n", "line 2, column 1: 'a.b' does not go with 'a' on line 1");
-    expect_refused("a.b = 1\na = 2\n", "line 2, column 1: 'a' does not go with 'a.b' on line 1");
-    expect_refused("a = 1\n[a]\n", "line 2, column 1: 'a' is a value, given on line 1");
+    expect_refused("a = 1\na.b = 2\n", "line 2, column 1: 'a.b' conflicts with 'a' on line 1");
+    expect_refused("a.b = 1\na = 2\n", "line 2, column 1: 'a' conflicts with 'a.b' on line 1");
+    expect_refused("a = 1\n[a]\n", "line 2, column 1: 'a' is already defined as a value on line 1");
 }
 
 /* "BEFORE<n>AFTER" for each n. The caller's, to be given to mem_free(). */

@@ -98,7 +98,7 @@ TEST(program_admin, status_is_shown_again_until_nobody_reads)
     EXPECT_CONTAINS(second + 2, "\nn1,leader,");
     const struct ran *r = RUN(fake_endpoints(f), "status", "--watch", "--check");
     EXPECT_INT(r->code, 2);
-    EXPECT_CONTAINS(r->err, "use one of them");
+    EXPECT_CONTAINS(r->err, "cannot be combined with --watch");
     program_remove_files();
     fake_close(f);
 }
@@ -237,8 +237,9 @@ TEST(program_admin, databases_and_tables_come_and_go)
                        "n     column       int64      true\n"
                        "host  primary tag  string     true\n"
                        "rack  tag          string     false\n");
-    EXPECT_STR(r->err, "tidemark: version 1, times have 6 digits of a second, rows are kept "
-                       "for 36h\n");
+    EXPECT_STR(
+        r->err,
+        "tidemark: schema version 1, timestamps have 6 fractional digits, rows are kept for 36h\n");
     r = RUN(at, "table", "describe", "made.t", "--format", "json");
     expect_json(r);
     EXPECT_CONTAINS(r->out, "\"precision\": 6");
@@ -252,7 +253,7 @@ TEST(program_admin, databases_and_tables_come_and_go)
     EXPECT_INT(RUN(at, "db", "drop", "made")->code, 1);
     r = RUN(at, "table", "create", "made.t", "--column", "v:money");
     EXPECT_INT(r->code, 2);
-    EXPECT_CONTAINS(r->err, "--column: 'v:money': 'money' is no type here");
+    EXPECT_CONTAINS(r->err, "--column: 'v:money': 'money' is not a valid type");
     fake_close(f);
 }
 
@@ -307,8 +308,8 @@ TEST(program_admin, a_refusal_after_a_lost_answer_says_that_it_may_be_done)
     for (size_t i = 0; i < COUNT; i++) {
         const struct ran *r = program_run(fake_endpoints(f), "", changes[i].words);
         EXPECT_INT(r->code, 1);
-        EXPECT_STR(r->err, "tidemark: an earlier attempt may have taken effect, look first: "
-                           "FAILED_PRECONDITION: not so\n");
+        EXPECT_STR(r->err, "tidemark: an earlier attempt may have taken effect, so check before "
+                           "you retry: FAILED_PRECONDITION: not so\n");
     }
     fake_close(f);
 }
@@ -384,7 +385,7 @@ TEST(program_admin, hash_says_when_a_node_could_not_be_asked)
     const struct ran *r = RUN(fake_endpoints(f), "hash");
     EXPECT_INT(r->code, 3);
     EXPECT_STR(r->out, "name,index,hash\nn1,20,0123456789abcdef\nn2,,\n");
-    EXPECT_CONTAINS(r->err, "1 of 2 nodes could be asked");
+    EXPECT_CONTAINS(r->err, "only 1 of 2 nodes responded");
     fake_close(f);
 }
 
@@ -397,7 +398,7 @@ TEST(program_admin, hash_takes_no_node_for_another)
     const struct ran *r = RUN(fake_address(f, 0), "hash");
     EXPECT_INT(r->code, 3);
     EXPECT_STR(r->out, "name,index,hash\nn1,20,0123456789abcdef\nn2,,\n");
-    EXPECT_CONTAINS(r->err, "node n2: it does not answer at 127.0.0.1:");
+    EXPECT_CONTAINS(r->err, "node n2: no response at 127.0.0.1:");
     r = RUN(fake_endpoints(f), "hash");
     EXPECT_INT(r->code, 0);
     fake_close(f);
@@ -510,7 +511,7 @@ TEST(program_admin, bench_loads_by_line_protocol_and_wants_every_line)
     r = RUN(at, "bench", "--hosts", "3", "--duration", "10s", "--protocol", "lines", "--table",
             "a.b c");
     EXPECT_INT(r->code, 1);
-    EXPECT_CONTAINS(r->err, "3 of 3 lines were refused: a field is not written as name=value");
+    EXPECT_CONTAINS(r->err, "3 of 3 lines were rejected: a field is not written as name=value");
     fake_stop(f);
     EXPECT_UINT(fake_row_count(f), 6);
     EXPECT_UINT(fake_calls(f, "Write"), 0);

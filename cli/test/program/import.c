@@ -154,7 +154,7 @@ TEST(program_import, a_refused_line_of_the_line_protocol_ends_it)
     EXPECT_INT(r->code, 1);
     EXPECT_CONTAINS(r->out, ",complete\n3,2,1,");
     EXPECT_CONTAINS(r->err, "line 2: a field is not written as name=value\n");
-    EXPECT_CONTAINS(r->err, "tidemark: stopped after 1 refused lines (--max-rejects 0)");
+    EXPECT_CONTAINS(r->err, "tidemark: stopped after 1 rejected lines (--max-rejects 0)");
     r = RUN(fake_endpoints(f), "import", "--lines", "metrics", "--time-format", "rfc3339", "-");
     EXPECT_INT(r->code, 2);
     fake_stop(f);
@@ -219,8 +219,8 @@ TEST(program_import, stops_at_a_refused_line_unless_told_to_go_on)
     EXPECT_INT(r->code, 1);
     EXPECT_CONTAINS(r->out, "\"rows_acknowledged\": 1");
     EXPECT_CONTAINS(r->out, "\"complete\": false");
-    EXPECT_CONTAINS(r->err, "line 3: column 'v': 'two' is no int64\n");
-    EXPECT_CONTAINS(r->err, "tidemark: stopped after 1 refused lines (--max-rejects 0)");
+    EXPECT_CONTAINS(r->err, "line 3: column 'v': 'two' is not a valid int64\n");
+    EXPECT_CONTAINS(r->err, "tidemark: stopped after 1 rejected lines (--max-rejects 0)");
     const char *rejects = program_new_file();
     r = RUN(fake_endpoints(f), "import", "--table", "db.t", "--max-rejects", "3", "--rejects",
             rejects, "--format", "json", "--quiet", file);
@@ -230,7 +230,7 @@ TEST(program_import, stops_at_a_refused_line_unless_told_to_go_on)
     EXPECT_CONTAINS(r->out, "\"rows_rejected\": 3");
     EXPECT_STR(r->err, "");
     EXPECT_STR(program_read_file(rejects), "line,reason\n"
-                                           "3,column 'v': 'two' is no int64\n"
+                                           "3,column 'v': 'two' is not a valid int64\n"
                                            "4,\"2 fields, the header has 3\"\n"
                                            "5,a quote is not closed\n");
     fake_stop(f);
@@ -255,13 +255,13 @@ TEST(program_import, fails_when_a_node_may_have_lost_what_it_acknowledged)
     const struct ran *r = RUN(fake_endpoints(f), "import", "--table", "db.t", "--batch-rows", "1",
                               program_file(small));
     EXPECT_INT(r->code, 1);
-    EXPECT_CONTAINS(r->err, "some may be lost, run the import again");
+    EXPECT_CONTAINS(r->err, "some may be lost; run the import again");
     struct buf text = {0};
     put_lines(&text, 0, 6000); /* more than one request takes */
     buf_put_u8(&text, 0);
     r = RUN(fake_endpoints(f), "import", "--lines", "db", program_file((const char *)text.data));
     EXPECT_INT(r->code, 1);
-    EXPECT_CONTAINS(r->err, "some may be lost, run the import again");
+    EXPECT_CONTAINS(r->err, "some may be lost; run the import again");
     buf_deinit(&text);
     fake_close(f);
     program_remove_files();
@@ -304,8 +304,8 @@ TEST(program_import, says_why_it_cannot_begin)
     const char *file = program_file(small);
     const struct ran *r = RUN(endpoints, "import", "--table", "db.tablo", file);
     EXPECT_INT(r->code, 1);
-    EXPECT_STR(r->err, "tidemark: use --create to have it made: no table 'db.tablo'; did you mean "
-                       "'db.table'?\n");
+    EXPECT_STR(r->err, "tidemark: the table does not exist (--create creates it): no table "
+                       "'db.tablo'; did you mean 'db.table'?\n");
     EXPECT_STR(r->out, "");
     r = RUN(endpoints, "import", "--table", "db.table", file);
     EXPECT_INT(r->code, 1);
@@ -324,7 +324,7 @@ TEST(program_import, says_why_it_cannot_begin)
     EXPECT_CONTAINS(r->err, "line 1, the header: a quote inside a field");
     r = RUN(endpoints, "import", file);
     EXPECT_INT(r->code, 2);
-    EXPECT_STR(r->err, "tidemark: --table DATABASE.TABLE is needed\n");
+    EXPECT_STR(r->err, "tidemark: --table DATABASE.TABLE is required\n");
     r = RUN(endpoints, "import", "--table", "db.t", "--separator", "ab", file);
     EXPECT_INT(r->code, 2);
     r = RUN(endpoints, "import", "--table", "db.t", "--tags", "host", "--tags", "core", file);

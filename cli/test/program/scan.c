@@ -165,7 +165,7 @@ TEST(program_scan, a_name_that_is_gone_when_the_rows_come_is_no_null)
         const struct ran *r = RUN(fake_endpoints(f), "scan", "db.t");
         EXPECT_INT(r->code, 1);
         EXPECT_STR(r->out, "");
-        EXPECT_CONTAINS(r->err, "the table has changed meanwhile, ask again");
+        EXPECT_CONTAINS(r->err, "the table was altered during the scan; run the scan again");
         fake_close(f);
     }
 }

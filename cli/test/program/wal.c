@@ -474,7 +474,8 @@ TEST(program_wal, verify_misses_a_log_of_which_nothing_is_left)
     REQUIRE_OK(io_unlink(io_posix(), dir, NULL));
     r = RUN(NULL, "wal", "verify", d.path);
     EXPECT_INT(r->code, 1);
-    EXPECT_CONTAINS(r->out, "\nraft,judged by the log alone: reading ");
+    EXPECT_CONTAINS(r->out, "\n"
+                            "raft,missing first or last segments cannot be detected: reading ");
     remove_dir(d.path);
 }
 
@@ -495,7 +496,7 @@ TEST(program_wal, verify_needs_one_copy_of_what_knows_the_end)
         REQUIRE_OK(io_unlink(io_posix(), copies[1], NULL));
         const struct ran *r = RUN(NULL, "wal", "verify", d.path);
         EXPECT_INT(r->code, 1);
-        EXPECT_CONTAINS(r->out, "judged by the log alone: reading ");
+        EXPECT_CONTAINS(r->out, "missing first or last segments cannot be detected: reading ");
         EXPECT_CONTAINS(r->out, "neither copy is intact");
         EXPECT(strstr(r->out, "segment missing") == NULL);
         EXPECT_INT(RUN(NULL, "wal", "verify", dir)->code, 1);
@@ -505,7 +506,7 @@ TEST(program_wal, verify_needs_one_copy_of_what_knows_the_end)
         EXPECT_CONTAINS(r->out, "neither copy exists");
         r = RUN(NULL, "wal", "verify", dir); /* it may be a copy, with no node around it */
         EXPECT_INT(r->code, 0);
-        EXPECT_CONTAINS(r->err, "0 problems left (judged by the log alone)");
+        EXPECT_CONTAINS(r->err, "0 problems left (expected segment range unknown)");
         remove_dir(d.path);
     }
 }
