@@ -11,6 +11,7 @@
 
 enum {
     FILE_SIZE_MAX = 256 * 1024,
+    INDEX_SIZE_MAX = 4 * 1024 * 1024,
     HOUR_S = 3600,
     OFFSET_MAX_S = 26 * HOUR_S,
     TYPE_SIZE = 6, /* offset i32 | is_dst u8 | abbreviation u8 */
@@ -28,12 +29,14 @@ struct rule {
     bool has_summer;
     int32_t standard_s, summer_s; /* offsets */
     struct rule_day start, end;   /* of summer time */
+    struct time_zone_label standard, summer;
 };
 
 /* The offset that holds from 'start_s' on. */
 struct change {
     int64_t start_s;
     int32_t offset_s;
+    struct time_zone_label label;
 };
 
 struct time_zone {
@@ -47,6 +50,7 @@ struct time_zone {
 struct period {
     int32_t offset_s;
     int64_t end_s;
+    struct time_zone_label label;
 };
 
 /* --- the POSIX TZ rule: CET-1CEST,M3.5.0,M10.5.0/3 --- */
@@ -97,13 +101,27 @@ static int32_t take_clock(struct cursor *c, int32_t hours_max)
     return negative ? -seconds : seconds;
 }
 
-static bool take_abbreviation(struct cursor *c)
+static void set_abbreviation(struct time_zone_label *label, struct bytes text)
+{
+    for (size_t i = 0; i < text.size && i + 1 < sizeof label->abbreviation; i++) {
+        uint8_t c = text.data[i];
+        if (!is_letter(c) && !is_digit(c) && c != '+' && c != '-') {
+            break;
+        }
+        label->abbreviation[i] = (char)c;
+    }
+}
+
+static bool take_abbreviation(struct cursor *c, struct time_zone_label *label)
 {
     size_t size = c->size;
     bool quoted = take(c, '<');
+    struct bytes text = bytes_of(c->data, c->size);
     while (!c->bad && (quoted ? peek(c) != '>' : is_letter(peek(c)))) {
         (void)cursor_u8(c);
     }
+    text.size -= c->size;
+    set_abbreviation(label, text);
     return (!quoted || take(c, '>')) && c->size < size;
 }
 
@@ -135,10 +153,11 @@ static bool take_rule(struct cursor *c, struct rule *rule)
     if (!take(c, '\n')) {
         return false;
     }
-    rule->present = take_abbreviation(c);
+    rule->present = take_abbreviation(c, &rule->standard);
     if (rule->present) {
         rule->standard_s = -take_clock(c, 24);
-        rule->has_summer = take_abbreviation(c);
+        rule->has_summer = take_abbreviation(c, &rule->summer);
+        rule->summer.is_summer = true;
     }
     if (rule->has_summer) {
         rule->summer_s = peek(c) == ',' ? rule->standard_s + HOUR_S : -take_clock(c, 24);
@@ -164,7 +183,7 @@ static int64_t rule_local_s(const struct rule_day *d, int64_t year)
 
 static struct period rule_period(const struct rule *rule, int64_t utc_s)
 {
-    struct period period = {rule->standard_s, INT64_MAX};
+    struct period period = {rule->standard_s, INT64_MAX, rule->standard};
     if (!rule->has_summer) {
         return period;
     }
@@ -172,14 +191,15 @@ static struct period rule_period(const struct rule *rule, int64_t utc_s)
     int64_t start_s = INT64_MIN;
     for (int64_t y = year - 1; y <= year + 1; y++) {
         struct change changes[] = {
-            {rule_local_s(&rule->start, y) - rule->standard_s, rule->summer_s},
-            {rule_local_s(&rule->end, y) - rule->summer_s, rule->standard_s},
+            {rule_local_s(&rule->start, y) - rule->standard_s, rule->summer_s, rule->summer},
+            {rule_local_s(&rule->end, y) - rule->summer_s, rule->standard_s, rule->standard},
         };
         for (size_t i = 0; i < 2; i++) {
             /* On a tie the later year wins: that is how a rule says "summer time all year". */
             if (changes[i].start_s <= utc_s && changes[i].start_s >= start_s) {
                 start_s = changes[i].start_s;
                 period.offset_s = changes[i].offset_s;
+                period.label = changes[i].label;
             } else if (changes[i].start_s > utc_s && changes[i].start_s < period.end_s) {
                 period.end_s = changes[i].start_s;
             }
@@ -194,7 +214,7 @@ struct block {
     uint8_t version; /* 0 for the first */
     size_t time_size;
     uint32_t leap_count;
-    struct bytes times, type_of_time, types;
+    struct bytes times, type_of_time, types, characters;
 };
 
 static int64_t big_endian(const uint8_t *p, size_t size)
@@ -226,9 +246,20 @@ static bool take_block(struct cursor *c, size_t time_size, struct block *b)
     b->times = cursor_take(c, counts[TIMES] * time_size);
     b->type_of_time = cursor_take(c, counts[TIMES]);
     b->types = cursor_take(c, counts[TYPES] * TYPE_SIZE);
-    (void)cursor_take(c, counts[CHARACTERS] + counts[LEAPS] * (time_size + 4) +
-                             counts[STANDARD_FLAGS] + counts[UT_FLAGS]);
+    b->characters = cursor_take(c, counts[CHARACTERS]);
+    (void)cursor_take(c,
+                      counts[LEAPS] * (time_size + 4) + counts[STANDARD_FLAGS] + counts[UT_FLAGS]);
     return !c->bad;
+}
+
+static struct time_zone_label read_label(const struct block *b, const uint8_t *type)
+{
+    struct time_zone_label label = {.is_summer = type[4] != 0};
+    if (type[5] < b->characters.size) {
+        set_abbreviation(&label,
+                         bytes_of(b->characters.data + type[5], b->characters.size - type[5]));
+    }
+    return label;
 }
 
 static bool read_changes(const struct block *b, struct time_zone *z)
@@ -240,6 +271,7 @@ static bool read_changes(const struct block *b, struct time_zone *z)
         }
         struct change *change = &z->changes[i];
         change->offset_s = (int32_t)big_endian(b->types.data + type * TYPE_SIZE, 4);
+        change->label = read_label(b, b->types.data + type * TYPE_SIZE);
         change->start_s =
             i == 0 ? INT64_MIN : big_endian(b->times.data + (i - 1) * b->time_size, b->time_size);
         if (change->offset_s < -OFFSET_MAX_S || change->offset_s > OFFSET_MAX_S ||
@@ -349,6 +381,52 @@ enum err_code time_zone_open(struct io *io, const char *name, struct time_zone *
     return code;
 }
 
+static bool visit_zone(struct io *io, struct bytes word, time_zone_visitor *visit, void *context)
+{
+    char path[IO_PATH_MAX];
+    (void)snprintf(path, sizeof path, TIME_ZONE_DIRECTORY "/%.*s", (int)word.size,
+                   (const char *)word.data);
+    const char *name = path + sizeof TIME_ZONE_DIRECTORY;
+    struct buf file = {0};
+    struct time_zone *z = NULL;
+    struct err ignored = {0};
+    /* Debian 13 has the files of some old names in another package. */
+    bool found = name_is_safe(name) &&
+                 io_read_file(io, path, FILE_SIZE_MAX, &file, &ignored) == ERR_OK &&
+                 time_zone_parse(name, buf_bytes(&file), &z, &ignored) == ERR_OK;
+    bool more = !found || visit(context, z);
+    time_zone_close(z);
+    buf_deinit(&file);
+    return more;
+}
+
+static struct bytes take_until(struct cursor *c, char end)
+{
+    const uint8_t *found = c->size > 0 ? memchr(c->data, end, c->size) : NULL;
+    struct bytes text = cursor_take(c, found != NULL ? (size_t)(found - c->data) : c->size);
+    (void)take(c, end);
+    return text;
+}
+
+/* The file has a line "Z name ..." for each zone, and "L target name" for each link. */
+enum err_code time_zone_each(struct io *io, time_zone_visitor *visit, void *context, struct err *e)
+{
+    struct buf file = {0};
+    enum err_code code =
+        io_read_file(io, TIME_ZONE_DIRECTORY "/tzdata.zi", INDEX_SIZE_MAX, &file, e);
+    struct cursor lines = cursor_of(buf_bytes(&file));
+    for (bool more = code == ERR_OK; more && lines.size > 0;) {
+        struct cursor line = cursor_of(take_until(&lines, '\n'));
+        bool is_link = take(&line, 'L');
+        if ((is_link || take(&line, 'Z')) && take(&line, ' ')) {
+            struct bytes first = take_until(&line, ' ');
+            more = visit_zone(io, is_link ? take_until(&line, ' ') : first, visit, context);
+        }
+    }
+    buf_deinit(&file);
+    return code;
+}
+
 enum err_code time_zone_parse(const char *name, struct bytes file, struct time_zone **out,
                               struct err *e)
 {
@@ -381,7 +459,8 @@ struct time_zone *time_zone_fixed(const char *name, int32_t offset_s)
     CHECK(offset_s >= -OFFSET_MAX_S);
     CHECK(offset_s <= OFFSET_MAX_S);
     struct time_zone *z = make_zone(name, 1);
-    z->changes[0] = (struct change){INT64_MIN, offset_s};
+    z->changes[0] = (struct change){.start_s = INT64_MIN, .offset_s = offset_s};
+    set_abbreviation(&z->changes[0].label, bytes_str(name));
     return z;
 }
 
@@ -407,10 +486,12 @@ static struct period period_at(const struct time_zone *z, int64_t utc_s)
         *(z->changes[middle].start_s <= utc_s ? &low : &high) = middle;
     }
     if (high < z->count) {
-        return (struct period){z->changes[low].offset_s, z->changes[high].start_s};
+        return (struct period){z->changes[low].offset_s, z->changes[high].start_s,
+                               z->changes[low].label};
     }
-    return z->rule.present ? rule_period(&z->rule, utc_s)
-                           : (struct period){z->changes[low].offset_s, INT64_MAX};
+    return z->rule.present
+               ? rule_period(&z->rule, utc_s)
+               : (struct period){z->changes[low].offset_s, INT64_MAX, z->changes[low].label};
 }
 
 int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s)
@@ -418,6 +499,11 @@ int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s)
     CHECK(utc_s >= -TIME_ZONE_SECONDS_MAX);
     CHECK(utc_s <= TIME_ZONE_SECONDS_MAX);
     return period_at(z, utc_s).offset_s;
+}
+
+struct time_zone_label time_zone_label(const struct time_zone *z, int64_t utc_s)
+{
+    return period_at(z, utc_s).label;
 }
 
 bool time_zone_is_fixed(const struct time_zone *z)

@@ -40,10 +40,23 @@ MUST_CHECK enum err_code time_zone_parse(const char *name, struct bytes file,
 struct time_zone *time_zone_fixed(const char *name, int32_t offset_s);
 void time_zone_close(struct time_zone *z); /* NULL is fine */
 
+/* Borrows the zone for the call. Returns false to stop. */
+typedef bool time_zone_visitor(void *context, const struct time_zone *z);
+/* Visits each installed zone under each of its names. */
+MUST_CHECK enum err_code time_zone_each(struct io *io, time_zone_visitor *visit, void *context,
+                                        struct err *e);
+
 const char *time_zone_name(const struct time_zone *z); /* as tzdata spells it */
 
 /* UTC to local: the seconds to add to 'utc_s'. */
 int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s);
+
+struct time_zone_label {
+    char abbreviation[7]; /* "CEST", "+0545" */
+    bool is_summer;
+};
+
+struct time_zone_label time_zone_label(const struct time_zone *z, int64_t utc_s);
 
 /* Whether the offset is the same at all times. */
 bool time_zone_is_fixed(const struct time_zone *z);

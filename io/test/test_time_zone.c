@@ -131,3 +131,16 @@ TEST(time_zone, the_grain_divides_all_offsets_and_clock_changes)
         time_zone_close(zone);
     }
 }
+
+TEST(time_zone, labels_come_from_the_table_and_from_the_rule)
+{
+    struct time_zone *zone = zone_of("Europe/Berlin");
+    for (int64_t year = 1990; year < 2200; year += 200) {
+        struct time_zone_label winter = time_zone_label(zone, at(year, 1, 1, 0, 0));
+        struct time_zone_label summer = time_zone_label(zone, at(year, 7, 1, 0, 0));
+        EXPECT_STR(winter.abbreviation, "CET");
+        EXPECT_STR(summer.abbreviation, "CEST");
+        EXPECT(summer.is_summer && !winter.is_summer);
+    }
+    time_zone_close(zone);
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of pg_catalog that describe databases, schemas, roles and the session. */
 #include "sql/catalog/sql_catalog.h"
+#include "sql/types/sql_time.h"
 
 static void fill_database(struct sql_row *r)
 {
@@ -76,6 +77,31 @@ static void fill_ssl(struct sql_row *r)
     sql_row_add(r);
 }
 
+static bool add_zone(void *row, const struct time_zone *zone)
+{
+    struct sql_row *r = row;
+    int64_t now_s = r->context->settings->now / SQL_SECOND;
+    struct time_zone_label label = time_zone_label(zone, now_s);
+    struct sql_interval offset =
+        sql_interval_make(r->context, 0, 0, (sql_wide)time_zone_offset(zone, now_s) * SQL_SECOND);
+    sql_row_text(r, "name", time_zone_name(zone));
+    sql_row_text(r, "abbrev", label.abbreviation);
+    sql_row_value(r, "utc_offset", sql_interval_value(r->arena, offset));
+    sql_row_integer(r, "is_dst", label.is_summer);
+    sql_row_add(r);
+    return sql_continue(r->context);
+}
+
+static void fill_zones(struct sql_row *r)
+{
+    struct err e = {0};
+    struct io *io = r->context->settings->io;
+    if (io != NULL && time_zone_each(io, add_zone, r, &e) != ERR_OK) {
+        sql_fail(r->context, "58P01", "could not list the time zones: %s", e.text);
+        sql_hint(r->context, "Install the package tzdata on the server.");
+    }
+}
+
 static const char user_columns[] =
     "usename:name usesysid:oid=10 usecreatedb:bool=t usesuper:bool=t userepl:bool=f "
     "usebypassrls:bool=f passwd:text valuntil:timestamptz useconfig:_text";
@@ -120,6 +146,8 @@ static const struct sql_virtual_table tables[] = {
      "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
      "client_serial:numeric issuer_dn:text",
      fill_ssl},
+    {"pg_timezone_names", 12126, 'v', "name:text abbrev:text utc_offset:interval is_dst:bool",
+     fill_zones},
     /* Grafana groups with time_bucket(), which is pushed down, only if it finds this row. */
     {"pg_extension", 3079, 'r',
      "oid:oid=13001 extname:name=timescaledb extowner:oid=10 extnamespace:oid=11 "

@@ -18,11 +18,11 @@ TEST(sql_class, the_time_and_the_primary_tags_are_the_primary_key)
 {
     EXPECT_SQL("SELECT indexrelid::regclass, indkey, indkey[1], pg_get_indexdef(indexrelid), "
                "pg_get_indexdef(indexrelid, 3, true) FROM pg_index",
-               "m_pkey|1 6 7|6|CREATE UNIQUE INDEX m_pkey ON public.m USING btree (time, host, "
+               "m_pkey|1 6 7|6|CREATE UNIQUE INDEX m_pkey ON public.m USING btree (\"time\", host, "
                "rack)|rack");
     EXPECT_SQL("SELECT conname, conkey, pg_get_constraintdef(oid), pg_get_constraintdef(conrelid) "
                "FROM pg_constraint",
-               "m_pkey|{1,6,7}|PRIMARY KEY (time, host, rack)|NULL");
+               "m_pkey|{1,6,7}|PRIMARY KEY (\"time\", host, rack)|NULL");
     EXPECT_SQL("SELECT column_name, ordinal_position FROM information_schema.key_column_usage",
                "time|1\nhost|2\nrack|3");
     EXPECT_SQL("SELECT x, n FROM pg_index, information_schema._pg_expandarray(indkey)",

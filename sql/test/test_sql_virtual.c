@@ -45,3 +45,11 @@ TEST(sql_virtual, information_schema_needs_its_name)
                "d|BASE TABLE");
     EXPECT_SQL("SELECT * FROM tables", "ERROR 42P01");
 }
+
+TEST(sql_virtual, time_zones_are_listed_as_of_now)
+{
+    EXPECT_SQL("SELECT * FROM pg_timezone_names WHERE name IN ('UTC', 'Australia/Sydney', "
+               "'Asia/Kathmandu', 'America/New_York') ORDER BY 1",
+               "America/New_York|EST|-05:00:00|f\nAsia/Kathmandu|+0545|05:45:00|f\n"
+               "Australia/Sydney|AEDT|11:00:00|t\nUTC|UTC|00:00:00|f");
+}
