@@ -150,17 +150,10 @@ static enum err_code unknown_flag(const struct flag_set *f, const char *name, si
     return err_set(e, ERR_INVALID, "unknown flag --%.*s; --help lists the flags", shown, name);
 }
 
-/* argv[*i] is a flag; leaves *i at the last word that belongs to it. */
-static enum err_code take_flag(struct flag_set *f, int argc, char **argv, int *i, struct err *e)
+/* Leaves *i at the last word that belongs to the flag. 'value' is what follows an equals sign. */
+static enum err_code take_value(struct flag *flag, const char *value, int argc, char **argv, int *i,
+                                struct err *e)
 {
-    const char *name = argv[*i] + 2;
-    const char *equals = strchr(name, '=');
-    size_t size = equals == NULL ? strlen(name) : (size_t)(equals - name);
-    struct flag *flag = find(f, name, size);
-    if (flag == NULL) {
-        return unknown_flag(f, name, size, e);
-    }
-    const char *value = equals == NULL ? NULL : equals + 1;
     if (value == NULL && flag->definition->type == FLAG_SWITCH) {
         value = "true";
     } else if (value == NULL) {
@@ -173,6 +166,28 @@ static enum err_code take_flag(struct flag_set *f, int argc, char **argv, int *i
     (void)snprintf(origin, sizeof origin, "--%s", flag->definition->name);
     flag->set = true;
     return add_value(flag, value, origin, e);
+}
+
+static enum err_code take_flag(struct flag_set *f, int argc, char **argv, int *i, struct err *e)
+{
+    const char *name = argv[*i] + 2;
+    const char *equals = strchr(name, '=');
+    size_t size = equals == NULL ? strlen(name) : (size_t)(equals - name);
+    struct flag *flag = find(f, name, size);
+    if (flag == NULL) {
+        return unknown_flag(f, name, size, e);
+    }
+    return take_value(flag, equals == NULL ? NULL : equals + 1, argc, argv, i, e);
+}
+
+static enum err_code take_letter(struct flag_set *f, int argc, char **argv, int *i, struct err *e)
+{
+    for (size_t k = 0; k < f->flag_count && argv[*i][2] == '\0'; k++) {
+        if (f->flags[k].definition->letter == argv[*i][1]) {
+            return take_value(&f->flags[k], NULL, argc, argv, i, e);
+        }
+    }
+    return err_set(e, ERR_INVALID, "unknown flag %s; --help lists the flags", argv[*i]);
 }
 
 static void add_argument(struct flag_set *f, const char *text)
@@ -200,7 +215,7 @@ static enum err_code take_all(struct flag_set *f, int argc, char **argv, struct 
         } else if (strcmp(argv[i], "-h") == 0 && find(f, "help", 4) != NULL) {
             code = add_value(find(f, "help", 4), "true", "-h", e);
         } else if (argv[i][1] != '-') {
-            code = err_set(e, ERR_INVALID, "unknown flag %s; --help lists the flags", argv[i]);
+            code = take_letter(f, argc, argv, &i, e);
         } else {
             code = take_flag(f, argc, argv, &i, e);
         }

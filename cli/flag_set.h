@@ -3,7 +3,7 @@
  * definitions; parsing gives a set that knows the value of each, from the command line, else
  * from the environment, else the default.
  *
- *   --name VALUE   --name=VALUE   --switch   -h (for --help)   -- (no flags after it)
+ *   --name VALUE   --name=VALUE   --switch   -h (for --help)   -e VALUE   -- (no flags after it)
  *
  * Every value is checked against its definition here, so that a command asks for
  * it and never sees a bad one. Asking for a flag that is not defined is a bug. */
@@ -35,6 +35,7 @@ struct flag_definition {
     const char *choices;     /* "table|json|csv" */
     const char *environment; /* variable, or NULL */
     uint64_t min, max;
+    char letter; /* of the short form, as in -e VALUE; 0: none */
 };
 
 struct flag_set;

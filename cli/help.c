@@ -56,7 +56,9 @@ static void put_command(FILE *out, const struct cli_command *c)
 struct help_flag help_flag_of(const struct flag_definition *f)
 {
     struct help_flag h;
-    if (f->type == FLAG_SWITCH) {
+    if (f->letter != 0) {
+        (void)snprintf(h.usage, sizeof h.usage, "-%c, --%s %s", f->letter, f->name, f->value_name);
+    } else if (f->type == FLAG_SWITCH) {
         (void)snprintf(h.usage, sizeof h.usage, "--%s", f->name);
     } else {
         (void)snprintf(h.usage, sizeof h.usage, "--%s %s", f->name,

@@ -273,6 +273,9 @@ static struct arguments *arguments_of(const struct cluster *c, const struct node
     put(a, "--listen-client=", n->client_port.address);
     put(a, "--listen-peer=", n->peer_port.address);
     put(a, "--listen-http=", n->http_port.address);
+    if (n->program == NULL) { /* an older release does not know the option */
+        put(a, "--listen-sql=", "127.0.0.1:0");
+    }
     put(a, "--wal-segment-size=", "4MiB");
     put(a, "--drain-limit=", "10s");
     put_peers(a, c, n);
@@ -435,6 +438,7 @@ int cluster_try(struct cluster *c, const char *const *flags, struct buf *output)
     workdir_path(c->workdir, name, path);
     put(a, "--data-dir=", path);
     put(a, "--listen-http=", "off");
+    put(a, "--listen-sql=", "off");
     put_all(a, flags);
     int code = cluster_run(c, a->list, output);
     mem_free(a);

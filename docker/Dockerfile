@@ -26,11 +26,12 @@ RUN export DEBIAN_FRONTEND=noninteractive \
 ENV TIDEMARK_DATA_DIR=/var/lib/tidemark \
     TIDEMARK_LISTEN_CLIENT=0.0.0.0:7070 \
     TIDEMARK_LISTEN_PEER=0.0.0.0:7071 \
-    TIDEMARK_LISTEN_HTTP=0.0.0.0:8080
+    TIDEMARK_LISTEN_HTTP=0.0.0.0:8080 \
+    TIDEMARK_LISTEN_SQL=0.0.0.0:26257
 # A new volume gets the directory's owner.
 VOLUME /var/lib/tidemark
 WORKDIR /var/lib/tidemark
-EXPOSE 7070 7071 8080
+EXPOSE 7070 7071 8080 26257
 USER 10001:10001
 # Without a shell, so that the node is process 1 and SIGTERM reaches it: it hands
 # leadership over, drains, syncs and ends with 0.

@@ -4,6 +4,7 @@
 #   docker-compose up -d          (or: docker compose up -d --wait)
 #
 # Clients on this machine: tidemark --endpoints 127.0.0.1:7070,127.0.0.1:7080,127.0.0.1:7090
+#                          psql postgresql://root@127.0.0.1:26257,127.0.0.1:26258,127.0.0.1:26259/defaultdb
 # No "name:" and no "start_interval:", which docker-compose 1.29 does not know.
 
 x-environment: &environment
@@ -66,6 +67,7 @@ services:
     ports:
       - "127.0.0.1:${TIDEMARK_PORT_N1:-7070}:7070"
       - "127.0.0.1:${TIDEMARK_HTTP_PORT_N1:-8080}:8080"
+      - "127.0.0.1:${TIDEMARK_SQL_PORT_N1:-26257}:26257"
     volumes:
       - n1:/var/lib/tidemark
 
@@ -79,6 +81,7 @@ services:
     ports:
       - "127.0.0.1:${TIDEMARK_PORT_N2:-7080}:7070"
       - "127.0.0.1:${TIDEMARK_HTTP_PORT_N2:-8081}:8080"
+      - "127.0.0.1:${TIDEMARK_SQL_PORT_N2:-26258}:26257"
     volumes:
       - n2:/var/lib/tidemark
 
@@ -92,6 +95,7 @@ services:
     ports:
       - "127.0.0.1:${TIDEMARK_PORT_N3:-7090}:7070"
       - "127.0.0.1:${TIDEMARK_HTTP_PORT_N3:-8082}:8080"
+      - "127.0.0.1:${TIDEMARK_SQL_PORT_N3:-26259}:26257"
     volumes:
       - n3:/var/lib/tidemark
 

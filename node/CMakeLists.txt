@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_room(NAME node DEPS base io proto wal raft tsdb rpc LIBS uv TEST_DEPS node_solo node_live)
+tidemark_room(NAME node DEPS base io proto wal raft tsdb rpc sql LIBS uv TEST_DEPS node_solo node_live)
 
 # A node alone on a fake disk, for the tests of the member.
 add_library(tidemark_node_solo STATIC EXCLUDE_FROM_ALL test/solo.c)
@@ -7,7 +7,8 @@ tidemark_own_code(tidemark_node_solo)
 target_link_libraries(tidemark_node_solo PUBLIC tidemark_node tidemark_testkit)
 
 # A node with threads and sockets inside a test.
-add_library(tidemark_node_live STATIC EXCLUDE_FROM_ALL test/live_node.c test/live_service.c)
+add_library(tidemark_node_live STATIC EXCLUDE_FROM_ALL test/live_node.c test/live_service.c
+    test/live_sql.c)
 tidemark_own_code(tidemark_node_live)
 target_link_libraries(tidemark_node_live PUBLIC tidemark_node tidemark_testkit)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.c")

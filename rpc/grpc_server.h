@@ -78,6 +78,9 @@ struct grpc_server_options {
     unsigned keepalive_ms;         /* quiet time before we send a ping. 0: 30,000 */
     unsigned keepalive_timeout_ms; /* quiet time after that. 0: 20,000 */
     unsigned abuse_burst;          /* resets, and pings, at once. 0: 1,000; then 100 a second */
+    /* Takes a socket whose client asks to switch to SQL (pg_switch.h). NULL: it is closed. */
+    void (*take_sql)(void *context, int fd);
+    void *context;
 };
 
 struct grpc_server_stats {

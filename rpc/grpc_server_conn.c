@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "rpc/grpc_server_parts.h"
+#include "rpc/pg_switch.h"
 
 enum { ABUSE_PER_SECOND = 100 };
 
@@ -183,9 +184,26 @@ static struct server_conn *conn_of(struct net_conn *net)
     return (struct server_conn *)net;
 }
 
+static void switch_to_sql(struct server_conn *c)
+{
+    const struct grpc_server_options *o = &c->server->options;
+    int fd = -1;
+    if (uv_fileno((uv_handle_t *)&c->net.conn.tcp, &fd) == 0) {
+        fd = pg_switch_accept(fd);
+    }
+    server_conn_end(c);
+    if (fd >= 0) {
+        o->take_sql(o->context, fd);
+    }
+}
+
 static void on_read(struct net_conn *net, struct bytes input)
 {
     struct server_conn *c = conn_of(net);
+    if (!c->greeted && c->server->options.take_sql != NULL && pg_switch_is_request(input)) {
+        switch_to_sql(c);
+        return;
+    }
     c->heard_ms = net_loop_now_ms(&c->server->loop);
     c->pinged_ms = 0;
     ssize_t used = nghttp2_session_mem_recv(c->session, input.data, input.size);

@@ -2,6 +2,7 @@
 #include "rpc/net_listener.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <unistd.h>
@@ -126,15 +127,28 @@ static void on_dropped(uv_handle_t *handle)
     net_loop_release(loop);
 }
 
-void net_listener_drop(struct net_listener *l)
+int net_listener_take(struct net_listener *l)
 {
     struct dropped *d = mem_zalloc(sizeof *d);
     d->loop = l->loop;
     net_loop_hold(l->loop);
     CHECK(uv_tcp_init(l->loop->uv, &d->tcp) == 0);
     d->tcp.data = d;
-    (void)uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&d->tcp);
+    int fd = -1;
+    if (uv_accept((uv_stream_t *)&l->tcp, (uv_stream_t *)&d->tcp) == 0 &&
+        uv_fileno((uv_handle_t *)&d->tcp, &fd) == 0) {
+        fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    }
     uv_close((uv_handle_t *)&d->tcp, on_dropped);
+    return fd;
+}
+
+void net_listener_drop(struct net_listener *l)
+{
+    int fd = net_listener_take(l);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
 }
 
 static void on_closed(uv_handle_t *handle)

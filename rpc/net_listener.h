@@ -28,6 +28,9 @@ MUST_CHECK enum err_code net_listener_bind(uv_loop_t *uv, const char *address, i
 void net_listener_open(struct net_listener *l, struct net_loop *loop, int fd, uint16_t port,
                        void (*incoming)(struct net_listener *l, int status), void *owner);
 uv_stream_t *net_listener_stream(struct net_listener *l);
+/* Takes the waiting connection for use outside the loop. The caller owns the socket. -1: it is
+ * lost, or there are too many open files. */
+int net_listener_take(struct net_listener *l);
 /* Takes the waiting connection and closes it. */
 void net_listener_drop(struct net_listener *l);
 /* More than once is fine. */

@@ -33,10 +33,13 @@ class Cluster:
         self.folder = folder
         self.count = count
         self.flags = list(flags)
-        ports = free_ports(3 * count)
+        ports = free_ports(4 * count)
         self.clients = [f"127.0.0.1:{p}" for p in ports[:count]]
         self.peers = [f"127.0.0.1:{p}" for p in ports[count : 2 * count]]
-        self.https = [f"127.0.0.1:{p}" for p in ports[2 * count :]]
+        self.https = [f"127.0.0.1:{p}" for p in ports[2 * count : 3 * count]]
+        self.sql_ports = ports[3 * count :]
+        usage = subprocess.run([os.path.join(programs, "tidemarkd"), "--help"], capture_output=True)
+        self.has_sql = b"--listen-sql" in usage.stdout
         self.processes = [None] * count
 
     def data(self, i):
@@ -55,6 +58,8 @@ class Cluster:
             f"--listen-http={self.https[i]}",
             *self.flags,
         ]
+        if self.has_sql:
+            command.insert(1, f"--listen-sql=127.0.0.1:{self.sql_ports[i]}")
         if self.count > 1:
             command.append(f"--peers={','.join(self.peers)}")
         with open(self.log(i), "ab") as log:

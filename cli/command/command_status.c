@@ -426,6 +426,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     json_put_str(j, "message", n->message);
     json_put_str(j, "client_address", self == NULL ? "" : self->client_address);
     json_put_str(j, "peer_address", self == NULL ? "" : self->peer_address);
+    json_put_str(j, "sql_address", n->sql_address);
     json_put_uint(j, "term", n->term);
     put_id(j, "leader_id", n->leader_id);
     json_put_str(j, "leader_name", n->leader_name);

@@ -143,6 +143,11 @@ void json_float(struct json_writer *j, float v)
     put_real(j, value_text_print_float(v, text), isfinite(v));
 }
 
+void json_number(struct json_writer *j, const char *text)
+{
+    put_real(j, text, text[strspn(text, "0123456789+-.e")] == '\0');
+}
+
 void json_bool(struct json_writer *j, bool v)
 {
     begin_value(j);

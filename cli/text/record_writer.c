@@ -408,6 +408,15 @@ void record_float(struct record_writer *w, float v)
     end_value(w);
 }
 
+void record_number(struct record_writer *w, const char *text)
+{
+    begin_value(w, bytes_str(text), true);
+    if (w->style.format == FORMAT_JSON) {
+        json_number(&w->json, text);
+    }
+    end_value(w);
+}
+
 void record_bool(struct record_writer *w, bool v)
 {
     begin_value(w, bytes_str(v ? "true" : "false"), false);

@@ -36,6 +36,7 @@ COMPOSE_FILE = ROOT / "docker" / "compose.yaml"
 NODES = ("n1", "n2", "n3")
 TABLE = "test.rows"
 TIME_FIRST = 1_700_000_000_000
+OWN_VARIABLES = ("TIDEMARK_", "COMPOSE_", "PG")
 SKIPPED = 77
 UP_SECONDS = 60      # what README.md promises
 FAULT_SECONDS = 60   # until rows go on, until all are healthy again
@@ -149,14 +150,16 @@ class Cluster:
         self.image = f"tidemark-test:{self.project}"
         self.compose_words = compose
         self.programs = pathlib.Path(programs).resolve()
-        ports = free_ports(2 * len(NODES))
+        ports = free_ports(3 * len(NODES))
         self.ports = dict(zip(NODES, ports))
         self.http_ports = dict(zip(NODES, ports[len(NODES) :]))
+        self.sql_ports = dict(zip(NODES, ports[2 * len(NODES) :]))
         self.environment = {
-            **{k: v for k, v in os.environ.items() if not k.startswith(("TIDEMARK_", "COMPOSE_"))},
+            **{k: v for k, v in os.environ.items() if not k.startswith(OWN_VARIABLES)},
             "TIDEMARK_IMAGE": self.image,
             **{f"TIDEMARK_PORT_{n.upper()}": str(port) for n, port in self.ports.items()},
             **{f"TIDEMARK_HTTP_PORT_{n.upper()}": str(port) for n, port in self.http_ports.items()},
+            **{f"TIDEMARK_SQL_PORT_{n.upper()}": str(port) for n, port in self.sql_ports.items()},
         }
 
     def compose(self, *arguments, check=True, seconds=PROGRAM_SECONDS):
@@ -248,6 +251,11 @@ class Cluster:
 
     def client(self, *arguments, check=True):
         return run(self.client_command(*arguments), check=check, env=self.environment)
+
+    def psql(self, node, script):
+        address = f"postgresql://root@127.0.0.1:{self.sql_ports[node]}/defaultdb"
+        return run(["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", address], input=script,
+                   env=self.environment).stdout.strip()
 
     def is_ready(self, node):
         address = f"http://127.0.0.1:{self.http_ports[node]}/readyz"
@@ -355,7 +363,7 @@ def check_container(cluster, node):
         "no capability": re.search(r"^CapBnd:\t0+$", status, re.M),
         "no new privileges": re.search(r"^NoNewPrivs:\t1$", status, re.M),
         "root file system read-only": host["ReadonlyRootfs"],
-        "published on 127.0.0.1 alone": sorted(bindings) == ["7070/tcp", "8080/tcp"]
+        "published on 127.0.0.1 alone": sorted(bindings) == ["26257/tcp", "7070/tcp", "8080/tcp"]
         and all(b["HostIp"] == "127.0.0.1" for port in bindings.values() for b in port),
         "ready over HTTP": cluster.is_ready(node),
         "time to stop": about["Config"].get("StopTimeout") == 60,
@@ -366,6 +374,25 @@ def check_container(cluster, node):
     wrong = [fact for fact, holds in facts.items() if not holds]
     if wrong:
         raise Failure(f"{node}: not so: {', '.join(wrong)}")
+
+
+def check_sql(cluster):
+    """KWDB's statements for the WAL, from psql on a follower, reach all nodes."""
+    leader = wait("a leader", FAULT_SECONDS, cluster.leader)
+    follower = next(node for node in NODES if node != leader)
+    cluster.psql(follower, "SET cluster setting ts.wal.wal_level = 1;\n"
+                           "SET cluster setting ts.wal.checkpoint_interval = '5m';\n")
+    for node in NODES:
+        shown = cluster.psql(node, "SHOW CLUSTER SETTING ts.wal.wal_level;\n"
+                                   "SHOW CLUSTER SETTING ts.wal.checkpoint_interval;\n")
+        if shown.split() != ["1", "5m"]:
+            raise Failure(f"{node} shows the settings as {shown}")
+    nodes = json.loads(cluster.client("status", "--format", "json").stdout)["nodes"]
+    found = [(n["wal_level"], n["sql_address"]) for n in nodes]
+    if found != [(1, f"{node}:26257") for node in NODES]:
+        raise Failure(f"the nodes report the WAL levels and SQL addresses {found}")
+    cluster.client("sql", "-e", "RESET CLUSTER SETTING ts.wal.checkpoint_interval")
+    say(f"settings from psql on {follower}, a follower, hold on all nodes")
 
 
 def rows_go_on(cluster, load):

@@ -109,7 +109,9 @@ def environment_of(cluster, ports):
             "TIDEMARK_ENDPOINTS": f"127.0.0.1:{ports['7070']}",
             "TIDEMARK_LISTEN_CLIENT": f"127.0.0.1:{ports['7070']}",
             "TIDEMARK_LISTEN_PEER": f"127.0.0.1:{ports['7071']}",
-            "TIDEMARK_LISTEN_HTTP": f"127.0.0.1:{ports['8080']}"}
+            "TIDEMARK_LISTEN_HTTP": f"127.0.0.1:{ports['8080']}",
+            "TIDEMARK_LISTEN_SQL": f"127.0.0.1:{ports['26257']}",
+            "PSQLRC": os.devnull}
 
 
 def play(steps, shell, cluster):
@@ -137,9 +139,10 @@ def main():
     options = parser.parse_args()
 
     cluster = Cluster(None, options.programs)
-    taken = {*cluster.ports.values(), *cluster.http_ports.values()}
+    taken = {*cluster.ports.values(), *cluster.http_ports.values(), *cluster.sql_ports.values()}
     ports = {"7070": cluster.ports["n1"], "7080": cluster.ports["n2"], "7090": cluster.ports["n3"],
-             "7071": min(set(free_ports(len(taken) + 1)) - taken), "8080": cluster.http_ports["n1"]}
+             "7071": min(set(free_ports(len(taken) + 1)) - taken), "8080": cluster.http_ports["n1"],
+             **dict(zip(("26257", "26258", "26259"), cluster.sql_ports.values()))}
     page = re.sub(rf"\b({'|'.join(ports)})\b", lambda found: str(ports[found[0]]),
                   options.page.read_text())
     for number in (signal.SIGALRM, signal.SIGTERM, signal.SIGINT):

@@ -326,6 +326,7 @@ static enum err_code derive(struct config *c, struct err *e)
     }
     c->name_given = !is_default(c, "name");
     c->listen_http_given = !is_default(c, "listen-http");
+    c->listen_sql_given = !is_default(c, "listen-sql");
     c->wal_segment_size_given = !is_default(c, "wal-segment-size");
     c->recovery_mode_given = !is_default(c, "recovery-mode");
     c->cluster = c->peers.count > 0;

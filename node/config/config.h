@@ -52,6 +52,8 @@ struct config {
     char advertise_peer[LIMIT_ADDRESS_SIZE_MAX + 1]; /* default: listen_peer */
     char listen_http[LIMIT_ADDRESS_SIZE_MAX + 1];    /* or "off" */
     bool listen_http_given;                          /* then it must be free */
+    char listen_sql[LIMIT_ADDRESS_SIZE_MAX + 1];     /* or "off" */
+    bool listen_sql_given;                           /* then it must be free */
     struct config_peers peers;                       /* empty: standalone */
     bool cluster;                                    /* peers were given */
 

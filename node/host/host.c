@@ -223,13 +223,18 @@ static void on_finished(void *context)
     }
 }
 
+static bool is_working(const struct host *h)
+{
+    return h->jobs_out > 0 || service_has_threads(h->service);
+}
+
 /* A disk that hangs holds a lane's thread for ever: nothing can be joined or
  * closed (safety-rules.md H2). What is durable is decided at the next start. Readers may take
  * longer, and so may a checkpoint that is being opened while the node is told to stop. */
 static void end_if_hung(struct host *h)
 {
     bool ends = h->stopped || member_state(h->member) == MEMBER_STOPPING;
-    if (!ends || h->jobs_out == 0) {
+    if (!ends || !is_working(h)) {
         h->stopping_ms = 0;
         return;
     }
@@ -330,10 +335,10 @@ static void on_signal(uv_signal_t *handle, int number)
 static void end_if_done(struct host *h)
 {
     bool clean = h->asked_to_stop && h->exit_code == 0;
-    if (h->jobs_out > 0 && !uv_is_active((const uv_handle_t *)&h->timer)) {
+    if (is_working(h) && !uv_is_active((const uv_handle_t *)&h->timer)) {
         (void)uv_timer_start(&h->timer, on_timer, HUNG_DISK_LOOK_MS, 0); /* it may never end */
     }
-    if (h->jobs_out > 0 || (clean && !h->drained)) {
+    if (is_working(h) || (clean && !h->drained)) {
         return; /* the last answers are still on their way */
     }
     service_close_server(h->service); /* ends every call */
@@ -567,6 +572,8 @@ static enum err_code open_service(struct host *h, struct err *e)
         .message_size_max = c->message_size_max,
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,
+        .sql_address = strcmp(c->listen_sql, "off") == 0 ? NULL : c->listen_sql,
+        .sql_may_be_taken = !c->listen_sql_given,
         .name = c->name,
         .client_address = c->advertise_client,
     };
@@ -631,7 +638,8 @@ static enum err_code run_member(struct host *h, struct err *e)
     if (options->listening != NULL) {
         const struct host_ports ports = {.client = service_port(h->service),
                                          .peer = peer_net_port(h->net),
-                                         .http = service_http_port(h->service)};
+                                         .http = service_http_port(h->service),
+                                         .sql = service_sql_port(h->service)};
         options->listening(options->context, &ports);
     }
     (void)uv_run(&h->loop, UV_RUN_DEFAULT);

@@ -19,7 +19,7 @@
 
 struct host_ports {
     uint16_t client, peer;
-    uint16_t http; /* 0: off */
+    uint16_t http, sql; /* 0: off */
 };
 
 struct host_options {

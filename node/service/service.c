@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "node/service/service_internal.h"
+#include "node/sql/sql_server.h"
 #include "proto/descriptors.h"
 
 bool service_is_ready(struct service *s, struct grpc_call *grpc)
@@ -56,6 +57,11 @@ size_t service_limit(const struct service *s, size_t limit)
     return share > limit / LEAST ? share : limit / LEAST;
 }
 
+static void take_sql(void *context, int fd)
+{
+    sql_server_adopt(((struct service *)context)->sql, fd);
+}
+
 enum err_code service_open(const struct service_options *options, struct service **out,
                            struct err *e)
 {
@@ -76,6 +82,8 @@ enum err_code service_open(const struct service_options *options, struct service
         .message_size_max = options->message_size_max,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
         .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),
+        .take_sql = options->sql_address != NULL ? take_sql : NULL,
+        .context = s,
     };
     enum err_code code = grpc_server_open(&server, &s->server, e);
     if (code != ERR_OK) {
@@ -89,6 +97,9 @@ enum err_code service_open(const struct service_options *options, struct service
         s->server, bytes_of(proto_descriptor_set, proto_descriptor_set_size), &s->reflection, e);
     CHECK(code == ERR_OK); /* the set is part of the program */
     code = service_http_open(s, options, e);
+    if (code == ERR_OK) {
+        code = service_sql_open(s, options, e);
+    }
     if (code != ERR_OK) {
         service_close_server(s);
         service_close(s);
@@ -108,6 +119,9 @@ void service_start(struct service *s, struct member *m)
 {
     CHECK(s->member == NULL);
     s->member = m;
+    if (s->sql != NULL) {
+        sql_server_start(s->sql, m);
+    }
 }
 
 uint16_t service_port(const struct service *s)
@@ -118,6 +132,11 @@ uint16_t service_port(const struct service *s)
 uint16_t service_http_port(const struct service *s)
 {
     return s->http == NULL ? 0 : http_server_port(s->http);
+}
+
+uint16_t service_sql_port(const struct service *s)
+{
+    return s->sql == NULL ? 0 : sql_server_port(s->sql);
 }
 
 void service_tick(struct service *s)
@@ -138,6 +157,9 @@ void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *cont
     grpc_reflection_shut_down(s->reflection);
     service_end_watches(s);
     scan_runner_interrupt(&s->scans);
+    if (s->sql != NULL) {
+        sql_server_drain(s->sql);
+    }
     grpc_server_drain(s->server, grace_ms, done, context);
 }
 
@@ -151,7 +173,13 @@ bool service_has_calls(const struct service *s)
     if (s->http != NULL) {
         http_server_stats(s->http, &http);
     }
-    return grpc.calls_open > 0 || http.requests_open > 0 || http.answers_open > 0;
+    return grpc.calls_open > 0 || http.requests_open > 0 || http.answers_open > 0 ||
+           service_has_threads(s);
+}
+
+bool service_has_threads(const struct service *s)
+{
+    return s->sql != NULL && sql_server_has_threads(s->sql);
 }
 
 void service_close_server(struct service *s)
@@ -162,6 +190,8 @@ void service_close_server(struct service *s)
         s->server = NULL;
         http_server_close(s->http);
         s->http = NULL;
+        sql_server_close(s->sql);
+        s->sql = NULL;
         grpc_health_close(s->health);
         grpc_reflection_close(s->reflection);
         CHECK(s->watchers == NULL); /* closing the server ended their calls */

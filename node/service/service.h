@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The client-facing services of a node. Over gRPC it serves tidemark.v1.Data,
  * tidemark.v1.Admin, health and reflection. Over HTTP it serves the line protocol, metrics,
- * probes and the status as JSON.
+ * probes and the status as JSON. It also starts the SQL server (node/sql/sql_server.h).
  *
  * The handlers turn requests into member requests and jobs, and encode the results. Their only
  * state is the open calls.
@@ -30,6 +30,8 @@ struct service_options {
     size_t message_size_max;  /* of one request */
     const char *http_address; /* NULL: no HTTP */
     bool http_may_be_taken;   /* then there is none, and a warning */
+    const char *sql_address;  /* NULL: no SQL */
+    bool sql_may_be_taken;    /* then there is no SQL port, and a warning */
     const char *name;         /* of the node, as these two until service_start() */
     const char *client_address;
 };
@@ -45,6 +47,7 @@ void service_opening(struct service *s, const struct storage_progress *progress)
 void service_start(struct service *s, struct member *m);
 uint16_t service_port(const struct service *s);
 uint16_t service_http_port(const struct service *s); /* 0: off */
+uint16_t service_sql_port(const struct service *s);  /* 0: off */
 
 void service_status_asked(struct service *s, uint64_t peer_id, uint64_t token);
 void service_settings_changed(struct service *s);
@@ -55,6 +58,8 @@ void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *cont
                    void *context);
 /* Whether a client waits for an answer. */
 bool service_has_calls(const struct service *s);
+/* Whether a SQL connection still has its thread. They end by themselves when the member stops. */
+bool service_has_threads(const struct service *s);
 void service_close_server(struct service *s); /* NULL is fine */
 /* After service_close_server(), when no job is out. */
 void service_close(struct service *s);

@@ -13,6 +13,7 @@
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "tsdb/catalog/database.h"
+#include "tsdb/settings/settings.h"
 
 enum { SETTING_NOTE_SIZE = 200 };
 
@@ -432,10 +433,7 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     }
     struct admin_call *a = begin(s, grpc, done_set);
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
-    if (strcmp(name, "ts.dedup.rule") == 0) {
-        (void)snprintf(a->note, sizeof a->note, "%s",
-                       "it applies to rows written after the next checkpoint, which starts now");
-    }
+    (void)snprintf(a->note, sizeof a->note, "%s", settings_note(name));
     struct buf body = {0};
     Tidemark__Log__V1__SetSetting setting;
     tidemark__log__v1__set_setting__init(&setting);

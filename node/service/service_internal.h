@@ -15,6 +15,7 @@
  *   service_http.c         the HTTP server and its probes
  *   service_metrics.c      GET /metrics
  *   service_lines.c        writes in the line protocol
+ *   service_sql.c          starting the SQL server (node/sql/)
  *   service_query.c        the InfluxQL statements that writing clients send */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
@@ -37,6 +38,7 @@
 #include "tsdb/core/arena.h"
 #include "tsdb/tsdb.h"
 
+struct sql_server;
 struct watcher;
 
 /* Log figures as they were when somebody last asked. */
@@ -63,6 +65,8 @@ struct service {
     struct grpc_method *methods;
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
+    struct sql_server *sql;                       /* NULL: off */
+    char sql_address[LIMIT_ADDRESS_SIZE_MAX + 9]; /* as clients reach it; "": there is no port */
     struct watcher *watchers;
     struct scan_runner scans;
     bool hashing;         /* a state hash is being computed */
@@ -146,6 +150,12 @@ void service_name_status(const struct member *m, uint64_t id,
 size_t service_lines_add(struct service *s, struct http_route *routes);
 size_t service_lines_add_method(struct service *s, struct grpc_method *methods);
 size_t service_query_add(struct service *s, struct http_route *routes);
+
+/* Calls done() with the encoded tidemark.v1.ClusterStatusResponse, on a later turn of the loop. */
+void service_cluster_status(struct service *s, void (*done)(void *context, struct bytes status),
+                            void *context);
+enum err_code service_sql_open(struct service *s, const struct service_options *options,
+                               struct err *e);
 
 enum err_code service_http_open(struct service *s, const struct service_options *options,
                                 struct err *e);

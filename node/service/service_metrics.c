@@ -8,6 +8,7 @@
 #include "node/service/metrics_text.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
+#include "node/sql/sql_server.h"
 
 /* One number of a struct: a family of its own, or one sample of it. */
 struct metric {
@@ -360,6 +361,32 @@ static void put_outer(struct buf *out, const struct service *s, const struct pro
     put_table(out, outer_metrics, COUNT(outer_metrics), &v);
 }
 
+#define OF_SQL(field) offsetof(struct sql_server_stats, field)
+
+static const struct metric sql_metrics[] = {
+    {"tidemark_sql_connections", METRICS_GAUGE, "Open SQL connections.", OF_SQL(connections),
+     false},
+    {"tidemark_sql_connections_total", METRICS_COUNTER, "SQL connections accepted.",
+     OF_SQL(accepted), false},
+    {"tidemark_sql_connections_refused_total", METRICS_COUNTER,
+     "SQL connections refused at the connection limit.", OF_SQL(refused), false},
+    {"tidemark_sql_statements_total", METRICS_COUNTER, "SQL statements that succeeded.",
+     OF_SQL(statements), false},
+    {"tidemark_sql_errors_total", METRICS_COUNTER, "Errors sent to SQL clients.", OF_SQL(errors),
+     false},
+    {"tidemark_sql_memory_bytes", METRICS_GAUGE, "Memory that SQL statements hold.", OF_SQL(memory),
+     false},
+};
+
+static void put_sql(struct buf *out, const struct service *s)
+{
+    struct sql_server_stats stats = {0};
+    if (s->sql != NULL) {
+        stats = sql_server_stats(s->sql);
+    }
+    put_table(out, sql_metrics, COUNT(sql_metrics), &stats);
+}
+
 /* --- the request --- */
 
 struct scrape {
@@ -379,6 +406,7 @@ static void on_figures(struct figures *f)
         put_node(&text, f, &status);
         put_logs(&text, f);
         put_outer(&text, s, &f->process);
+        put_sql(&text, s);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));
     buf_deinit(&text);

@@ -318,6 +318,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     describe_program(a, r);
     r->message = copy_text(a, s.message);
     r->healthy = readiness_is_healthy(&s, service->draining);
+    r->sql_address = copy_text(a, service->sql_address);
     r->start_counter = s.start_counter;
     r->writes = s.writes;
     r->rows_written = s.rows_written;

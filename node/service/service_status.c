@@ -50,7 +50,9 @@ struct node_call {
     size_t part_count;
     struct cluster_part parts[LIMIT_NODES_MAX];
     struct arena arena;
-    Tidemark__V1__NodeStatusResponse *own; /* in the arena; NULL until it is read */
+    Tidemark__V1__NodeStatusResponse *own;            /* in the arena; NULL until it is read */
+    void (*done)(void *context, struct bytes status); /* of service_cluster_status(); else NULL */
+    void *context;
 };
 
 static void try_finish(struct node_call *n);
@@ -133,7 +135,15 @@ static void reply_cluster(struct node_call *n)
             r.healthy = false;
         }
     }
-    call_reply_message(&n->call, &r.base);
+    if (n->done == NULL) {
+        call_reply_message(&n->call, &r.base);
+        return;
+    }
+    struct buf encoded = {0};
+    message_encode(&r.base, &encoded);
+    n->done(n->context, buf_bytes(&encoded));
+    buf_deinit(&encoded);
+    call_end(&n->call);
 }
 
 static void try_finish(struct node_call *n)
@@ -223,6 +233,17 @@ static void begin_status(struct node_call *n, bool cluster)
     if (cluster) {
         ask_members(n);
     }
+}
+
+void service_cluster_status(struct service *s, void (*done)(void *context, struct bytes status),
+                            void *context)
+{
+    struct node_call *n = mem_zalloc(sizeof *n);
+    call_init(&n->call, s->member, NULL, release_node_call); /* it neither fails nor is dropped */
+    n->call.service = s;
+    n->done = done;
+    n->context = context;
+    begin_status(n, true);
 }
 
 static void on_status(struct grpc_call *grpc, struct service *s, bool cluster)

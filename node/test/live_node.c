@@ -13,7 +13,7 @@
 #include "node/host/host.h"
 #include "proto/grpc/health/v1/health.pb-c.h"
 
-enum { CALL_TIMEOUT_MS = 20000, PATH_SIZE = 128, ARGUMENTS = 8 };
+enum { CALL_TIMEOUT_MS = 20000, PATH_SIZE = 128, ARGUMENTS = 9 };
 
 /* --- the node --- */
 
@@ -27,6 +27,7 @@ static void set_config(struct live_node *n)
                                    "--listen-client=127.0.0.1:0",
                                    "--listen-peer=127.0.0.1:0",
                                    "--listen-http=127.0.0.1:0",
+                                   "--listen-sql=127.0.0.1:0",
                                    "--test-small-segments",
                                    "--wal-segment-size=256KiB"};
     struct config_input input = {.argc = ARGUMENTS, .argv = argv, .io = io_posix()};
@@ -57,6 +58,7 @@ static void on_listening(void *context, const struct host_ports *ports)
     n->client_port = ports->client;
     n->peer_port = ports->peer;
     n->http_port = ports->http;
+    n->sql_port = ports->sql;
     pthread_cond_signal(&n->changed);
     pthread_mutex_unlock(&n->mutex);
 }

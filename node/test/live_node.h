@@ -27,7 +27,7 @@ struct live_node {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     bool listening, ended;
-    uint16_t client_port, peer_port, http_port;
+    uint16_t client_port, peer_port, http_port, sql_port;
     int exit_code;
     enum err_code code; /* of host_run() */
     struct err err;

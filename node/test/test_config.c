@@ -109,6 +109,7 @@ static const struct sample samples[] = {
     {"listen-peer", {"h:1", "i:2", "j:3"}, false},
     {"advertise-peer", {"h:1", "i:2", "j:3"}, false},
     {"listen-http", {"h:1", "off", "j:3"}, false},
+    {"listen-sql", {"h:1", "off", "j:3"}, false},
     {"wal-segment-size", {"4MiB", "8MiB", "32MiB"}, false},
     {"wal-level", {"off", "sync", "byrl"}, false},
     {"recovery-mode",
@@ -534,6 +535,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-peer = 127.0.0.1:7071      # default\n"
                "advertise-peer = n1:1             # flag --advertise-peer\n"
                "listen-http = 127.0.0.1:8080      # default\n"
+               "listen-sql = 127.0.0.1:26257      # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"

@@ -139,6 +139,26 @@ TEST(host, goes_without_http_only_when_nobody_asked_for_it)
     (void)close(fd);
 }
 
+TEST(host, goes_without_a_sql_port_only_when_nobody_asked_for_it)
+{
+    uint16_t port = 0;
+    int fd = take_port(&port);
+    for (unsigned given = 0; given < 2; given++) {
+        struct live_node n;
+        live_node_open(&n);
+        (void)snprintf(n.config.listen_sql, sizeof n.config.listen_sql, "127.0.0.1:%u", port);
+        n.config.listen_sql_given = given == 1;
+        EXPECT_INT(live_node_start(&n), given == 0);
+        EXPECT_UINT(n.sql_port, 0);
+        if (given == 1) {
+            EXPECT_ERR(n.code, ERR_EXISTS);
+            EXPECT_CONTAINS(n.err.text, "sql: listen on 127.0.0.1:");
+        }
+        live_node_close(&n);
+    }
+    (void)close(fd);
+}
+
 /* Sends garbage until the node has closed the connection or all is sent. */
 static void send_garbage(uint16_t port, uint64_t seed)
 {

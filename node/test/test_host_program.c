@@ -40,7 +40,7 @@ TEST(host_program, tells_a_wrong_flag_from_a_failure)
     EXPECT_INT(run(io_posix(),
                    (const char *const[]){"tidemarkd", "--data-dir=/proc/no/such/directory",
                                          "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0",
-                                         "--listen-http=off", NULL}),
+                                         "--listen-http=off", "--listen-sql=off", NULL}),
                HOST_PROGRAM_FAILED);
 }
 
@@ -51,7 +51,7 @@ TEST(host_program, ignores_sighup_before_it_opens_the_data_directory)
     EXPECT_INT(run(io_posix(),
                    (const char *const[]){"tidemarkd", "--data-dir=/proc/no/such/directory",
                                          "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0",
-                                         "--listen-http=off", NULL}),
+                                         "--listen-http=off", "--listen-sql=off", NULL}),
                HOST_PROGRAM_FAILED);
     REQUIRE_INT(sigaction(SIGHUP, NULL, &action), 0);
     EXPECT(action.sa_handler == SIG_IGN);
@@ -67,10 +67,10 @@ TEST(host_program, says_in_json_alone_why_it_does_not_start)
     CHECK(before >= 0); /* REQUIRE does not return, which clang-tidy can't see */
     REQUIRE(dup2(ends[1], STDERR_FILENO) == STDERR_FILENO);
     int status =
-        run(io_posix(),
-            (const char *const[]){"tidemarkd", "--data-dir=/proc/no/such/directory",
-                                  "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0",
-                                  "--listen-http=off", "--log-format=json", NULL});
+        run(io_posix(), (const char *const[]){"tidemarkd", "--data-dir=/proc/no/such/directory",
+                                              "--listen-client=127.0.0.1:0",
+                                              "--listen-peer=127.0.0.1:0", "--listen-http=off",
+                                              "--listen-sql=off", "--log-format=json", NULL});
     REQUIRE(dup2(before, STDERR_FILENO) == STDERR_FILENO);
     EXPECT(read(ends[0], said, sizeof said - 1) > 0);
     EXPECT_INT(status, HOST_PROGRAM_FAILED);

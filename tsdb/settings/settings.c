@@ -32,6 +32,13 @@ struct settings {
 
 /* --- names --- */
 
+const char *settings_note(const char *name)
+{
+    return strcmp(name, "ts.dedup.rule") == 0
+               ? "it applies to rows written after the next checkpoint, which starts now"
+               : "";
+}
+
 const char *settings_type_name(enum setting_type type)
 {
     switch (type) {

@@ -61,6 +61,8 @@ void settings_range(const struct setting *s, char dst[SETTING_RANGE_SIZE]);
 MUST_CHECK enum err_code settings_parse(const struct setting *s, struct bytes text,
                                         char canonical[SETTING_VALUE_SIZE], int64_t *number,
                                         struct err *e);
+/* What the user who changes that setting should know; "": nothing. */
+const char *settings_note(const char *name);
 
 /* --- values in force --- */
 

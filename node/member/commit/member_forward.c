@@ -215,6 +215,8 @@ static void take_command(struct member *m, struct bytes request, struct member_r
     struct err e;
     if (command_next(&cursor, &command, &e) != ERR_OK) {
         member_reply_error(r, ERR_INVALID, "%s", e.text);
+    } else if (command.kind == COMMAND_CHECKPOINT) {
+        member_checkpoint(m, r); /* a request for one; the body is not used */
     } else if (!is_of_client(command.kind)) {
         member_reply_error(
             r, ERR_INVALID,

@@ -1,0 +1,400 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemark sql */
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/mem.h"
+#include "cli/commands.h"
+#include "cli/import/import_input.h"
+#include "cli/sql/sql_printer.h"
+#include "cli/sql/sql_script.h"
+#include "csv/csv_decoder.h"
+#include "rpc/pg_stream.h"
+#include "rpc/pg_switch.h"
+
+enum {
+    ENDPOINT_TIMEOUT_MS = 3000, /* when there are others to try */
+    STARTING_PAUSE_MS = 100,
+};
+
+struct run {
+    struct cli *cli;
+    const char *database;
+    struct pg_stream stream;
+    bool connected;
+    char status; /* of the transaction, as in ReadyForQuery */
+    struct sql_printer printer;
+    bool copying_out;
+
+    /* The file or standard input. With -e it holds only the data of COPY. */
+    const char *path;
+    struct import_input input;
+    struct csv_decoder *decoder;
+    bool interactive;
+
+    struct sql_script script;
+    const char *argument; /* the text of an -e that is not read yet */
+    bool from_arguments;
+    struct err failure; /* of the statement */
+};
+
+/* --- input --- */
+
+static enum err_code read_input(struct run *r, struct bytes *text, struct err *e)
+{
+    enum err_code code = csv_decoder_next(r->decoder, text, e);
+    while (code == ERR_OK && text->size == 0 && !r->input.ended) {
+        struct bytes piece;
+        code = import_input_read(&r->input, &piece, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        if (r->input.ended) {
+            csv_decoder_end(r->decoder);
+        } else {
+            csv_decoder_feed(r->decoder, piece);
+        }
+        code = csv_decoder_next(r->decoder, text, e);
+    }
+    return code;
+}
+
+static enum err_code read_script(void *context, struct bytes *text, struct err *e)
+{
+    struct run *r = context;
+    if (r->from_arguments) {
+        *text = bytes_str(r->argument);
+        r->argument = "";
+        return ERR_OK;
+    }
+    (void)text_sink_flush(&r->cli->out); /* whoever writes the script may wait for the results */
+    if (r->interactive) {
+        (void)fprintf(r->cli->err, "%s%s> ", r->database, r->script.statement.size > 0 ? "-" : "=");
+        (void)fflush(r->cli->err);
+    }
+    return read_input(r, text, e);
+}
+
+/* --- responses --- */
+
+static enum err_code code_of(const char *state)
+{
+    bool unreachable =
+        strcmp(state, "57P01") == 0 || strcmp(state, "57P03") == 0 || strcmp(state, "53300") == 0;
+    return unreachable ? ERR_UNAVAILABLE : ERR_INVALID;
+}
+
+/* The line of the script that holds a character of the statement. */
+static uint64_t line_of(const struct sql_script *s, uint32_t position)
+{
+    uint64_t line = s->statement_line;
+    for (size_t i = 0; i < s->statement.size && position > 1; i++) {
+        line += s->statement.data[i] == '\n' ? 1 : 0;
+        position -= (s->statement.data[i] & 0xc0) != 0x80 ? 1 : 0;
+    }
+    return line;
+}
+
+static bool take_report(struct run *r, struct pg_message m)
+{
+    struct pg_report report;
+    if (!pg_read_report(m.body, &report)) {
+        return false;
+    }
+    if (m.type == PG_NOTICE) {
+        (void)text_sink_flush(&r->cli->out);
+        cli_note(r->cli, "%s: %s", report.severity, report.message);
+        return true;
+    }
+    if (r->failure.code != ERR_OK) {
+        return true; /* the first error is the cause */
+    }
+    (void)err_set(&r->failure, code_of(report.state), "%s%s%s (SQLSTATE %s)%s%s", report.where,
+                  report.where[0] != 0 ? ": " : "", report.message, report.state,
+                  report.hint[0] != 0 ? ". " : "", report.hint);
+    if (!r->from_arguments && !r->interactive && r->script.statement.size > 0) {
+        (void)err_wrap(&r->failure, "line %" PRIu64, line_of(&r->script, report.position));
+    }
+    return true;
+}
+
+static void take_tag(struct run *r, struct bytes body)
+{
+    struct cursor in = cursor_of(body);
+    const char *tag = pg_take_string(&in);
+    if (sql_printer_end(&r->printer, true) || r->copying_out) {
+        return;
+    }
+    if (r->cli->format == FORMAT_TABLE && !r->cli->quiet) {
+        text_sink_printf(&r->cli->out, "%s\n", tag);
+    } else {
+        (void)text_sink_flush(&r->cli->out);
+        cli_note(r->cli, "%s", tag);
+    }
+}
+
+static bool send_copy_data(struct run *r)
+{
+    struct buf *out = &r->stream.out;
+    struct bytes data = {0};
+    bool open = true;
+    do {
+        size_t mark = pg_begin(out, PG_COPY_DATA);
+        do {
+            r->failure.code = r->from_arguments ? read_input(r, &data, &r->failure)
+                                                : sql_script_data(&r->script, &data, &r->failure);
+            data.size = r->failure.code == ERR_OK ? data.size : 0;
+            buf_put_bytes(out, data);
+        } while (data.size > 0 && out->size < PG_STREAM_BUFFER_SIZE);
+        pg_end(out, mark);
+        open = pg_stream_flush(&r->stream);
+    } while (open && data.size > 0);
+    bool failed = r->failure.code != ERR_OK;
+    pg_put_message(out, failed ? PG_COPY_FAIL : PG_COPY_DONE, bytes_of("", failed ? 1 : 0));
+    (void)pg_stream_flush(&r->stream); /* the next read says why it has failed */
+    return true;
+}
+
+/* False: the message is malformed. */
+static bool take_message(struct run *r, struct pg_message m)
+{
+    switch (m.type) {
+    case PG_ROW_DESCRIPTION:
+        return sql_printer_begin(&r->printer, m.body);
+    case PG_DATA_ROW:
+        return sql_printer_row(&r->printer, m.body);
+    case PG_ERROR:
+    case PG_NOTICE:
+        return take_report(r, m);
+    case PG_COPY_IN:
+        return send_copy_data(r);
+    case PG_COPY_DATA:
+        text_sink_put(&r->cli->out, m.body);
+        return true;
+    case PG_COPY_OUT:
+        r->copying_out = true;
+        return true;
+    case PG_COMMAND_COMPLETE:
+        take_tag(r, m.body);
+        return true;
+    case PG_AUTHENTICATION:
+        return m.body.size == 4 && bytes_is_zero(m.body);
+    case PG_READY:
+        r->status = (char)(m.body.size == 1 ? m.body.data[0] : 0);
+        return m.body.size == 1;
+    default:
+        return true;
+    }
+}
+
+static void disconnect(struct run *r)
+{
+    if (r->connected) {
+        (void)close(r->stream.fd);
+        pg_stream_deinit(&r->stream);
+        r->connected = false;
+    }
+}
+
+/* Sends the request, and takes the responses up to ReadyForQuery. */
+static enum err_code exchange(struct run *r, struct err *e)
+{
+    struct pg_message m = {0};
+    r->failure.code = ERR_OK;
+    r->copying_out = false;
+    (void)pg_stream_flush(&r->stream); /* the server may have said why it has closed */
+    bool open = true;
+    while (open && m.type != PG_READY) {
+        open = !r->cli->out.failed && pg_stream_read(&r->stream, false, INT32_MAX, &m) == ERR_OK &&
+               take_message(r, m);
+    }
+    (void)sql_printer_end(&r->printer, false);
+    if (!open) {
+        disconnect(r);
+    }
+    if (r->failure.code != ERR_OK) {
+        *e = r->failure;
+        return e->code;
+    }
+    if (r->cli->out.failed) {
+        return err_set(e, ERR_IO, "standard output: cannot be written");
+    }
+    return open ? ERR_OK
+                : err_set(e, ERR_UNAVAILABLE, "the connection was lost%s",
+                          r->status != 0 ? ", and the statement may have taken effect" : "");
+}
+
+/* --- connecting --- */
+
+static enum err_code connect_to(struct run *r, const char *address, uint64_t timeout_ms,
+                                bool *answered, struct err *e)
+{
+    int fd = -1;
+    enum err_code code = pg_switch_connect(address, timeout_ms, &fd, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    *answered = true;
+    pg_stream_init(&r->stream, fd);
+    r->connected = true;
+    const char *const parameters[] = {
+        "user", "root", "database", r->database, "application_name", "tidemark sql", ""};
+    struct buf *out = &r->stream.out;
+    pg_put_u32(out, 0);
+    pg_put_u32(out, PG_VERSION_3);
+    for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++) {
+        pg_put_string(out, parameters[i]);
+    }
+    pg_end(out, 0);
+    code = exchange(r, e);
+    if (code == ERR_OK) {
+        pg_switch_wait_forever(fd);
+    } else {
+        disconnect(r);
+    }
+    return code;
+}
+
+/* Tries the endpoints in turn, and again while one of them is there but not ready. */
+static enum err_code connect_any(struct run *r, struct cluster *cluster, struct err *e)
+{
+    const struct endpoint_list *endpoints = cluster_endpoints(cluster);
+    uint64_t end_ms = cluster_now_ms(cluster) + r->cli->timeout_ms;
+    bool hurry = endpoints->given > 1 && r->cli->timeout_ms > ENDPOINT_TIMEOUT_MS;
+    for (;;) {
+        bool answered = false;
+        for (size_t i = 0; i < endpoints->given; i++) {
+            enum err_code code =
+                connect_to(r, endpoints->addresses[i],
+                           hurry ? ENDPOINT_TIMEOUT_MS : r->cli->timeout_ms, &answered, e);
+            if (code == ERR_OK || code == ERR_INVALID) {
+                return code;
+            }
+            (void)err_wrap(e, "cannot connect to %s", endpoints->addresses[i]);
+        }
+        cluster_wait(cluster, answered ? STARTING_PAUSE_MS : 0);
+        if (!answered || cluster_now_ms(cluster) >= end_ms) {
+            return e->code;
+        }
+    }
+}
+
+/* --- the command --- */
+
+static enum err_code run_script(struct run *r, struct err *e)
+{
+    sql_script_deinit(&r->script);
+    r->script = (struct sql_script){.read = read_script, .context = r};
+    for (;;) {
+        enum err_code code = sql_script_next(&r->script, e);
+        struct buf *statement = &r->script.statement;
+        if (code == ERR_OK && statement->size == 0) {
+            return ERR_OK;
+        }
+        if (code == ERR_OK) {
+            buf_put_u8(statement, 0);
+            pg_put_message(&r->stream.out, PG_QUERY, buf_bytes(statement));
+            code = exchange(r, e);
+        }
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
+}
+
+static enum err_code run_all(struct run *r, struct err *e)
+{
+    size_t count = flag_list_count(r->cli->flags, "execute");
+    enum err_code code = count == 0 ? run_script(r, e) : ERR_OK;
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        r->argument = flag_list_item(r->cli->flags, "execute", i);
+        code = run_script(r, e);
+    }
+    while (code == ERR_INVALID && r->interactive && r->connected) {
+        (void)text_sink_flush(&r->cli->out);
+        (void)cli_fail(r->cli, e);
+        code = run_script(r, e);
+    }
+    if (code == ERR_OK && r->status != 'I') {
+        code = err_set(e, ERR_STATE, "the last transaction has no COMMIT, and is rolled back");
+    }
+    if (code != ERR_OK && !r->from_arguments && strcmp(r->path, "-") != 0) {
+        (void)err_wrap(e, "%s", r->path);
+    }
+    return code;
+}
+
+static enum cli_exit run_sql(struct cli *cli)
+{
+    bool from_arguments = flag_list_count(cli->flags, "execute") > 0;
+    const char *path = cli_argument(cli, 0);
+    const char *database = flag_text(cli->flags, "database");
+    if (from_arguments && path != NULL) {
+        return cli_usage(cli, "give either -e or a file; quote a statement as one argument");
+    }
+    enum cli_exit exit = CLI_OK;
+    struct cluster *cluster = cli_cluster(cli, &exit);
+    if (cluster == NULL) {
+        return exit;
+    }
+    struct run *r = mem_zalloc(sizeof *r);
+    r->cli = cli;
+    r->database = database != NULL ? database : "defaultdb";
+    r->path = path != NULL ? path : "-";
+    r->from_arguments = from_arguments;
+    r->interactive = !from_arguments && path == NULL && cli->terminal && isatty(STDIN_FILENO);
+    r->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);
+    r->printer = (struct sql_printer){
+        .out = &cli->out,
+        .style = {.format = cli->format, .kind = RECORD_LIST, .color = cli->color, .name = "rows"},
+        .escape_formulas = flag_switch(cli->flags, "escape-formulas"),
+    };
+    struct err e = {0};
+    bool succeeded = import_input_open(&r->input, r->path, &e) == ERR_OK &&
+                     connect_any(r, cluster, &e) == ERR_OK && run_all(r, &e) == ERR_OK;
+    (void)text_sink_flush(&cli->out);
+    disconnect(r);
+    sql_script_deinit(&r->script);
+    csv_decoder_close(r->decoder);
+    import_input_close(&r->input);
+    mem_free(r);
+    return succeeded ? cli_done(cli) : cli_fail(cli, &e);
+}
+
+static const struct flag_definition flags[] = {
+    {.name = "execute",
+     .letter = 'e',
+     .type = FLAG_LIST,
+     .value_name = "SQL",
+     .help = "run these statements instead of a file"},
+    {.name = "escape-formulas",
+     .type = FLAG_SWITCH,
+     .help = "in CSV, put ' before text that a spreadsheet would run as a formula"},
+};
+
+static const struct cli_command commands[] = {
+    {.path = "sql",
+     .arguments = "[FILE]",
+     .arguments_max = 1,
+     .arguments_are_files = true,
+     .summary = "run SQL statements",
+     .details =
+         "Runs the statements of -e, of FILE or of standard input, and stops at the first error.\n"
+         "Each statement commits by itself unless it follows BEGIN. The database is defaultdb\n"
+         "unless --database names another. --timeout limits only connecting, and\n"
+         "SET statement_timeout limits statements.\n"
+         "\n"
+         "COPY FROM STDIN reads standard input if -e gives the statement. In a script, the data\n"
+         "follows the statement, up to a line with only \\.\n"
+         "\n"
+         "  tidemark sql -e 'SHOW TABLES'\n"
+         "  tidemark sql -e 'COPY cpu FROM STDIN (FORMAT csv, HEADER)' < cpu.csv",
+     .flags = flags,
+     .flag_count = sizeof flags / sizeof flags[0],
+     .run = run_sql},
+};
+
+struct cli_commands commands_of_sql(void)
+{
+    return (struct cli_commands){commands, sizeof commands / sizeof commands[0]};
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Starts the SQL server, and gives it what only the other services know. */
+#include <stdio.h>
+
+#include "node/service/service_internal.h"
+#include "node/sql/sql_limits.h"
+#include "node/sql/sql_server.h"
+
+static void cluster_status(void *service, void (*done)(void *context, struct bytes status),
+                           void *context)
+{
+    service_cluster_status(service, done, context);
+}
+
+/* A wildcard address is shown with the host that the node advertises to gRPC clients. */
+static void name_address(struct service *s, const char *listen)
+{
+    bool wildcard = strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
+    const char *host = wildcard ? s->client_address : listen;
+    const char *colon = strrchr(host, ':');
+    CHECK(colon != NULL);
+    (void)snprintf(s->sql_address, sizeof s->sql_address, "%.*s:%u", (int)(colon - host), host,
+                   sql_server_port(s->sql));
+}
+
+enum err_code service_sql_open(struct service *s, const struct service_options *options,
+                               struct err *e)
+{
+    if (options->sql_address == NULL) {
+        return ERR_OK;
+    }
+    s->sql = sql_server_open(&(struct sql_server_options){
+        .loop = options->loop,
+        .io = s->io,
+        .connections_max = service_limit(s, SQL_LIMIT_CONNECTIONS),
+        .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
+        .cluster_status = cluster_status,
+        .owner = s,
+    });
+    enum err_code code = sql_server_listen(s->sql, options->sql_address, e);
+    if (code == ERR_OK) {
+        name_address(s, options->sql_address);
+        return ERR_OK;
+    }
+    if (code == ERR_EXISTS && options->sql_may_be_taken) {
+        log_warn(s->log, "node", "sql-off",
+                 "reason=\"%s\" remedy=\"give --listen-sql another address, or off\"", e->text);
+        return ERR_OK;
+    }
+    return err_wrap(e, "sql");
+}

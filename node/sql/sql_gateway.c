@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_gateway.h"
+
+#include <stdio.h>
+
+#include "base/check.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
+
+enum { GIVE_UP_CHECK_MS = 50 };
+
+static const unsigned allowed[] = {
+    [CHANNEL_IDLE] = 1U << CHANNEL_QUEUED,
+    [CHANNEL_QUEUED] = 1U << CHANNEL_ASKED | 1U << CHANNEL_WORKING | 1U << CHANNEL_IDLE,
+    [CHANNEL_ASKED] = 1U << CHANNEL_WORKING | 1U << CHANNEL_IDLE,
+    [CHANNEL_WORKING] = 1U << CHANNEL_IDLE,
+};
+
+static void set_state(struct sql_channel *c, enum sql_channel_state next)
+{
+    enum sql_channel_state state = atomic_load_explicit(&c->state, memory_order_relaxed);
+    CHECK((allowed[state] & 1U << next) != 0);
+    atomic_store_explicit(&c->state, next, memory_order_relaxed);
+}
+
+/* --- the loop's side --- */
+
+static void publish(struct sql_gateway *g)
+{
+    struct tsdb *db = member_tsdb(g->member);
+    if (db == NULL) {
+        return;
+    }
+    struct catalog *catalog = tsdb_catalog(db);
+    struct settings *settings = tsdb_settings(db);
+    pthread_mutex_lock(&g->mutex);
+    struct catalog *old_catalog = g->catalog;
+    struct settings *old_settings = g->settings;
+    g->catalog = catalog;
+    g->settings = settings;
+    pthread_mutex_unlock(&g->mutex);
+    catalog_unref(old_catalog);
+    settings_unref(old_settings);
+    g->published_index = member_applied_index(g->member);
+}
+
+/* The request belongs to its caller again afterwards. */
+static void answer(struct sql_channel *c, enum err_code code, const char *text)
+{
+    c->request->reply.code = code;
+    c->request->reply.text[0] = '\0';
+    if (text[0] != '\0') {
+        (void)snprintf(c->request->reply.text, sizeof c->request->reply.text, "%s", text);
+    }
+    set_state(c, CHANNEL_IDLE);
+    net_event_set(&c->answered);
+}
+
+static void work_pin(struct job *job)
+{
+    struct sql_channel *c = job->context;
+    c->request->view = tsdb_view_pin(member_tsdb(c->gateway->member));
+}
+
+static void done_pin(struct job *job)
+{
+    struct sql_channel *c = job->context;
+    if (atomic_fetch_add(&c->view_count, 1) == 0) {
+        c->view_index = tsdb_view_index(c->request->view);
+    }
+    publish(c->gateway);
+    answer(c, ERR_OK, "");
+}
+
+static void pin(struct sql_channel *c)
+{
+    struct member *m = c->gateway->member;
+    if (!member_may_view(m)) {
+        answer(c, ERR_UNAVAILABLE, "this node is installing a snapshot from a peer");
+        return;
+    }
+    member_view_opened(m);
+    set_state(c, CHANNEL_WORKING);
+    c->job = (struct job){.lane = LANE_APPLY, .work = work_pin, .done = done_pin, .context = c};
+    const struct member_host *host = member_host(m);
+    host->submit(host->context, &c->job);
+}
+
+static void done_member(struct member_request *member_request, const struct member_reply *reply)
+{
+    struct sql_channel *c = (struct sql_channel *)member_request;
+    struct sql_request *r = c->request;
+    r->index = reply->index;
+    r->result = reply->result;
+    if (reply->code == ERR_OK && r->kind == SQL_REQUEST_PIN) {
+        pin(c);
+        return;
+    }
+    if (r->kind == SQL_REQUEST_CATCH_UP) {
+        publish(c->gateway);
+    }
+    answer(c, reply->code, reply->text);
+}
+
+static void done_status(void *context, struct bytes status)
+{
+    struct sql_channel *c = context;
+    buf_put_bytes(c->request->status, status);
+    answer(c, ERR_OK, "");
+}
+
+static void checkpoint(struct member *m, struct member_request *r)
+{
+    struct member_status status = member_status(m);
+    if (status.state == MEMBER_RUNNING && status.replica.role != REPLICA_LEADER) {
+        member_propose(m, &(struct command){.kind = COMMAND_CHECKPOINT}, r); /* to the leader */
+    } else {
+        member_checkpoint(m, r);
+    }
+}
+
+static void ask(struct sql_channel *c)
+{
+    struct member *m = c->gateway->member;
+    struct sql_request *r = c->request;
+    c->member_request = (struct member_request){.done = done_member};
+    set_state(c, r->kind == SQL_REQUEST_STATUS ? CHANNEL_WORKING : CHANNEL_ASKED);
+    switch (r->kind) {
+    case SQL_REQUEST_PIN:
+    case SQL_REQUEST_CATCH_UP:
+        member_read(m, r->stale, r->index_min, &c->member_request);
+        break;
+    case SQL_REQUEST_PROPOSE:
+        member_propose(m, &r->command, &c->member_request);
+        break;
+    case SQL_REQUEST_CHECKPOINT:
+        checkpoint(m, &c->member_request);
+        break;
+    case SQL_REQUEST_CHECKPOINTED: {
+        bool durable = member_status(m).checkpoint_index >= r->index_min;
+        answer(c, durable ? ERR_OK : ERR_UNAVAILABLE, "this node is still writing the checkpoint");
+        break;
+    }
+    case SQL_REQUEST_STATUS:
+        c->gateway->cluster_status(c->gateway->owner, done_status, c);
+        break;
+    }
+}
+
+static struct sql_channel *take_queue(struct sql_gateway *g)
+{
+    pthread_mutex_lock(&g->mutex);
+    struct sql_channel *first = g->first;
+    g->first = NULL;
+    g->last = NULL;
+    pthread_mutex_unlock(&g->mutex);
+    return first;
+}
+
+void sql_gateway_init(struct sql_gateway *g, struct net_wake *wake,
+                      sql_status_source *cluster_status, void *owner)
+{
+    *g = (struct sql_gateway){.wake = wake, .cluster_status = cluster_status, .owner = owner};
+    int rv = pthread_mutex_init(&g->mutex, NULL);
+    CHECK(rv == 0);
+}
+
+void sql_gateway_deinit(struct sql_gateway *g)
+{
+    CHECK(g->first == NULL);
+    catalog_unref(g->catalog);
+    settings_unref(g->settings);
+    pthread_mutex_destroy(&g->mutex);
+}
+
+void sql_gateway_serve(struct sql_gateway *g)
+{
+    if (g->member == NULL) {
+        return;
+    }
+    for (size_t n = atomic_exchange(&g->views_closed, 0); n > 0; n--) {
+        member_view_closed(g->member);
+    }
+    g->standalone = member_state(g->member) == MEMBER_STANDALONE;
+    if (g->catalog == NULL || g->published_index != member_applied_index(g->member)) {
+        publish(g);
+    }
+    for (struct sql_channel *c = take_queue(g), *next; c != NULL; c = next) {
+        next = c->next;
+        ask(c);
+    }
+}
+
+static const char stopping[] = "the node is stopping";
+
+void sql_gateway_close(struct sql_gateway *g)
+{
+    pthread_mutex_lock(&g->mutex);
+    g->closed = true;
+    pthread_mutex_unlock(&g->mutex);
+    for (struct sql_channel *c = take_queue(g), *next; c != NULL; c = next) {
+        next = c->next;
+        answer(c, ERR_CANCELLED, stopping);
+    }
+}
+
+bool sql_gateway_is_ready(struct sql_gateway *g)
+{
+    pthread_mutex_lock(&g->mutex);
+    bool ready = g->catalog != NULL;
+    pthread_mutex_unlock(&g->mutex);
+    return ready;
+}
+
+void sql_channel_init(struct sql_channel *c, struct sql_gateway *g)
+{
+    *c = (struct sql_channel){.gateway = g};
+    net_event_init(&c->answered);
+}
+
+void sql_channel_deinit(struct sql_channel *c)
+{
+    CHECK(c->state == CHANNEL_IDLE);
+    CHECK(c->view_count == 0);
+    net_event_deinit(&c->answered);
+}
+
+void sql_channel_sweep(struct sql_channel *c)
+{
+    if (c->state == CHANNEL_ASKED && c->abandoned) {
+        member_cancel(c->gateway->member, &c->member_request);
+        answer(c, ERR_DEADLINE, "no answer has come from a majority of the cluster");
+    }
+}
+
+/* --- the side of a connection's thread --- */
+
+static bool enqueue(struct sql_channel *c)
+{
+    struct sql_gateway *g = c->gateway;
+    pthread_mutex_lock(&g->mutex);
+    bool open = !g->closed;
+    bool was_empty = g->first == NULL;
+    if (open) {
+        set_state(c, CHANNEL_QUEUED);
+        c->next = NULL;
+        *(was_empty ? &g->first : &g->last->next) = c;
+        g->last = c;
+    }
+    pthread_mutex_unlock(&g->mutex);
+    if (open && was_empty) {
+        net_wake_send(g->wake);
+    }
+    return open;
+}
+
+static void call(void *node, struct sql_request *r)
+{
+    struct sql_channel *c = node;
+    c->request = r;
+    atomic_store_explicit(&c->abandoned, false, memory_order_relaxed);
+    if (!enqueue(c)) {
+        (void)err_set(&r->reply, ERR_CANCELLED, "%s", stopping);
+        return;
+    }
+    while (!net_event_wait(&c->answered, GIVE_UP_CHECK_MS)) {
+        c->abandoned = r->gives_up(r->caller);
+    }
+}
+
+static void pause_ms(void *node, uint64_t ms)
+{
+    (void)net_event_wait(&((struct sql_channel *)node)->answered, ms);
+}
+
+static void unpin(void *node, struct tsdb_view *view)
+{
+    struct sql_channel *c = node;
+    tsdb_view_unpin(view);
+    c->view_count--;
+    c->gateway->views_closed++;
+}
+
+static struct catalog *published_catalog(void *node)
+{
+    struct sql_gateway *g = ((struct sql_channel *)node)->gateway;
+    pthread_mutex_lock(&g->mutex);
+    struct catalog *catalog = catalog_ref(g->catalog);
+    pthread_mutex_unlock(&g->mutex);
+    return catalog;
+}
+
+static struct settings *published_settings(void *node)
+{
+    struct sql_gateway *g = ((struct sql_channel *)node)->gateway;
+    pthread_mutex_lock(&g->mutex);
+    struct settings *settings = settings_ref(g->settings);
+    pthread_mutex_unlock(&g->mutex);
+    return settings;
+}
+
+static bool is_standalone(void *node)
+{
+    return ((struct sql_channel *)node)->gateway->standalone;
+}
+
+const struct sql_node_ops sql_channel_ops = {
+    .call = call,
+    .pause = pause_ms,
+    .unpin = unpin,
+    .catalog = published_catalog,
+    .settings = published_settings,
+    .is_standalone = is_standalone,
+};

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Carries requests from the threads of SQL connections to the member, which runs on the loop.
+ *
+ *   IDLE ── call ──► QUEUED ──► ASKED ──┬────────────────────► IDLE
+ *                      │                └──► WORKING ────────► IDLE
+ *                      └───────────────────────▲
+ *
+ * ASKED: the member has the request, and the caller may abandon it. WORKING: a job or the status
+ * service has it, and the caller waits. Each connection has a channel for one request at a time.
+ *
+ * The gateway also publishes the catalog and the settings, because a snapshot may replace the
+ * tsdb at any time. Functions run on the loop unless they say otherwise. */
+#ifndef TIDEMARK_NODE_SQL_SQL_GATEWAY_H
+#define TIDEMARK_NODE_SQL_SQL_GATEWAY_H
+
+#include <pthread.h>
+
+#include "node/member/member.h"
+#include "node/sql/sql_node_backend.h"
+#include "rpc/net_wake.h"
+
+struct sql_gateway;
+
+enum sql_channel_state { CHANNEL_IDLE, CHANNEL_QUEUED, CHANNEL_ASKED, CHANNEL_WORKING };
+
+struct sql_channel {
+    struct member_request member_request; /* first */
+    struct sql_gateway *gateway;
+    struct job job;
+    struct net_event answered;
+
+    struct sql_request *request; /* the caller's, until it is answered */
+    _Atomic enum sql_channel_state state;
+    atomic_bool abandoned;
+    struct sql_channel *next; /* QUEUED */
+
+    atomic_size_t view_count; /* pinned now */
+    uint64_t view_index;      /* no pinned view is older */
+};
+
+/* Calls done() later, on the loop, with an encoded tidemark.v1.ClusterStatusResponse. */
+typedef void sql_status_source(void *owner, void (*done)(void *context, struct bytes status),
+                               void *context);
+
+struct sql_gateway {
+    struct member *member; /* NULL: not started yet */
+    struct net_wake *wake; /* must lead to sql_gateway_serve() */
+    sql_status_source *cluster_status;
+    void *owner;
+    uint64_t published_index;
+    atomic_size_t views_closed; /* of which the member has not been told */
+    atomic_bool standalone;
+
+    pthread_mutex_t mutex; /* guards the rest */
+    bool closed;
+    struct sql_channel *first, *last;
+    struct catalog *catalog;
+    struct settings *settings;
+};
+
+void sql_gateway_init(struct sql_gateway *g, struct net_wake *wake,
+                      sql_status_source *cluster_status, void *owner);
+/* No thread may use a channel any more. */
+void sql_gateway_deinit(struct sql_gateway *g);
+/* Starts the queued requests, and publishes what the member has applied. */
+void sql_gateway_serve(struct sql_gateway *g);
+/* Refuses the queued requests and all later ones with ERR_CANCELLED. */
+void sql_gateway_close(struct sql_gateway *g);
+/* Any thread. Whether a catalog has been published. It then stays so. */
+bool sql_gateway_is_ready(struct sql_gateway *g);
+
+void sql_channel_init(struct sql_channel *c, struct sql_gateway *g);
+void sql_channel_deinit(struct sql_channel *c);
+/* Answers the request if its caller has abandoned it. Call it several times a second. */
+void sql_channel_sweep(struct sql_channel *c);
+
+/* For a backend whose node is a struct sql_channel. They run on the connection's thread. */
+extern const struct sql_node_ops sql_channel_ops;
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The limits of SQL connections. Those of statements are in sql/limits.h. */
+#ifndef TIDEMARK_NODE_SQL_SQL_LIMITS_H
+#define TIDEMARK_NODE_SQL_SQL_LIMITS_H
+
+#include "sql/limits.h"
+
+enum {
+    /* These two shrink with the machine's memory below 4 GiB. */
+    SQL_LIMIT_CONNECTIONS = LIMIT_CONNECTIONS,
+    SQL_LIMIT_TOTAL_MEMORY = 1024 * LIMIT_MIB, /* of all statements of a node */
+
+    /* Connections beyond the limit that are read far enough to cancel, or to be told why not. */
+    SQL_LIMIT_SPARE_CONNECTIONS = 64,
+    SQL_LIMIT_MESSAGE_SIZE = SQL_LIMIT_STATEMENT_SIZE + LIMIT_KIB, /* from a client */
+    SQL_LIMIT_ROW_SIZE = 256 * LIMIT_MIB,                          /* to a client */
+
+    SQL_LIMIT_STARTUP_MS = 10 * 1000,  /* from connecting to the startup message */
+    SQL_LIMIT_STALLED_MS = 600 * 1000, /* in which a client reads nothing of a result */
+    SQL_LIMIT_FAILOVER_MS = 30 * 1000, /* that a read or change waits for a leader's answer */
+    SQL_LIMIT_CHECKPOINT_MS =
+        3600 * 1000,                  /* the same for a statement that waits for a checkpoint */
+    SQL_LIMIT_INSTALL_MS = 10 * 1000, /* that a view may delay the installation of a snapshot */
+    SQL_LIMIT_DRAIN_MS = 2 * 1000,    /* that a running statement may delay a shutdown */
+};
+
+#endif

@@ -1,0 +1,319 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_node_backend.h"
+
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/settings/settings.h"
+
+enum {
+    PAUSE_MS_FIRST = 2, /* a new leader is there within tens of milliseconds */
+    PAUSE_MS_MAX = 50,
+    /* ERR_FULL is either a queue that empties soon, or a limit that stays. */
+    FULL_MS_MAX = 1000,
+};
+
+/* The attempts of one request. */
+struct attempts {
+    uint64_t pause_ms;
+    uint64_t full_since_ms;
+    bool in_doubt; /* an earlier one may take effect */
+};
+
+static uint64_t monotonic_ms(void *self)
+{
+    return io_monotonic_us(((struct sql_node_backend *)self)->io) / 1000;
+}
+
+static bool gives_up(void *self)
+{
+    struct sql_node_backend *b = self;
+    return b->interruption(b->owner) != NULL || monotonic_ms(b) >= b->deadline_ms;
+}
+
+static void start_deadline(struct sql_node_backend *b)
+{
+    b->deadline_ms = monotonic_ms(b) + SQL_LIMIT_FAILOVER_MS;
+}
+
+static bool is_failover(enum err_code code)
+{
+    return code == ERR_UNAVAILABLE || code == ERR_NOT_LEADER || code == ERR_UNKNOWN_OUTCOME ||
+           code == ERR_DEADLINE;
+}
+
+static void attempt(struct sql_node_backend *b, struct sql_request *r)
+{
+    r->gives_up = gives_up;
+    r->caller = b;
+    r->index = 0;
+    r->result.session_unknown = false;
+    b->ops->call(b->node, r);
+}
+
+/* Whether another attempt may fare better. If so, it pauses first. */
+static bool may_retry(struct sql_node_backend *b, struct attempts *a, const struct sql_request *r)
+{
+    bool transient = is_failover(r->reply.code);
+    if (r->reply.code == ERR_FULL) {
+        a->full_since_ms = a->full_since_ms != 0 ? a->full_since_ms : monotonic_ms(b);
+        transient = a->in_doubt || monotonic_ms(b) < a->full_since_ms + FULL_MS_MAX;
+    }
+    if (!transient || r->index != 0 || gives_up(b)) {
+        return false;
+    }
+    a->pause_ms = a->pause_ms == 0 ? PAUSE_MS_FIRST : a->pause_ms + (a->pause_ms / 2);
+    a->pause_ms = a->pause_ms < PAUSE_MS_MAX ? a->pause_ms : PAUSE_MS_MAX;
+    b->ops->pause(b->node, a->pause_ms);
+    return true;
+}
+
+/* The outcome of a request whose attempts have had no effect, or whose last one was answered. */
+static enum err_code conclude(struct sql_node_backend *b, const struct sql_request *r,
+                              struct err *e)
+{
+    if (r->reply.code == ERR_OK) {
+        return ERR_OK;
+    }
+    if (!is_failover(r->reply.code)) {
+        return err_set(e, r->reply.code, "%s", r->reply.text);
+    }
+    const char *interruption = b->interruption(b->owner);
+    if (interruption != NULL) {
+        return err_set(e, ERR_CANCELLED, "%s", interruption);
+    }
+    return err_set(e, ERR_UNAVAILABLE, "the cluster has not been available for %d s: %s",
+                   SQL_LIMIT_FAILOVER_MS / 1000, r->reply.text);
+}
+
+static enum err_code repeat(struct sql_node_backend *b, struct sql_request *r, struct err *e)
+{
+    struct attempts a = {0};
+    do {
+        attempt(b, r);
+    } while (r->reply.code != ERR_OK && may_retry(b, &a, r));
+    return conclude(b, r, e);
+}
+
+/* --- reads --- */
+
+static enum err_code pin(void *self, bool stale, struct tsdb_view **out, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct sql_request r = {.kind = SQL_REQUEST_PIN, .stale = stale, .index_min = b->index_written};
+    start_deadline(b);
+    enum err_code code = repeat(b, &r, e);
+    *out = r.view;
+    return code;
+}
+
+static void unpin(void *self, struct tsdb_view *view)
+{
+    struct sql_node_backend *b = self;
+    b->ops->unpin(b->node, view);
+}
+
+/* The leader answers before a follower has applied the command. The outcome is known by then, so a
+ * failure to catch up changes nothing. Index 0 waits for all that the leader has. */
+static void catch_up(struct sql_node_backend *b, uint64_t index)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_CATCH_UP, .stale = index != 0, .index_min = index};
+    (void)repeat(b, &r, NULL);
+}
+
+/* --- changes --- */
+
+static struct sql_request_id take_id(struct sql_id_pool *pool)
+{
+    pthread_mutex_lock(&pool->mutex);
+    struct sql_request_id id =
+        pool->count > 0 ? pool->ids[--pool->count] : (struct sql_request_id){0};
+    pthread_mutex_unlock(&pool->mutex);
+    return id;
+}
+
+static void return_id(struct sql_id_pool *pool, struct sql_request_id id)
+{
+    if (id.session == 0) {
+        return;
+    }
+    pthread_mutex_lock(&pool->mutex);
+    if (pool->count < SQL_COUNT(pool->ids)) {
+        pool->ids[pool->count++] = id;
+    }
+    pthread_mutex_unlock(&pool->mutex);
+}
+
+static enum err_code open_session(struct sql_node_backend *b, struct sql_request_id *id,
+                                  struct err *e)
+{
+    struct buf body = {0};
+    wire_put_fixed64(&body, PB_OPEN_SESSION_NONCE, io_entropy_u64(b->io));
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE,
+                            .command = {.kind = COMMAND_OPEN_SESSION, .body = buf_bytes(&body)}};
+    enum err_code code = repeat(b, &r, e);
+    buf_deinit(&body);
+    *id = (struct sql_request_id){.session = code == ERR_OK ? r.result.session : 0};
+    return code;
+}
+
+/* Returns whether the command may have taken effect although no attempt says so. */
+static bool send_command(struct sql_node_backend *b, struct sql_request *r, bool may_repeat)
+{
+    struct attempts a = {0};
+    do {
+        attempt(b, r);
+        if (r->result.session_unknown) {
+            return a.in_doubt;
+        }
+        bool unknown = r->reply.code == ERR_UNKNOWN_OUTCOME || r->reply.code == ERR_DEADLINE;
+        if (r->reply.code == ERR_OK || r->index != 0) {
+            return unknown;
+        }
+        a.in_doubt |= unknown;
+    } while ((may_repeat || !a.in_doubt) && may_retry(b, &a, r));
+    return a.in_doubt;
+}
+
+static enum err_code conclude_change(struct sql_node_backend *b, const struct sql_request *r,
+                                     bool in_doubt, struct err *e)
+{
+    if (in_doubt) {
+        const char *interruption = b->interruption(b->owner);
+        return err_set(e, ERR_UNKNOWN_OUTCOME, "the change may or may not have taken effect: %s",
+                       interruption != NULL ? interruption : r->reply.text);
+    }
+    enum err_code code = conclude(b, r, e);
+    if (code == ERR_OK && r->index > b->index_written) {
+        b->index_written = r->index;
+    }
+    /* After a refusal the session compares its catalog with the one that the leader had. */
+    if (code == ERR_OK ? command_is_metadata(r->command.kind) : !is_failover(r->reply.code)) {
+        catch_up(b, r->index);
+    }
+    return code;
+}
+
+/* The state forgets the sessions that are used least. A command of such a session has no effect. */
+static enum err_code propose_with_id(struct sql_node_backend *b, struct sql_request *r,
+                                     struct sql_request_id *id, struct err *e)
+{
+    bool in_doubt = false;
+    do {
+        enum err_code code = id->session != 0 ? ERR_OK : open_session(b, id, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        r->command.session = id->session;
+        r->command.sequence = ++id->sequence;
+        r->command.sequence_open = id->sequence;
+        in_doubt = send_command(b, r, true);
+        id->session = r->result.session_unknown ? 0 : id->session;
+    } while (id->session == 0 && !in_doubt && !gives_up(b));
+    return conclude_change(b, r, in_doubt, e);
+}
+
+static enum err_code propose(void *self, enum command_kind kind, struct bytes body,
+                             struct tsdb_result *out, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE, .command = {.kind = kind, .body = body}};
+    enum err_code code;
+    start_deadline(b);
+    /* A standalone node has no failover. At WAL level 0 it logs no sessions either, so recovery
+     * would refuse a definition that names one. */
+    if (b->ops->is_standalone(b->node)) {
+        code = conclude_change(b, &r, send_command(b, &r, false), e);
+    } else {
+        struct sql_request_id id = take_id(b->ids);
+        code = propose_with_id(b, &r, &id, e);
+        return_id(b->ids, id);
+    }
+    *out = r.result;
+    return code;
+}
+
+/* Setting a value twice is harmless, so it needs no request id. */
+static enum err_code set_setting(void *self, const char *name, const char *value, struct buf *note,
+                                 struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct buf body = {0};
+    wire_put_str(&body, PB_SET_SETTING_NAME, name);
+    wire_put_str(&body, PB_SET_SETTING_VALUE, value != NULL ? value : "");
+    wire_put_uint(&body, PB_SET_SETTING_RESET, value == NULL ? 1 : 0);
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE,
+                            .command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)}};
+    /* A change of the WAL level waits for a checkpoint, however long that takes. */
+    bool slow = strcmp(name, "ts.wal.wal_level") == 0;
+    b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
+    enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
+    if (code == ERR_OK) {
+        buf_put_bytes(note,
+                      bytes_str(r.reply.text[0] != '\0' ? r.reply.text : settings_note(name)));
+    }
+    buf_deinit(&body);
+    return code;
+}
+
+static enum err_code checkpoint(void *self, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct sql_request barrier = {.kind = SQL_REQUEST_CATCH_UP};
+    struct sql_request r = {.kind = SQL_REQUEST_CHECKPOINT};
+    start_deadline(b);
+    enum err_code code = repeat(b, &barrier, e); /* fails in good time if there is no leader */
+    b->deadline_ms += SQL_LIMIT_CHECKPOINT_MS;
+    if (code == ERR_OK) {
+        code = repeat(b, &r, e);
+    }
+    if (code == ERR_OK) {
+        r = (struct sql_request){.kind = SQL_REQUEST_CHECKPOINTED, .index_min = r.index};
+        code = repeat(b, &r, e);
+    }
+    return code;
+}
+
+/* --- the rest --- */
+
+static enum err_code cluster_status(void *self, struct buf *answer, struct err *e)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_STATUS, .status = answer};
+    start_deadline(self);
+    return repeat(self, &r, e);
+}
+
+static int64_t now_ns(void *self)
+{
+    return io_wall_us(((struct sql_node_backend *)self)->io) * 1000;
+}
+
+static struct catalog *current_catalog(void *self)
+{
+    struct sql_node_backend *b = self;
+    return b->ops->catalog(b->node);
+}
+
+static struct settings *current_settings(void *self)
+{
+    struct sql_node_backend *b = self;
+    return b->ops->settings(b->node);
+}
+
+struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql_memory_pool *pool)
+{
+    return (struct sql_backend){
+        .self = b,
+        .io = b->io,
+        .pool = pool,
+        .now_ns = now_ns,
+        .monotonic_ms = monotonic_ms,
+        .catalog = current_catalog,
+        .settings = current_settings,
+        .pin = pin,
+        .unpin = unpin,
+        .propose = propose,
+        .set_setting = set_setting,
+        .checkpoint = checkpoint,
+        .cluster_status = cluster_status,
+    };
+}

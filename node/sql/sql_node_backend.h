@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The backend of a SQL session on a node (sql/session/sql_backend.h). It hides failovers.
+ *
+ * A read or change that finds no leader, or loses it, is tried again for SQL_LIMIT_FAILOVER_MS. A
+ * change carries a request id (tsdb/sessions.h), so a repeat gets the first answer and has no
+ * second effect. If the outcome stays unknown, the error is ERR_UNKNOWN_OUTCOME, and any other
+ * error means that the change has had no effect.
+ *
+ * A connection borrows a client session from the node's pool for one change. So short connections
+ * cost no log entries, and do not push the sessions of other clients out of the state.
+ *
+ * A backend belongs to the thread of its connection. */
+#ifndef TIDEMARK_NODE_SQL_SQL_NODE_BACKEND_H
+#define TIDEMARK_NODE_SQL_SQL_NODE_BACKEND_H
+
+#include <pthread.h>
+
+#include "node/sql/sql_limits.h"
+#include "sql/session/sql_backend.h"
+
+enum sql_request_kind {
+    SQL_REQUEST_PIN,          /* member_read(), then a view */
+    SQL_REQUEST_CATCH_UP,     /* member_read(), then the catalog and the settings are published */
+    SQL_REQUEST_PROPOSE,      /* member_propose() */
+    SQL_REQUEST_CHECKPOINT,   /* answered when the leader has one */
+    SQL_REQUEST_CHECKPOINTED, /* ERR_UNAVAILABLE unless this node has one of 'index_min' */
+    SQL_REQUEST_STATUS,
+};
+
+/* One attempt. */
+struct sql_request {
+    enum sql_request_kind kind;
+    bool stale;
+    uint64_t index_min;
+    struct command command;
+    struct buf *status;
+    bool (*gives_up)(void *caller); /* asked while there is no answer */
+    void *caller;
+
+    struct err reply; /* as struct member_reply; ERR_DEADLINE: the caller has given up */
+    uint64_t index;   /* 0: the command was not applied */
+    struct tsdb_result result;
+    struct tsdb_view *view;
+};
+
+struct sql_node_ops {
+    void (*call)(void *node, struct sql_request *r); /* blocks until it is answered */
+    void (*pause)(void *node, uint64_t ms);
+    void (*unpin)(void *node, struct tsdb_view *view);
+    struct catalog *(*catalog)(void *node);
+    struct settings *(*settings)(void *node);
+    bool (*is_standalone)(void *node);
+};
+
+struct sql_request_id {
+    uint64_t session; /* 0: none is open */
+    uint64_t sequence;
+};
+
+/* The client sessions that no connection uses now. Any thread. */
+struct sql_id_pool {
+    pthread_mutex_t mutex;
+    size_t count;
+    struct sql_request_id ids[SQL_LIMIT_CONNECTIONS];
+};
+
+struct sql_node_backend {
+    /* Set by the owner. */
+    const struct sql_node_ops *ops;
+    void *node;
+    struct io *io;
+    struct sql_id_pool *ids;
+    const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
+    void *owner;
+
+    uint64_t deadline_ms;   /* of the running call */
+    uint64_t index_written; /* even a stale read sees the connection's own changes */
+};
+
+/* The calls of 'b', which the result borrows. */
+struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql_memory_pool *pool);
+
+#endif

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The server's side of one PostgreSQL connection: it reads messages, calls a SQL session, and
+ * writes the responses.
+ *
+ *   STARTING ──► READY ◄──► SKIPPING        after an error in an extended query, up to Sync
+ *      └───────────┴───────────┴──► ENDED
+ *
+ * sql_protocol_run() blocks on the socket, so a client that reads slowly only slows its own
+ * statement. It runs on one thread at a time. The functions under "any thread" watch and
+ * interrupt it. */
+#ifndef TIDEMARK_NODE_SQL_SQL_PROTOCOL_H
+#define TIDEMARK_NODE_SQL_SQL_PROTOCOL_H
+
+#include "sql/session/sql_backend.h"
+
+struct sql_protocol;
+
+/* The FATAL error with which a connection ends. It must outlive the connection. */
+struct sql_ending {
+    const char *state;
+    const char *message;
+    const char *hint; /* may be NULL */
+};
+
+/* Shared by all connections of a node. */
+struct sql_protocol_counters {
+    atomic_uint_least64_t statements;
+    atomic_uint_least64_t errors;
+    atomic_bool damage_seen; /* a statement could not read a part */
+};
+
+struct sql_protocol_options {
+    int fd; /* borrowed */
+    struct sql_backend backend;
+    struct sql_protocol_counters *counters;
+    uint32_t process_id, secret; /* with which the client can cancel */
+
+    void *owner;
+    /* A client wants a session. Returns why it gets none, or NULL. */
+    const struct sql_ending *(*admit)(void *owner);
+    /* A client asks to cancel the statement of another connection. */
+    void (*cancel)(void *owner, uint32_t process_id, uint32_t secret);
+};
+
+struct sql_protocol *sql_protocol_open(const struct sql_protocol_options *options);
+/* Serves the connection. Returns false when it has ended and its session is closed, or true after
+ * sql_protocol_yield(), to be called again. */
+bool sql_protocol_run(struct sql_protocol *p);
+/* For the backend, inside sql_protocol_run(): why the statement must stop, or NULL. */
+const char *sql_protocol_interruption(struct sql_protocol *p);
+/* Also closes the session, if sql_protocol_run() has not. */
+void sql_protocol_close(struct sql_protocol *p);
+
+/* --- any thread --- */
+
+void sql_protocol_cancel(struct sql_protocol *p);
+/* Ends the connection after the running statement, or with 'interrupt' during it. The first
+ * reason counts. */
+void sql_protocol_end(struct sql_protocol *p, const struct sql_ending *why, bool interrupt);
+/* Makes sql_protocol_run() return before it next waits for a request. */
+void sql_protocol_yield(struct sql_protocol *p);
+/* Ends the connection if the client has been silent for too long. Returns for how long the
+ * present request has been running; 0: none is. */
+uint64_t sql_protocol_watch(struct sql_protocol *p, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files behind sql_protocol.h share.
+ *
+ *   sql_protocol.c   the life of a connection, and the requests
+ *   sql_startup.c    the first messages
+ *   sql_responses.c  what a session sends, and COPY */
+#ifndef TIDEMARK_NODE_SQL_SQL_PROTOCOL_STATE_H
+#define TIDEMARK_NODE_SQL_SQL_PROTOCOL_STATE_H
+
+#include <pthread.h>
+
+#include "node/sql/sql_limits.h"
+#include "node/sql/sql_protocol.h"
+#include "rpc/pg_stream.h"
+#include "sql/session/sql_session.h"
+
+enum protocol_state { PROTOCOL_STARTING, PROTOCOL_READY, PROTOCOL_SKIPPING, PROTOCOL_ENDED };
+
+struct sql_protocol {
+    struct sql_protocol_options options;
+    enum protocol_state state;
+    struct pg_stream stream;
+    size_t input_size;   /* of a large message, as counted in the memory pool */
+    uint64_t stalled_ms; /* in which the client has not read, during one flush */
+    bool output_closed;  /* the client is gone, or has been sent a FATAL error */
+    struct buf scratch;  /* arrays that a request is decoded into */
+    /* Why a callback has failed the statement. It replaces the session's error. */
+    struct sql_error failure;
+
+    /* Other threads use the rest. */
+    pthread_mutex_t mutex; /* guards changes of 'session' */
+    struct sql_session *session;
+    _Atomic(const struct sql_ending *) ending;
+    atomic_bool interrupted;
+    atomic_bool yield;
+    atomic_uint_least64_t busy_since_ms;          /* 0: it waits for a request */
+    atomic_uint_least64_t deadline_ms;            /* for the next message; 0: none */
+    _Atomic(const struct sql_ending *) when_late; /* set before the deadline */
+};
+
+/* Reads the next message. ERR_RANGE, ERR_FULL: it was skipped, and p->failure says why. ERR_IO: the
+ * connection must end. */
+enum err_code sql_protocol_read(struct sql_protocol *p, struct pg_message *out);
+bool sql_protocol_flush(struct sql_protocol *p);
+void sql_protocol_put_ready(struct sql_protocol *p);
+/* Sends a FATAL error, after which nothing is sent. */
+void sql_protocol_refuse(struct sql_protocol *p, const struct sql_ending *why);
+
+/* Reads up to the startup message. Returns the session, or NULL if the connection must end. */
+struct sql_session *sql_startup_run(struct sql_protocol *p);
+
+struct sql_client sql_responses_client(struct sql_protocol *p);
+/* RowDescription or NoData. */
+void sql_responses_describe(struct sql_protocol *p, const struct sql_shape *shape);
+
+#endif

@@ -1,0 +1,462 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
+#include "node/sql/sql_server.h"
+
+#include <poll.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "node/sql/sql_gateway.h"
+#include "node/sql/sql_protocol.h"
+#include "rpc/net_listener.h"
+#include "rpc/pg_message.h"
+
+enum {
+    SWEEP_MS = 50,
+    LONG_STATEMENT_MS = 200,
+    LONG_STATEMENT_NICENESS = 10, /* a tenth of the processor time of another thread */
+    STARTING_WAIT_MS = 1000,      /* for a client that comes together with the node */
+};
+
+static const struct sql_ending shutting_down = {
+    "57P01", "terminating connection because the node is shutting down",
+    "Connect to another node."};
+static const struct sql_ending starting_up = {"57P03", "the database system is starting up", NULL};
+static const struct sql_ending too_many = {
+    "53300", "too many connections: this node has reached its limit",
+    "Close idle connections, use a connection pool, or connect to another node."};
+static const struct sql_ending no_thread = {
+    "53000", "the node cannot start a thread for this connection",
+    "Close idle connections, or raise the node's limits on processes and address space."};
+static const struct sql_ending blocks_snapshot = {
+    "40001", "terminating connection because this node must install a snapshot from a peer",
+    "Connect again, and repeat the transaction."};
+static const struct sql_ending old_view = {
+    "72000", "terminating connection because its snapshot is old and holds too much memory",
+    "Keep transactions short, read results faster, or request less data."};
+static const struct sql_ending client_gone = {"08006", "the client has closed the connection",
+                                              NULL};
+
+struct connection {
+    LIST_ENTRY(connection) entry;
+    struct sql_server *server;
+    int fd;
+    uint32_t process_id, secret;
+    struct sql_protocol *protocol;
+    struct sql_channel channel;
+    struct sql_node_backend backend;
+    bool admitted; /* counts toward the limit */
+
+    pthread_t thread;
+    atomic_int thread_id; /* the kernel's; 0: not known yet */
+    bool demoted;
+    bool continues;          /* the thread has returned, and another is to take over */
+    struct connection *next; /* among those whose thread has returned */
+};
+
+struct sql_server {
+    struct sql_server_options options;
+    struct net_loop loop;
+    struct net_listener listener;
+    struct net_wake wake;
+    struct net_timer sweep_timer;
+    uint16_t port;
+    struct sql_gateway gateway;
+    struct sql_memory_pool memory;
+    struct sql_id_pool ids;
+    struct sql_protocol_counters counters;
+
+    pthread_mutex_t mutex; /* guards changes of 'connections', and 'returned' */
+    LIST_HEAD(, connection) connections;
+    struct connection *returned;
+    size_t connection_count;
+    atomic_size_t admitted_count;
+    uint64_t accepted_count;
+    atomic_uint_least64_t refused_count;
+
+    uint64_t drain_ms;        /* since when it drains; 0: it does not */
+    uint64_t install_wait_ms; /* since when a snapshot waits for views to close; 0: none does */
+    uint64_t eviction_index;  /* the applied index at the last eviction of an old view */
+};
+
+static uint64_t now_ms(const struct sql_server *s)
+{
+    return io_monotonic_us(s->options.io) / 1000;
+}
+
+/* --- on the thread of a connection --- */
+
+static const struct sql_ending *admit(void *owner)
+{
+    struct connection *c = owner;
+    struct sql_server *s = c->server;
+    for (uint64_t end_ms = now_ms(s) + STARTING_WAIT_MS; !sql_gateway_is_ready(&s->gateway);) {
+        if (now_ms(s) >= end_ms || sql_protocol_interruption(c->protocol) != NULL) {
+            return &starting_up;
+        }
+        sql_channel_ops.pause(&c->channel, SWEEP_MS);
+    }
+    if (atomic_fetch_add(&s->admitted_count, 1) >= s->options.connections_max) {
+        s->admitted_count--;
+        s->refused_count++;
+        return &too_many;
+    }
+    c->admitted = true;
+    return NULL;
+}
+
+static void cancel(void *owner, uint32_t process_id, uint32_t secret)
+{
+    struct sql_server *s = ((struct connection *)owner)->server;
+    struct connection *c;
+    pthread_mutex_lock(&s->mutex);
+    LIST_FOREACH(c, &s->connections, entry)
+    {
+        if (c->process_id == process_id && c->secret == secret) {
+            sql_protocol_cancel(c->protocol);
+        }
+    }
+    pthread_mutex_unlock(&s->mutex);
+}
+
+static const char *interruption(void *owner)
+{
+    return sql_protocol_interruption(((struct connection *)owner)->protocol);
+}
+
+static void *run_thread(void *argument)
+{
+    struct connection *c = argument;
+    struct sql_server *s = c->server;
+    c->thread_id = gettid();
+    c->continues = sql_protocol_run(c->protocol);
+    c->thread_id = 0;
+    pthread_mutex_lock(&s->mutex);
+    c->next = s->returned;
+    s->returned = c;
+    pthread_mutex_unlock(&s->mutex);
+    net_wake_send(&s->wake);
+    return NULL;
+}
+
+/* --- connections --- */
+
+static void remove_connection(struct connection *c)
+{
+    struct sql_server *s = c->server;
+    pthread_mutex_lock(&s->mutex);
+    LIST_REMOVE(c, entry);
+    pthread_mutex_unlock(&s->mutex);
+    s->connection_count--;
+    s->admitted_count -= c->admitted ? 1 : 0;
+    sql_protocol_close(c->protocol);
+    sql_channel_deinit(&c->channel);
+    (void)close(c->fd);
+    mem_free(c);
+}
+
+/* Without waiting: the socket's buffer has room, unless the client has stopped reading. */
+static void send_refusal(int fd, const struct sql_ending *why)
+{
+    struct buf out = {0};
+    pg_put_report(
+        &out, PG_ERROR,
+        &(struct pg_report){
+            .severity = "FATAL", .state = why->state, .message = why->message, .hint = why->hint});
+    (void)send(fd, out.data, out.size, MSG_NOSIGNAL | MSG_DONTWAIT);
+    buf_deinit(&out);
+}
+
+static void start_thread(struct connection *c)
+{
+    pthread_attr_t attributes;
+    int rv = pthread_attr_init(&attributes);
+    rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
+    CHECK(rv == 0);
+    c->demoted = false;
+    rv = pthread_create(&c->thread, &attributes, run_thread, c);
+    pthread_attr_destroy(&attributes);
+    if (rv != 0) {
+        c->server->refused_count++;
+        send_refusal(c->fd, &no_thread);
+        remove_connection(c);
+    }
+}
+
+static void join_thread(struct connection *c)
+{
+    int rv = pthread_join(c->thread, NULL);
+    CHECK(rv == 0);
+}
+
+static void on_wake(void *owner)
+{
+    struct sql_server *s = owner;
+    pthread_mutex_lock(&s->mutex);
+    struct connection *first = s->returned;
+    s->returned = NULL;
+    pthread_mutex_unlock(&s->mutex);
+    for (struct connection *c = first, *next; c != NULL; c = next) {
+        next = c->next;
+        join_thread(c);
+        (c->continues ? start_thread : remove_connection)(c);
+    }
+    sql_gateway_serve(&s->gateway);
+}
+
+static void open_protocol(struct connection *c)
+{
+    struct sql_server *s = c->server;
+    sql_channel_init(&c->channel, &s->gateway);
+    c->backend = (struct sql_node_backend){
+        .ops = &sql_channel_ops,
+        .node = &c->channel,
+        .io = s->options.io,
+        .ids = &s->ids,
+        .interruption = interruption,
+        .owner = c,
+    };
+    struct sql_protocol_options options = {
+        .fd = c->fd,
+        .backend = sql_node_backend_calls(&c->backend, &s->memory),
+        .counters = &s->counters,
+        .process_id = c->process_id,
+        .secret = c->secret,
+        .owner = c,
+        .admit = admit,
+        .cancel = cancel,
+    };
+    options.backend.process_id = (int32_t)c->process_id;
+    c->protocol = sql_protocol_open(&options);
+}
+
+void sql_server_adopt(struct sql_server *s, int fd)
+{
+    bool full = s->connection_count >= s->options.connections_max + SQL_LIMIT_SPARE_CONNECTIONS;
+    if (full || s->drain_ms != 0) {
+        s->refused_count += full ? 1 : 0;
+        send_refusal(fd, full ? &too_many : &shutting_down);
+        (void)close(fd);
+        return;
+    }
+    struct connection *c = mem_zalloc(sizeof *c);
+    c->server = s;
+    c->fd = fd;
+    c->process_id = (uint32_t)(s->accepted_count++ % INT32_MAX) + 1;
+    c->secret = (uint32_t)io_entropy_u64(s->options.io);
+    open_protocol(c);
+    pthread_mutex_lock(&s->mutex);
+    LIST_INSERT_HEAD(&s->connections, c, entry);
+    pthread_mutex_unlock(&s->mutex);
+    s->connection_count++;
+    sql_gateway_serve(&s->gateway);
+    if (!net_timer_is_active(&s->sweep_timer)) {
+        net_timer_start(&s->sweep_timer, SWEEP_MS, SWEEP_MS);
+    }
+    start_thread(c);
+}
+
+static void on_incoming(struct net_listener *l, int status)
+{
+    int fd = status < 0 ? -1 : net_listener_take(l);
+    if (fd >= 0) {
+        sql_server_adopt(l->owner, fd);
+    }
+}
+
+/* --- watching --- */
+
+static void watch_long_statement(struct connection *c)
+{
+    struct pollfd socket = {.fd = c->fd, .events = POLLRDHUP};
+    if (c->server->drain_ms == 0 && poll(&socket, 1, 0) > 0) {
+        sql_protocol_end(c->protocol, &client_gone, true);
+    }
+    id_t id = (id_t)c->thread_id;
+    if (!c->demoted && id != 0 && c->channel.state == CHANNEL_IDLE) {
+        c->demoted = true;
+        (void)setpriority(PRIO_PROCESS, id,
+                          getpriority(PRIO_PROCESS, id) + LONG_STATEMENT_NICENESS);
+        sql_protocol_yield(c->protocol);
+    }
+}
+
+/* A view keeps the rows that were in memory when it was pinned, even after a checkpoint has written
+ * them. That memory is counted again with the next entry, so each index has one eviction. */
+static void evict_oldest_view(struct sql_server *s, struct member *m)
+{
+    if (!member_views_are_large(m) || member_applied_index(m) == s->eviction_index) {
+        return;
+    }
+    s->eviction_index = member_applied_index(m);
+    uint64_t index_min = member_status(m).checkpoint_index;
+    struct connection *oldest = NULL;
+    struct connection *c;
+    LIST_FOREACH(c, &s->connections, entry)
+    {
+        if (c->channel.view_count > 0 && c->channel.view_index < index_min) {
+            index_min = c->channel.view_index;
+            oldest = c;
+        }
+    }
+    if (oldest != NULL) {
+        sql_protocol_end(oldest->protocol, &old_view, true);
+    }
+}
+
+/* The node acknowledges nothing until a snapshot that it has received is installed. */
+static bool is_install_overdue(struct sql_server *s, uint64_t now)
+{
+    if (s->gateway.member == NULL || member_may_view(s->gateway.member)) {
+        s->install_wait_ms = 0;
+        return false;
+    }
+    s->install_wait_ms = s->install_wait_ms != 0 ? s->install_wait_ms : now;
+    return now >= s->install_wait_ms + SQL_LIMIT_INSTALL_MS;
+}
+
+static bool watch_member(struct sql_server *s, struct member *m)
+{
+    if (member_state(m) >= MEMBER_STOPPING) {
+        sql_server_drain(s);
+        sql_gateway_close(&s->gateway);
+        return false;
+    }
+    if (atomic_exchange(&s->counters.damage_seen, false)) {
+        member_damage_seen(m);
+    }
+    evict_oldest_view(s, m);
+    return true;
+}
+
+static void on_sweep(void *owner)
+{
+    struct sql_server *s = owner;
+    bool running = s->gateway.member == NULL || watch_member(s, s->gateway.member);
+    sql_gateway_serve(&s->gateway);
+    uint64_t now = now_ms(s);
+    bool overdue = is_install_overdue(s, now);
+    struct connection *c;
+    LIST_FOREACH(c, &s->connections, entry)
+    {
+        sql_channel_sweep(&c->channel);
+        if (!running || (s->drain_ms != 0 && now >= s->drain_ms + SQL_LIMIT_DRAIN_MS)) {
+            sql_protocol_end(c->protocol, &shutting_down, true);
+        } else if (overdue && c->channel.view_count > 0) {
+            sql_protocol_end(c->protocol, &blocks_snapshot, true);
+        } else if (sql_protocol_watch(c->protocol, now) >= LONG_STATEMENT_MS) {
+            watch_long_statement(c);
+        }
+    }
+    if (s->connection_count == 0) {
+        s->install_wait_ms = 0;
+        net_timer_stop(&s->sweep_timer);
+    }
+}
+
+/* --- the server --- */
+
+static void on_closed(void *owner)
+{
+    struct sql_server *s = owner;
+    pthread_mutex_destroy(&s->mutex);
+    pthread_mutex_destroy(&s->ids.mutex);
+    mem_free(s);
+}
+
+struct sql_server *sql_server_open(const struct sql_server_options *options)
+{
+    struct sql_server *s = mem_zalloc(sizeof *s);
+    s->options = *options;
+    s->memory.limit = options->memory_size_max;
+    int rv = pthread_mutex_init(&s->mutex, NULL);
+    rv |= pthread_mutex_init(&s->ids.mutex, NULL);
+    CHECK(rv == 0);
+    LIST_INIT(&s->connections);
+    net_loop_init(&s->loop, options->loop, on_closed, s);
+    net_wake_init(&s->wake, &s->loop, on_wake, s);
+    net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);
+    sql_gateway_init(&s->gateway, &s->wake, options->cluster_status, options->owner);
+    return s;
+}
+
+enum err_code sql_server_listen(struct sql_server *s, const char *address, struct err *e)
+{
+    CHECK(s->port == 0);
+    int fd = -1;
+    enum err_code code = net_listener_bind(s->options.loop, address, &fd, &s->port, e);
+    if (code == ERR_OK) {
+        net_listener_open(&s->listener, &s->loop, fd, s->port, on_incoming, s);
+    }
+    return code;
+}
+
+uint16_t sql_server_port(const struct sql_server *s)
+{
+    return s->port;
+}
+
+void sql_server_start(struct sql_server *s, struct member *m)
+{
+    s->gateway.member = m;
+}
+
+struct sql_server_stats sql_server_stats(const struct sql_server *s)
+{
+    return (struct sql_server_stats){
+        .connections = s->connection_count,
+        .memory = s->memory.used,
+        .accepted = s->accepted_count,
+        .refused = s->refused_count,
+        .statements = s->counters.statements,
+        .errors = s->counters.errors,
+    };
+}
+
+static void end_connections(struct sql_server *s, bool interrupt)
+{
+    struct connection *c;
+    LIST_FOREACH(c, &s->connections, entry)
+    {
+        sql_protocol_end(c->protocol, &shutting_down, interrupt);
+    }
+}
+
+void sql_server_drain(struct sql_server *s)
+{
+    if (s->drain_ms != 0) {
+        return;
+    }
+    s->drain_ms = now_ms(s) + 1;
+    if (s->port != 0) {
+        net_listener_close(&s->listener);
+    }
+    end_connections(s, false);
+}
+
+bool sql_server_has_threads(const struct sql_server *s)
+{
+    return s->connection_count > 0;
+}
+
+void sql_server_close(struct sql_server *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    CHECK(s->gateway.member == NULL || s->connection_count == 0);
+    sql_server_drain(s);
+    sql_gateway_close(&s->gateway);
+    end_connections(s, true);
+    for (struct connection *c = LIST_FIRST(&s->connections), *next; c != NULL; c = next) {
+        next = LIST_NEXT(c, entry);
+        join_thread(c);
+        remove_connection(c);
+    }
+    sql_gateway_deinit(&s->gateway);
+    net_wake_close(&s->wake);
+    net_timer_close(&s->sweep_timer, NULL);
+    net_loop_close(&s->loop);
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Serves SQL over the PostgreSQL protocol, with one thread for each connection.
+ *
+ *   open ──► (connections get 57P03) ── start ──► serving ── drain ──► no threads ── close
+ *
+ * The loop accepts connections and watches them: it enforces timeouts, ends connections whose
+ * views are in the way of a snapshot or hold too much memory, and lowers the priority of long
+ * statements. A thread cannot raise its priority again, so a new one then takes over.
+ *
+ * The server drains by itself when the member stops. All functions run on the loop. */
+#ifndef TIDEMARK_NODE_SQL_SQL_SERVER_H
+#define TIDEMARK_NODE_SQL_SQL_SERVER_H
+
+#include "io/io.h"
+#include "node/member/member.h"
+
+struct sql_server;
+struct uv_loop_s;
+
+struct sql_server_options {
+    struct uv_loop_s *loop;
+    struct io *io;
+    size_t connections_max;
+    size_t memory_size_max; /* of all statements */
+    /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */
+    void (*cluster_status)(void *owner, void (*done)(void *context, struct bytes status),
+                           void *context);
+    void *owner;
+};
+
+struct sql_server_stats {
+    uint64_t connections, memory;                   /* now */
+    uint64_t accepted, refused, statements, errors; /* since the start */
+};
+
+struct sql_server *sql_server_open(const struct sql_server_options *options);
+/* ERR_EXISTS: the address is in use. */
+MUST_CHECK enum err_code sql_server_listen(struct sql_server *s, const char *address,
+                                           struct err *e);
+uint16_t sql_server_port(const struct sql_server *s); /* 0: it does not listen */
+void sql_server_start(struct sql_server *s, struct member *m);
+/* Takes a connected socket, and serves it. */
+void sql_server_adopt(struct sql_server *s, int fd);
+
+struct sql_server_stats sql_server_stats(const struct sql_server *s);
+
+/* Accepts no more connections, and ends the others with SQLSTATE 57P01. A running statement has
+ * SQL_LIMIT_DRAIN_MS to finish. */
+void sql_server_drain(struct sql_server *s);
+bool sql_server_has_threads(const struct sql_server *s);
+/* If the server was started, it must have no threads. NULL is fine. The memory goes on a later
+ * turn of the loop. */
+void sql_server_close(struct sql_server *s);
+
+#endif

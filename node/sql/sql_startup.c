@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The first messages of a connection: requests for encryption, the startup message or a cancel
+ * request. */
+#include "base/mem.h"
+#include "base/utf8.h"
+#include "node/sql/sql_protocol_state.h"
+
+enum { ENCRYPTION_REQUESTS_MAX = 2 }; /* GSSAPI, then TLS */
+
+static const char extension_prefix[] = "_pq_.";
+
+static const struct sql_ending malformed = {
+    "08P01", "invalid startup message",
+    "This port speaks the PostgreSQL protocol, version 3, without encryption."};
+static const struct sql_ending old_version = {
+    "0A000", "unsupported frontend protocol: the server supports version 3.0", NULL};
+
+static bool is_extension(const char *name)
+{
+    return strncmp(name, extension_prefix, sizeof extension_prefix - 1) == 0;
+}
+
+/* Says that the server has version 3.0 and none of the extensions, if the client wants more. */
+static void negotiate(struct buf *out, uint32_t version, struct cursor parameters)
+{
+    struct buf names = {0};
+    uint32_t count = 0;
+    for (const char *name; (name = pg_take_string(&parameters))[0] != 0;) {
+        (void)pg_take_string(&parameters);
+        if (is_extension(name)) {
+            pg_put_string(&names, name);
+            count++;
+        }
+    }
+    if (count > 0 || version != PG_VERSION_3) {
+        size_t mark = pg_begin(out, PG_NEGOTIATE_VERSION);
+        pg_put_u32(out, PG_VERSION_3);
+        pg_put_u32(out, count);
+        buf_put_bytes(out, buf_bytes(&names));
+        pg_end(out, mark);
+    }
+    buf_deinit(&names);
+}
+
+static struct sql_session *
+open_session(struct sql_protocol *p, const struct sql_startup_parameter *parameters, size_t count)
+{
+    struct buf *out = &p->stream.out;
+    size_t mark = pg_begin(out, PG_AUTHENTICATION);
+    pg_put_u32(out, 0); /* no password is needed */
+    pg_end(out, mark);
+    struct sql_client client = sql_responses_client(p);
+    struct sql_session *session = sql_session_open(&p->options.backend, &client, parameters, count);
+    if (session != NULL) {
+        mark = pg_begin(out, PG_BACKEND_KEY);
+        pg_put_u32(out, p->options.process_id);
+        pg_put_u32(out, p->options.secret);
+        pg_end(out, mark);
+    }
+    return session;
+}
+
+static struct sql_session *start(struct sql_protocol *p, uint32_t version, struct cursor body)
+{
+    struct sql_startup_parameter *parameters = mem_array((body.size / 3) + 1, sizeof *parameters);
+    size_t count = 0;
+    struct cursor in = body;
+    for (const char *name; (name = pg_take_string(&in))[0] != 0;) {
+        parameters[count] = (struct sql_startup_parameter){name, pg_take_string(&in)};
+        count += is_extension(name) ? 0 : 1;
+    }
+    bool valid = cursor_done(&in) && utf8_is_valid(bytes_of(body.data, body.size));
+    const struct sql_ending *refusal = valid ? p->options.admit(p->options.owner) : &malformed;
+    struct sql_session *session = NULL;
+    if (refusal != NULL) {
+        sql_protocol_refuse(p, refusal);
+    } else {
+        negotiate(&p->stream.out, version, body);
+        session = open_session(p, parameters, count);
+    }
+    mem_free(parameters);
+    return session;
+}
+
+static void cancel(struct sql_protocol *p, struct cursor body)
+{
+    uint32_t process_id = pg_take_u32(&body);
+    uint32_t secret = pg_take_u32(&body);
+    if (cursor_done(&body)) {
+        p->options.cancel(p->options.owner, process_id, secret);
+    }
+}
+
+struct sql_session *sql_startup_run(struct sql_protocol *p)
+{
+    for (size_t i = 0; i <= ENCRYPTION_REQUESTS_MAX; i++) {
+        struct pg_message message;
+        enum err_code code = pg_stream_read(&p->stream, true, PG_STARTUP_SIZE_MAX, &message);
+        if (code == ERR_IO) {
+            return NULL;
+        }
+        if (code != ERR_OK) {
+            break;
+        }
+        struct cursor body = cursor_of(message.body);
+        uint32_t version = pg_take_u32(&body);
+        if (version == PG_CODE_CANCEL) {
+            cancel(p, body);
+            return NULL;
+        }
+        if (version >> 16 == PG_VERSION_3 >> 16) {
+            p->deadline_ms = 0;
+            return start(p, version, body);
+        }
+        if (version != PG_CODE_SSL && version != PG_CODE_GSS) {
+            sql_protocol_refuse(p, &old_version);
+            return NULL;
+        }
+        /* Bytes behind the request would escape the encryption that the client expects. */
+        if (pg_stream_has_input(&p->stream)) {
+            break;
+        }
+        buf_put_u8(&p->stream.out, 'N');
+        (void)sql_protocol_flush(p);
+    }
+    sql_protocol_refuse(p, &malformed);
+    return NULL;
+}

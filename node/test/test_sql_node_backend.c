@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_node_backend.h"
+
+#include <inttypes.h>
+
+#include "base/mem.h"
+#include "io/io_posix.h"
+#include "testkit/test.h"
+
+/* A node that answers each attempt with the next letter of a script, and repeats the last:
+ *
+ *   a  applied    r  refused when applied    s  the session is unknown
+ *   u  no leader  ?  unknown outcome         n  refused before the log: no disk space
+ *
+ * Each pause counts as a second. */
+struct fixture {
+    const char *script;
+    bool standalone;
+    const char *interruption;
+    uint64_t sessions;
+    struct buf trace; /* the attempts */
+    struct sql_id_pool ids;
+    struct sql_node_backend backend;
+    struct sql_backend calls;
+    struct err err;
+};
+
+static void call(void *node, struct sql_request *r)
+{
+    struct fixture *f = node;
+    r->reply = (struct err){.code = ERR_OK};
+    if (r->kind == SQL_REQUEST_CATCH_UP) {
+        return;
+    }
+    if (r->kind == SQL_REQUEST_PROPOSE && r->command.kind == COMMAND_OPEN_SESSION) {
+        r->result.session = ++f->sessions;
+        return;
+    }
+    if (r->kind == SQL_REQUEST_PIN) {
+        buf_printf(&f->trace, "pin@%" PRIu64 " ", r->index_min);
+    } else {
+        buf_printf(&f->trace, "%" PRIu64 ".%" PRIu64 " ", r->command.session, r->command.sequence);
+    }
+    char answer = f->script[0];
+    f->script += f->script[1] != 0 ? 1 : 0;
+    r->index = strchr("ars", answer) != NULL ? 9 : 0;
+    r->result.session_unknown = answer == 's';
+    r->reply.code = answer == 'a'   ? ERR_OK
+                    : answer == 'r' ? ERR_EXISTS
+                    : answer == 'u' ? ERR_UNAVAILABLE
+                    : answer == 'n' ? ERR_NO_SPACE
+                                    : ERR_UNKNOWN_OUTCOME;
+}
+
+static void pause_a_second(void *node, uint64_t ms)
+{
+    (void)ms;
+    ((struct fixture *)node)->backend.deadline_ms -= 1000;
+}
+
+static bool is_standalone(void *node)
+{
+    return ((struct fixture *)node)->standalone;
+}
+
+static const char *interruption(void *owner)
+{
+    return ((struct fixture *)owner)->interruption;
+}
+
+static struct fixture *fixture_open(void)
+{
+    static const struct sql_node_ops ops = {
+        .call = call, .pause = pause_a_second, .is_standalone = is_standalone};
+    struct fixture *f = mem_zalloc(sizeof *f);
+    pthread_mutex_init(&f->ids.mutex, NULL);
+    f->backend = (struct sql_node_backend){.ops = &ops,
+                                           .node = f,
+                                           .io = io_posix(),
+                                           .ids = &f->ids,
+                                           .interruption = interruption,
+                                           .owner = f};
+    f->calls = sql_node_backend_calls(&f->backend, NULL);
+    return f;
+}
+
+static void close_with_trace(struct fixture *f, const char *want)
+{
+    buf_put_u8(&f->trace, 0);
+    if (want != NULL) {
+        EXPECT_STR((const char *)f->trace.data, want);
+    }
+    buf_deinit(&f->trace);
+    pthread_mutex_destroy(&f->ids.mutex);
+    mem_free(f);
+}
+
+static enum err_code propose(struct fixture *f, const char *script)
+{
+    struct tsdb_result result;
+    f->script = script;
+    return f->calls.propose(f->calls.self, COMMAND_WRITE, bytes_str("rows"), &result, &f->err);
+}
+
+TEST(sql_node_backend, a_change_keeps_its_request_id_across_a_failover)
+{
+    struct fixture *f = fixture_open();
+    EXPECT_OK(propose(f, "?uua"));
+    EXPECT_ERR(propose(f, "?r"), ERR_EXISTS);
+    close_with_trace(f, "1.1 1.1 1.1 1.1 1.2 1.2 ");
+}
+
+TEST(sql_node_backend, a_forgotten_session_is_replaced_unless_the_outcome_is_in_doubt)
+{
+    struct fixture *f = fixture_open();
+    EXPECT_OK(propose(f, "usa"));
+    EXPECT_ERR(propose(f, "?s"), ERR_UNKNOWN_OUTCOME);
+    EXPECT_OK(propose(f, "a"));
+    close_with_trace(f, "1.1 1.1 2.1 2.2 2.2 3.1 ");
+}
+
+TEST(sql_node_backend, an_error_denies_an_effect_only_if_no_attempt_was_lost)
+{
+    struct fixture *f = fixture_open();
+    EXPECT_ERR(propose(f, "u"), ERR_UNAVAILABLE);
+    EXPECT_ERR(propose(f, "un"), ERR_NO_SPACE);
+    EXPECT_ERR(propose(f, "?u"), ERR_UNKNOWN_OUTCOME);
+    EXPECT_ERR(propose(f, "?n"), ERR_UNKNOWN_OUTCOME);
+    f->interruption = "cancelled";
+    EXPECT_ERR(propose(f, "u"), ERR_CANCELLED);
+    EXPECT_ERR(propose(f, "?"), ERR_UNKNOWN_OUTCOME);
+    close_with_trace(f, NULL);
+}
+
+TEST(sql_node_backend, a_standalone_node_uses_no_id_and_never_repeats_a_change_in_doubt)
+{
+    struct fixture *f = fixture_open();
+    f->standalone = true;
+    EXPECT_OK(propose(f, "ua"));
+    EXPECT_ERR(propose(f, "?a"), ERR_UNKNOWN_OUTCOME);
+    close_with_trace(f, "0.0 0.0 0.0 ");
+}
+
+TEST(sql_node_backend, a_read_waits_for_a_leader_and_for_the_connections_own_changes)
+{
+    struct fixture *f = fixture_open();
+    struct tsdb_view *view;
+    EXPECT_OK(propose(f, "a"));
+    f->script = "ua";
+    EXPECT_OK(f->calls.pin(f->calls.self, true, &view, &f->err));
+    close_with_trace(f, "1.1 pin@9 pin@9 ");
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "rpc/pg_switch.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "rpc/net_address.h"
+
+enum { FRAME_HEAD_SIZE = 9, FRAME_SIZE_MAX = 255, FRAMES_MAX = 8 };
+
+static const char request[] = "TIDEMARK SQL/1\r\n";
+static const uint8_t answer[FRAME_HEAD_SIZE] = {0, 0, 0, 0xf1};
+
+static void set_timeout(int fd, uint64_t ms)
+{
+    const struct timeval timeout = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+}
+
+static enum err_code connect_to(const struct addrinfo *a, uint64_t timeout_ms, int *fd,
+                                struct err *e)
+{
+    *fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (*fd < 0) {
+        return err_set(e, ERR_UNAVAILABLE, "socket: %s", strerror(errno));
+    }
+    set_timeout(*fd, timeout_ms);
+    if (connect(*fd, a->ai_addr, a->ai_addrlen) == 0) {
+        return ERR_OK;
+    }
+    int reason = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    (void)close(*fd);
+    return err_set(e, ERR_UNAVAILABLE, "%s", strerror(reason));
+}
+
+static enum err_code dial(const char *address, uint64_t timeout_ms, int *fd, struct err *e)
+{
+    struct net_address parsed;
+    enum err_code code = net_address_parse(address, &parsed, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    char port[8];
+    (void)snprintf(port, sizeof port, "%u", parsed.port);
+    struct addrinfo *found = NULL;
+    int status =
+        getaddrinfo(parsed.host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
+    if (status != 0) {
+        return err_set(e, ERR_UNAVAILABLE, "%s", gai_strerror(status));
+    }
+    code = ERR_UNAVAILABLE;
+    for (const struct addrinfo *a = found; a != NULL && code != ERR_OK; a = a->ai_next) {
+        code = connect_to(a, timeout_ms, fd, e);
+    }
+    freeaddrinfo(found);
+    return code;
+}
+
+static enum err_code negotiate(int fd, struct err *e)
+{
+    uint8_t frame[FRAME_SIZE_MAX];
+    errno = 0;
+    bool open = send(fd, request, sizeof request - 1, MSG_NOSIGNAL) > 0;
+    for (size_t i = 0; open && i < FRAMES_MAX; i++) {
+        open = recv(fd, frame, FRAME_HEAD_SIZE, MSG_WAITALL) == FRAME_HEAD_SIZE && frame[0] == 0 &&
+               frame[1] == 0;
+        if (open && memcmp(frame, answer, sizeof answer) == 0) {
+            return ERR_OK;
+        }
+        ssize_t size = open ? frame[2] : 0;
+        open = open && (size == 0 || recv(fd, frame, (size_t)size, MSG_WAITALL) == size);
+    }
+    if (errno == EAGAIN) {
+        return err_set(e, ERR_UNAVAILABLE, "no answer in time");
+    }
+    return err_set(e, ERR_UNSUPPORTED,
+                   "it does not serve SQL: it runs with --listen-sql off, is an older release, or "
+                   "is not the client port of a node");
+}
+
+enum err_code pg_switch_connect(const char *address, uint64_t timeout_ms, int *fd, struct err *e)
+{
+    enum err_code code = dial(address, timeout_ms, fd, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = negotiate(*fd, e);
+    if (code != ERR_OK) {
+        (void)close(*fd);
+    }
+    return code;
+}
+
+void pg_switch_wait_forever(int fd)
+{
+    set_timeout(fd, 0);
+}
+
+bool pg_switch_is_request(struct bytes input)
+{
+    return bytes_equal(input, bytes_str(request));
+}
+
+int pg_switch_accept(int fd)
+{
+    bool sent = send(fd, answer, sizeof answer, MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof answer;
+    return sent ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+}

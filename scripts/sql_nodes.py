@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Nodes with SQL ports, for tests and benchmarks.
+
+    with SqlCluster(programs, count=3) as cluster:
+        cluster.psql("SELECT 1", node=cluster.followers()[0])
+        psycopg.connect(cluster.dsn(0))
+
+The nodes listen on free loopback ports and keep their data in a temporary directory.
+"""
+
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Sequence
+
+from nodes import WAIT_SECONDS, Cluster, Failure
+
+
+class SqlCluster(Cluster):
+    """One standalone node, or a cluster of 'count'. The nodes are numbered from 0."""
+
+    def __init__(self, programs: str, count: int = 1, flags: Sequence[str] = ()) -> None:
+        super().__init__(programs, tempfile.mkdtemp(prefix="tidemark-sql-"), count, flags)
+
+    def __enter__(self) -> "SqlCluster":
+        try:
+            self.start_all()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.end()
+        shutil.rmtree(self.folder)
+
+    def followers(self) -> list[int]:
+        leaders = self.wait("a leader", lambda: None if (n := self.leader()) is None else [n])
+        return [i for i in range(self.count) if i not in leaders]
+
+    def dsn(self, node: int = 0, database: str = "defaultdb") -> str:
+        return f"postgresql://root@127.0.0.1:{self.sql_ports[node]}/{database}"
+
+    def psql(self, text: str, node: int = 0, database: str = "defaultdb") -> str:
+        """Runs a psql script, and returns its rows as 'a|b' lines. An error raises Failure."""
+        environment = {k: v for k, v in os.environ.items() if not k.startswith("PG")}
+        done = subprocess.run(
+            ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose",
+             self.dsn(node, database)],
+            input=text, capture_output=True, text=True, timeout=WAIT_SECONDS, env=environment)
+        if done.returncode != 0:
+            raise Failure(f"psql: {done.stderr.strip()}")
+        return done.stdout.strip()
