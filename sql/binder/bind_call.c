@@ -89,10 +89,9 @@ struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
     struct sql_list *list = kind == SQL_HAS_AGGREGATE ? &block->aggregates : &block->windows;
     list = kind == SQL_HAS_SET ? &block->sets : list;
     check_placement(b, block, call, kind);
-    if (list->count >= 2 * SQL_LIMIT_COLUMNS) {
+    if (list->count >= SQL_LIMIT_COLUMNS) {
         sql_fail_at(b->context, call->call->position, "54001",
-                    "a query may have at most %d different calls of one kind",
-                    2 * SQL_LIMIT_COLUMNS);
+                    "a query may have at most %d different calls of one kind", SQL_LIMIT_COLUMNS);
     }
     for (uint32_t i = 0; i < list->count; i++) {
         const struct sql_plan_call *earlier = list->items[i];
@@ -245,14 +244,27 @@ static void check_clauses(struct sql_binder *b, const struct sql_node *node,
     }
 }
 
+/* An aggregate over the columns of an outer query belongs to that query. NULL: it is no such call. */
+static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_scope *scope,
+                                             const struct sql_node *node)
+{
+    struct sql_scope *owner = scope->parent != NULL ? sql_scope_of_aggregate(scope, node) : scope;
+    const struct sql_function *f = owner != scope ? sql_function_named(node->text) : NULL;
+    if (f == NULL || f->aggregate == NULL || owner->block == NULL) {
+        return NULL;
+    }
+    return sql_capture(b, scope, owner, sql_bind_call(b, owner, node));
+}
+
 struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node)
 {
     static const struct sql_call_clauses none = {0};
     const struct sql_call_clauses *clauses = node->call != NULL ? node->call : &none;
-    struct sql_expr *fill = node->call == NULL ? sql_bind_fill(b, scope, node) : NULL;
-    if (fill != NULL) {
-        return fill;
+    struct sql_expr *special = node->call == NULL ? sql_bind_fill(b, scope, node) : NULL;
+    special = special != NULL ? special : bind_outer_aggregate(b, scope, node);
+    if (special != NULL) {
+        return special;
     }
     struct sql_plan_call call = {.distinct = clauses->distinct,
                                  .order = sql_bind_order(b, scope, clauses->order)};

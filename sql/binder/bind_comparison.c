@@ -110,7 +110,7 @@ static struct sql_expr *bind_operand(struct sql_binder *b, struct sql_scope *sco
         return sql_bind_expression(b, scope, node);
     }
     return sql_call_new(b->program, sql_function_named("row of"), SQL_RECORD,
-                        sql_bind_list(b, scope, node->args));
+                        sql_bind_fields(b, scope, node));
 }
 
 static struct sql_expr *bind_distinct(struct sql_binder *b, struct sql_expr *left,
@@ -134,12 +134,10 @@ static struct sql_expr *bind_distinct(struct sql_binder *b, struct sql_expr *lef
 static struct sql_expr *bind_is(struct sql_binder *b, struct sql_expr *value,
                                 const struct sql_node *node)
 {
-    if (node->text[0] == 'n' && sql_is_call(value, "row of")) {
-        struct sql_list fields = {0};
-        for (uint32_t i = 0; i < value->args.count; i++) {
-            sql_list_add(b->arena, &fields, logic(b, SQL_EXPR_IS_NULL, value->args.items[i], NULL));
-        }
-        return sql_expr_new(b->program, node->flag ? SQL_EXPR_OR : SQL_EXPR_AND, SQL_BOOL, fields);
+    /* A row IS NULL if all its fields are, and IS NOT NULL if none is. */
+    if (node->text[0] == 'n' && value->type == SQL_RECORD) {
+        return sql_resolve(b, node->flag ? "any field is null" : "all fields are null",
+                           sql_list_of(b->program, value, NULL), NULL, node->position);
     }
     if (node->text[0] == 'n') {
         return logic(b, SQL_EXPR_IS_NULL, value, NULL);

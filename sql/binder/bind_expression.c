@@ -197,10 +197,22 @@ static struct sql_expr *bind_subquery(struct sql_binder *b, struct sql_scope *sc
     return sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type));
 }
 
+struct sql_list sql_bind_fields(struct sql_binder *b, struct sql_scope *scope,
+                                const struct sql_node *row)
+{
+    for (uint32_t i = 0; i < row->args.count; i++) {
+        const struct sql_node *field = row->args.items[i];
+        if (field->kind == SQL_NODE_STAR) {
+            sql_fail_at(b->context, field->position, "0A000", "* in a row is not supported");
+        }
+    }
+    return sql_bind_list(b, scope, row->args);
+}
+
 static struct sql_expr *bind_row(struct sql_binder *b, struct sql_scope *scope,
                                  const struct sql_node *node)
 {
-    return sql_resolve(b, "row of", sql_bind_list(b, scope, node->args), NULL, node->position);
+    return sql_resolve(b, "row of", sql_bind_fields(b, scope, node), NULL, node->position);
 }
 
 static struct sql_expr *bind_subscript(struct sql_binder *b, struct sql_scope *scope,
@@ -245,6 +257,7 @@ struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *sco
         [SQL_NODE_STRING] = bind_leaf,
         [SQL_NODE_PARAMETER] = bind_leaf,
         [SQL_NODE_NAME] = sql_bind_name,
+        [SQL_NODE_STAR] = sql_bind_whole_row,
         [SQL_NODE_OPERATOR] = sql_bind_predicate,
         [SQL_NODE_AND] = bind_logic,
         [SQL_NODE_OR] = bind_logic,
@@ -264,10 +277,7 @@ struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *sco
         [SQL_NODE_SUBQUERY] = bind_subquery,
         [SQL_NODE_EXISTS] = bind_subquery,
     };
-    if (node->kind == SQL_NODE_STAR) {
-        sql_fail_at(b->context, node->position, "0A000",
-                    "a reference to a whole row is not supported");
-    } else if (binders[node->kind] == NULL) {
+    if (binders[node->kind] == NULL) {
         sql_fail_at(b->context, node->position, "42601", "%s is not allowed in this context",
                     node->kind == SQL_NODE_DEFAULT ? "DEFAULT" : "this syntax");
     }

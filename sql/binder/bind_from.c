@@ -182,6 +182,13 @@ static void check_table_names(struct sql_binder *b, struct sql_list left, struct
     }
 }
 
+static void mark_padded(struct sql_list names, bool padded)
+{
+    for (uint32_t i = 0; i < names.count; i++) {
+        ((struct sql_name *)names.items[i])->padded |= padded;
+    }
+}
+
 static struct sql_source bind_join(struct sql_binder *b, struct surroundings around,
                                    const struct sql_from *from)
 {
@@ -199,6 +206,8 @@ static struct sql_source bind_join(struct sql_binder *b, struct surroundings aro
                     "the join must be INNER or LEFT for a LATERAL reference");
     }
     check_table_names(b, left.names, right.names, from->position);
+    mark_padded(left.names, from->join >= SQL_JOIN_RIGHT);
+    mark_padded(right.names, from->join == SQL_JOIN_LEFT || from->join == SQL_JOIN_FULL);
     struct sql_scope scope = {.parent = around.outer,
                               .names = bind_using(b, from, join, left.names, right.names)};
     sql_list_extend(b->arena, &scope.names, left.names);
@@ -257,6 +266,9 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
     }
     if (from->alias != NULL) {
         source.names = apply_alias(b, from, source.names);
+    }
+    if (from->kind == SQL_FROM_FUNCTION && source.names.count == 1) {
+        ((struct sql_name *)source.names.items[0])->is_function = true;
     }
     return source;
 }

@@ -100,6 +100,16 @@ static struct sql_list bind_item(struct key_binder *k, const struct sql_node *no
     return sets;
 }
 
+static bool has_set(const struct sql_plan *plan, const bool *present)
+{
+    for (uint32_t i = 0; i < plan->sets.count; i++) {
+        if (memcmp(plan->sets.items[i], present, plan->values.count) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *scope,
                                       struct sql_plan *input, struct sql_list targets,
                                       struct sql_list labels)
@@ -127,7 +137,9 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
         for (uint32_t j = 0; j < set_at(sets, i).count; j++) {
             present[sql_info(b->program, set_at(sets, i).items[j])->source] = true;
         }
-        sql_list_add(b->arena, &plan->sets, present);
+        if (!scope->block->select->distinct_sets || !has_set(plan, present)) {
+            sql_list_add(b->arena, &plan->sets, present);
+        }
     }
     if (sets.count > 1) {
         plan->counter = sql_column_new(b->program, "grouping set", SQL_INT4);

@@ -47,9 +47,8 @@ static struct sql_expr *find_in(struct sql_binder *b, const struct sql_scope *sc
     return found;
 }
 
-/* The slot through which scopes inside 'owner' read one of its values. */
-static struct sql_expr *capture(struct sql_binder *b, struct sql_scope *inner,
-                                const struct sql_scope *owner, struct sql_expr *value)
+struct sql_expr *sql_capture(struct sql_binder *b, struct sql_scope *inner,
+                             const struct sql_scope *owner, struct sql_expr *value)
 {
     for (struct sql_scope *between = inner; between != owner; between = between->parent) {
         if (between->capture != NULL) {
@@ -80,14 +79,10 @@ static void fail_no_column(struct sql_binder *b, const struct sql_scope *scope, 
 {
     bool table_exists = false;
     for (const struct sql_scope *s = scope; s != NULL; s = s->parent) {
-        table_exists |= has_match(s, table != NULL ? table : node->text, NULL);
+        table_exists |= table != NULL && has_match(s, table, NULL);
     }
     if (table != NULL && !table_exists) {
         fail_no_table(b, table, node->position);
-    }
-    if (table == NULL && table_exists) {
-        sql_fail_at(b->context, node->position, "0A000",
-                    "a reference to the whole row of \"%s\" is not supported", node->text);
     }
     sql_fail_at(b->context, node->position, "42703", "column \"%s\" does not exist", node->text);
     const char **words = sql_new(b->arena, scope->names.count, sizeof *words);
@@ -98,6 +93,110 @@ static void fail_no_column(struct sql_binder *b, const struct sql_scope *scope, 
     if (similar != NULL) {
         sql_hint(b->context, "Did you mean the column \"%s\"?", similar);
     }
+}
+
+/* The innermost visible scope with a match, or NULL. */
+static struct sql_scope *find_scope(struct sql_scope *scope, const char *table, const char *name)
+{
+    struct sql_scope *s = scope;
+    while (s != NULL && !((s == scope || s->capture != NULL) && has_match(s, table, name))) {
+        s = s->parent;
+    }
+    return s;
+}
+
+/* The least number of scopes between 'scope' and a name in the node; SIZE_MAX without names. */
+static size_t distance_of_names(struct sql_scope *scope, const struct sql_node *node)
+{
+    if (node->kind == SQL_NODE_NAME) {
+        const char *table = node->args.count > 1 ? node->args.items[node->args.count - 2] : NULL;
+        const struct sql_scope *owner = find_scope(scope, table, node->text);
+        size_t distance = 0;
+        for (const struct sql_scope *s = scope; owner != NULL && s != NULL && s != owner;
+             s = s->parent) {
+            distance++;
+        }
+        return distance;
+    }
+    bool has_query = node->kind == SQL_NODE_SUBQUERY || node->kind == SQL_NODE_EXISTS ||
+                     ((node->kind == SQL_NODE_QUANTIFIED || node->kind == SQL_NODE_ARRAY) &&
+                      node->select != NULL);
+    const struct sql_call_clauses *c = node->kind == SQL_NODE_CALL ? node->call : NULL;
+    if (has_query || node->kind == SQL_NODE_STAR ||
+        (c != NULL && (c->filter != NULL || c->order.count > 0 || c->over != NULL))) {
+        return 0;
+    }
+    size_t least = SIZE_MAX;
+    for (uint32_t i = 0; i < node->args.count && least > 0; i++) {
+        size_t distance = distance_of_names(scope, node->args.items[i]);
+        least = distance < least ? distance : least;
+    }
+    return least;
+}
+
+struct sql_scope *sql_scope_of_aggregate(struct sql_scope *scope, const struct sql_node *call)
+{
+    size_t distance = distance_of_names(scope, call);
+    for (size_t i = 0; distance != SIZE_MAX && i < distance; i++) {
+        scope = scope->parent;
+    }
+    return scope;
+}
+
+static struct sql_list names_of_table(struct sql_binder *b, struct sql_scope *scope,
+                                      const char *table, uint32_t position)
+{
+    struct sql_scope *owner = table != NULL ? find_scope(scope, table, NULL) : scope;
+    struct sql_list names = {0};
+    if (owner == NULL) {
+        fail_no_table(b, table, position);
+        return names;
+    }
+    for (uint32_t i = 0; i < owner->names.count; i++) {
+        struct sql_name *n = owner->names.items[i];
+        if (matches(n, table, NULL)) {
+            n = memcpy(sql_take(b->arena, sizeof *n), n, sizeof *n);
+            n->value = owner != scope ? sql_capture(b, scope, owner, n->value) : n->value;
+            sql_list_add(b->arena, &names, n);
+        }
+    }
+    return names;
+}
+
+struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_node *node)
+{
+    struct sql_program *p = b->program;
+    struct sql_list names =
+        names_of_table(b, scope, node->args.items[node->args.count - 1], node->position);
+    struct sql_list values = {0};
+    for (uint32_t i = 0; i < names.count; i++) {
+        sql_list_add(b->arena, &values, ((struct sql_name *)names.items[i])->value);
+    }
+    if (names.count == 0) {
+        return sql_bind_null(b, SQL_UNKNOWN);
+    }
+    const struct sql_name *first = names.items[0];
+    if (first->is_function) {
+        return first->value;
+    }
+    struct sql_expr *row = sql_resolve(b, "row of", values, NULL, node->position);
+    if (!first->padded) {
+        return row;
+    }
+    /* Only the time of a stored table tells a missing row from a row of nulls. */
+    struct sql_expr *time =
+        first->value->kind == SQL_EXPR_COLUMN ? sql_info(p, first->value)->time : NULL;
+    if (time == NULL) {
+        sql_fail_at(b->context, node->position, "0A000",
+                    "the whole row of a subquery in an outer join is not supported");
+        return row;
+    }
+    struct sql_list args =
+        sql_list_of(p, sql_expr_new(p, SQL_EXPR_IS_NULL, SQL_BOOL, sql_list_of(p, time, NULL)),
+                    sql_bind_null(b, SQL_RECORD));
+    sql_list_add(b->arena, &args, row);
+    return sql_expr_new(p, SQL_EXPR_CASE, SQL_RECORD, args);
 }
 
 struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
@@ -112,28 +211,23 @@ struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
             struct sql_expr *reference = sql_take(b->arena, sizeof *reference);
             *reference = *value;
             reference->position = node->position;
-            return s == scope ? reference : capture(b, scope, s, reference);
+            return s == scope ? reference : sql_capture(b, scope, s, reference);
         }
         s = table != NULL && has_match(s, table, NULL) ? NULL : s->parent;
     } while (s != NULL);
+    if (table == NULL && find_scope(scope, node->text, NULL) != NULL) {
+        return sql_bind_whole_row(b, scope, node);
+    }
     fail_no_column(b, scope, table, node);
     return sql_bind_null(b, SQL_UNKNOWN);
 }
 
-struct sql_list sql_expand_star(struct sql_binder *b, const struct sql_scope *scope,
+struct sql_list sql_expand_star(struct sql_binder *b, struct sql_scope *scope,
                                 const struct sql_node *node)
 {
     const char *table = node->args.count > 0 ? node->args.items[node->args.count - 1] : NULL;
-    struct sql_list names = {0};
-    for (uint32_t i = 0; i < scope->names.count; i++) {
-        if (matches(scope->names.items[i], table, NULL)) {
-            sql_list_add(b->arena, &names, scope->names.items[i]);
-        }
-    }
-    if (names.count == 0 && table != NULL) {
-        fail_no_table(b, table, node->position);
-    }
-    if (scope->block->select->from == NULL) {
+    struct sql_list names = names_of_table(b, scope, table, node->position);
+    if (table == NULL && scope->block->select->from == NULL) {
         sql_fail_at(b->context, node->position, "42601",
                     "SELECT * with no tables specified is not valid");
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Binds whole queries: VALUES, set operations and WITH. */
+/* Binds VALUES and set operations, and converts the columns of results. */
 #include <stdio.h>
 
 #include "sql/binder/binder.h"
@@ -129,9 +129,9 @@ static struct sql_result bind_values(struct sql_binder *b, struct sql_scope *out
     return (struct sql_result){plan, plan->defined};
 }
 
-static struct sql_result combine(struct sql_binder *b, const struct sql_select *select,
-                                 enum sql_plan_kind kind, struct sql_result left,
-                                 struct sql_result right)
+struct sql_result sql_combine(struct sql_binder *b, const struct sql_select *select,
+                              enum sql_plan_kind kind, struct sql_result left,
+                              struct sql_result right)
 {
     static const char *const names[] = {"UNION", "INTERSECT", "EXCEPT"};
     const char *name = names[select->kind - SQL_SELECT_UNION];
@@ -169,8 +169,8 @@ static struct sql_result combine(struct sql_binder *b, const struct sql_select *
     return result;
 }
 
-static struct sql_result bind_body(struct sql_binder *b, struct sql_scope *outer,
-                                   const struct sql_select *select)
+struct sql_result sql_bind_body(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_select *select)
 {
     static const enum sql_plan_kind kinds[] = {SQL_PLAN_APPEND, SQL_PLAN_INTERSECT,
                                                SQL_PLAN_EXCEPT};
@@ -181,137 +181,8 @@ static struct sql_result bind_body(struct sql_binder *b, struct sql_scope *outer
                                    ? bind_values(b, outer, select)
                                    : sql_bind_select(b, outer, select->left);
     if (select->kind >= SQL_SELECT_UNION) {
-        result = combine(b, select, kinds[select->kind - SQL_SELECT_UNION], result,
-                         sql_bind_select(b, outer, select->right));
+        result = sql_combine(b, select, kinds[select->kind - SQL_SELECT_UNION], result,
+                             sql_bind_select(b, outer, select->right));
     }
     return sql_bind_tail(b, outer, select, result);
-}
-
-bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_table_name name,
-                     struct sql_result *out)
-{
-    struct sql_scope *owner = name.schema == NULL ? scope : NULL;
-    while (owner != NULL &&
-           (owner->with == NULL || strcmp(owner->with->with->name, name.name) != 0)) {
-        owner = owner->parent;
-    }
-    if (owner == NULL) {
-        return false;
-    }
-    struct sql_with_entry *entry = owner->with;
-    struct sql_shared *shared = entry->shared;
-    if (entry->defining && (shared->plan == NULL || entry->working_references++ > 0 ||
-                            b->repeat_level != entry->repeat_level + 1)) {
-        sql_fail_at(
-            b->context, name.position, "42P19",
-            "recursive query \"%s\" must refer to itself once, in the FROM clause after UNION",
-            name.name);
-    }
-    for (struct sql_scope *between = scope; between != owner && entry->repeat_level > 0;
-         between = between->parent) {
-        if (between->capture != NULL) {
-            between->capture->dependent = true;
-        }
-    }
-    shared->references += entry->defining ? 0U : 1U + (b->repeat_level > entry->repeat_level);
-    b->with_depth = entry->depth > b->with_depth ? entry->depth : b->with_depth;
-    struct sql_plan *plan =
-        sql_plan_new(b->program, entry->defining ? SQL_PLAN_WORKING : SQL_PLAN_SHARED, NULL, NULL);
-    plan->shared = shared;
-    struct sql_list aliases = entry->with->columns;
-    for (uint32_t i = 0; i < shared->columns.count; i++) {
-        const struct sql_expr *column = shared->columns.items[i];
-        sql_plan_define(b->program, plan,
-                        i < aliases.count ? aliases.items[i] : sql_info(b->program, column)->name,
-                        column->type);
-    }
-    *out = (struct sql_result){plan, plan->defined};
-    return true;
-}
-
-static struct sql_result bind_recursive(struct sql_binder *b, struct sql_scope *scope,
-                                        const struct sql_select *select)
-{
-    struct sql_with_entry *entry = scope->with;
-    entry->defining = true;
-    if (select->kind != SQL_SELECT_UNION || select->with.count > 0) {
-        return sql_bind_select(b, scope, select);
-    }
-    struct sql_result left =
-        sql_coerce_result(b, sql_bind_select(b, scope, select->left), NULL, SQL_CAST_IMPLICIT);
-    entry->shared->plan = left.plan;
-    entry->shared->columns = left.columns;
-    b->repeat_level++;
-    struct sql_result right = sql_bind_select(b, scope, select->right);
-    b->repeat_level--;
-    if (entry->working_references == 0) {
-        return sql_bind_tail(b, scope, select, combine(b, select, SQL_PLAN_APPEND, left, right));
-    }
-    if (select->order.count > 0 || select->limit != NULL || select->offset != NULL) {
-        sql_fail_at(b->context, select->position, "0A000",
-                    "ORDER BY and LIMIT in a recursive query are not supported");
-    }
-    struct sql_result result = combine(b, select, SQL_PLAN_RECURSIVE, left, right);
-    result.plan->shared = entry->shared;
-    return result;
-}
-
-/* Returns the scope in which the query is visible. */
-static struct sql_scope *bind_with(struct sql_binder *b, struct sql_scope *outer,
-                                   const struct sql_with *with, bool recursive)
-{
-    struct sql_shared *shared = sql_new(b->arena, 1, sizeof *shared);
-    struct sql_with_entry *entry = sql_take(b->arena, sizeof *entry);
-    struct sql_scope *scope = sql_take(b->arena, sizeof *scope);
-    *entry =
-        (struct sql_with_entry){.with = with, .shared = shared, .repeat_level = b->repeat_level};
-    *scope = (struct sql_scope){.parent = outer, .with = entry};
-    shared->name = with->name;
-    shared->index = b->program->shared_count++;
-    uint32_t with_depth = b->with_depth;
-    b->with_depth = 0;
-    struct sql_result result = recursive ? bind_recursive(b, scope, with->select)
-                                         : sql_bind_select(b, outer, with->select);
-    result = sql_coerce_result(b, result, NULL, SQL_CAST_IMPLICIT);
-    entry->defining = false;
-    entry->depth = b->with_depth + with->select->depth;
-    b->with_depth = with_depth;
-    shared->plan = result.plan;
-    shared->columns = result.columns;
-    if (entry->depth > SQL_LIMIT_DEPTH || shared->index >= SQL_LIMIT_DEPTH) {
-        sql_fail_at(b->context, with->position, "54001",
-                    "the queries of WITH are too many or nested more than %d levels deep",
-                    SQL_LIMIT_DEPTH);
-    }
-    if (with->columns.count > result.columns.count) {
-        sql_fail_at(b->context, with->position, "42P10",
-                    "WITH query \"%s\" has %u columns available but %u columns specified",
-                    with->name, result.columns.count, with->columns.count);
-    }
-    return scope;
-}
-
-struct sql_result sql_bind_select(struct sql_binder *b, struct sql_scope *outer,
-                                  const struct sql_select *select)
-{
-    struct sql_scope *scope = outer;
-    for (uint32_t i = 0; i < select->with.count && !sql_failed(b->context); i++) {
-        const struct sql_with *with = select->with.items[i];
-        for (uint32_t j = 0; j < i; j++) {
-            if (strcmp(((const struct sql_with *)select->with.items[j])->name, with->name) == 0) {
-                sql_fail_at(b->context, with->position, "42712",
-                            "WITH query name \"%s\" specified more than once", with->name);
-            }
-        }
-        scope = bind_with(b, scope, with, select->recursive);
-    }
-    if (!sql_continue(b->context)) {
-        return (struct sql_result){.plan = sql_one_row(b)};
-    }
-    struct sql_result result = bind_body(b, scope, select);
-    for (; scope != outer; scope = scope->parent) {
-        result.plan = sql_plan_new(b->program, SQL_PLAN_WITH, result.plan, NULL);
-        result.plan->shared = scope->with->shared;
-    }
-    return result;
 }

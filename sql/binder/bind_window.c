@@ -2,6 +2,8 @@
 /* Binds the windows of calls, and plans their evaluation. */
 #include "sql/binder/binder.h"
 
+enum { SORTS_MAX = 100 }; /* each copies all columns, so the work grows with the square */
+
 /* A window with what it inherits from the first 'visible' windows of the WINDOW clause. */
 static struct sql_window complete(struct sql_binder *b, const struct sql_select *select,
                                   const struct sql_window *window, uint32_t visible)
@@ -15,7 +17,7 @@ static struct sql_window complete(struct sql_binder *b, const struct sql_select 
            strcmp(((const struct sql_window *)select->windows.items[index])->name, w.base) != 0) {
         index++;
     }
-    if (index == visible || index >= SQL_LIMIT_DEPTH) {
+    if (index == visible) {
         sql_fail_at(b->context, w.position, "42704", "window \"%s\" does not exist", w.base);
         return w;
     }
@@ -137,11 +139,17 @@ struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
                                   struct sql_list calls)
 {
     bool *planned = sql_new(b->arena, calls.count, sizeof *planned);
+    size_t sorts = 0;
     for (uint32_t i = 0; i < calls.count && !sql_failed(b->context); i++) {
         if (planned[i]) {
             continue;
         }
         const struct sql_plan_call *first = calls.items[i];
+        if (++sorts > SORTS_MAX) {
+            sql_fail_at(b->context, first->call->position, "54001",
+                        "a query may have at most %d windows with different partitions or orders",
+                        SORTS_MAX);
+        }
         input = sql_plan_partition_sort(b, input, first->partition, first->order);
         input = sql_plan_new(b->program, SQL_PLAN_WINDOW, input, NULL);
         for (uint32_t j = i; j < calls.count; j++) {

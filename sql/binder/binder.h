@@ -17,6 +17,8 @@ struct sql_name {
     const char *name;
     struct sql_expr *value;
     bool needs_table; /* USING has merged it: only table.name finds it */
+    bool is_function; /* the only column of a function, which is also its whole row */
+    bool padded;      /* an outer join may make its whole row null */
 };
 
 /* The call of time_bucket_gapfill() in a SELECT. */
@@ -115,6 +117,8 @@ struct sql_expr *sql_resolve(struct sql_binder *b, const char *name, struct sql_
 struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *scope,
                                      const struct sql_node *node);
 struct sql_list sql_bind_list(struct sql_binder *b, struct sql_scope *scope, struct sql_list nodes);
+struct sql_list sql_bind_fields(struct sql_binder *b, struct sql_scope *scope,
+                                const struct sql_node *row);
 /* Binds the expression of a clause that allows no aggregate, window or set. */
 struct sql_expr *sql_bind_clause(struct sql_binder *b, struct sql_scope *scope,
                                  const struct sql_node *node, const char *clause);
@@ -148,8 +152,16 @@ struct sql_plan *sql_plan_windows(struct sql_binder *b, struct sql_plan *input,
 struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node);
 bool sql_scope_has(const struct sql_scope *scope, const char *name);
+/* The scope to which an aggregate belongs: the innermost one whose columns its arguments name. */
+struct sql_scope *sql_scope_of_aggregate(struct sql_scope *scope, const struct sql_node *call);
+/* The slot through which scopes inside 'owner' read one of its values. */
+struct sql_expr *sql_capture(struct sql_binder *b, struct sql_scope *inner,
+                             const struct sql_scope *owner, struct sql_expr *value);
+/* A table or table.* as a value. */
+struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_node *node);
 /* The names that * or table.* stands for. */
-struct sql_list sql_expand_star(struct sql_binder *b, const struct sql_scope *scope,
+struct sql_list sql_expand_star(struct sql_binder *b, struct sql_scope *scope,
                                 const struct sql_node *node);
 const char *sql_column_label(const struct sql_node *node);
 struct sql_plan *sql_one_row(struct sql_binder *b);
@@ -188,7 +200,7 @@ struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
 struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
                                    struct sql_grouping grouping, struct sql_plan *input);
 
-/* --- bind_select.c, bind_query.c --- */
+/* --- bind_select.c, bind_query.c, bind_with.c --- */
 
 /* The index of the column of the select list that a number or a bare name means, or SIZE_MAX. */
 size_t sql_find_target(struct sql_binder *b, const struct sql_node *node, struct sql_list targets,
@@ -198,6 +210,13 @@ struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
 /* Sorts and limits the result of VALUES or of a set operation. */
 struct sql_result sql_bind_tail(struct sql_binder *b, struct sql_scope *outer,
                                 const struct sql_select *select, struct sql_result input);
+/* The set operation of 'select' as a plan node of that kind. */
+struct sql_result sql_combine(struct sql_binder *b, const struct sql_select *select,
+                              enum sql_plan_kind kind, struct sql_result left,
+                              struct sql_result right);
+/* A query without its WITH clause. */
+struct sql_result sql_bind_body(struct sql_binder *b, struct sql_scope *outer,
+                                const struct sql_select *select);
 /* Columns may still have the type unknown. */
 struct sql_result sql_bind_select(struct sql_binder *b, struct sql_scope *outer,
                                   const struct sql_select *select);

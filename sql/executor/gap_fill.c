@@ -7,6 +7,7 @@
  * Without a start or a finish, the gaps begin or end at the rows of each group. plan->counter, if
  * there is one, is true in the rows of the input. */
 #include "sql/executor/executor.h"
+#include "sql/functions/time/sql_bucket.h"
 
 struct gap_fill {
     struct sql_operator op;
@@ -14,39 +15,21 @@ struct gap_fill {
     struct sql_rows rows;
     struct sql_ordering groups;
     struct sql_invocation bucket;
-    struct sql_datum start; /* the first bucket */
+    struct sql_bucket times; /* unless the buckets are integers */
+    struct sql_datum start;  /* the first bucket */
     struct sql_datum finish;
     size_t position;       /* the next input row */
     uint32_t group;        /* the first row of the current group; SQL_NO_ROW: it has none */
     struct sql_datum next; /* the next bucket that the group needs; null: none is known */
 };
 
-static struct sql_datum bucket_of(struct gap_fill *g, int64_t time)
-{
-    g->bucket.args[1].integer = time;
-    g->bucket.call.result_null = false;
-    return sql_invoke(&g->bucket);
-}
-
-/* Steps in UTC. A local month may start on the last day of a month in UTC, so months step from
- * their middle. A local day or hour may last longer than the step, and then takes a second one. */
 static struct sql_datum bucket_after(struct gap_fill *g, int64_t bucket)
 {
-    static const struct sql_interval half_a_month = {.days = 14};
-    struct sql_context *c = g->op.run->context;
-    union sql_value width = g->bucket.args[0];
-    bool is_time = g->bucket.call.types[0] == SQL_INTERVAL;
-    int64_t time = is_time && width.interval->months != 0
-                       ? sql_time_add(c, NULL, bucket, &half_a_month, 1)
-                       : bucket;
-    struct sql_datum next = {.value = sql_integer(bucket)};
-    while (!next.null && next.value.integer <= bucket) {
-        if (is_time) {
-            time = sql_time_add(c, NULL, time, width.interval, 1);
-        } else if (__builtin_add_overflow(time, width.integer, &time)) {
-            return (struct sql_datum){.null = true};
-        }
-        next = sql_failed(c) ? (struct sql_datum){.null = true} : bucket_of(g, time);
+    struct sql_datum next = {0};
+    if (g->bucket.call.types[0] == SQL_INTERVAL) {
+        next.value.integer = sql_bucket_next(g->op.run->context, &g->times, bucket);
+    } else {
+        next.null = __builtin_add_overflow(bucket, g->bucket.args[0].integer, &next.value.integer);
     }
     return next;
 }
@@ -71,8 +54,12 @@ static void prepare_buckets(struct gap_fill *g)
     g->finish = sql_eval_single(op, op->plan->values.items[2]);
     g->start.null |= !sql_time_is_finite(g->start.value.integer);
     g->finish.null |= !sql_time_is_finite(g->finish.value.integer);
+    if (g->bucket.call.types[0] == SQL_INTERVAL && !sql_failed(op->run->context)) {
+        sql_bucket_of_call(op->run->context, call->function, g->bucket.args, &g->times);
+    }
     if (!g->start.null && !sql_failed(op->run->context)) {
-        g->start = bucket_of(g, g->start.value.integer);
+        g->bucket.args[1] = g->start.value;
+        g->start = sql_invoke(&g->bucket);
     }
 }
 

@@ -110,6 +110,16 @@ static bool overlaps(struct sql_call *call)
     return true;
 }
 
+/* 'variant' is 1 for any field and 0 for all fields. */
+static bool fields_are_null(struct sql_call *call)
+{
+    int any = call->function->variant;
+    const struct sql_array *row = call->args[0].array;
+    call->result.integer =
+        call->nulls[0] != 0 || (memchr(row->nulls, any, row->count) != NULL) == (any != 0);
+    return true;
+}
+
 static bool type_of(struct sql_call *call)
 {
     call->result.integer = sql_type_oid(call->types[0]);
@@ -139,6 +149,18 @@ static const struct sql_function functions[] = {
      {SQL_ANYELEMENT, SQL_ANYELEMENT},
      is_distinct,
      .flags = SQL_CALLED_ON_NULL},
+    {"any field is null",
+     SQL_BOOL,
+     {SQL_RECORD},
+     fields_are_null,
+     SQL_CALLED_ON_NULL,
+     .variant = 1},
+    {"all fields are null",
+     SQL_BOOL,
+     {SQL_RECORD},
+     fields_are_null,
+     SQL_CALLED_ON_NULL,
+     .variant = 0},
     {"array of", SQL_ANYARRAY, {SQL_ANYELEMENT}, construct, .flags = ANY_COUNT},
     {"row of", SQL_RECORD, {SQL_ANY}, construct, .flags = ANY_COUNT},
     {"item of", SQL_ANYELEMENT, {SQL_ANYARRAY, SQL_INT4}, .call = subscript},

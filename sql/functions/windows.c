@@ -3,6 +3,11 @@
  * grouping(), which the binder replaces. */
 #include "sql/planner/sql_plan.h"
 
+static bool grouping(struct sql_call *call)
+{
+    return sql_fail(call->context, "42803", "grouping() is not allowed in this clause");
+}
+
 #define WINDOW(name, function, result, ...)                                                        \
     {name, result, {__VA_ARGS__}, .flags = SQL_WINDOW_ONLY, .variant = SQL_WINDOW_##function}
 
@@ -27,7 +32,7 @@ static const struct sql_function functions[] = {
     WINDOW("fill previous", PREVIOUS, SQL_ANYELEMENT, SQL_ANYELEMENT, SQL_ANYELEMENT),
     WINDOW("fill next", NEXT, SQL_ANYELEMENT, SQL_ANYELEMENT),
     WINDOW("fill linear", LINEAR, SQL_ANYELEMENT, SQL_ANYELEMENT),
-    {"grouping", SQL_INT4, {SQL_ANY}, .flags = SQL_VARIADIC},
+    {"grouping", SQL_INT4, {SQL_ANY}, grouping, .flags = SQL_VARIADIC},
 };
 
 const struct sql_function_set sql_window_functions = {functions, SQL_COUNT(functions)};

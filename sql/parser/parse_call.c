@@ -70,9 +70,6 @@ static void parse_from_for(struct sql_parser *p, struct sql_node *node)
 
 static struct sql_node *parse_argument(struct sql_parser *p)
 {
-    if (sql_at(p, "variadic")) {
-        sql_unsupported(p, "VARIADIC");
-    }
     struct sql_node *value = sql_parse_expression(p);
     if (value->kind == SQL_NODE_NAME && value->args.count == 1 &&
         (sql_accept(p, "=>") || sql_accept(p, ":="))) {
@@ -80,6 +77,18 @@ static struct sql_node *parse_argument(struct sql_parser *p)
                             sql_parse_expression(p), NULL);
     }
     return value;
+}
+
+/* The items of VARIADIC ARRAY[...] become the last arguments. */
+static void parse_variadic(struct sql_parser *p, struct sql_node *node)
+{
+    if (!sql_accept(p, "array [")) {
+        sql_unsupported(p, "VARIADIC with anything but ARRAY[...]");
+    }
+    do {
+        add_expression(p, node);
+    } while (sql_accept(p, ","));
+    sql_expect(p, "]");
 }
 
 static void parse_arguments(struct sql_parser *p, struct sql_node *node,
@@ -91,6 +100,10 @@ static void parse_arguments(struct sql_parser *p, struct sql_node *node,
     }
     clauses->distinct = !sql_accept(p, "all") && sql_accept(p, "distinct");
     do {
+        if (sql_accept(p, "variadic")) {
+            parse_variadic(p, node);
+            return;
+        }
         sql_node_add(p, node, parse_argument(p));
         if (node->args.count == 1 &&
             (strcmp(node->text, "substring") == 0 || strcmp(node->text, "overlay") == 0)) {

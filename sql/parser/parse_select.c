@@ -57,10 +57,7 @@ static struct sql_node *parse_group_item(struct sql_parser *p)
 static void parse_grouping(struct sql_parser *p, struct sql_select *s)
 {
     if (sql_accept(p, "group by")) {
-        if (sql_at(p, "distinct")) {
-            sql_unsupported(p, "GROUP BY DISTINCT");
-        }
-        (void)sql_accept(p, "all");
+        s->distinct_sets = !sql_accept(p, "all") && sql_accept(p, "distinct");
         do {
             sql_list_add(p->arena, &s->group, parse_group_item(p));
         } while (sql_accept(p, ","));
@@ -76,6 +73,16 @@ static void parse_grouping(struct sql_parser *p, struct sql_select *s)
         sql_expect(p, "as");
         struct sql_window *window = sql_parse_window(p);
         window->name = name;
+        if (s->windows.count >= SQL_LIMIT_DEPTH) {
+            sql_fail_at(p->arena->context, window->position, "54001",
+                        "a query may name at most %d windows", SQL_LIMIT_DEPTH);
+        }
+        for (uint32_t i = 0; i < s->windows.count; i++) {
+            if (strcmp(((const struct sql_window *)s->windows.items[i])->name, name) == 0) {
+                sql_fail_at(p->arena->context, window->position, "42P20",
+                            "window \"%s\" is already defined", name);
+            }
+        }
         sql_list_add(p->arena, &s->windows, window);
     } while (sql_accept(p, ","));
 }

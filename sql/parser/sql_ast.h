@@ -171,6 +171,7 @@ struct sql_select {
     struct sql_from *from;
     struct sql_node *where;
     struct sql_list group; /* struct sql_node */
+    bool distinct_sets;    /* GROUP BY DISTINCT */
     struct sql_node *having;
     struct sql_list windows; /* struct sql_window */
 

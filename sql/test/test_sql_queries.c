@@ -117,3 +117,61 @@ TEST(sql_queries, a_sort_with_a_limit_holds_few_rows)
                   "ERROR 53200");
     sql_fixture_close(&f);
 }
+
+TEST(sql_queries, set_returning_functions_run_in_lockstep_or_nested)
+{
+    EXPECT_SQL("SELECT * FROM unnest(ARRAY[7, 8], ARRAY['a']) WITH ORDINALITY", "7|a|1\n8|NULL|2");
+    EXPECT_SQL("SELECT generate_series(1, generate_series(1, 2))", "1\n1\n2");
+    EXPECT_SQL("SELECT generate_series(1, rack), count(*) FROM m GROUP BY 1 ORDER BY 1",
+               "1|5\n2|2");
+}
+
+TEST(sql_queries, rows_are_compared_field_by_field)
+{
+    EXPECT_SQL("SELECT (1, NULL) < (1, 2), (1, NULL) < (2, 0), (1, NULL) IS NULL, (1, NULL) IS NOT "
+               "NULL, (1, 'one') = (SELECT i, s FROM m WHERE i = 1)",
+               "NULL|t|f|f|t");
+    EXPECT_SQL("SELECT count(*), count(m.*) FROM generate_series(1, 3) g LEFT JOIN m ON i = g",
+               "3|2");
+}
+
+TEST(sql_queries, an_aggregate_of_outer_columns_belongs_to_the_outer_query)
+{
+    EXPECT_SQL(
+        "SELECT (SELECT count(*) FROM m WHERE i < max(o.i)) FROM m o GROUP BY host ORDER BY 1",
+        "1\n3");
+}
+
+#define SECONDS "time_bucket_gapfill('1s', time"
+#define BOUNDS "time >= '1970-01-01Z' AND time <= '1970-01-01 00:00:05Z'"
+
+TEST(sql_queries, gaps_are_filled_within_the_bounds_of_where_or_of_the_call)
+{
+    EXPECT_SQL(
+        "SELECT count(*), locf(sum(x)), interpolate(sum(x)) FROM m WHERE host = 'a' AND " BOUNDS
+        " GROUP BY " SECONDS ")",
+        "NULL|NULL|NULL\n1|1.5|1.5\n1|2.5|2.5\nNULL|2.5|3.25\n1|4|4\nNULL|4|NULL");
+    EXPECT_SQL("SELECT " SECONDS
+               ", '1970-01-01Z', '1970-01-01 00:00:02Z') t, locf(max(i), -1) FROM m "
+               "WHERE i > 99 GROUP BY t",
+               "1970-01-01 00:00:00+00|-1\n1970-01-01 00:00:01+00|-1");
+    EXPECT_SQL(
+        "SELECT locf(max(i)), locf(max(i), treat_null_as_missing => true) FROM m WHERE host = "
+        "'a' GROUP BY " SECONDS ")",
+        "1|1\n2|2\n2|2\nNULL|2");
+    EXPECT_SQL("SELECT time_bucket_gapfill('1 month', t, 'Asia/Tokyo'), count(*) FROM unnest('{"
+               "2024-01-15, 2024-03-15}'::timestamptz[]) t GROUP BY 1",
+               "2023-12-31 15:00:00+00|1\n2024-01-31 15:00:00+00|NULL\n2024-02-29 15:00:00+00|1");
+    EXPECT_SQL("SELECT locf(max(i)) FROM m GROUP BY host", "ERROR 0A000");
+    EXPECT_SQL("SELECT " SECONDS ") FROM m", "ERROR 42803");
+}
+
+TEST(sql_queries, the_form_of_kwdb_fills_between_the_rows_of_each_group)
+{
+    EXPECT_SQL(
+        "SELECT interpolate(max(i), PREV), interpolate(max(i), NEXT), interpolate(max(i), "
+        "'linear'), interpolate(max(i), 'null'), interpolate(max(i), '0') FROM m WHERE host = "
+        "'b' AND " BOUNDS " GROUP BY host, time_bucket_gapfill(time, 1)",
+        "10|10|10|10|10\n10|30|20|NULL|0\n30|30|30|30|30");
+    EXPECT_SQL("SELECT last(*) FROM m WHERE host = 'a'", "1970-01-01 00:00:04+00|2|4|f|two|a|1|t");
+}
