@@ -27,6 +27,7 @@ spec:
   selector: *labels
   ports:
     - {name: grpc, port: 7070, targetPort: grpc}
+    - {name: sql, port: 26257, targetPort: sql}
     - {name: http, port: 8080, targetPort: http}
 ---
 # An eviction never takes the majority away.
@@ -61,6 +62,7 @@ spec:
         - podSelector: {}
       ports:
         - port: grpc
+        - port: sql
         - port: http
 ---
 apiVersion: apps/v1
@@ -117,6 +119,7 @@ spec:
               value: $(TIDEMARK_NAME).tidemark-nodes.$(POD_NAMESPACE).svc:7070
             - {name: TIDEMARK_LISTEN_CLIENT, value: "0.0.0.0:7070"}
             - {name: TIDEMARK_LISTEN_PEER, value: "0.0.0.0:7071"}
+            - {name: TIDEMARK_LISTEN_SQL, value: "0.0.0.0:26257"}
             - {name: TIDEMARK_LISTEN_HTTP, value: "0.0.0.0:8080"}
             # Not the root of the volume, which may hold lost+found.
             - {name: TIDEMARK_DATA_DIR, value: /var/lib/tidemark/data}
@@ -124,6 +127,7 @@ spec:
           ports:
             - {name: grpc, containerPort: 7070}
             - {name: peer, containerPort: 7071}
+            - {name: sql, containerPort: 26257}
             - {name: http, containerPort: 8080}
           readinessProbe:
             httpGet: {path: /readyz, port: http}

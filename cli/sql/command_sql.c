@@ -217,7 +217,7 @@ static enum err_code exchange(struct run *r, struct err *e)
         return e->code;
     }
     if (r->cli->out.failed) {
-        return err_set(e, ERR_IO, "standard output: cannot be written");
+        return err_set(e, ERR_IO, "cannot write to standard output");
     }
     return open ? ERR_OK
                 : err_set(e, ERR_UNAVAILABLE, "the connection was lost%s",
@@ -379,16 +379,18 @@ static const struct cli_command commands[] = {
      .arguments_are_files = true,
      .summary = "run SQL statements",
      .details =
-         "Runs the statements of -e, of FILE or of standard input, and stops at the first error.\n"
-         "Each statement commits by itself unless it follows BEGIN. The database is defaultdb\n"
-         "unless --database names another. --timeout limits only connecting, and\n"
-         "SET statement_timeout limits statements.\n"
+         "  Runs the statements of -e, of FILE or of standard input, and stops at the first "
+         "error.\n"
+         "  Each statement commits by itself unless it follows BEGIN. The database is defaultdb\n"
+         "  unless --database names another. --timeout limits only connecting, and\n"
+         "  SET statement_timeout limits statements.\n"
          "\n"
-         "COPY FROM STDIN reads standard input if -e gives the statement. In a script, the data\n"
-         "follows the statement, up to a line with only \\.\n"
+         "  COPY FROM STDIN reads standard input if -e gives the statement. In a script, the data\n"
+         "  follows the statement, up to a line with only \\.\n"
          "\n"
-         "  tidemark sql -e 'SHOW TABLES'\n"
-         "  tidemark sql -e 'COPY cpu FROM STDIN (FORMAT csv, HEADER)' < cpu.csv",
+         "  Examples:\n"
+         "    tidemark sql -e 'SHOW TABLES'\n"
+         "    tidemark sql -e 'COPY cpu FROM STDIN (FORMAT csv, HEADER)' < cpu.csv",
      .flags = flags,
      .flag_count = sizeof flags / sizeof flags[0],
      .run = run_sql},

@@ -94,6 +94,10 @@ class Container:
         scan = self.sh("tidemark scan test.rows --format csv").stdout
         if values_of(scan) != wanted or len(scan.splitlines()) != len(wanted) + 1:
             raise Failure(f"the scan differs from the {len(wanted)} rows that were imported")
+        # These functions need PCRE2, utf8proc and tzdata.
+        self.expect("tidemark sql --format csv -e \"SELECT upper('é') ~ '^É' AS a, "
+                    "'2026-01-01 00:00Z'::timestamptz AT TIME ZONE 'Asia/Tokyo' AS b\" | tail -n 1",
+                    "t,2026-01-01 09:00:00")
         say(f"the scan returns all {len(wanted)} rows with their values")
 
 

@@ -57,11 +57,11 @@ static const struct config_option options[] = {
     {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
      .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
     {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
-     .help = "where Prometheus, probes and load balancers connect (HTTP/1.1), or off; the default "
-             "is left out when another program has it"},
+     .help = "the address for HTTP (line protocol, metrics and probes), or off; if the default "
+             "address is in use, the node runs without HTTP"},
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
-     .help = "where psql and PostgreSQL drivers connect, or off; the default is left out when "
-             "another program has it"},
+     .help = "the address for psql and PostgreSQL drivers, or off; if the default address is in "
+             "use, the node does not listen for them"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "

@@ -67,6 +67,7 @@ static void manager_init(struct manager *m, const char *prefix)
     add_flag(m, "listen-client", "127.0.0.1:0");
     add_flag(m, "listen-peer", "127.0.0.1:0");
     add_flag(m, "listen-http", "off");
+    add_flag(m, "listen-sql", "off");
     add_flag(m, "wal-segment-size", "4MiB");
     add_flag(m, "log-level", "error");
 }
