@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds function calls. A call of an aggregate, a window function or a set-returning function is
  * collected in the block of its SELECT, and the expression reads the column of its result. */
+#include <stdio.h>
+
 #include "sql/binder/binder.h"
 
 struct sql_list sql_bind_order(struct sql_binder *b, struct sql_scope *scope, struct sql_list order)
@@ -126,9 +128,20 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
     static const struct {
         const char *name;
         const char *function;
-    } forms[] = {{"first", "first value"}, {"last", "last value"},    {"first_row", "first"},
-                 {"last_row", "last"},     {"firstts", "first time"}, {"lastts", "last time"}};
-    for (size_t i = 0; i < SQL_COUNT(forms) && args->count == 1; i++) {
+    } forms[] = {
+        {"first", "first value"},
+        {"last", "last value"},
+        {"first_row", "first"},
+        {"last_row", "last"},
+        {"firstts", "first time"},
+        {"lastts", "last time"},
+        {"first_row_ts", "first row time"},
+        {"last_row_ts", "last row time"},
+    };
+    /* KWDB's last(value, 'time') names the latest time that counts. */
+    bool bounded = args->count == 2 && sql_expr_at(*args, 1)->type == SQL_UNKNOWN &&
+                   strcmp(node->text, "last") == 0;
+    for (size_t i = 0; i < SQL_COUNT(forms) && (args->count == 1 || bounded); i++) {
         if (strcmp(node->text, forms[i].name) != 0) {
             continue;
         }
@@ -139,8 +152,9 @@ static const char *add_implicit_time(struct sql_binder *b, const struct sql_node
             sql_hint(b->context, "Name the time: first(value, time) or last(value, time).");
             break;
         }
-        sql_list_add(b->arena, args, row_time);
-        return forms[i].function;
+        sql_list_add(b->arena, args, bounded ? args->items[1] : row_time);
+        args->items[1] = row_time;
+        return bounded ? "last value until" : forms[i].function;
     }
     return node->text;
 }
@@ -256,6 +270,17 @@ static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_sc
     return sql_capture(b, scope, owner, sql_bind_call(b, owner, node));
 }
 
+/* An ordered-set aggregate needs no sorted rows. Its entry says the direction of the order. */
+static void leave_order_to_aggregate(struct sql_binder *b, struct sql_plan_call *call)
+{
+    if (call->order.count == 1 && ((struct sql_sort_key *)call->order.items[0])->descending) {
+        char name[SQL_LIMIT_NAME_SIZE];
+        (void)snprintf(name, sizeof name, "%s descending", call->call->function->name);
+        call->call = sql_resolve(b, name, call->call->args, NULL, call->call->position);
+    }
+    call->order = (struct sql_list){0};
+}
+
 struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node)
 {
@@ -282,6 +307,9 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     if (strcmp(f->name, "grouping") == 0) {
         check_placement(b, scope->block, &call, SQL_HAS_AGGREGATE);
         call.call->traits |= SQL_HAS_AGGREGATE;
+    }
+    if ((f->flags & SQL_ORDERED_SET) != 0) {
+        leave_order_to_aggregate(b, &call);
     }
     if (f->aggregate == NULL && (f->flags & (SQL_WINDOW_ONLY | SQL_RETURNS_SET)) == 0) {
         return call.call;

@@ -61,6 +61,7 @@ struct sql_settings {
     const struct time_zone *zone; /* NULL: UTC */
     struct io *io;                /* reads the time zones that a statement names; may be NULL */
     int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
+    int64_t statement_start;      /* of statement_timestamp(); 0: the same as 'now' */
     uint64_t random_seed;         /* of random(); should differ between statements */
     bool push_down_off;           /* read while binding: scans return all rows, in no order */
     size_t memory_limit;          /* 0: SQL_LIMIT_STATEMENT_MEMORY */

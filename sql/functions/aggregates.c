@@ -2,7 +2,7 @@
 /* The general aggregates: counts, sums, averages, extremes, first and last, and concatenations. */
 #include <math.h>
 
-#include "sql/functions/sql_function.h"
+#include "sql/functions/sql_space.h"
 #include "sql/types/sql_time.h"
 
 static bool count_step(struct sql_call *call, void *state)
@@ -27,51 +27,11 @@ static bool count_finish(struct sql_call *call, void *state)
     return true;
 }
 
-/* Memory of a state that is replaced again and again. It grows by doubling. */
-struct space {
-    uint8_t *data;
-    size_t capacity;
-};
-
-static void *reserve(struct sql_call *call, struct space *s, size_t kept, size_t size)
-{
-    if (size > s->capacity || s->data == NULL) {
-        uint8_t *data = sql_take(call->arena, size + kept);
-        if (kept > 0 && s->data != NULL) {
-            memcpy(data, s->data, kept);
-        }
-        *s = (struct space){data, size + kept};
-    }
-    return s->data;
-}
-
-/* Copies a value into a space, so that a state does not grow with the number of rows. */
-static union sql_value keep(struct sql_call *call, struct space *s, enum sql_type type,
-                            union sql_value value)
-{
-    enum sql_storage storage = sql_type_storage(type);
-    if (storage == SQL_AS_TEXT) {
-        struct bytes *text = reserve(call, s, 0, sizeof *text + value.text->size);
-        *text = bytes_of(memcpy(text + 1, value.text->data, value.text->size), value.text->size);
-        return (union sql_value){.text = text};
-    }
-    if (storage == SQL_AS_NUMERIC) {
-        size_t size = sizeof *value.numeric + (value.numeric->count * sizeof(uint32_t));
-        return (union sql_value){.numeric =
-                                     memmove(reserve(call, s, 0, size), value.numeric, size)};
-    }
-    if (storage == SQL_AS_INTERVAL) {
-        return (union sql_value){.interval = memcpy(reserve(call, s, 0, sizeof *value.interval),
-                                                    value.interval, sizeof *value.interval)};
-    }
-    return sql_copy(call->arena, type, value);
-}
-
 struct sum {
     int64_t count;
     union sql_value total;
     int64_t carry; /* of integers: the sum is carry * 2^64 + total */
-    struct space space;
+    struct sql_space space;
 };
 
 static bool sum_integers(struct sum *s, const union sql_value *values, size_t count)
@@ -126,7 +86,7 @@ static bool sum_objects(struct sql_call *call, struct sum *s, const union sql_va
             total.interval = &interval;
         }
     }
-    s->total = keep(call, &s->space, call->types[0], total);
+    s->total = sql_space_keep(call, &s->space, call->types[0], total);
     sql_arena_deinit(&scratch);
     return !sql_failed(call->context);
 }
@@ -189,8 +149,8 @@ struct choice {
     bool null;
     union sql_value value;
     union sql_value key;
-    struct space value_space;
-    struct space key_space;
+    struct sql_space value_space;
+    struct sql_space key_space;
 };
 
 static bool extreme_many(struct sql_call *call, void *state, const union sql_value *values,
@@ -211,7 +171,7 @@ static bool extreme_many(struct sql_call *call, void *state, const union sql_val
         best = sql_compare(type, values[i], best) == sign ? values[i] : best;
     }
     if (!c->present || best.integer != c->value.integer) {
-        c->value = keep(call, &c->value_space, type, best);
+        c->value = sql_space_keep(call, &c->value_space, type, best);
     }
     c->present = true;
     return true;
@@ -225,15 +185,18 @@ static bool extreme_step(struct sql_call *call, void *state)
 static bool by_key_step(struct sql_call *call, void *state)
 {
     struct choice *c = state;
+    if (call->count == 3 && call->args[1].integer > call->args[2].integer) {
+        return true;
+    }
     if (call->nulls[1] != 0 || (c->present && sql_compare(call->types[1], call->args[1], c->key) !=
                                                   call->function->variant)) {
         return true;
     }
     c->present = true;
     c->null = call->nulls[0] != 0;
-    c->key = keep(call, &c->key_space, call->types[1], call->args[1]);
+    c->key = sql_space_keep(call, &c->key_space, call->types[1], call->args[1]);
     if (!c->null) {
-        c->value = keep(call, &c->value_space, call->types[0], call->args[0]);
+        c->value = sql_space_keep(call, &c->value_space, call->types[0], call->args[0]);
     }
     return true;
 }
@@ -259,38 +222,26 @@ static bool bits_step(struct sql_call *call, void *state)
     return true;
 }
 
-struct collection {
-    struct space space;
-    size_t size; /* bytes used */
-};
-
-static bool collect(struct sql_call *call, struct collection *c, struct bytes more)
+static bool collect(struct sql_call *call, struct sql_space *s, struct bytes more)
 {
-    if (!sql_check_size(call->context, c->size + more.size)) {
-        return false;
-    }
-    memcpy((uint8_t *)reserve(call, &c->space, c->size, c->size + more.size) + c->size, more.data,
-           more.size);
-    c->size += more.size;
-    return true;
+    return sql_check_size(call->context, s->size + more.size) && sql_space_append(call, s, more);
 }
 
 static bool string_step(struct sql_call *call, void *state)
 {
-    struct collection *c = state;
+    struct sql_space *c = state;
     if (call->nulls[0] != 0) {
         return true;
     }
-    return (c->space.data == NULL || call->nulls[1] != 0 ||
-            collect(call, c, *call->args[1].text)) &&
+    return (c->data == NULL || call->nulls[1] != 0 || collect(call, c, *call->args[1].text)) &&
            collect(call, c, *call->args[0].text);
 }
 
 static bool string_finish(struct sql_call *call, void *state)
 {
-    const struct collection *c = state;
-    call->result = sql_text_ref(call->arena, bytes_of(c->space.data, c->size));
-    call->result_null = c->space.data == NULL;
+    const struct sql_space *c = state;
+    call->result = sql_text_ref(call->arena, bytes_of(c->data, c->size));
+    call->result_null = c->data == NULL;
     return true;
 }
 
@@ -305,8 +256,8 @@ static bool array_step(struct sql_call *call, void *state)
 
 static bool array_finish(struct sql_call *call, void *state)
 {
-    const struct collection *c = state;
-    const struct sql_datum *items = (const void *)c->space.data;
+    const struct sql_space *c = state;
+    const struct sql_datum *items = (const void *)c->data;
     struct sql_array *array = sql_array_new(call->arena, call->types[0], c->size / sizeof *items);
     for (size_t i = 0; i < array->count; i++) {
         array->values[i] = items[i].value;
@@ -325,9 +276,9 @@ static const struct sql_aggregate extreme = {sizeof(struct choice), extreme_step
 static const struct sql_aggregate by_key = {sizeof(struct choice), by_key_step, choice_finish,
                                             NULL};
 static const struct sql_aggregate bits = {sizeof(struct choice), bits_step, choice_finish, NULL};
-static const struct sql_aggregate strings = {sizeof(struct collection), string_step, string_finish,
+static const struct sql_aggregate strings = {sizeof(struct sql_space), string_step, string_finish,
                                              NULL};
-static const struct sql_aggregate arrays = {sizeof(struct collection), array_step, array_finish,
+static const struct sql_aggregate arrays = {sizeof(struct sql_space), array_step, array_finish,
                                             NULL};
 
 #define SUM(type, sum_type, average_type)                                                          \
@@ -361,6 +312,10 @@ static const struct sql_function functions[] = {
     SUM(SQL_INTERVAL, SQL_INTERVAL, SQL_INTERVAL),
     {"min", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = -1, .aggregate = &extreme},
     {"max", SQL_ANYELEMENT, {SQL_ANYELEMENT}, .variant = 1, .aggregate = &extreme},
+    {"min", SQL_TEXT, {SQL_TEXT}, .variant = -1, .aggregate = &extreme},
+    {"max", SQL_TEXT, {SQL_TEXT}, .variant = 1, .aggregate = &extreme},
+    {"min", SQL_BPCHAR, {SQL_BPCHAR}, .variant = -1, .aggregate = &extreme},
+    {"max", SQL_BPCHAR, {SQL_BPCHAR}, .variant = 1, .aggregate = &extreme},
     {"bool_and", SQL_BOOL, {SQL_BOOL}, .variant = -1, .aggregate = &extreme},
     {"every", SQL_BOOL, {SQL_BOOL}, .variant = -1, .aggregate = &extreme},
     {"bool_or", SQL_BOOL, {SQL_BOOL}, .variant = 1, .aggregate = &extreme},
@@ -369,9 +324,15 @@ static const struct sql_function functions[] = {
     BITS(SQL_INT8),
     BY_KEY("first", -1, SQL_CALLED_ON_NULL),
     BY_KEY("last", 1, SQL_CALLED_ON_NULL),
-    /* The binder calls these for first(value) and last(value), which skip nulls. */
+    /* The binder calls these for first(value) and last(value), which skip nulls. A third
+     * argument is the latest time that counts. */
     BY_KEY("first value", -1, 0),
     BY_KEY("last value", 1, 0),
+    {"last value until",
+     SQL_ANYELEMENT,
+     {SQL_ANYELEMENT, SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ},
+     .variant = 1,
+     .aggregate = &by_key},
     {"string_agg",
      SQL_TEXT,
      {SQL_TEXT, SQL_TEXT},

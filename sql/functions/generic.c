@@ -128,14 +128,21 @@ static bool type_of(struct sql_call *call)
 
 enum { ANY_COUNT = SQL_CALLED_ON_NULL | SQL_VARIADIC };
 
+/* The result keeps a narrower type that PostgreSQL compares without a conversion. */
+#define NULL_IF(type, other) {"nullif", type, {type, other}, null_if, .flags = SQL_CALLED_ON_NULL}
+
 static const struct sql_function functions[] = {
     {"greatest", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = 1},
     {"least", SQL_ANYELEMENT, {SQL_ANYELEMENT}, extreme, ANY_COUNT, .variant = -1},
-    {"nullif",
-     SQL_ANYELEMENT,
-     {SQL_ANYELEMENT, SQL_ANYELEMENT},
-     null_if,
-     .flags = SQL_CALLED_ON_NULL},
+    NULL_IF(SQL_ANYELEMENT, SQL_ANYELEMENT),
+    NULL_IF(SQL_TEXT, SQL_TEXT),
+    NULL_IF(SQL_NAME, SQL_TEXT),
+    NULL_IF(SQL_FLOAT8, SQL_FLOAT8),
+    NULL_IF(SQL_FLOAT4, SQL_FLOAT8),
+    NULL_IF(SQL_NUMERIC, SQL_NUMERIC),
+    NULL_IF(SQL_INT8, SQL_INT8),
+    NULL_IF(SQL_INT4, SQL_INT8),
+    NULL_IF(SQL_INT2, SQL_INT8),
     {"num_nulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 1},
     {"num_nonnulls", SQL_INT4, {SQL_ANY}, count_nulls, ANY_COUNT, .variant = 0},
     {"overlaps",

@@ -121,6 +121,7 @@ extern const struct sql_function_set sql_numeric_functions;
 extern const struct sql_function_set sql_field_functions;
 extern const struct sql_function_set sql_clock_functions;
 extern const struct sql_function_set sql_time_format_functions;
+extern const struct sql_function_set sql_time_parse_functions;
 extern const struct sql_function_set sql_number_format_functions;
 extern const struct sql_function_set sql_json_functions;
 extern const struct sql_function_set sql_statistics_functions;

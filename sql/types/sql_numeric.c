@@ -315,6 +315,15 @@ int32_t sql_numeric_magnitude(const struct sql_numeric *x)
     return digit_count(x->limbs, x->count) - x->scale;
 }
 
+int32_t sql_numeric_least_scale(const struct sql_numeric *x)
+{
+    int32_t zeros = 0;
+    while (zeros < x->scale && digit_at(x, zeros) == 0) {
+        zeros++;
+    }
+    return x->scale - zeros;
+}
+
 void sql_numeric_print(const struct sql_numeric *x, struct buf *out)
 {
     if (x->negative) {
@@ -411,10 +420,7 @@ uint64_t sql_numeric_hash(const struct sql_numeric *x)
     /* The coefficient without its trailing zeros, which equal numbers share. */
     struct work w;
     load(&w, x, x->scale);
-    int32_t zeros = 0;
-    while (zeros < x->scale && digit_at(x, zeros) == 0) {
-        zeros++;
-    }
+    int32_t zeros = x->scale - sql_numeric_least_scale(x);
     if (zeros > 0) {
         shift_down(&w, zeros, SQL_ROUND_TRUNCATE, false);
     }
@@ -509,8 +515,9 @@ static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
            sql_fail(a->context, "22012", "division by zero");
 }
 
-const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
-                                             const struct sql_numeric *y)
+const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struct sql_numeric *x,
+                                                const struct sql_numeric *y, int32_t scale,
+                                                enum sql_rounding rounding)
 {
     if (!check_divisor(a, x, y) || x->kind == SQL_NUMERIC_NAN) {
         return special(a, NAN);
@@ -518,20 +525,27 @@ const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct s
     if (!both_finite(x, y)) {
         return special(a, stand_in(x) / stand_in(y));
     }
+    scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
+    int32_t extra = x->scale > scale + y->scale ? x->scale - scale - y->scale : 1;
+    struct work v;
+    struct work w;
+    struct work rest;
+    load(&v, x, scale + y->scale + extra);
+    load(&w, y, y->scale);
+    divide_work(&v, &w, &rest);
+    shift_down(&v, extra, rounding, false);
+    return store(a, &v, scale, x->negative != y->negative);
+}
+
+const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
+                                             const struct sql_numeric *y)
+{
     uint32_t x_first = 0;
     uint32_t y_first = 0;
     int32_t groups = leading_group(x, &x_first) - leading_group(y, &y_first);
     int32_t scale = QUOTIENT_DIGITS_MIN - (4 * (groups - (x_first <= y_first ? 1 : 0)));
     scale = scale < common_scale(x, y) ? common_scale(x, y) : scale;
-    scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
-    struct work v;
-    struct work w;
-    struct work rest;
-    load(&v, x, scale + y->scale + 1);
-    load(&w, y, y->scale);
-    divide_work(&v, &w, &rest);
-    shift_down(&v, 1, SQL_ROUND_HALF_AWAY, false);
-    return store(a, &v, scale, x->negative != y->negative);
+    return sql_numeric_divide_to(a, x, y, scale, SQL_ROUND_HALF_AWAY);
 }
 
 const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct sql_numeric *x,

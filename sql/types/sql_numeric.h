@@ -37,6 +37,8 @@ int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y
 uint64_t sql_numeric_hash(const struct sql_numeric *x);
 /* Digits before the point; 0 or less for a number below 1. */
 int32_t sql_numeric_magnitude(const struct sql_numeric *x);
+/* The scale without trailing zeros. */
+int32_t sql_numeric_least_scale(const struct sql_numeric *x);
 
 const struct sql_numeric *sql_numeric_negate(struct sql_arena *a, const struct sql_numeric *x);
 const struct sql_numeric *sql_numeric_add(struct sql_arena *a, const struct sql_numeric *x,
@@ -47,6 +49,10 @@ const struct sql_numeric *sql_numeric_multiply(struct sql_arena *a, const struct
                                                const struct sql_numeric *y);
 const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
                                              const struct sql_numeric *y);
+/* The quotient with a given scale, which is not negative. 'rounding' is to nearest or toward zero. */
+const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struct sql_numeric *x,
+                                                const struct sql_numeric *y, int32_t scale,
+                                                enum sql_rounding rounding);
 const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct sql_numeric *x,
                                              const struct sql_numeric *y);
 /* 'scale' may be negative, to round to tens, hundreds and so on. */

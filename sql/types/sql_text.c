@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "sql/catalog/sql_catalog.h"
+#include "sql/types/sql_json.h"
 #include "sql/types/sql_time.h"
 
 static bool invalid(struct sql_context *c, enum sql_type type, struct bytes text)
@@ -160,8 +161,8 @@ static bool decode_escapes(struct sql_context *c, struct bytes text, uint8_t *da
 static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes text,
                          union sql_value *out)
 {
-    if (type == SQL_JSON) {
-        return sql_fail(a->context, "0A000", "input of type json is not supported");
+    if (type == SQL_JSON && !sql_json_check(a->context, text)) {
+        return false;
     }
     if (type == SQL_BYTEA) {
         uint8_t *data = sql_take(a, text.size);

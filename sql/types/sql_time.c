@@ -91,6 +91,18 @@ sql_wide sql_civil_nanos(struct sql_civil civil)
     return ((sql_wide)sql_days_of(civil.year, civil.month, civil.day) * SQL_DAY) + civil.time;
 }
 
+int sql_weekday_of(int64_t days)
+{
+    return (int)(((days % 7) + 10) % 7) + 1;
+}
+
+struct sql_week sql_week_of(int64_t days)
+{
+    int64_t thursday = days + 4 - sql_weekday_of(days);
+    int64_t year = sql_civil_of((sql_wide)thursday * SQL_DAY).year;
+    return (struct sql_week){year, (int)((thursday - sql_days_of(year, 1, 1)) / 7) + 1};
+}
+
 static void release_zone(void *zone)
 {
     time_zone_close(zone);
@@ -108,11 +120,16 @@ static struct time_zone *open_fixed_zone(const char *name)
         const char *name;
         int minutes;
     } abbreviations[] = {
-        {"utc", 0},    {"gmt", 0},    {"z", 0},      {"zulu", 0},   {"wet", 0},    {"bst", 60},
-        {"cet", 60},   {"cest", 120}, {"eet", 120},  {"eest", 180}, {"msk", 180},  {"hkt", 480},
-        {"sgt", 480},  {"jst", 540},  {"kst", 540},  {"aest", 600}, {"aedt", 660}, {"nzst", 720},
-        {"nzdt", 780}, {"est", -300}, {"edt", -240}, {"cst", -360}, {"cdt", -300}, {"mst", -420},
-        {"mdt", -360}, {"pst", -480}, {"pdt", -420}, {"hst", -600},
+        {"hst", -600}, {"akst", -540}, {"akdt", -480}, {"pst", -480}, {"mst", -420},  {"pdt", -420},
+        {"cst", -360}, {"mdt", -360},  {"cdt", -300},  {"est", -300}, {"ast", -240},  {"edt", -240},
+        {"nst", -210}, {"adt", -180},  {"brt", -180},  {"ndt", -150}, {"brst", -120}, {"gmt", 0},
+        {"uct", 0},    {"ut", 0},      {"utc", 0},     {"wet", 0},    {"z", 0},       {"zulu", 0},
+        {"bst", 60},   {"cet", 60},    {"met", 60},    {"mez", 60},   {"wat", 60},    {"cest", 120},
+        {"eet", 120},  {"ist", 120},   {"mest", 120},  {"mesz", 120}, {"sast", 120},  {"eat", 180},
+        {"eest", 180}, {"idt", 180},   {"msk", 180},   {"pkt", 300},  {"npt", 345},   {"ict", 420},
+        {"awst", 480}, {"hkt", 480},   {"myt", 480},   {"pht", 480},  {"sgt", 480},   {"jst", 540},
+        {"kst", 540},  {"acst", 570},  {"aest", 600},  {"acdt", 630}, {"aedt", 660},  {"nzst", 720},
+        {"nzdt", 780},
     };
     for (size_t i = 0; i < SQL_COUNT(abbreviations); i++) {
         if (strcasecmp(name, abbreviations[i].name) == 0) {

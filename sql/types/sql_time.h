@@ -58,6 +58,17 @@ int sql_days_in_month(int64_t year, int month);
 struct sql_civil sql_civil_of(sql_wide nanos);
 sql_wide sql_civil_nanos(struct sql_civil civil);
 
+enum { SQL_JULIAN_1970 = 2440588 };
+
+/* A week of ISO 8601. It starts on Monday, and belongs to the year of its Thursday. */
+struct sql_week {
+    int64_t year;
+    int number; /* from 1 */
+};
+
+int sql_weekday_of(int64_t days); /* 1 is Monday, 7 is Sunday */
+struct sql_week sql_week_of(int64_t days);
+
 /* Opens a zone for the life of the context: an IANA name, an abbreviation such as CET, or a POSIX
  * offset such as UTC+3, which counts hours west. Fails with 22023 and returns NULL. */
 const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name);

@@ -16,6 +16,7 @@ struct reader {
 struct fields {
     int64_t date[3]; /* year, month, day; -1: not given */
     int64_t time;
+    bool only_time; /* the type needs no date */
     bool has_time;
     bool before_christ;
     bool has_offset;
@@ -88,11 +89,18 @@ static bool is_in(struct bytes word, const char *list)
     return false;
 }
 
-/* :MM[:SS[.fraction]] after the hours. */
+/* :MM[:SS[.fraction]] after the hours, or :SS.fraction after the minutes. */
 static sql_wide read_clock(struct reader *r, int64_t hours)
 {
     int64_t minutes = accept(r, ':') ? read_number(r) : 0;
-    int64_t seconds = accept(r, ':') ? read_number(r) : 0;
+    int64_t seconds = 0;
+    if (accept(r, ':')) {
+        seconds = read_number(r);
+    } else if (peek(r, 0) == '.') {
+        seconds = minutes;
+        minutes = hours;
+        hours = 0;
+    }
     r->out_of_range |= minutes > 59 || seconds > 60;
     return ((sql_wide)hours * SQL_HOUR) + ((sql_wide)minutes * SQL_MINUTE) +
            ((sql_wide)seconds * SQL_SECOND) + read_fraction(r);
@@ -106,19 +114,42 @@ static void set_time(struct reader *r, struct fields *f, sql_wide time)
     f->time = r->out_of_range ? 0 : (int64_t)time;
 }
 
+/* From 1; 0: the word is no month. */
+static int64_t month_of(struct bytes word)
+{
+    static const char *const months[] = {" jan january ", " feb february ", " mar march ",
+                                         " apr april ",   " may ",          " jun june ",
+                                         " jul july ",    " aug august ",   " sep sept september ",
+                                         " oct october ", " nov november ", " dec december "};
+    for (size_t i = 0; i < SQL_COUNT(months); i++) {
+        if (is_in(word, months[i])) {
+            return (int64_t)i + 1;
+        }
+    }
+    return 0;
+}
+
+static int64_t year_of_two_digits(int64_t year)
+{
+    return year + (year < 70 ? 2000 : 1900);
+}
+
+/* Y-M-D, M-D-Y, Y-Month-D or D-Month-Y, after the first number. */
 static void read_date(struct reader *r, struct fields *f, int64_t first, size_t digits)
 {
     uint8_t separator = r->text.data[r->at++];
-    int64_t second = read_number(r);
-    r->bad |= !accept(r, separator) || f->date[1] >= 0;
+    bool named = isalpha(peek(r, 0));
+    int64_t second = named ? month_of(read_word(r)) : read_number(r);
+    r->bad |= !accept(r, separator) || f->date[1] >= 0 || (named && second == 0);
     size_t start = r->at;
     int64_t third = read_number(r);
     if (digits <= 2 && r->at - start <= 2) {
-        third += third < 70 ? 2000 : 1900;
+        third = year_of_two_digits(third);
     }
     f->date[0] = digits > 2 ? first : third;
-    f->date[1] = digits > 2 ? second : first;
-    f->date[2] = digits > 2 ? third : second;
+    f->date[1] = digits > 2 || named ? second : first;
+    f->date[2] = named ? first : second;
+    f->date[2] = digits > 2 ? third : f->date[2];
 }
 
 static void read_numeric_field(struct reader *r, struct fields *f)
@@ -127,7 +158,8 @@ static void read_numeric_field(struct reader *r, struct fields *f)
     int64_t n = read_number(r);
     size_t digits = r->at - start;
     uint8_t next = peek(r, 0);
-    bool has_date = f->date[0] >= 0 && f->date[2] >= 0;
+    bool has_date = (f->date[0] >= 0 && f->date[2] >= 0) ||
+                    (f->only_time && f->date[1] < 0 && next != '-' && next != '/');
     if (next == ':') {
         set_time(r, f, read_clock(r, n));
     } else if (has_date && (digits == 6 || digits == 4)) {
@@ -138,8 +170,8 @@ static void read_numeric_field(struct reader *r, struct fields *f)
                      read_fraction(r));
     } else if (f->date[1] < 0 && (next == '-' || next == '/' || next == '.')) {
         read_date(r, f, n, digits);
-    } else if (digits == 8 && f->date[1] < 0) {
-        f->date[0] = n / 10000;
+    } else if ((digits == 8 || digits == 6) && f->date[1] < 0) {
+        f->date[0] = digits == 8 ? n / 10000 : year_of_two_digits(n / 10000);
         f->date[1] = n / 100 % 100;
         f->date[2] = n % 100;
     } else {
@@ -197,10 +229,6 @@ static void set_relative_day(struct reader *r, struct fields *f, int days)
 
 static void read_word_field(struct reader *r, struct fields *f)
 {
-    static const char *const months[] = {" jan january ", " feb february ", " mar march ",
-                                         " apr april ",   " may ",          " jun june ",
-                                         " jul july ",    " aug august ",   " sep sept september ",
-                                         " oct october ", " nov november ", " dec december "};
     size_t start = r->at;
     struct bytes word = read_word(r);
     if (is_in(word, " t at on ad mon monday tue tuesday wed wednesday thu thursday fri friday sat "
@@ -211,12 +239,10 @@ static void read_word_field(struct reader *r, struct fields *f)
         f->has_offset = true;
         return;
     }
-    for (size_t i = 0; i < SQL_COUNT(months); i++) {
-        if (is_in(word, months[i])) {
-            r->bad |= f->date[1] >= 0;
-            f->date[1] = (int64_t)i + 1;
-            return;
-        }
+    if (month_of(word) > 0) {
+        r->bad |= f->date[1] >= 0;
+        f->date[1] = month_of(word);
+        return;
     }
     if (is_in(word, " am pm ")) {
         r->out_of_range |= f->time >= 13 * SQL_HOUR;
@@ -295,7 +321,7 @@ int64_t sql_time_parse(struct sql_context *c, enum sql_type type, struct bytes t
         }
     }
     struct reader r = {.context = c, .text = text};
-    struct fields f = {.date = {-1, -1, -1}};
+    struct fields f = {.date = {-1, -1, -1}, .only_time = type == SQL_TIME};
     while (more(&r)) {
         uint8_t next = peek(&r, 0);
         if (isdigit(next)) {
@@ -315,6 +341,7 @@ struct span {
     sql_wide months;
     sql_wide days;
     sql_wide nanos;
+    unsigned given; /* a bit for each unit, which may be given only once */
 };
 
 static const struct unit {
@@ -349,6 +376,8 @@ static void add_amount(struct reader *r, struct span *s, sql_wide amount, struct
         r->bad = true;
         return;
     }
+    r->bad |= (s->given >> (unit - units) & 1) != 0;
+    s->given |= 1U << (unit - units);
     sql_wide months = amount * unit->months;
     sql_wide days = amount * unit->days;
     if (unit->months > 1) {
@@ -392,7 +421,9 @@ static void read_quantity(struct reader *r, struct span *s)
     int sign = 1;
     sql_wide amount = read_amount(r, &sign);
     if (peek(r, 0) == ':') {
-        r->bad |= amount % SQL_SECOND != 0;
+        enum { CLOCK_UNITS = 7 }; /* the first three */
+        r->bad |= amount % SQL_SECOND != 0 || (s->given & CLOCK_UNITS) != 0;
+        s->given |= CLOCK_UNITS;
         s->nanos += sign * read_clock(r, (int64_t)(amount / SQL_SECOND));
     } else if (peek(r, 0) == '-' && isdigit(peek(r, 1))) {
         r->at++;
@@ -416,7 +447,7 @@ struct sql_interval sql_interval_parse(struct sql_context *c, struct bytes text)
     while (more(&r)) {
         if (isalpha(peek(&r, 0))) {
             r.bad |= !is_in(read_word(&r), " ago ");
-            s = (struct span){-s.months, -s.days, -s.nanos};
+            s = (struct span){-s.months, -s.days, -s.nanos, s.given};
         } else {
             read_quantity(&r, &s);
         }

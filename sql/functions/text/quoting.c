@@ -9,32 +9,6 @@
 #include "sql/functions/text/sql_chars.h"
 #include "sql/types/sql_text.h"
 
-/* Keywords that can name a column but not a function or type. PostgreSQL quotes them too. */
-static bool is_column_keyword(struct bytes name)
-{
-    static const char words[] =
-        " between bigint bit boolean char character coalesce dec decimal exists extract float"
-        " greatest grouping inout int integer interval least national nchar none normalize nullif"
-        " numeric out overlay position precision real row setof smallint substring time timestamp"
-        " treat trim values varchar xmlattributes xmlconcat xmlelement xmlexists xmlforest"
-        " xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable ";
-    for (const char *at = words + 1; *at != 0; at += strcspn(at, " ") + 1) {
-        if (bytes_equal(name, bytes_of(at, strcspn(at, " ")))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void put_identifier(struct bytes name, struct buf *out)
-{
-    if (is_column_keyword(name)) {
-        buf_printf(out, "\"%.*s\"", (int)name.size, (const char *)name.data);
-    } else {
-        sql_quote_name(name, out);
-    }
-}
-
 static void put_literal(struct bytes text, struct buf *out)
 {
     if (sql_chars_find(text, 0, bytes_str("\\")) != SQL_NOT_FOUND) {
@@ -53,7 +27,7 @@ static void put_literal(struct bytes text, struct buf *out)
 static bool quote_ident(struct sql_call *call)
 {
     struct buf out = {0};
-    put_identifier(sql_text_arg(call, 0), &out);
+    sql_quote_name(sql_text_arg(call, 0), &out);
     return sql_return_buf(call, &out);
 }
 
@@ -207,7 +181,7 @@ static void put_argument(struct sql_call *call, size_t i, uint8_t style, struct 
     struct buf text = {0};
     sql_format(call->context, call->types[i], call->args[i], style == 's' ? out : &text);
     if (style != 's') {
-        (style == 'I' ? put_identifier : put_literal)(buf_bytes(&text), out);
+        (style == 'I' ? sql_quote_name : put_literal)(buf_bytes(&text), out);
     }
     buf_deinit(&text);
 }

@@ -40,7 +40,7 @@ static bool search_next(struct search *s)
     if (s->regex == NULL || s->from > s->text.size || !sql_regex_find(s->regex, s->text, s->from)) {
         return false;
     }
-    struct sql_span match = sql_regex_group(s->regex, 0);
+    struct sql_regex_span match = sql_regex_group(s->regex, 0);
     s->from = match.end > match.first ? match.end : sql_char_end(s->text, match.end);
     return true;
 }
@@ -63,7 +63,7 @@ static void search_skip(struct search *s, int64_t start)
     s->from = past_end ? s->text.size + 1 : sql_char_offset(s->text, start - 1);
 }
 
-static bool return_span(struct sql_call *call, struct bytes text, struct sql_span span)
+static bool return_span(struct sql_call *call, struct bytes text, struct sql_regex_span span)
 {
     return span.first == SQL_NOT_FOUND
                ? sql_return_null(call)
@@ -116,7 +116,7 @@ static bool return_groups(struct sql_call *call, const struct search *s)
     size_t count = sql_regex_group_count(s->regex);
     struct sql_array *array = sql_return_array(call, count > 0 ? count : 1);
     for (size_t i = 0; i < array->count; i++) {
-        struct sql_span span = sql_regex_group(s->regex, count > 0 ? i + 1 : 0);
+        struct sql_regex_span span = sql_regex_group(s->regex, count > 0 ? i + 1 : 0);
         array->nulls[i] = span.first == SQL_NOT_FOUND;
         if (array->nulls[i] == 0) {
             array->values[i] = sql_text_ref(call->arena, sql_part(s->text, span.first, span.end));
@@ -152,7 +152,7 @@ static bool regexp_count(struct sql_call *call)
 }
 
 /* For arguments (text, pattern, start, n, ..., flags, group): that group of the nth match. */
-static struct sql_span find_numbered(struct sql_call *call, size_t flags_index)
+static struct sql_regex_span find_numbered(struct sql_call *call, size_t flags_index)
 {
     int64_t start = bounded_argument(call, 2, "start", 1, INT32_MAX);
     int64_t number = bounded_argument(call, 3, "n", 1, INT32_MAX);
@@ -164,7 +164,7 @@ static struct sql_span find_numbered(struct sql_call *call, size_t flags_index)
             return sql_regex_group(s.regex, whole ? 0 : (size_t)group);
         }
     }
-    return (struct sql_span){SQL_NOT_FOUND, SQL_NOT_FOUND};
+    return (struct sql_regex_span){SQL_NOT_FOUND, SQL_NOT_FOUND};
 }
 
 static bool regexp_substr(struct sql_call *call)
@@ -175,7 +175,7 @@ static bool regexp_substr(struct sql_call *call)
 static bool regexp_instr(struct sql_call *call)
 {
     bool end = bounded_argument(call, 4, "endoption", 0, 1) == 1;
-    struct sql_span span = find_numbered(call, 5);
+    struct sql_regex_span span = find_numbered(call, 5);
     if (span.first == SQL_NOT_FOUND) {
         return sql_return_integer(call, 0);
     }
@@ -194,7 +194,8 @@ static void put_replacement(const struct search *s, struct bytes replacement, st
             i += next == '\\' ? 1 : 0;
             continue;
         }
-        struct sql_span span = sql_regex_group(s->regex, next == '&' ? 0 : (size_t)(next - '0'));
+        struct sql_regex_span span =
+            sql_regex_group(s->regex, next == '&' ? 0 : (size_t)(next - '0'));
         if (span.first != SQL_NOT_FOUND) {
             buf_put_bytes(out, sql_part(s->text, span.first, span.end));
         }
@@ -216,7 +217,7 @@ static bool regexp_replace(struct sql_call *call)
          (wanted == 0 || number <= wanted) && out.size <= SQL_LIMIT_VALUE_SIZE && search_next(&s);
          number++) {
         if (number >= wanted) {
-            struct sql_span match = sql_regex_group(s.regex, 0);
+            struct sql_regex_span match = sql_regex_group(s.regex, 0);
             buf_put_bytes(&out, sql_part(s.text, done, match.first));
             put_replacement(&s, sql_text_arg(call, 2), &out);
             done = match.end;
@@ -232,7 +233,7 @@ static struct bytes next_field(struct search *s, size_t *at)
 {
     size_t first = *at;
     for (s->from = first; search_next(s);) {
-        struct sql_span match = sql_regex_group(s->regex, 0);
+        struct sql_regex_span match = sql_regex_group(s->regex, 0);
         if (match.first < s->text.size && match.end > first) {
             *at = match.end;
             return sql_part(s->text, first, match.first);

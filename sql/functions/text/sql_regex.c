@@ -202,17 +202,17 @@ bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from)
         return is_match(r, result);
     }
     if (result >= 0 && r->syntax.group_count > 0) {
-        struct sql_span whole = sql_regex_group(r, 0);
+        struct sql_regex_span whole = sql_regex_group(r, 0);
         result = backtrack(r, text, whole.first, whole.end);
     }
     return is_match(r, result);
 }
 
-struct sql_span sql_regex_group(const struct sql_regex *r, size_t group)
+struct sql_regex_span sql_regex_group(const struct sql_regex *r, size_t group)
 {
     _Static_assert(PCRE2_UNSET == SQL_NOT_FOUND, "an unset group needs no conversion");
     const size_t *offsets = pcre2_get_ovector_pointer(r->match);
     return group <= r->syntax.group_count
-               ? (struct sql_span){offsets[2 * group], offsets[(2 * group) + 1]}
-               : (struct sql_span){SQL_NOT_FOUND, SQL_NOT_FOUND};
+               ? (struct sql_regex_span){offsets[2 * group], offsets[(2 * group) + 1]}
+               : (struct sql_regex_span){SQL_NOT_FOUND, SQL_NOT_FOUND};
 }

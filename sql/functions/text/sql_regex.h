@@ -43,13 +43,13 @@ bool sql_regex_test(struct sql_regex *r, struct bytes text);
 /* Finds the first match at or after offset 'from', which is the start of a character. */
 bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from);
 
-struct sql_span {
+struct sql_regex_span {
     size_t first; /* SQL_NOT_FOUND: the group is not part of the match */
     size_t end;
 };
 
 /* A group of the last match that was found. Group 0 is the whole match. */
-struct sql_span sql_regex_group(const struct sql_regex *r, size_t group);
+struct sql_regex_span sql_regex_group(const struct sql_regex *r, size_t group);
 
 /* --- between sql_regex.c and regex_syntax.c --- */
 

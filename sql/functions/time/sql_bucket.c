@@ -66,7 +66,7 @@ int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64
 
 static const struct time_zone *unless_utc(const struct time_zone *zone)
 {
-    return zone != NULL && strcmp(time_zone_name(zone), "UTC") == 0 ? NULL : zone;
+    return zone != NULL && time_zone_is_fixed(zone) && time_zone_offset(zone, 0) == 0 ? NULL : zone;
 }
 
 static bool describe_truncation(struct sql_context *c, const struct sql_function *f,

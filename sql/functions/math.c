@@ -1,0 +1,355 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The mathematical functions of integers and floats. numeric_math.c has those of numeric. */
+#include <math.h>
+
+#include "base/random.h"
+#include "sql/functions/sql_function.h"
+#include "sql/types/sql_text.h"
+
+#define RADIANS_PER_DEGREE (M_PI / 180)
+
+static double sign_of(double x)
+{
+    return (x > 0) - (x < 0);
+}
+
+static double to_degrees(double x)
+{
+    return x / RADIANS_PER_DEGREE;
+}
+
+static double to_radians(double x)
+{
+    return x * RADIANS_PER_DEGREE;
+}
+
+static double cotangent(double x)
+{
+    return 1 / tan(x);
+}
+
+/* The functions of degrees scale their results so that 30, 45, 60 and 90 degrees are exact. */
+static double small_sine(double x)
+{
+    return sin(to_radians(x)) / sin(to_radians(30)) / 2;
+}
+
+static double small_cosine(double x)
+{
+    return 1 - ((1 - cos(to_radians(x))) / (1 - cos(to_radians(60))) / 2);
+}
+
+struct direction {
+    double sine;
+    double cosine;
+};
+
+static struct direction direction_of(double degrees)
+{
+    double x = fmod(degrees, 360);
+    struct direction sign = {x < 0 ? -1 : 1, 1};
+    x = x < 0 ? -x : x;
+    if (x > 180) {
+        x = 360 - x;
+        sign.sine = -sign.sine;
+    }
+    if (x > 90) {
+        x = 180 - x;
+        sign.cosine = -1;
+    }
+    return (struct direction){sign.sine * (x <= 30 ? small_sine(x) : small_cosine(90 - x)),
+                              sign.cosine * (x <= 60 ? small_cosine(x) : small_sine(90 - x))};
+}
+
+static double sine_of_degrees(double x)
+{
+    return direction_of(x).sine;
+}
+
+static double cosine_of_degrees(double x)
+{
+    return direction_of(x).cosine;
+}
+
+static double tangent_of_degrees(double x)
+{
+    struct direction d = direction_of(x);
+    struct direction unit = direction_of(45);
+    return (d.sine / d.cosine / (unit.sine / unit.cosine)) + 0.0; /* never minus zero */
+}
+
+static double cotangent_of_degrees(double x)
+{
+    struct direction d = direction_of(x);
+    struct direction unit = direction_of(45);
+    return (d.cosine / d.sine / (unit.cosine / unit.sine)) + 0.0;
+}
+
+static double arcsine_in_degrees(double x)
+{
+    double size = fabs(x);
+    return copysign(size <= 0.5 ? asin(size) / asin(0.5) * 30 : 90 - (acos(size) / acos(0.5) * 60),
+                    x);
+}
+
+static double arccosine_in_degrees(double x)
+{
+    return x > 0.5 ? acos(x) / acos(0.5) * 60 : 90 - arcsine_in_degrees(x);
+}
+
+static double arctangent_in_degrees(double x)
+{
+    return atan(x) / atan(1) * 45;
+}
+
+/* What a result that is zero, infinite or NaN says about the argument. */
+enum rule {
+    ANY_RESULT,
+    IN_DOMAIN, /* NaN: it is outside the domain */
+    IN_RANGE,  /* infinite or zero: the result overflows or underflows */
+    ROOT,
+    LOGARITHM,
+};
+
+/* clang-format off */
+#define REAL_FUNCTIONS(X)                                                                          \
+    X(ABS, "abs", fabs, ANY_RESULT)                                                                \
+    X(SIGN, "sign", sign_of, ANY_RESULT)                                                           \
+    X(CEIL, "ceil", ceil, ANY_RESULT)                                                              \
+    X(CEILING, "ceiling", ceil, ANY_RESULT)                                                        \
+    X(FLOOR, "floor", floor, ANY_RESULT)                                                           \
+    X(ROUND, "round", rint, ANY_RESULT)                                                            \
+    X(TRUNC, "trunc", trunc, ANY_RESULT)                                                           \
+    X(SQRT, "sqrt", sqrt, ROOT)                                                                    \
+    X(CBRT, "cbrt", cbrt, ANY_RESULT)                                                              \
+    X(EXP, "exp", exp, IN_RANGE)                                                                   \
+    X(LN, "ln", log, LOGARITHM)                                                                    \
+    X(LOG, "log", log10, LOGARITHM)                                                                \
+    X(LOG10, "log10", log10, LOGARITHM)                                                            \
+    X(DEGREES, "degrees", to_degrees, IN_RANGE)                                                    \
+    X(RADIANS, "radians", to_radians, IN_RANGE)                                                    \
+    X(SIN, "sin", sin, IN_DOMAIN)                                                                  \
+    X(COS, "cos", cos, IN_DOMAIN)                                                                  \
+    X(TAN, "tan", tan, IN_DOMAIN)                                                                  \
+    X(COT, "cot", cotangent, IN_DOMAIN)                                                            \
+    X(ASIN, "asin", asin, IN_DOMAIN)                                                               \
+    X(ACOS, "acos", acos, IN_DOMAIN)                                                               \
+    X(ATAN, "atan", atan, ANY_RESULT)                                                              \
+    X(SIND, "sind", sine_of_degrees, IN_DOMAIN)                                                    \
+    X(COSD, "cosd", cosine_of_degrees, IN_DOMAIN)                                                  \
+    X(TAND, "tand", tangent_of_degrees, IN_DOMAIN)                                                 \
+    X(COTD, "cotd", cotangent_of_degrees, IN_DOMAIN)                                               \
+    X(ASIND, "asind", arcsine_in_degrees, IN_DOMAIN)                                               \
+    X(ACOSD, "acosd", arccosine_in_degrees, IN_DOMAIN)                                             \
+    X(ATAND, "atand", arctangent_in_degrees, ANY_RESULT)                                           \
+    X(SINH, "sinh", sinh, ANY_RESULT)                                                              \
+    X(COSH, "cosh", cosh, ANY_RESULT)                                                              \
+    X(TANH, "tanh", tanh, ANY_RESULT)                                                              \
+    X(ASINH, "asinh", asinh, ANY_RESULT)                                                           \
+    X(ACOSH, "acosh", acosh, IN_DOMAIN)                                                            \
+    X(ATANH, "atanh", atanh, IN_DOMAIN)
+/* clang-format on */
+
+#define AS_VARIANT(id, name, compute, rule) REAL_##id,
+#define AS_DEFINITION(id, name, compute, rule) {compute, rule},
+#define AS_ENTRY(id, name, compute, rule) OF_REAL(name, SQL_FLOAT8, REAL_##id),
+
+enum { REAL_FUNCTIONS(AS_VARIANT) };
+
+static const struct {
+    double (*compute)(double);
+    enum rule rule;
+} definitions[] = {REAL_FUNCTIONS(AS_DEFINITION)};
+
+static bool check_range(struct sql_context *c, double result)
+{
+    return (result != 0 && !isinf(result)) ||
+           sql_fail(c, "22003", "value out of range: %s", result == 0 ? "underflow" : "overflow");
+}
+
+static bool check_result(struct sql_context *c, enum rule rule, double x, double result)
+{
+    if (rule == IN_DOMAIN && isnan(result) && !isnan(x)) {
+        return sql_fail(c, "22003", "input is out of range");
+    }
+    if (rule == ROOT && x < 0) {
+        return sql_fail(c, "2201F", "cannot take square root of a negative number");
+    }
+    if (rule == LOGARITHM && x <= 0) {
+        return sql_fail(c, "2201E", "cannot take logarithm of %s",
+                        x == 0 ? "zero" : "a negative number");
+    }
+    return rule != IN_RANGE || x == 0 || isinf(x) || check_range(c, result);
+}
+
+static bool real_kernel(struct sql_call *call, const union sql_value *const *args, size_t count,
+                        union sql_value *results)
+{
+    double (*compute)(double) = definitions[call->function->variant].compute;
+    enum rule rule = definitions[call->function->variant].rule;
+    for (size_t i = 0; i < count; i++) {
+        double x = args[0][i].real;
+        results[i].real = compute(x);
+        if (rule != ANY_RESULT && !isnormal(results[i].real) &&
+            !check_result(call->context, rule, x, results[i].real)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool check_power(struct sql_context *c, double base, double exponent, double result)
+{
+    if (isnan(base) || isnan(exponent)) {
+        return true;
+    }
+    if (base == 0 && exponent < 0) {
+        return sql_fail(c, "2201F", "zero raised to a negative power is undefined");
+    }
+    if (base < 0 && floor(exponent) != exponent) {
+        return sql_fail(c, "2201F",
+                        "a negative number raised to a non-integer power yields a complex result");
+    }
+    return base == 0 || isinf(base) || isinf(exponent) || check_range(c, result);
+}
+
+static bool power_kernel(struct sql_call *call, const union sql_value *const *args, size_t count,
+                         union sql_value *results)
+{
+    for (size_t i = 0; i < count; i++) {
+        double base = args[0][i].real;
+        double exponent = args[1][i].real;
+        results[i].real = pow(base, exponent);
+        if (!isnormal(results[i].real) &&
+            !check_power(call->context, base, exponent, results[i].real)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* 'variant' is 1 for degrees. */
+static bool arctangent_of_two(struct sql_call *call)
+{
+    double angle = atan2(call->args[0].real, call->args[1].real);
+    return sql_return_real(call, call->function->variant != 0 ? angle / atan(1) * 45 : angle);
+}
+
+static bool pi(struct sql_call *call)
+{
+    return sql_return_real(call, M_PI);
+}
+
+static bool draw(struct sql_call *call)
+{
+    struct sql_context *c = call->context;
+    struct random mixer = random_seeded(c->settings->random_seed);
+    struct random r = random_seeded(random_u64(&mixer) + c->random_count++);
+    return sql_return_real(call, (double)(random_u64(&r) >> 11) * 0x1p-53);
+}
+
+static bool width_bucket(struct sql_call *call)
+{
+    double x = call->args[0].real;
+    double first = call->args[1].real;
+    double last = call->args[2].real;
+    int64_t count = call->args[3].integer;
+    if (count <= 0 || isnan(x) || !isfinite(first) || !isfinite(last) || first == last) {
+        return sql_fail(call->context, "2201G",
+                        "width_bucket() needs a number, two different finite bounds and a "
+                        "positive count");
+    }
+    if (first < last ? x < first : x > first) {
+        return sql_return_integer(call, 0);
+    }
+    if (first < last ? x >= last : x <= last) {
+        return sql_check_integer(call->context, SQL_INT4, count + 1) &&
+               sql_return_integer(call, count + 1);
+    }
+    double passed = (double)count * (x - first) / (last - first);
+    if (!isfinite(passed) || isinf(last - first)) {
+        passed = (double)count * (((x / 2) - (first / 2)) / ((last / 2) - (first / 2)));
+    }
+    return sql_return_integer(call, (int64_t)(passed + 1));
+}
+
+static uint64_t size_of(int64_t x)
+{
+    return x < 0 ? -(uint64_t)x : (uint64_t)x;
+}
+
+static bool return_size(struct sql_call *call, uint64_t size, uint64_t factor)
+{
+    int64_t product = 0;
+    if (__builtin_mul_overflow(size, factor, &product)) {
+        return sql_fail(call->context, "22003", "%s out of range",
+                        sql_type_name(call->result_type));
+    }
+    return sql_check_integer(call->context, call->result_type, product) &&
+           sql_return_integer(call, product);
+}
+
+static bool absolute(struct sql_call *call)
+{
+    return return_size(call, size_of(call->args[0].integer), 1);
+}
+
+static bool modulo(struct sql_call *call)
+{
+    int64_t divisor = call->args[1].integer;
+    if (divisor == 0) {
+        return sql_fail(call->context, "22012", "division by zero");
+    }
+    return sql_return_integer(call, divisor == -1 ? 0 : call->args[0].integer % divisor);
+}
+
+/* 'variant' is 1 for the least common multiple. */
+static bool common_divisor(struct sql_call *call)
+{
+    uint64_t a = size_of(call->args[0].integer);
+    uint64_t b = size_of(call->args[1].integer);
+    uint64_t divisor = a;
+    for (uint64_t rest = b; rest != 0;) {
+        uint64_t next = divisor % rest;
+        divisor = rest;
+        rest = next;
+    }
+    return call->function->variant == 0 || divisor == 0 ? return_size(call, divisor, 1)
+                                                        : return_size(call, a / divisor, b);
+}
+
+#define OF_REAL(name, type, which) {name, type, {type}, .variant = (which), .kernel = real_kernel}
+#define INTEGER(type)                                                                              \
+    {"abs", type, {type}, .call = absolute}, {"@", type, {type}, .call = absolute},                \
+    {                                                                                              \
+        "mod", type, {type, type}, .call = modulo                                                  \
+    }
+#define TWO_REALS {SQL_FLOAT8, SQL_FLOAT8}
+
+static const struct sql_function functions[] = {
+    OF_REAL("@", SQL_FLOAT8, REAL_ABS),
+    OF_REAL("@", SQL_FLOAT4, REAL_ABS),
+    OF_REAL("abs", SQL_FLOAT4, REAL_ABS),
+    OF_REAL("|/", SQL_FLOAT8, REAL_SQRT),
+    OF_REAL("||/", SQL_FLOAT8, REAL_CBRT),
+    {"^", SQL_FLOAT8, TWO_REALS, .kernel = power_kernel},
+    {"power", SQL_FLOAT8, TWO_REALS, .kernel = power_kernel},
+    {"pow", SQL_FLOAT8, TWO_REALS, .kernel = power_kernel},
+    {"atan2", SQL_FLOAT8, TWO_REALS, arctangent_of_two, .variant = 0},
+    {"atan2d", SQL_FLOAT8, TWO_REALS, arctangent_of_two, .variant = 1},
+    {"pi", SQL_FLOAT8, {SQL_NONE}, .call = pi},
+    {"random", SQL_FLOAT8, {SQL_NONE}, draw, .flags = SQL_VOLATILE},
+    {"width_bucket",
+     SQL_INT4,
+     {SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, SQL_INT4},
+     .call = width_bucket},
+    INTEGER(SQL_INT4),
+    INTEGER(SQL_INT8),
+    INTEGER(SQL_INT2),
+    {"gcd", SQL_INT4, {SQL_INT4, SQL_INT4}, common_divisor, .variant = 0},
+    {"gcd", SQL_INT8, {SQL_INT8, SQL_INT8}, common_divisor, .variant = 0},
+    {"lcm", SQL_INT4, {SQL_INT4, SQL_INT4}, common_divisor, .variant = 1},
+    {"lcm", SQL_INT8, {SQL_INT8, SQL_INT8}, common_divisor, .variant = 1},
+    REAL_FUNCTIONS(AS_ENTRY)};
+
+const struct sql_function_set sql_math_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The statistical aggregates. Those of floats use the updates of Youngs and Cramer (1971), which
+ * avoid the cancellation of a sum of squares. Those of integers and numeric are exact. */
+#include <math.h>
+
+#include "sql/functions/sql_space.h"
+#include "sql/types/sql_numeric_power.h"
+
+/* The 'variant' of a spread. */
+enum { OF_SAMPLE = 1, AS_ROOT = 2 };
+
+__extension__ typedef unsigned __int128 unsigned_wide;
+
+struct moments {
+    double count;
+    double sum;
+    double squares; /* of the deviations from the mean */
+};
+
+static bool fail_overflow(struct sql_call *call)
+{
+    return sql_fail(call->context, "22003", "value out of range: overflow");
+}
+
+/* Returns count * (x - mean), with both after the update. */
+static inline double add_moment(struct sql_call *call, struct moments *m, double x)
+{
+    double sum_before = m->sum;
+    m->count++;
+    m->sum += x;
+    double deviation = (x * m->count) - m->sum;
+    if (m->count > 1) {
+        double weight = m->count * (m->count - 1);
+        /* The two ways of rounding are PostgreSQL's. */
+        m->squares += call->count == 1 ? deviation * deviation / weight
+                                       : deviation * deviation * (1 / weight);
+    }
+    if (isinf(m->sum) || isinf(m->squares) || isnan(x)) {
+        if (isfinite(x) && !isinf(sum_before)) {
+            fail_overflow(call);
+        }
+        m->squares = NAN;
+    }
+    return deviation;
+}
+
+static bool real_many(struct sql_call *call, void *state, const union sql_value *values,
+                      size_t count)
+{
+    struct moments m = *(struct moments *)state;
+    for (size_t i = 0; i < count; i++) {
+        add_moment(call, &m, values[i].real);
+    }
+    *(struct moments *)state = m;
+    return !sql_failed(call->context);
+}
+
+static bool real_step(struct sql_call *call, void *state)
+{
+    return real_many(call, state, call->args, 1);
+}
+
+static bool real_finish(struct sql_call *call, void *state)
+{
+    const struct moments *m = state;
+    double degrees = m->count - (call->function->variant & OF_SAMPLE);
+    if (degrees <= 0) {
+        return sql_return_null(call);
+    }
+    double variance = m->squares / degrees;
+    return sql_return_real(call,
+                           (call->function->variant & AS_ROOT) != 0 ? sqrt(variance) : variance);
+}
+
+static bool finish_exactly(struct sql_call *call, int64_t count, const struct sql_numeric *sum,
+                           const struct sql_numeric *squares)
+{
+    struct sql_arena *a = call->arena;
+    int64_t degrees = count - (call->function->variant & OF_SAMPLE);
+    if (degrees <= 0) {
+        return sql_return_null(call);
+    }
+    const struct sql_numeric *x =
+        sql_numeric_subtract(a, sql_numeric_multiply(a, sql_numeric_of(a, count, 0), squares),
+                             sql_numeric_multiply(a, sum, sum));
+    if (x->kind == SQL_NUMERIC_FINITE && (x->count == 0 || x->negative)) {
+        x = sql_numeric_of(a, 0, 0);
+    } else if (x->kind == SQL_NUMERIC_FINITE) {
+        x = sql_numeric_divide(a, x, sql_numeric_of(a, (sql_wide)count * degrees, 0));
+        x = (call->function->variant & AS_ROOT) != 0 ? sql_numeric_root_to(a, x, x->scale) : x;
+    }
+    call->result.numeric = x;
+    return !sql_failed(call->context);
+}
+
+/* A state is aligned to 8 bytes only, so this is copied in and out. */
+struct integer_sums {
+    sql_wide sum;
+    unsigned_wide low_squares; /* the sums of the two halves of each square */
+    unsigned_wide high_squares;
+    int64_t count;
+};
+
+static bool integer_many(struct sql_call *call, void *state, const union sql_value *values,
+                         size_t count)
+{
+    (void)call;
+    struct integer_sums s;
+    memcpy(&s, state, sizeof s);
+    for (size_t i = 0; i < count; i++) {
+        unsigned_wide square = (unsigned_wide)((sql_wide)values[i].integer * values[i].integer);
+        s.sum += values[i].integer;
+        s.low_squares += (uint64_t)square;
+        s.high_squares += square >> 64;
+    }
+    s.count += (int64_t)count;
+    memcpy(state, &s, sizeof s);
+    return true;
+}
+
+static bool integer_step(struct sql_call *call, void *state)
+{
+    return integer_many(call, state, call->args, 1);
+}
+
+static bool integer_finish(struct sql_call *call, void *state)
+{
+    struct sql_arena *a = call->arena;
+    struct integer_sums s;
+    memcpy(&s, state, sizeof s);
+    const struct sql_numeric *high = sql_numeric_multiply(
+        a, sql_numeric_of(a, (sql_wide)s.high_squares, 0), sql_numeric_of(a, (sql_wide)1 << 64, 0));
+    return finish_exactly(call, s.count, sql_numeric_of(a, s.sum, 0),
+                          sql_numeric_add(a, high, sql_numeric_of(a, (sql_wide)s.low_squares, 0)));
+}
+
+struct numeric_sums {
+    int64_t count;
+    union sql_value sum;
+    union sql_value squares;
+    struct sql_space spaces[2];
+};
+
+static bool numeric_many(struct sql_call *call, void *state, const union sql_value *values,
+                         size_t count)
+{
+    struct numeric_sums *s = state;
+    struct sql_arena a = {.context = call->context};
+    if (s->count == 0) {
+        s->sum.numeric = s->squares.numeric = sql_numeric_of(&a, 0, 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct sql_numeric *x = values[i].numeric;
+        s->sum.numeric = sql_numeric_add(&a, s->sum.numeric, x);
+        s->squares.numeric =
+            sql_numeric_add(&a, s->squares.numeric, sql_numeric_multiply(&a, x, x));
+    }
+    s->count += (int64_t)count;
+    s->sum = sql_space_keep(call, &s->spaces[0], SQL_NUMERIC, s->sum);
+    s->squares = sql_space_keep(call, &s->spaces[1], SQL_NUMERIC, s->squares);
+    sql_arena_deinit(&a);
+    return !sql_failed(call->context);
+}
+
+static bool numeric_step(struct sql_call *call, void *state)
+{
+    return numeric_many(call, state, call->args, 1);
+}
+
+static bool numeric_finish(struct sql_call *call, void *state)
+{
+    const struct numeric_sums *s = state;
+    return finish_exactly(call, s->count, s->sum.numeric, s->squares.numeric);
+}
+
+/* The arguments are (y, x). */
+struct pairs {
+    struct moments y;
+    struct moments x;
+    double products; /* of the deviations */
+};
+
+static bool pair_step(struct sql_call *call, void *state)
+{
+    struct pairs *p = state;
+    double dy = add_moment(call, &p->y, call->args[0].real);
+    double dx = add_moment(call, &p->x, call->args[1].real);
+    if (p->x.count > 1) {
+        p->products += dx * dy * (1 / (p->x.count * (p->x.count - 1)));
+    }
+    if (isnan(p->x.squares) || isnan(p->y.squares)) {
+        p->products = NAN;
+    }
+    return (!isinf(p->products) || fail_overflow(call)) && !sql_failed(call->context);
+}
+
+enum regression {
+    COUNT,
+    MEAN_X,
+    MEAN_Y,
+    SQUARES_X,
+    SQUARES_Y,
+    PRODUCTS,
+    COVARIANCE,
+    SAMPLE_COVARIANCE,
+    SLOPE, /* from here on, x must vary */
+    INTERCEPT,
+    DETERMINATION,
+    CORRELATION,
+};
+
+static bool pair_finish(struct sql_call *call, void *state)
+{
+    const struct pairs *p = state;
+    int wanted = call->function->variant;
+    double n = p->x.count;
+    double xx = p->x.squares;
+    double yy = p->y.squares;
+    double xy = p->products;
+    if (wanted == COUNT) {
+        return sql_return_integer(call, (int64_t)n);
+    }
+    if (n < (wanted == SAMPLE_COVARIANCE ? 2 : 1) || (wanted >= SLOPE && xx == 0) ||
+        (wanted == CORRELATION && yy == 0)) {
+        return sql_return_null(call);
+    }
+    const double results[] = {
+        [MEAN_X] = p->x.sum / n,
+        [MEAN_Y] = p->y.sum / n,
+        [SQUARES_X] = xx,
+        [SQUARES_Y] = yy,
+        [PRODUCTS] = xy,
+        [COVARIANCE] = xy / n,
+        [SAMPLE_COVARIANCE] = xy / (n - 1),
+        [SLOPE] = xy / xx,
+        [INTERCEPT] = (p->y.sum - (p->x.sum * xy / xx)) / n,
+        [DETERMINATION] = yy == 0 ? 1 : xy * xy / (xx * yy),
+        [CORRELATION] = xy / sqrt(xx * yy),
+    };
+    return sql_return_real(call, results[wanted]);
+}
+
+static const struct sql_aggregate of_reals = {.state_size = sizeof(struct moments),
+                                              .step = real_step,
+                                              .finish = real_finish,
+                                              .step_many = real_many};
+static const struct sql_aggregate of_integers = {.state_size = sizeof(struct integer_sums),
+                                                 .step = integer_step,
+                                                 .finish = integer_finish,
+                                                 .step_many = integer_many};
+static const struct sql_aggregate of_numerics = {.state_size = sizeof(struct numeric_sums),
+                                                 .step = numeric_step,
+                                                 .finish = numeric_finish,
+                                                 .step_many = numeric_many};
+static const struct sql_aggregate of_pairs = {
+    .state_size = sizeof(struct pairs), .step = pair_step, .finish = pair_finish};
+
+#define OF(name, which, result, type, methods)                                                     \
+    {name, result, {type}, .variant = (which), .aggregate = &(methods)}
+#define SPREAD(name, which)                                                                        \
+    OF(name, which, SQL_FLOAT8, SQL_FLOAT8, of_reals),                                             \
+        OF(name, which, SQL_NUMERIC, SQL_INT2, of_integers),                                       \
+        OF(name, which, SQL_NUMERIC, SQL_INT4, of_integers),                                       \
+        OF(name, which, SQL_NUMERIC, SQL_INT8, of_integers),                                       \
+        OF(name, which, SQL_NUMERIC, SQL_NUMERIC, of_numerics)
+#define PAIRS(name, result, which)                                                                 \
+    {name, result, {SQL_FLOAT8, SQL_FLOAT8}, .variant = (which), .aggregate = &of_pairs}
+
+static const struct sql_function functions[] = {
+    SPREAD("var_pop", 0),
+    SPREAD("var_samp", OF_SAMPLE),
+    SPREAD("variance", OF_SAMPLE),
+    SPREAD("stddev_pop", AS_ROOT),
+    SPREAD("stddev_samp", OF_SAMPLE | AS_ROOT),
+    SPREAD("stddev", OF_SAMPLE | AS_ROOT),
+    PAIRS("regr_count", SQL_INT8, COUNT),
+    PAIRS("regr_avgx", SQL_FLOAT8, MEAN_X),
+    PAIRS("regr_avgy", SQL_FLOAT8, MEAN_Y),
+    PAIRS("regr_sxx", SQL_FLOAT8, SQUARES_X),
+    PAIRS("regr_syy", SQL_FLOAT8, SQUARES_Y),
+    PAIRS("regr_sxy", SQL_FLOAT8, PRODUCTS),
+    PAIRS("covar_pop", SQL_FLOAT8, COVARIANCE),
+    PAIRS("covar_samp", SQL_FLOAT8, SAMPLE_COVARIANCE),
+    PAIRS("regr_slope", SQL_FLOAT8, SLOPE),
+    PAIRS("regr_intercept", SQL_FLOAT8, INTERCEPT),
+    PAIRS("regr_r2", SQL_FLOAT8, DETERMINATION),
+    PAIRS("corr", SQL_FLOAT8, CORRELATION),
+};
+
+const struct sql_function_set sql_statistics_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Functions of bytea: encodings, digests, and single bytes and bits. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <md5.h>
+#include <sha2.h>
+
+#include "sql/functions/sql_function.h"
+#include "sql/functions/text/sql_chars.h"
+#include "sql/types/sql_binary.h"
+#include "sql/types/sql_text.h"
+
+enum { BASE64_LINE_BYTES = 57 };
+
+static const char base64_digits[] =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+static void put_hex(struct bytes data, struct buf *out)
+{
+    static const uint8_t digits[] = "0123456789abcdef";
+    for (size_t i = 0; i < data.size; i++) {
+        buf_put_u8(out, digits[data.data[i] >> 4]);
+        buf_put_u8(out, digits[data.data[i] & 15]);
+    }
+}
+
+static void put_base64(struct bytes data, struct buf *out)
+{
+    for (size_t at = 0; at < data.size; at += 3) {
+        size_t count = data.size - at < 3 ? data.size - at : 3;
+        uint32_t bits = 0;
+        for (size_t i = 0; i < count; i++) {
+            bits |= (uint32_t)data.data[at + i] << (16 - (8 * i));
+        }
+        for (size_t i = 0; i < 4; i++) {
+            buf_put_u8(out,
+                       (uint8_t)(i <= count ? base64_digits[bits >> (18 - (6 * i)) & 63] : '='));
+        }
+        buf_put(out, "\n", (at + count) % BASE64_LINE_BYTES == 0 ? 1 : 0);
+    }
+}
+
+static void put_escaped(struct bytes data, struct buf *out)
+{
+    for (size_t i = 0; i < data.size; i++) {
+        uint8_t c = data.data[i];
+        if (c == 0 || c >= 0x80) {
+            buf_printf(out, "\\%03o", c);
+        } else {
+            buf_put(out, "\\", c == '\\' ? 1 : 0);
+            buf_put_u8(out, c);
+        }
+    }
+}
+
+static bool fail_encoding(struct sql_call *call, const char *known)
+{
+    struct bytes name = sql_text_arg(call, 1);
+    sql_fail(call->context, "22023", "unrecognized encoding: \"%.*s\"", (int)name.size,
+             (const char *)name.data);
+    sql_hint(call->context, "The encodings are %s.", known);
+    return false;
+}
+
+static bool encode(struct sql_call *call)
+{
+    struct bytes name = sql_text_arg(call, 1);
+    struct buf out = {0};
+    if (sql_chars_are(name, "hex")) {
+        put_hex(sql_text_arg(call, 0), &out);
+    } else if (sql_chars_are(name, "base64")) {
+        put_base64(sql_text_arg(call, 0), &out);
+    } else if (sql_chars_are(name, "escape")) {
+        put_escaped(sql_text_arg(call, 0), &out);
+    } else {
+        return fail_encoding(call, "hex, base64 and escape");
+    }
+    return sql_return_buf(call, &out);
+}
+
+static bool read_base64(struct bytes text, struct buf *out)
+{
+    uint32_t bits = 0;
+    size_t count = 0;
+    size_t padding = 0;
+    for (size_t at = 0; at < text.size; at++) {
+        uint8_t c = text.data[at];
+        const char *digit = memchr(base64_digits, c, sizeof base64_digits - 1);
+        if (isspace(c)) {
+            continue;
+        }
+        if (c == '=' ? count < 2 : digit == NULL || padding > 0) {
+            return false;
+        }
+        padding += c == '=' ? 1 : 0;
+        bits = bits << 6 | (digit != NULL ? (uint32_t)(digit - base64_digits) : 0);
+        count = (count + 1) % 4;
+        for (size_t i = 0; count == 0 && i + padding < 3; i++) {
+            buf_put_u8(out, (uint8_t)(bits >> (16 - (8 * i))));
+        }
+    }
+    return count == 0;
+}
+
+/* The encodings hex and escape are the two text forms of bytea. */
+static bool decode(struct sql_call *call)
+{
+    struct bytes text = sql_text_arg(call, 0);
+    struct bytes name = sql_text_arg(call, 1);
+    struct buf out = {0};
+    if (sql_chars_are(name, "base64")) {
+        if (!read_base64(text, &out)) {
+            sql_fail(call->context, "22023", "invalid base64 data");
+        }
+        return sql_return_buf(call, &out);
+    }
+    if (sql_chars_are(name, "hex")) {
+        buf_put(&out, "\\x", 2);
+    } else if (!sql_chars_are(name, "escape")) {
+        return fail_encoding(call, "hex, base64 and escape");
+    } else if (text.size >= 2 && memcmp(text.data, "\\x", 2) == 0) {
+        return sql_fail(call->context, "22P02", "invalid input syntax for type bytea");
+    }
+    buf_put_bytes(&out, text);
+    bool ok = sql_input(call->arena, SQL_BYTEA, buf_bytes(&out), &call->result);
+    buf_deinit(&out);
+    return ok;
+}
+
+static bool convert(struct sql_call *call)
+{
+    struct bytes data = sql_text_arg(call, 0);
+    struct bytes name = sql_text_arg(call, 1);
+    bool to_text = call->result_type == SQL_TEXT;
+    if (sql_chars_are(name, "UTF8") || sql_chars_are(name, "UTF-8")) {
+        return (!to_text || sql_check_encoding(call->context, data)) && sql_return_part(call, data);
+    }
+    if (!sql_chars_are(name, "LATIN1") && !sql_chars_are(name, "ISO-8859-1")) {
+        return fail_encoding(call, "UTF8 and LATIN1");
+    }
+    struct buf out = {0};
+    for (size_t at = 0; at < data.size && !sql_failed(call->context);) {
+        int32_t character = to_text ? data.data[at++] : sql_char_next(data, &at);
+        if (character == 0 || character > UINT8_MAX) {
+            sql_fail(call->context, character == 0 ? "22021" : "22P05",
+                     "the character U+%04X cannot be converted", (unsigned)character);
+        } else if (to_text) {
+            sql_char_put(&out, character);
+        } else {
+            buf_put_u8(&out, (uint8_t)character);
+        }
+    }
+    return sql_return_buf(call, &out);
+}
+
+static bool md5(struct sql_call *call)
+{
+    char digest[MD5_DIGEST_STRING_LENGTH];
+    struct bytes data = sql_text_arg(call, 0);
+    return sql_return_text(call, bytes_str(MD5Data(data.data, data.size, digest)));
+}
+
+/* 'variant' is the size of the digest. */
+static bool sha(struct sql_call *call)
+{
+    struct bytes data = sql_text_arg(call, 0);
+    size_t size = (size_t)call->function->variant;
+    uint8_t digest[SHA512_DIGEST_LENGTH];
+    SHA2_CTX state;
+    if (size == SHA256_DIGEST_LENGTH) {
+        SHA256Init(&state);
+        SHA256Update(&state, data.data, data.size);
+        SHA256Final(digest, &state);
+    } else if (size == SHA384_DIGEST_LENGTH) {
+        SHA384Init(&state);
+        SHA384Update(&state, data.data, data.size);
+        SHA384Final(digest, &state);
+    } else {
+        SHA512Init(&state);
+        SHA512Update(&state, data.data, data.size);
+        SHA512Final(digest, &state);
+    }
+    return sql_return_text(call, bytes_of(digest, size));
+}
+
+static bool to_hex(struct sql_call *call)
+{
+    uint64_t bits = (uint64_t)call->args[0].integer;
+    struct buf out = {0};
+    buf_printf(&out, "%" PRIx64, call->types[0] == SQL_INT4 ? (uint32_t)bits : bits);
+    return sql_return_buf(call, &out);
+}
+
+/* Reads a part, or replaces it by a third argument. 'variant' is its size in bits. */
+static bool access_part(struct sql_call *call)
+{
+    struct bytes data = sql_text_arg(call, 0);
+    int64_t width = call->function->variant;
+    int64_t index = call->args[1].integer;
+    int64_t count = (int64_t)data.size * 8 / width;
+    if (index < 0 || index >= count) {
+        return sql_fail(call->context, "2202E", "index %" PRId64 " out of valid range, 0..%" PRId64,
+                        index, count - 1);
+    }
+    int64_t at = index * width / 8;
+    int64_t shift = index * width % 8;
+    int64_t mask = (INT64_C(1) << width) - 1;
+    if (call->count == 2) {
+        return sql_return_integer(call, data.data[at] >> shift & mask);
+    }
+    int64_t value = call->args[2].integer;
+    if (width == 1 && (value & mask) != value) {
+        return sql_fail(call->context, "22023", "new bit must be 0 or 1");
+    }
+    uint8_t *copy = memcpy(sql_take(call->arena, data.size), data.data, data.size);
+    copy[at] = (uint8_t)((copy[at] & ~(mask << shift)) | (value & mask) << shift);
+    return sql_return_part(call, bytes_of(copy, data.size));
+}
+
+static bool bit_count(struct sql_call *call)
+{
+    struct bytes data = sql_text_arg(call, 0);
+    int64_t count = 0;
+    for (size_t i = 0; i < data.size; i++) {
+        count += __builtin_popcount(data.data[i]);
+    }
+    return sql_return_integer(call, count);
+}
+
+static const struct sql_function functions[] = {
+    {"encode", SQL_TEXT, {SQL_BYTEA, SQL_TEXT}, .call = encode},
+    {"decode", SQL_BYTEA, {SQL_TEXT, SQL_TEXT}, .call = decode},
+    {"convert_from", SQL_TEXT, {SQL_BYTEA, SQL_NAME}, .call = convert},
+    {"convert_to", SQL_BYTEA, {SQL_TEXT, SQL_NAME}, .call = convert},
+    {"md5", SQL_TEXT, {SQL_TEXT}, .call = md5},
+    {"md5", SQL_TEXT, {SQL_BYTEA}, .call = md5},
+    {"sha256", SQL_BYTEA, {SQL_BYTEA}, sha, .variant = SHA256_DIGEST_LENGTH},
+    {"sha384", SQL_BYTEA, {SQL_BYTEA}, sha, .variant = SHA384_DIGEST_LENGTH},
+    {"sha512", SQL_BYTEA, {SQL_BYTEA}, sha, .variant = SHA512_DIGEST_LENGTH},
+    {"to_hex", SQL_TEXT, {SQL_INT4}, .call = to_hex},
+    {"to_hex", SQL_TEXT, {SQL_INT8}, .call = to_hex},
+    {"get_byte", SQL_INT4, {SQL_BYTEA, SQL_INT4}, access_part, .variant = 8},
+    {"get_bit", SQL_INT4, {SQL_BYTEA, SQL_INT8}, access_part, .variant = 1},
+    {"set_byte", SQL_BYTEA, {SQL_BYTEA, SQL_INT4, SQL_INT4}, access_part, .variant = 8},
+    {"set_bit", SQL_BYTEA, {SQL_BYTEA, SQL_INT8, SQL_INT4}, access_part, .variant = 1},
+    {"bit_count", SQL_INT8, {SQL_BYTEA}, .call = bit_count},
+};
+
+const struct sql_function_set sql_binary_functions = {functions, SQL_COUNT(functions)};
