@@ -95,6 +95,13 @@ bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char
     return true;
 }
 
+void sql_portal_close_all(struct sql_session *s)
+{
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        portal->closed = true;
+    }
+}
+
 void sql_portal_sweep(struct sql_session *s)
 {
     for (struct sql_portal **at = &s->portals; *at != NULL;) {
@@ -252,6 +259,17 @@ bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch 
     x->row_count += count;
     *out = (struct sql_batch){count, portal->vectors};
     return true;
+}
+
+bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to)
+{
+    if (!sql_failed(&portal->context)) {
+        return true;
+    }
+    to->error = portal->context.error;
+    to->error.position = 0; /* it counts in another text */
+    portal->closed = true;
+    return false;
 }
 
 void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE])

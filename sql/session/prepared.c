@@ -105,6 +105,20 @@ const struct sql_query *sql_binding_statement(struct sql_binding *b,
     return query;
 }
 
+void sql_binding_copy_columns(struct sql_binding *b, const struct sql_column *columns, size_t count)
+{
+    if (columns == NULL) {
+        return;
+    }
+    struct sql_column *copy = sql_new(b->arena, count, sizeof *copy);
+    for (size_t i = 0; i < count; i++) {
+        copy[i] = columns[i];
+        copy[i].name = sql_string(b->arena, bytes_str(columns[i].name));
+    }
+    b->columns = copy;
+    b->column_count = count;
+}
+
 /* Takes the reference to the catalog. The result may hold an error. */
 static struct sql_bound *bind_to(struct sql_session *s, const struct sql_prepared *p,
                                  struct catalog *catalog)

@@ -114,6 +114,10 @@ struct sql_script *sql_script_parse(struct sql_session *s, struct sql_context *c
 void sql_script_unref(struct sql_script *script);
 void sql_bound_unref(struct sql_bound *bound); /* NULL is fine */
 
+/* Gives a statement the result of another one, whose plan it may outlive. 'columns' may be NULL. */
+void sql_binding_copy_columns(struct sql_binding *b, const struct sql_column *columns,
+                              size_t count);
+
 /* One reference, the caller's. */
 struct sql_prepared *sql_prepared_new(struct sql_script *script, const struct sql_parsed *parsed,
                                       const enum sql_type *types, size_t type_count);
@@ -137,10 +141,13 @@ void sql_portal_free(struct sql_portal *portal);
 /* Passes the portal to the session, under that name. On failure the caller keeps it. */
 bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char *name);
 struct sql_portal *sql_portal_find(struct sql_session *s, const char *name);
+void sql_portal_close_all(struct sql_session *s);
 void sql_portal_sweep(struct sql_session *s); /* frees the closed portals */
 bool sql_portal_start(struct sql_portal *portal);
 /* The next rows, at most 'wanted'. False: the end, or an error. */
 bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch *out);
+/* Passes the error of a portal to the statement that reads it, and closes it. True: it has none. */
+bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to);
 void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE]);
 
 static inline struct sql_portal *sql_portal_of(struct sql_execution *x)

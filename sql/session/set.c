@@ -211,9 +211,7 @@ static void run_discard_all(struct sql_execution *x)
         sql_fail(x->context, "25001", "DISCARD ALL cannot run inside a transaction block");
         return;
     }
-    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
-        portal->closed = true;
-    }
+    sql_portal_close_all(s);
     sql_prepared_remove(s, NULL);
     sql_variables_reset_all(s->variables);
     sql_session_apply_variables(s);

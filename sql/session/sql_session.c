@@ -200,9 +200,7 @@ void sql_session_close(struct sql_session *s)
     if (s == NULL) {
         return;
     }
-    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
-        portal->closed = true;
-    }
+    sql_portal_close_all(s);
     sql_portal_sweep(s);
     sql_prepared_remove(s, NULL);
     sql_transaction_close(s->transaction);

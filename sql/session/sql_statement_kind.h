@@ -100,6 +100,12 @@ extern const struct sql_statement_set sql_database_statements;
 extern const struct sql_statement_set sql_create_table_statements;
 extern const struct sql_statement_set sql_insert_statements;
 extern const struct sql_statement_set sql_variable_statements;
+extern const struct sql_statement_set sql_alter_table_statements;
+extern const struct sql_statement_set sql_drop_table_statements;
+extern const struct sql_statement_set sql_copy_statements;
+extern const struct sql_statement_set sql_cluster_statements;
+extern const struct sql_statement_set sql_prepare_statements;
+extern const struct sql_statement_set sql_cursor_statements;
 
 struct sql_parsed {
     const struct sql_statement_kind *kind;

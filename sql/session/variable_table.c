@@ -175,6 +175,8 @@ static bool read_zone(struct sql_context *c, const struct sql_variable_definitio
 
 static const struct sql_variable_definition definitions[] = {
     {"application_name", "", read_label, NULL, true, "The name of the client program."},
+    {"atomic_copy", "on", read_bool, NULL, false,
+     "Whether COPY FROM is one transaction. If off, it commits in batches and has no size limit."},
     {"bytea_output", "hex", read_choice, "hex", false, "The output format of bytea."},
     {"check_function_bodies", "on", read_bool, NULL, false, NO_EFFECT},
     {"client_encoding", "UTF8", read_encoding, "UTF8|SQL_ASCII", true,

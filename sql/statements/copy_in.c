@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs COPY FROM STDIN: the client's data goes through a reader into a row writer.
+ *
+ * The rows belong to the transaction, so all of them are stored or none. With the setting
+ * atomic_copy off, each batch of rows is committed as it is complete, and the size has no limit. */
+#include <inttypes.h>
+
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_session.h"
+#include "sql/statements/copy_statement.h"
+#include "sql/types/sql_binary.h"
+
+enum { BATCH_SIZE = 3 * LIMIT_MIB, QUOTED_SIZE_MAX = 100 };
+
+struct copy_in {
+    struct sql_execution *x;
+    const struct copy_plan *plan;
+    struct sql_copy_reader reader;
+    struct sql_row_writer *writer;
+    bool awaits_header;
+    bool forces_nulls;  /* FORCE_NULL or FORCE_NOT_NULL names a column */
+    const char *column; /* of the error, or NULL */
+    bool in_batches;
+    uint64_t size_committed;
+    uint64_t rows_committed;
+    uint64_t line_committed; /* on which the last committed row begins */
+};
+
+static bool match_header(struct copy_in *in)
+{
+    const struct sql_copy_reader *r = &in->reader;
+    const struct sql_targets *targets = &in->plan->targets;
+    if (r->field_count != targets->count) {
+        return sql_fail(in->x->context, "22P04",
+                        "wrong number of fields in header line: got %zu, expected %zu",
+                        r->field_count, targets->count);
+    }
+    for (size_t i = 0; i < targets->count; i++) {
+        struct bytes got = r->fields[i].text;
+        if (!bytes_equal(got, bytes_str(targets->columns[i].name))) {
+            return sql_fail(
+                in->x->context, "22P04",
+                "column name mismatch in header line field %zu: got \"%.*s\", expected \"%s\"",
+                i + 1, (int)(got.size < QUOTED_SIZE_MAX ? got.size : QUOTED_SIZE_MAX),
+                (const char *)got.data, targets->columns[i].name);
+        }
+    }
+    return true;
+}
+
+static bool fail_field_count(struct copy_in *in)
+{
+    struct sql_context *c = in->x->context;
+    const struct sql_targets *targets = &in->plan->targets;
+    size_t count = in->reader.field_count;
+    if (count < targets->count) {
+        sql_fail(c, "22P04", "missing data for column \"%s\"", targets->columns[count].name);
+    } else {
+        sql_fail(c, "22P04", "extra data after last expected column");
+    }
+    sql_hint(c,
+             "The line has %zu field%s for %zu columns. Check FORMAT, DELIMITER and the columns.",
+             count, count == 1 ? "" : "s", targets->count);
+    return false;
+}
+
+static void force_nulls(struct copy_in *in)
+{
+    const struct copy_plan *plan = in->plan;
+    for (size_t i = 0; i < plan->targets.count; i++) {
+        struct sql_copy_field *field = &in->reader.fields[i];
+        field->null = field->null ? !plan->forced[COPY_FORCE_NOT_NULL][i]
+                                  : plan->forced[COPY_FORCE_NULL][i] &&
+                                        bytes_equal(field->text, plan->format.null);
+    }
+}
+
+static bool put_binary(struct copy_in *in, size_t index, struct bytes data)
+{
+    enum sql_type type = in->plan->targets.columns[index].type;
+    union sql_value value;
+    return sql_binary_input(sql_row_writer_scratch(in->writer), type, data, &value) &&
+           sql_row_writer_put(in->writer, index, type, value);
+}
+
+static bool write_row(struct copy_in *in)
+{
+    const struct sql_targets *targets = &in->plan->targets;
+    bool binary = in->plan->format.encoding == SQL_COPY_BINARY;
+    if (in->reader.field_count != targets->count) {
+        return fail_field_count(in);
+    }
+    if (in->forces_nulls) {
+        force_nulls(in);
+    }
+    for (size_t i = 0; i < targets->count; i++) {
+        const struct sql_copy_field *field = &in->reader.fields[i];
+        bool ok = false;
+        if (field->null) {
+            ok = sql_row_writer_put_null(in->writer, i);
+        } else {
+            ok = binary ? put_binary(in, i, field->text)
+                        : sql_row_writer_put_text(in->writer, i, field->text);
+        }
+        if (!ok) {
+            in->column = targets->columns[i].name;
+            return false;
+        }
+    }
+    return sql_row_writer_end_row(in->writer);
+}
+
+static bool commit_batch(struct copy_in *in)
+{
+    if (!sql_transaction_finish(in->x->transaction, in->x->context)) {
+        return false;
+    }
+    in->size_committed = sql_row_writer_size(in->writer);
+    in->rows_committed = sql_row_writer_row_count(in->writer);
+    in->line_committed = in->reader.line;
+    return true;
+}
+
+static void write_rows(struct copy_in *in)
+{
+    bool ok = sql_continue(in->x->context);
+    while (ok && sql_copy_reader_next(&in->reader)) {
+        if (in->awaits_header) {
+            in->awaits_header = false;
+            ok = in->plan->header != COPY_MATCHING_HEADER || match_header(in);
+            continue;
+        }
+        ok = write_row(in) && (!in->in_batches ||
+                               sql_row_writer_size(in->writer) - in->size_committed < BATCH_SIZE ||
+                               commit_batch(in));
+    }
+}
+
+static void read_data(struct copy_in *in, const struct sql_client *client)
+{
+    struct sql_context *c = in->x->context;
+    enum sql_copy_input input = SQL_COPY_DATA;
+    while (input == SQL_COPY_DATA && !sql_failed(c)) {
+        struct bytes data = bytes_str("");
+        input = client->copy_read(client->self, &data);
+        if (input == SQL_COPY_DATA) {
+            sql_copy_reader_feed(&in->reader, data);
+        } else if (input == SQL_COPY_DONE) {
+            sql_copy_reader_end(&in->reader);
+        } else if (sql_continue(c)) {
+            sql_fail(c, "57014", "COPY from stdin failed: %.*s",
+                     (int)(data.size < QUOTED_SIZE_MAX ? data.size : QUOTED_SIZE_MAX),
+                     data.size > 0 ? (const char *)data.data : "");
+        }
+        write_rows(in);
+    }
+    (void)(sql_row_writer_finish(in->writer) && in->in_batches && commit_batch(in));
+}
+
+static void explain_error(struct copy_in *in)
+{
+    struct sql_context *c = in->x->context;
+    struct buf where = {0};
+    buf_printf(&where, "COPY %s, line %" PRIu64, in->plan->targets.table->name, in->reader.line);
+    if (in->column != NULL) {
+        buf_printf(&where, ", column %s", in->column);
+    }
+    if (in->rows_committed > 0) {
+        buf_printf(&where, "; %" PRIu64 " rows up to line %" PRIu64 " are stored",
+                   in->rows_committed, in->line_committed);
+    }
+    in->x->where = sql_string(in->x->arena, buf_bytes(&where));
+    buf_deinit(&where);
+    if (strcmp(c->error.state, "54000") == 0 && strstr(c->error.message, "transaction") != NULL) {
+        sql_hint(c, "No row was stored. Split the data, or run SET atomic_copy = off to let COPY "
+                    "commit its rows in batches.");
+    } else if (in->column != NULL && in->reader.line == 1 && c->error.hint[0] == 0 &&
+               in->plan->format.encoding != SQL_COPY_BINARY) {
+        sql_hint(c, "If the first line names the columns, add the option HEADER.");
+    }
+}
+
+void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
+{
+    const struct sql_client *client = sql_session_client(x->session);
+    struct copy_in in = {.x = x, .plan = plan, .awaits_header = plan->header != COPY_NO_HEADER};
+    in.in_batches = strcmp(sql_session_setting(x->session, "atomic_copy"), "off") == 0 &&
+                    sql_transaction_status(x->transaction) == 'I';
+    for (size_t i = 0; i < plan->targets.count; i++) {
+        in.forces_nulls |= plan->forced[COPY_FORCE_NULL][i] || plan->forced[COPY_FORCE_NOT_NULL][i];
+    }
+    if (!client->copy_begin(client->self, true, plan->format.encoding == SQL_COPY_BINARY,
+                            plan->targets.count)) {
+        sql_fail_without_client(x->context);
+        return;
+    }
+    sql_copy_reader_init(&in.reader, x->context, &plan->format, plan->targets.count);
+    in.writer = sql_row_writer_open(x->context, x->transaction, &plan->targets);
+    read_data(&in, client);
+    if (sql_failed(x->context)) {
+        explain_error(&in);
+    }
+    x->row_count = sql_row_writer_row_count(in.writer);
+    sql_row_writer_close(in.writer);
+    sql_copy_reader_deinit(&in.reader);
+}

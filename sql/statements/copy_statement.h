@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tree and the plan of COPY. copy.c makes them, and copy_in.c and copy_out.c run them. */
+#ifndef TIDEMARK_SQL_STATEMENTS_COPY_STATEMENT_H
+#define TIDEMARK_SQL_STATEMENTS_COPY_STATEMENT_H
+
+#include "sql/session/sql_statement_kind.h"
+#include "sql/statements/sql_copy_reader.h"
+#include "sql/statements/sql_row_writer.h"
+
+enum copy_header { COPY_NO_HEADER, COPY_HEADER, COPY_MATCHING_HEADER };
+enum copy_force { COPY_FORCE_QUOTE, COPY_FORCE_NOT_NULL, COPY_FORCE_NULL, COPY_FORCE_COUNT };
+
+struct copy_plan {
+    struct sql_copy_format format;
+    enum copy_header header;
+    const bool *forced[COPY_FORCE_COUNT]; /* for each column */
+    struct sql_targets targets;           /* COPY FROM */
+    const struct sql_query *query;        /* COPY TO */
+};
+
+void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan);
+void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan);
+
+#endif
