@@ -17,6 +17,7 @@ from datetime import datetime, timedelta, timezone
 from nodes import WAIT_SECONDS, Cluster, Failure
 
 TABLE = "demo.rows"
+SETTING, SETTING_VALUE = "ts.wal.checkpoint_interval", "10m"
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 ENDS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
@@ -80,15 +81,45 @@ def epoch_ns(text):
     return (stamp - EPOCH) // timedelta(microseconds=1) * 1000
 
 
+def quoted(name):
+    return '"' + name.replace('"', '""') + '"'
+
+
+def query(cluster, statement, *flags):
+    done = cluster.run("sql", "--format", "csv", "-e", statement, *flags)
+    return list(csv.reader(done.stdout.splitlines()))[1:]
+
+
+def show_statement(cluster, statement):
+    say(f"sql> {statement}")
+    say(cluster.run("sql", "--format", "table", "-e", statement).stdout.rstrip())
+
+
+def show_summary(cluster, names, tags):
+    values = [quoted(n) for n in names[1:] if n not in tags]
+    columns = ["count(*)", *(f"{f}({v})" for v in values[:1] for f in ("min", "max"))]
+    show_statement(
+        cluster,
+        f"SELECT time_bucket('1 day', {quoted(names[0])}) AS day, {', '.join(columns)} "
+        f"FROM {TABLE} GROUP BY day ORDER BY day LIMIT 3",
+    )
+
+
+def check_setting(cluster):
+    for i, endpoint in enumerate(cluster.clients):
+        shown = query(cluster, f"SHOW CLUSTER SETTING {SETTING}", "--endpoints", endpoint)
+        if shown != [[SETTING_VALUE]]:
+            raise Failure(f"n{i + 1} shows {SETTING} as {shown}")
+    say(f"every node shows {SETTING} = {SETTING_VALUE}")
+
+
 def compare(cluster, path, names, tags):
     expected = last_values(path, names, tags)
-    table = json.loads(cluster.run("table", "describe", TABLE, "--format", "json").stdout)
-    unit = 10 ** (9 - table["precision"])
-    done = cluster.run("scan", TABLE, "--format", "csv", "--time-format", "epoch")
+    others = [quoted(n) for n in (*tags, *(n for n in names[1:] if n not in tags))]
+    columns = ", ".join([f"epoch_ns({quoted(names[0])})", *others])
     found = {}
-    for row in csv.DictReader(done.stdout.splitlines()):
-        key = (int(row[names[0]]) * unit, *(row[t] for t in tags))
-        found[key] = [row[n] for n in names[1:] if n not in tags]
+    for time, *row in query(cluster, f"SELECT {columns} FROM {TABLE}"):
+        found[(int(time), *row[: len(tags)])] = row[len(tags) :]
     wrong = 0
     for key, values in expected.items():
         have = found.get((epoch_ns(key[0]), *key[1:]))
@@ -195,6 +226,10 @@ def show(cluster, path):
     cluster.start_all()
     say(cluster.run("status", "--format", "table").stdout)
 
+    step("a setting is changed while the nodes run")
+    show_statement(cluster, f"SET CLUSTER SETTING {SETTING} = '{SETTING_VALUE}'")
+    check_setting(cluster)
+
     step(f"import of {rows} rows, the leader is killed meanwhile")
     killed, summary = import_with_kill(cluster, path, tags, rows)
     cluster.start(killed)
@@ -209,6 +244,9 @@ def show(cluster, path):
         raise Failure(f"{wrong} rows are missing or have another value")
     say("every value is the last one acknowledged")
 
+    step("a query")
+    show_summary(cluster, names, tags)
+
     step("a damaged log")
     show_repair(cluster)
 
@@ -221,6 +259,7 @@ def show(cluster, path):
     expected, found, wrong = compare(cluster, path, names, tags)
     if found != expected or wrong != 0:
         raise Failure(f"{wrong} rows are missing or have another value")
+    check_setting(cluster)
     say(f"{found} rows are there, nothing was lost")
 
 

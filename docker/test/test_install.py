@@ -97,7 +97,7 @@ class Container:
         # These functions need PCRE2, utf8proc and tzdata.
         self.expect("tidemark sql --format csv -e \"SELECT upper('é') ~ '^É' AS a, "
                     "'2026-01-01 00:00Z'::timestamptz AT TIME ZONE 'Asia/Tokyo' AS b\" | tail -n 1",
-                    "t,2026-01-01 09:00:00")
+                    "true,2026-01-01 09:00:00")
         say(f"the scan returns all {len(wanted)} rows with their values")
 
 
