@@ -122,7 +122,7 @@ const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement
         .column_count = p->explain ? 1 : p->outputs.count,
         .parameter_types = b.parameters,
         .parameter_count = b.parameter_count,
-        .reads_tables = p->tables.count > 0,
+        .reads_tables = p->tables.count > 0 || p->reads_catalog,
         .program = p,
     };
     p->arena = NULL;

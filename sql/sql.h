@@ -55,7 +55,7 @@ struct sql_query {
     size_t column_count;
     const enum sql_type *parameter_types; /* a parameter that nothing constrains is text */
     size_t parameter_count;
-    bool reads_tables; /* stored ones: the cursor needs a view */
+    bool reads_tables; /* stored ones, or their descriptions: the cursor needs a view */
     const struct sql_program *program;
 };
 

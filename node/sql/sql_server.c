@@ -2,7 +2,9 @@
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): gettid() */
 #include "node/sql/sql_server.h"
 
+#include <netdb.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -36,6 +38,8 @@ static const struct sql_ending blocks_snapshot = {
 static const struct sql_ending old_view = {
     "72000", "terminating connection because its snapshot is old and holds too much memory",
     "Keep transactions short, read results faster, or request less data."};
+static const struct sql_ending terminated = {
+    "57P01", "terminating connection due to administrator command", NULL};
 static const struct sql_ending client_gone = {"08006", "the client has closed the connection",
                                               NULL};
 
@@ -65,6 +69,7 @@ struct sql_server {
     uint16_t port;
     struct sql_gateway gateway;
     struct sql_memory_pool memory;
+    struct sql_activities *activities;
     struct sql_id_pool ids;
     struct sql_protocol_counters counters;
 
@@ -119,6 +124,23 @@ static void cancel(void *owner, uint32_t process_id, uint32_t secret)
         }
     }
     pthread_mutex_unlock(&s->mutex);
+}
+
+static bool signal_connection(void *owner, int32_t process_id, bool terminate)
+{
+    struct sql_server *s = owner;
+    struct connection *c;
+    pthread_mutex_lock(&s->mutex);
+    for (c = LIST_FIRST(&s->connections); c != NULL && c->process_id != (uint32_t)process_id;) {
+        c = LIST_NEXT(c, entry);
+    }
+    if (c != NULL && terminate) {
+        sql_protocol_end(c->protocol, &terminated, true);
+    } else if (c != NULL) {
+        sql_protocol_cancel(c->protocol);
+    }
+    pthread_mutex_unlock(&s->mutex);
+    return c != NULL;
 }
 
 static const char *interruption(void *owner)
@@ -206,6 +228,23 @@ static void on_wake(void *owner)
     sql_gateway_serve(&s->gateway);
 }
 
+static struct sql_endpoint endpoint_of(int fd, bool of_peer)
+{
+    struct sql_endpoint end = {0};
+    struct sockaddr_storage address = {0};
+    struct sockaddr *generic = (struct sockaddr *)&address;
+    socklen_t size = sizeof address;
+    char port[sizeof "65535"];
+    if ((of_peer ? getpeername(fd, generic, &size) : getsockname(fd, generic, &size)) != 0 ||
+        address.ss_family == AF_UNIX ||
+        getnameinfo(generic, size, end.address, sizeof end.address, port, sizeof port,
+                    NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
+        return (struct sql_endpoint){0};
+    }
+    end.port = (uint16_t)strtoul(port, NULL, 10);
+    return end;
+}
+
 static void open_protocol(struct connection *c)
 {
     struct sql_server *s = c->server;
@@ -229,6 +268,9 @@ static void open_protocol(struct connection *c)
         .cancel = cancel,
     };
     options.backend.process_id = (int32_t)c->process_id;
+    options.backend.activities = s->activities;
+    options.backend.client = endpoint_of(c->fd, true);
+    options.backend.server = endpoint_of(c->fd, false);
     c->protocol = sql_protocol_open(&options);
 }
 
@@ -363,6 +405,7 @@ static void on_closed(void *owner)
     struct sql_server *s = owner;
     pthread_mutex_destroy(&s->mutex);
     pthread_mutex_destroy(&s->ids.mutex);
+    sql_activities_close(s->activities);
     mem_free(s);
 }
 
@@ -375,6 +418,7 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     rv |= pthread_mutex_init(&s->ids.mutex, NULL);
     CHECK(rv == 0);
     LIST_INIT(&s->connections);
+    s->activities = sql_activities_open(io_wall_us(options->io) * 1000, signal_connection, s);
     net_loop_init(&s->loop, options->loop, on_closed, s);
     net_wake_init(&s->wake, &s->loop, on_wake, s);
     net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);

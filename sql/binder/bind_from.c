@@ -62,6 +62,8 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     }
     if (t != NULL) {
         sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
+    } else {
+        b->program->reads_catalog |= sql_virtual_reads_catalog(plan->virtual);
     }
     return (struct sql_result){plan, plan->defined};
 }

@@ -287,4 +287,4 @@ static const struct sql_virtual_table tables[] = {
      NULL},
 };
 
-const struct sql_virtual_set sql_empty_tables = {tables, SQL_COUNT(tables)};
+const struct sql_virtual_set sql_empty_tables = {tables, SQL_COUNT(tables), false};

@@ -1,10 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables of pg_catalog that describe tables, their columns and their primary keys. */
+/* The tables of pg_catalog that describe databases, tables, columns and primary keys. */
 #include "base/duration.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_procedure.h"
 
 enum { BLOCK_SIZE = 8192 }; /* the unit of relpages */
+
+static void fill_database(struct sql_row *r)
+{
+    const char *name = NULL;
+    for (size_t position = 0; (name = sql_database_next(r->context, &position)) != NULL;) {
+        sql_row_integer(r, "oid", sql_database_oid(name));
+        sql_row_text(r, "datname", name);
+        sql_row_add(r);
+    }
+}
 
 /* Like the statistics of PostgreSQL, these figures lag: they are those of the last checkpoint. */
 static void set_storage(struct sql_row *r, const struct table *t)
@@ -206,6 +216,12 @@ static const char statistics_columns[] =
     "autovacuum_count:int8 analyze_count:int8 autoanalyze_count:int8";
 
 static const struct sql_virtual_table tables[] = {
+    {"pg_database", 1262, 'r',
+     "oid:oid datname:name datdba:oid=10 encoding:int4=6 datlocprovider:char=c "
+     "datistemplate:bool=f datallowconn:bool=t datconnlimit:int4=-1 datfrozenxid:oid=0 "
+     "datminmxid:oid=0 dattablespace:oid=1663 datcollate:text=C.UTF-8 datctype:text=C.UTF-8 "
+     "daticulocale:text datcollversion:text datacl:_text",
+     fill_database},
     {"pg_class", 1259, 'r',
      "oid:oid relname:name relnamespace:oid reltype:oid=0 reloftype:oid=0 relowner:oid=10 "
      "relam:oid=0 relfilenode:oid=0 reltablespace:oid=0 relpages:int4=0 reltuples:float4=-1 "
@@ -254,4 +270,4 @@ static const struct sql_virtual_table tables[] = {
     {"pg_stat_user_tables", 12161, 'v', statistics_columns, fill_statistics},
 };
 
-const struct sql_virtual_set sql_relation_tables = {tables, SQL_COUNT(tables)};
+const struct sql_virtual_set sql_relation_tables = {tables, SQL_COUNT(tables), true};

@@ -1,17 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables of pg_catalog that describe databases, schemas, roles and the session. */
+/* The tables of pg_catalog that describe schemas, roles, settings and time zones. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/types/sql_time.h"
-
-static void fill_database(struct sql_row *r)
-{
-    const char *name = NULL;
-    for (size_t position = 0; (name = sql_database_next(r->context, &position)) != NULL;) {
-        sql_row_integer(r, "oid", sql_database_oid(name));
-        sql_row_text(r, "datname", name);
-        sql_row_add(r);
-    }
-}
 
 static void fill_namespace(struct sql_row *r)
 {
@@ -46,35 +36,19 @@ static const char *type_of_setting(const char *value)
 static void fill_settings(struct sql_row *r)
 {
     const struct sql_settings *s = r->context->settings;
-    const char *name = NULL;
-    for (size_t i = 0; s->setting_name != NULL && (name = s->setting_name(s->session, i)) != NULL;
-         i++) {
-        const char *value = s->setting(s->session, name);
-        sql_row_text(r, "name", name);
+    struct sql_setting_info info;
+    for (size_t i = 0; s->setting_at != NULL && s->setting_at(i, &info); i++) {
+        const char *value = s->setting(s->session, info.name);
+        bool changed = !info.read_only && strcmp(value, info.initial) != 0;
+        sql_row_text(r, "name", info.name);
         sql_row_text(r, "setting", value);
-        sql_row_text(r, "vartype", value != NULL ? type_of_setting(value) : NULL);
+        sql_row_text(r, "short_desc", info.description);
+        sql_row_text(r, "context", info.read_only ? "internal" : "user");
+        sql_row_text(r, "vartype", type_of_setting(value));
+        sql_row_text(r, "source", changed ? "session" : "default");
+        sql_row_text(r, "boot_val", info.read_only ? value : info.initial);
         sql_row_add(r);
     }
-}
-
-static void fill_activity(struct sql_row *r)
-{
-    const struct sql_settings *s = r->context->settings;
-    sql_row_integer(r, "datid", sql_database_oid(s->database));
-    sql_row_text(r, "datname", s->database);
-    sql_row_integer(r, "pid", s->process_id);
-    sql_row_text(r, "usename", s->user);
-    sql_row_text(r, "application_name",
-                 s->setting != NULL ? s->setting(s->session, "application_name") : NULL);
-    sql_row_integer(r, "xact_start", s->now);
-    sql_row_text(r, "backend_type", "client backend");
-    sql_row_add(r);
-}
-
-static void fill_ssl(struct sql_row *r)
-{
-    sql_row_integer(r, "pid", r->context->settings->process_id);
-    sql_row_add(r);
 }
 
 static bool add_zone(void *row, const struct time_zone *zone)
@@ -107,12 +81,6 @@ static const char user_columns[] =
     "usebypassrls:bool=f passwd:text valuntil:timestamptz useconfig:_text";
 
 static const struct sql_virtual_table tables[] = {
-    {"pg_database", 1262, 'r',
-     "oid:oid datname:name datdba:oid=10 encoding:int4=6 datlocprovider:char=c "
-     "datistemplate:bool=f datallowconn:bool=t datconnlimit:int4=-1 datfrozenxid:oid=0 "
-     "datminmxid:oid=0 dattablespace:oid=1663 datcollate:text=C.UTF-8 datctype:text=C.UTF-8 "
-     "daticulocale:text datcollversion:text datacl:_text",
-     fill_database},
     {"pg_namespace", 2615, 'r', "oid:oid nspname:name nspowner:oid=10 nspacl:_text",
      fill_namespace},
     {"pg_tablespace", 1213, 'r',
@@ -135,17 +103,6 @@ static const struct sql_virtual_table tables[] = {
      "context:text vartype:text source:text min_val:text max_val:text enumvals:_text "
      "boot_val:text reset_val:text sourcefile:text sourceline:int4 pending_restart:bool=f",
      fill_settings},
-    {"pg_stat_activity", 12222, 'v',
-     "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
-     "application_name:text client_addr:text client_hostname:text client_port:int4 "
-     "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
-     "state_change:timestamptz wait_event_type:text wait_event:text state:text=active "
-     "backend_xid:oid backend_xmin:oid query_id:int8 query:text backend_type:text",
-     fill_activity},
-    {"pg_stat_ssl", 12249, 'v',
-     "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
-     "client_serial:numeric issuer_dn:text",
-     fill_ssl},
     {"pg_timezone_names", 12126, 'v', "name:text abbrev:text utc_offset:interval is_dst:bool",
      fill_zones},
     /* Grafana groups with time_bucket(), which is pushed down, only if it finds this row. */
@@ -155,4 +112,4 @@ static const struct sql_virtual_table tables[] = {
      sql_row_add},
 };
 
-const struct sql_virtual_set sql_server_tables = {tables, SQL_COUNT(tables)};
+const struct sql_virtual_set sql_server_tables = {tables, SQL_COUNT(tables), false};

@@ -3,11 +3,15 @@
  *
  * The size of a table is that of its compressed blocks, plus the fixed part of its rows that are
  * still in memory. The size of its index is that of its series' keys and tags. */
+#include <ctype.h>
 #include <inttypes.h>
+#include <strings.h>
 
 #include "sql/catalog/sql_class.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/functions/sql_function.h"
+#include "sql/types/sql_numeric.h"
+#include "sql/types/sql_text.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/series.h"
 
@@ -34,6 +38,13 @@ static bool relation_size(struct sql_call *call)
     }
     call->result.integer = k.stored != NULL ? size_of(call->context, k.stored, parts) : 0;
     return !sql_failed(call->context);
+}
+
+/* A relation has no forks but the main one. */
+static bool fork_size(struct sql_call *call)
+{
+    call->result.integer = 0;
+    return !bytes_equal(*call->args[1].text, bytes_str("main")) || relation_size(call);
 }
 
 /* 'database' NULL: all. */
@@ -70,10 +81,38 @@ static bool tablespace_size(struct sql_call *call)
     return sum_sizes(call, NULL);
 }
 
+static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
+
+static bool size_bytes(struct sql_call *call)
+{
+    char *text = sql_string(call->arena, *call->args[0].text);
+    size_t end = strlen(text);
+    while (end > 0 && text[end - 1] == ' ') {
+        text[--end] = 0;
+    }
+    while (end > 0 && isalpha((uint8_t)text[end - 1])) {
+        end--;
+    }
+    size_t unit = 0;
+    while (text[end] != 0 && strcasecmp(text + end, units[unit]) != 0) {
+        if (++unit == SQL_COUNT(units)) {
+            sql_fail(call->context, "22023", "invalid size: \"%.100s\"", text);
+            sql_hint(call->context, "The units are bytes, kB, MB, GB, TB and PB.");
+            return false;
+        }
+    }
+    if (!sql_input(call->arena, SQL_NUMERIC, bytes_of(text, end), &call->result)) {
+        return false;
+    }
+    call->result.numeric =
+        sql_numeric_multiply(call->arena, call->result.numeric,
+                             sql_numeric_of(call->arena, INT64_C(1) << (10 * unit), 0));
+    return sql_cast(call->arena, SQL_NUMERIC, SQL_INT8, &call->result);
+}
+
 /* Takes the first unit in which the size, rounded half away from zero, is below 10240. */
 static bool size_pretty(struct sql_call *call)
 {
-    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB", "PB"};
     union sql_value value = call->args[0];
     if (!sql_cast(call->arena, call->types[0], SQL_INT8, &value)) {
         return false;
@@ -91,17 +130,40 @@ static bool size_pretty(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"pg_relation_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_ROWS},
-    {"pg_table_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_ROWS},
-    {"pg_indexes_size", SQL_INT8, {SQL_REGCLASS}, relation_size, .variant = OF_INDEX},
+    {"pg_relation_size",
+     SQL_INT8,
+     {SQL_REGCLASS},
+     relation_size,
+     SQL_READS_CATALOG,
+     .variant = OF_ROWS},
+    {"pg_relation_size",
+     SQL_INT8,
+     {SQL_REGCLASS, SQL_TEXT},
+     fork_size,
+     SQL_READS_CATALOG,
+     .variant = OF_ROWS},
+    {"pg_table_size",
+     SQL_INT8,
+     {SQL_REGCLASS},
+     relation_size,
+     SQL_READS_CATALOG,
+     .variant = OF_ROWS},
+    {"pg_indexes_size",
+     SQL_INT8,
+     {SQL_REGCLASS},
+     relation_size,
+     SQL_READS_CATALOG,
+     .variant = OF_INDEX},
     {"pg_total_relation_size",
      SQL_INT8,
      {SQL_REGCLASS},
      relation_size,
+     SQL_READS_CATALOG,
      .variant = OF_ROWS | OF_INDEX},
-    {"pg_database_size", SQL_INT8, {SQL_NAME}, .call = database_size},
-    {"pg_database_size", SQL_INT8, {SQL_OID}, .call = database_size},
-    {"pg_tablespace_size", SQL_INT8, {SQL_OID}, .call = tablespace_size},
+    {"pg_database_size", SQL_INT8, {SQL_NAME}, database_size, .flags = SQL_READS_CATALOG},
+    {"pg_database_size", SQL_INT8, {SQL_OID}, database_size, .flags = SQL_READS_CATALOG},
+    {"pg_tablespace_size", SQL_INT8, {SQL_OID}, tablespace_size, .flags = SQL_READS_CATALOG},
+    {"pg_size_bytes", SQL_INT8, {SQL_TEXT}, .call = size_bytes},
     {"pg_size_pretty", SQL_TEXT, {SQL_INT8}, .call = size_pretty},
     {"pg_size_pretty", SQL_TEXT, {SQL_NUMERIC}, .call = size_pretty},
 };

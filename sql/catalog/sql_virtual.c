@@ -6,8 +6,8 @@
 #include "sql/types/sql_text.h"
 
 static const struct sql_virtual_set *const sets[] = {
-    &sql_relation_tables,    &sql_type_tables,  &sql_server_tables,
-    &sql_information_tables, &sql_empty_tables,
+    &sql_relation_tables,    &sql_type_tables,     &sql_server_tables,
+    &sql_information_tables, &sql_activity_tables, &sql_empty_tables,
 };
 
 const struct sql_virtual_table *sql_virtual_table_at(size_t index)
@@ -18,6 +18,18 @@ const struct sql_virtual_table *sql_virtual_table_at(size_t index)
         }
     }
     return NULL;
+}
+
+bool sql_virtual_reads_catalog(const struct sql_virtual_table *v)
+{
+    for (size_t i = 0; i < SQL_COUNT(sets); i++) {
+        for (size_t j = 0; sets[i]->reads_catalog && j < sets[i]->count; j++) {
+            if (v == &sets[i]->tables[j]) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 const char *sql_virtual_schema(const struct sql_virtual_table *v)

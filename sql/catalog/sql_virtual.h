@@ -43,8 +43,10 @@ struct sql_virtual_table {
 struct sql_virtual_set {
     const struct sql_virtual_table *tables;
     size_t count;
+    bool reads_catalog; /* the others can be read while the cluster has no leader */
 };
 
+extern const struct sql_virtual_set sql_activity_tables;
 extern const struct sql_virtual_set sql_relation_tables;
 extern const struct sql_virtual_set sql_type_tables;
 extern const struct sql_virtual_set sql_server_tables;
@@ -53,6 +55,7 @@ extern const struct sql_virtual_set sql_empty_tables;
 
 /* NULL after the last. */
 const struct sql_virtual_table *sql_virtual_table_at(size_t index);
+bool sql_virtual_reads_catalog(const struct sql_virtual_table *v);
 const char *sql_virtual_schema(const struct sql_virtual_table *v);
 size_t sql_virtual_width(const struct sql_virtual_table *v);
 /* sql_virtual_width() columns, in the arena. */

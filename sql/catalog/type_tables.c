@@ -214,4 +214,4 @@ static const struct sql_virtual_table tables[] = {
      sql_row_add},
 };
 
-const struct sql_virtual_set sql_type_tables = {tables, SQL_COUNT(tables)};
+const struct sql_virtual_set sql_type_tables = {tables, SQL_COUNT(tables), false};

@@ -26,6 +26,7 @@
 
 struct catalog;
 struct io;
+struct sql_activities;
 struct sql_context;
 struct time_zone;
 struct tsdb_view;
@@ -54,11 +55,20 @@ struct sql_helpers {
     void *threads;
 };
 
+/* A session setting, for pg_settings. */
+struct sql_setting_info {
+    const char *name;
+    const char *initial;
+    const char *description;
+    bool read_only;
+};
+
 struct sql_settings {
     const char *database;
     const char *user;
-    int32_t process_id;           /* of the connection, as its client knows it */
-    const struct time_zone *zone; /* NULL: UTC */
+    struct sql_activities *activities; /* of all sessions of the node; may be NULL */
+    int32_t process_id;                /* of the connection, as its client knows it */
+    const struct time_zone *zone;      /* NULL: UTC */
     struct io *io;                /* reads the time zones that a statement names; may be NULL */
     int64_t now;                  /* start of the transaction, as a timestamp (sql_time.h) */
     int64_t statement_start;      /* of statement_timestamp(); 0: the same as 'now' */
@@ -73,8 +83,8 @@ struct sql_settings {
     const char *(*interrupted)(void *session);
     /* The value of a session setting; NULL: there is none of that name. */
     const char *(*setting)(void *session, const char *name);
-    /* The name of the session setting with that index; NULL after the last. */
-    const char *(*setting_name)(void *session, size_t index);
+    /* The session setting with that index. False after the last. */
+    bool (*setting_at)(size_t index, struct sql_setting_info *out);
     /* As SET [LOCAL]; a NULL value resets. On failure the error is in 'c'. */
     bool (*set_setting)(void *session, struct sql_context *c, const char *name, const char *value,
                         bool local);

@@ -31,6 +31,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_session_functions,
     &sql_object_functions,
     &sql_size_functions,
+    &sql_activity_functions,
 };
 /* clang-format on */
 

@@ -32,6 +32,7 @@ enum sql_function_flag {
     SQL_ORDERED_SET = 16, /* an aggregate whose last argument comes from WITHIN GROUP */
     SQL_WINDOW_ONLY =
         32, /* the executor implements it; 'variant' is its enum sql_window_function */
+    SQL_READS_CATALOG = 128, /* the statement needs a view, for a current catalog or for sizes */
 };
 
 struct sql_function;
@@ -105,6 +106,7 @@ struct sql_function_set {
 extern const struct sql_function_set sql_session_functions;
 extern const struct sql_function_set sql_object_functions;
 extern const struct sql_function_set sql_size_functions;
+extern const struct sql_function_set sql_activity_functions;
 
 extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_string_functions;

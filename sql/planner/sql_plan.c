@@ -72,6 +72,7 @@ struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *
 {
     struct sql_expr *e = sql_expr_new(p, SQL_EXPR_CALL, type, args);
     e->function = f;
+    p->reads_catalog |= (f->flags & SQL_READS_CATALOG) != 0;
     e->traits |= own_traits(e);
     return e;
 }

@@ -186,6 +186,7 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
 {
     struct sql_session *s = r->session;
     r->text = portal->prepared->script->text;
+    sql_request_announce(r);
     if (portal->state == SQL_PORTAL_DONE && !portal->shape.returns_rows &&
         portal->prepared->parsed != NULL) {
         sql_fail(&r->context, "55000", "portal \"%.255s\" cannot be run", portal->name);

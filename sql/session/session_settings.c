@@ -47,6 +47,8 @@ void sql_session_apply_variables(struct sql_session *s)
     s->settings.zone = zone;
     s->settings.push_down_off = push_down_off;
     (void)snprintf(s->database, sizeof s->database, "%s", database);
+    sql_activity_set_names(s->activity, s->user, database,
+                           sql_variables_get(v, "application_name"));
 }
 
 static bool has_database(const struct sql_session *s, const char *name)
@@ -160,12 +162,6 @@ static const char *setting(void *session, const char *name)
     return sql_session_setting(session, name);
 }
 
-static const char *setting_name(void *session, size_t index)
-{
-    (void)session;
-    return sql_variables_name(index);
-}
-
 static bool set_setting(void *session, struct sql_context *c, const char *name, const char *value,
                         bool local)
 {
@@ -189,6 +185,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
 {
     s->settings = (struct sql_settings){.database = s->database,
                                         .user = s->user,
+                                        .activities = s->backend.activities,
                                         .process_id = s->backend.process_id,
                                         .io = s->backend.io,
                                         .random_seed = (uint64_t)s->backend.now_ns(s->backend.self),
@@ -196,7 +193,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                                         .session = s,
                                         .interrupted = interrupted,
                                         .setting = setting,
-                                        .setting_name = setting_name,
+                                        .setting_at = sql_variables_describe,
                                         .set_setting = set_setting};
     const char *user = parameter_value(parameters, count, "user");
     const char *database = parameter_value(parameters, count, "database");

@@ -80,6 +80,7 @@ struct sql_portal {
 struct sql_session {
     struct sql_backend backend;
     struct sql_client client;
+    struct sql_activity *activity;
     struct sql_transaction *transaction;
     bool transaction_has_time; /* settings.now is fixed until the transaction ends */
 
@@ -179,6 +180,8 @@ struct sql_request {
 };
 
 void sql_request_begin(struct sql_request *r, struct sql_session *s);
+/* Shows r->text in pg_stat_activity, as running until the request ends. */
+void sql_request_announce(const struct sql_request *r);
 /* Takes over the error of a portal, and closes it. True: it has none. */
 bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal);
 /* Passes rows of a started portal to the client. 'limit' 0: all. */

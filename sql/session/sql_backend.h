@@ -8,7 +8,7 @@
 #ifndef TIDEMARK_SQL_SESSION_SQL_BACKEND_H
 #define TIDEMARK_SQL_SESSION_SQL_BACKEND_H
 
-#include "sql/core/sql_context.h"
+#include "sql/core/sql_activity.h"
 #include "tsdb/tsdb.h"
 
 struct sql_backend {
@@ -16,6 +16,9 @@ struct sql_backend {
     struct io *io;                /* reads time zones; may be NULL */
     struct sql_memory_pool *pool; /* of all sessions of the node; may be NULL */
     int32_t process_id;           /* as the client knows it from BackendKeyData */
+
+    struct sql_activities *activities;  /* where the session shows what it does; may be NULL */
+    struct sql_endpoint client, server; /* of the connection */
 
     int64_t (*now_ns)(void *self);        /* since 1970 UTC */
     uint64_t (*monotonic_ms)(void *self); /* for timeouts */

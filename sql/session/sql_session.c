@@ -100,6 +100,14 @@ void sql_request_begin(struct sql_request *r, struct sql_session *s)
     start_timer(s);
 }
 
+void sql_request_announce(const struct sql_request *r)
+{
+    const struct sql_session *s = r->session;
+    sql_activity_begin(s->activity, r->text,
+                       s->transaction_has_time ? s->backend.now_ns(s->backend.self)
+                                               : s->settings.now);
+}
+
 bool sql_request_end(struct sql_request *r)
 {
     struct sql_session *s = r->session;
@@ -114,6 +122,7 @@ bool sql_request_end(struct sql_request *r)
     sql_context_deinit(&r->context);
     sql_portal_sweep(s);
     s->deadline_ms = 0;
+    sql_activity_end(s->activity, sql_session_status(s));
     if (s->variables_reported != s->variables_applied) {
         s->variables_reported = s->variables_applied;
         sql_variables_report(s->variables, s->client.parameter, s->client.self);
@@ -180,6 +189,12 @@ struct sql_session *sql_session_open(const struct sql_backend *backend,
     struct sql_session *s = mem_zalloc(sizeof *s);
     s->backend = *backend;
     s->client = *client;
+    s->activity = sql_activity_open(
+        backend->activities,
+        &(struct sql_activity_record){.process_id = backend->process_id,
+                                      .client = backend->client,
+                                      .server = backend->server,
+                                      .session_start = backend->now_ns(backend->self)});
     s->variables = sql_variables_open();
     sql_context_init(&s->zones, &s->settings, NULL);
     s->transaction = sql_transaction_open(s, &s->backend);
@@ -206,6 +221,7 @@ void sql_session_close(struct sql_session *s)
     sql_transaction_close(s->transaction);
     sql_variables_close(s->variables);
     sql_context_deinit(&s->zones);
+    sql_activity_close(s->activity);
     mem_free(s);
 }
 
@@ -265,6 +281,7 @@ bool sql_session_query(struct sql_session *s, struct bytes text)
     if (script == NULL) {
         return sql_request_end(&r);
     }
+    sql_request_announce(&r);
     if (script->statements.count == 0 && sql_request_commit(&r)) {
         s->client.complete(s->client.self, NULL);
     }

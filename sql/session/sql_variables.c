@@ -116,6 +116,15 @@ const char *sql_variables_description(size_t index)
     return d != NULL ? d->description : NULL;
 }
 
+bool sql_variables_describe(size_t index, struct sql_setting_info *out)
+{
+    const struct sql_variable_definition *d = sql_variable_definition_at(index);
+    if (d != NULL) {
+        *out = (struct sql_setting_info){d->name, d->initial, d->description, d->read == NULL};
+    }
+    return d != NULL;
+}
+
 static void assign(struct sql_variables *v, struct variable *item, const char *value,
                    enum sql_variable_scope scope)
 {

@@ -66,4 +66,6 @@ TEST(sql_class, sizes_are_printed_in_the_units_of_postgresql)
                "pg_size_pretty(10485247::int8), pg_size_pretty(10485248::int8), "
                "pg_size_pretty(-5e12)",
                "10239 bytes|10 kB|10239 kB|10 MB|-4657 GB");
+    EXPECT_SQL("SELECT pg_size_bytes(' 1.5 mb '), pg_size_bytes('7')", "1572864|7");
+    EXPECT_SQL("SELECT pg_size_bytes('1 XB')", "ERROR 22023");
 }

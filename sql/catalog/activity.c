@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables and functions that show and interrupt the connections of this node. */
+#include "sql/catalog/sql_catalog.h"
+#include "sql/core/sql_activity.h"
+#include "sql/functions/sql_function.h"
+
+static struct sql_list read_records(struct sql_arena *a)
+{
+    struct sql_activities *all = a->context->settings->activities;
+    return all != NULL ? sql_activities_read(all, a) : (struct sql_list){0};
+}
+
+static const char *state_name(char state)
+{
+    switch (state) {
+    case 'A':
+        return "active";
+    case 'T':
+        return "idle in transaction";
+    case 'E':
+        return "idle in transaction (aborted)";
+    default:
+        return "idle";
+    }
+}
+
+static void set_time(struct sql_row *r, const char *column, int64_t time)
+{
+    if (time != 0) {
+        sql_row_integer(r, column, time);
+    }
+}
+
+static void fill_activity(struct sql_row *r)
+{
+    struct sql_list records = read_records(r->arena);
+    for (uint32_t i = 0; i < records.count; i++) {
+        const struct sql_activity_record *a = records.items[i];
+        sql_row_integer(r, "datid", sql_database_oid(a->database));
+        sql_row_text(r, "datname", a->database);
+        sql_row_integer(r, "pid", a->process_id);
+        sql_row_text(r, "usename", a->user);
+        sql_row_text(r, "application_name", a->application);
+        if (a->client.address[0] != 0) {
+            sql_row_text(r, "client_addr", a->client.address);
+            sql_row_integer(r, "client_port", a->client.port);
+        }
+        set_time(r, "backend_start", a->session_start);
+        set_time(r, "xact_start", a->transaction_start);
+        set_time(r, "query_start", a->query_start);
+        sql_row_text(r, "state", state_name(a->state));
+        sql_row_text(r, "query", a->query);
+        sql_row_text(r, "backend_type", "client backend");
+        sql_row_add(r);
+    }
+}
+
+static void fill_ssl(struct sql_row *r)
+{
+    struct sql_list records = read_records(r->arena);
+    for (uint32_t i = 0; i < records.count; i++) {
+        const struct sql_activity_record *a = records.items[i];
+        sql_row_integer(r, "pid", a->process_id);
+        sql_row_add(r);
+    }
+}
+
+static const struct sql_virtual_table tables[] = {
+    {"pg_stat_activity", 12222, 'v',
+     "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
+     "application_name:text client_addr:text client_hostname:text client_port:int4 "
+     "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
+     "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:oid "
+     "backend_xmin:oid query_id:int8 query:text backend_type:text",
+     fill_activity},
+    {"pg_stat_ssl", 12249, 'v',
+     "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
+     "client_serial:numeric issuer_dn:text",
+     fill_ssl},
+};
+
+const struct sql_virtual_set sql_activity_tables = {tables, SQL_COUNT(tables), false};
+
+enum { CLIENT, SERVER };
+
+static bool own_endpoint(struct sql_call *call)
+{
+    struct sql_list records = read_records(call->arena);
+    for (uint32_t i = 0; i < records.count; i++) {
+        const struct sql_activity_record *a = records.items[i];
+        const struct sql_endpoint *end =
+            call->function->variant == CLIENT ? &a->client : &a->server;
+        if (a->process_id == call->context->settings->process_id && end->address[0] != 0) {
+            call->result.integer = end->port;
+            return call->result_type == SQL_INT4 || sql_return_text(call, bytes_str(end->address));
+        }
+    }
+    return sql_return_null(call);
+}
+
+static bool start_time(struct sql_call *call)
+{
+    const struct sql_activities *all = call->context->settings->activities;
+    call->result.integer = all != NULL ? sql_activities_start_time(all) : 0;
+    call->result_null = all == NULL;
+    return true;
+}
+
+static bool signal_backend(struct sql_call *call)
+{
+    const struct sql_activities *all = call->context->settings->activities;
+    call->result.integer = all != NULL && sql_activities_signal(all, (int32_t)call->args[0].integer,
+                                                                call->function->variant != 0);
+    return true;
+}
+
+static const struct sql_function functions[] = {
+    {"inet_client_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, .variant = CLIENT},
+    {"inet_client_port", SQL_INT4, {SQL_NONE}, own_endpoint, .variant = CLIENT},
+    {"inet_server_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, .variant = SERVER},
+    {"inet_server_port", SQL_INT4, {SQL_NONE}, own_endpoint, .variant = SERVER},
+    {"pg_postmaster_start_time", SQL_TIMESTAMPTZ, {SQL_NONE}, .call = start_time},
+    {"pg_cancel_backend", SQL_BOOL, {SQL_INT4}, signal_backend, SQL_VOLATILE, .variant = false},
+    {"pg_terminate_backend", SQL_BOOL, {SQL_INT4}, signal_backend, SQL_VOLATILE, .variant = true},
+};
+
+const struct sql_function_set sql_activity_functions = {functions, SQL_COUNT(functions)};

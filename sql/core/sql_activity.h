@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the sessions of a node are doing, for pg_stat_activity.
+ *
+ * Each session records its own activity, and any thread may read all of them. A session takes
+ * only its own lock to record, so sessions do not slow each other down. */
+#ifndef TIDEMARK_SQL_CORE_SQL_ACTIVITY_H
+#define TIDEMARK_SQL_CORE_SQL_ACTIVITY_H
+
+#include "sql/core/sql_context.h"
+
+enum { SQL_ACTIVITY_QUERY_SIZE = 1024, SQL_ACTIVITY_ADDRESS_SIZE = 46 };
+
+/* One end of a connection. An empty address is unknown. */
+struct sql_endpoint {
+    char address[SQL_ACTIVITY_ADDRESS_SIZE];
+    uint16_t port;
+};
+
+/* Times are timestamps as in sql_time.h; 0: none. */
+struct sql_activity_record {
+    int32_t process_id;
+    struct sql_endpoint client, server;
+    char user[SQL_LIMIT_NAME_SIZE + 1];
+    char database[SQL_LIMIT_NAME_SIZE + 1];
+    char application[SQL_LIMIT_NAME_SIZE + 1];
+    char query[SQL_ACTIVITY_QUERY_SIZE]; /* the start of the running or the last statement */
+    char state;                          /* 'A' active, or idle as in sql_session_status() */
+    int64_t session_start, transaction_start, query_start;
+};
+
+struct sql_activities;
+struct sql_activity;
+
+/* Cancels the statement of a connection, or ends the connection. False: there is none. */
+typedef bool sql_activity_signaller(void *owner, int32_t process_id, bool terminate);
+
+struct sql_activities *sql_activities_open(int64_t now, sql_activity_signaller *signaller,
+                                           void *owner);
+void sql_activities_close(struct sql_activities *all); /* after all its activities */
+int64_t sql_activities_start_time(const struct sql_activities *all);
+bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate);
+/* Copies of all records, oldest session first, in the arena. */
+struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a);
+
+/* --- the thread of one session. If 'all' is NULL, so is the activity, and nothing is kept. --- */
+
+struct sql_activity *sql_activity_open(struct sql_activities *all,
+                                       const struct sql_activity_record *first);
+void sql_activity_close(struct sql_activity *a);
+void sql_activity_set_names(struct sql_activity *a, const char *user, const char *database,
+                            const char *application);
+/* 'query' is UTF-8. */
+void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now);
+void sql_activity_end(struct sql_activity *a, char state);
+
+#endif
