@@ -14,9 +14,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "io/content_hash.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
-#include "tsdb/store/content_hash.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
 

@@ -4,8 +4,8 @@
  * was being read is left. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/content_hash.h"
 #include "tsdb/db.h"
-#include "tsdb/store/content_hash.h"
 #include "tsdb/tsdb_repair.h"
 
 struct tsdb_scrub {

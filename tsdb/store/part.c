@@ -9,7 +9,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "tsdb/store/content_hash.h"
+#include "io/content_hash.h"
 
 /* Of a block: its head, and of few columns all, in one call. */
 enum { READ_SIZE_MIN = 16 * 1024 };

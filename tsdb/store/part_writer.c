@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "io/content_hash.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/store/content_hash.h"
 
 struct part_writer {
     struct io *io;

@@ -2,8 +2,8 @@
 /* The content hash from which a part gets its file name. It is chained over pieces of
  * CONTENT_PIECE_SIZE bytes (the last may be shorter), so a file can be hashed while it is
  * written or read. The result does not depend on how the input is split between calls. */
-#ifndef TIDEMARK_TSDB_STORE_CONTENT_HASH_H
-#define TIDEMARK_TSDB_STORE_CONTENT_HASH_H
+#ifndef TIDEMARK_IO_CONTENT_HASH_H
+#define TIDEMARK_IO_CONTENT_HASH_H
 
 #include <stdatomic.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/store/content_hash.h"
+#include "io/content_hash.h"
 
 void content_hash_deinit(struct content_hash *h)
 {
