@@ -63,3 +63,6 @@ endforeach()
 set_tests_properties(cluster.life PROPERTIES LABELS cluster-core)
 set_tests_properties(cluster.cluster-tests.failover cluster.cluster-tests.kill PROPERTIES
     LABELS "cluster-core;measured")
+
+tidemark_add_ctest(cluster.backup cluster 300 ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/backup.py" "${CMAKE_BINARY_DIR}/bin")

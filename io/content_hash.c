@@ -9,6 +9,10 @@ void content_hash_deinit(struct content_hash *h)
 
 void content_hash_add(struct content_hash *h, struct bytes b)
 {
+    while (h->piece.size == 0 && b.size >= CONTENT_PIECE_SIZE) { /* needs no copy */
+        h->state = hash128_chain(h->state, bytes_of(b.data, CONTENT_PIECE_SIZE));
+        b = bytes_of(b.data + CONTENT_PIECE_SIZE, b.size - CONTENT_PIECE_SIZE);
+    }
     while (b.size > 0) {
         size_t room = CONTENT_PIECE_SIZE - h->piece.size;
         size_t take = b.size < room ? b.size : room;

@@ -86,20 +86,25 @@ static const char *grouped(uint64_t v, char dst[GROUPED_SIZE])
     return dst;
 }
 
-const char *import_progress_text(const struct import_progress *p, char dst[IMPORT_PROGRESS_SIZE])
+const char *import_progress_bar(uint64_t done, uint64_t size, char dst[IMPORT_BAR_SIZE])
 {
     char bar[BAR_WIDTH + 1];
-    char share[BAR_WIDTH + 16] = "";
-    char retries[48] = "";
-    if (p->size > 0) {
-        uint64_t read = p->read < p->size ? p->read : p->size;
-        size_t full = (size_t)((double)read / (double)p->size * (double)BAR_WIDTH);
+    dst[0] = '\0';
+    if (size > 0) {
+        double share = (double)(done < size ? done : size) / (double)size;
         memset(bar, ' ', BAR_WIDTH);
-        memset(bar, '=', full);
+        memset(bar, '=', (size_t)(share * (double)BAR_WIDTH));
         bar[BAR_WIDTH] = '\0';
-        (void)snprintf(share, sizeof share, "%3.0f%% [%s]  ", (double)read / (double)p->size * 100,
-                       bar);
+        (void)snprintf(dst, IMPORT_BAR_SIZE, "%3.0f%% [%s]  ", share * 100, bar);
     }
+    return dst;
+}
+
+const char *import_progress_text(const struct import_progress *p, char dst[IMPORT_PROGRESS_SIZE])
+{
+    char share[IMPORT_BAR_SIZE];
+    (void)import_progress_bar(p->read, p->size, share);
+    char retries[48] = "";
     if (p->retries > 0) {
         (void)snprintf(retries, sizeof retries, "  %" PRIu64 " retries", p->retries);
     }

@@ -42,6 +42,10 @@ struct import_progress {
     uint64_t elapsed_ms;
 };
 
+enum { IMPORT_BAR_SIZE = 40 };
+
+/* " 45% [=========           ]  ", or "" if the size is 0. */
+const char *import_progress_bar(uint64_t done, uint64_t size, char dst[IMPORT_BAR_SIZE]);
 /* " 45% [=========           ]  30,000 rows  123,456 rows/s  2 retries" */
 const char *import_progress_text(const struct import_progress *p, char dst[IMPORT_PROGRESS_SIZE]);
 

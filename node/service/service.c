@@ -36,6 +36,7 @@ static void add_methods(struct service *s)
     count += service_lines_add_method(s, methods + count);
     count += service_scan_add(s, methods + count);
     count += service_admin_add(s, methods + count);
+    count += service_backup_add(s, methods + count);
     count += service_upgrade_add(s, methods + count);
     count += service_acknowledge_add(s, methods + count);
     count += service_status_add(s, methods + count);

@@ -7,6 +7,7 @@
  *   service_data.c         OpenSession, Write, Delete, SetTags
  *   service_scan.c         Scan, StateHash
  *   service_admin.c        settings, catalog, members, checkpoints
+ *   service_backup.c       sending a checkpoint to a backup
  *   service_upgrade.c      the cluster version
  *   service_acknowledge.c  acknowledging a contradicted history
  *   service_status.c       NodeStatus, ClusterStatus
@@ -127,6 +128,7 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
 size_t service_data_add(struct service *s, struct grpc_method *methods);
 size_t service_scan_add(struct service *s, struct grpc_method *methods);
 size_t service_admin_add(struct service *s, struct grpc_method *methods);
+size_t service_backup_add(struct service *s, struct grpc_method *methods);
 size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
 size_t service_acknowledge_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);

@@ -16,7 +16,7 @@
 
 enum {
     RETRY_MS = 1000,
-    KEEP_CHECKPOINTS = 3,
+    KEEP_CHECKPOINTS = 4,
     TRIES_MAX = 1000, /* each finds another damaged part, as a rule */
     ALL = 1000,       /* thousandths */
     AWAITED = 8, /* steps in one, if somebody waits: fewer syncs, and a stop still gets its turn */
@@ -186,8 +186,12 @@ static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
     if (full || !is_fetched(m, m->checkpointer.index_fetched)) {
         m->checkpointer.index_fetched = 0;
     }
+    if (full) {
+        m->checkpointer.index_backup = 0;
+    }
     const uint64_t kept[KEEP_CHECKPOINTS] = {index, m->checkpointer.index_previous,
-                                             m->checkpointer.index_fetched};
+                                             m->checkpointer.index_fetched,
+                                             m->checkpointer.index_backup};
     size_t count = 0;
     for (size_t i = 0; i < KEEP_CHECKPOINTS; i++) {
         if (kept[i] != 0) {
@@ -343,6 +347,7 @@ void member_checkpoint_close(struct member *m)
     m->checkpointer.index_previous =
         0; /* where a checkpoint of a peer is put in place, all of ours go */
     m->checkpointer.index_fetched = 0;
+    m->checkpointer.index_backup = 0;
     if (m->checkpointer.blocked != NULL || m->checkpointer.paused != NULL) {
         mem_free(m->checkpointer.blocked);
         mem_free(m->checkpointer.paused);
@@ -456,4 +461,34 @@ bool member_checkpoint_is_cleaning(const struct member *m)
 void member_checkpoint_loaded(struct member *m, const struct configuration *c)
 {
     m->checkpointer.durable_configuration = *c;
+}
+
+enum err_code member_checkpoint_hold(struct member *m, uint64_t index_min,
+                                     struct member_checkpoint_held *out, struct err *e)
+{
+    const struct control *control = member_control(m);
+    if (m->checkpointer.index_backup != 0) {
+        return err_set(e, ERR_UNAVAILABLE, "another backup is being copied from this node");
+    }
+    if (member_is_installing(m) || m->divergence.disputed) {
+        return err_set(e, ERR_UNAVAILABLE,
+                       "the checkpoint of this node is being replaced or disputed");
+    }
+    if (control->checkpoint_index == 0 || control->checkpoint_index < index_min) {
+        return err_set(e, ERR_UNAVAILABLE, "this node has not written the checkpoint yet");
+    }
+    m->checkpointer.index_backup = control->checkpoint_index;
+    *out = (struct member_checkpoint_held){.index = control->checkpoint_index,
+                                           .cluster_id = member_hard(m)->cluster_id,
+                                           .timeline = control->timeline};
+    return ERR_OK;
+}
+
+void member_checkpoint_release(struct member *m, uint64_t index)
+{
+    if (m->checkpointer.index_backup == index) {
+        m->checkpointer.index_backup = 0;
+        m->checkpointer.files_left =
+            m->checkpointer.files_left || index != member_control(m)->checkpoint_index;
+    }
 }

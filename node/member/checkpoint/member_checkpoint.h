@@ -25,6 +25,7 @@ struct member_checkpointer {
     size_t frozen_size;      /* bytes of rows in memory when it began */
     uint64_t index_previous; /* the checkpoint before the newest, kept for transfers */
     uint64_t index_fetched;  /* an older one, kept for a slow transfer; 0: none */
+    uint64_t index_backup;   /* kept while a backup copies it; 0: none */
     bool files_left;         /* transfers or scans may have kept files that the next one removes */
     uint64_t clean_ms;       /* a full disk starts no cleanup before this */
     struct configuration frozen_configuration;  /* committed when it began */
@@ -54,5 +55,17 @@ bool member_checkpoint_is_blocked(const struct member *m);
 bool member_checkpoint_is_cleaning(const struct member *m);
 /* The state was loaded from a checkpoint with this configuration. */
 void member_checkpoint_loaded(struct member *m, const struct configuration *c);
+
+struct member_checkpoint_held {
+    uint64_t index;
+    uint64_t cluster_id;
+    uint32_t timeline;
+};
+
+/* Keeps the files of the newest checkpoint for one backup at a time. A full disk or a snapshot
+ * from a peer removes them all the same. ERR_UNAVAILABLE: not now. */
+MUST_CHECK enum err_code member_checkpoint_hold(struct member *m, uint64_t index_min,
+                                                struct member_checkpoint_held *out, struct err *e);
+void member_checkpoint_release(struct member *m, uint64_t index);
 
 #endif

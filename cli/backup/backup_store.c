@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/backup/backup_store.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "io/content_hash.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire.h"
+
+#define LOCK_NAME "backup.lock"
+#define PARTIAL ".partial"
+
+struct backup_store {
+    struct io *io;
+    char dir[IO_PATH_MAX];
+    char files_dir[IO_PATH_MAX];
+    struct file *lock;
+    Tidemark__V1__BackupDescription *previous; /* owned; NULL: none */
+    const Tidemark__V1__BackupDescription *next;
+
+    struct file *partial; /* being written; NULL: none */
+    uint64_t position;    /* of that file in 'next' */
+    uint64_t size;        /* that it has so far */
+    struct content_hash hash;
+};
+
+static enum err_code path_of(const struct backup_store *s, const char *name, const char *suffix,
+                             char path[IO_PATH_MAX], struct err *e)
+{
+    char full[IO_NAME_MAX + sizeof PARTIAL];
+    (void)snprintf(full, sizeof full, "%s%s", name, suffix);
+    return io_join(path, s->files_dir, full, e);
+}
+
+/* 0: it is missing or unreadable. */
+static uint64_t size_of(const struct backup_store *s, const char *name, const char *suffix)
+{
+    char path[IO_PATH_MAX];
+    struct file *file = NULL;
+    uint64_t size = 0;
+    bool known = path_of(s, name, suffix, path, NULL) == ERR_OK &&
+                 io_open(s->io, path, IO_READ, &file, NULL) == ERR_OK &&
+                 file_size(file, &size, NULL) == ERR_OK;
+    file_close(file);
+    return known ? size : 0;
+}
+
+static void close_partial(struct backup_store *s)
+{
+    file_close(s->partial);
+    s->partial = NULL;
+    content_hash_deinit(&s->hash);
+}
+
+/* --- opening --- */
+
+/* The lock file marks a directory as ours. A data directory has a 'tsdb' too. */
+static enum err_code check_owner(struct io *io, const char *dir, struct err *e)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = io_list(io, dir, &names, &count, e);
+    bool ours = false;
+    bool empty = true;
+    for (size_t i = 0; i < count; i++) {
+        ours = ours || strcmp(names[i].name, LOCK_NAME) == 0;
+        empty = empty && strcmp(names[i].name, "lost+found") == 0;
+    }
+    mem_free(names);
+    if (code == ERR_OK && !ours && !empty) {
+        return err_set(e, ERR_EXISTS, "%s is neither empty nor a backup; name another directory",
+                       dir);
+    }
+    return code;
+}
+
+static enum err_code make_dir(struct io *io, const char *dir, struct err *e)
+{
+    enum err_code code = io_mkdir(io, dir, e);
+    if (code == ERR_OK) {
+        code = io_sync_parent(io, dir, e);
+    }
+    return code == ERR_EXISTS ? ERR_OK : code;
+}
+
+static enum err_code prepare(struct backup_store *s, const char *dir, struct err *e)
+{
+    char lock[IO_PATH_MAX];
+    enum err_code code = io_join(s->files_dir, dir, BACKUP_FILES_DIR, e);
+    (void)snprintf(s->dir, sizeof s->dir, "%s", dir);
+    code = code == ERR_OK ? io_join(lock, dir, LOCK_NAME, e) : code;
+    code = code == ERR_OK ? make_dir(s->io, dir, e) : code;
+    code = code == ERR_OK ? check_owner(s->io, dir, e) : code;
+    code = code == ERR_OK ? io_lock(s->io, lock, &s->lock, e) : code;
+    code = code == ERR_OK ? io_sync_dir(s->io, dir, e) : code;
+    code = code == ERR_OK ? make_dir(s->io, s->files_dir, e) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = backup_store_describe(s->io, dir, &s->previous, e);
+    return code == ERR_NOT_FOUND ? ERR_OK : code;
+}
+
+enum err_code backup_store_open(struct io *io, const char *dir, struct backup_store **out,
+                                struct err *e)
+{
+    struct backup_store *s = mem_zalloc(sizeof *s);
+    s->io = io;
+    enum err_code code = prepare(s, dir, e);
+    if (code != ERR_OK) {
+        backup_store_close(s);
+        return code;
+    }
+    *out = s;
+    return ERR_OK;
+}
+
+void backup_store_close(struct backup_store *s)
+{
+    if (s != NULL) {
+        close_partial(s);
+        file_close(s->lock);
+        backup_description_free(s->previous);
+        mem_free(s);
+    }
+}
+
+/* --- copying --- */
+
+/* Only parts are named by their content, so only they are kept from another run. */
+static bool is_part(const char *name)
+{
+    return strncmp(name, "part-", strlen("part-")) == 0;
+}
+
+/* A partial file is offered without its last byte, so that it always gets a piece to end it. */
+static uint64_t size_present(const struct backup_store *s, const char *name)
+{
+    uint64_t partial = size_of(s, name, PARTIAL);
+    return !is_part(name) ? 0 : partial > 0 ? partial - 1 : size_of(s, name, "");
+}
+
+enum err_code backup_store_list(struct backup_store *s, struct buf *request, struct err *e)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    close_partial(s);
+    enum err_code code = io_list(s->io, s->files_dir, &names, &count, e);
+    for (size_t i = 0; i < count; i++) {
+        char *name = names[i].name;
+        name[strcspn(name, ".")] = '\0';
+        size_t mark = wire_begin(request, PB_BACKUP_REQUEST_HAVE);
+        wire_put_str(request, PB_BACKUP_FILE_NAME,
+                     backup_file_name_is_valid(bytes_str(name)) ? name : "");
+        wire_put_uint(request, PB_BACKUP_FILE_SIZE, size_present(s, name));
+        wire_end(request, mark);
+    }
+    mem_free(names);
+    return code;
+}
+
+enum err_code backup_store_begin(struct backup_store *s, const Tidemark__V1__BackupDescription *d,
+                                 uint64_t *present, struct err *e)
+{
+    close_partial(s);
+    s->next = NULL;
+    if (backup_description_check(d, e) != ERR_OK) {
+        return ERR_CORRUPT;
+    }
+    if (s->previous != NULL && s->previous->cluster_id != d->cluster_id) {
+        return err_set(e, ERR_EXISTS,
+                       "%s holds a backup of cluster %016" PRIx64
+                       ", and this is cluster %016" PRIx64 "; name another directory",
+                       s->dir, s->previous->cluster_id, d->cluster_id);
+    }
+    if (s->previous != NULL && s->previous->index > d->index) {
+        return err_set(e, ERR_EXISTS,
+                       "%s holds a backup at index %" PRIu64 ", which is newer than the node's "
+                       "checkpoint at %" PRIu64 "; name another directory or another node",
+                       s->dir, s->previous->index, d->index);
+    }
+    *present = 0;
+    for (size_t i = 0; i < d->n_files; i++) {
+        uint64_t size = size_present(s, d->files[i]->name);
+        *present += size <= d->files[i]->size ? size : 0;
+    }
+    s->next = d;
+    return ERR_OK;
+}
+
+/* Continues a file at 'offset'. A file that is too short under its own name continues too. */
+static enum err_code open_partial(struct backup_store *s, const char *name, uint64_t offset,
+                                  struct err *e)
+{
+    char path[IO_PATH_MAX];
+    char complete[IO_PATH_MAX];
+    enum err_code code = path_of(s, name, PARTIAL, path, e);
+    code = code == ERR_OK ? path_of(s, name, "", complete, e) : code;
+    if (code == ERR_OK && offset > 0 && size_of(s, name, PARTIAL) == 0) {
+        code = io_rename(s->io, complete, path, e);
+    }
+    code = code == ERR_OK ? io_open(s->io, path, IO_WRITE | IO_CREATE, &s->partial, e) : code;
+    code = code == ERR_OK ? file_resize(s->partial, offset, e) : code;
+    uint8_t *piece = mem_alloc(CONTENT_PIECE_SIZE);
+    for (s->size = 0; code == ERR_OK && s->size < offset;) {
+        size_t size =
+            offset - s->size < CONTENT_PIECE_SIZE ? (size_t)(offset - s->size) : CONTENT_PIECE_SIZE;
+        code = file_read_exact(s->partial, s->size, piece, size, e);
+        content_hash_add(&s->hash, bytes_of(piece, code == ERR_OK ? size : 0));
+        s->size += size;
+    }
+    mem_free(piece);
+    return code;
+}
+
+static enum err_code end_partial(struct backup_store *s, const Tidemark__V1__BackupFile *f,
+                                 struct err *e)
+{
+    char from[IO_PATH_MAX];
+    char to[IO_PATH_MAX];
+    char hash[HASH128_TEXT_SIZE];
+    hash128_text(content_hash_end(&s->hash), hash);
+    enum err_code code = file_sync(s->partial, e);
+    close_partial(s);
+    code = code == ERR_OK ? path_of(s, f->name, PARTIAL, from, e) : code;
+    code = code == ERR_OK ? path_of(s, f->name, "", to, e) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (strcmp(hash, f->hash) == 0) {
+        return io_rename(s->io, from, to, e);
+    }
+    code = io_unlink(s->io, from, e);
+    return code != ERR_OK ? code
+                          : err_set(e, ERR_CORRUPT, "%s: checksum mismatch in the copy", f->name);
+}
+
+enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t offset,
+                               struct bytes data, struct err *e)
+{
+    const Tidemark__V1__BackupFile *f =
+        s->next != NULL && file < s->next->n_files ? s->next->files[file] : NULL;
+    if (f == NULL || offset > f->size || data.size > f->size - offset ||
+        (s->partial != NULL && (file != s->position || offset != s->size))) {
+        return err_set(e, ERR_CORRUPT, "the node sent a piece that was not expected");
+    }
+    enum err_code code = s->partial == NULL ? open_partial(s, f->name, offset, e) : ERR_OK;
+    code = code == ERR_OK ? file_write_at(s->partial, offset, &data, 1, e) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    content_hash_add(&s->hash, data);
+    s->position = file;
+    s->size = offset + data.size;
+    return s->size == f->size ? end_partial(s, f, e) : ERR_OK;
+}
+
+/* --- finishing --- */
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static enum err_code remove_obsolete(struct backup_store *s, struct err *e)
+{
+    size_t kept_count = s->next->n_files;
+    const char **kept = mem_array(kept_count, sizeof *kept);
+    for (size_t i = 0; i < kept_count; i++) {
+        kept[i] = s->next->files[i]->name;
+    }
+    qsort(kept, kept_count, sizeof *kept, compare_names);
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = io_list(s->io, s->files_dir, &names, &count, e);
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        const char *name = names[i].name;
+        bool ours = is_part(name) || strncmp(name, "checkpoint-", strlen("checkpoint-")) == 0;
+        if (ours && bsearch(&name, kept, kept_count, sizeof *kept, compare_names) == NULL) {
+            char path[IO_PATH_MAX];
+            code = path_of(s, name, "", path, e);
+            code = code == ERR_OK ? io_unlink(s->io, path, e) : code;
+        }
+    }
+    mem_free(names);
+    mem_free(kept);
+    return code;
+}
+
+enum err_code backup_store_finish(struct backup_store *s, struct err *e)
+{
+    if (s->next == NULL) {
+        return err_set(e, ERR_CORRUPT, "the node sent no description");
+    }
+    for (size_t i = 0; i < s->next->n_files; i++) {
+        const Tidemark__V1__BackupFile *f = s->next->files[i];
+        if (size_of(s, f->name, "") != f->size) {
+            return err_set(e, ERR_CORRUPT, "the node did not send all of %s", f->name);
+        }
+    }
+    struct buf file = {0};
+    backup_description_encode(s->next, &file);
+    enum err_code code = io_sync_dir(s->io, s->files_dir, e);
+    if (code == ERR_OK) {
+        code = io_replace_file(s->io, s->dir, BACKUP_DESCRIPTION_NAME, buf_bytes(&file), e);
+    }
+    buf_deinit(&file);
+    return code == ERR_OK ? remove_obsolete(s, e) : code;
+}
+
+/* --- reading --- */
+
+enum err_code backup_store_describe(struct io *io, const char *dir,
+                                    Tidemark__V1__BackupDescription **out, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    struct buf file = {0};
+    enum err_code code = io_join(path, dir, BACKUP_DESCRIPTION_NAME, e);
+    code = code == ERR_OK ? io_read_file(io, path, BACKUP_DESCRIPTION_SIZE_MAX, &file, e) : code;
+    if (code == ERR_NOT_FOUND) {
+        (void)err_set(
+            e, code, "%s has no complete backup; run 'tidemark backup' to make or finish one", dir);
+    } else if (code == ERR_OK && backup_description_decode(buf_bytes(&file), out, e) != ERR_OK) {
+        code = err_wrap(e, "%s is corrupt; delete it and run 'tidemark backup' again", path);
+    }
+    buf_deinit(&file);
+    return code;
+}
+
+enum err_code backup_store_verify(struct io *io, const char *dir,
+                                  const Tidemark__V1__BackupFile *file, struct err *e)
+{
+    char files_dir[IO_PATH_MAX];
+    char path[IO_PATH_MAX];
+    struct file *f = NULL;
+    uint64_t size = 0;
+    struct hash128 hash = {0};
+    enum err_code code = io_join(files_dir, dir, BACKUP_FILES_DIR, e);
+    code = code == ERR_OK ? io_join(path, files_dir, file->name, e) : code;
+    code = code == ERR_OK ? io_open(io, path, IO_READ, &f, e) : code;
+    code = code == ERR_OK ? file_size(f, &size, e) : code;
+    if (code == ERR_OK) {
+        file_forget(f, 0, size); /* the disk counts, and not the page cache */
+        code = content_hash_file(f, size, NULL, &hash, e);
+    }
+    file_close(f);
+    char text[HASH128_TEXT_SIZE];
+    hash128_text(hash, text);
+    if (code == ERR_OK && size != file->size) {
+        return err_set(e, ERR_CORRUPT, "%s has %" PRIu64 " bytes instead of %" PRIu64, path, size,
+                       file->size);
+    }
+    if (code == ERR_OK && strcmp(text, file->hash) != 0) {
+        return err_set(e, ERR_CORRUPT, "%s: checksum mismatch", path);
+    }
+    return code;
+}

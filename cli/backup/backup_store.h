@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The directory of a backup (proto/backup_description.h), while a run writes to it.
+ *
+ *   open ──► begin(description) ──► put ... ──► finish
+ *              ▲                    │
+ *              └── after an error ──┘
+ *
+ * The previous backup in the directory stays complete until finish() has replaced its description.
+ * A file gets its name only after its hash is checked and it is synced. One thread at a time. */
+#ifndef TIDEMARK_CLI_BACKUP_BACKUP_STORE_H
+#define TIDEMARK_CLI_BACKUP_BACKUP_STORE_H
+
+#include "io/io.h"
+#include "proto/backup_description.h"
+
+struct backup_store;
+
+/* Creates the directory if it is missing, and locks it. ERR_EXISTS: it holds something other than
+ * a backup. ERR_STATE: another run uses it. */
+MUST_CHECK enum err_code backup_store_open(struct io *io, const char *dir,
+                                           struct backup_store **out, struct err *e);
+void backup_store_close(struct backup_store *s); /* NULL is fine */
+
+/* Appends the field 'have' of a BackupRequest for each complete or partial part. */
+MUST_CHECK enum err_code backup_store_list(struct backup_store *s, struct buf *request,
+                                           struct err *e);
+/* Borrows 'd' until the next begin or the close. *present gets the bytes that need no copy.
+ * ERR_EXISTS: the directory has a backup of another cluster, or a newer one. */
+MUST_CHECK enum err_code backup_store_begin(struct backup_store *s,
+                                            const Tidemark__V1__BackupDescription *d,
+                                            uint64_t *present, struct err *e);
+/* ERR_CORRUPT: the piece is out of order, or it completes a file whose hash is wrong. That file
+ * is then removed. */
+MUST_CHECK enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t offset,
+                                          struct bytes data, struct err *e);
+/* Makes the new backup the one of this directory. ERR_CORRUPT: a file is missing. */
+MUST_CHECK enum err_code backup_store_finish(struct backup_store *s, struct err *e);
+
+/* --- reading --- */
+
+/* ERR_NOT_FOUND: the directory has no complete backup. */
+MUST_CHECK enum err_code backup_store_describe(struct io *io, const char *dir,
+                                               Tidemark__V1__BackupDescription **out,
+                                               struct err *e);
+/* Reads all of one file and compares its size and hash. */
+MUST_CHECK enum err_code backup_store_verify(struct io *io, const char *dir,
+                                             const Tidemark__V1__BackupFile *file, struct err *e);
+
+#endif

@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: Apache-2.0
+"""tidemark backup and backup verify with real processes: backup.py PROGRAMS [unittest options]"""
+
+import json
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from sql_nodes import SqlCluster
+
+PROGRAMS = sys.argv.pop(1)
+MIB = 1024 * 1024
+
+
+def load(cluster, first, count):
+    """Writes rows of about 1 KiB that do not compress."""
+    noise = random.Random(first)
+    lines = "".join(f'm,host=h{i % 7} text="{noise.randbytes(500).hex()}" {i}\n'
+                    for i in range(first, first + count))
+    subprocess.run(cluster.command("import", "--lines", "d", "-"), input=lines,
+                   text=True, check=True, capture_output=True, timeout=120)
+
+
+def backup(cluster, folder, *flags):
+    done = cluster.run("--format=json", "--timeout=60s", "backup", str(folder), *flags)
+    return json.loads(done.stdout)
+
+
+def rows_of(cluster):
+    return sorted(cluster.run("scan", "d.m", "--format=csv").stdout.splitlines())
+
+
+def restored_rows(folder):
+    restored = SqlCluster(PROGRAMS)
+    subprocess.run([f"{PROGRAMS}/tidemarkd", "salvage", folder, restored.data(0), "--name=n1"],
+                   check=True, capture_output=True, timeout=120)
+    with restored:
+        return rows_of(restored)
+
+
+def parts_in(folder):
+    return sorted(pathlib.Path(folder, "tsdb").glob("part-*"), key=lambda p: p.stat().st_size)
+
+
+def flip(path):
+    data = bytearray(path.read_bytes())
+    data[len(data) // 2] ^= 1
+    with open(path, "r+b") as file:
+        file.write(data)
+
+
+def slow_backup(cluster, folder):
+    """Returns the process once it has stored something."""
+    process = subprocess.Popen(cluster.command("--timeout=60s", "backup", folder, "--rate=2"),
+                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    files = pathlib.Path(folder, "tsdb")
+    cluster.wait("two files", lambda: files.is_dir() and len(list(files.iterdir())) >= 2)
+    return process
+
+
+class Backup(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-backup-"))
+
+    def test_a_backup_resumes_grows_and_verifies(self):
+        with SqlCluster(PROGRAMS) as node:
+            load(node, 0, 8000)
+            with slow_backup(node, self.folder) as process:
+                process.kill()
+            unfinished = node.run("backup", "verify", self.folder, check=False)
+            self.assertEqual(unfinished.returncode, 1)
+            self.assertIn("no complete backup", unfinished.stderr)
+            first = backup(node, self.folder)
+            self.assertLess(first["bytes_copied"], first["bytes"])
+            self.assertEqual(restored_rows(self.folder), rows_of(node))
+
+            load(node, 8000, 100)
+            second = backup(node, self.folder)
+            self.assertLess(second["bytes_copied"], MIB)
+            self.assertEqual(restored_rows(self.folder), rows_of(node))
+            node.run("backup", "verify", self.folder)
+
+            part = parts_in(self.folder)[-1]
+            flip(part)
+            corrupt = node.run("backup", "verify", self.folder, check=False)
+            self.assertEqual(corrupt.returncode, 1)
+            self.assertIn(f"{part.name}: checksum mismatch", corrupt.stderr)
+            part.unlink()
+            backup(node, self.folder)
+            node.run("backup", "verify", self.folder)
+
+            refused = node.run("backup", node.data(0), check=False)
+            self.assertIn("neither empty nor a backup", refused.stderr)
+
+    def test_the_node_keeps_the_checkpoint_while_it_is_copied(self):
+        with SqlCluster(PROGRAMS) as node:
+            load(node, 0, 40000)  # more than the buffers between the two processes hold
+            with slow_backup(node, self.folder) as process:
+                process.send_signal(signal.SIGSTOP)
+                try:
+                    node.run("table", "drop", "d.m", "--yes")
+                    for first in range(3):
+                        load(node, first, 1)
+                        node.run("checkpoint")
+                    kept = sum(part.stat().st_size for part in parts_in(node.data(0)))
+                finally:
+                    process.kill()
+            self.assertGreater(kept, 30 * MIB)
+
+            def is_released():
+                node.run("checkpoint")
+                return sum(part.stat().st_size for part in parts_in(node.data(0))) < MIB
+
+            node.wait("the removal of the held files", is_released)
+
+    def test_a_backup_goes_on_after_a_corrupt_part_and_a_lost_node(self):
+        with SqlCluster(PROGRAMS, count=3) as cluster:
+            cluster.run("settings", "set", "ts.scrub.rate", "0")
+            load(cluster, 0, 4000)
+            expected = rows_of(cluster)
+            cluster.run("checkpoint")
+            if cluster.leader() != 0:
+                cluster.run("node", "transfer", "n1")
+            cluster.run("checkpoint")
+            flip(parts_in(cluster.data(0))[-1])
+            done = cluster.run("--timeout=60s", "backup", self.folder)
+            self.assertIn("checksum mismatch", done.stderr)
+            self.assertEqual(restored_rows(self.folder), expected)
+
+            cluster.stop(0, signal.SIGKILL)
+            cluster.stop(1, signal.SIGKILL)
+            with tempfile.TemporaryDirectory(prefix="tidemark-backup-") as other:
+                backup(cluster, other, "--no-checkpoint")
+                self.assertEqual(restored_rows(other), expected)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The file that makes a directory a complete backup.
+ *
+ *   DIR/description       magic u32 "TMBK" | crc32c u32 | tidemark.v1.BackupDescription
+ *   DIR/tsdb/NAME         the files that it lists, as in a data directory
+ *   DIR/tsdb/NAME.partial the beginning of a file that a later run completes
+ *
+ * The crc covers the message. The description is replaced atomically after all its files are
+ * durable, and the files of the previous one are removed only then. */
+#ifndef TIDEMARK_PROTO_BACKUP_DESCRIPTION_H
+#define TIDEMARK_PROTO_BACKUP_DESCRIPTION_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
+
+#define BACKUP_DESCRIPTION_NAME "description"
+#define BACKUP_FILES_DIR "tsdb"
+
+enum { BACKUP_DESCRIPTION_SIZE_MAX = 64 * 1024 * 1024, BACKUP_FILE_NAME_SIZE_MAX = 63 };
+
+/* Whether a file of a backup may have this name. No such name leads out of its directory. */
+bool backup_file_name_is_valid(struct bytes name);
+/* ERR_CORRUPT: it has no checkpoint, or a file has an invalid name, size or hash. */
+MUST_CHECK enum err_code backup_description_check(const Tidemark__V1__BackupDescription *d,
+                                                  struct err *e);
+/* The size of all its files. */
+uint64_t backup_description_size(const Tidemark__V1__BackupDescription *d);
+
+void backup_description_encode(const Tidemark__V1__BackupDescription *d, struct buf *out);
+/* The caller frees *out with backup_description_free(). ERR_CORRUPT. */
+MUST_CHECK enum err_code
+backup_description_decode(struct bytes file, Tidemark__V1__BackupDescription **out, struct err *e);
+void backup_description_free(Tidemark__V1__BackupDescription *d); /* NULL is fine */
+
+#endif
