@@ -273,7 +273,12 @@ static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_sc
 /* An ordered-set aggregate needs no sorted rows. Its entry says the direction of the order. */
 static void leave_order_to_aggregate(struct sql_binder *b, struct sql_plan_call *call)
 {
-    if (call->order.count == 1 && ((struct sql_sort_key *)call->order.items[0])->descending) {
+    const struct sql_sort_key *key = call->order.count == 1 ? call->order.items[0] : NULL;
+    if (key == NULL || ((call->call->function->flags & SQL_CALLED_ON_NULL) != 0 &&
+                        key->nulls_first != key->descending)) {
+        sql_fail_at(b->context, call->call->position, "0A000",
+                    "WITHIN GROUP supports one sort key, with the default place of nulls");
+    } else if (key->descending) {
         char name[SQL_LIMIT_NAME_SIZE];
         (void)snprintf(name, sizeof name, "%s descending", call->call->function->name);
         call->call = sql_resolve(b, name, call->call->args, NULL, call->call->position);

@@ -45,13 +45,35 @@ static bool sum_integers(struct sum *s, const union sql_value *values, size_t co
     return true;
 }
 
+/* A long run is taken in several lanes, so that an operation need not wait for the one before. */
+enum { LANES = 4, LANE_COUNT_MIN = 64 };
+
+static double add_reals(double total, const union sql_value *values, size_t count)
+{
+    size_t i = 0;
+    if (count >= LANE_COUNT_MIN) {
+        double lanes[LANES] = {total, -0.0, -0.0, -0.0};
+        for (; i + LANES <= count; i += LANES) {
+            lanes[0] += values[i].real;
+            lanes[1] += values[i + 1].real;
+            lanes[2] += values[i + 2].real;
+            lanes[3] += values[i + 3].real;
+        }
+        total = (lanes[0] + lanes[1]) + (lanes[2] + lanes[3]);
+    }
+    for (; i < count; i++) {
+        total += values[i].real;
+    }
+    return total;
+}
+
 static bool sum_reals(struct sql_call *call, struct sum *s, const union sql_value *values,
                       size_t count)
 {
     double total = s->count > 0 || call->function->variant != 0 ? s->total.real : -0.0;
     bool was_finite = isfinite(total);
-    for (size_t i = 0; call->result_type == SQL_FLOAT8 && i < count; i++) {
-        total += values[i].real;
+    if (call->result_type == SQL_FLOAT8) {
+        total = add_reals(total, values, count);
     }
     for (size_t i = 0; call->result_type == SQL_FLOAT4 && i < count; i++) {
         total = (float)(total + values[i].real);
@@ -153,6 +175,36 @@ struct choice {
     struct sql_space key_space;
 };
 
+static union sql_value extreme_integer(int sign, union sql_value best,
+                                       const union sql_value *values, size_t count)
+{
+    for (size_t i = 0; sign > 0 && i < count; i++) {
+        best.integer = values[i].integer > best.integer ? values[i].integer : best.integer;
+    }
+    for (size_t i = 0; sign < 0 && i < count; i++) {
+        best.integer = values[i].integer < best.integer ? values[i].integer : best.integer;
+    }
+    return best;
+}
+
+/* Few values beat the best so far, so the first test is quick and predictable. Of 0 and -0, the
+ * later wins. */
+static union sql_value extreme_real(int sign, union sql_value best, const union sql_value *values,
+                                    size_t count)
+{
+    for (size_t i = 0; sign > 0 && i < count; i++) {
+        if (!(values[i].real < best.real) && !isnan(best.real)) {
+            best = values[i];
+        }
+    }
+    for (size_t i = 0; sign < 0 && i < count; i++) {
+        if (!(values[i].real > best.real) && !isnan(values[i].real)) {
+            best = values[i];
+        }
+    }
+    return best;
+}
+
 static bool extreme_many(struct sql_call *call, void *state, const union sql_value *values,
                          size_t count)
 {
@@ -161,14 +213,12 @@ static bool extreme_many(struct sql_call *call, void *state, const union sql_val
     enum sql_storage storage = sql_type_storage(type);
     int sign = call->function->variant;
     union sql_value best = c->present ? c->value : values[0];
-    for (size_t i = 0; storage == SQL_AS_INTEGER && i < count; i++) {
-        best = (values[i].integer > best.integer) == (sign > 0) ? values[i] : best;
-    }
-    for (size_t i = 0; storage == SQL_AS_REAL && i < count; i++) {
-        best = sql_compare_reals(values[i].real, best.real) != -sign ? values[i] : best;
+    if (storage <= SQL_AS_REAL) {
+        best = (storage == SQL_AS_REAL ? extreme_real : extreme_integer)(sign, best, values, count);
     }
     for (size_t i = 0; storage > SQL_AS_REAL && i < count; i++) {
-        best = sql_compare(type, values[i], best) == sign ? values[i] : best;
+        bool repeated = i > 0 && values[i].integer == values[i - 1].integer;
+        best = !repeated && sql_compare(type, values[i], best) == sign ? values[i] : best;
     }
     if (!c->present || best.integer != c->value.integer) {
         c->value = sql_space_keep(call, &c->value_space, type, best);

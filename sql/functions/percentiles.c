@@ -8,7 +8,7 @@
 #include "sql/types/sql_time.h"
 
 /* The 'variant' of an entry. */
-enum { DESCENDING = 1, CONTINUOUS = 2 };
+enum { DESCENDING = 1, CONTINUOUS = 2, DENSE = 4, CUMULATIVE = 8 };
 enum { CHUNK_COUNT_MIN = 4, CHUNK_COUNT_MAX = 4096, SELECTIONS_MAX = 16 };
 
 struct chunk {
@@ -24,18 +24,10 @@ struct collection {
     union sql_value fractions; /* the first argument of a percentile */
 };
 
-static bool collect(struct sql_call *call, void *state, const union sql_value *values, size_t count)
+static bool append(struct sql_call *call, struct collection *c, const union sql_value *values,
+                   size_t count)
 {
-    struct collection *c = state;
     enum sql_type type = call->types[call->count - 1];
-    if (c->count == 0 && call->count > 1) {
-        c->fractions = sql_copy(call->arena, call->types[0], call->args[0]);
-    }
-    if (call->count > 1 && call->types[0] == SQL_FLOAT8 &&
-        call->args[0].integer != c->fractions.integer) {
-        return sql_fail(call->context, "42803",
-                        "the fraction of a percentile must be the same for all rows of a group");
-    }
     for (size_t done = 0; done < count;) {
         if (c->last == NULL || c->last->count == c->last->capacity) {
             size_t capacity = c->count + CHUNK_COUNT_MIN + (count - done - 1);
@@ -57,6 +49,20 @@ static bool collect(struct sql_call *call, void *state, const union sql_value *v
         done += part;
     }
     return !sql_failed(call->context);
+}
+
+static bool collect(struct sql_call *call, void *state, const union sql_value *values, size_t count)
+{
+    struct collection *c = state;
+    if (c->count == 0 && call->count > 1) {
+        c->fractions = sql_copy(call->arena, call->types[0], call->args[0]);
+    }
+    if (call->count > 1 && call->types[0] == SQL_FLOAT8 &&
+        call->args[0].integer != c->fractions.integer) {
+        return sql_fail(call->context, "42803",
+                        "the fraction of a percentile must be the same for all rows of a group");
+    }
+    return append(call, c, values, count);
 }
 
 static bool collect_one(struct sql_call *call, void *state)
@@ -282,6 +288,17 @@ static bool percentile_finish(struct sql_call *call, void *state)
     return !sql_failed(call->context);
 }
 
+/* In sorted values: the index after those that equal the one at 'first'. */
+static size_t end_of_peers(const struct ranking *r, size_t first)
+{
+    size_t end = first + 1;
+    while (end < r->count &&
+           sql_compare(r->type, decoded(r, r->values[end]), decoded(r, r->values[first])) == 0) {
+        end++;
+    }
+    return end;
+}
+
 /* Of values that are equally frequent, the first in the order wins. */
 static bool mode_finish(struct sql_call *call, void *state)
 {
@@ -294,13 +311,10 @@ static bool mode_finish(struct sql_call *call, void *state)
     size_t later_wins = (size_t)call->function->variant & DESCENDING;
     size_t best_count = 0;
     for (size_t first = 0, end = 0; first < r.count; first = end) {
-        union sql_value value = decoded(&r, r.values[first]);
-        while (end < r.count && sql_compare(r.type, decoded(&r, r.values[end]), value) == 0) {
-            end++;
-        }
+        end = end_of_peers(&r, first);
         if (end - first + later_wins > best_count) {
             best_count = end - first;
-            call->result = value;
+            call->result = decoded(&r, r.values[first]);
         }
     }
     call->result = sql_copy(call->arena, r.type, call->result);
@@ -308,6 +322,55 @@ static bool mode_finish(struct sql_call *call, void *state)
     return !sql_failed(call->context);
 }
 
+/* The rank that the first argument would have among the values. A null is above all values. */
+struct hypothesis {
+    int64_t count;
+    int64_t before;
+    int64_t peers;
+    bool null_before;
+    struct collection earlier; /* the values before it, for dense_rank() */
+};
+
+static bool hypothesis_step(struct sql_call *call, void *state)
+{
+    struct hypothesis *h = state;
+    int order = call->nulls[1] != 0 || call->nulls[0] != 0
+                    ? call->nulls[1] - call->nulls[0]
+                    : sql_compare(call->types[1], call->args[1], call->args[0]);
+    order = (call->function->variant & DESCENDING) != 0 ? -order : order;
+    h->count++;
+    h->before += order < 0 ? 1 : 0;
+    h->peers += order == 0 ? 1 : 0;
+    h->null_before |= order < 0 && call->nulls[1] != 0;
+    return order >= 0 || call->nulls[1] != 0 || (call->function->variant & DENSE) == 0 ||
+           append(call, &h->earlier, &call->args[1], 1);
+}
+
+static bool hypothesis_finish(struct sql_call *call, void *state)
+{
+    const struct hypothesis *h = state;
+    int kind = call->function->variant;
+    if ((kind & CUMULATIVE) != 0) {
+        return sql_return_real(call, (double)(h->before + h->peers + 1) / (double)(h->count + 1));
+    }
+    if (call->result_type == SQL_FLOAT8) {
+        return sql_return_real(call, h->count > 0 ? (double)h->before / (double)h->count : 0);
+    }
+    if ((kind & DENSE) == 0) {
+        return sql_return_integer(call, h->before + 1);
+    }
+    struct ranking r = ranking_open(call, &h->earlier);
+    sort(&r);
+    int64_t rank = h->null_before ? 2 : 1;
+    for (size_t first = 0; first < r.count; first = end_of_peers(&r, first)) {
+        rank++;
+    }
+    sql_arena_deinit(&r.arena);
+    return sql_return_integer(call, rank);
+}
+
+static const struct sql_aggregate hypotheses = {
+    .state_size = sizeof(struct hypothesis), .step = hypothesis_step, .finish = hypothesis_finish};
 static const struct sql_aggregate percentiles = {.state_size = sizeof(struct collection),
                                                  .step = collect_one,
                                                  .finish = percentile_finish,
@@ -318,17 +381,21 @@ static const struct sql_aggregate modes = {.state_size = sizeof(struct collectio
                                            .step_many = collect};
 
 /* The binder calls the second entry for ORDER BY ... DESC. */
-#define ORDERED(name, kind, methods, result, ...)                                                  \
+#define BOTH_WAYS(name, call_flags, kind, methods, result, ...)                                    \
     {name,                                                                                         \
      result,                                                                                       \
      {__VA_ARGS__},                                                                                \
-     .flags = SQL_ORDERED_SET,                                                                     \
+     .flags = (call_flags),                                                                        \
      .variant = (kind),                                                                            \
      .aggregate = &(methods)},                                                                     \
     {                                                                                              \
-        name " descending", result, {__VA_ARGS__}, .flags = SQL_ORDERED_SET,                       \
+        name " descending", result, {__VA_ARGS__}, .flags = (call_flags),                          \
             .variant = (kind) | DESCENDING, .aggregate = &(methods)                                \
     }
+#define ORDERED(name, ...) BOTH_WAYS(name, SQL_ORDERED_SET, __VA_ARGS__)
+#define HYPOTHETICAL(name, kind, result)                                                           \
+    BOTH_WAYS(name, SQL_ORDERED_SET | SQL_CALLED_ON_NULL, kind, hypotheses, result,                \
+              SQL_ANYELEMENT, SQL_ANYELEMENT)
 #define FRACTIONS SQL_ARRAY_OF(SQL_FLOAT8)
 
 static const struct sql_function functions[] = {
@@ -340,6 +407,10 @@ static const struct sql_function functions[] = {
     ORDERED("percentile_disc", 0, percentiles, SQL_ANYELEMENT, SQL_FLOAT8, SQL_ANYELEMENT),
     ORDERED("percentile_disc", 0, percentiles, SQL_ANYARRAY, FRACTIONS, SQL_ANYELEMENT),
     ORDERED("mode", 0, modes, SQL_ANYELEMENT, SQL_ANYELEMENT),
+    HYPOTHETICAL("rank", 0, SQL_INT8),
+    HYPOTHETICAL("dense_rank", DENSE, SQL_INT8),
+    HYPOTHETICAL("percent_rank", 0, SQL_FLOAT8),
+    HYPOTHETICAL("cume_dist", CUMULATIVE, SQL_FLOAT8),
 };
 
 const struct sql_function_set sql_percentile_functions = {functions, SQL_COUNT(functions)};

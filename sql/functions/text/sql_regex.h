@@ -15,10 +15,10 @@
 #include "sql/functions/sql_function.h"
 
 enum {
-    SQL_LIMIT_REGEX_SIZE = 32 * 1024,          /* bytes of a pattern */
-    SQL_LIMIT_REGEX_DEPTH = 100,               /* nested parentheses */
-    SQL_LIMIT_REGEX_STEPS = 1000 * 1000,       /* of backtracking, from one starting point */
-    SQL_LIMIT_REGEX_MEMORY = 16 * 1024 * 1024, /* of backtracking */
+    SQL_LIMIT_REGEX_SIZE = 32 * 1024,         /* bytes of a pattern */
+    SQL_LIMIT_REGEX_DEPTH = 100,              /* nested parentheses */
+    SQL_LIMIT_REGEX_STEPS = 1000 * 1000,      /* of backtracking, from one starting point */
+    SQL_LIMIT_REGEX_MEMORY = 8 * 1024 * 1024, /* of backtracking */
 };
 
 enum sql_regex_option {
