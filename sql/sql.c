@@ -123,6 +123,7 @@ const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement
         .parameter_types = b.parameters,
         .parameter_count = b.parameter_count,
         .reads_tables = p->tables.count > 0 || p->reads_catalog,
+        .is_volatile = p->is_volatile,
         .program = p,
     };
     p->arena = NULL;

@@ -56,6 +56,7 @@ struct sql_query {
     const enum sql_type *parameter_types; /* a parameter that nothing constrains is text */
     size_t parameter_count;
     bool reads_tables; /* stored ones, or their descriptions: the cursor needs a view */
+    bool is_volatile;  /* it calls a function such as random() */
     const struct sql_program *program;
 };
 

@@ -219,7 +219,8 @@ static void run_savepoint(struct sql_execution *x)
     }
     t->savepoints = mem_grow(t->savepoints, &t->savepoint_capacity, t->savepoint_count + 1,
                              sizeof *t->savepoints);
-    t->savepoints[t->savepoint_count++] = (struct sql_savepoint){mem_strdup(k->savepoint), t->now};
+    t->savepoints[t->savepoint_count++] =
+        (struct sql_savepoint){mem_strdup(k->savepoint), t->now, sql_session_mark(x->session)};
 }
 
 /* The number of savepoints up to the newest one of that name; 0 after an error. */
@@ -258,6 +259,7 @@ static void run_rollback(struct sql_execution *x)
     if (count > 0) {
         sql_transaction_keep_savepoints(t, count);
         sql_transaction_rewind(t, &t->savepoints[count - 1].progress);
+        sql_session_rewind(x->session, t->savepoints[count - 1].session);
         t->state = SQL_BLOCK;
     }
 }

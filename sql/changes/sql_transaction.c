@@ -4,6 +4,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "sql/changes/transaction_state.h"
+#include "sql/session/sql_variables.h"
 
 enum {
     STEP_OVERHEAD_SIZE = 16,
@@ -43,6 +44,7 @@ void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count)
     while (t->savepoint_count > count) {
         struct sql_savepoint *s = &t->savepoints[--t->savepoint_count];
         mem_free(s->name);
+        sql_variables_free_mark(s->session.variables);
     }
 }
 

@@ -18,6 +18,8 @@ struct table;
 enum { SQL_SAVEPOINTS_MAX = 10000, SQL_DEFERRED_DEFINITIONS_MAX = 10000 };
 
 extern const struct sql_statement_set sql_transaction_statements; /* BEGIN, COMMIT, ... */
+extern const struct sql_statement_set sql_delete_statements;
+extern const struct sql_statement_set sql_update_statements;
 
 /* Borrows both until the close. */
 struct sql_transaction *sql_transaction_open(struct sql_session *session,

@@ -37,6 +37,7 @@ struct sql_progress {
 struct sql_savepoint {
     char *name;
     struct sql_progress progress;
+    struct sql_session_mark session;
 };
 
 /* A view that statements read: the snapshot, or an overlay on it. */

@@ -74,6 +74,7 @@ struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *
     e->function = f;
     p->reads_catalog |= (f->flags & SQL_READS_CATALOG) != 0;
     e->traits |= own_traits(e);
+    p->is_volatile |= (f->flags & SQL_VOLATILE) != 0;
     return e;
 }
 

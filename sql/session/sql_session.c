@@ -55,6 +55,20 @@ void sql_session_transaction_ended(struct sql_session *s, bool committed)
     }
 }
 
+struct sql_session_mark sql_session_mark(const struct sql_session *s)
+{
+    return (struct sql_session_mark){sql_variables_mark(s->variables), s->portal_serial};
+}
+
+void sql_session_rewind(struct sql_session *s, struct sql_session_mark mark)
+{
+    sql_variables_rewind(s->variables, mark.variables);
+    sql_session_apply_variables(s);
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        portal->closed |= portal->serial > mark.portal_serial;
+    }
+}
+
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed)
 {

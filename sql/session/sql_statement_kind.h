@@ -135,4 +135,14 @@ const char *sql_session_setting(struct sql_session *s, const char *name);
  * or undoes its SET statements, and closes its portals after the running statement. */
 void sql_session_transaction_ended(struct sql_session *s, bool committed);
 
+/* The state of a session at a savepoint. Free 'variables' with sql_variables_free_mark(). */
+struct sql_session_mark {
+    struct sql_variables_mark *variables;
+    uint64_t portal_serial;
+};
+
+struct sql_session_mark sql_session_mark(const struct sql_session *s);
+/* Undoes the SET statements since the mark, and closes the portals that were opened since. */
+void sql_session_rewind(struct sql_session *s, struct sql_session_mark mark);
+
 #endif

@@ -227,6 +227,47 @@ void sql_variables_end_transaction(struct sql_variables *v, bool committed)
     v->changed_in_transaction = false;
 }
 
+struct sql_variables_mark {
+    struct sql_variables_mark *next;
+    size_t index;
+    char *value;
+    char *if_commit;
+};
+
+struct sql_variables_mark *sql_variables_mark(const struct sql_variables *v)
+{
+    struct sql_variables_mark *first = NULL;
+    for (size_t i = 0; v->changed_in_transaction && i < v->count; i++) {
+        const struct variable *item = &v->items[i];
+        if (item->if_commit != NULL) {
+            struct sql_variables_mark mark = {first, i, mem_strdup(item->value),
+                                              mem_strdup(item->if_commit)};
+            first = mem_dup(&mark, sizeof mark);
+        }
+    }
+    return first;
+}
+
+void sql_variables_rewind(struct sql_variables *v, const struct sql_variables_mark *mark)
+{
+    sql_variables_end_transaction(v, false);
+    for (; mark != NULL; mark = mark->next) {
+        assign(v, &v->items[mark->index], mark->if_commit, SQL_VARIABLE_SESSION);
+        assign(v, &v->items[mark->index], mark->value, SQL_VARIABLE_LOCAL);
+    }
+}
+
+void sql_variables_free_mark(struct sql_variables_mark *mark)
+{
+    while (mark != NULL) {
+        struct sql_variables_mark *next = mark->next;
+        mem_free(mark->value);
+        mem_free(mark->if_commit);
+        mem_free(mark);
+        mark = next;
+    }
+}
+
 uint64_t sql_variables_generation(const struct sql_variables *v)
 {
     return v->generation;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* INSERT. Rows of literals and parameters take the short path of sql_literal_rows.h, and all others
  * are the result of a query. */
+#include "sql/changes/row_changes.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_literal_rows.h"
 #include "sql/statements/sql_row_writer.h"
@@ -12,12 +13,14 @@ struct insert {
     uint32_t rows_position;
     const struct sql_literal_rows *literals; /* one of the two is set */
     struct sql_select *select;
+    const struct sql_conflict_clause *conflict; /* may be NULL */
 };
 
 struct insert_plan {
     struct sql_targets targets;
     const struct sql_query *query;
     const enum sql_type *parameter_types;
+    const struct sql_conflict_plan *conflict; /* may be NULL */
 };
 
 static void *parse_insert(struct sql_parser *p)
@@ -39,9 +42,7 @@ static void *parse_insert(struct sql_parser *p)
     if (insert->literals == NULL) {
         insert->select = sql_parse_select(p);
     }
-    if (sql_at(p, "on conflict")) {
-        sql_unsupported(p, "ON CONFLICT");
-    }
+    insert->conflict = sql_parse_conflict(p);
     if (sql_at(p, "returning")) {
         sql_unsupported(p, "RETURNING");
     }
@@ -80,6 +81,9 @@ static void bind_insert(struct sql_binding *b)
     } else if (fit_width(c, insert, targets, insert->literals->width)) {
         sql_literal_rows_bind(insert->literals, targets, b);
     }
+    if (insert->conflict != NULL && !sql_failed(c)) {
+        plan->conflict = sql_bind_conflict(b, insert->conflict, insert->table, insert->alias);
+    }
     plan->parameter_types = b->parameter_types;
 }
 
@@ -116,13 +120,15 @@ static void run_insert(struct sql_execution *x)
     const struct insert *insert = x->tree;
     const struct insert_plan *plan = x->plan;
     struct sql_row_writer *w = sql_row_writer_open(x->context, x->transaction, &plan->targets);
+    struct sql_upsert *upsert =
+        plan->conflict != NULL ? sql_upsert_open(x, plan->conflict, w) : NULL;
     if (insert->literals != NULL) {
         sql_literal_rows_write(insert->literals, &plan->targets, plan->parameter_types, x, w);
     } else {
         write_query(x, plan->query, w);
     }
     sql_row_writer_finish(w);
-    x->row_count = sql_row_writer_row_count(w);
+    x->row_count = upsert != NULL ? sql_upsert_close(upsert) : sql_row_writer_row_count(w);
     sql_row_writer_close(w);
 }
 

@@ -214,6 +214,20 @@ bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type t
            sql_cast(sql_row_writer_scratch(w), type, f->type, &value) && put_typed(w, f, value);
 }
 
+bool sql_row_writer_tag_text(struct sql_row_writer *w, size_t target, enum sql_type type,
+                             union sql_value value, struct bytes *out)
+{
+    buf_reset(&w->tags);
+    sql_arena_reset(&w->scratch);
+    if (!sql_row_writer_put(w, target, type, value)) {
+        return false;
+    }
+    struct cursor item = cursor_of(buf_bytes(&w->tags));
+    struct wire_field f;
+    *out = wire_next(&item, &f) ? f.bytes : (struct bytes){0};
+    return true;
+}
+
 bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target)
 {
     struct row_field *f = &w->fields[target];

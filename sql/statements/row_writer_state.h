@@ -29,6 +29,8 @@ enum { ROW_DATE_SIZE = 10 };
 struct sql_row_writer {
     struct sql_context *context;
     struct sql_transaction *transaction;
+    sql_request_taker *taker; /* NULL: the transaction takes the requests */
+    void *taker_self;
     const struct sql_targets *targets;
     const struct table *table;
     const char *missing; /* a column that must not be null and is no target, or NULL */

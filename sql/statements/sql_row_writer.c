@@ -130,6 +130,12 @@ void sql_row_writer_close(struct sql_row_writer *w)
     mem_free(w);
 }
 
+void sql_row_writer_divert(struct sql_row_writer *w, sql_request_taker *taker, void *self)
+{
+    w->taker = taker;
+    w->taker_self = self;
+}
+
 bool sql_row_writer_fail_null(struct sql_row_writer *w, const char *column)
 {
     return sql_fail(w->context, "23502",
@@ -274,6 +280,11 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
         buf_deinit(&request);
         return sql_fail(w->context, "54000", "row is too big: its values may take up to %d MiB",
                         LIMIT_MESSAGE_SIZE_MAX / 2 / LIMIT_MIB);
+    }
+    if (w->taker != NULL) {
+        bool taken = w->taker(w->taker_self, buf_bytes(&request));
+        buf_deinit(&request);
+        return taken;
     }
     return sql_transaction_write(w->transaction, w->context, w->table, &request) &&
            sql_continue(w->context);

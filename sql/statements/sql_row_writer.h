@@ -37,6 +37,11 @@ struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_tra
                                            const struct sql_targets *targets);
 void sql_row_writer_close(struct sql_row_writer *w);
 
+/* Borrows the request. False: it has failed the statement. */
+typedef bool sql_request_taker(void *self, struct bytes request);
+/* Hands the requests to 'taker' in place of the transaction. */
+void sql_row_writer_divert(struct sql_row_writer *w, sql_request_taker *taker, void *self);
+
 bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target);
 bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type type,
                         union sql_value value);
@@ -45,6 +50,11 @@ bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct byt
 bool sql_row_writer_end_row(struct sql_row_writer *w);
 /* Hands over the remaining rows. */
 bool sql_row_writer_finish(struct sql_row_writer *w);
+
+/* For a writer that makes no rows: the text form that a value of a tag would have in a request.
+ * It is valid until the next call. */
+bool sql_row_writer_tag_text(struct sql_row_writer *w, size_t target, enum sql_type type,
+                             union sql_value value, struct bytes *out);
 
 /* Memory for values that are needed until the end of the current row. */
 struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w);

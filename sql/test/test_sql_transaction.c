@@ -1,60 +1,208 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sql/changes/sql_transaction.h"
-#include "sql/session/sql_statement_kind.h"
-#include "tsdb/test/fixture_steps.h"
+/* Transaction blocks, savepoints, snapshots, and definitions inside transactions. */
+#include "sql/test/changes_fixture.h"
 
-/* The test is the session. */
-void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
-                        const char *format, ...)
+#define COUNTS "SELECT (SELECT count(*) FROM a), (SELECT count(*) FROM b)"
+
+TEST(sql_transaction, two_tables_commit_as_one_command_and_are_hidden_until_then)
 {
-    (void)s, (void)severity, (void)state, (void)format;
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    size_t proposals = f.node.proposal_count;
+    EXPECT_RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); INSERT INTO b VALUES (1, 1, 'x')",
+               "BEGIN\nINSERT 0 1\nINSERT 0 1");
+    EXPECT_INT(sql_session_status(c->session), 'T');
+    EXPECT_RUN(c, COUNTS, "1|1");
+    EXPECT_RUN(&f.other, COUNTS, "0|0");
+    EXPECT_RUN(c, "COMMIT", "COMMIT");
+    EXPECT_RUN(&f.other, COUNTS, "1|1");
+    EXPECT_UINT(f.node.proposal_count, proposals + 1);
+    changes_close(&f);
 }
 
-const char *sql_session_setting(struct sql_session *s, const char *name)
+TEST(sql_transaction, a_block_reads_one_snapshot_also_across_a_checkpoint)
 {
-    (void)s, (void)name;
-    return "off";
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "INSERT INTO a VALUES (1, 1, 'x', 'old'); COMMIT; BEGIN; SELECT * FROM b");
+    RUN(&f.other, "INSERT INTO a VALUES (2, 2, 'y'); UPDATE a SET site = 'new'; "
+                  "DELETE FROM a WHERE host = 'x'");
+    EXPECT_OK(checkpoint(&f.node.store, NULL));
+    EXPECT_RUN(c, ROWS, "1|1|x|old");
+    RUN(c, "INSERT INTO a VALUES (3, 3, 'y', 'own')");
+    EXPECT_RUN(c, ROWS, "1|1|x|old\n3|3|y|own");
+    EXPECT_RUN(c, "ROLLBACK; " ROWS, "ROLLBACK\n2|2|y|new");
+    changes_close(&f);
 }
 
-void sql_session_transaction_ended(struct sql_session *s, bool committed)
+TEST(sql_transaction, a_failed_block_accepts_only_its_end)
 {
-    (void)s, (void)committed;
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    EXPECT_RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); SELECT 1/0",
+               "BEGIN\nINSERT 0 1\nERROR 22012");
+    EXPECT_INT(sql_session_status(c->session), 'E');
+    EXPECT_RUN(c, "SELECT 1", "ERROR 25P02");
+    EXPECT_RUN(c, "SAVEPOINT s", "ERROR 25P02");
+    EXPECT_RUN(c, "COMMIT; " COUNTS, "ROLLBACK\n0|0");
+    changes_close(&f);
 }
 
-static struct catalog *get_catalog(void *self)
+TEST(sql_transaction, the_statements_of_one_query_commit_together)
 {
-    return tsdb_catalog(((struct fixture *)self)->db);
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    EXPECT_RUN(c, "INSERT INTO a VALUES (1, 1, 'x'); SELECT 1/0", "INSERT 0 1\nERROR 22012");
+    EXPECT_RUN(c, COUNTS, "0|0");
+    EXPECT_RUN(c,
+               "INSERT INTO a VALUES (1, 1, 'x'); COMMIT; INSERT INTO b VALUES (1, 1, 'x'); ABORT",
+               "INSERT 0 1\nWARNING 25P01\nCOMMIT\nINSERT 0 1\nWARNING 25P01\nROLLBACK");
+    EXPECT_RUN(c, "INSERT INTO b VALUES (1, 1, 'x'); BEGIN; BEGIN; ROLLBACK; " COUNTS,
+               "INSERT 0 1\nBEGIN\nWARNING 25001\nBEGIN\nROLLBACK\n1|0");
+    changes_close(&f);
 }
 
-static enum err_code propose(void *self, enum command_kind kind, struct bytes body,
-                             struct tsdb_result *out, struct err *e)
+TEST(sql_transaction, a_savepoint_undoes_rows_settings_and_the_failure)
 {
-    struct fixture *f = self;
-    enum err_code code = apply_body(f, kind, body);
-    *out = f->result;
-    return code == ERR_OK ? code : err_set(e, code, "%s", out->text);
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    EXPECT_RUN(c, "SAVEPOINT s", "ERROR 25P01");
+    RUN(c,
+        "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); SET app.n = 1; SET LOCAL app.n = 2; SAVEPOINT s;"
+        "DELETE FROM a; SET app.n = 3; SAVEPOINT t; INSERT INTO a VALUES (2, 2, 'y');" ROWS);
+    EXPECT_RUN(c, "INSERT INTO a VALUES (NULL, 2, 'y')", "ERROR 23502");
+    EXPECT_RUN(c, "ROLLBACK TO s; SHOW app.n; " ROWS, "ROLLBACK\n2\n1|1|x|NULL");
+    EXPECT_RUN(c, "RELEASE t", "ERROR 3B001");
+    EXPECT_RUN(c, "ROLLBACK WORK TO SAVEPOINT s; SAVEPOINT s; UPDATE a SET site = 'p'; RELEASE s",
+               "ROLLBACK\nSAVEPOINT\nUPDATE 1\nRELEASE");
+    EXPECT_RUN(c, "END; SHOW app.n; " ROWS, "COMMIT\n1\n1|1|x|p");
+    changes_close(&f);
 }
 
-TEST(sql_transaction, writes_to_two_tables_commit_as_one_command)
+TEST(sql_transaction, modes_are_taken_as_drivers_send_them)
 {
-    struct fixture f = fixture_open_two();
-    struct sql_backend backend = {.self = &f, .catalog = get_catalog, .propose = propose};
-    struct sql_transaction *t = sql_transaction_open(NULL, &backend);
-    struct catalog *catalog = sql_transaction_catalog(t);
-    struct sql_settings settings = {0};
-    struct sql_context c;
-    sql_context_init(&c, &settings, catalog);
-    uint64_t index = f.index;
-    for (size_t i = 0; i < 2; i++) {
-        struct buf request = {0};
-        make_write_request(&request, catalog_table(catalog, i)->name, "a 1 -", "1 10 - - -\n");
-        EXPECT(sql_transaction_write(t, &c, catalog_table(catalog, i), &request));
-    }
-    EXPECT(sql_transaction_finish(t, &c));
-    EXPECT_UINT(f.index, index + 1);
-    EXPECT_UINT(f.result.rows, 2);
-    sql_context_deinit(&c);
-    catalog_unref(catalog);
-    sql_transaction_close(t);
-    fixture_close(&f);
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    EXPECT_RUN(c, "START TRANSACTION ISOLATION LEVEL READ COMMITTED, READ ONLY NOT DEFERRABLE",
+               "START TRANSACTION");
+    EXPECT_RUN(c, "COMMIT AND CHAIN; DELETE FROM a", "COMMIT\nERROR 25006");
+    EXPECT_RUN(c, "ROLLBACK; BEGIN ISOLATION LEVEL SERIALIZABLE", "ERROR 0A000");
+    EXPECT_RUN(c, "ROLLBACK; SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY",
+               "ROLLBACK\nSET");
+    EXPECT_RUN(c, "DELETE FROM a", "ERROR 25006");
+    EXPECT_RUN(c, "BEGIN READ WRITE; DELETE FROM a; END", "BEGIN\nDELETE 0\nCOMMIT");
+    EXPECT_RUN(c, "BEGIN; " COUNTS "; SET TRANSACTION READ WRITE", "BEGIN\n0|0\nERROR 25001");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, a_suspended_portal_does_not_see_later_statements)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    bool suspended = false;
+    RUN(c, "BEGIN; INSERT INTO a SELECT i, i, 'x' FROM generate_series(1, 9000) i");
+    EXPECT(sql_session_parse(c->session, "s", bytes_str("SELECT v FROM a"), NULL, 0));
+    EXPECT(
+        sql_session_bind(c->session, &(struct sql_bind_request){.portal = "p", .statement = "s"}));
+    EXPECT(sql_session_execute(c->session, "p", 1, &suspended) && suspended);
+    EXPECT_STR(session_output(c), "1");
+    EXPECT_RUN(c, "DELETE FROM a; " COUNTS, "DELETE 9000\n0|0");
+    EXPECT(sql_session_execute(c->session, "p", 0, &suspended));
+    EXPECT_CONTAINS(session_output(c), "\n8999\n9000\n");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, a_new_table_is_usable_at_once_and_outlives_the_rollback)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); SELECT * FROM a; CREATE TABLE n " DEFINITION);
+    EXPECT_RUN(c, "INSERT INTO n SELECT * FROM a; SELECT v FROM n", "INSERT 0 1\n1");
+    EXPECT_RUN(&f.other, "SELECT count(*) FROM n", "0");
+    EXPECT_RUN(c, "ROLLBACK; SELECT count(*) FROM n", "WARNING 01000\nROLLBACK\n0");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, drop_and_truncate_wait_for_the_commit)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "INSERT INTO a VALUES (1, 1, 'x'); INSERT INTO b VALUES (1, 1, 'x')");
+    EXPECT_RUN(c, "BEGIN; TRUNCATE b; " COUNTS, "BEGIN\nTRUNCATE TABLE\n1|0");
+    EXPECT_RUN(c, "SAVEPOINT s; DROP TABLE a; " COUNTS, "SAVEPOINT\nDROP TABLE\nERROR 42P01");
+    EXPECT_RUN(&f.other, COUNTS, "1|1");
+    EXPECT_RUN(c, "ROLLBACK TO s; " COUNTS "; ROLLBACK", "ROLLBACK\n1|0\nROLLBACK");
+    EXPECT_RUN(c, "DROP TABLE a; SELECT 1/0", "DROP TABLE\nERROR 22012");
+    EXPECT_RUN(c, COUNTS, "1|1");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, a_table_can_be_dropped_created_and_filled_while_others_create_tables)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "INSERT INTO a VALUES (1, 1, 'x')");
+    RUN(c, "BEGIN; DROP TABLE a; CREATE TABLE a " DEFINITION "; INSERT INTO a VALUES (2, 2, 'y');"
+           "UPDATE a SET site = 's'");
+    EXPECT_RUN(c, ROWS, "2|2|y|s");
+    EXPECT_RUN(&f.other, "CREATE TABLE n " DEFINITION "; " ROWS, "CREATE TABLE\n1|1|x|NULL");
+    EXPECT_RUN(c, "COMMIT; " ROWS, "COMMIT\n2|2|y|s");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, rows_commit_before_a_later_drop_and_cannot_follow_it_too)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "INSERT INTO b VALUES (1, 1, 'x')");
+    EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b; INSERT INTO a VALUES (2, 2, 'y')",
+               "INSERT 0 1\nDROP TABLE\nERROR 25001");
+    f.node.failure = ERR_NO_SPACE;
+    EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b", "INSERT 0 1\nERROR 53100");
+    EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b", "INSERT 0 1\nDROP TABLE");
+    EXPECT_RUN(c, ROWS "; TABLE b", "1|1|x|NULL\nERROR 42P01");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, a_table_that_another_session_drops_fails_the_whole_commit)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); INSERT INTO b VALUES (1, 1, 'x')");
+    RUN(&f.other, "DROP TABLE b; CREATE TABLE b " DEFINITION);
+    EXPECT_RUN(c, "COMMIT", "ERROR 40001");
+    EXPECT_INT(sql_session_status(c->session), 'I');
+    EXPECT_RUN(c, COUNTS, "0|0");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, cluster_version_1_takes_one_table_and_names_the_upgrade_for_more)
+{
+    struct changes f;
+    struct session_client *c = changes_open_at(&f, 1);
+    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x', 's'); INSERT INTO a (ts, host) VALUES (2, 'y');"
+           "COMMIT");
+    EXPECT_RUN(c, ROWS, "1|1|x|s\n2|NULL|y|NULL");
+    EXPECT_RUN(c, "INSERT INTO a VALUES (3, 3, 'x'); INSERT INTO b VALUES (3, 3, 'x')",
+               "INSERT 0 1\nERROR 55000");
+    EXPECT_CONTAINS(c->message, "tidemark upgrade finalize");
+    EXPECT_RUN(c, "DROP TABLE b; UPDATE a SET site = 't'", "DROP TABLE\nERROR 55000");
+    EXPECT_RUN(c, "TRUNCATE a", "TRUNCATE TABLE");
+    EXPECT_RUN(c, COUNTS, "0|0");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, the_size_limit_fails_the_statement_that_passes_it)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "CREATE TABLE wide (ts timestamptz NOT NULL, s text, h int, PRIMARY KEY (ts, h))");
+    RUN(c,
+        "BEGIN; INSERT INTO wide SELECT i, repeat('x', 65000), 1 FROM generate_series(1, 1100) i;"
+        "SAVEPOINT s");
+    EXPECT_RUN(c, "INSERT INTO wide SELECT i, repeat('x', 65000), 2 FROM generate_series(1, 300) i",
+               "ERROR 54000");
+    EXPECT_CONTAINS(c->message, "80 MiB");
+    EXPECT_RUN(c, "ROLLBACK TO s; COMMIT; SELECT count(*) FROM wide", "ROLLBACK\nCOMMIT\n1100");
+    changes_close(&f);
 }

@@ -105,8 +105,8 @@ size_t sql_reader_next(struct sql_reader *r)
     return r->count;
 }
 
-static union sql_value value_of_word(struct sql_arena *a, const struct table *t,
-                                     enum value_type type, uint64_t word)
+union sql_value sql_value_of_word(struct sql_arena *a, const struct table *t, enum value_type type,
+                                  uint64_t word)
 {
     union sql_value value = sql_integer((int64_t)word);
     if (type == VALUE_TIMESTAMP) {
@@ -132,7 +132,7 @@ const union sql_value *sql_reader_values(struct sql_reader *r, enum value_type t
     uint64_t exact = type == VALUE_TIMESTAMP ? (uint64_t)(SQL_TIME_EXACT / unit) : 0;
     for (size_t i = 0; i < count; i++) {
         values[i] = words[i] < exact ? sql_integer((int64_t)words[i] * unit)
-                                     : value_of_word(&r->op->scratch, t, type, words[i]);
+                                     : sql_value_of_word(&r->op->scratch, t, type, words[i]);
     }
     return values;
 }
@@ -170,8 +170,9 @@ static struct sql_vector read_tags(struct sql_reader *r, size_t index)
         nulls[i] = tag.null;
         any_null |= tag.null;
         if (!tag.null) {
-            values[i] = value_is_long(type) ? sql_text_ref(&r->arena, tag.text)
-                                            : value_of_word(&r->arena, b->table, type, tag.word);
+            values[i] = value_is_long(type)
+                            ? sql_text_ref(&r->arena, tag.text)
+                            : sql_value_of_word(&r->arena, b->table, type, tag.word);
         }
     }
     return (struct sql_vector){values, any_null ? nulls : NULL};

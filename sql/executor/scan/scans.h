@@ -26,6 +26,9 @@ struct sql_reader {
 
 /* Nanoseconds in a unit of the table's times. */
 int64_t sql_time_unit(const struct table *t);
+/* A stored word (scan_batch.h) as a value. Not for strings and bytes. */
+union sql_value sql_value_of_word(struct sql_arena *a, const struct table *t, enum value_type type,
+                                  uint64_t word);
 
 void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct tsdb_query *query);
 void sql_reader_close(struct sql_reader *r); /* one of zeros is fine */

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The clauses that DELETE, UPDATE and ON CONFLICT share, and the trees of the queries they run. */
+#include "sql/changes/row_changes.h"
+
+struct sql_from *sql_parse_changed_table(struct sql_parser *p)
+{
+    struct sql_from *from = sql_new(p->arena, 1, sizeof *from);
+    (void)sql_accept(p, "only");
+    from->kind = SQL_FROM_TABLE;
+    from->position = p->token.position;
+    from->table = sql_parse_table_name(p);
+    if (sql_accept(p, "as") || (sql_at_name(p) && !sql_at(p, "set"))) {
+        from->alias = sql_parse_name(p);
+    }
+    return from;
+}
+
+static struct sql_node *parse_value(struct sql_parser *p)
+{
+    uint32_t position = p->token.position;
+    return sql_accept(p, "default") ? sql_node_new(p, SQL_NODE_NULL, position, NULL, NULL, NULL)
+                                    : sql_parse_expression(p);
+}
+
+/* (a, b) = (x, y) */
+static void parse_several(struct sql_parser *p, struct sql_assignments *out)
+{
+    sql_list_extend(p->arena, &out->names, sql_parse_names(p));
+    sql_expect(p, "=");
+    uint32_t position = p->token.position;
+    if (sql_at_query(p)) {
+        sql_unsupported(p, "assigning several columns from one subquery");
+        sql_hint(p->arena->context, "Assign each column by itself.");
+    }
+    (void)sql_accept(p, "row");
+    sql_expect(p, "(");
+    do {
+        sql_list_add(p->arena, &out->values, parse_value(p));
+    } while (sql_accept(p, ","));
+    sql_expect(p, ")");
+    if (out->values.count != out->names.count) {
+        sql_fail_at(p->arena->context, position, "42601",
+                    "number of columns does not match number of values");
+    }
+}
+
+struct sql_assignments sql_parse_assignments(struct sql_parser *p)
+{
+    sql_expect(p, "set");
+    struct sql_assignments out = {.position = p->token.position};
+    do {
+        if (sql_at(p, "(")) {
+            parse_several(p, &out);
+        } else {
+            sql_list_add(p->arena, &out.names, (void *)(uintptr_t)sql_parse_name(p));
+            sql_expect(p, "=");
+            sql_list_add(p->arena, &out.values, parse_value(p));
+        }
+    } while (sql_accept(p, ","));
+    return out;
+}
+
+struct sql_node *sql_parse_change_condition(struct sql_parser *p)
+{
+    struct sql_context *c = p->arena->context;
+    if (sql_at(p, "using") || sql_at(p, "from")) {
+        sql_unsupported(p, "a join in DELETE or UPDATE");
+        sql_hint(c, "Use a subquery, as in WHERE host IN (SELECT ...).");
+    }
+    if (sql_at(p, "where current of")) {
+        sql_unsupported(p, "WHERE CURRENT OF");
+        sql_hint(c, "Name the rows by their time and tags.");
+    }
+    struct sql_node *where = sql_accept(p, "where") ? sql_parse_expression(p) : NULL;
+    if (sql_at(p, "returning")) {
+        sql_unsupported(p, "RETURNING");
+        sql_hint(c, "Select the rows in the same transaction.");
+    }
+    return where;
+}
+
+/* --- building trees --- */
+
+struct sql_node *sql_make_node(struct sql_arena *a, enum sql_node_kind kind, const char *text,
+                               struct sql_node *first, struct sql_node *second)
+{
+    struct sql_node *node = sql_new(a, 1, sizeof *node);
+    node->kind = kind;
+    node->text = text;
+    if (first != NULL) {
+        node->position = first->position;
+        sql_list_add(a, &node->args, first);
+    }
+    if (second != NULL) {
+        sql_list_add(a, &node->args, second);
+    }
+    return node;
+}
+
+struct sql_node *sql_make_name(struct sql_arena *a, const char *name)
+{
+    struct sql_node *node = sql_make_node(a, SQL_NODE_NAME, name, NULL, NULL);
+    sql_list_add(a, &node->args, (void *)(uintptr_t)name);
+    return node;
+}
+
+struct sql_node *sql_make_count(struct sql_arena *a)
+{
+    struct sql_node *node = sql_make_node(a, SQL_NODE_CALL, "count", NULL, NULL);
+    node->call = sql_new(a, 1, sizeof *node->call);
+    node->call->star = true;
+    return node;
+}
+
+struct sql_node *sql_make_and(struct sql_arena *a, struct sql_list nodes)
+{
+    if (nodes.count < 2) {
+        return nodes.count == 1 ? nodes.items[0] : NULL;
+    }
+    struct sql_node *node = sql_make_node(a, SQL_NODE_AND, NULL, NULL, NULL);
+    node->args = nodes;
+    return node;
+}
+
+struct sql_from *sql_make_subquery(struct sql_arena *a, struct sql_list values,
+                                   struct sql_from *from, const char *alias, struct sql_list names)
+{
+    struct sql_from *subquery = sql_new(a, 1, sizeof *subquery);
+    subquery->kind = SQL_FROM_SUBQUERY;
+    subquery->select = sql_select_of(a, values);
+    subquery->select->from = from;
+    subquery->alias = alias;
+    subquery->column_aliases = names;
+    return subquery;
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds out which columns an expression reads, by binding it where only those columns exist. The
+ * binder's own rules then decide about aliases and about names inside subqueries. */
+#include "sql/changes/row_changes.h"
+
+enum visible { NO_COLUMN, THE_TIME, THE_TAGS };
+
+static struct sql_from *make_source(struct sql_arena *a, const struct sql_changed_table *t,
+                                    enum visible visible)
+{
+    struct sql_list columns = {0};
+    if (visible == THE_TIME) {
+        sql_list_add(a, &columns, sql_make_name(a, t->table->columns[0].name));
+    } else if (visible == THE_TAGS) {
+        sql_add_tag_names(a, t->table, false, &columns);
+    }
+    const char *alias = t->from->alias != NULL ? t->from->alias : t->from->table.name;
+    return columns.count > 0 ? sql_make_subquery(a, columns, t->from, alias, (struct sql_list){0})
+                             : NULL;
+}
+
+/* A volatile expression may differ from row to row, like a column. */
+static bool reads_only(const struct sql_changed_table *t, struct sql_node *value,
+                       enum visible visible)
+{
+    const struct sql_context *outer = t->binding->arena->context;
+    struct sql_context c;
+    sql_context_init(&c, outer->settings, outer->catalog);
+    struct sql_arena a = {.context = &c};
+    struct sql_list one = {0};
+    sql_list_add(&a, &one, sql_make_node(&a, SQL_NODE_NUMBER, "1", NULL, NULL));
+    struct sql_statement probe = {.select = sql_select_of(&a, one)};
+    probe.select->from = make_source(&a, t, visible);
+    probe.select->where = sql_make_node(&a, SQL_NODE_IS, "null", value, NULL);
+    struct sql_bind_options options = {.parameter_types = t->binding->parameter_types,
+                                       .parameter_count = t->binding->parameter_count};
+    const struct sql_query *query = sql_bind(&a, &probe, &options);
+    bool found = query != NULL && !query->is_volatile;
+    sql_arena_deinit(&a);
+    sql_context_deinit(&c);
+    return found;
+}
+
+bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value)
+{
+    return reads_only(t, value, THE_TAGS);
+}
+
+static bool is_comparison(const struct sql_node *node)
+{
+    static const char *const operators[] = {"=", "<", "<=", ">", ">="};
+    bool found = false;
+    for (size_t i = 0; i < SQL_COUNT(operators) && node->kind == SQL_NODE_OPERATOR; i++) {
+        found = found || strcmp(node->text, operators[i]) == 0;
+    }
+    return found && node->args.count == 2;
+}
+
+/* Of a condition that reads the time alone: whether it holds in one unbroken range of times. */
+static bool is_range(const struct sql_changed_table *t, const struct sql_node *node)
+{
+    if (!is_comparison(node) && node->kind != SQL_NODE_BETWEEN) {
+        return false;
+    }
+    size_t names = 0;
+    for (uint32_t i = 0; i < node->args.count; i++) {
+        struct sql_node *operand = node->args.items[i];
+        if (operand->kind == SQL_NODE_NAME) {
+            names++;
+        } else if (!reads_only(t, operand, NO_COLUMN)) {
+            return false;
+        }
+    }
+    return names == 1;
+}
+
+static void classify(const struct sql_changed_table *t, struct sql_node *node,
+                     struct sql_conditions *out)
+{
+    struct sql_arena *a = t->binding->arena;
+    if (node->kind == SQL_NODE_AND) {
+        for (uint32_t i = 0; i < node->args.count && out->other == NULL; i++) {
+            classify(t, node->args.items[i], out);
+        }
+    } else if (reads_only(t, node, THE_TAGS)) {
+        sql_list_add(a, &out->on_tags, node);
+    } else if (reads_only(t, node, THE_TIME)) {
+        sql_list_add(a, is_range(t, node) ? &out->ranges : &out->on_time, node);
+    } else {
+        out->other = node;
+    }
+}
+
+struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
+                                           struct sql_node *where)
+{
+    struct sql_conditions out = {0};
+    if (where != NULL) {
+        classify(t, where, &out);
+    }
+    return out;
+}

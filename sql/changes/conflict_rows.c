@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs INSERT with ON CONFLICT.
+ *
+ * The proposed rows arrive as encoded write requests, so their keys and times are exactly those that
+ * would be stored. Each request is sorted by series and time, and looked up in the view in one pass.
+ * New rows and updated rows go to a second writer, with all their columns. */
+#include <stdlib.h>
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "sql/changes/row_changes.h"
+#include "sql/executor/scan/scans.h"
+#include "tsdb/core/index_map.h"
+#include "tsdb/query/row_lookup.h"
+
+struct row_key {
+    struct bytes series;
+    int64_t time;
+};
+
+/* A row of the current request. */
+struct proposed_row {
+    uint32_t series;
+    uint32_t row;
+    int64_t time;
+};
+
+struct sql_upsert {
+    struct sql_execution *execution;
+    const struct sql_conflict_plan *plan;
+    const struct table *table;
+    struct sql_row_writer *writer;
+    struct sql_tag_encoder tags;
+    struct row_lookup *lookup;
+    struct write_batch batch;
+    struct index_map seen; /* of struct row_key: the rows of the statement so far */
+    size_t seen_accounted;
+    struct sql_arena scratch;     /* for one row */
+    struct sql_datum *parameters; /* of the plan's query; the next two point into it */
+    struct sql_datum *stored;
+    struct sql_datum *proposed;
+    struct sql_datum *updated;
+    enum sql_type *types; /* of 'updated' */
+    bool has_tag_changes;
+};
+
+/* --- rows as datums --- */
+
+static void read_proposed(struct sql_upsert *u, size_t row)
+{
+    const struct write_batch *w = &u->batch;
+    for (size_t i = 0; i < w->absent_count; i++) {
+        u->proposed[w->absent[i]] = (struct sql_datum){.null = true};
+    }
+    for (size_t i = 0; i < w->column_count; i++) {
+        const struct write_column *c = &w->columns[i];
+        struct sql_datum *datum = &u->proposed[c->place];
+        *datum = (struct sql_datum){.null = write_column_is_null(c, row)};
+        if (value_is_long(c->type)) {
+            datum->value = sql_text_ref(&u->scratch, c->strings[row]);
+        } else {
+            uint64_t word = c->type == VALUE_BOOL ? c->values.data[row]
+                                                  : bytes_get_u64(c->values.data + 8 * row);
+            datum->value = sql_value_of_word(&u->scratch, u->table, c->type, word);
+        }
+    }
+    sql_read_tags(&u->scratch, u->table, write_batch_series(w, row)->tags,
+                  u->proposed + u->table->column_count);
+}
+
+static void read_stored(struct sql_upsert *u, const struct found_row *found)
+{
+    const struct rows *rows = found->rows;
+    u->stored[0] = u->proposed[0];
+    for (size_t i = 0; i < rows->column_count; i++) {
+        const struct rows_column *c = &rows->columns[i];
+        struct sql_datum *datum = &u->stored[c->place];
+        uint64_t word = c->words[found->at];
+        *datum = (struct sql_datum){.null = c->nulls[found->at] != 0};
+        if (!datum->null) {
+            datum->value = value_is_long(c->type)
+                               ? sql_text_ref(&u->scratch, rows_string(rows, word))
+                               : sql_value_of_word(&u->scratch, u->table, c->type, word);
+        }
+    }
+    sql_read_tags(&u->scratch, u->table, found->tags, u->stored + u->table->column_count);
+}
+
+/* 'types' NULL: those of the table. */
+static bool write_row(struct sql_upsert *u, const struct sql_datum *row, const enum sql_type *types)
+{
+    const struct sql_targets *all = &u->plan->all;
+    bool ok = true;
+    for (size_t i = 0; ok && i < all->count; i++) {
+        ok = row[i].null
+                 ? sql_row_writer_put_null(u->writer, i)
+                 : sql_row_writer_put(u->writer, i, types != NULL ? types[i] : all->columns[i].type,
+                                      row[i].value);
+    }
+    return ok && sql_row_writer_end_row(u->writer);
+}
+
+/* --- DO UPDATE --- */
+
+/* Sets u->updated. False: the WHERE clause rejects the row, or there is an error. */
+static bool evaluate(struct sql_upsert *u)
+{
+    const struct sql_conflict_plan *plan = u->plan;
+    struct sql_execution *x = u->execution;
+    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, u->parameters);
+    struct sql_batch batch;
+    bool found = sql_cursor_next(cursor, &batch);
+    memcpy(u->updated, u->stored, plan->all.count * sizeof *u->updated);
+    for (size_t i = 0; found && i < plan->assigned.count; i++) {
+        size_t index = plan->assigned.indexes[i];
+        struct sql_datum *datum = &u->updated[index];
+        *datum = sql_datum_at(batch.columns[i], 0);
+        if (!datum->null) {
+            datum->value = sql_copy(&u->scratch, u->types[index], datum->value);
+        }
+    }
+    sql_cursor_close(cursor);
+    return found;
+}
+
+static bool is_unchanged(const struct sql_upsert *u, size_t index)
+{
+    struct sql_datum a = u->stored[index];
+    struct sql_datum b = u->updated[index];
+    if (a.null || b.null) {
+        return a.null == b.null;
+    }
+    return u->types[index] == u->plan->all.columns[index].type &&
+           sql_compare(u->types[index], a.value, b.value) == 0;
+}
+
+static bool refuse_key(struct sql_upsert *u, const char *name)
+{
+    struct sql_context *c = u->execution->context;
+    sql_fail_at(c, u->plan->position, "0A000",
+                "changing \"%s\" is not supported, because it is part of the key", name);
+    sql_hint(c, "Insert the row with the new key, and delete the old one.");
+    return false;
+}
+
+static bool add_step(struct sql_upsert *u, enum step_kind kind, struct row_key key,
+                     struct buf *body)
+{
+    transaction_put_key(body, key.series);
+    struct series_change change = {.first = key.time, .last = key.time};
+    return sql_transaction_change(u->execution->transaction, u->execution->context, u->table, kind,
+                                  change, body);
+}
+
+/* After one change of tags, even the value in the view may be a change. */
+static bool update_tags(struct sql_upsert *u, struct row_key key)
+{
+    const struct sql_targets *assigned = &u->plan->assigned;
+    size_t column_count = u->table->column_count;
+    struct buf body = {0};
+    bool ok = true;
+    for (size_t i = 0; ok && i < assigned->count; i++) {
+        size_t index = assigned->indexes[i];
+        bool is_tag = index >= column_count;
+        if (index == 0 || (is_tag && u->table->tags[index - column_count].primary)) {
+            ok = is_unchanged(u, index) || refuse_key(u, assigned->columns[i].name);
+        } else if (is_tag && (u->has_tag_changes || !is_unchanged(u, index))) {
+            u->has_tag_changes = true;
+            ok = sql_tag_encoder_put(&u->tags, index - column_count, u->types[index],
+                                     u->updated[index], &body);
+        }
+    }
+    ok = ok && (body.size == 0 || add_step(u, STEP_SET_TAGS, key, &body));
+    buf_deinit(&body);
+    return ok;
+}
+
+/* Whether the dedup rule would let the stored row show through the updated one. */
+static bool needs_delete(const struct sql_upsert *u)
+{
+    bool changes = false;
+    bool clears = false;
+    for (size_t i = 1; i < u->table->column_count; i++) {
+        changes = changes || !is_unchanged(u, i);
+        clears = clears || (u->updated[i].null && !u->stored[i].null);
+    }
+    const struct tsdb_view *view = u->execution->view;
+    return (changes && row_lookup_may_use_rule(view, u->table, DEDUP_DISCARD)) ||
+           (clears && row_lookup_may_use_rule(view, u->table, DEDUP_MERGE));
+}
+
+static bool update_row(struct sql_upsert *u, struct row_key key, const struct found_row *found)
+{
+    read_stored(u, found);
+    if (!evaluate(u)) {
+        return !sql_failed(u->execution->context);
+    }
+    return update_tags(u, key) &&
+           (!needs_delete(u) || add_step(u, STEP_DELETE, key, &(struct buf){0})) &&
+           write_row(u, u->updated, u->types);
+}
+
+/* --- requests --- */
+
+static bool is_same_key(const void *item, const void *key)
+{
+    const struct row_key *a = item;
+    const struct row_key *b = key;
+    return a->time == b->time && bytes_equal(a->series, b->series);
+}
+
+static int compare_rows(const void *a, const void *b)
+{
+    const struct proposed_row *x = a;
+    const struct proposed_row *y = b;
+    if (x->series != y->series) {
+        return x->series < y->series ? -1 : 1;
+    }
+    return x->time < y->time ? -1 : x->time > y->time;
+}
+
+static void refuse_repeat(struct sql_context *c)
+{
+    sql_fail(c, "21000", "ON CONFLICT DO UPDATE command cannot affect row a second time");
+    sql_hint(c, "Two of the proposed rows have the same time and primary tags. Remove one.");
+}
+
+/* Lists the rows whose keys the statement has not had yet. Returns their number. */
+static size_t list_rows(struct sql_upsert *u, struct proposed_row *out)
+{
+    struct sql_execution *x = u->execution;
+    struct write_batch *w = &u->batch;
+    for (size_t i = 0; i < w->series_count; i++) {
+        w->series[i].key = *sql_text(x->arena, w->series[i].key).text;
+    }
+    size_t count = 0;
+    for (size_t row = 0; row < w->row_count; row++) {
+        const struct write_series *s = write_batch_series(w, row);
+        struct bytes time = bytes_of(w->columns[0].values.data + 8 * row, 8);
+        struct row_key key = {s->key, (int64_t)bytes_get_u64(time.data)};
+        uint64_t hash = s->hash ^ hash64(time);
+        if (index_map_find(&u->seen, hash, is_same_key, &key) == NULL) {
+            struct row_key *added = sql_take(x->arena, sizeof *added);
+            *added = key;
+            index_map_put(&u->seen, hash, added);
+            out[count++] =
+                (struct proposed_row){(uint32_t)(s - w->series), (uint32_t)row, key.time};
+        } else if (u->plan->query != NULL) {
+            refuse_repeat(x->context);
+            break;
+        }
+    }
+    sql_account(x->context, u->seen_accounted, u->seen.size);
+    u->seen_accounted = u->seen.size;
+    qsort(out, count, sizeof *out, compare_rows);
+    return count;
+}
+
+static bool take_row(struct sql_upsert *u, const struct proposed_row *row, int64_t last_time)
+{
+    struct row_key key = {u->batch.series[row->series].key, row->time};
+    struct found_row found;
+    struct err e;
+    if (row_lookup_find(u->lookup, key.series, key.time, last_time, &found, &e) != ERR_OK) {
+        return sql_fail_with(u->execution->context, &e);
+    }
+    if (found.rows != NULL && u->plan->query == NULL) {
+        return true;
+    }
+    sql_arena_reset(&u->scratch);
+    read_proposed(u, row->row);
+    return found.rows != NULL ? update_row(u, key, &found) : write_row(u, u->proposed, NULL);
+}
+
+static bool take_request(void *upsert, struct bytes request)
+{
+    struct sql_upsert *u = upsert;
+    struct sql_context *c = u->execution->context;
+    struct err e;
+    if (write_batch_read(&u->batch, c->catalog, request, &e) != ERR_OK) {
+        return sql_fail_with(c, &e);
+    }
+    struct proposed_row *rows = mem_array(u->batch.row_count, sizeof *rows);
+    size_t count = list_rows(u, rows);
+    size_t last = 0; /* row of the current series */
+    for (size_t i = 0; i < count && sql_continue(c); i++) {
+        while (last + 1 < count && rows[last + 1].series <= rows[i].series) {
+            last++;
+        }
+        (void)take_row(u, &rows[i], rows[last].time);
+    }
+    mem_free(rows);
+    return !sql_failed(c);
+}
+
+struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_conflict_plan *plan,
+                                   struct sql_row_writer *proposed)
+{
+    size_t width = plan->all.count;
+    struct sql_upsert *u = sql_new(x->arena, 1, sizeof *u);
+    u->execution = x;
+    u->plan = plan;
+    u->table = plan->all.table;
+    u->writer = sql_row_writer_open(x->context, x->transaction, &plan->all);
+    sql_tag_encoder_init(&u->tags, x->arena, u->table);
+    u->lookup = row_lookup_open(x->view, u->table, plan->query != NULL);
+    u->scratch.context = x->context;
+    u->parameters = sql_new(x->arena, plan->parameter_count + 3 * width, sizeof *u->parameters);
+    for (size_t i = 0; i < plan->parameter_count; i++) {
+        u->parameters[i] = x->parameters[i];
+    }
+    u->stored = u->parameters + plan->parameter_count;
+    u->proposed = u->stored + width;
+    u->updated = u->proposed + width;
+    u->types = sql_new(x->arena, width, sizeof *u->types);
+    for (size_t i = 0; i < width; i++) {
+        u->types[i] = plan->all.columns[i].type;
+    }
+    for (size_t i = 0; plan->query != NULL && i < plan->assigned.count; i++) {
+        u->types[plan->assigned.indexes[i]] = plan->query->columns[i].type;
+    }
+    sql_row_writer_divert(proposed, take_request, u);
+    return u;
+}
+
+uint64_t sql_upsert_close(struct sql_upsert *u)
+{
+    (void)sql_row_writer_finish(u->writer);
+    uint64_t count = sql_row_writer_row_count(u->writer);
+    sql_row_writer_close(u->writer);
+    sql_tag_encoder_deinit(&u->tags);
+    row_lookup_close(u->lookup);
+    write_batch_deinit(&u->batch);
+    index_map_deinit(&u->seen);
+    sql_account(u->execution->context, u->seen_accounted, 0);
+    sql_arena_deinit(&u->scratch);
+    return count;
+}

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What DELETE, UPDATE and ON CONFLICT share.
+ *
+ * Each of them reads the rows that it concerns from the transaction's view, and so knows their
+ * number. It then adds steps that name the series by key. */
+#ifndef TIDEMARK_SQL_CHANGES_ROW_CHANGES_H
+#define TIDEMARK_SQL_CHANGES_ROW_CHANGES_H
+
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_statement_kind.h"
+#include "sql/statements/sql_row_writer.h"
+
+/* --- clauses.c: syntax --- */
+
+struct sql_assignments {
+    struct sql_list names;  /* strings */
+    struct sql_list values; /* struct sql_node */
+    uint32_t position;
+};
+
+/* [ONLY] table [[AS] alias] */
+struct sql_from *sql_parse_changed_table(struct sql_parser *p);
+struct sql_assignments sql_parse_assignments(struct sql_parser *p); /* SET ... */
+/* The optional WHERE clause at the end of a statement; NULL: there is none. */
+struct sql_node *sql_parse_change_condition(struct sql_parser *p);
+
+/* A node with up to two arguments. */
+struct sql_node *sql_make_node(struct sql_arena *a, enum sql_node_kind kind, const char *text,
+                               struct sql_node *first, struct sql_node *second);
+struct sql_node *sql_make_name(struct sql_arena *a, const char *name);
+struct sql_node *sql_make_count(struct sql_arena *a); /* count(*) */
+/* The conjunction of the nodes; NULL if there are none. */
+struct sql_node *sql_make_and(struct sql_arena *a, struct sql_list nodes);
+/* (SELECT values FROM from) AS alias (names). 'from' may be NULL. */
+struct sql_from *sql_make_subquery(struct sql_arena *a, struct sql_list values,
+                                   struct sql_from *from, const char *alias, struct sql_list names);
+
+/* --- conditions.c: what an expression depends on --- */
+
+struct sql_changed_table {
+    struct sql_binding *binding;
+    const struct table *table;
+    struct sql_from *from;
+};
+
+/* A WHERE clause, split at AND. */
+struct sql_conditions {
+    struct sql_list on_tags; /* struct sql_node; also those without any column */
+    struct sql_list ranges;  /* the time is compared with a value */
+    struct sql_list on_time; /* any other condition on the time alone */
+    struct sql_node *other;  /* the first that is none of these, or NULL */
+};
+
+/* For both, the statement must have been bound once, so that all parameters have types. */
+struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
+                                           struct sql_node *where);
+bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value);
+
+/* --- stored_values.c: between SQL values and their stored form --- */
+
+/* Converts the tags of result rows. */
+struct sql_tag_encoder {
+    struct sql_context *context;
+    struct sql_targets targets; /* all tags */
+    struct sql_row_writer *writer;
+    struct buf key;
+    struct buf stored;
+};
+
+void sql_tag_encoder_init(struct sql_tag_encoder *t, struct sql_arena *a,
+                          const struct table *table);
+void sql_tag_encoder_deinit(struct sql_tag_encoder *t);
+/* The key of the series whose primary tags are in 'columns', in order. Valid until the next call. */
+struct bytes sql_tag_encoder_key(struct sql_tag_encoder *t, const struct sql_vector *columns,
+                                 size_t row);
+/* Appends a new value of the tag at 'place' to the body of a tag change. */
+bool sql_tag_encoder_put(struct sql_tag_encoder *t, size_t place, enum sql_type type,
+                         struct sql_datum datum, struct buf *body);
+
+/* Appends a name node for each primary tag of the table, or for each tag. */
+void sql_add_tag_names(struct sql_arena *a, const struct table *t, bool only_primary,
+                       struct sql_list *out);
+/* The first stored time that SQL shows as 'time' or later, and the last as 'time' or earlier. */
+int64_t sql_first_stored_time(const struct table *t, int64_t time);
+int64_t sql_last_stored_time(const struct table *t, int64_t time);
+/* One datum for each tag of the table. Texts are borrowed from 'tags'. */
+void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
+                   struct sql_datum *out);
+
+/* --- conflict_clause.c: the syntax and the plan of ON CONFLICT --- */
+
+struct sql_conflict_clause;
+
+struct sql_conflict_plan {
+    struct sql_targets all;      /* every column and tag */
+    struct sql_targets assigned; /* by DO UPDATE */
+    uint32_t position;           /* of the assignments */
+    /* NULL: DO NOTHING. Yields the assigned values, or no row if the WHERE clause rejects it. Its
+     * parameters are the statement's, then the stored row, then the proposed row. */
+    const struct sql_query *query;
+    size_t parameter_count; /* of the statement */
+};
+
+const struct sql_conflict_clause *
+sql_parse_conflict(struct sql_parser *p); /* NULL: there is none */
+/* After the rows of the INSERT were bound. 'alias' may be NULL. */
+const struct sql_conflict_plan *sql_bind_conflict(struct sql_binding *b,
+                                                  const struct sql_conflict_clause *clause,
+                                                  struct sql_table_name table, const char *alias);
+
+/* --- conflict_rows.c: running it --- */
+
+struct sql_upsert;
+
+/* Takes over the rows that 'proposed' encodes. */
+struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_conflict_plan *plan,
+                                   struct sql_row_writer *proposed);
+/* After 'proposed' has finished. Returns the number of rows that were inserted or updated. */
+uint64_t sql_upsert_close(struct sql_upsert *u);
+
+#endif

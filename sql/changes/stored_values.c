@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Converts the tags and times of result rows back to the form in which the state has them. */
+#include "sql/changes/row_changes.h"
+#include "sql/executor/scan/scans.h"
+#include "tsdb/catalog/series.h"
+
+void sql_add_tag_names(struct sql_arena *a, const struct table *t, bool only_primary,
+                       struct sql_list *out)
+{
+    for (size_t i = 0; i < t->tag_count; i++) {
+        if (t->tags[i].primary || !only_primary) {
+            sql_list_add(a, out, sql_make_name(a, t->tags[i].name));
+        }
+    }
+}
+
+/* --- tags --- */
+
+void sql_tag_encoder_init(struct sql_tag_encoder *t, struct sql_arena *a, const struct table *table)
+{
+    size_t *indexes = sql_new(a, table->tag_count, sizeof *indexes);
+    struct sql_column *columns = sql_new(a, table->tag_count, sizeof *columns);
+    for (size_t i = 0; i < table->tag_count; i++) {
+        indexes[i] = table->column_count + i;
+        columns[i] = sql_stored_column(table, indexes[i]);
+    }
+    *t = (struct sql_tag_encoder){.context = a->context,
+                                  .targets = {table, table->tag_count, indexes, columns}};
+    t->writer = sql_row_writer_open(a->context, NULL, &t->targets);
+}
+
+void sql_tag_encoder_deinit(struct sql_tag_encoder *t)
+{
+    sql_row_writer_close(t->writer);
+    buf_deinit(&t->key);
+    buf_deinit(&t->stored);
+}
+
+struct bytes sql_tag_encoder_key(struct sql_tag_encoder *t, const struct sql_vector *columns,
+                                 size_t row)
+{
+    const struct table *table = t->targets.table;
+    buf_reset(&t->key);
+    for (size_t i = 0; i < table->tag_count; i++) {
+        const struct tag *tag = &table->tags[i];
+        struct sql_datum datum =
+            tag->primary ? sql_datum_at(*columns++, row) : (struct sql_datum){.null = true};
+        struct bytes text;
+        struct err e;
+        if (datum.null || !sql_row_writer_tag_text(t->writer, i, t->targets.columns[i].type,
+                                                   datum.value, &text)) {
+            continue;
+        }
+        buf_reset(&t->stored);
+        if (value_parse_tag(tag->type, tag->size_max, text, &t->stored, &e) != ERR_OK) {
+            sql_fail_with(t->context, &e);
+        }
+        tags_put(&t->key, tag->id, buf_bytes(&t->stored));
+    }
+    return buf_bytes(&t->key);
+}
+
+bool sql_tag_encoder_put(struct sql_tag_encoder *t, size_t place, enum sql_type type,
+                         struct sql_datum datum, struct buf *body)
+{
+    struct bytes text = {0};
+    bool ok = datum.null ? sql_row_writer_put_null(t->writer, place)
+                         : sql_row_writer_tag_text(t->writer, place, type, datum.value, &text);
+    if (ok) {
+        transaction_put_tag(body, t->targets.table->tags[place].name, datum.null ? NULL : &text);
+    }
+    return ok;
+}
+
+void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
+                   struct sql_datum *out)
+{
+    for (size_t i = 0; i < t->tag_count; i++) {
+        enum value_type type = t->tags[i].type;
+        struct bytes stored;
+        out[i] = (struct sql_datum){.null = !tags_find(tags, t->tags[i].id, &stored)};
+        if (out[i].null) {
+            continue;
+        }
+        if (value_is_long(type)) {
+            out[i].value = sql_text_ref(a, stored);
+        } else if (type == VALUE_BOOL) {
+            out[i].value = sql_integer(stored.data[0]);
+        } else { /* a float tag is stored as a double */
+            out[i].value = sql_value_of_word(a, t, type == VALUE_FLOAT ? VALUE_DOUBLE : type,
+                                             bytes_get_u64(stored.data));
+        }
+    }
+}
+
+/* --- times --- */
+
+/* The number of stored times that SQL shows as earlier than 'time', or as not later. Far from 1970
+ * it shows several of them alike, so this is a search and not a division. */
+static sql_wide count_stored_times(const struct table *t, int64_t time, bool with_equal)
+{
+    sql_wide low = INT64_MIN;
+    sql_wide high = (sql_wide)INT64_MAX + 1;
+    while (low < high) {
+        sql_wide middle = low + (high - low) / 2;
+        int64_t shown = sql_time_clamp(middle * sql_time_unit(t));
+        if (shown < time || (with_equal && shown == time)) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low - INT64_MIN;
+}
+
+int64_t sql_first_stored_time(const struct table *t, int64_t time)
+{
+    return (int64_t)(INT64_MIN + count_stored_times(t, time, false));
+}
+
+int64_t sql_last_stored_time(const struct table *t, int64_t time)
+{
+    return (int64_t)(INT64_MIN + count_stored_times(t, time, true) - 1);
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* UPDATE of tags that are not primary.
+ *
+ * A tag belongs to a series, so the conditions and the new values may read only tags. One query
+ * finds the series, their numbers of rows and their new values. Neighbouring series with equal new
+ * values share one step. */
+#include "sql/changes/row_changes.h"
+
+struct update {
+    struct sql_from *from;
+    struct sql_assignments assignments;
+    struct sql_node *where;
+};
+
+struct update_plan {
+    struct sql_targets targets;
+    const struct sql_query *query; /* the new values, the number of rows, the primary tags */
+};
+
+static void *parse_update(struct sql_parser *p)
+{
+    struct update *u = sql_new(p->arena, 1, sizeof *u);
+    u->from = sql_parse_changed_table(p);
+    u->assignments = sql_parse_assignments(p);
+    u->where = sql_parse_change_condition(p);
+    return u;
+}
+
+static bool check_targets(struct sql_context *c, const struct update *u,
+                          const struct sql_targets *targets)
+{
+    const struct table *t = targets->table;
+    for (size_t i = 0; i < targets->count && !sql_failed(c); i++) {
+        size_t index = targets->indexes[i];
+        const char *name = targets->columns[i].name;
+        if (index == 0 || (index >= t->column_count && t->tags[index - t->column_count].primary)) {
+            sql_fail_at(c, u->assignments.position, "0A000",
+                        "UPDATE of \"%s\" is not supported, because it is part of the key", name);
+            sql_hint(c, "Insert the rows with the new key, and delete the old ones.");
+        } else if (index < t->column_count) {
+            sql_fail_at(c, u->assignments.position, "0A000",
+                        "UPDATE of column \"%s\" is not supported, because it is not a tag", name);
+            sql_hint(c, "Use INSERT with ON CONFLICT DO UPDATE to change the values of a row.");
+        }
+    }
+    return !sql_failed(c);
+}
+
+static bool check_reads_tags(const struct sql_changed_table *t, struct sql_node *value)
+{
+    struct sql_context *c = t->binding->arena->context;
+    if (value == NULL || sql_depends_only_on_tags(t, value)) {
+        return true;
+    }
+    sql_fail_at(c, value->position, "0A000",
+                "UPDATE supports only conditions and values that depend on tags alone");
+    sql_hint(c, "A tag has one value for all rows of its series. Do not read the time, another "
+                "column or a volatile function.");
+    return false;
+}
+
+static void bind_update(struct sql_binding *b)
+{
+    const struct update *u = b->tree;
+    struct sql_arena *a = b->arena;
+    struct update_plan *plan = sql_new(a, 1, sizeof *plan);
+    struct sql_targets *targets = &plan->targets;
+    b->plan = plan;
+    if (!sql_targets_bind(a, u->from->table, u->assignments.names, targets) ||
+        !check_targets(a->context, u, targets)) {
+        return;
+    }
+    /* Without groups first, so that a mistake gets its usual error. */
+    struct sql_select *select = sql_select_of(a, u->assignments.values);
+    select->from = u->from;
+    select->where = u->where;
+    struct sql_changed_table t = {b, targets->table, u->from};
+    bool ok = sql_binding_query(b, select, targets->columns, targets->count) != NULL &&
+              check_reads_tags(&t, u->where);
+    for (size_t i = 0; ok && i < targets->count; i++) {
+        ok = check_reads_tags(&t, u->assignments.values.items[i]);
+    }
+    struct sql_list values = {0};
+    sql_list_extend(a, &values, u->assignments.values);
+    sql_list_add(a, &values, sql_make_count(a));
+    sql_add_tag_names(a, t.table, true, &values);
+    select = sql_select_of(a, values);
+    select->from = u->from;
+    select->where = u->where;
+    sql_add_tag_names(a, t.table, false, &select->group);
+    plan->query = sql_binding_query(b, select, targets->columns, targets->count);
+}
+
+/* The step that is being put together. */
+struct tag_step {
+    struct sql_tag_encoder tags;
+    struct buf values;
+    struct buf keys;
+    struct buf next_values;
+};
+
+static void end_step(struct sql_execution *x, struct tag_step *s)
+{
+    if (s->keys.size > 0) {
+        buf_put_bytes(&s->keys, buf_bytes(&s->values));
+        (void)sql_transaction_change(x->transaction, x->context, s->tags.targets.table,
+                                     STEP_SET_TAGS, (struct series_change){0}, &s->keys);
+    }
+}
+
+static bool add_series(struct sql_execution *x, struct tag_step *s,
+                       const struct sql_vector *columns, size_t row)
+{
+    const struct update_plan *plan = x->plan;
+    const struct sql_targets *targets = &plan->targets;
+    buf_reset(&s->next_values);
+    for (size_t i = 0; i < targets->count; i++) {
+        if (!sql_tag_encoder_put(&s->tags, targets->indexes[i] - targets->table->column_count,
+                                 plan->query->columns[i].type, sql_datum_at(columns[i], row),
+                                 &s->next_values)) {
+            return false;
+        }
+    }
+    if (!bytes_equal(buf_bytes(&s->values), buf_bytes(&s->next_values))) {
+        end_step(x, s);
+        buf_reset(&s->values);
+        buf_put_bytes(&s->values, buf_bytes(&s->next_values));
+    }
+    transaction_put_key(&s->keys, sql_tag_encoder_key(&s->tags, columns + targets->count + 1, row));
+    x->row_count += (uint64_t)columns[targets->count].values[row].integer;
+    return !sql_failed(x->context);
+}
+
+static void run_update(struct sql_execution *x)
+{
+    const struct update_plan *plan = x->plan;
+    struct tag_step s = {0};
+    sql_tag_encoder_init(&s.tags, x->arena, plan->targets.table);
+    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, x->parameters);
+    struct sql_batch batch;
+    bool ok = true;
+    while (ok && sql_cursor_next(cursor, &batch)) {
+        for (size_t row = 0; ok && row < batch.row_count; row++) {
+            ok = add_series(x, &s, batch.columns, row);
+        }
+    }
+    sql_cursor_close(cursor);
+    end_step(x, &s);
+    sql_tag_encoder_deinit(&s.tags);
+    buf_deinit(&s.values);
+    buf_deinit(&s.next_values);
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"update", "UPDATE", SQL_STATEMENT_COUNTS | SQL_STATEMENT_WRITES, parse_update, bind_update,
+     run_update},
+};
+const struct sql_statement_set sql_update_statements = {kinds, SQL_COUNT(kinds)};

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds single rows of a view by series key and time.
+ *
+ * Lookups of rising times in one series share their reads, so a block is read at most once, and
+ * only if it may hold one of the times. One thread. */
+#ifndef TIDEMARK_TSDB_QUERY_ROW_LOOKUP_H
+#define TIDEMARK_TSDB_QUERY_ROW_LOOKUP_H
+
+#include "tsdb/codec/rows.h"
+#include "tsdb/store/write_batch.h"
+#include "tsdb/tsdb.h"
+
+struct row_lookup;
+
+/* Valid until the next lookup. */
+struct found_row {
+    const struct rows *rows; /* NULL: there is no such row */
+    size_t at;
+    struct bytes tags; /* of its series */
+};
+
+/* Borrows both. 'table' is of the view's catalog. Without 'with_values', rows have no columns. */
+struct row_lookup *row_lookup_open(const struct tsdb_view *v, const struct table *table,
+                                   bool with_values);
+void row_lookup_close(struct row_lookup *l);
+/* 'last_time' is the highest time that the next lookups in this series will ask for. It only
+ * limits the reading. ERR_CORRUPT, ERR_IO. */
+MUST_CHECK enum err_code row_lookup_find(struct row_lookup *l, struct bytes key, int64_t time,
+                                         int64_t last_time, struct found_row *out, struct err *e);
+/* Whether a row that is written to the table after the view may fall under a rule. The setting
+ * takes effect only with the next checkpoint, so two rules can be possible. */
+bool row_lookup_may_use_rule(const struct tsdb_view *v, const struct table *table,
+                             enum dedup_rule rule);
+
+#endif
