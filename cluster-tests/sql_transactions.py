@@ -97,14 +97,17 @@ class Transactions(unittest.TestCase):
                 w.count >= goal for w, goal in zip(workers, goals)))
             self.assertEqual([worker.error for worker in workers], [None, None])
 
+        def lead_again():
+            self.nodes.run("node", "transfer", f"n{leader + 1}", check=False)
+            return self.nodes.leader() == leader
+
         for _ in range(KILLS):
+            self.nodes.wait("the old leader to lead", lead_again)
             wait_for_progress()
             self.nodes.stop(leader, signal.SIGKILL)
             wait_for_progress()
             self.nodes.start(leader)
             self.nodes.wait("a healthy cluster", self.nodes.healthy)
-            self.nodes.wait("the old leader", lambda: self.nodes.leader() == leader or self.nodes.run(
-                "node", "transfer", f"n{leader + 1}", check=False) is None)
         for worker in workers:
             worker.ending = True
             worker.join(WAIT_SECONDS)

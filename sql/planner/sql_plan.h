@@ -237,7 +237,7 @@ struct sql_program {
     uint32_t shared_count;
     uint32_t subquery_count;
     bool reads_catalog; /* by a virtual table or a function that describes stored tables */
-    bool is_volatile; /* it calls a volatile function somewhere */
+    bool is_volatile;   /* it calls a volatile function somewhere */
     bool explain;
     bool analyze;
 };
