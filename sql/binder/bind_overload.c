@@ -4,6 +4,7 @@
  * Each argument has a cost, and the entry with the lowest sum wins. The costs follow the order of
  * PostgreSQL's rules: exact types, then preferred types, then the likeliest type of a literal. */
 #include <ctype.h>
+#include <stdio.h>
 
 #include "base/suggestion.h"
 #include "sql/binder/binder.h"
@@ -163,6 +164,39 @@ static const char *similar_name(const char *name)
     return best;
 }
 
+/* For what other databases call by that name. */
+static const char *advice_for(const char *name, struct sql_list args)
+{
+    static const struct {
+        const char *names;
+        const char *advice;
+    } habits[] = {
+        {" == ", "Use = to compare."},
+        {" mean ", "Use avg()."},
+        {" median ", "Use percentile_cont(0.5) WITHIN GROUP (ORDER BY value)."},
+        {" ifnull nvl isnull ", "Use coalesce()."},
+        {" getdate sysdate ", "Use now()."},
+        {" from_unixtime ", "Use to_timestamp()."},
+        {" unix_timestamp ", "Use extract(epoch FROM time)."},
+        {" date_format strftime ", "Use to_char()."},
+        {" group_concat ", "Use string_agg()."},
+        {" create_hypertable ", "Every table is stored by time, so it needs no conversion."},
+        {" add_retention_policy ", "Use ALTER TABLE name SET RETENTIONS = 30d."},
+    };
+    char padded[SQL_LIMIT_NAME_SIZE + 3];
+    (void)snprintf(padded, sizeof padded, " %s ", name);
+    for (size_t i = 0; i < SQL_COUNT(habits); i++) {
+        if (strstr(habits[i].names, padded) != NULL) {
+            return habits[i].advice;
+        }
+    }
+    bool rounds = strcmp(name, "round") == 0 || strcmp(name, "trunc") == 0;
+    enum sql_type first = args.count == 2 ? sql_expr_at(args, 0)->type : SQL_NONE;
+    return rounds && (first == SQL_FLOAT4 || first == SQL_FLOAT8)
+               ? "A number of digits needs a numeric, as in round(value::numeric, 2)."
+               : NULL;
+}
+
 static void fail_no_function(struct sql_binder *b, const char *name, struct sql_list args,
                              uint32_t position)
 {
@@ -182,7 +216,10 @@ static void fail_no_function(struct sql_binder *b, const char *name, struct sql_
     buf_deinit(&types);
     const char *similar =
         sql_function_named(name) == NULL && !is_operator(name) ? similar_name(name) : NULL;
-    if (similar != NULL) {
+    const char *advice = advice_for(name, args);
+    if (advice != NULL) {
+        sql_hint(b->context, "%s", advice);
+    } else if (similar != NULL) {
         sql_hint(b->context, "Did you mean %s()?", similar);
     } else if (sql_function_named(name) != NULL) {
         sql_hint(b->context, "Check the number of arguments, or add explicit type casts.");

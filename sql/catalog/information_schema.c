@@ -77,6 +77,10 @@ static void set_type(struct sql_row *r, struct sql_column c)
         sql_row_integer(r, "numeric_precision", 8 * (int64_t)sql_type_size(c.type));
         sql_row_integer(r, "numeric_precision_radix", 2);
         sql_row_integer(r, "numeric_scale", 0);
+    } else if (c.type == SQL_NUMERIC && c.modifier > 4) {
+        sql_row_integer(r, "numeric_precision", SQL_UINT64_DIGITS);
+        sql_row_integer(r, "numeric_precision_radix", 10);
+        sql_row_integer(r, "numeric_scale", 0);
     } else if (c.type == SQL_FLOAT4 || c.type == SQL_FLOAT8) {
         sql_row_integer(r, "numeric_precision", c.type == SQL_FLOAT4 ? FLOAT4_BITS : FLOAT8_BITS);
         sql_row_integer(r, "numeric_precision_radix", 2);

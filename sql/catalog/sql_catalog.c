@@ -105,6 +105,7 @@ enum sql_type sql_type_of_stored(enum value_type type)
         [VALUE_INT32] = SQL_INT4,
         [VALUE_FLOAT] = SQL_FLOAT4,
         [VALUE_BYTES] = SQL_BYTEA,
+        [VALUE_UINT64] = SQL_NUMERIC,
     };
     return types[type];
 }

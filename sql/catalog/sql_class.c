@@ -169,6 +169,9 @@ struct sql_attribute sql_stored_attribute(const struct table *t, size_t index)
         a.column.type = SQL_VARCHAR;
         a.column.modifier = (int32_t)size_max + 4;
     }
+    if (a.column.type == SQL_NUMERIC) {
+        a.column.modifier = (SQL_UINT64_DIGITS << 16) + 4;
+    }
     if (a.column.type == SQL_TIMESTAMPTZ && t->precision != 6) {
         a.column.modifier = (int32_t)t->precision;
     }

@@ -9,6 +9,8 @@
 
 #include "sql/catalog/sql_catalog.h"
 
+enum { SQL_UINT64_DIGITS = 20 }; /* an unsigned column is numeric(20,0) */
+
 struct sql_class {
     uint32_t oid;
     char kind; /* relkind: 'r', 'i' or 'v' */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/catalog/sql_catalog.h"
 #include "sql/test/sql_fixture.h"
 
 TEST(sql_catalog, tables_are_found_by_schema_or_database)
@@ -21,7 +22,7 @@ TEST(sql_catalog, objects_that_do_not_exist_are_null_for_the_to_reg_functions)
     EXPECT_SQL("SELECT to_regclass('m'), to_regclass('m_pkey'), to_regclass('n'), "
                "to_regtype('hstore'), to_regnamespace('x'), to_regrole('tester'), to_regproc('y')",
                "m|m_pkey|NULL|NULL|NULL|tester|NULL");
-    EXPECT_SQL("SELECT 'greatest'::regproc, 0::regproc", "greatest|-");
+    EXPECT_SQL("SELECT 'version'::regproc, 0::regproc", "version|-");
     EXPECT_SQL("SELECT 'sum'::regproc", "ERROR 42725");
     EXPECT_SQL("SELECT * FROM m_pkey", "ERROR 42P01");
 }
@@ -59,4 +60,11 @@ TEST(sql_catalog, privileges_need_an_existing_table)
                "has_column_privilege(user, 'm', 'x', 'select')",
                "t|NULL|t");
     EXPECT_SQL("SELECT has_table_privilege('n', 'select')", "ERROR 42P01");
+}
+
+TEST(sql_catalog, every_stored_type_has_a_sql_type)
+{
+    for (enum value_type type = VALUE_TIMESTAMP; type < VALUE_TYPE_END; type++) {
+        EXPECT(!value_type_is_valid(type) || sql_type_of_stored(type) != SQL_NONE);
+    }
 }

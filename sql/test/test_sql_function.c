@@ -70,3 +70,14 @@ TEST(sql_function, the_manual_names_every_function)
     }
     buf_deinit(&page);
 }
+
+TEST(sql_function, habits_from_other_databases_get_advice)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_SQL_IN(&f, "SELECT mean(x) FROM m", "ERROR 42883");
+    EXPECT_STR(f.error.hint, "Use avg().");
+    EXPECT_SQL_IN(&f, "SELECT round(avg(x), 2) FROM m", "ERROR 42883");
+    EXPECT_CONTAINS(f.error.hint, "::numeric");
+    sql_fixture_close(&f);
+}
