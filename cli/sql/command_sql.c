@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tidemark sql */
 #include <inttypes.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -133,10 +134,36 @@ static void take_tag(struct run *r, struct bytes body)
     }
 }
 
+/* The server reports a bad row at once, and then discards the rest of the data. */
+static bool is_copy_accepted(struct run *r)
+{
+    struct pollfd socket = {.fd = r->stream.fd, .events = POLLIN};
+    struct pg_message m;
+    if (r->interactive || poll(&socket, 1, 0) <= 0) {
+        return true;
+    }
+    return pg_stream_read(&r->stream, false, INT32_MAX, &m) == ERR_OK && take_report(r, m) &&
+           r->failure.code == ERR_OK;
+}
+
+/* 'after' 0 erases the line. */
+static void show_progress(const struct run *r, uint64_t before, uint64_t after)
+{
+    if (!r->cli->progress || r->cli->quiet || before / LIMIT_MIB == after / LIMIT_MIB) {
+        return;
+    }
+    (void)fputs("\r\x1b[K", r->cli->err);
+    if (after > 0) {
+        (void)fprintf(r->cli->err, "COPY: %" PRIu64 " MiB sent", after / LIMIT_MIB);
+    }
+    (void)fflush(r->cli->err);
+}
+
 static bool send_copy_data(struct run *r)
 {
     struct buf *out = &r->stream.out;
     struct bytes data = {0};
+    uint64_t sent = 0;
     bool open = true;
     do {
         size_t mark = pg_begin(out, PG_COPY_DATA);
@@ -147,8 +174,11 @@ static bool send_copy_data(struct run *r)
             buf_put_bytes(out, data);
         } while (data.size > 0 && out->size < PG_STREAM_BUFFER_SIZE);
         pg_end(out, mark);
-        open = pg_stream_flush(&r->stream);
+        show_progress(r, sent, sent + out->size);
+        sent += out->size;
+        open = pg_stream_flush(&r->stream) && is_copy_accepted(r);
     } while (open && data.size > 0);
+    show_progress(r, sent, 0);
     bool failed = r->failure.code != ERR_OK;
     pg_put_message(out, failed ? PG_COPY_FAIL : PG_COPY_DONE, bytes_of("", failed ? 1 : 0));
     (void)pg_stream_flush(&r->stream); /* the next read says why it has failed */

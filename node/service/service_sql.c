@@ -23,6 +23,15 @@ static void name_address(struct service *s, const char *listen)
                    sql_server_port(s->sql));
 }
 
+/* Under 'ulimit -v', the stacks must leave most of the address space to allocations. */
+static size_t connections_max(const struct service *s)
+{
+    enum { STACKS_SHARE = 8 };
+    size_t count = service_limit(s, SQL_LIMIT_CONNECTIONS);
+    uint64_t fitting = process_address_space_size(s->io) / STACKS_SHARE / SQL_LIMIT_STACK_SIZE;
+    return fitting != 0 && fitting < count ? (size_t)fitting : count;
+}
+
 enum err_code service_sql_open(struct service *s, const struct service_options *options,
                                struct err *e)
 {
@@ -32,7 +41,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
     s->sql = sql_server_open(&(struct sql_server_options){
         .loop = options->loop,
         .io = s->io,
-        .connections_max = service_limit(s, SQL_LIMIT_CONNECTIONS),
+        .connections_max = connections_max(s),
         .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .cluster_status = cluster_status,
         .owner = s,

@@ -44,6 +44,14 @@ static void publish(struct sql_gateway *g)
     g->published_index = member_applied_index(g->member);
 }
 
+static void note_state(struct sql_gateway *g)
+{
+    bool standalone = member_state(g->member) == MEMBER_STANDALONE;
+    if (g->standalone != standalone) {
+        g->standalone = standalone;
+    }
+}
+
 /* The request belongs to its caller again afterwards. */
 static void answer(struct sql_channel *c, enum err_code code, const char *text)
 {
@@ -90,6 +98,7 @@ static void done_member(struct member_request *member_request, const struct memb
 {
     struct sql_channel *c = (struct sql_channel *)member_request;
     struct sql_request *r = c->request;
+    note_state(c->gateway);
     r->index = reply->index;
     r->result = reply->result;
     if (reply->code == ERR_OK && r->kind == SQL_REQUEST_PIN) {
@@ -112,7 +121,8 @@ static void done_status(void *context, struct bytes status)
 static void checkpoint(struct member *m, struct member_request *r)
 {
     struct member_status status = member_status(m);
-    if (status.state == MEMBER_RUNNING && status.replica.role != REPLICA_LEADER) {
+    if (status.state == MEMBER_RUNNING && status.replica.role != REPLICA_LEADER &&
+        status.replica.leader != 0) {
         member_propose(m, &(struct command){.kind = COMMAND_CHECKPOINT}, r); /* to the leader */
     } else {
         member_checkpoint(m, r);
@@ -181,7 +191,7 @@ void sql_gateway_serve(struct sql_gateway *g)
     for (size_t n = atomic_exchange(&g->views_closed, 0); n > 0; n--) {
         member_view_closed(g->member);
     }
-    g->standalone = member_state(g->member) == MEMBER_STANDALONE;
+    note_state(g);
     if (g->catalog == NULL || g->published_index != member_applied_index(g->member)) {
         publish(g);
     }

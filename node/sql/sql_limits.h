@@ -10,8 +10,6 @@ enum {
     SQL_LIMIT_CONNECTIONS = LIMIT_CONNECTIONS,
     SQL_LIMIT_TOTAL_MEMORY = 1024 * LIMIT_MIB, /* of all statements of a node */
 
-    /* Connections beyond the limit that are read far enough to cancel, or to be told why not. */
-    SQL_LIMIT_SPARE_CONNECTIONS = 64,
     SQL_LIMIT_MESSAGE_SIZE = SQL_LIMIT_STATEMENT_SIZE + LIMIT_KIB, /* from a client */
     SQL_LIMIT_ROW_SIZE = 256 * LIMIT_MIB,                          /* to a client */
 

@@ -10,6 +10,7 @@ enum {
     PAUSE_MS_MAX = 50,
     /* ERR_FULL is either a queue that empties soon, or a limit that stays. */
     FULL_MS_MAX = 1000,
+    SLOWEST_BYTES_PER_MS = LIMIT_MIB / 1000, /* a large change has more time */
 };
 
 /* The attempts of one request. */
@@ -193,43 +194,46 @@ static enum err_code conclude_change(struct sql_node_backend *b, const struct sq
     return code;
 }
 
-/* The state forgets the sessions that are used least. A command of such a session has no effect. */
-static enum err_code propose_with_id(struct sql_node_backend *b, struct sql_request *r,
-                                     struct sql_request_id *id, struct err *e)
+/* Returns whether the outcome is in doubt. The state forgets the sessions that are used least, and
+ * a command of such a session has no effect. */
+static bool send_with_id(struct sql_node_backend *b, struct sql_request *r,
+                         struct sql_request_id *id)
 {
-    bool in_doubt = false;
-    do {
-        enum err_code code = id->session != 0 ? ERR_OK : open_session(b, id, e);
-        if (code != ERR_OK) {
-            return code;
-        }
-        r->command.session = id->session;
-        r->command.sequence = ++id->sequence;
-        r->command.sequence_open = id->sequence;
-        in_doubt = send_command(b, r, true);
-        id->session = r->result.session_unknown ? 0 : id->session;
-    } while (id->session == 0 && !in_doubt && !gives_up(b));
-    return conclude_change(b, r, in_doubt, e);
+    r->command.session = id->session;
+    r->command.sequence = ++id->sequence;
+    r->command.sequence_open = id->sequence;
+    bool in_doubt = send_command(b, r, true);
+    id->session = r->result.session_unknown ? 0 : id->session;
+    return in_doubt;
 }
 
+/* A standalone node has no failover. At WAL level 0 it logs no sessions either, so recovery would
+ * refuse a definition that names one. The node may become standalone while a session is opened. */
 static enum err_code propose(void *self, enum command_kind kind, struct bytes body,
                              struct tsdb_result *out, struct err *e)
 {
     struct sql_node_backend *b = self;
-    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE, .command = {.kind = kind, .body = body}};
-    enum err_code code;
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE};
+    struct sql_request_id id = {0};
+    bool in_doubt = false;
     start_deadline(b);
-    /* A standalone node has no failover. At WAL level 0 it logs no sessions either, so recovery
-     * would refuse a definition that names one. */
-    if (b->ops->is_standalone(b->node)) {
-        code = conclude_change(b, &r, send_command(b, &r, false), e);
-    } else {
-        struct sql_request_id id = take_id(b->ids);
-        code = propose_with_id(b, &r, &id, e);
-        return_id(b->ids, id);
-    }
+    b->deadline_ms += body.size / SLOWEST_BYTES_PER_MS;
+    do {
+        r.command = (struct command){.kind = kind, .body = body};
+        id = b->ops->is_standalone(b->node) ? (struct sql_request_id){0} : take_id(b->ids);
+        if (id.session == 0 && !b->ops->is_standalone(b->node)) {
+            enum err_code code = open_session(b, &id, e);
+            if (code != ERR_OK) {
+                *out = r.result;
+                return code;
+            }
+            id.session = b->ops->is_standalone(b->node) ? 0 : id.session;
+        }
+        in_doubt = id.session != 0 ? send_with_id(b, &r, &id) : send_command(b, &r, false);
+    } while (r.result.session_unknown && !in_doubt && !gives_up(b));
+    return_id(b->ids, id);
     *out = r.result;
-    return code;
+    return conclude_change(b, &r, in_doubt, e);
 }
 
 /* Setting a value twice is harmless, so it needs no request id. */

@@ -17,6 +17,7 @@
 
 enum {
     SWEEP_MS = 50,
+    SPARE_SHARE = 8,
     LONG_STATEMENT_MS = 200,
     LONG_STATEMENT_NICENESS = 10, /* a tenth of the processor time of another thread */
     STARTING_WAIT_MS = 1000,      /* for a client that comes together with the node */
@@ -276,7 +277,9 @@ static void open_protocol(struct connection *c)
 
 void sql_server_adopt(struct sql_server *s, int fd)
 {
-    bool full = s->connection_count >= s->options.connections_max + SQL_LIMIT_SPARE_CONNECTIONS;
+    /* Some connections beyond the limit are read far enough to cancel, or to be told why not. */
+    size_t spare = (s->options.connections_max / SPARE_SHARE) + 1;
+    bool full = s->connection_count >= s->options.connections_max + spare;
     if (full || s->drain_ms != 0) {
         s->refused_count += full ? 1 : 0;
         send_refusal(fd, full ? &too_many : &shutting_down);
