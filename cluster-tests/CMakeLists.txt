@@ -53,6 +53,13 @@ foreach(part Inputs Comparison)
         python3 "${CMAKE_CURRENT_SOURCE_DIR}/influxdb.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+# SQL through psql, a driver and tidemark sql: failovers, limits and slow readers.
+foreach(part Cluster Standalone)
+    string(TOLOWER cluster.sql_server.${part} name)
+    tidemark_add_ctest(${name} cluster ${SECONDS_MAX}
+        /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_server.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+endforeach()
 foreach(name lines python)
     target_compile_definitions(cluster_cluster-tests_${name} PRIVATE
         "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")

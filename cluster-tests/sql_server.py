@@ -272,6 +272,39 @@ class Standalone(WithNodes):
         with self.assertRaisesRegex(psycopg.Error, "idle-in-transaction timeout"):
             connection.execute("SELECT 1")
 
+    def test_old_snapshots_that_hold_too_much_memory_are_ended(self):
+        writer, bystander = self.connect(), self.connect()
+        writer.execute(table("t", "v TEXT"))
+        writer.execute("SET CLUSTER SETTING ts.mem_segment_size.max_limit = '8MiB'")
+        readers = []
+        for n in range(12):
+            writer.execute(f"INSERT INTO t SELECT {at('i')}, repeat('x', 1000), {n} "
+                           "FROM generate_series(1, 1500) i")
+            readers.append(self.connect())
+            readers[-1].execute("BEGIN; SELECT count(*) FROM t")
+            writer.execute("CHECKPOINT")
+
+        def one_has_ended():
+            writer.execute(f"INSERT INTO t VALUES ({at(0)}, '', 0)")
+            return self.metric("tidemark_sql_errors_total") > 0
+
+        self.nodes.wait("an eviction", one_has_ended)
+        with self.assertRaisesRegex(psycopg.Error, "snapshot is old"):
+            readers[0].execute("SELECT 1")
+        self.assertEqual(bystander.execute("SELECT count(*) FROM t").fetchone(), (18001,))
+
+    @unittest.skipUnless(FULL, SLOW)
+    def test_a_row_or_a_sort_that_is_too_large_fails_alone(self):
+        connection = self.connect()
+        with self.fails_with("54000"):
+            connection.execute("SELECT x, x, x, x, x, x, x, x, x "
+                               "FROM (SELECT repeat('x', 30000000) OFFSET 0) v(x)")
+        with self.fails_with("53200"):
+            connection.execute("SELECT repeat('x', 10000) || n FROM generate_series(1, 1000000) n "
+                               "ORDER BY 1")
+        self.assertEqual(connection.execute("SELECT 1").fetchone(), (1,))
+        self.assertLess(self.metric("tidemark_sql_memory_bytes"), MIB)
+
     @unittest.skipUnless(FULL, SLOW)
     def test_a_client_that_never_starts_is_ended(self):
         with socket.create_connection(("127.0.0.1", self.nodes.sql_ports[0]), WAIT_SECONDS) as c:

@@ -22,60 +22,65 @@ static void set_timeout(int fd, uint64_t ms)
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 }
 
-static enum err_code connect_to(const struct addrinfo *a, uint64_t timeout_ms, int *fd,
-                                struct err *e)
+/* These two return the socket, or -1 after setting the error. */
+static int connect_to(const struct addrinfo *a, uint64_t timeout_ms, struct err *e)
 {
-    *fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (*fd < 0) {
-        return err_set(e, ERR_UNAVAILABLE, "socket: %s", strerror(errno));
+    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        (void)err_set(e, ERR_UNAVAILABLE, "socket: %s", strerror(errno));
+        return -1;
     }
-    set_timeout(*fd, timeout_ms);
-    if (connect(*fd, a->ai_addr, a->ai_addrlen) == 0) {
-        return ERR_OK;
+    set_timeout(fd, timeout_ms);
+    if (connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
+        return fd;
     }
-    int reason = errno == EINPROGRESS ? ETIMEDOUT : errno;
-    (void)close(*fd);
-    return err_set(e, ERR_UNAVAILABLE, "%s", strerror(reason));
+    (void)err_set(e, ERR_UNAVAILABLE, "%s", strerror(errno == EINPROGRESS ? ETIMEDOUT : errno));
+    (void)close(fd);
+    return -1;
 }
 
-static enum err_code dial(const char *address, uint64_t timeout_ms, int *fd, struct err *e)
+static int dial(const struct net_address *address, uint64_t timeout_ms, struct err *e)
 {
-    struct net_address parsed;
-    enum err_code code = net_address_parse(address, &parsed, e);
-    if (code != ERR_OK) {
-        return code;
-    }
     char port[8];
-    (void)snprintf(port, sizeof port, "%u", parsed.port);
+    (void)snprintf(port, sizeof port, "%u", address->port);
     struct addrinfo *found = NULL;
     int status =
-        getaddrinfo(parsed.host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
+        getaddrinfo(address->host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
     if (status != 0) {
-        return err_set(e, ERR_UNAVAILABLE, "%s", gai_strerror(status));
+        (void)err_set(e, ERR_UNAVAILABLE, "%s", gai_strerror(status));
+        return -1;
     }
-    code = ERR_UNAVAILABLE;
-    for (const struct addrinfo *a = found; a != NULL && code != ERR_OK; a = a->ai_next) {
-        code = connect_to(a, timeout_ms, fd, e);
+    int fd = -1;
+    for (const struct addrinfo *a = found; a != NULL && fd < 0; a = a->ai_next) {
+        fd = connect_to(a, timeout_ms, e);
     }
     freeaddrinfo(found);
-    return code;
+    return fd;
+}
+
+static enum err_code receive(int fd, uint8_t *data, size_t size)
+{
+    ssize_t received = size == 0 ? 0 : recv(fd, data, size, MSG_WAITALL);
+    if (received < 0 && errno == EAGAIN) {
+        return ERR_DEADLINE;
+    }
+    return received == (ssize_t)size ? ERR_OK : ERR_IO;
 }
 
 static enum err_code negotiate(int fd, struct err *e)
 {
-    uint8_t frame[FRAME_SIZE_MAX];
-    errno = 0;
-    bool open = send(fd, request, sizeof request - 1, MSG_NOSIGNAL) > 0;
-    for (size_t i = 0; open && i < FRAMES_MAX; i++) {
-        open = recv(fd, frame, FRAME_HEAD_SIZE, MSG_WAITALL) == FRAME_HEAD_SIZE && frame[0] == 0 &&
-               frame[1] == 0;
-        if (open && memcmp(frame, answer, sizeof answer) == 0) {
+    uint8_t frame[FRAME_SIZE_MAX] = {0};
+    enum err_code code = send(fd, request, sizeof request - 1, MSG_NOSIGNAL) > 0 ? ERR_OK : ERR_IO;
+    for (size_t i = 0; code == ERR_OK && i < FRAMES_MAX; i++) {
+        code = receive(fd, frame, FRAME_HEAD_SIZE);
+        if (code == ERR_OK && memcmp(frame, answer, sizeof answer) == 0) {
             return ERR_OK;
         }
-        ssize_t size = open ? frame[2] : 0;
-        open = open && (size == 0 || recv(fd, frame, (size_t)size, MSG_WAITALL) == size);
+        if (code == ERR_OK) {
+            code = frame[0] == 0 && frame[1] == 0 ? receive(fd, frame, frame[2]) : ERR_INVALID;
+        }
     }
-    if (errno == EAGAIN) {
+    if (code == ERR_DEADLINE) {
         return err_set(e, ERR_UNAVAILABLE, "no answer in time");
     }
     return err_set(e, ERR_UNSUPPORTED,
@@ -85,9 +90,14 @@ static enum err_code negotiate(int fd, struct err *e)
 
 enum err_code pg_switch_connect(const char *address, uint64_t timeout_ms, int *fd, struct err *e)
 {
-    enum err_code code = dial(address, timeout_ms, fd, e);
+    struct net_address parsed;
+    enum err_code code = net_address_parse(address, &parsed, e);
     if (code != ERR_OK) {
         return code;
+    }
+    *fd = dial(&parsed, timeout_ms, e);
+    if (*fd < 0) {
+        return ERR_UNAVAILABLE;
     }
     code = negotiate(*fd, e);
     if (code != ERR_OK) {

@@ -466,6 +466,7 @@ def play(cluster, folder, full):
     say(f"up and healthy after {seconds:.1f} s")
     for node in NODES:
         check_container(cluster, node)
+    check_sql(cluster)
 
     cluster.client("db", "create", TABLE.split(".")[0])
     cluster.client("table", "create", TABLE, "--column", "v:int64", "--tag", "host:string:primary")

@@ -79,7 +79,11 @@ static void show_item(uint8_t type, struct cursor *in, struct buf *text)
         value = value.data != NULL ? value : bytes_str("NULL");
         for (size_t i = 0; i < value.size; i++) {
             uint8_t byte = value.data[i];
-            buf_printf(text, byte >= ' ' && byte <= '~' ? "%c" : "\\x%02x", byte);
+            if (byte >= ' ' && byte <= '~') {
+                buf_put_u8(text, byte);
+            } else {
+                buf_printf(text, "\\x%02x", byte);
+            }
         }
     }
 }

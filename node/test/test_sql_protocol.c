@@ -122,6 +122,37 @@ TEST(sql_protocol, an_error_skips_the_pipeline_up_to_sync)
     fixture_close(&f);
 }
 
+TEST(sql_protocol, copy_data_may_be_cut_anywhere_and_a_failed_copy_stores_nothing)
+{
+    struct fixture f;
+    struct live_sql *c = fixture_open(&f);
+    EXPECT_STR(live_sql_query(c, "CREATE TABLE t (ts TIMESTAMPTZ NOT NULL, v INT) "
+                                 "TAGS (host INT NOT NULL) PRIMARY TAGS (host)"),
+               "C(CREATE TABLE) Z(I)");
+    live_sql_put(c, PG_PARSE, "ssh", "", "COPY t FROM STDIN", 0);
+    live_sql_put(c, PG_BIND, "sshhh", "", "", 0, 0, 0);
+    live_sql_put(c, PG_EXECUTE, "si", "", 0);
+    live_sql_put(c, PG_SYNC, "");
+    EXPECT_STR(live_sql_until(c, PG_COPY_IN), "1 2 G");
+    live_sql_put(c, PG_COPY_DATA, "r", "2024-01-01\t7");
+    live_sql_put(c, PG_COPY_DATA, "r", "0\t1\n");
+    live_sql_put(c, PG_COPY_DONE, "");
+    EXPECT_STR(sync_and_read(c), "C(COPY 1) Z(I)");
+
+    live_sql_put(c, PG_QUERY, "s", "COPY t FROM STDIN");
+    live_sql_put(c, PG_COPY_DATA, "r", "2024-01-02\t8\t1\n");
+    live_sql_put(c, PG_COPY_FAIL, "s", "no");
+    EXPECT_STR(live_sql_until(c, PG_READY), "G E(57014) Z(I)");
+    live_sql_put(c, PG_QUERY, "s", "COPY t FROM STDIN");
+    live_sql_put(c, PG_COPY_DATA, "r", "2024-01-03\tbad\t1\n");
+    live_sql_put(c, PG_COPY_DATA, "r", "2024-01-04\t9\t1\n");
+    live_sql_put(c, PG_COPY_DONE, "");
+    EXPECT_STR(live_sql_until(c, PG_READY), "G E(22P02) Z(I)");
+    EXPECT_STR(live_sql_query(c, "COPY t TO STDOUT; SELECT v FROM t"),
+               "H d c C(COPY 1) T(v:23) D(70) C(SELECT 1) Z(I)");
+    fixture_close(&f);
+}
+
 TEST(sql_protocol, a_statement_above_the_limit_is_refused_and_the_connection_stays)
 {
     struct fixture f;

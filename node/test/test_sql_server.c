@@ -34,6 +34,20 @@ TEST(sql_server, a_cancel_request_stops_the_running_statement)
     live_service_close(&f);
 }
 
+TEST(sql_server, a_cancel_request_needs_the_secret)
+{
+    struct live_service f;
+    struct live_sql c;
+    live_service_open(&f);
+    live_sql_open(&c, f.node.sql_port);
+    live_sql_put(&c, PG_QUERY, "s", "SELECT repeat('x', 1000) FROM generate_series(1, 20000)");
+    EXPECT_CONTAINS(live_sql_until(&c, PG_DATA_ROW), "D(xxx");
+    send_cancel(f.node.sql_port, c.process_id, c.secret + 1);
+    EXPECT(strstr(live_sql_until(&c, PG_READY), "C(SELECT 20000) Z(I)") != NULL);
+    live_sql_close(&c);
+    live_service_close(&f);
+}
+
 TEST(sql_server, a_shutdown_ends_idle_and_stalled_connections)
 {
     struct live_service f;
