@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""tidemark backup and backup verify with real processes: backup.py PROGRAMS [unittest options]"""
+"""Backup and restore with real processes: backup.py PROGRAMS [unittest options]"""
 
 import json
 import pathlib
@@ -36,10 +36,17 @@ def rows_of(cluster):
 
 def restored_rows(folder):
     restored = SqlCluster(PROGRAMS)
-    subprocess.run([f"{PROGRAMS}/tidemarkd", "salvage", folder, restored.data(0), "--name=n1"],
+    subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", folder, restored.data(0), "--name=n1"],
                    check=True, capture_output=True, timeout=120)
     with restored:
         return rows_of(restored)
+
+
+def refusal_to_restore(folder):
+    with tempfile.TemporaryDirectory(prefix="tidemark-restore-") as target:
+        done = subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", folder, target],
+                              capture_output=True, text=True, timeout=120)
+    return done.stderr if done.returncode == 1 else ""
 
 
 def parts_in(folder):
@@ -89,7 +96,9 @@ class Backup(unittest.TestCase):
             corrupt = node.run("backup", "verify", self.folder, check=False)
             self.assertEqual(corrupt.returncode, 1)
             self.assertIn(f"{part.name}: checksum mismatch", corrupt.stderr)
+            self.assertIn(part.name, refusal_to_restore(self.folder))
             part.unlink()
+            self.assertIn(part.name, refusal_to_restore(self.folder))
             backup(node, self.folder)
             node.run("backup", "verify", self.folder)
 

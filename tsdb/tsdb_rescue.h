@@ -5,6 +5,7 @@
 #ifndef TIDEMARK_TSDB_TSDB_RESCUE_H
 #define TIDEMARK_TSDB_TSDB_RESCUE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -22,12 +23,23 @@ struct tsdb_rescued {
     char reason[ERR_TEXT_SIZE]; /* of the last manifest or part that was left out */
 };
 
+struct tsdb_rescue_options {
+    struct io *io;
+    const char *from;
+    const char *to;
+    uint64_t index_max;
+    bool strict; /* ERR_CORRUPT at the first part that does not check */
+    /* Called after each part, with the bytes of all parts so far. May be NULL. */
+    void (*progress)(void *context, uint64_t done, uint64_t size);
+    void *context;
+};
+
 /* Copies the newest checkpoint of 'from' whose manifest checks and that holds no entry
  * above 'index_max' to 'to' (which has none), with those of its parts that check, and
- * without members: as the state of a new cluster. Nothing in 'from' is changed. An error
- * is one of 'to'. */
-MUST_CHECK enum err_code tsdb_rescue(struct io *io, const char *from, const char *to,
-                                     uint64_t index_max, struct tsdb_rescued *out, struct err *e);
+ * without members: as the state of a new cluster. Nothing in 'from' is changed. Other
+ * errors are those of 'to'. */
+MUST_CHECK enum err_code tsdb_rescue(const struct tsdb_rescue_options *options,
+                                     struct tsdb_rescued *out, struct err *e);
 /* Index of the oldest checkpoint in 'dir', whether it checks or not; 0: there is none, or the
  * directory can't be read. */
 uint64_t tsdb_rescue_oldest(struct io *io, const char *dir);

@@ -64,6 +64,10 @@ static const char man_head[] =
     ".B tidemarkd\n"
     "[\\fIOPTIONS\\fR]\n"
     ".br\n"
+    ".B tidemarkd restore\n"
+    "\\fIBACKUP NEWDIR\\fR [\\fB\\-\\-name\\fR \\fINAME\\fR]\n"
+    "[\\fB\\-\\-wal\\-segment\\-size\\fR \\fISIZE\\fR]\n"
+    ".br\n"
     ".B tidemarkd salvage\n"
     "\\fISRC NEWDIR\\fR [\\fB\\-\\-until\\fR \\fIENTRY\\fR] [\\fB\\-\\-name\\fR \\fINAME\\fR]\n"
     "[\\fB\\-\\-wal\\-segment\\-size\\fR \\fISIZE\\fR]\n"
@@ -72,6 +76,10 @@ static const char man_head[] =
     "runs one node, either standalone or as a member of a Raft cluster.\n"
     "It stays in the foreground and logs to standard error.\n"
     "It has no authentication and no encryption, so open its ports only to a private network.\n"
+    ".PP\n"
+    ".B tidemarkd restore\n"
+    "makes \\fINEWDIR\\fR the first node of a new cluster, from the result of\n"
+    ".BR \"tidemark backup\" .\n"
     ".PP\n"
     ".B tidemarkd salvage\n"
     "copies the intact data of \\fISRC\\fR, a damaged data directory or a backup, into\n"
@@ -151,13 +159,15 @@ void options_doc_completion(struct buf *out)
             buf_printf(out, " --%s", options[i].name);
         }
     }
-    buf_printf(out, "'\n"
-                    "    ((COMP_CWORD > 1)) || words+=' salvage'\n"
-                    "    if ((COMP_CWORD > 1)) && [[ ${COMP_WORDS[1]} == salvage ]]; then\n"
-                    "        words='--until --name --wal-segment-size'\n"
-                    "        ((COMP_CWORD > 3)) || words=\n"
-                    "    fi\n"
-                    "    case ${COMP_WORDS[COMP_CWORD-1]} in\n");
+    buf_printf(out,
+               "'\n"
+               "    ((COMP_CWORD > 1)) || words+=' restore salvage'\n"
+               "    if ((COMP_CWORD > 1)) && [[ ${COMP_WORDS[1]} =~ ^(restore|salvage)$ ]]; then\n"
+               "        words='--name --wal-segment-size'\n"
+               "        [[ ${COMP_WORDS[1]} == restore ]] || words+=' --until'\n"
+               "        ((COMP_CWORD > 3)) || words=\n"
+               "    fi\n"
+               "    case ${COMP_WORDS[COMP_CWORD-1]} in\n");
     for (size_t i = 0; i < count; i++) {
         if (options[i].kind != OPTION_SWITCH) {
             put_value_words(out, &options[i]);

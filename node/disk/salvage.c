@@ -99,10 +99,9 @@ static enum err_code check_target(struct salvage *s, struct err *e)
     }
     bool begins = strncmp(s->options->to, s->options->from, size) == 0;
     if (begins && (s->options->to[size] == '\0' || s->options->to[size] == '/')) {
-        return err_set(
-            e, ERR_INVALID,
-            "%s is inside %s, which salvage must not change: choose a directory outside it",
-            s->options->to, s->options->from);
+        return err_set(e, ERR_INVALID,
+                       "%s is inside %s, which must not change: choose a directory outside it",
+                       s->options->to, s->options->from);
     }
     enum err_code code = io_list(s->options->io, s->options->to, &names, &count, e);
     mem_free(names);
@@ -269,7 +268,18 @@ static enum err_code open_state(struct salvage *s, struct err *e)
     struct salvage_figures *f = s->figures;
     enum err_code code = io_join(from, s->options->from, "tsdb", e);
     if (code == ERR_OK) {
-        code = tsdb_rescue(s->options->io, from, storage_tsdb_dir(s->storage), s->until, &r, e);
+        const struct tsdb_rescue_options rescue = {.io = s->options->io,
+                                                   .from = from,
+                                                   .to = storage_tsdb_dir(s->storage),
+                                                   .index_max = s->until,
+                                                   .strict = s->options->strict,
+                                                   .progress = s->options->progress,
+                                                   .context = s->options->context};
+        code = tsdb_rescue(&rescue, &r, e);
+    }
+    if (code == ERR_OK && s->options->strict && r.index != s->until) {
+        return err_set(e, ERR_CORRUPT, "checkpoint %" PRIu64 " cannot be read: %s", s->until,
+                       r.manifests_bad > 0 ? r.reason : "its manifest is missing");
     }
     if (code != ERR_OK) {
         return code;
@@ -608,7 +618,9 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
                                             .dir = s->options->to,
                                             .name = s->options->name,
                                             .segment_size = s->options->segment_size,
-                                            .recovery_mode = -1};
+                                            .recovery_mode = -1,
+                                            .timeline = s->options->timeline,
+                                            .filling = true};
     enum err_code code = storage_open(&options, &s->storage, e);
     if (code == ERR_OK) {
         code = open_state(s, e);
@@ -645,7 +657,8 @@ static enum err_code salvage(struct salvage *s, struct err *e)
     }
     bool good = code == ERR_OK;
     enum err_code closed = storage_close(s->storage, good, good ? e : NULL);
-    return good ? closed : code;
+    code = good ? closed : code;
+    return code == ERR_OK ? storage_mark_filled(s->options->io, s->options->to, e) : code;
 }
 
 enum err_code salvage_run(const struct salvage_options *options, struct salvage_figures *figures,

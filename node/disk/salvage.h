@@ -15,8 +15,8 @@
  *
  * SRC is never written to, and a running node keeps its directory. NEWDIR must
  * be empty or absent. It gets a new cluster id and node id, so the old cluster
- * must not serve the same clients again. NEWDIR is unusable unless
- * salvage_run() returns ERR_OK: remove it and run again. */
+ * must not serve the same clients again. No node starts on NEWDIR
+ * unless salvage_run() returns ERR_OK: remove it and run again. */
 #ifndef TIDEMARK_NODE_DISK_SALVAGE_H
 #define TIDEMARK_NODE_DISK_SALVAGE_H
 
@@ -34,6 +34,12 @@ struct salvage_options {
     const char *name; /* of the new node */
     uint64_t segment_size;
     uint64_t until; /* the last entry that counts, also for the checkpoint; 0: all do */
+    /* For a restore: the checkpoint at 'until' must be intact, or the result is ERR_CORRUPT. */
+    bool strict;
+    uint32_t timeline; /* of the new cluster; 0: the first */
+    /* Called as the parts are copied, with their bytes. May be NULL. */
+    void (*progress)(void *context, uint64_t done, uint64_t size);
+    void *context;
 };
 
 struct salvage_figures {

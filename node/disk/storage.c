@@ -205,7 +205,7 @@ static enum err_code create_control(struct storage *s, const struct storage_opti
     struct control first = {
         .directory_id = hard_state_get(s->hard)->directory_id,
         .segment_size = o->segment_size,
-        .timeline = 1,
+        .timeline = o->timeline != 0 ? o->timeline : 1,
         .wal_level = WAL_LEVEL_FLUSH,
         .recovery_mode = WAL_POINT_IN_TIME_RECOVERY,
     };
@@ -380,6 +380,9 @@ static enum err_code lock_data_dir(struct storage *s, struct err *e)
 static enum err_code open_all(struct storage *s, const struct storage_options *o, struct err *e)
 {
     enum err_code code = lock_data_dir(s, e);
+    if (code == ERR_OK) {
+        code = storage_check_filled(s, o, e);
+    }
     if (code == ERR_OK) {
         code = storage_make_dirs(s, e);
     }

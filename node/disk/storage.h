@@ -48,6 +48,10 @@ struct storage_options {
     uint64_t segment_size;   /* of a new directory */
     bool segment_size_given; /* and the one that an older one must have */
     int recovery_mode;       /* enum wal_recovery_mode for this start, -1: what control says */
+    uint32_t timeline;       /* of a new directory; 0: the first */
+    /* A salvage or restore fills the directory. Until storage_mark_filled(), an open without
+     * this option fails with ERR_STATE. */
+    bool filling;
     struct storage_progress *progress; /* may be NULL; used until storage_open() returns */
 };
 
@@ -175,5 +179,8 @@ MUST_CHECK enum err_code storage_acknowledge(struct storage *s, struct err *e);
 
 /* Moves DIR/name to DIR/lost/ under a name that was not used yet, durably. */
 MUST_CHECK enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e);
+
+/* After the close of a directory that was opened with 'filling'. */
+MUST_CHECK enum err_code storage_mark_filled(struct io *io, const char *dir, struct err *e);
 
 #endif

@@ -55,4 +55,8 @@ MUST_CHECK enum err_code storage_finish_giving_up(struct storage *s, struct err 
 /* Fills s->contradiction from the marker file, if there is one. */
 MUST_CHECK enum err_code storage_read_contradiction(struct storage *s, struct err *e);
 
+/* Sets the mark of a directory that is being filled, or refuses a directory that has it. */
+MUST_CHECK enum err_code storage_check_filled(struct storage *s, const struct storage_options *o,
+                                              struct err *e);
+
 #endif

@@ -8,11 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/version.h"
+#include "node/disk/restore.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
 #include "node/service/process_stats.h"
@@ -122,19 +124,27 @@ static int open_and_run(const struct host_program *program, const struct config 
 
 static int print_and_free(struct buf *text)
 {
-    size_t written = fwrite(text->data, 1, text->size, stdout);
+    size_t written = text->size > 0 ? fwrite(text->data, 1, text->size, stdout) : 0;
     bool good = written == text->size && fflush(stdout) == 0;
     buf_deinit(text);
     return good ? HOST_PROGRAM_OK : HOST_PROGRAM_FAILED;
 }
 
-/* --- salvage --- */
+/* --- salvage and restore --- */
 
-enum { SALVAGE_WORDS = 4 }; /* tidemarkd salvage SRC NEWDIR */
+enum { SALVAGE_WORDS = 4 }; /* tidemarkd salvage SRC NEWDIR, and the same for restore */
 
-static bool is_salvage(const struct host_program *program)
+static bool is_command(const struct host_program *program, const char *name)
 {
-    return program->argc >= 2 && strcmp(program->argv[1], "salvage") == 0;
+    return program->argc >= 2 && strcmp(program->argv[1], name) == 0;
+}
+
+static void show_progress(void *context, uint64_t done, uint64_t size)
+{
+    (void)context;
+    (void)fprintf(stderr, "\r%3.0f%%  %" PRIu64 " of %" PRIu64 " MiB%s",
+                  100 * (double)done / (double)size, done / LIMIT_MIB, size / LIMIT_MIB,
+                  done == size ? "\n" : "");
 }
 
 static int salvage(const struct host_program *program, const struct config *config)
@@ -146,14 +156,17 @@ static int salvage(const struct host_program *program, const struct config *conf
         .name = config->name,
         .segment_size = config->wal_segment_size,
         .until = config->until,
+        .progress = isatty(STDERR_FILENO) != 0 ? show_progress : NULL,
     };
     struct salvage_figures figures;
     struct buf text = {0};
     struct err e;
-    enum err_code code = salvage_run(&options, &figures, &text, &e);
+    enum err_code code = is_command(program, "restore")
+                             ? restore_run(&options, &text, &e)
+                             : salvage_run(&options, &figures, &text, &e);
     int status = print_and_free(&text);
     if (code != ERR_OK) {
-        (void)fprintf(stderr, "tidemarkd: salvage: %s\n", e.text);
+        (void)fprintf(stderr, "tidemarkd: %s: %s\n", program->argv[1], e.text);
         return HOST_PROGRAM_FAILED;
     }
     return status;
@@ -163,10 +176,12 @@ static int salvage(const struct host_program *program, const struct config *conf
 
 static enum err_code load(const struct host_program *program, struct config *config, struct err *e)
 {
-    int skipped = is_salvage(program) ? SALVAGE_WORDS - 1 : 0;
+    bool restores = is_command(program, "restore");
+    int skipped = restores || is_command(program, "salvage") ? SALVAGE_WORDS - 1 : 0;
     if (skipped > 0 && (program->argc < SALVAGE_WORDS || program->argv[2][0] == '-' ||
                         program->argv[3][0] == '-')) {
-        return err_set(e, ERR_INVALID, "usage: tidemarkd salvage SRC NEWDIR [OPTIONS]");
+        return err_set(e, ERR_INVALID, "usage: tidemarkd %s NEWDIR [OPTIONS]",
+                       restores ? "restore BACKUP" : "salvage SRC");
     }
     const struct config_input input = {
         .argc = program->argc - skipped,
@@ -175,7 +190,7 @@ static enum err_code load(const struct host_program *program, struct config *con
         .io = program->io,
     };
     enum err_code code = config_load(&input, config, e);
-    if (code == ERR_OK && skipped == 0 && config->until != 0) {
+    if (code == ERR_OK && (skipped == 0 || restores) && config->until != 0) {
         return err_set(e, ERR_INVALID, "--until applies only to tidemarkd salvage SRC NEWDIR");
     }
     return code;
@@ -189,7 +204,8 @@ int host_program_run(const struct host_program *program)
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_USAGE;
     }
-    if (is_salvage(program) && config->command == CONFIG_RUN) {
+    bool copies = is_command(program, "salvage") || is_command(program, "restore");
+    if (copies && config->command == CONFIG_RUN) {
         return salvage(program, config);
     }
     struct buf text = {0};

@@ -16,6 +16,7 @@
 enum { COPY_SIZE = 256 * 1024 };
 
 struct rescue {
+    const struct tsdb_rescue_options *options;
     struct io *io;
     const char *from;
     const char *to;
@@ -166,12 +167,24 @@ static enum err_code rescue_parts(struct rescue *r, struct err *e)
 {
     struct manifest *m = &r->manifest;
     size_t count = 0;
+    uint64_t done = 0;
+    uint64_t size = 0;
+    for (size_t i = 0; i < m->part_count; i++) {
+        size += m->parts[i].size;
+    }
     for (size_t i = 0; i < m->part_count; i++) {
         const struct part_info info = m->parts[i];
         bool kept = false;
         enum err_code code = rescue_part(r, &info, &kept, e);
         if (code != ERR_OK) {
             return code;
+        }
+        if (!kept && r->options->strict) {
+            return err_set(e, ERR_CORRUPT, "%s", r->out->reason);
+        }
+        done += info.size;
+        if (r->options->progress != NULL) {
+            r->options->progress(r->options->context, done, size);
         }
         struct extents x = m->extents[i];
         m->extents[i] = (struct extents){0};
@@ -218,23 +231,27 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
     return code;
 }
 
-enum err_code tsdb_rescue(struct io *io, const char *from, const char *to, uint64_t index_max,
-                          struct tsdb_rescued *out, struct err *e)
+enum err_code tsdb_rescue(const struct tsdb_rescue_options *options, struct tsdb_rescued *out,
+                          struct err *e)
 {
-    CHECK(strcmp(from, to) != 0);
+    CHECK(strcmp(options->from, options->to) != 0);
     CHECK(out != NULL);
-    struct rescue r = {.io = io, .from = from, .to = to, .out = out};
+    struct rescue r = {.options = options,
+                       .io = options->io,
+                       .from = options->from,
+                       .to = options->to,
+                       .out = out};
     struct io_name *names = NULL;
     size_t count = 0;
     struct err why;
     *out = (struct tsdb_rescued){0};
-    enum err_code code = db_make_dir(io, to, e);
+    enum err_code code = db_make_dir(r.io, r.to, e);
     if (code != ERR_OK) {
         return code;
     }
-    if (io_list(io, from, &names, &count, &why) != ERR_OK) {
+    if (io_list(r.io, r.from, &names, &count, &why) != ERR_OK) {
         note_reason(&r, &why);
-    } else if (find_manifest(&r, names, count, index_max)) {
+    } else if (find_manifest(&r, names, count, options->index_max)) {
         code = rescue_parts(&r, e);
         if (code == ERR_OK) {
             code = write_manifest(&r, e);

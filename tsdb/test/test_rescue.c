@@ -24,7 +24,10 @@ static struct fixture build(uint64_t *before)
 static struct tsdb_rescued rescue(struct fixture *f)
 {
     struct tsdb_rescued r;
-    REQUIRE_OK(tsdb_rescue(f->io, "tsdb", "saved", UINT64_MAX, &r, &f->err));
+    REQUIRE_OK(tsdb_rescue(
+        &(struct tsdb_rescue_options){
+            .io = f->io, .from = "tsdb", .to = "saved", .index_max = UINT64_MAX},
+        &r, &f->err));
     return r;
 }
 
@@ -129,10 +132,16 @@ TEST(rescue, a_checkpoint_of_later_entries_is_left_out)
     uint64_t before;
     struct tsdb_rescued r;
     struct fixture f = build(&before);
-    REQUIRE_OK(tsdb_rescue(f.io, "tsdb", "saved", f.index - 1, &r, &f.err));
+    REQUIRE_OK(tsdb_rescue(
+        &(struct tsdb_rescue_options){
+            .io = f.io, .from = "tsdb", .to = "saved", .index_max = f.index - 1},
+        &r, &f.err));
     EXPECT_UINT(r.index, before);
     EXPECT_UINT(r.manifests_bad, 0);
-    REQUIRE_OK(tsdb_rescue(f.io, "tsdb", "other", before - 1, &r, &f.err));
+    REQUIRE_OK(tsdb_rescue(
+        &(struct tsdb_rescue_options){
+            .io = f.io, .from = "tsdb", .to = "other", .index_max = before - 1},
+        &r, &f.err));
     EXPECT_UINT(r.index, 0);
     EXPECT_UINT(tsdb_rescue_oldest(f.io, "tsdb"), before);
     EXPECT_UINT(tsdb_rescue_oldest(f.io, "no/such"), 0);
@@ -151,7 +160,10 @@ TEST(rescue, without_any_checkpoint_there_is_nothing_and_no_error)
     struct tsdb_rescued r = rescue(&f);
     EXPECT_UINT(r.index, 0);
     EXPECT_UINT(r.manifests_bad, 2);
-    REQUIRE_OK(tsdb_rescue(f.io, "no/such", "other", UINT64_MAX, &r, &f.err));
+    REQUIRE_OK(tsdb_rescue(
+        &(struct tsdb_rescue_options){
+            .io = f.io, .from = "no/such", .to = "other", .index_max = UINT64_MAX},
+        &r, &f.err));
     EXPECT_UINT(r.index, 0);
     fixture_close(&f);
 }
@@ -194,6 +206,10 @@ TEST(rescue, a_target_that_fails_is_an_error)
     fake_disk_fail(f.disk,
                    (struct fake_disk_fault){
                        .call = FAKE_DISK_WRITE, .path = "saved/", .nth = 2, .code = ERR_NO_SPACE});
-    EXPECT_ERR(tsdb_rescue(f.io, "tsdb", "saved", UINT64_MAX, &r, &f.err), ERR_NO_SPACE);
+    EXPECT_ERR(tsdb_rescue(
+                   &(struct tsdb_rescue_options){
+                       .io = f.io, .from = "tsdb", .to = "saved", .index_max = UINT64_MAX},
+                   &r, &f.err),
+               ERR_NO_SPACE);
     fixture_close(&f);
 }

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemarkd restore BACKUP NEWDIR: makes the first node of a new cluster from a backup
+ * (proto/backup_description.h). It is a salvage that accepts no loss. */
+#ifndef TIDEMARK_NODE_DISK_RESTORE_H
+#define TIDEMARK_NODE_DISK_RESTORE_H
+
+#include "node/disk/salvage.h"
+
+/* Sets 'until', 'strict' and 'timeline' from the backup. 'text' gets the report for people.
+ * ERR_NOT_FOUND: 'from' has no complete backup. ERR_CORRUPT names a file of the backup.
+ * ERR_UNSUPPORTED: a newer program made it. ERR_EXISTS: 'to' is not empty. */
+MUST_CHECK enum err_code restore_run(const struct salvage_options *options, struct buf *text,
+                                     struct err *e);
+
+#endif
