@@ -60,6 +60,13 @@ foreach(part Cluster Standalone)
         /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_server.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 endforeach()
+# The answers to SQL queries, compared with PostgreSQL's.
+foreach(part Corpus Listed Random)
+    string(TOLOWER cluster.sql-comparison.${part} name)
+    tidemark_add_ctest(${name} cluster ${SECONDS_MAX} /usr/bin/python3
+        "${CMAKE_CURRENT_SOURCE_DIR}/sql-comparison/compare.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+endforeach()
 foreach(name lines python)
     target_compile_definitions(cluster_cluster-tests_${name} PRIVATE
         "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")

@@ -1,0 +1,155 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Compares the answers of a node with PostgreSQL's, with push-down on and off.
+
+compare.py PROGRAMS Random   generated statements over generated rows
+compare.py PROGRAMS Listed   the statements in statements/
+compare.py PROGRAMS Corpus   ../shared/sql-corpus, which has recorded answers
+
+Random runs 300 statements from seed 1, and 20,000 from a new seed with TIDEMARK_ROUNDS=full.
+TIDEMARK_SEED sets the first seed and TIDEMARK_SQL_STATEMENTS the number. Each seed makes its own
+rows and 100 statements.
+"""
+
+import collections
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import unittest
+
+sys.dont_write_bytecode = True
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
+sys.path.insert(0, str(ROOT / "scripts"))
+try:
+    import answers
+except ModuleNotFoundError as missing:
+    print(f"skipped: {missing}; scripts/setup installs it")
+    sys.exit(0)
+import postgres  # noqa: E402
+from expressions import ZONES  # noqa: E402
+from queries import Generator  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+from tables import TABLES, Data  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+CORPUS = ROOT.parent / "shared" / "sql-corpus"
+STATEMENTS_PER_SEED = 100
+ERRORS_MAX = 0.03  # the share of random statements that may fail on both servers
+EMPTY_MAX = 0.3  # and that may return no rows
+REPORTED_MAX = 40
+
+
+class Comparison(unittest.TestCase):
+    def setUp(self):
+        if postgres.program_folder() is None:
+            print("skipped: PostgreSQL is not installed; scripts/setup installs it")
+            self.skipTest("no PostgreSQL")
+        cluster = self.enterContext(SqlCluster(PROGRAMS))
+        server = self.enterContext(postgres.Postgres({"fsync": "off", "jit": "off"}))
+        self.own = self.enterContext(answers.connect(cluster.dsn()))
+        self.other = self.enterContext(answers.connect(server.dsn))
+        self.other.execute(answers.POSTGRES_FUNCTIONS)
+        self.differences = []
+        self.outcomes = collections.Counter()
+
+    def on_both(self, text):
+        self.own.execute(text)
+        self.other.execute(text)
+
+    def load(self, data):
+        for table in TABLES:
+            self.on_both(f"DROP TABLE IF EXISTS {table.name}")
+        for own, other in data.history():
+            changed = self.own.execute(own).rowcount
+            if other is not None:
+                self.assertEqual(changed, self.other.execute(other).rowcount, own[:200])
+        self.other.execute("ANALYZE " + ", ".join(table.name for table in TABLES))
+
+    def compare(self, place, text, ordered):
+        """Returns PostgreSQL's answer."""
+        expected = answers.ask(self.other, answers.dialect(text, postgres=True))
+        text = answers.dialect(text, postgres=False)
+        for push_down in ("on", "off"):
+            self.own.execute(f"SET push_down = {push_down}")
+            found = answers.difference(answers.ask(self.own, text), expected, ordered)
+            if found:
+                self.differences.append(f"{place}, push_down {push_down}:\n{text}\n  => {found}")
+                break
+        self.outcomes["errors" if expected.error else "rows" if expected.rows else "empty"] += 1
+        return expected
+
+    def check_differences(self):
+        print(f"{self.outcomes.total()} statements: {dict(self.outcomes)},"
+              f" {len(self.differences)} differences")
+        for text in sorted(self.differences, key=len)[:REPORTED_MAX]:
+            print(text)
+        self.assertEqual(len(self.differences), 0)
+
+
+class Random(Comparison):
+    def test_generated_statements_have_the_same_answers(self):
+        full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+        count = int(os.environ.get("TIDEMARK_SQL_STATEMENTS", 20000 if full else 300))
+        first = int(os.environ.get("TIDEMARK_SEED", random.randrange(10**9) if full else 1))
+        print(f"To replay one seed: TIDEMARK_SEED={first} TIDEMARK_SQL_STATEMENTS="
+              f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} Random", flush=True)
+        for seed in range(first, first - (-count // STATEMENTS_PER_SEED)):
+            data = Data(random.Random(seed))
+            self.load(data)
+            generator = Generator(data)
+            for number in range(STATEMENTS_PER_SEED):
+                if number % 20 == 0:
+                    zone = data.rng.choice(ZONES)
+                    self.on_both(f"SET TIME ZONE '{zone}'")
+                query = generator.query()
+                self.compare(f"seed {seed}, zone {zone}", query.text, query.ordered)
+        self.check_differences()
+        self.assertLessEqual(self.outcomes["errors"], ERRORS_MAX * self.outcomes.total())
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+
+
+class Listed(Comparison):
+    def test_listed_statements_have_the_same_answers(self):
+        """A file has one statement a line. One that ends with "-- ordered" has a total order."""
+        self.load(Data(random.Random(1), start=0))
+        for path in sorted((HERE / "statements").glob("*.sql")):
+            self.on_both("SET TIME ZONE 'UTC'")
+            for number, line in enumerate(path.read_text().splitlines(), 1):
+                place = f"{path.name}:{number}"
+                if line.startswith("SET "):
+                    self.on_both(line)
+                elif line and not line.startswith("--"):
+                    expected = self.compare(place, line, line.endswith("-- ordered"))
+                    if bool(expected.error) != (path.stem == "errors"):
+                        self.differences.append(f"{place}: PostgreSQL: {expected.message or 'rows'}")
+        self.assertGreater(self.outcomes.total(), 0)
+        self.check_differences()
+
+
+class Corpus(unittest.TestCase):
+    def run_corpus(self, dsn, *options):
+        done = subprocess.run([sys.executable, "-B", CORPUS / "run.py", "--names", "--dsn", dsn,
+                               *options, CORPUS / "open.jsonl"], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        print(done.stdout, end="")
+
+    def test_all_cases_pass_in_memory_after_a_checkpoint_and_on_a_follower(self):
+        if not CORPUS.is_dir():
+            print(f"skipped: there is no {CORPUS}")
+            self.skipTest("no corpus")
+        with SqlCluster(PROGRAMS, 3) as cluster:
+            followers = cluster.followers()
+            (leader,) = {0, 1, 2} - set(followers)
+            self.run_corpus(cluster.dsn(leader), "--keep")
+            self.run_corpus(cluster.dsn(followers[0]), "--loaded")
+            cluster.psql("CHECKPOINT")
+            self.run_corpus(cluster.dsn(leader), "--loaded")
+            self.run_corpus(cluster.dsn(followers[0]), "--loaded")
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    unittest.main()

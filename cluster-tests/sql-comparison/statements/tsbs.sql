@@ -1,0 +1,19 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- The shapes of the DevOps and IoT queries of the Time Series Benchmark Suite.
+SELECT time_bucket('60 seconds', ts) AS minute, max(load) AS max_load, max(heat) AS max_heat FROM metrics WHERE host IN ('app-1','store-1') AND ts >= '2025-03-29 20:16:22.646325 +0000' AND ts < '2025-03-30 08:16:22.646325 +0000' GROUP BY minute ORDER BY minute ASC -- ordered
+SELECT time_bucket('60 seconds', ts) AS minute, max(load) FROM metrics WHERE ts < '2025-03-30 08:16:22.646325 +0000' GROUP BY minute ORDER BY minute DESC LIMIT 5 -- ordered
+WITH means AS (SELECT time_bucket('3600 seconds', ts) AS hour, host, avg(load) AS mean_load FROM metrics WHERE ts >= '2025-03-29 20:00:00 +0000' GROUP BY 1, 2) SELECT hour, tags.host, tags.rack, mean_load FROM means JOIN (SELECT DISTINCT host, rack FROM metrics) tags ON means.host = tags.host ORDER BY hour, tags.host -- ordered
+SELECT DISTINCT ON (host) * FROM metrics ORDER BY host, ts DESC -- ordered
+SELECT DISTINCT ON (t.host) * FROM (SELECT DISTINCT host FROM metrics) t INNER JOIN LATERAL (SELECT * FROM metrics c WHERE c.host = t.host ORDER BY ts DESC LIMIT 1) AS b ON true ORDER BY t.host, b.ts DESC -- ordered
+SELECT * FROM metrics WHERE load > 90.0 and ts >= '2025-03-29 20:00:00 +0000' AND host IN (SELECT host FROM metrics WHERE rack IS NOT NULL)
+SELECT t.host AS name, d.load FROM (SELECT DISTINCT host, region FROM metrics) t INNER JOIN LATERAL (SELECT load FROM metrics d WHERE d.host = t.host ORDER BY ts DESC LIMIT 1) d ON true WHERE t.host IS NOT NULL AND d.load < 80
+SELECT t.host, r.* FROM (SELECT DISTINCT host, rack FROM metrics) t INNER JOIN LATERAL (SELECT load, heat FROM metrics r WHERE r.host = t.host ORDER BY ts DESC LIMIT 1) r ON true WHERE r.load / t.rack > 0.9
+SELECT t.host FROM (SELECT DISTINCT host FROM metrics) t INNER JOIN LATERAL (SELECT time_bucket('10 minutes', ts) AS ten_minutes, host FROM metrics WHERE ts >= '2025-03-29 20:00:00 +0000' GROUP BY ten_minutes, host HAVING avg(load) > 1 ORDER BY ten_minutes, host) AS r ON t.host = r.host GROUP BY t.host HAVING count(r.ten_minutes) > 22
+SELECT region, avg(load) AS avg_load, avg(rack) AS projected FROM metrics WHERE heat > 1 AND region IS NOT NULL AND rack IS NOT NULL GROUP BY region
+SELECT t.region, avg(d.avg_load / t.rack) AS share FROM (SELECT DISTINCT host, region, rack FROM metrics) t INNER JOIN (SELECT host, avg(load) AS avg_load FROM metrics GROUP BY host) d ON t.host = d.host GROUP BY region
+SELECT y.day, sum(y.per_day) / 144 AS activity FROM (SELECT time_bucket('24 hours', ts) AS day, time_bucket('10 minutes', ts) AS ten_minutes, host, count(*) AS per_day FROM metrics GROUP BY day, ten_minutes, host HAVING avg(fan) < 5) y GROUP BY y.day ORDER BY y.day -- ordered
+WITH broken AS (SELECT time_bucket('2 hours', ts) AS slot, host, count(fan = 0) / count(*) >= 0.5 AS down FROM metrics GROUP BY slot, host), pairs AS (SELECT slot, host, down, lead(down) OVER (PARTITION BY host ORDER BY slot) AS next_down FROM broken) SELECT host, count(*) FROM pairs WHERE down = false AND next_down = true GROUP BY host
+SELECT host, time_bucket('24 hours', start) AS day, avg(age(stop, start)) AS duration FROM (SELECT host, ts AS start, lead(ts) OVER (PARTITION BY host ORDER BY ts) AS stop, busy FROM metrics) x WHERE busy = true GROUP BY host, day ORDER BY host, day -- ordered
+SELECT host, «last(load)¦(array_agg(load ORDER BY ts DESC) FILTER (WHERE load IS NOT NULL))[1]» AS l, «last_row(ts)¦max(ts)» AS t FROM metrics GROUP BY host
+SELECT «last_row(*)¦ts, rain, visitors, checked, site, outdoor, height» FROM sites WHERE site = 1 «¦ORDER BY ts DESC LIMIT 1»
+SELECT «last(load, '2025-03-30 03:00:00Z')¦(array_agg(load ORDER BY ts DESC) FILTER (WHERE load IS NOT NULL AND ts <= '2025-03-30 03:00:00Z'))[1]» AS l FROM metrics GROUP BY host
