@@ -1,64 +1,85 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Joins. The right side is stored, with the rows of each key in a chain; without keys there is one
- * chain. A lateral join stores its right side again for each left row. */
+/* Joins. One input, the build side, is stored, with the rows of each key in a chain; without keys
+ * there is one chain. The rows of the other input, the probe side, look up their partners.
+ *
+ * No statistics say which input is smaller. The join therefore reads both in turn, and the one that
+ * ends first is the build side. A lateral join stores its right input again for each left row. */
 #include "sql/executor/executor.h"
 
+enum { RIGHT_HEAD_START = 16 * SQL_LIMIT_BATCH_ROWS }; /* a small right input is read alone */
+
+struct side {
+    size_t (*pull)(struct sql_operator *op);
+    struct sql_list columns;
+    struct sql_list stored; /* the columns, then the keys */
+    struct sql_rows rows;   /* of the probe side: those that were read ahead */
+    bool keeps_unmatched;
+    bool *matched;    /* by stored row of the build side, or by row of the probe side's batch */
+    uint32_t checked; /* rows that were checked for a missing partner */
+};
+
 struct pairs {
-    uint32_t left[SQL_LIMIT_BATCH_ROWS];
-    uint32_t right[SQL_LIMIT_BATCH_ROWS];
+    uint32_t probe[SQL_LIMIT_BATCH_ROWS];
+    uint32_t build[SQL_LIMIT_BATCH_ROWS];
     size_t count;
 };
 
 struct join {
     struct sql_operator op;
-    struct sql_operator input; /* its scratch arena holds what belongs to the left batch */
-    struct sql_arena links;    /* holds the next three arrays */
-    uint32_t *heads;           /* by key: its first right row */
-    uint32_t *chain;           /* by right row: the next row of its key */
-    bool *right_matched;
-    struct sql_rows right; /* the columns, then the keys */
+    struct side build;
+    struct side probe;
     struct sql_key_table keys;
-    const struct sql_vector *left;
+    struct sql_arena links; /* holds the next two arrays, and build.matched */
+    uint32_t *heads;        /* by key: its first build row */
+    uint32_t *chain;        /* by build row: the next row of its key */
+
+    struct sql_operator input; /* its scratch arena holds what belongs to the probe batch */
+    size_t replayed;           /* rows of probe.rows that were in a batch */
+    struct sql_vector *batch;
     const struct sql_vector *args;
-    uint32_t *numbers; /* the key of each left row */
-    bool *left_matched;
-    size_t count;       /* rows of the left batch */
-    uint32_t row;       /* the next left row to pair */
-    uint32_t next;      /* its next right row; SQL_NO_ROW: the row has not begun */
-    uint32_t padded;    /* left rows that were checked for a missing partner */
-    uint32_t leftover;  /* the same of right rows */
+    uint32_t *numbers;  /* the key of each row of the batch */
+    size_t count;       /* rows of the batch */
+    uint32_t row;       /* the next one to pair */
+    uint32_t next;      /* its next build row; SQL_NO_ROW: the row has not begun */
     struct pairs pairs; /* of the output batch; too large for the stack of a deep plan */
 };
 
-static void store_right(struct join *j)
+static void side_init(struct join *j, struct side *s, bool right)
 {
     struct sql_operator *op = &j->op;
-    struct sql_list stored = {0};
-    sql_list_extend(&j->input.scratch, &stored, op->plan->right->columns);
-    sql_list_extend(&j->input.scratch, &stored, op->plan->right_values);
-    sql_rows_deinit(&j->right);
-    sql_rows_init_for(op, &j->right, stored);
-    for (size_t count = sql_pull_right(op); count > 0; count = sql_pull_right(op)) {
-        sql_rows_append(&j->right, sql_eval_all(op, stored, count), NULL, count);
-        sql_arena_reset(&op->scratch);
-    }
-    sql_operator_close(op->right);
-    op->right = NULL;
+    const struct sql_plan *plan = op->plan;
+    s->pull = right ? sql_pull_right : sql_pull_left;
+    s->columns = right ? plan->right->columns : plan->left->columns;
+    s->keeps_unmatched =
+        plan->join == SQL_JOIN_FULL || plan->join == (right ? SQL_JOIN_RIGHT : SQL_JOIN_LEFT);
+    sql_list_extend(&op->arena, &s->stored, s->columns);
+    sql_list_extend(&op->arena, &s->stored, right ? plan->right_values : plan->values);
+    sql_rows_init_for(op, &s->rows, s->stored);
 }
 
-static void build(struct join *j)
+/* False at the end of the input. */
+static bool store_batch(struct join *j, struct side *s)
 {
-    const struct sql_plan *plan = j->op.plan;
-    store_right(j);
-    size_t count = j->right.count;
-    struct sql_vector *keys = sql_new(&j->op.scratch, plan->right_values.count, sizeof *keys);
-    for (uint32_t i = 0; i < plan->right_values.count; i++) {
-        keys[i] = sql_rows_vector(&j->right, plan->right->columns.count + i, 0);
+    size_t count = s->pull(&j->op);
+    if (count > 0) {
+        sql_rows_append(&s->rows, sql_eval_all(&j->op, s->stored, count), NULL, count);
+        sql_arena_reset(&j->op.scratch);
+    }
+    return count > 0;
+}
+
+static void link_rows(struct join *j)
+{
+    size_t count = sql_failed(j->op.run->context) ? 0 : j->build.rows.count;
+    uint32_t key_count = j->op.plan->values.count;
+    struct sql_vector *keys = sql_new(&j->op.scratch, key_count, sizeof *keys);
+    for (uint32_t i = 0; i < key_count; i++) {
+        keys[i] = sql_rows_vector(&j->build.rows, j->build.columns.count + i, 0);
     }
     sql_arena_reset(&j->links);
     j->chain = sql_new(&j->links, count, sizeof *j->chain);
-    j->right_matched = sql_new(&j->links, count, sizeof *j->right_matched);
-    sql_key_table_find(&j->keys, keys, sql_failed(j->op.run->context) ? 0 : count, true, j->chain);
+    j->build.matched = sql_new(&j->links, count, sizeof *j->build.matched);
+    sql_key_table_find(&j->keys, keys, count, true, j->chain);
     size_t size = (j->keys.keys.count + 1) * sizeof *j->heads;
     j->heads = memset(sql_take(&j->links, size), 0xff, size);
     for (size_t row = count; row-- > 0;) {
@@ -68,53 +89,95 @@ static void build(struct join *j)
     }
 }
 
-static bool load_left(struct join *j)
+static void build_smaller_side(struct join *j)
+{
+    struct side *s = &j->build;
+    while (store_batch(j, s)) {
+        s = j->build.rows.count > j->probe.rows.count + RIGHT_HEAD_START ? &j->probe : &j->build;
+    }
+    if (s == &j->probe) {
+        struct side left = j->probe;
+        j->probe = j->build;
+        j->build = left;
+    }
+    link_rows(j);
+}
+
+static void build_lateral(struct join *j)
+{
+    struct sql_list slots = j->op.plan->correlation.slots;
+    for (uint32_t i = 0; i < slots.count; i++) {
+        j->op.run->slots[sql_expr_at(slots, i)->id] = sql_datum_at(j->args[i], j->row);
+    }
+    sql_clear_rows(&j->build.rows);
+    for (bool more = true; more;) {
+        more = store_batch(j, &j->build);
+    }
+    sql_operator_close(j->op.right);
+    j->op.right = NULL;
+    link_rows(j);
+}
+
+static void read_batch(struct join *j)
+{
+    struct side *s = &j->probe;
+    if (j->replayed == s->rows.count) {
+        j->count = s->pull(&j->op);
+        j->batch = sql_eval_all(&j->input, s->stored, j->count);
+        return;
+    }
+    j->count = sql_batch_size(s->rows.count - j->replayed);
+    j->batch = sql_take(&j->input.scratch, s->stored.count * sizeof *j->batch);
+    for (uint32_t i = 0; i < s->stored.count; i++) {
+        j->batch[i] = sql_rows_vector(&s->rows, i, j->replayed);
+    }
+    j->replayed += j->count;
+}
+
+static bool load_probe(struct join *j)
 {
     const struct sql_plan *plan = j->op.plan;
     sql_arena_reset(&j->input.scratch);
-    j->count = sql_pull_left(&j->op);
+    read_batch(j);
     j->row = 0;
-    j->padded = 0;
-    j->left = sql_eval_all(&j->input, plan->left->columns, j->count);
+    j->probe.checked = 0;
     if (j->count == 0) {
         return false;
     }
     j->args = sql_eval_all(&j->input, plan->correlation.args, j->count);
-    j->left_matched = sql_new(&j->input.scratch, j->count, sizeof *j->left_matched);
+    j->probe.matched = sql_new(&j->input.scratch, j->count, sizeof *j->probe.matched);
     j->numbers = sql_new(&j->input.scratch, j->count, sizeof *j->numbers);
-    const struct sql_vector *keys = sql_eval_all(&j->input, plan->values, j->count);
+    const struct sql_vector *keys = j->batch + j->probe.columns.count;
     if (plan->values.count > 0) {
         sql_key_table_find(&j->keys, keys, j->count, false, j->numbers);
     }
     for (uint32_t i = 0; i < plan->values.count; i++) {
-        for (size_t row = 0; row < j->count; row++) {
-            j->numbers[row] = sql_is_null(keys[i], row) ? SQL_NO_ROW : j->numbers[row];
+        for (size_t row = 0; keys[i].nulls != NULL && row < j->count; row++) {
+            j->numbers[row] = keys[i].nulls[row] != 0 ? SQL_NO_ROW : j->numbers[row];
         }
     }
     return true;
 }
 
-static void add_pair(struct pairs *p, uint32_t left, uint32_t right)
+static void add_pair(struct pairs *p, uint32_t probe, uint32_t build)
 {
-    p->left[p->count] = left;
-    p->right[p->count++] = right;
+    p->probe[p->count] = probe;
+    p->build[p->count++] = build;
 }
 
 static size_t emit(struct join *j, const struct pairs *p)
 {
-    sql_emit_selected(&j->op, j->op.plan->left->columns, j->left, p->left, p->count);
-    sql_emit_rows(&j->op, j->op.plan->right->columns, &j->right, p->right, p->count);
+    sql_emit_selected(&j->op, j->probe.columns, j->batch, p->probe, p->count);
+    sql_emit_rows(&j->op, j->build.columns, &j->build.rows, p->build, p->count);
     return p->count;
 }
 
 static void find_matches(struct join *j, struct pairs *p)
 {
-    struct sql_list slots = j->op.plan->correlation.slots;
-    if (slots.count > 0 && j->next == SQL_NO_ROW) {
-        for (uint32_t i = 0; i < slots.count; i++) {
-            j->op.run->slots[sql_expr_at(slots, i)->id] = sql_datum_at(j->args[i], j->row);
-        }
-        build(j);
+    const struct sql_plan *plan = j->op.plan;
+    bool lateral = plan->correlation.slots.count > 0;
+    if (lateral && j->next == SQL_NO_ROW) {
+        build_lateral(j);
     }
     do {
         if (j->next == SQL_NO_ROW && j->numbers[j->row] != SQL_NO_ROW) {
@@ -125,47 +188,49 @@ static void find_matches(struct join *j, struct pairs *p)
             add_pair(p, j->row, j->next);
         }
         j->row += j->next == SQL_NO_ROW ? 1 : 0;
-    } while (slots.count == 0 && j->row < j->count && p->count < SQL_LIMIT_BATCH_ROWS);
-    struct sql_selection s = sql_eval_conditions(&j->op, j->op.plan->conditions, emit(j, p));
+    } while (!lateral && j->row < j->count && p->count < SQL_LIMIT_BATCH_ROWS);
+    struct sql_selection s = plan->conditions.count > 0
+                                 ? sql_eval_conditions(&j->op, plan->conditions, emit(j, p))
+                                 : sql_all_rows(p->count);
     p->count = 0;
     for (size_t i = 0; i < s.count; i++) {
         size_t pair = s.rows != NULL ? s.rows[i] : i;
-        j->left_matched[p->left[pair]] = true;
-        j->right_matched[p->right[pair]] = true;
-        add_pair(p, p->left[pair], p->right[pair]);
+        j->probe.matched[p->probe[pair]] = true;
+        j->build.matched[p->build[pair]] = true;
+        add_pair(p, p->probe[pair], p->build[pair]);
     }
 }
 
-static void pad_left(struct join *j, struct pairs *p)
+/* Pairs each of the first 'count' rows of a side that has no partner with a row of nulls. */
+static void pad(struct join *j, struct side *s, size_t count, struct pairs *p)
 {
-    for (; j->padded < j->count; j->padded++) {
-        if (!j->left_matched[j->padded]) {
-            add_pair(p, j->padded, SQL_NO_ROW);
+    for (; s->checked < count && p->count < SQL_LIMIT_BATCH_ROWS; s->checked++) {
+        if (!s->matched[s->checked]) {
+            add_pair(p, s == &j->probe ? s->checked : SQL_NO_ROW,
+                     s == &j->build ? s->checked : SQL_NO_ROW);
         }
     }
 }
 
-static void pad_right(struct join *j, struct pairs *p)
+static void start(struct join *j)
 {
-    for (; j->leftover < j->right.count && p->count < SQL_LIMIT_BATCH_ROWS; j->leftover++) {
-        if (!j->right_matched[j->leftover]) {
-            add_pair(p, SQL_NO_ROW, j->leftover);
-        }
+    struct sql_operator *op = &j->op;
+    j->input = (struct sql_operator){.run = op->run, .scratch = {.context = op->run->context}};
+    j->links.context = op->run->context;
+    j->next = SQL_NO_ROW;
+    side_init(j, &j->probe, false);
+    side_init(j, &j->build, true);
+    sql_rows_init_for(op, &j->keys.keys, op->plan->right_values);
+    if (op->plan->correlation.slots.count == 0) {
+        build_smaller_side(j);
     }
 }
 
 static size_t join_next(struct sql_operator *op)
 {
     struct join *j = (struct join *)op;
-    enum sql_join_kind kind = op->plan->join;
     if (!op->started) {
-        j->input = (struct sql_operator){.run = op->run, .scratch = {.context = op->run->context}};
-        j->links.context = op->run->context;
-        j->next = SQL_NO_ROW;
-        sql_rows_init_for(op, &j->keys.keys, op->plan->right_values);
-        if (op->plan->correlation.slots.count == 0) {
-            build(j);
-        }
+        start(j);
     }
     struct pairs *p = &j->pairs;
     p->count = 0;
@@ -173,12 +238,10 @@ static size_t join_next(struct sql_operator *op)
         sql_arena_reset(&op->scratch);
         if (j->row < j->count) {
             find_matches(j, p);
-        } else if (j->padded < j->count && (kind == SQL_JOIN_LEFT || kind == SQL_JOIN_FULL)) {
-            pad_left(j, p);
-        } else if (!load_left(j)) {
-            if (kind >= SQL_JOIN_RIGHT) {
-                pad_right(j, p);
-            }
+        } else if (j->probe.checked < j->count && j->probe.keeps_unmatched) {
+            pad(j, &j->probe, j->count, p);
+        } else if (!load_probe(j)) {
+            pad(j, &j->build, j->build.keeps_unmatched ? j->build.rows.count : 0, p);
             break;
         }
     }
@@ -190,7 +253,8 @@ static void join_close(struct sql_operator *op)
     struct join *j = (struct join *)op;
     sql_arena_deinit(&j->input.scratch);
     sql_arena_deinit(&j->links);
-    sql_rows_deinit(&j->right);
+    sql_rows_deinit(&j->build.rows);
+    sql_rows_deinit(&j->probe.rows);
     sql_key_table_deinit(&j->keys);
 }
 

@@ -175,3 +175,23 @@ TEST(sql_queries, the_form_of_kwdb_fills_between_the_rows_of_each_group)
         "10|10|10|10|10\n10|30|20|NULL|0\n30|30|30|30|30");
     EXPECT_SQL("SELECT last(*) FROM m WHERE host = 'a'", "1970-01-01 00:00:04+00|2|4|f|two|a|1|t");
 }
+
+TEST(sql_queries, a_join_holds_only_its_smaller_input)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    f.settings.memory_limit = (size_t)8 * 1024 * 1024;
+    EXPECT_SQL_IN(&f,
+                  "SELECT count(*), count(a), count(b) FROM generate_series(-9, 3000) a FULL JOIN "
+                  "generate_series(1, 500000) b ON a = b AND a <> 7",
+                  "500011|3010|500000");
+    EXPECT_SQL_IN(&f,
+                  "SELECT count(*), count(b) FROM generate_series(-9, 3000) a LEFT JOIN "
+                  "generate_series(1, 40000) b ON a = b",
+                  "3010|3000");
+    EXPECT_SQL_IN(&f,
+                  "SELECT count(*), count(b) FROM generate_series(1, 60000) a LEFT JOIN "
+                  "generate_series(1, 40000) b ON a = b",
+                  "60000|40000");
+    sql_fixture_close(&f);
+}
