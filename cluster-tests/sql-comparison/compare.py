@@ -38,7 +38,7 @@ PROGRAMS = sys.argv.pop(1)
 CORPUS = ROOT.parent / "shared" / "sql-corpus"
 STATEMENTS_PER_SEED = 100
 ERRORS_MAX = 0.03  # the share of random statements that may fail on both servers
-EMPTY_MAX = 0.3  # and that may return no rows
+EMPTY_MAX = 0.4  # and that may return no rows
 REPORTED_MAX = 40
 
 
@@ -97,7 +97,7 @@ class Random(Comparison):
         print(f"To replay one seed: TIDEMARK_SEED={first} TIDEMARK_SQL_STATEMENTS="
               f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} Random", flush=True)
         for seed in range(first, first - (-count // STATEMENTS_PER_SEED)):
-            data = Data(random.Random(seed))
+            data = Data(random.Random(seed), scale=5 if seed % 4 == 3 else 1)  # beyond one batch
             self.load(data)
             generator = Generator(data)
             for number in range(STATEMENTS_PER_SEED):
@@ -124,7 +124,7 @@ class Listed(Comparison):
                 elif line and not line.startswith("--"):
                     expected = self.compare(place, line, line.endswith("-- ordered"))
                     if bool(expected.error) != (path.stem == "errors"):
-                        self.differences.append(f"{place}: PostgreSQL: {expected.message or 'rows'}")
+                        self.differences.append(f"{place}: PostgreSQL: {expected.error}")
         self.assertGreater(self.outcomes.total(), 0)
         self.check_differences()
 

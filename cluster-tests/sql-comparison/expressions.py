@@ -21,7 +21,7 @@ WORDS = {
     "unit": [f"'{unit}'" for unit in "second minute hour day week month quarter year".split()],
     "field": "minute hour day dow isodow doy week month quarter year isoyear".split(),
     "step": [f"interval '{text}'" for text in
-             ["1 day", "90 minutes", "1 month", "-3 hours", "1 year 2 days", "0.25 seconds", "P1W"]],
+             ["1 day", "90 minutes", "1 month", "-3 hours", "1 year 2 days", "0.25 s", "P1W"]],
     "like": ["'%a%'", "'app%'", "'%-_'", "'%\\_%'", "'____'", "'%ß%'", "'GET %'", "'%'", "''",
              "'%\\%%'", "'%query%'", "'ä%'"],
     "regex": ["'^app'", "'\\d+'", "'[A-Z]{2,}'", "'(or|er)s?/'", "'^$'", "'\\s\\w+$'", "'o.*e'",
@@ -37,7 +37,8 @@ TEMPLATES = {
         "({int!} << 2)", "length({text})", "octet_length({text})", "length({bytes})",
         "position('e' IN {text})", "strpos({text}, {text})", "{bool}::int", "{float}::int",
         "CAST({num} AS bigint)", "extract({field} FROM {time})::int", "({date} - {date})",
-        "width_bucket({float}::float8, 0, 64, 8)", "(ascii({text}) % 999)", "gcd({int}::int, {int})",
+        "width_bucket({float}::float8, 0, 64, 8)", "(ascii({text}) % 999)",
+        "gcd({int}::int, {int})",
         "(ARRAY[{int}, {int}, {int}])[{small}]", "cardinality(string_to_array({text}, ' '))",
         "num_nulls({text}, {int})", "CASE {int} WHEN 1 THEN {int} WHEN 2 THEN {int} END"],
     "num": [

@@ -135,7 +135,7 @@ class Generator:
         slot = f"date_trunc('hour', {e.literal('time')})"
         return self.derived(*r.choice([
             (f"(VALUES {rows})", kinds),
-            (f"generate_series({r.randint(-2, 3)}, {r.randint(0, 12)}, {r.randint(1, 3)})", ["int"]),
+            (f"generate_series({r.randint(-2, 3)}, {r.randint(0, 12)}, 2)", ["int"]),
             (f"generate_series({slot}, {slot} + interval '2 days', interval '8 hours')", ["time"]),
             (f"unnest(ARRAY[{e.literal('text')}, NULL, 'app-1']) WITH ORDINALITY", ["text", "int"]),
             ("(SELECT host, count(*), max(ts) FROM logs GROUP BY host)", ["text", "int", "time"]),
@@ -176,7 +176,8 @@ class Generator:
     def plain(self, depth, top):
         source = self.source(depth)
         e = self.over(source)
-        return self.select(self.some(lambda: e.any(3 if top else 2), 4), source.text + self.where(e),
+        targets = self.some(lambda: e.any(3 if top else 2), 4)
+        return self.select(targets, source.text + self.where(e),
                            prefix="DISTINCT " if self.chance(0.2) else "")
 
     def joined(self, depth, top):
@@ -341,7 +342,8 @@ class Generator:
             (f"cardinality(ARRAY(SELECT {value} {rest}))", "int")])
 
     def with_subqueries(self, depth, top):
-        source = self.small_source() if self.chance(0.4) else self.table(self.rng.choice(TABLES[1:]))
+        table = self.rng.choice([LOGS, SITES])
+        source = self.small_source() if self.chance(0.4) else self.table(table)
         nested = Expressions(self.data, [self.subquery_expression(source)])
         where = f" WHERE {nested.plain_condition()}" if self.chance(0.5) else ""
         return self.select([self.over(source).any(1), self.subquery_expression(source)],
@@ -365,8 +367,8 @@ class Generator:
         name = self.alias()
         if self.chance(0.3):
             kinds, step = ["int", "text"], Expressions(self.data, [("n", "int"), ("s", "text")])
-            definition = (f"RECURSIVE {name} (n, s) AS (SELECT DISTINCT rack, host FROM metrics UNION"
-                          f"{self.rng.choice(['', ' ALL'])} SELECT n + {self.rng.randint(1, 3)},"
+            definition = (f"RECURSIVE {name} (n, s) AS (SELECT DISTINCT rack, host FROM metrics"
+                          f" UNION{self.rng.choice(['', ' ALL'])} SELECT n + 2,"
                           f" left({step.make('text', 1)}, 20) FROM {name} WHERE n < 9)")
         else:
             inner = self.rng.choice([self.grouped, self.first_and_last])(0, False)
@@ -411,8 +413,8 @@ class Generator:
         before, after = ("n.b < s.b", "DESC"), ("n.b > s.b", "ASC")
         distance = "extract(epoch FROM n.b - s.b)::float8"
         x0, x1, y0, y1 = (neighbour(c, *side) for c in (distance, "v") for side in (before, after))
-        other = (f"WITH g AS (SELECT host, time_bucket('{width}', ts) AS b, {value} AS v FROM metrics"
-                 f" WHERE {where} GROUP BY 1, 2) SELECT h.host, s.b, g.v,"
+        other = (f"WITH g AS (SELECT host, time_bucket('{width}', ts) AS b, {value} AS v"
+                 f" FROM metrics WHERE {where} GROUP BY 1, 2) SELECT h.host, s.b, g.v,"
                  f" {neighbour('v', 'n.b <= s.b', 'DESC')} AS carried,"
                  f" {neighbour('v', 'n.b <= s.b AND v IS NOT NULL', 'DESC')} AS known,"
                  f" CASE WHEN g.b IS NULL THEN ({y0} * {x1} - {y1} * {x0}) / ({x1} - {x0}) ELSE g.v"

@@ -48,7 +48,8 @@ class Table:
                 for name, sql_type, _ in columns)
         primary = ", ".join(self.primary)
         if postgres:
-            return f"CREATE TABLE {self.name} ({listed(self.all_columns())}, UNIQUE ({primary}, ts))"
+            return (f"CREATE TABLE {self.name} ({listed(self.all_columns())},"
+                    f" UNIQUE ({primary}, ts))")
         return (f"CREATE TABLE {self.name} ({listed(self.all_columns()[:-len(self.tags)])})"
                 f" TAGS ({listed(self.tags)}) PRIMARY TAGS ({primary})")
 
@@ -86,10 +87,14 @@ def literal(value):
 
 
 class Data:
-    """Random rows around one start time. 'values' has some values of each column."""
+    """Random rows around one start time. 'values' has some values of each column.
 
-    def __init__(self, rng, start=None):
+    A scale above 1 multiplies the metrics and gives most of them to one host.
+    """
+
+    def __init__(self, rng, start=None, scale=1):
         self.rng = rng
+        self.scale = scale
         self.start = rng.choice(STARTS) if start is None else STARTS[start]
         self.tags = {host: (host, rng.choice(REGIONS), rng.choice([1, 2, 2, 3, 10, None]))
                      for host in HOSTS}
@@ -106,8 +111,8 @@ class Data:
 
     def metrics_row(self):
         r = self.rng
-        host = r.choice(HOSTS[:5])
-        step = r.randrange(90)
+        host = r.choice(HOSTS[:5] + HOSTS[:1] * (self.scale - 1))
+        step = r.randrange(90 * self.scale**2) / self.scale**2
         silent = host == "app-2" and 20 <= step < 40  # whole hours of nulls
         return (self.time(minutes=20 * step), None if silent else self.maybe(r.randint(0, 400) / 4),
                 self.maybe(r.randint(-40, 160) / 2), self.maybe(r.randint(0, 60), 0.03),
@@ -160,7 +165,7 @@ class Data:
         for table in TABLES:
             yield table.definition(False), table.definition(True)
         for _ in range(3):
-            for table, count in zip(TABLES, (130, 45, 10)):
+            for table, count in zip(TABLES, (130 * self.scale, 45, 10)):
                 yield self.insert(table, count)
             for _ in range(self.rng.randrange(3)):
                 yield self.delete()

@@ -164,9 +164,6 @@ static struct sql_expr *bind_nullif(struct sql_binder *b, struct sql_list args, 
 {
     enum sql_type own = sql_expr_at(args, 0)->type;
     enum sql_type type = sql_operand_type(own, sql_expr_at(args, 1)->type);
-    if (type == SQL_VARCHAR) {
-        type = SQL_TEXT;
-    }
     for (uint32_t i = 0; i < args.count && type > SQL_UNKNOWN; i++) {
         args.items[i] = sql_coerce(b, args.items[i], type, SQL_CAST_IMPLICIT);
     }
@@ -298,6 +295,12 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     }
     struct sql_plan_call call = {.distinct = clauses->distinct,
                                  .order = sql_bind_order(b, scope, clauses->order)};
+    const struct sql_function *named =
+        clauses->within_group ? sql_function_named(node->text) : NULL;
+    if (named != NULL && (named->flags & SQL_WINDOW_ONLY) != 0) {
+        sql_fail_at(b->context, node->position, "0A000", "%s() WITHIN GROUP is not supported",
+                    node->text);
+    }
     call.call = resolve_call(b, scope, node, call.order);
     if (call.call->kind != SQL_EXPR_CALL || sql_failed(b->context)) {
         if (node->call != NULL) {

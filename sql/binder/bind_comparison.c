@@ -26,7 +26,9 @@ static enum sql_type comparable_type(struct sql_binder *b, enum sql_type left, e
     if (type == SQL_NONE || type == SQL_JSON) {
         sql_fail_at(b->context, position, "42883", "operator does not exist: %s %s %s",
                     sql_type_name(left), name, sql_type_name(right));
-        sql_hint(b->context, "Add an explicit type cast.");
+        bool is_epoch = left == SQL_TIMESTAMPTZ && sql_type_category(right) == 'N';
+        sql_hint(b->context, is_epoch ? "Convert seconds since 1970 with to_timestamp()."
+                                      : "Add an explicit type cast.");
     }
     return type == SQL_UNKNOWN || type == SQL_NONE ? SQL_TEXT : type;
 }
@@ -211,8 +213,9 @@ static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *nod
                                 : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, items);
     }
     for (uint32_t i = 0; i < items.count; i++) {
-        items.items[i] =
-            sql_coerce(b, items.items[i], type == SQL_UNKNOWN ? SQL_TEXT : type, SQL_CAST_IMPLICIT);
+        items.items[i] = sql_coerce(b, items.items[i],
+                                    type == SQL_UNKNOWN || type == SQL_VARCHAR ? SQL_TEXT : type,
+                                    SQL_CAST_IMPLICIT);
     }
     return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds the FROM clause. */
 #include "sql/binder/binder.h"
+#include "sql/catalog/sql_class.h"
 
 /* What an item of FROM can see outside itself. */
 struct surroundings {
@@ -56,8 +57,9 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     const struct sql_column *columns =
         t != NULL ? NULL : sql_virtual_columns(b->arena, plan->virtual);
     for (size_t i = 0; i < count; i++) {
-        struct sql_column c = t != NULL ? sql_stored_column(t, i) : columns[i];
+        struct sql_column c = t != NULL ? sql_stored_attribute(t, i).column : columns[i];
         struct sql_expr *column = sql_plan_define(b->program, plan, c.name, c.type);
+        column->modifier = c.type == SQL_VARCHAR ? c.modifier : -1;
         sql_info(b->program, column)->time = t != NULL ? plan->defined.items[0] : NULL;
     }
     if (t != NULL) {

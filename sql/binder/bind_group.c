@@ -110,6 +110,19 @@ static bool has_set(const struct sql_plan *plan, const bool *present)
     return false;
 }
 
+/* The arguments before WITHIN GROUP must have one value for each group. */
+static void check_direct_arguments(struct sql_grouping *g)
+{
+    for (uint32_t i = 0; i < g->plan->calls.count; i++) {
+        const struct sql_expr *call = ((struct sql_plan_call *)g->plan->calls.items[i])->call;
+        for (uint32_t j = 0;
+             (call->function->flags & SQL_ORDERED_SET) != 0 && j + 1 < call->args.count; j++) {
+            struct sql_expr *arg = call->args.items[j];
+            sql_regroup(g, &arg);
+        }
+    }
+}
+
 struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *scope,
                                       struct sql_plan *input, struct sql_list targets,
                                       struct sql_list labels)
@@ -151,7 +164,9 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
         sql_list_extend(b->arena, &plan->columns,
                         ((struct sql_plan_call *)plan->calls.items[i])->results);
     }
-    return (struct sql_grouping){b, plan};
+    struct sql_grouping grouping = {b, plan};
+    check_direct_arguments(&grouping);
+    return grouping;
 }
 
 /* grouping(a, b) looks its result up by the number of the grouping set. */
@@ -187,7 +202,8 @@ void sql_regroup(void *grouping, struct sql_expr **at)
     struct sql_expr *e = *at;
     size_t key = sql_expr_find(g->plan->values, e);
     if (key != SIZE_MAX) {
-        *at = g->plan->defined.items[key];
+        struct sql_expr *column = g->plan->defined.items[key];
+        *at = column->type == e->type ? column : sql_relabel(b, column, e->type);
     } else if (sql_is_call(e, "grouping")) {
         *at = bind_grouping_call(g, e);
     } else if (e->kind == SQL_EXPR_COLUMN && sql_expr_find(g->plan->left->columns, e) != SIZE_MAX) {

@@ -92,6 +92,8 @@ static void fail_no_column(struct sql_binder *b, const struct sql_scope *scope, 
     const char *similar = suggestion_find(node->text, words, scope->names.count);
     if (similar != NULL) {
         sql_hint(b->context, "Did you mean the column \"%s\"?", similar);
+    } else if (node->flag && table == NULL) {
+        sql_hint(b->context, "Double quotes enclose names. Put a text in single quotes.");
     }
 }
 
@@ -170,8 +172,11 @@ struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scop
     struct sql_list names =
         names_of_table(b, scope, node->args.items[node->args.count - 1], node->position);
     struct sql_list values = {0};
+    struct sql_array *labels = sql_array_new(b->arena, SQL_TEXT, names.count);
     for (uint32_t i = 0; i < names.count; i++) {
-        sql_list_add(b->arena, &values, ((struct sql_name *)names.items[i])->value);
+        const struct sql_name *n = names.items[i];
+        sql_list_add(b->arena, &values, n->value);
+        labels->values[i] = sql_text(b->arena, bytes_str(n->name));
     }
     if (names.count == 0) {
         return sql_bind_null(b, SQL_UNKNOWN);
@@ -181,6 +186,9 @@ struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scop
         return first->value;
     }
     struct sql_expr *row = sql_resolve(b, "row of", values, NULL, node->position);
+    struct sql_expr *list =
+        sql_constant(p, SQL_ARRAY_OF(SQL_TEXT), (struct sql_datum){.value.array = labels});
+    row = sql_resolve(b, "named row", sql_list_of(p, row, list), NULL, node->position);
     if (!first->padded) {
         return row;
     }

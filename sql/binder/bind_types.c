@@ -35,11 +35,12 @@ struct sql_expr *sql_bind_parameter(struct sql_binder *b, const struct sql_node 
     return e;
 }
 
-static struct sql_expr *relabel(struct sql_binder *b, const struct sql_expr *e, enum sql_type type)
+struct sql_expr *sql_relabel(struct sql_binder *b, const struct sql_expr *e, enum sql_type type)
 {
     struct sql_expr *copy = sql_take(b->arena, sizeof *copy);
     *copy = *e;
     copy->type = type;
+    copy->modifier = -1;
     return copy;
 }
 
@@ -49,10 +50,14 @@ struct sql_expr *sql_coerce(struct sql_binder *b, struct sql_expr *e, enum sql_t
     if (e->kind == SQL_EXPR_PARAMETER && e->type == SQL_UNKNOWN && type != SQL_UNKNOWN) {
         enum sql_type *inferred = &b->parameters[e->id];
         *inferred = *inferred == SQL_NONE ? type : *inferred;
-        e = relabel(b, e, *inferred);
+        e = sql_relabel(b, e, *inferred);
     }
     if (e->type == type) {
         return e;
+    }
+    /* A column stays a column, so that a scan can take over a condition on it. */
+    if (e->kind == SQL_EXPR_COLUMN && e->type == SQL_VARCHAR && type == SQL_TEXT) {
+        return sql_relabel(b, e, type);
     }
     if (sql_cast_level(e->type, type) > level) {
         sql_fail_at(b->context, e->position, "42846", "cannot cast type %s to %s",
@@ -65,7 +70,7 @@ struct sql_expr *sql_coerce(struct sql_binder *b, struct sql_expr *e, enum sql_t
     if (e->kind != SQL_EXPR_CONSTANT) {
         return sql_call_new(b->program, &sql_cast_function, type, sql_list_of(b->program, e, NULL));
     }
-    struct sql_expr *converted = relabel(b, e, type);
+    struct sql_expr *converted = sql_relabel(b, e, type);
     if (!e->constant.null && !sql_cast(b->arena, e->type, type, &converted->constant.value)) {
         sql_locate(b->context, e->position);
         converted->constant.null = true;
@@ -104,7 +109,7 @@ enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
         return SQL_NONE;
     }
     if (sql_type_category(a) == 'S') {
-        return SQL_TEXT;
+        return a == SQL_VARCHAR && b == SQL_TEXT ? a : SQL_TEXT;
     }
     if (sql_cast_level(b, a) == SQL_CAST_IMPLICIT) {
         return a;
@@ -115,6 +120,9 @@ enum sql_type sql_common_type(enum sql_type a, enum sql_type b)
 enum sql_type sql_operand_type(enum sql_type a, enum sql_type b)
 {
     enum sql_type type = sql_common_type(a, b);
+    if (type == SQL_VARCHAR) {
+        return SQL_TEXT;
+    }
     return type == SQL_FLOAT4 && a != b && a != SQL_UNKNOWN && b != SQL_UNKNOWN ? SQL_FLOAT8 : type;
 }
 

@@ -57,6 +57,15 @@ static bool construct(struct sql_call *call)
     return true;
 }
 
+static bool name_fields(struct sql_call *call)
+{
+    struct sql_array *row = sql_take(call->arena, sizeof *row);
+    *row = *call->args[0].array;
+    row->names = call->args[1].array;
+    call->result.array = row;
+    return true;
+}
+
 static bool subscript(struct sql_call *call)
 {
     const struct sql_array *array = call->args[0].array;
@@ -170,6 +179,7 @@ static const struct sql_function functions[] = {
      .variant = 0},
     {"array of", SQL_ANYARRAY, {SQL_ANYELEMENT}, construct, .flags = ANY_COUNT},
     {"row of", SQL_RECORD, {SQL_ANY}, construct, .flags = ANY_COUNT},
+    {"named row", SQL_RECORD, {SQL_RECORD, SQL_ARRAY_OF(SQL_TEXT)}, .call = name_fields},
     {"item of", SQL_ANYELEMENT, {SQL_ANYARRAY, SQL_INT4}, .call = subscript},
     {"slice of", SQL_ANYARRAY, {SQL_ANYARRAY, SQL_INT4, SQL_INT4}, .call = slice},
 };

@@ -71,8 +71,20 @@ static void put_value(struct sql_context *c, enum sql_type type, struct sql_datu
     if (datum.null) {
         put(out, "null");
     } else if (type == SQL_RECORD) {
-        sql_fail(c, "0A000", "converting a row to json is not supported");
-        sql_hint(c, "Name the fields with json_build_object().");
+        const struct sql_array *row = datum.value.array;
+        put(out, "{");
+        for (size_t i = 0; i < row->count && out->size <= SQL_LIMIT_VALUE_SIZE; i++) {
+            put(out, i > 0 ? "," : "");
+            if (row->names != NULL) {
+                put_scalar(c, SQL_TEXT, row->names->values[i], false, out);
+            } else {
+                buf_printf(out, "\"f%zu\"", i + 1);
+            }
+            put(out, ":");
+            put_value(c, row->types[i], (struct sql_datum){row->values[i], row->nulls[i] != 0},
+                      out);
+        }
+        put(out, "}");
     } else if (sql_type_storage(type) == SQL_AS_ARRAY) {
         const struct sql_array *array = datum.value.array;
         put(out, "[");

@@ -159,6 +159,7 @@ static struct sql_node *parse_name_or_call(struct sql_parser *p)
             node->kind = SQL_NODE_STAR;
             return node;
         }
+        node->flag = p->token.kind == SQL_TOKEN_QUOTED;
         node->text = sql_parse_label(p);
         sql_list_add(p->arena, &node->args, (void *)(uintptr_t)node->text);
     } while (sql_accept(p, "."));

@@ -15,7 +15,7 @@ enum sql_node_kind {
     SQL_NODE_STRING,    /* text */
     SQL_NODE_PARAMETER, /* text: the digits */
     SQL_NODE_DEFAULT,   /* the keyword, in VALUES */
-    SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings */
+    SQL_NODE_NAME,      /* args: the parts of a dotted name, as strings. flag: quoted */
     SQL_NODE_STAR,      /* args: the parts before .*, as strings */
     SQL_NODE_OPERATOR,  /* text; one or two args. LIKE is ~~, ILIKE is ~~* */
     SQL_NODE_AND,       /* any number of args */

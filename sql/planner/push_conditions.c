@@ -95,7 +95,8 @@ static bool can_test(const struct table *t, const struct sql_expr *column,
 {
     if (test->source >= t->column_count) { /* the tag index finds candidates */
         return test->value != NULL && test->comparison == SQL_EQUAL &&
-               (column->type == SQL_TEXT || (column->type >= SQL_INT2 && column->type <= SQL_INT8));
+               (column->type == SQL_TEXT || column->type == SQL_VARCHAR ||
+                (column->type >= SQL_INT2 && column->type <= SQL_INT8));
     }
     if (test->value == NULL) {
         return test->source > 0;

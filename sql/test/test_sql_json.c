@@ -10,5 +10,6 @@ TEST(sql_json, nesting_has_a_limit)
 
 TEST(sql_json, a_row_is_refused_because_its_names_are_lost)
 {
-    EXPECT_SQL("SELECT row_to_json(ROW(1, 2))", "ERROR 0A000");
+    EXPECT_SQL("SELECT row_to_json(ROW(1, 2))", "{\"f1\":1,\"f2\":2}");
+    EXPECT_SQL("SELECT to_json(v) FROM (SELECT 1 a, NULL b) v", "{\"a\":1,\"b\":null}");
 }

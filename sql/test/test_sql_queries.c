@@ -195,3 +195,14 @@ TEST(sql_queries, a_join_holds_only_its_smaller_input)
                   "60000|40000");
     sql_fixture_close(&f);
 }
+
+TEST(sql_queries, a_varchar_compares_as_text_and_keeps_its_type)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_SQL_IN(
+        &f, "SELECT k, k::text FROM (SELECT s::varchar k FROM m) v WHERE k = 'ten' GROUP BY k",
+        "ten|ten");
+    EXPECT_STR((const char *)f.columns.data, "k character varying, k text");
+    sql_fixture_close(&f);
+}

@@ -236,6 +236,7 @@ static const struct sql_array *copy_array(struct sql_arena *a, const struct sql_
 {
     struct sql_array *copy = sql_array_new(a, array->element, array->count);
     copy->lower = array->lower;
+    copy->names = array->names;
     if (array->types != NULL) {
         size_t size = array->count * sizeof *array->types;
         copy->types = memcpy(sql_take(a, size), array->types, size);

@@ -89,8 +89,9 @@ struct sql_array {
     int32_t lower; /* the first subscript */
     size_t count;
     union sql_value *values;
-    uint8_t *nulls;       /* never NULL */
-    enum sql_type *types; /* of each field of a record; else NULL */
+    uint8_t *nulls;                /* never NULL */
+    enum sql_type *types;          /* of each field of a record; else NULL */
+    const struct sql_array *names; /* of the fields, as text in the statement; may be NULL */
 };
 
 /* A value with its null flag. */

@@ -31,7 +31,7 @@ SELECT (1) AS "a" FROM "logs" WHERE UPPER("logs"."message"::text) LIKE UPPER('%r
 SELECT COUNT("logs"."status") FILTER (WHERE "logs"."level" = 'error') AS "n", DATE_TRUNC('day', "logs"."ts" AT TIME ZONE 'UTC') AS "d", ("logs"."ts" AT TIME ZONE 'UTC')::time > '12:00:00'::time AS "pm" FROM "logs" GROUP BY 2, 3
 SELECT m1_0.host, m1_0.ts FROM metrics m1_0 WHERE (m1_0.host, m1_0.ts) > ('app-1', '2025-03-30 20:00:00+00') ORDER BY m1_0.host, m1_0.ts OFFSET 2 ROWS FETCH FIRST 10 ROWS ONLY -- ordered
 SELECT "q01".* FROM (SELECT * FROM "sites") "q01" WHERE (0 = 1)
-SELECT N'text' AS a, E'tab\there' AS b, $$it's$$ AS c, $q$a$$b$q$ AS d /* a /* nested */ comment */
+SELECT N'text'::text AS a, E'tab\there' AS b, $$it's$$ AS c, $q$a$$b$q$ AS d /* a /* nested */ comment */
 SELECT region, host, sum(procs), GROUPING(region) AS g1, GROUPING(host) AS g2 FROM metrics GROUP BY GROUPING SETS ((region, host), (region), ()) ORDER BY GROUPING(region, host), 1, 2 -- ordered
 SELECT CASE WHEN GROUPING(service) = 1 THEN 'Total' ELSE service END AS service, round(100.0 * count(*) / sum(count(*)) OVER (PARTITION BY GROUPING(service)), 1) AS percent FROM logs GROUP BY ROLLUP (logs.service)
 SELECT min(load), max(load), count(load), count(DISTINCT load), sum(CASE WHEN load IS NULL THEN 1 ELSE 0 END), max(length(host)), min(host), max(busy::int) FROM ONLY metrics

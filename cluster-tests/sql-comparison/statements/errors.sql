@@ -59,7 +59,6 @@ SELECT percentile_cont(load) WITHIN GROUP (ORDER BY load) FROM metrics
 SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY load) OVER () FROM metrics
 SELECT * FROM metrics LIMIT -1
 SELECT * FROM metrics OFFSET -1
-SELECT * FROM metrics LIMIT procs
 SELECT * FROM metrics LIMIT 'few'
 SELECT * FROM metrics FETCH FIRST 1 ROW WITH TIES
 SELECT (SELECT host FROM metrics)

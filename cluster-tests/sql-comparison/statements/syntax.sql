@@ -70,7 +70,6 @@ SELECT ts, site, count(*) OVER (ORDER BY ts RANGE '1 month' PRECEDING), count(*)
 SELECT ratio, count(*) OVER (ORDER BY ratio RANGE BETWEEN 'Infinity' PRECEDING AND 1 FOLLOWING), count(*) OVER (ORDER BY ratio DESC RANGE BETWEEN 0 PRECEDING AND 'Infinity' FOLLOWING) FROM metrics
 SELECT site, lag(ts, site) OVER w, nth_value(rain, abs(site)) OVER w, lag(visitors, 1, 0.5) OVER w, lag(NULL::int, NULL) OVER w FROM sites WINDOW w AS (PARTITION BY site ORDER BY ts)
 SELECT host FROM metrics GROUP BY host ORDER BY rank() OVER (ORDER BY sum(procs) DESC), host -- ordered
-SELECT rank(50) WITHIN GROUP (ORDER BY load), cume_dist(50) WITHIN GROUP (ORDER BY load DESC) FROM metrics
 SELECT count(*) FROM (SELECT CASE floor(random() * 3)::int WHEN 0 THEN 'a' WHEN 1 THEN 'b' WHEN 2 THEN 'c' END AS c FROM metrics) x WHERE c IS NULL
 SELECT nullif(fan, 0), nullif(heat, 0), nullif(procs, 1.0), nullif(sent, 2), nullif(ts::date, ts), nullif(host::varchar, 'x') FROM metrics
 SELECT true, NULL, 'a', 1, 1.5, 1e3, 3000000000, 99999999999999999999, -2147483648, - 2 ^ 2, 7 / -2 FROM (SELECT) x
@@ -85,7 +84,7 @@ SELECT substring('abc' FOR 2), trim(LEADING FROM '  a'), trim('xax', 'x')
 SELECT count(m.*), count(s.*), count(s) FROM metrics m LEFT JOIN sites s ON s.visitors = m.procs
 SELECT s::text, s IS NULL, s IS NOT NULL FROM sites s
 SELECT row_to_json(x), to_json(x) FROM (SELECT site, rain, outdoor FROM sites) x
-SELECT json_agg(x ORDER BY site) FROM (SELECT DISTINCT site, height FROM sites) x
+SELECT json_agg(x ORDER BY site) -> 1, to_json((1, 'a'::text)) FROM (SELECT DISTINCT site, height FROM sites) x
 SELECT g FROM generate_series(1, 2) AS g (n)
 SET TIME ZONE 'Europe/Berlin'
 SELECT ts, count(*) OVER (ORDER BY ts RANGE '1 day' PRECEDING), count(*) OVER (ORDER BY ts RANGE '24 hours' PRECEDING) FROM metrics

@@ -20,8 +20,8 @@ static bool is_total(const struct sql_expr *e)
     enum sql_type from = sql_expr_at(e->args, 0)->type;
     bool widens = sql_is_call(e, "cast") && from >= SQL_INT2 && from < e->type && e->modifier < 0 &&
                   e->type <= SQL_FLOAT8;
-    bool matches = e->type == SQL_BOOL && from == SQL_TEXT && e->args.count == 2 &&
-                   (sql_expr_at(e->args, 1)->traits & SQL_HAS_COLUMN) == 0;
+    bool matches = e->type == SQL_BOOL && (from == SQL_TEXT || from == SQL_VARCHAR) &&
+                   e->args.count == 2 && (sql_expr_at(e->args, 1)->traits & SQL_HAS_COLUMN) == 0;
     return total || widens || matches;
 }
 
