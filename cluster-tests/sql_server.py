@@ -255,6 +255,10 @@ class Standalone(WithNodes):
         self.assertEqual(code, 1)
         self.assertIn("no COMMIT", err)
         self.assertEqual(self.sql("-e", "COPY t (v) TO STDOUT")[1], "=ä;\nb\n")
+        self.assertIn("put -e before it", self.sql("SELECT 1")[2])
+        self.assertIn("no statement", self.sql(given=b"-- nothing")[2])
+        self.assertRegex(self.sql("-e", "COPY t FROM STDIN", given=b"bad\n" * MIB)[2],
+                         "COPY t, line 1")
         self.assertIn("3D000", self.sql("--database", "missing", "-e", "SELECT 1")[2])
         self.nodes.stop(0, signal.SIGTERM)
         self.assertEqual(self.sql("-e", "SELECT 1")[0], 3)

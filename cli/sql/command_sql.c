@@ -36,6 +36,7 @@ struct run {
     struct sql_script script;
     const char *argument; /* the text of an -e that is not read yet */
     bool from_arguments;
+    bool has_run;       /* any statement */
     struct err failure; /* of the statement */
 };
 
@@ -73,7 +74,9 @@ static enum err_code read_script(void *context, struct bytes *text, struct err *
         (void)fprintf(r->cli->err, "%s%s> ", r->database, r->script.statement.size > 0 ? "-" : "=");
         (void)fflush(r->cli->err);
     }
-    return read_input(r, text, e);
+    enum err_code code = read_input(r, text, e);
+    r->interactive &= code == ERR_OK; /* nothing more can be read */
+    return code;
 }
 
 /* --- responses --- */
@@ -322,6 +325,7 @@ static enum err_code run_script(struct run *r, struct err *e)
             return ERR_OK;
         }
         if (code == ERR_OK) {
+            r->has_run = true;
             buf_put_u8(statement, 0);
             pg_put_message(&r->stream.out, PG_QUERY, buf_bytes(statement));
             code = exchange(r, e);
@@ -345,6 +349,9 @@ static enum err_code run_all(struct run *r, struct err *e)
         (void)cli_fail(r->cli, e);
         code = run_script(r, e);
     }
+    if (code == ERR_OK && !r->has_run && !r->interactive) {
+        cli_note(r->cli, "the input has no statement");
+    }
     if (code == ERR_OK && r->status != 'I') {
         code = err_set(e, ERR_STATE, "the last transaction has no COMMIT, and is rolled back");
     }
@@ -361,6 +368,10 @@ static enum cli_exit run_sql(struct cli *cli)
     const char *database = flag_text(cli->flags, "database");
     if (from_arguments && path != NULL) {
         return cli_usage(cli, "give either -e or a file; quote a statement as one argument");
+    }
+    if (path != NULL && strchr(path, ' ') != NULL && access(path, F_OK) != 0) {
+        return cli_usage(cli, "there is no file '%.100s'; to run a statement, put -e before it",
+                         path);
     }
     enum cli_exit exit = CLI_OK;
     struct cluster *cluster = cli_cluster(cli, &exit);

@@ -127,10 +127,11 @@ static enum err_code scan(struct sql_script *s, bool *complete, struct err *e)
     size_t size = s->closer.size > 0 ? scan_quoted(s, rest) : scan_comment(s, rest);
     bool starts = false;
     if (size == 0 && rest.data[0] == '\\') {
-        return err_set(e, ERR_INVALID,
-                       "line %" PRIu64 ": backslash commands need psql; this command runs only "
-                       "SQL, such as SHOW TABLES and COPY",
-                       s->line_number);
+        return err_set(
+            e, ERR_INVALID,
+            "line %" PRIu64 ": backslash commands need psql; this command runs only "
+            "SQL, such as SHOW TABLES and COPY, and ends at the end of its input (Ctrl-D)",
+            s->line_number);
     }
     if (size == 0) {
         size = scan_token(s, rest);
@@ -178,14 +179,18 @@ enum err_code sql_script_data(struct sql_script *s, struct bytes *line, struct e
     }
     struct bytes rest = bytes_of(s->line.data + s->line_used, s->line.size - s->line_used);
     if (rest.size > 0 && !starts_with(rest, bytes_str("--"))) {
-        return err_set(e, ERR_INVALID, "line %" PRIu64 ": COPY FROM STDIN must end its line",
+        return err_set(e, ERR_INVALID,
+                       "line %" PRIu64 ": COPY FROM STDIN must be followed by a line feed",
                        s->line_number);
     }
     enum err_code code = read_line(s, e);
     s->line_used = s->line.size;
     *line = buf_bytes(&s->line);
-    if (bytes_equal(*line, bytes_str("\\.\n")) || bytes_equal(*line, bytes_str("\\.\r\n")) ||
-        bytes_equal(*line, bytes_str("\\."))) {
+    struct bytes trimmed = *line;
+    while (trimmed.size > 0 && strchr(" \r\n", trimmed.data[trimmed.size - 1]) != NULL) {
+        trimmed.size--;
+    }
+    if (bytes_equal(trimmed, bytes_str("\\."))) {
         line->size = 0;
     }
     return code;

@@ -52,7 +52,7 @@ TEST(sql_script, quotes_and_comments_hide_semicolons)
 
 TEST(sql_script, copy_data_follows_its_statement)
 {
-    expect_split("COPY t; -- rows\n1;'\n\n\\.\r\nb;", "1[COPY t;]<1;'\n><\n>5[b;]");
+    expect_split("COPY t; -- rows\n1;'\n\n\\. \r\nb;", "1[COPY t;]<1;'\n><\n>5[b;]");
     expect_split("COPY t;\n1", "1[COPY t;]<1>");
     expect_split("COPY t; b;\n1", "1[COPY t;]line 1: COPY FROM ");
 }
