@@ -67,6 +67,12 @@ foreach(part Corpus Listed Random)
         "${CMAKE_CURRENT_SOURCE_DIR}/sql-comparison/compare.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+# Real PostgreSQL clients. Debian's modules are for its own Python.
+foreach(client psql psycopg asyncpg sqlalchemy jdbc dashboards manual)
+    tidemark_add_ctest(cluster.sql-clients.${client} cluster ${SECONDS_MAX} /usr/bin/python3 -B
+        "${CMAKE_CURRENT_SOURCE_DIR}/sql-clients/test_${client}.py" "${CMAKE_BINARY_DIR}/bin")
+    set_tests_properties(cluster.sql-clients.${client} PROPERTIES SKIP_RETURN_CODE 77)
+endforeach()
 foreach(name lines python)
     target_compile_definitions(cluster_cluster-tests_${name} PRIVATE
         "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
