@@ -160,7 +160,7 @@ static bool read_zone(struct sql_context *c, const struct sql_variable_definitio
     char fixed[32];
     char *end = NULL;
     double hours = strtod(text, &end);
-    if (end != text && *end == 0 && fabs(hours) <= ZONE_HOURS_MAX) {
+    if (end != text && *end == 0 && fabs(hours) <= (double)ZONE_HOURS_MAX) {
         long minutes = lround(fabs(hours) * 60);
         (void)snprintf(fixed, sizeof fixed, "UTC%c%02d:%02d", hours > 0 ? '-' : '+',
                        (int)(minutes / 60), (int)(minutes % 60));

@@ -9,7 +9,8 @@
 
 #include "sql/core/sql_context.h"
 
-__extension__ typedef __int128 sql_wide;
+/* Arenas align to 8 bytes only, and structs in them hold such numbers. */
+__extension__ typedef __int128 sql_wide __attribute__((aligned(8)));
 
 enum sql_numeric_kind { SQL_NUMERIC_FINITE, SQL_NUMERIC_INFINITE, SQL_NUMERIC_NAN };
 

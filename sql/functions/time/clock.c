@@ -41,7 +41,7 @@ static bool pause_statement(struct sql_call *call)
     while (left_us > 0 && sql_continue(call->context)) {
         struct timespec step = {.tv_nsec = (long)fmin(left_us, SLEEP_STEP_US) * 1000};
         nanosleep(&step, NULL); /* check: banned-call: pg_sleep() blocks only its own statement */
-        left_us -= SLEEP_STEP_US;
+        left_us -= (double)SLEEP_STEP_US;
     }
     return sql_return_part(call, bytes_str(""));
 }
