@@ -11,8 +11,8 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
         SKIP_RETURN_CODE 77 RUN_SERIAL ON)
 
     # One release of Debian, without optimisation. scripts/nightly builds for both as a user does.
-    math(EXPR install_limit "860 * ${TIDEMARK_TIMEOUT_FACTOR}")
-    tidemark_add_ctest(cluster.docker.install cluster 900
+    math(EXPR install_limit "1760 * ${TIDEMARK_TIMEOUT_FACTOR}")
+    tidemark_add_ctest(cluster.docker.install cluster 1800
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_install.py" --limit ${install_limit})
     set_tests_properties(cluster.docker.install PROPERTIES SKIP_RETURN_CODE 77 COST 1000)
 

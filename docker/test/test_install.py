@@ -46,7 +46,7 @@ class Container:
 
     def __enter__(self):
         try:
-            docker("create", "--init", "--name", self.name, *VOLUMES,
+            docker("create", "--name", self.name, *VOLUMES,
                    "-e", "DEBIAN_FRONTEND=noninteractive", "-e", "TIDEMARK_TIMEOUT=120s",
                    self.image, "sleep", str(4 * STEP_SECONDS))
             docker("cp", self.folder, f"{self.name}:/given")
