@@ -62,12 +62,16 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
         column->modifier = c.type == SQL_VARCHAR ? c.modifier : -1;
         sql_info(b->program, column)->time = t != NULL ? plan->defined.items[0] : NULL;
     }
-    if (t != NULL) {
-        sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
-    } else {
+    if (t == NULL) {
         b->program->reads_catalog |= sql_virtual_reads_catalog(plan->virtual);
+        return (struct sql_result){plan, plan->defined};
     }
-    return (struct sql_result){plan, plan->defined};
+    sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
+    result.plan = plan;
+    for (size_t i = 0; i < count; i++) {
+        sql_list_add(b->arena, &result.columns, sql_expr_at(plan->defined, table_field_at(t, i)));
+    }
+    return result;
 }
 
 /* The functions run in lockstep, and each gives one column or the fields of its records. */

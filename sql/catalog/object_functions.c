@@ -70,7 +70,8 @@ static bool column_description(struct sql_call *call)
     const char *comment = NULL;
     if (sql_class_of_oid(call->context, call->args[0].integer, &k) && k.stored != NULL &&
         k.kind == 'r' && number >= 1 && number <= (int64_t)k.column_count) {
-        comment = sql_stored_attribute(k.stored, (size_t)number - 1).comment;
+        comment =
+            sql_stored_attribute(k.stored, table_field_at(k.stored, (size_t)number - 1)).comment;
     }
     return comment != NULL ? sql_return_text(call, bytes_str(comment)) : sql_return_null(call);
 }

@@ -91,11 +91,20 @@ static struct sql_array *key_array(struct sql_row *r, const struct table *t, enu
     return array;
 }
 
+static int64_t attribute_number(const struct table *t, size_t index)
+{
+    size_t place = t->fields_by_position != NULL ? 0 : index;
+    while (table_field_at(t, place) != index) {
+        place++;
+    }
+    return (int64_t)place + 1;
+}
+
 static union sql_value key_numbers(struct sql_row *r, const struct table *t, int32_t lower)
 {
     struct sql_array *array = key_array(r, t, SQL_INT2, lower);
     for (size_t i = 0; i < array->count; i++) {
-        array->values[i].integer = (int64_t)sql_key_column(t, i) + 1;
+        array->values[i].integer = attribute_number(t, sql_key_column(t, i));
     }
     return (union sql_value){.array = array};
 }
@@ -145,7 +154,7 @@ static void fill_description(struct sql_row *r)
     for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
         for (size_t i = k.stored->column_count; i < k.column_count; i++) {
             sql_row_integer(r, "objoid", k.oid);
-            sql_row_integer(r, "objsubid", (int64_t)i + 1);
+            sql_row_integer(r, "objsubid", attribute_number(k.stored, i));
             sql_row_text(r, "description", sql_stored_attribute(k.stored, i).comment);
             sql_row_add(r);
         }

@@ -45,7 +45,7 @@ struct sql_relation {
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out);
 
 enum sql_type sql_type_of_stored(enum value_type type);
-/* The columns of a stored table in SQL are its columns, then its tags. */
+/* The index counts the columns, then the tags. table_field_at() gives the order that users see. */
 struct sql_column sql_stored_column(const struct table *t, size_t index);
 
 /* Input and output of regclass, regtype, regnamespace, regrole and regproc. */

@@ -190,7 +190,7 @@ const struct sql_attribute *sql_class_attributes(struct sql_arena *a, const stru
             attributes[i].column =
                 sql_stored_attribute(k->stored, sql_key_column(k->stored, i)).column;
         } else {
-            attributes[i] = sql_stored_attribute(k->stored, i);
+            attributes[i] = sql_stored_attribute(k->stored, table_field_at(k->stored, i));
         }
     }
     return attributes;

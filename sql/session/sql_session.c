@@ -98,9 +98,10 @@ static void start_timer(struct sql_session *s)
     s->deadline_ms = s->statement_timeout_ms > 0
                          ? s->backend.monotonic_ms(s->backend.self) + s->statement_timeout_ms
                          : 0;
+    /* Clients get microseconds, and a time that they send back must equal now(). */
+    s->settings.statement_start = s->backend.now_ns(s->backend.self) / 1000 * 1000;
     if (!s->transaction_has_time) {
-        /* Clients get microseconds, and a time that they send back must equal now(). */
-        s->settings.now = s->backend.now_ns(s->backend.self) / 1000 * 1000;
+        s->settings.now = s->settings.statement_start;
     }
 }
 

@@ -10,7 +10,7 @@ static const struct sql_statement_set *const sets[] = {
     &sql_variable_statements, &sql_alter_table_statements, &sql_drop_table_statements,
     &sql_copy_statements,     &sql_cluster_statements,     &sql_prepare_statements,
     &sql_cursor_statements,   &sql_transaction_statements, &sql_delete_statements,
-    &sql_update_statements,
+    &sql_update_statements,   &sql_show_statements,
 };
 
 /* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as

@@ -103,6 +103,7 @@ extern const struct sql_statement_set sql_variable_statements;
 extern const struct sql_statement_set sql_alter_table_statements;
 extern const struct sql_statement_set sql_drop_table_statements;
 extern const struct sql_statement_set sql_copy_statements;
+extern const struct sql_statement_set sql_show_statements;
 extern const struct sql_statement_set sql_cluster_statements;
 extern const struct sql_statement_set sql_prepare_statements;
 extern const struct sql_statement_set sql_cursor_statements;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CREATE TABLE, with TAGS and PRIMARY TAGS or with a PRIMARY KEY. */
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/statements/definitions.h"
@@ -174,6 +175,7 @@ static void complete_fields(struct sql_context *c, struct create_table *t)
     time->not_null = true;
     for (uint32_t i = 0; i < t->fields.count; i++) {
         struct sql_field *field = t->fields.items[i];
+        field->rank = t->has_key ? i + 1 : 0;
         field->is_tag |= field->primary;
         field->not_null |= field->primary && !field->nullable;
         if (field->precision > 0 && field->precision != time->precision) {
@@ -247,6 +249,22 @@ static void encode(const struct create_table *t, const char *database, struct bu
     wire_put_uint(out, PB_CREATE_TABLE_REQUEST_OWN_RETENTION, t->has_retention ? 1 : 0);
 }
 
+static void warn_of_order(struct sql_execution *x, const struct create_table *t)
+{
+    bool reordered = t->fields.items[0] != t->time;
+    for (uint32_t i = 1; i < t->fields.count; i++) {
+        const struct sql_field *before = t->fields.items[i - 1];
+        const struct sql_field *field = t->fields.items[i];
+        reordered |= before->is_tag && !field->is_tag;
+    }
+    if (reordered && catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2) {
+        sql_session_notice(x->session, "WARNING", "01000",
+                           "at cluster version 1, table \"%s\" has its time first and its tags "
+                           "last: name the columns in INSERT and COPY",
+                           t->name.name);
+    }
+}
+
 static void run_create_table(struct sql_execution *x)
 {
     const struct create_table *t = x->tree;
@@ -258,6 +276,7 @@ static void run_create_table(struct sql_execution *x)
     struct buf body = {0};
     encode(t, database, &body);
     if (sql_define(x, COMMAND_CREATE_TABLE, &body, false, ERR_EXISTS)) {
+        warn_of_order(x, t);
         for (uint32_t i = 0; i < t->ignored.count; i++) {
             sql_notice_ignored(x, t->ignored.items[i]);
         }

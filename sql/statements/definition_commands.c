@@ -13,6 +13,22 @@ void sql_notice_ignored(struct sql_execution *x, const char *clause)
     }
 }
 
+struct sql_field sql_field_of(const struct table *t, size_t index)
+{
+    if (index < t->column_count) {
+        const struct column *c = &t->columns[index];
+        return (struct sql_field){
+            .name = c->name, .type = c->type, .size_max = c->size_max, .not_null = c->not_null};
+    }
+    const struct tag *g = &t->tags[index - t->column_count];
+    return (struct sql_field){.name = g->name,
+                              .type = g->type,
+                              .size_max = g->size_max,
+                              .not_null = g->not_null,
+                              .is_tag = true,
+                              .primary = g->primary};
+}
+
 void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *field)
 {
     size_t mark = wire_begin(out, number);
@@ -22,11 +38,13 @@ void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *fie
         wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, field->primary ? 1 : 0);
         wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, field->not_null ? 1 : 0);
         wire_put_uint(out, PB_TAG_DEFINITION_SIZE_MAX, field->size_max);
+        wire_put_uint(out, PB_TAG_DEFINITION_POSITION, field->rank);
     } else {
         wire_put_str(out, PB_COLUMN_DEFINITION_NAME, field->name);
         wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, field->type);
         wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, field->not_null ? 1 : 0);
         wire_put_uint(out, PB_COLUMN_DEFINITION_SIZE_MAX, field->size_max);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_POSITION, field->rank);
     }
     wire_end(out, mark);
 }

@@ -50,7 +50,7 @@ bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sq
     struct sql_column *columns = sql_new(a, count, sizeof *columns);
     bool *seen = sql_new(a, total, sizeof *seen);
     for (size_t i = 0; i < count; i++) {
-        indexes[i] = i;
+        indexes[i] = i < total ? table_field_at(t, i) : 0;
         if (names.count > 0 && !find_target(a->context, t, names.items[i], seen, &indexes[i])) {
             sql_locate(a->context, name.position);
             return false;

@@ -119,6 +119,7 @@ static enum err_code add_column(const struct table *t, const struct change *c, s
     if (code == ERR_OK && column.not_null) {
         code = refuse_not_null(column.name, e);
     }
+    column.position = table_next_position(t);
     n->columns[n->column_count++] = column;
     return code;
 }
@@ -138,6 +139,7 @@ static enum err_code add_tag(const struct table *t, const struct change *c, stru
     if (code == ERR_OK && tag.not_null) {
         code = refuse_not_null(tag.name, e);
     }
+    tag.position = table_next_position(t);
     n->tags[n->tag_count++] = tag;
     return code;
 }

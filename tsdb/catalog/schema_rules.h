@@ -6,6 +6,7 @@
  *   quote in a name, blank at either end   no                  yes, except for a database
  *   database names                         [a-z_][a-z0-9_]*    no slash or backslash
  *   tags of a table                        128, 32 primary     512, all may be primary
+ *   positions of columns and tags          ignored             kept
  *   type uint64                            no                  yes
  *
  * At version 1 each function returns the error code of release 0.1.0. The text says if version 2

@@ -7,7 +7,8 @@
  *             | retention varint | floor i64
  *             | columns varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *             | tags varint | (id varint, type u8, flags u8, size_max varint, name str) ...
- *   flags:    1 not null, 2 primary; of the table, above the precision: 16 joins rows
+ *   flags:    1 not null, 2 primary, 4 a position varint follows size_max (cluster version 2);
+ *             of the table, above the precision: 16 joins rows
  *
  * Column ids and tag ids are never reused within a table.
  *
@@ -34,6 +35,7 @@ struct column {
     uint32_t id;
     enum value_type type;
     uint32_t size_max; /* STRING, BYTES: bytes of a value; else 0 */
+    uint32_t position; /* orders the columns and tags in SQL; 0: none */
     bool not_null;
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
@@ -42,6 +44,7 @@ struct tag {
     uint32_t id;
     enum value_type type;
     uint32_t size_max; /* as of a column */
+    uint32_t position;
     bool primary;
     bool not_null;
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
@@ -67,7 +70,8 @@ struct table {
     size_t row_size;
     uint32_t *columns_by_name; /* places in columns, sorted by name */
     uint32_t *tags_by_name;
-    struct series_set *series; /* one reference; grows while the table lives */
+    uint32_t *fields_by_position; /* see table_field_at(); NULL: nothing has a position */
+    struct series_set *series;    /* one reference; grows while the table lives */
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
 };
@@ -114,6 +118,14 @@ int64_t table_time_ms(const struct table *t, int64_t time);
 struct table *table_ref(struct table *t);
 void table_unref(struct table *t); /* NULL is fine */
 
+/* The column or tag that SQL lists at that place. Tags are counted on from column_count. */
+static inline size_t table_field_at(const struct table *t, size_t place)
+{
+    return t->fields_by_position != NULL ? t->fields_by_position[place] : place;
+}
+
+/* The position for a column or tag that is added. */
+uint32_t table_next_position(const struct table *t);
 /* The place of the column of that id, or SIZE_MAX. */
 size_t table_place_of_id(const struct table *t, uint32_t column_id);
 /* The place of a column or tag, or SIZE_MAX. 'hint': the place it may be at. */

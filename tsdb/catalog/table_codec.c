@@ -2,12 +2,19 @@
 /* A table (table.h) as bytes: read from a request, written into a response, and stored in the
  * manifest of a checkpoint. */
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table.h"
 
-enum { FLAG_NOT_NULL = 1, FLAG_PRIMARY = 2, FLAG_JOINS_ROWS = 16, PRECISION_DEFAULT = 3 };
+enum {
+    FLAG_NOT_NULL = 1,
+    FLAG_PRIMARY = 2,
+    FLAG_POSITION = 4,
+    FLAG_JOINS_ROWS = 16,
+    PRECISION_DEFAULT = 3
+};
 
 /* A table while it is being put together. */
 struct draft {
@@ -95,6 +102,13 @@ static enum err_code read_type(struct cursor *c, const struct wire_field *f,
     return schema_check_type(cluster_version, *type, e);
 }
 
+/* Release 0.1.0 does not know the field, so at cluster version 1 it must have no effect at all. */
+static uint32_t read_position(struct cursor *c, const struct wire_field *f,
+                              uint32_t cluster_version)
+{
+    return cluster_version >= CLUSTER_VERSION_2 ? wire_uint32(c, f) : 0;
+}
+
 static enum err_code malformed(const char *what, size_t place, const char *name, struct err *e)
 {
     return err_set(
@@ -122,6 +136,9 @@ enum err_code table_read_column(struct bytes message, size_t place, uint32_t clu
             break;
         case PB_COLUMN_DEFINITION_SIZE_MAX:
             column->size_max = wire_uint32(&c, &f);
+            break;
+        case PB_COLUMN_DEFINITION_POSITION:
+            column->position = read_position(&c, &f, cluster_version);
             break;
         default:
             break;
@@ -162,6 +179,9 @@ enum err_code table_read_tag(struct bytes message, size_t place, uint32_t cluste
             break;
         case PB_TAG_DEFINITION_SIZE_MAX:
             tag->size_max = wire_uint32(&c, &f);
+            break;
+        case PB_TAG_DEFINITION_POSITION:
+            tag->position = read_position(&c, &f, cluster_version);
             break;
         default:
             break;
@@ -260,6 +280,7 @@ void table_put_definition(const struct table *t, struct buf *b, uint32_t field)
         wire_put_uint(b, PB_COLUMN_DEFINITION_TYPE, (uint64_t)t->columns[i].type);
         wire_put_uint(b, PB_COLUMN_DEFINITION_NOT_NULL, t->columns[i].not_null ? 1 : 0);
         wire_put_uint(b, PB_COLUMN_DEFINITION_SIZE_MAX, t->columns[i].size_max);
+        wire_put_uint(b, PB_COLUMN_DEFINITION_POSITION, t->columns[i].position);
         wire_end(b, column);
     }
     for (size_t i = 0; i < t->tag_count; i++) {
@@ -269,6 +290,7 @@ void table_put_definition(const struct table *t, struct buf *b, uint32_t field)
         wire_put_uint(b, PB_TAG_DEFINITION_PRIMARY, t->tags[i].primary ? 1 : 0);
         wire_put_uint(b, PB_TAG_DEFINITION_NOT_NULL, t->tags[i].not_null ? 1 : 0);
         wire_put_uint(b, PB_TAG_DEFINITION_SIZE_MAX, t->tags[i].size_max);
+        wire_put_uint(b, PB_TAG_DEFINITION_POSITION, t->tags[i].position);
         wire_end(b, tag);
     }
     wire_put_uint(b, PB_TABLE_DEFINITION_PRECISION, t->precision);
@@ -278,6 +300,26 @@ void table_put_definition(const struct table *t, struct buf *b, uint32_t field)
     wire_put_uint(b, PB_TABLE_DEFINITION_RETENTION_MS, t->retention_ms);
     wire_put_uint(b, PB_TABLE_DEFINITION_JOINS_ROWS, t->joins_rows ? 1 : 0);
     wire_end(b, definition);
+}
+
+/* What a column and a tag have in common. */
+struct head {
+    uint32_t id;
+    enum value_type type;
+    uint8_t flags;
+    uint32_t size_max;
+    uint32_t position;
+};
+
+static void encode_head(struct head head, struct buf *out)
+{
+    buf_put_varint(out, head.id);
+    buf_put_u8(out, (uint8_t)head.type);
+    buf_put_u8(out, (uint8_t)(head.flags | (head.position != 0 ? FLAG_POSITION : 0)));
+    buf_put_varint(out, head.size_max);
+    if (head.position != 0) {
+        buf_put_varint(out, head.position);
+    }
 }
 
 void table_encode(const struct table *t, struct buf *out)
@@ -295,31 +337,19 @@ void table_encode(const struct table *t, struct buf *out)
     buf_put_varint(out, t->column_count);
     for (size_t i = 0; i < t->column_count; i++) {
         const struct column *c = &t->columns[i];
-        buf_put_varint(out, c->id);
-        buf_put_u8(out, (uint8_t)c->type);
-        buf_put_u8(out, c->not_null ? FLAG_NOT_NULL : 0);
-        buf_put_varint(out, c->size_max);
+        uint8_t flags = c->not_null ? FLAG_NOT_NULL : 0;
+        encode_head((struct head){c->id, c->type, flags, c->size_max, c->position}, out);
         buf_put_str(out, c->name);
     }
     buf_put_varint(out, t->tag_count);
     for (size_t i = 0; i < t->tag_count; i++) {
         const struct tag *g = &t->tags[i];
-        buf_put_varint(out, g->id);
-        buf_put_u8(out, (uint8_t)g->type);
-        buf_put_u8(out,
-                   (uint8_t)((g->not_null ? FLAG_NOT_NULL : 0) | (g->primary ? FLAG_PRIMARY : 0)));
-        buf_put_varint(out, g->size_max);
+        uint8_t flags =
+            (uint8_t)((g->not_null ? FLAG_NOT_NULL : 0) | (g->primary ? FLAG_PRIMARY : 0));
+        encode_head((struct head){g->id, g->type, flags, g->size_max, g->position}, out);
         buf_put_str(out, g->name);
     }
 }
-
-/* What a column and a tag have in common. */
-struct head {
-    uint32_t id;
-    enum value_type type;
-    uint8_t flags;
-    uint32_t size_max;
-};
 
 /* Ids rise from 'id_min' on, below 'id_next'. False: bad. */
 static bool decode_head(struct cursor *in, uint64_t id_min, uint64_t id_next, struct head *out)
@@ -328,14 +358,17 @@ static bool decode_head(struct cursor *in, uint64_t id_min, uint64_t id_next, st
     uint8_t v = cursor_u8(in);
     out->flags = cursor_u8(in);
     uint64_t size_max = cursor_varint(in);
+    uint64_t position = (out->flags & FLAG_POSITION) != 0 ? cursor_varint(in) : 0;
     if (id < id_min || id >= id_next || !value_type_is_valid(v) ||
-        out->flags > (FLAG_NOT_NULL | FLAG_PRIMARY) || size_max > LIMIT_STRING_SIZE_MAX) {
+        out->flags > (FLAG_NOT_NULL | FLAG_PRIMARY | FLAG_POSITION) || position > UINT32_MAX ||
+        size_max > LIMIT_STRING_SIZE_MAX) {
         in->bad = true;
         return false;
     }
     out->id = (uint32_t)id;
     out->type = (enum value_type)v;
     out->size_max = (uint32_t)size_max;
+    out->position = (uint32_t)position;
     return !in->bad;
 }
 
@@ -352,6 +385,7 @@ static void decode_columns(struct cursor *in, struct draft *d)
             id_min = (uint64_t)head.id + 1;
             c->type = head.type;
             c->size_max = head.size_max;
+            c->position = head.position;
             c->not_null = (head.flags & FLAG_NOT_NULL) != 0;
             cursor_str(in, c->name, sizeof c->name);
         }
@@ -372,6 +406,7 @@ static void decode_tags(struct cursor *in, struct draft *d)
             id_min = (uint64_t)head.id + 1;
             g->type = head.type;
             g->size_max = head.size_max;
+            g->position = head.position;
             g->not_null = (head.flags & FLAG_NOT_NULL) != 0;
             g->primary = (head.flags & FLAG_PRIMARY) != 0;
             cursor_str(in, g->name, sizeof g->name);

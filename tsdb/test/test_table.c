@@ -351,3 +351,34 @@ TEST(table, rows_expire_before_1970_as_far_back_as_its_times_reach)
         EXPECT_INT(table_floor_at(&t, cases[i].now_ms), cases[i].floor);
     }
 }
+
+TEST(table, positions_are_stored_from_cluster_version_2_on)
+{
+    struct buf definition = {0};
+    wire_put_str(&definition, 1, "d");
+    wire_put_str(&definition, 2, "t");
+    put_members(&definition, 3, "time:1! x:3");
+    size_t tag = wire_begin(&definition, 4);
+    wire_put_str(&definition, 1, "host");
+    wire_put_uint(&definition, 2, VALUE_STRING);
+    wire_put_uint(&definition, 3, 1);
+    wire_put_uint(&definition, 4, 1);
+    wire_put_uint(&definition, 6, 300);
+    wire_end(&definition, tag);
+    for (uint32_t version = 1; version <= CLUSTER_VERSION_2; version++) {
+        struct table *t = NULL;
+        struct buf encoded = {0};
+        REQUIRE_OK(table_parse(buf_bytes(&definition), version, &t, &err));
+        t->id = 1;
+        table_encode(t, &encoded);
+        table_unref(t);
+        struct cursor in = cursor_of(buf_bytes(&encoded));
+        REQUIRE_OK(table_decode(&in, &t, &err));
+        EXPECT_UINT(t->tags[0].position, version == 1 ? 0 : 300);
+        EXPECT_UINT(table_field_at(t, 0), version == 1 ? 0 : 2);
+        EXPECT_UINT(table_field_at(t, 2), version == 1 ? 2 : 1);
+        table_unref(t);
+        buf_deinit(&encoded);
+    }
+    buf_deinit(&definition);
+}

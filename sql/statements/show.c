@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The SHOW statements on databases and tables. */
+#include "sql/statements/definitions.h"
+#include "tsdb/catalog/catalog.h"
+
+static void return_texts(struct sql_binding *b, const char *first, const char *second)
+{
+    struct sql_column *columns = sql_new(b->arena, 2, sizeof *columns);
+    columns[0] = (struct sql_column){first, SQL_TEXT, -1};
+    columns[1] = (struct sql_column){second, SQL_TEXT, -1};
+    b->columns = columns;
+    b->column_count = 2;
+}
+
+/* Adds a row of a name and a text, and releases the text. An empty text is null. */
+static void add_named(struct sql_execution *x, const char *name, struct buf *text)
+{
+    const char *row[] = {name, text->size > 0 ? sql_string(x->arena, buf_bytes(text)) : NULL};
+    sql_execution_add_texts(x, row);
+    buf_deinit(text);
+}
+
+static void add_retention(struct sql_execution *x, const char *name, uint64_t retention_ms)
+{
+    struct buf text = {0};
+    if (retention_ms > 0) {
+        sql_print_period(retention_ms, &text);
+    }
+    add_named(x, name, &text);
+}
+
+/* --- databases --- */
+
+static void bind_databases(struct sql_binding *b)
+{
+    return_texts(b, "database_name", "retention");
+}
+
+static void run_databases(struct sql_execution *x)
+{
+    const struct catalog *catalog = sql_execution_newest_catalog(x, true);
+    if (catalog == NULL) {
+        return;
+    }
+    bool default_listed = catalog_has_database(catalog, bytes_str(SQL_DEFAULT_DATABASE));
+    for (size_t i = 0; i <= catalog_database_count(catalog); i++) {
+        const char *name =
+            i < catalog_database_count(catalog) ? catalog_database(catalog, i) : NULL;
+        if (!default_listed && (name == NULL || strcmp(name, SQL_DEFAULT_DATABASE) > 0)) {
+            add_retention(x, SQL_DEFAULT_DATABASE, 0);
+            default_listed = true;
+        }
+        if (name != NULL) {
+            add_retention(x, name, catalog_find_database(catalog, bytes_str(name))->retention_ms);
+        }
+    }
+}
+
+/* The database that the statement names, or the session's. NULL: there is none. */
+static const struct database *need_database(struct sql_execution *x)
+{
+    static const struct database unstored = {.name = SQL_DEFAULT_DATABASE};
+    const char *name = x->tree != NULL ? x->tree : x->context->settings->database;
+    const struct catalog *catalog = sql_execution_newest_catalog(x, true);
+    if (catalog == NULL) {
+        return NULL;
+    }
+    const struct database *d = catalog_find_database(catalog, bytes_str(name));
+    if (d == NULL && strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
+        sql_fail(x->context, "3D000", "database \"%s\" does not exist", name);
+        return NULL;
+    }
+    return d != NULL ? d : &unstored;
+}
+
+static void *parse_database(struct sql_parser *p)
+{
+    return (void *)(uintptr_t)sql_parse_name(p);
+}
+
+static void bind_create_database(struct sql_binding *b)
+{
+    return_texts(b, "database_name", "create_statement");
+}
+
+static void run_create_database(struct sql_execution *x)
+{
+    const struct database *d = need_database(x);
+    if (d == NULL) {
+        return;
+    }
+    struct buf text = {0};
+    buf_printf(&text, "CREATE TS DATABASE ");
+    sql_quote_name(bytes_str(d->name), &text);
+    if (d->retention_ms > 0) {
+        buf_printf(&text, " RETENTIONS ");
+        sql_print_period(d->retention_ms, &text);
+    }
+    add_named(x, d->name, &text);
+}
+
+/* --- tables --- */
+
+static void *parse_tables(struct sql_parser *p)
+{
+    return sql_accept(p, "from") || sql_accept(p, "in") ? parse_database(p) : NULL;
+}
+
+static void bind_retentions(struct sql_binding *b)
+{
+    return_texts(b, "table_name", "retention");
+}
+
+static void run_tables(struct sql_execution *x)
+{
+    const struct database *d = need_database(x);
+    for (size_t i = 0; d != NULL && i < catalog_table_count(x->context->catalog); i++) {
+        const struct table *t = catalog_table(x->context->catalog, i);
+        if (strcmp(t->database, d->name) == 0) {
+            add_retention(x, t->name, t->retention_ms);
+        }
+    }
+}
+
+static void *parse_table(struct sql_parser *p)
+{
+    struct sql_table_name *name = sql_take(p->arena, sizeof *name);
+    *name = sql_parse_table_name(p);
+    return name;
+}
+
+static const struct table *need_table(struct sql_execution *x)
+{
+    const struct sql_table_name *name = x->tree;
+    return sql_execution_newest_catalog(x, true) != NULL ? sql_need_table(x, *name, false) : NULL;
+}
+
+static void run_retentions(struct sql_execution *x)
+{
+    const struct table *t = need_table(x);
+    if (t != NULL) {
+        add_retention(x, t->name, t->retention_ms);
+    }
+}
+
+static void print_type(const struct table *t, const struct sql_field *field, struct buf *out)
+{
+    bool limited = value_is_long(field->type) && field->size_max < LIMIT_STRING_SIZE_MAX;
+    if (field->type == VALUE_TIMESTAMP) {
+        buf_printf(out, "timestamptz(%u)", t->precision);
+    } else if (limited) {
+        buf_printf(out, "%s(%u)", field->type == VALUE_STRING ? "varchar" : "varbytes",
+                   field->size_max);
+    } else {
+        buf_printf(out, "%s",
+                   field->type == VALUE_UINT64 ? "uint64"
+                                               : sql_type_name(sql_type_of_stored(field->type)));
+    }
+}
+
+static void bind_columns(struct sql_binding *b)
+{
+    static const struct sql_column columns[] = {{"column_name", SQL_TEXT, -1},
+                                                {"data_type", SQL_TEXT, -1},
+                                                {"is_nullable", SQL_BOOL, -1},
+                                                {"is_tag", SQL_BOOL, -1},
+                                                {"is_primary", SQL_BOOL, -1}};
+    b->columns = columns;
+    b->column_count = SQL_COUNT(columns);
+}
+
+static void list_fields(struct sql_execution *x, bool only_tags)
+{
+    const struct table *t = need_table(x);
+    struct buf type = {0};
+    for (size_t i = 0; t != NULL && i < t->column_count + t->tag_count; i++) {
+        size_t index = table_field_at(t, i);
+        struct sql_field field = sql_field_of(t, index);
+        buf_reset(&type);
+        print_type(t, &field, &type);
+        const struct sql_datum row[] = {
+            {.value = sql_text_ref(x->arena, bytes_str(field.name))},
+            {.value = sql_text_ref(x->arena, buf_bytes(&type))},
+            {.value = sql_integer(field.not_null ? 0 : 1)},
+            {.value = sql_integer(field.is_tag ? 1 : 0)},
+            {.value = sql_integer(field.primary || index == 0 ? 1 : 0)}};
+        if (field.is_tag || !only_tags) {
+            sql_execution_add_row(x, row);
+        }
+    }
+    buf_deinit(&type);
+}
+
+static void run_columns(struct sql_execution *x)
+{
+    list_fields(x, false);
+}
+
+static void run_tags(struct sql_execution *x)
+{
+    list_fields(x, true);
+}
+
+/* --- SHOW CREATE TABLE --- */
+
+/* Prints the fields of the TAGS clause, or the others. With a PRIMARY KEY, primary tags are not in
+ * that clause. */
+static void print_fields(const struct table *t, bool has_key, bool of_clause, struct buf *out)
+{
+    const char *separator = "\n";
+    for (size_t i = 0; i < t->column_count + t->tag_count; i++) {
+        struct sql_field field = sql_field_of(t, table_field_at(t, i));
+        if ((field.is_tag && !(has_key && field.primary)) != of_clause) {
+            continue;
+        }
+        buf_printf(out, "%s    ", separator);
+        sql_quote_name(bytes_str(field.name), out);
+        buf_put_u8(out, ' ');
+        print_type(t, &field, out);
+        buf_printf(out, "%s", field.not_null ? " NOT NULL" : (field.primary ? " NULL" : ""));
+        separator = ",\n";
+    }
+}
+
+static void print_key(const struct table *t, bool with_time, struct buf *out)
+{
+    const char *separator = with_time ? ", " : "";
+    buf_put_u8(out, '(');
+    if (with_time) {
+        sql_quote_name(bytes_str(t->columns[0].name), out);
+    }
+    for (size_t i = 0; i < t->tag_count; i++) {
+        if (t->tags[i].primary) {
+            buf_printf(out, "%s", separator);
+            sql_quote_name(bytes_str(t->tags[i].name), out);
+            separator = ", ";
+        }
+    }
+    buf_put_u8(out, ')');
+}
+
+static void print_table(const struct table *t, bool inherits_retention, struct buf *out)
+{
+    bool has_key = t->fields_by_position != NULL || t->primary_count == 0;
+    buf_printf(out, "CREATE TABLE ");
+    sql_quote_name(bytes_str(t->name), out);
+    buf_printf(out, " (");
+    print_fields(t, has_key, false, out);
+    if (has_key) {
+        buf_printf(out, ",\n    PRIMARY KEY ");
+        print_key(t, true, out);
+    }
+    if (!has_key || t->tag_count > t->primary_count) {
+        buf_printf(out, "\n) TAGS (");
+        print_fields(t, has_key, true, out);
+    }
+    buf_printf(out, "\n)");
+    if (!has_key) {
+        buf_printf(out, " PRIMARY TAGS ");
+        print_key(t, false, out);
+    }
+    if (t->retention_ms > 0 || inherits_retention) {
+        buf_printf(out, " RETENTIONS ");
+        sql_print_period(t->retention_ms, out);
+    }
+    buf_printf(out, "%s", t->joins_rows ? " WITH (joins_rows)" : "");
+}
+
+static void bind_create_table(struct sql_binding *b)
+{
+    return_texts(b, "table_name", "create_statement");
+}
+
+static void run_create_table(struct sql_execution *x)
+{
+    const struct table *t = need_table(x);
+    if (t != NULL) {
+        const struct database *d =
+            catalog_find_database(x->context->catalog, bytes_str(t->database));
+        struct buf text = {0};
+        print_table(t, d != NULL && d->retention_ms > 0, &text);
+        add_named(x, t->name, &text);
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"show databases", "SHOW", 0, NULL, bind_databases, run_databases},
+    {"show create database", "SHOW", 0, parse_database, bind_create_database, run_create_database},
+    {"show tables", "SHOW", 0, parse_tables, bind_retentions, run_tables},
+    {"show retentions on table", "SHOW", 0, parse_table, bind_retentions, run_retentions},
+    {"show columns from", "SHOW", 0, parse_table, bind_columns, run_columns},
+    {"show tags from", "SHOW", 0, parse_table, bind_columns, run_tags},
+    {"show create", "SHOW", 0, parse_table, bind_create_table, run_create_table},
+    {"show create table", "SHOW", 0, parse_table, bind_create_table, run_create_table},
+};
+const struct sql_statement_set sql_show_statements = {kinds, SQL_COUNT(kinds)};
