@@ -67,7 +67,7 @@ class Psql(harness.ClientTest):
         self.assertEqual(self.listed(r"\dTS float8", "Name"), [("double precision",)])
 
     def test_lists_of_objects_that_do_not_exist_are_empty(self):
-        for command in "df", "da", "dT", "dD", "dy", "dew", "des", "det", "dRp", "ddp":
+        for command in "df", "da", "dT", "dD", "dy", "dew", "des", "det", "dRp", "ddp", "dd":
             with self.subTest(command):
                 self.assertEqual(self.psql("\\" + command, options=["-At"]).stdout, "")
 

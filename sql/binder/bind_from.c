@@ -134,7 +134,7 @@ static struct sql_list common_names(struct sql_binder *b, struct sql_list left,
     struct sql_list common = {0};
     for (uint32_t i = 0; i < left.count; i++) {
         const struct sql_name *n = left.items[i];
-        if (!n->needs_table && find_using(b, right, n->name, position) != NULL) {
+        if (!n->needs_table && !n->is_system && find_using(b, right, n->name, position) != NULL) {
             sql_list_add(b->arena, &common, (void *)(uintptr_t)n->name);
         }
     }
@@ -238,7 +238,7 @@ static struct sql_list apply_alias(struct sql_binder *b, const struct sql_from *
         const char *name = renamed.count < from->column_aliases.count
                                ? from->column_aliases.items[renamed.count]
                                : n->name;
-        if (!n->needs_table) {
+        if (!n->needs_table && !n->is_system) {
             add_name(b, &renamed,
                      (struct sql_name){.table = from->alias, .name = name, .value = n->value});
         }
@@ -274,6 +274,14 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
     }
     if (from->alias != NULL) {
         source.names = apply_alias(b, from, source.names);
+    }
+    if (from->kind == SQL_FROM_TABLE && source.plan->kind == SQL_PLAN_VIRTUAL) {
+        add_name(b, &source.names,
+                 (struct sql_name){
+                     .table = from->alias != NULL ? from->alias : from->table.name,
+                     .name = "tableoid",
+                     .value = sql_plan_define(b->program, source.plan, "tableoid", SQL_OID),
+                     .is_system = true});
     }
     if (from->kind == SQL_FROM_FUNCTION && source.names.count == 1) {
         ((struct sql_name *)source.names.items[0])->is_function = true;

@@ -10,7 +10,7 @@ static bool same(const char *a, const char *b)
 
 static bool matches(const struct sql_name *n, const char *table, const char *name)
 {
-    return (name == NULL || same(n->name, name)) &&
+    return (name == NULL ? !n->is_system : same(n->name, name)) &&
            (table != NULL ? same(n->table, table) : !n->needs_table);
 }
 

@@ -16,6 +16,7 @@ struct sql_name {
     const char *table; /* may be NULL */
     const char *name;
     struct sql_expr *value;
+    bool is_system;   /* tableoid: only its name finds it */
     bool needs_table; /* USING has merged it: only table.name finds it */
     bool is_function; /* the only column of a function, which is also its whole row */
     bool padded;      /* an outer join may make its whole row null */

@@ -105,7 +105,7 @@ static const struct sql_virtual_table tables[] = {
      fill_settings},
     {"pg_timezone_names", 12126, 'v', "name:text abbrev:text utc_offset:interval is_dst:bool",
      fill_zones},
-    /* Grafana groups with time_bucket(), which is pushed down, only if it finds this row. */
+    /* Grafana groups with time_bucket() if it finds this row. */
     {"pg_extension", 3079, 'r',
      "oid:oid=13001 extname:name=timescaledb extowner:oid=10 extnamespace:oid=11 "
      "extrelocatable:bool=f extversion:text=2.0.0 extconfig:_oid extcondition:_text",

@@ -158,10 +158,12 @@ static int64_t find_relation(struct sql_parser *p, bool required)
 static int64_t find_type(struct sql_parser *p, bool required)
 {
     struct sql_type_name found = sql_parse_type(p);
-    if (found.type == SQL_NONE && required) {
+    uint32_t oid =
+        found.type != SQL_NONE ? sql_type_oid(found.type) : sql_pseudo_type_oid(found.name);
+    if (oid == 0 && required) {
         sql_fail(p->arena->context, "42704", "type \"%s\" does not exist", found.name);
     }
-    return sql_type_oid(found.type);
+    return oid;
 }
 
 static int64_t find_named(struct sql_parser *p, enum sql_type type, bool required)

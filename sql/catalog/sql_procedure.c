@@ -9,13 +9,18 @@
 /* The input and output functions come first. Those of arrays take the place of SQL_NONE. */
 enum { IO_COUNT = (int)SQL_TYPE_END * (int)SQL_IO_END };
 
+/* No function here has the last four, but clients name them to exclude functions. */
 static const struct {
     enum sql_type type;
     uint32_t oid;
     const char *name;
-} polymorphic[] = {{SQL_ANY, 2276, "\"any\""},
-                   {SQL_ANYELEMENT, 2283, "anyelement"},
-                   {SQL_ANYARRAY, 2277, "anyarray"}};
+} pseudo_types[] = {{SQL_ANY, 2276, "\"any\""},
+                    {SQL_ANYELEMENT, 2283, "anyelement"},
+                    {SQL_ANYARRAY, 2277, "anyarray"},
+                    {SQL_ARRAY_END, 2275, "cstring"},
+                    {SQL_ARRAY_END, 2279, "trigger"},
+                    {SQL_ARRAY_END, 2281, "internal"},
+                    {SQL_ARRAY_END, 3838, "event_trigger"}};
 
 static void name_io(size_t index, struct sql_procedure *p)
 {
@@ -73,9 +78,9 @@ uint32_t sql_procedure_io_oid(enum sql_type type, enum sql_type_io io)
 
 uint32_t sql_signature_oid(enum sql_type type)
 {
-    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
-        if (polymorphic[i].type == type) {
-            return polymorphic[i].oid;
+    for (size_t i = 0; i < SQL_COUNT(pseudo_types); i++) {
+        if (pseudo_types[i].type == type) {
+            return pseudo_types[i].oid;
         }
     }
     return sql_type_oid(type);
@@ -83,12 +88,22 @@ uint32_t sql_signature_oid(enum sql_type type)
 
 const char *sql_signature_name(enum sql_type type)
 {
-    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
-        if (polymorphic[i].type == type) {
-            return polymorphic[i].name;
+    for (size_t i = 0; i < SQL_COUNT(pseudo_types); i++) {
+        if (pseudo_types[i].type == type) {
+            return pseudo_types[i].name;
         }
     }
     return sql_type_name(type);
+}
+
+uint32_t sql_pseudo_type_oid(const char *name)
+{
+    for (size_t i = 0; i < SQL_COUNT(pseudo_types); i++) {
+        if (strcmp(pseudo_types[i].name, name) == 0) {
+            return pseudo_types[i].oid;
+        }
+    }
+    return 0;
 }
 
 static void print_modified(enum sql_type type, int32_t modifier, struct buf *out)
@@ -109,9 +124,9 @@ static void print_modified(enum sql_type type, int32_t modifier, struct buf *out
 
 bool sql_type_print(int64_t oid, int32_t modifier, struct buf *out)
 {
-    for (size_t i = 0; i < SQL_COUNT(polymorphic); i++) {
-        if (polymorphic[i].oid == oid) {
-            buf_printf(out, "%s", polymorphic[i].name);
+    for (size_t i = 0; i < SQL_COUNT(pseudo_types); i++) {
+        if (pseudo_types[i].oid == oid) {
+            buf_printf(out, "%s", pseudo_types[i].name);
             return true;
         }
     }

@@ -26,6 +26,7 @@ uint32_t sql_procedure_io_oid(enum sql_type type, enum sql_type_io io);
 /* The OID and the name of a type in a signature, which may be polymorphic. */
 uint32_t sql_signature_oid(enum sql_type type);
 const char *sql_signature_name(enum sql_type type);
+uint32_t sql_pseudo_type_oid(const char *name); /* such as anyarray or trigger; 0: none */
 /* Appends the name of a type as format_type() prints it. False: no type has that OID. */
 bool sql_type_print(int64_t oid, int32_t modifier, struct buf *out);
 /* The OID of the collation of a type; 0: none. */

@@ -90,16 +90,17 @@ void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table 
         return;
     }
     size_t count = sql_virtual_width(v);
-    CHECK(rows->width == count);
+    CHECK(rows->width == count + 1);
     struct sql_datum *defaults = sql_new(scratch, count, sizeof *defaults);
     struct sql_row r = {.arena = scratch,
                         .context = scratch->context,
                         .rows = rows,
                         .columns = read_columns(scratch, v, defaults),
                         .defaults = defaults,
-                        .values = sql_new(scratch, count, sizeof *r.values),
+                        .values = sql_new(scratch, count + 1, sizeof *r.values),
                         .count = count};
     memcpy(r.values, defaults, count * sizeof *defaults);
+    r.values[count].value = sql_integer(v->oid);
     v->fill(&r);
 }
 

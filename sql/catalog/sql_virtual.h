@@ -61,7 +61,7 @@ size_t sql_virtual_width(const struct sql_virtual_table *v);
 /* sql_virtual_width() columns, in the arena. */
 const struct sql_column *sql_virtual_columns(struct sql_arena *a,
                                              const struct sql_virtual_table *v);
-/* Appends all rows of the table. */
+/* Appends all rows of the table. After its columns they have the system column tableoid. */
 void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table *v,
                       struct sql_rows *rows);
 

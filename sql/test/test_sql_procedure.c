@@ -21,6 +21,11 @@ TEST(sql_procedure, the_registry_is_listed_without_internal_entries)
                "701");
 }
 
+TEST(sql_procedure, pseudo_types_have_oids)
+{
+    EXPECT_SQL("SELECT 'trigger'::regtype::oid, 'anyarray'::regtype", "2279|anyarray");
+}
+
 TEST(sql_procedure, format_type_prints_modifiers)
 {
     EXPECT_SQL("SELECT format_type(1043, 24), format_type(1700, 655366), format_type(1185, 3), "

@@ -55,3 +55,14 @@ TEST(sql_virtual, time_zones_are_listed_as_of_now)
                "America/New_York|EST|-05:00:00|f\nAsia/Kathmandu|+0545|05:45:00|f\n"
                "Australia/Sydney|AEDT|11:00:00|t\nUTC|UTC|00:00:00|f");
 }
+
+TEST(sql_virtual, tableoid_is_found_only_by_its_name)
+{
+    EXPECT_SQL("SELECT tableoid::regclass, *, a FROM pg_am a WHERE oid = 403",
+               "pg_am|403|btree|-|i|(403,btree,-,i)");
+    EXPECT_SQL("SELECT pg_am.tableoid, l.tableoid FROM pg_am LEFT JOIN pg_language l USING (oid) "
+               "WHERE oid = 403",
+               "2601|NULL");
+    EXPECT_SQL("SELECT count(*) FROM pg_language NATURAL JOIN pg_user", "1");
+    EXPECT_SQL("WITH a AS (TABLE pg_am) SELECT tableoid FROM a", "ERROR 42703");
+}
