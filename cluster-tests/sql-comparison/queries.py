@@ -26,6 +26,7 @@ AGGREGATES = [
 ]
 GROUP_AGGREGATES = [
     ("count(DISTINCT {text})", "int"), ("count(DISTINCT {odd})", "int"),
+    ("array_agg(DISTINCT {int})", None), ("string_agg(DISTINCT {text}, '/')", "text"),
     ("sum(DISTINCT {int})", None), ("count(DISTINCT ({int!}, {bool!}))", "int"),
     ("percentile_cont(0.{digit}) WITHIN GROUP (ORDER BY {real})", None),
     ("percentile_cont(0.5) WITHIN GROUP (ORDER BY {int} DESC)", "real"),

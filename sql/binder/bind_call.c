@@ -255,6 +255,17 @@ static void check_clauses(struct sql_binder *b, const struct sql_node *node,
     }
 }
 
+/* PostgreSQL finds distinct values by sorting, and users rely on that order in collections. */
+static void order_distinct_values(struct sql_binder *b, struct sql_plan_call *call)
+{
+    if (call->distinct && call->order.count == 0 &&
+        strstr(call->call->function->name, "_agg") != NULL) {
+        struct sql_sort_key *key = sql_new(b->arena, 1, sizeof *key);
+        key->value = call->call->args.items[0];
+        call->order = sql_list_of(b->program, key, NULL);
+    }
+}
+
 /* An aggregate over the columns of an outer query belongs to that query. NULL: it is no such call. */
 static struct sql_expr *bind_outer_aggregate(struct sql_binder *b, struct sql_scope *scope,
                                              const struct sql_node *node)
@@ -311,6 +322,7 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     }
     const struct sql_function *f = call.call->function;
     check_clauses(b, node, clauses, &call);
+    order_distinct_values(b, &call);
     b->volatile_count += (f->flags & SQL_VOLATILE) != 0 ? 1 : 0;
     if (strcmp(f->name, "grouping") == 0) {
         check_placement(b, scope->block, &call, SQL_HAS_AGGREGATE);
