@@ -7,7 +7,7 @@ import re
 
 import psycopg
 
-FLOAT4, FLOAT8, NUMERIC = 700, 701, 1700
+TEXT, FLOAT4, FLOAT8, NUMERIC = 25, 700, 701, 1700
 # Sums of floats depend on their order. The absolute tolerance is for sums that should be zero.
 TOLERANCES = {FLOAT4: (1e-6, 1e-9), FLOAT8: (1e-11, 1e-7), NUMERIC: (1e-14, 1e-14)}
 
@@ -55,6 +55,19 @@ def ask(connection, text):
     columns = range(result.nfields)
     return Answer([result.fname(c).decode() for c in columns], [result.ftype(c) for c in columns],
                   [tuple(result.get_value(r, c) for c in columns) for r in range(result.ntuples)])
+
+
+def describe(connection, text):
+    """Prepares a statement. The only row of the answer has the types of its parameters."""
+    result = connection.pgconn.prepare(b"", text.encode())
+    if result.status == psycopg.pq.ExecStatus.FATAL_ERROR:
+        return Answer(error=result.error_field(psycopg.pq.DiagnosticField.SQLSTATE).decode(),
+                      message=result.error_message.decode())
+    result = connection.pgconn.describe_prepared(b"")
+    columns = range(result.nfields)
+    parameters = " ".join(str(result.param_type(i)) for i in range(result.nparams))
+    return Answer([f"{result.fname(c).decode()} {result.ftype(c)}" for c in columns], [TEXT],
+                  [(parameters.encode(),)])
 
 
 def same_value(oid, a, b):

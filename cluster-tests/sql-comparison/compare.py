@@ -59,25 +59,32 @@ class Comparison(unittest.TestCase):
         self.own.execute(text)
         self.other.execute(text)
 
-    def load(self, data):
+    def load(self, data, uncommitted=False):
+        self.on_both("ROLLBACK")
         for table in TABLES:
             self.on_both(f"DROP TABLE IF EXISTS {table.name}")
-        for own, other in data.history():
+        for own, other in data.history(uncommitted):
             changed = self.own.execute(own).rowcount
             if other is not None:
                 self.assertEqual(changed, self.other.execute(other).rowcount, own[:200])
         self.other.execute("ANALYZE " + ", ".join(table.name for table in TABLES))
 
-    def compare(self, place, text, ordered):
+    def end_failed_transactions(self):
+        if any(c.info.transaction_status.name == "INERROR" for c in (self.own, self.other)):
+            self.on_both("ROLLBACK")
+
+    def compare(self, place, text, ordered, ask=answers.ask):
         """Returns PostgreSQL's answer."""
-        expected = answers.ask(self.other, answers.dialect(text, postgres=True))
+        expected = ask(self.other, answers.dialect(text, postgres=True))
         text = answers.dialect(text, postgres=False)
         for push_down in ("on", "off"):
+            self.end_failed_transactions()
             self.own.execute(f"SET push_down = {push_down}")
-            found = answers.difference(answers.ask(self.own, text), expected, ordered)
+            found = answers.difference(ask(self.own, text), expected, ordered)
             if found:
                 self.differences.append(f"{place}, push_down {push_down}:\n{text}\n  => {found}")
                 break
+        self.end_failed_transactions()
         self.outcomes["errors" if expected.error else "rows" if expected.rows else "empty"] += 1
         return expected
 
@@ -98,7 +105,7 @@ class Random(Comparison):
               f"{STATEMENTS_PER_SEED} {sys.executable} {__file__} {PROGRAMS} Random", flush=True)
         for seed in range(first, first - (-count // STATEMENTS_PER_SEED)):
             data = Data(random.Random(seed), scale=5 if seed % 4 == 3 else 1)  # beyond one batch
-            self.load(data)
+            self.load(data, uncommitted=seed % 4 == 2)
             generator = Generator(data)
             for number in range(STATEMENTS_PER_SEED):
                 if number % 20 == 0:
@@ -117,12 +124,13 @@ class Listed(Comparison):
         self.load(Data(random.Random(1), start=0))
         for path in sorted((HERE / "statements").glob("*.sql")):
             self.on_both("SET TIME ZONE 'UTC'")
+            ask = answers.describe if path.stem == "parameters" else answers.ask
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 place = f"{path.name}:{number}"
                 if line.startswith("SET "):
                     self.on_both(line)
                 elif line and not line.startswith("--"):
-                    expected = self.compare(place, line, line.endswith("-- ordered"))
+                    expected = self.compare(place, line, line.endswith("-- ordered"), ask)
                     if bool(expected.error) != (path.stem == "errors"):
                         self.differences.append(f"{place}: PostgreSQL: {expected.error}")
         self.assertGreater(self.outcomes.total(), 0)

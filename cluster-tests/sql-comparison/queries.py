@@ -250,6 +250,26 @@ class Generator:
             clause += f" HAVING {above.plain_condition()}"
         return self.select(keys + results, source.text + self.where(e, 0.6) + clause, sortable)
 
+    def summary(self, depth, top):
+        """Aggregates of plain columns by tags and buckets, which a scan can compute."""
+        r = self.rng
+        table = r.choice([METRICS, METRICS, *TABLES])
+        source = self.table(table)
+        tags = source.columns[-len(table.tags):]
+        keys = r.sample(tags, r.randint(0, 2))
+        keys += [self.bucket(source.columns[0][0])] * r.randrange(2)
+
+        def result():
+            column, kind = r.choice(source.columns)
+            names = ["count"] + ["min", "max"] * (kind not in ("bool", "bytes"))
+            names += ["sum", "avg"] * (kind in ("int", "float", "odd", "real"))
+            return r.choice([f"{r.choice(names)}({column})"] * 4 + ["count(*)"]), None
+        scanned = Expressions(self.data, r.choice([source.columns, source.columns[:1] + tags]))
+        conditions = [scanned.plain_condition() for _ in range(r.randrange(3))]
+        rest = (source.text + " WHERE " * bool(conditions) + " AND ".join(conditions)
+                + " GROUP BY " * bool(keys) + ", ".join(text for text, _ in keys))
+        return self.select(keys + self.some(result, 4), rest, len(keys))
+
     def first_and_last(self, depth, top):
         """No two rows of a group have the same time."""
         table = self.rng.choice([METRICS, LOGS, SITES])
@@ -425,10 +445,10 @@ class Generator:
         return Query(f"«{own}¦{other}»", ["text", "time", None, None, None, None])
 
     def query(self, depth=2, top=True):
-        shapes = {self.plain: 24, self.grouped: 24, self.windowed: 14, self.joined: 8,
+        shapes = {self.plain: 22, self.grouped: 20, self.windowed: 14, self.joined: 8,
                   self.newest: 6, self.first_and_last: 5, self.with_subqueries: 7,
                   self.set_operation: 4, self.with_queries: 4, self.expanded: 3,
-                  self.gap_filled: 1 if top else 0}
+                  self.summary: 14 if top else 0, self.gap_filled: 1 if top else 0}
         if top:
             self.aliases = 0
         return self.rng.choices(list(shapes), list(shapes.values()))[0](depth, top)

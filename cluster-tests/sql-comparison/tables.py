@@ -160,14 +160,28 @@ class Data:
             f"logs WHERE {host} AND service = 'api'", f"sites WHERE site = 2 AND {period}"])
         return text, text
 
-    def history(self):
-        """Pairs of statements for Tidemark and for PostgreSQL; the second may be None."""
+    def update(self):
+        host = self.rng.choice(HOSTS[:5])
+        self.tags[host] = (host, self.rng.choice(REGIONS), self.rng.choice([1, 4, None]))
+        text = "UPDATE metrics SET region = {1}, rack = {2} WHERE host = {0}".format(
+            *map(literal, self.tags[host]))
+        return text, text
+
+    def history(self, uncommitted=False):
+        """Pairs of statements for Tidemark and for PostgreSQL; the second may be None.
+
+        With 'uncommitted', the last changes are those of a transaction that stays open.
+        """
         for table in TABLES:
             yield table.definition(False), table.definition(True)
-        for _ in range(3):
+        for last in (False, False, True):
+            if last and uncommitted:
+                yield "BEGIN", "BEGIN"
             for table, count in zip(TABLES, (130 * self.scale, 45, 10)):
                 yield self.insert(table, count)
             for _ in range(self.rng.randrange(3)):
                 yield self.delete()
-            if self.rng.random() < 0.5:
+            if self.rng.random() < 0.3:
+                yield self.update()
+            if self.rng.random() < 0.5 and not (last and uncommitted):
                 yield "CHECKPOINT", None
