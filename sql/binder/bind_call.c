@@ -306,12 +306,6 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     }
     struct sql_plan_call call = {.distinct = clauses->distinct,
                                  .order = sql_bind_order(b, scope, clauses->order)};
-    const struct sql_function *named =
-        clauses->within_group ? sql_function_named(node->text) : NULL;
-    if (named != NULL && (named->flags & SQL_WINDOW_ONLY) != 0) {
-        sql_fail_at(b->context, node->position, "0A000", "%s() WITHIN GROUP is not supported",
-                    node->text);
-    }
     call.call = resolve_call(b, scope, node, call.order);
     if (call.call->kind != SQL_EXPR_CALL || sql_failed(b->context)) {
         if (node->call != NULL) {
