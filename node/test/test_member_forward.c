@@ -158,12 +158,24 @@ static uint32_t answered_code(const struct solo *s)
     return code;
 }
 
+/* The leader proposes the checkpoint itself, as for a client of its own. */
+TEST(member_forward, a_follower_can_ask_for_a_checkpoint)
+{
+    struct solo s;
+    open_with_peer(&s);
+    uint64_t applied = member_applied_index(s.member);
+    forward(&s, COMMAND_CHECKPOINT, bytes_str("not a Checkpoint message"));
+    solo_run(&s, 1000);
+    EXPECT(member_status(s.member).checkpoint_index > applied);
+    solo_close(&s);
+}
+
 /* Only a leader says such things, of what it has seen itself. */
 TEST(member_forward, what_no_client_can_ask_for_is_refused)
 {
-    static const enum command_kind kinds[] = {
-        COMMAND_CHECKPOINT, COMMAND_NODE_START, COMMAND_CLUSTER_FORMED, COMMAND_NODE_REMOVED,
-        COMMAND_PART,       COMMAND_PACKED,     COMMAND_EXPIRE};
+    static const enum command_kind kinds[] = {COMMAND_NODE_START,   COMMAND_CLUSTER_FORMED,
+                                              COMMAND_NODE_REMOVED, COMMAND_PART,
+                                              COMMAND_PACKED,       COMMAND_EXPIRE};
     struct solo s;
     struct buf id = {0};
     open_with_peer(&s);
