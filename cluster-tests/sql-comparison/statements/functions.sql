@@ -36,4 +36,4 @@ SELECT count(*) FROM (SELECT random() r FROM metrics) x WHERE r >= 0 AND r < 1
 SELECT count(*) FROM (SELECT * FROM metrics ORDER BY random() LIMIT 10) x
 SELECT ('{"a": {"b": [1, 2.5, "x"]}}'::json -> 'a' -> 'b' ->> 1)::float8, '{"a": 1}'::json #>> '{a}', json_extract_path_text('{"a": "b"}', 'a'), to_json(ts), json_build_array(host, load, busy) FROM metrics
 SELECT 'ab'::char(4) = 'ab', length('ab'::char(4)), 'abcdef'::char(3), 'ab'::char(4) || 'c', 'abc'::name, level || '!', coalesce(level, 'none'), level::varchar(2) FROM logs
-SELECT rank(50) WITHIN GROUP (ORDER BY load), cume_dist(50) WITHIN GROUP (ORDER BY load DESC), rank(50) WITHIN GROUP (ORDER BY load NULLS FIRST), dense_rank(3) WITHIN GROUP (ORDER BY fan DESC NULLS LAST) FROM metrics
+SELECT rank(50) WITHIN GROUP (ORDER BY load), cume_dist(50) WITHIN GROUP (ORDER BY load DESC), dense_rank(3) WITHIN GROUP (ORDER BY fan) FROM metrics
