@@ -64,6 +64,7 @@ struct member_request *request_list_find(const struct request_list *list, uint64
 static void answer(struct member_request *r, const struct member_reply *reply)
 {
     CHECK(r->phase == REQUEST_IDLE);
+    buf_deinit(&r->held);
     r->done(r, reply);
 }
 
@@ -127,23 +128,35 @@ bool member_hold(struct request_list *list, const struct command *command, struc
         (list->count > 0 && list->held_size + command->body.size > LIMIT_HELD_SIZE_MAX)) {
         return false;
     }
-    command_put(&r->held, command);
+    if (r->held.size == 0) {
+        command_put(&r->held, command);
+    }
     request_list_push(list, r);
     return true;
+}
+
+void member_propose_encoded(struct member *m, struct buf *encoded, struct member_request *r)
+{
+    struct buf held = *encoded;
+    *encoded = (struct buf){0};
+    struct cursor c = cursor_of(buf_bytes(&held));
+    struct command command;
+    enum err_code code = command_next(&c, &command, NULL);
+    CHECK(code == ERR_OK);
+    /* The request keeps a transaction wherever it waits, and its reply frees it. */
+    if (command.kind == COMMAND_TRANSACTION) {
+        r->held = held;
+        held = (struct buf){0};
+    }
+    member_propose(m, &command, r);
+    buf_deinit(&held);
 }
 
 void member_propose_held(struct member *m, struct request_list *list)
 {
     struct member_request *r = list->first;
-    struct buf held = r->held;
     unlist(list, r);
-    r->held = (struct buf){0};
-    struct cursor c = cursor_of(buf_bytes(&held));
-    struct command command;
-    enum err_code code = command_next(&c, &command, NULL);
-    CHECK(code == ERR_OK);
-    member_propose(m, &command, r);
-    buf_deinit(&held);
+    member_propose_encoded(m, &r->held, r);
 }
 
 bool member_request_is_late(const struct member *m, const struct member_request *r)
@@ -207,6 +220,7 @@ static const struct {
     {offsetof(struct member, reads.waiting), false},
     {offsetof(struct member, schedule.requests), false},
     {offsetof(struct member, proposer.memory.waiting), false},
+    {offsetof(struct member, proposer.splitter.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},
     {offsetof(struct member, leadership.transfers), true},
 };

@@ -141,7 +141,11 @@ static void ask(struct sql_channel *c)
         member_read(m, r->stale, r->index_min, &c->member_request);
         break;
     case SQL_REQUEST_PROPOSE:
-        member_propose(m, &r->command, &c->member_request);
+        if (r->encoded.size > 0) {
+            member_propose_encoded(m, &r->encoded, &c->member_request);
+        } else {
+            member_propose(m, &r->command, &c->member_request);
+        }
         break;
     case SQL_REQUEST_CHECKPOINT:
         checkpoint(m, &c->member_request);

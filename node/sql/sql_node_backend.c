@@ -48,7 +48,11 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     r->caller = b;
     r->index = 0;
     r->result.session_unknown = false;
+    if (r->command.body.size > LIMIT_MESSAGE_SIZE_MAX) {
+        command_put(&r->encoded, &r->command);
+    }
     b->ops->call(b->node, r);
+    buf_deinit(&r->encoded);
 }
 
 /* Whether another attempt may fare better. If so, it pauses first. */

@@ -33,6 +33,7 @@ struct sql_request {
     bool stale;
     uint64_t index_min;
     struct command command;
+    struct buf encoded; /* of a large command; the node may take it in place of a copy */
     struct buf *status;
     bool (*gives_up)(void *caller); /* asked while there is no answer */
     void *caller;

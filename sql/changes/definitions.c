@@ -61,9 +61,9 @@ static bool check_deferral(const struct sql_transaction *t, struct sql_context *
 static bool defer(struct sql_transaction *t, struct sql_context *c, const struct sql_definition *d,
                   struct err *refusal)
 {
-    struct catalog *after = NULL;
-    if (!check_deferral(t, c, d) || !sql_transaction_pin(t, c, false) ||
-        (after = predict(t, d, refusal)) == NULL) {
+    bool allowed = check_deferral(t, c, d) && sql_transaction_pin(t, c, false);
+    struct catalog *after = allowed ? predict(t, d, refusal) : NULL;
+    if (after == NULL) {
         return false;
     }
     t->deferred = mem_grow(t->deferred, &t->deferred_capacity, t->now.deferred_count + 1,

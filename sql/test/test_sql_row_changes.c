@@ -89,7 +89,7 @@ TEST(sql_row_changes, what_is_not_supported_is_refused_with_a_position_and_a_hin
         "UPDATE a SET site = v::text",
         "UPDATE a SET site = 'q' WHERE ts < now()",
         "UPDATE a SET site = b.site FROM b",
-        "INSERT INTO a VALUES (1, 1, 'x')" UPSERT "host = 'q'",
+        "INSERT INTO a VALUES (1, 1, 'x') ON CONFLICT (ts, host) DO UPDATE SET host = 'q'",
     };
     struct changes f;
     struct session_client *c = open_filled(&f);

@@ -78,7 +78,9 @@ void member_forward(struct member *m, const struct command *command, struct memb
         r->token = member_next_token(m);
         r->peer = leader;
         r->index = 0;
-        command_put(&r->held, command);
+        if (r->held.size == 0) {
+            command_put(&r->held, command);
+        }
         request_list_push(&m->forwarder.commands, r);
         send_piece(m, r);
         return;
@@ -208,7 +210,9 @@ static struct member_request *start_forwarded(struct member *m, uint64_t peer_id
     return &f->request;
 }
 
-static void take_command(struct member *m, struct bytes request, struct member_request *r)
+/* 'owner' is the buffer of 'request', which may be taken, or NULL. */
+static void take_command(struct member *m, struct bytes request, struct buf *owner,
+                         struct member_request *r)
 {
     struct cursor cursor = cursor_of(request);
     struct command command;
@@ -221,6 +225,8 @@ static void take_command(struct member *m, struct bytes request, struct member_r
         member_reply_error(
             r, ERR_INVALID,
             "this command cannot be forwarded, because only the leader may propose it");
+    } else if (owner != NULL && cursor.size == 0) {
+        member_propose_encoded(m, owner, r);
     } else {
         member_propose(m, &command, r);
     }
@@ -238,7 +244,7 @@ static void take_piece(struct member *m, const struct upload_piece *piece)
         send_answer(m, piece->peer, &answer);
         break;
     case UPLOAD_WHOLE:
-        take_command(m, buf_bytes(&whole), start_forwarded(m, piece->peer, piece->token));
+        take_command(m, buf_bytes(&whole), &whole, start_forwarded(m, piece->peer, piece->token));
         break;
     case UPLOAD_REPEATED:
         break;
@@ -272,7 +278,7 @@ void member_take_forward(struct member *m, uint64_t peer_id,
         r->peer = peer_id;
         member_raft_read(m, r);
     } else {
-        take_command(m, request, r);
+        take_command(m, request, NULL, r);
     }
 }
 

@@ -38,9 +38,6 @@ static void reset_batch(struct member *m)
 {
     m->proposer.batch_count = 0;
     m->proposer.batch_load = (struct tsdb_load){0};
-    if (m->proposer.batch.size > PACKED_SIZE_MAX) {
-        buf_deinit(&m->proposer.batch); /* a large transaction is rare */
-    }
     buf_reset(&m->proposer.batch);
 }
 
@@ -131,20 +128,12 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
         entries[0] = entry_new(ENTRY_COMMAND, 0, 0, all);
         return 1;
     }
-    struct command_part part = {.count = (all.size - 1) / m->options.part_size + 1};
     CHECK(m->proposer.batch_count == 1);
-    CHECK(part.count <= COMMAND_PARTS_MAX);
-    for (; part.place < part.count; part.place++) {
-        struct buf payload = {0};
-        part.piece.data = all.data;
-        part.piece.size = all.size < m->options.part_size ? all.size : m->options.part_size;
-        all.data += part.piece.size;
-        all.size -= part.piece.size;
-        command_put_part(&payload, &part);
-        entries[part.place] = entry_new(ENTRY_COMMAND, 0, 0, buf_bytes(&payload));
-        buf_deinit(&payload);
+    size_t count = member_split_count(m, all);
+    for (size_t i = 0; i < count; i++) {
+        entries[i] = member_split_part(m, all, i);
     }
-    return (size_t)part.count;
+    return count;
 }
 
 static void propose_standalone(struct member *m, struct entry **entries, size_t count)
@@ -174,31 +163,63 @@ static void propose_raft(struct member *m, struct entry **entries, size_t count)
     }
 }
 
-void member_flush(struct member *m, uint64_t now_ms)
+static void submit_batch(struct member *m, struct entry **entries, size_t count)
 {
-    member_time(m, now_ms);
-    if (m->proposer.batch_count == 0) {
-        return;
-    }
-    if (member_is_ending(m)) {
-        refuse_batch(m, ERR_UNAVAILABLE, "the node is stopping");
-        return;
-    }
-    struct entry *entries[COMMAND_PARTS_MAX] = {0};
-    size_t count = make_entries(m, entries);
     for (size_t i = 0; i < count; i++) {
         entries[i]->vgroups = m->proposer.batch_load.vgroups;
     }
-    if (m->state == MEMBER_STANDALONE) {
+    if (member_is_ending(m)) {
+        refuse_batch(m, ERR_UNAVAILABLE, "the node is stopping");
+    } else if (m->state == MEMBER_STANDALONE) {
         propose_standalone(m, entries, count);
     } else if (m->replica != NULL) {
         propose_raft(m, entries, count);
     } else {
         refuse_batch(m, ERR_UNAVAILABLE, "this node is no longer the leader; retry");
     }
+}
+
+void member_flush(struct member *m, uint64_t now_ms)
+{
+    member_time(m, now_ms);
+    if (m->proposer.batch_count == 0) {
+        return;
+    }
+    struct entry *entries[COMMAND_PARTS_MAX] = {0};
+    size_t count = make_entries(m, entries);
+    submit_batch(m, entries, count);
     for (size_t i = 0; i < count; i++) {
         entry_unref(entries[i]);
     }
+}
+
+/* The batch has what it needs of the command, so a copy that the request holds goes. */
+static void add_request(struct member *m, struct tsdb_load load, struct member_request *r)
+{
+    m->proposer.batch_load.vgroups |= load.vgroups;
+    m->proposer.batch_load.memory_size += load.memory_size;
+    m->proposer.load_size += load.memory_size;
+    m->proposer.batch_requests[m->proposer.batch_count] = r;
+    if (r != NULL) {
+        buf_deinit(&r->held);
+        r->slot = &m->proposer.batch_requests[m->proposer.batch_count];
+        r->phase = REQUEST_BATCHED;
+    }
+    m->proposer.batch_count++;
+}
+
+static void add_in_parts(struct member *m, const struct command *command, struct tsdb_load load,
+                         struct member_request *r)
+{
+    struct member_splitter *splitter = &m->proposer.splitter;
+    if (!splitter->finished) {
+        member_split_hold(m, command, r);
+        return;
+    }
+    CHECK(r->token == splitter->token);
+    member_flush(m, m->now_ms);
+    add_request(m, load, r);
+    submit_batch(m, splitter->entries, splitter->count);
 }
 
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
@@ -214,15 +235,7 @@ static void add_to_batch(struct member *m, const struct command *command, struct
     }
     command_put(&m->proposer.batch, command);
     m->proposer.batch_is_large = is_large(m, command);
-    m->proposer.batch_load.vgroups |= load.vgroups;
-    m->proposer.batch_load.memory_size += load.memory_size;
-    m->proposer.load_size += load.memory_size;
-    m->proposer.batch_requests[m->proposer.batch_count] = r;
-    if (r != NULL) {
-        r->slot = &m->proposer.batch_requests[m->proposer.batch_count];
-        r->phase = REQUEST_BATCHED;
-    }
-    m->proposer.batch_count++;
+    add_request(m, load, r);
     if (alone) {
         member_flush(m, m->now_ms);
     }
@@ -284,6 +297,8 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_memory_hold(m, command, r);
     } else if (!room || is_refused(m, command, &load, &e)) {
         member_reply_error(r, e.code, "%s", e.text);
+    } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
+        add_in_parts(m, command, load, r);
     } else if (!member_level_take(m, command, r)) {
         add_to_batch(m, command, load, r);
     }
@@ -554,6 +569,7 @@ void member_proposer_close(struct member *m)
 {
     CHECK(m->proposer.first == NULL);
     buf_deinit(&m->proposer.batch);
+    member_split_close(m);
 }
 
 void member_proposer_check(const struct member *m)

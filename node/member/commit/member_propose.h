@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "node/member/commit/member_memory.h"
+#include "node/member/commit/member_split.h"
 #include "node/member/member.h"
 #include "raft/configuration.h"
 
@@ -33,6 +34,7 @@ struct member_proposer {
     uint64_t writes; /* acknowledged since the start */
     uint64_t rows_written;
     struct member_memory memory;
+    struct member_splitter splitter;
 };
 
 /* Whether the node may propose commands of its own: it leads or is standalone. */

@@ -40,6 +40,7 @@ enum upload_verdict member_uploads_add(struct member_uploads *u, const struct up
         *link = mem_zalloc(sizeof **link);
         **link = (struct upload){.peer = piece->peer, .token = piece->token, .total = piece->total};
         u->size += piece->total;
+        buf_reserve(&(*link)->bytes, (size_t)piece->total); /* growing would copy it */
     }
     struct upload *x = *link;
     if (piece->offset < x->bytes.size) {
