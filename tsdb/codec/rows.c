@@ -193,21 +193,51 @@ void rows_remove(struct rows *r, size_t from, size_t to)
     r->count = from + behind;
 }
 
+static void move_rows(struct rows *r, size_t to, size_t from, size_t count)
+{
+    memmove(r->times + to, r->times + from, count * sizeof *r->times);
+    for (size_t i = 0; i < r->column_count; i++) {
+        struct rows_column *c = &r->columns[i];
+        memmove(c->words + to, c->words + from, count * sizeof *c->words);
+        memmove(c->nulls + to, c->nulls + from, count);
+    }
+}
+
+/* Moves the rows at 'offsets' from row 'from' to the rows from 'to' on. */
+static void gather_rows(struct rows *r, size_t to, size_t from, const uint16_t *offsets,
+                        size_t count)
+{
+    for (size_t row = 0; row < count; row++) {
+        r->times[to + row] = r->times[from + offsets[row]];
+    }
+    for (size_t i = 0; i < r->column_count; i++) {
+        uint64_t *words = r->columns[i].words;
+        uint8_t *nulls = r->columns[i].nulls;
+        for (size_t row = 0; row < count; row++) {
+            words[to + row] = words[from + offsets[row]];
+            nulls[to + row] = nulls[from + offsets[row]];
+        }
+    }
+}
+
 void rows_select(struct rows *r, size_t from, const uint8_t *keep)
 {
+    enum { PIECE = 256 };
     size_t to = from;
-    for (size_t row = from; row < r->count; row++) {
-        r->times[to] = r->times[row];
-        to += keep[row - from] != 0 ? 1 : 0;
-    }
-    for (size_t i = 0; i < r->column_count && to < r->count; i++) {
-        struct rows_column *c = &r->columns[i];
-        size_t at = from;
-        for (size_t row = from; row < r->count; row++) {
-            c->words[at] = c->words[row];
-            c->nulls[at] = c->nulls[row];
-            at += keep[row - from] != 0 ? 1 : 0;
+    for (size_t first = from; first < r->count; first += PIECE) {
+        uint16_t offsets[PIECE] = {0};
+        size_t size = r->count - first < PIECE ? r->count - first : PIECE;
+        size_t kept = 0;
+        for (size_t i = 0; i < size; i++) {
+            offsets[kept] = (uint16_t)i;
+            kept += keep[first - from + i] != 0 ? 1 : 0;
         }
+        if (kept < size) {
+            gather_rows(r, to, first, offsets, kept);
+        } else if (to < first) {
+            move_rows(r, to, first, kept);
+        }
+        to += kept;
     }
     r->count = to;
 }

@@ -29,7 +29,7 @@ struct group_scan {
     struct series_groups groups;
     struct group_share *shares[VGROUP_COUNT]; /* those that have series */
     size_t share_count;
-    struct time_windows windows; /* in the order of time */
+    struct time_windows windows; /* in the order of time, or of one large group */
     bool gave;                   /* the last range had buckets */
     struct group_range range;
     struct buckets buckets; /* of all shares */
@@ -146,6 +146,49 @@ static void skip_gap(struct group_scan *g)
     time_windows_skip(w, at);
 }
 
+/* Divides the times of a group into 'count' windows. The caller of a partial scan combines the
+ * parts of a bucket, so the windows need not end with buckets. */
+static void divide_group(struct group_scan *g, size_t group, uint64_t count)
+{
+    const struct scan_request *r = g->request;
+    struct series_span x = {0};
+    size_t first = group == 0 ? 0 : g->groups.ends[group - 1];
+    (void)series_span_add(&x, g->view, r, g->groups.series + first, g->groups.ends[group] - first);
+    struct time_windows *w = &g->windows;
+    *w = (struct time_windows){.from = x.first > r->from ? x.first : r->from,
+                               .until = x.last < r->until ? x.last : r->until};
+    w->width = ((uint64_t)w->until - (uint64_t)w->from) / count + 1;
+    w->width_max = w->width;
+}
+
+/* Takes whole groups, or the next window of a group with too many buckets. */
+static bool next_groups(struct group_scan *g)
+{
+    const struct scan_request *r = g->request;
+    struct group_range *range = &g->range;
+    if (time_windows_next(&g->windows, &range->from, &range->until)) {
+        return true;
+    }
+    *range = (struct group_range){range->end, range->end, r->from, r->until};
+    uint64_t most = RANGE_SIZE / buckets_item_size(r->aggregate_count);
+    uint64_t enough = count_enough(g);
+    uint64_t work = 0;
+    for (uint64_t count = 0;
+         range->end < g->groups.count && count < enough && work < SERIES_READER_STEP;
+         range->end++) {
+        uint64_t more = count_buckets(g, range->end, &work);
+        if (r->partial && more > most && count > 0) {
+            break;
+        }
+        if (r->partial && more > most) {
+            divide_group(g, range->end++, more / most + 1);
+            return time_windows_next(&g->windows, &range->from, &range->until);
+        }
+        count += more;
+    }
+    return range->first < range->end;
+}
+
 /* False: all is read. */
 static bool next_range(struct group_scan *g)
 {
@@ -156,18 +199,8 @@ static bool next_range(struct group_scan *g)
         if (!time_windows_next(&g->windows, &range->from, &range->until)) {
             return false;
         }
-    } else {
-        uint64_t enough = count_enough(g);
-        uint64_t work = 0;
-        range->first = range->end;
-        for (uint64_t count = 0;
-             range->end < g->groups.count && count < enough && work < SERIES_READER_STEP;
-             range->end++) {
-            count += count_buckets(g, range->end, &work);
-        }
-        if (range->first == range->end) {
-            return false;
-        }
+    } else if (!next_groups(g)) {
+        return false;
     }
     for (size_t i = 0; i < g->share_count; i++) {
         group_share_begin(g->shares[i], range);
@@ -191,6 +224,7 @@ static void prepare(struct group_scan *g)
         }
     }
     g->range = (struct group_range){.from = r->from, .until = r->until};
+    g->windows.ended = true;
     if (r->order != SCAN_BY_SERIES) {
         set_windows(g);
     }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/time_scan.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -12,6 +10,7 @@
 #include "tsdb/query/time_windows.h"
 
 enum { FEW_ROWS = 1024 }; /* a first window for fewer would cost as much */
+enum { DIGIT_MASK = 255 };
 
 enum state { READING, RETURNING, ENDED };
 
@@ -201,33 +200,54 @@ static enum err_code read_batch(struct time_scan *s, struct err *e)
     return ERR_OK;
 }
 
-static int compare_up(const void *a, const void *b)
+/* How far a time is from the end at which the window starts. */
+static uint64_t rank_of(const struct time_scan *s, int64_t time)
 {
-    const struct sort_key *x = a;
-    const struct sort_key *y = b;
-    if (x->time != y->time) {
-        return x->time < y->time ? -1 : 1;
+    return s->windows.down ? (uint64_t)s->until - (uint64_t)time
+                           : (uint64_t)time - (uint64_t)s->from;
+}
+
+static void sort_by_digit(const struct time_scan *s, const struct sort_key *from,
+                          struct sort_key *to, unsigned shift)
+{
+    uint32_t starts[DIGIT_MASK + 2] = {0};
+    size_t count = s->rows.count;
+    for (size_t i = 0; i < count; i++) {
+        starts[(rank_of(s, from[i].time) >> shift & DIGIT_MASK) + 1]++;
     }
-    return x->row < y->row ? -1 : x->row > y->row;
+    for (size_t digit = 1; digit <= DIGIT_MASK; digit++) {
+        starts[digit] += starts[digit - 1];
+    }
+    for (size_t i = 0; i < count; i++) {
+        to[starts[rank_of(s, from[i].time) >> shift & DIGIT_MASK]++] = from[i];
+    }
 }
 
-static int compare_down(const void *a, const void *b)
-{
-    const struct sort_key *x = a;
-    const struct sort_key *y = b;
-    return x->time != y->time ? -compare_up(a, b) : compare_up(a, b);
-}
-
+/* A radix sort. It is stable, so rows of one time stay in the order of their series. */
 static void sort(struct time_scan *s)
 {
-    int (*compare)(const void *, const void *) = s->windows.down ? compare_down : compare_up;
     bool sorted = true;
-    for (size_t i = 1; i < s->rows.count && sorted; i++) {
-        sorted = compare(&s->keys[i - 1], &s->keys[i]) < 0;
+    uint64_t varying = 0; /* the bits in which the ranks differ */
+    for (size_t i = 1; i < s->rows.count; i++) {
+        uint64_t before = rank_of(s, s->keys[i - 1].time);
+        uint64_t rank = rank_of(s, s->keys[i].time);
+        sorted = sorted && before <= rank;
+        varying |= before ^ rank;
     }
-    if (!sorted) {
-        qsort(s->keys, s->rows.count, sizeof *s->keys, compare);
+    if (sorted) {
+        return;
     }
+    struct sort_key *spare = mem_alloc(s->rows.count * sizeof *spare);
+    s->capacity = s->rows.count;
+    while (varying != 0) {
+        unsigned shift = (unsigned)__builtin_ctzll(varying);
+        struct sort_key *keys = s->keys;
+        sort_by_digit(s, keys, spare, shift);
+        s->keys = spare;
+        spare = keys;
+        varying &= ~((uint64_t)DIGIT_MASK << shift);
+    }
+    mem_free(spare);
 }
 
 static enum err_code read_window(struct time_scan *s, struct err *e)

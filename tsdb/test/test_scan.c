@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/scan.h"
 
+#include "tsdb/query/aggregate.h"
 #include "tsdb/test/fixture.h"
 
 static struct fixture open_with_rows(void)
@@ -150,5 +151,56 @@ TEST(scan, the_columns_are_known_before_the_first_batch)
     EXPECT_ERR(tsdb_scan_open_query(v, &q, &s, &f.err), ERR_NOT_FOUND);
     EXPECT(s == NULL);
     tsdb_view_unpin(v);
+    fixture_close(&f);
+}
+
+/* Returns the most bytes that the scan held. */
+static size_t read_buckets(struct fixture *f, const struct tsdb_query *q, uint64_t *row_count)
+{
+    struct tsdb_view *v = tsdb_view_pin(f->db);
+    struct tsdb_scan *s = NULL;
+    REQUIRE_OK(tsdb_scan_open_query(v, q, &s, &f->err));
+    const struct scan_batch *b = tsdb_scan_batch(s);
+    size_t size_max = 0;
+    *row_count = 0;
+    for (size_t n = 0; n < 1000 && !b->done; n++) {
+        REQUIRE_OK(tsdb_scan_next_batch(s, 1 << 20, &b, &f->err));
+        size_max = tsdb_scan_size(s) > size_max ? tsdb_scan_size(s) : size_max;
+        for (size_t row = 0; row < b->row_count; row++) {
+            *row_count +=
+                q->partial ? b->states[row * q->aggregate_count].count : b->columns[1].words[row];
+        }
+    }
+    tsdb_scan_close(s);
+    tsdb_view_unpin(v);
+    return size_max;
+}
+
+TEST(scan, a_partial_scan_reads_a_group_of_many_buckets_in_pieces)
+{
+    enum { ROWS = 400, AGGREGATES = 1024 };
+    static struct query_aggregate counts[AGGREGATES];
+    struct fixture f = fixture_open(false);
+    struct buf rows = {0};
+    for (int i = 0; i < ROWS; i++) {
+        buf_printf(&rows, "%d 1\n", 2 * i);
+    }
+    buf_put_u8(&rows, 0);
+    EXPECT_OK(put(&f, "a", (const char *)rows.data));
+    for (size_t i = 0; i < AGGREGATES; i++) {
+        counts[i].function = AGGREGATE_COUNT;
+    }
+    struct tsdb_query q = whole_table();
+    q.aggregates = counts;
+    q.aggregate_count = AGGREGATES;
+    q.has_bucket = true;
+    q.bucket.width = 2;
+    uint64_t row_count = 0;
+    size_t whole_size = read_buckets(&f, &q, &row_count);
+    EXPECT_UINT(row_count, ROWS);
+    q.partial = true;
+    EXPECT(read_buckets(&f, &q, &row_count) < whole_size);
+    EXPECT_UINT(row_count, ROWS);
+    buf_deinit(&rows);
     fixture_close(&f);
 }
