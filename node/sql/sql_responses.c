@@ -4,6 +4,7 @@
 
 #include "node/sql/sql_protocol_state.h"
 #include "sql/types/sql_binary.h"
+#include "sql/types/sql_digits.h"
 #include "sql/types/sql_text.h"
 
 static bool is_binary(const struct sql_shape *shape, size_t column)
@@ -66,6 +67,24 @@ static inline uint8_t *extend(struct buf *out, size_t size)
     return out->data + out->size - size;
 }
 
+/* Writes the most common values in place, with their size before them. False: it is another. */
+static inline bool put_plain_value(struct buf *out, enum sql_type type, union sql_value value)
+{
+    uint8_t *at = extend(out, 4 + SQL_DIGITS_SIZE);
+    size_t size = 0;
+    if (type == SQL_FLOAT8) {
+        size = sql_digits_of_real(value.real, at + 4);
+    } else if (type == SQL_TEXT && value.text->size > 0 && value.text->size <= SQL_DIGITS_SIZE) {
+        size = value.text->size;
+        memcpy(at + 4, value.text->data, size);
+    } else if (type >= SQL_INT2 && type <= SQL_INT8) {
+        size = sql_digits_of_integer(value.integer, at + 4);
+    }
+    pg_store_u32(at, (uint32_t)size);
+    out->size -= size > 0 ? SQL_DIGITS_SIZE - size : 4 + SQL_DIGITS_SIZE;
+    return size > 0;
+}
+
 static bool put_row(struct buf *out, const struct sql_context *c, const struct sql_shape *shape,
                     const struct sql_vector *columns, size_t row)
 {
@@ -74,15 +93,20 @@ static bool put_row(struct buf *out, const struct sql_context *c, const struct s
     head[0] = PG_DATA_ROW;
     bytes_put_u16(head + 5, __builtin_bswap16((uint16_t)shape->column_count));
     for (size_t i = 0; i < shape->column_count; i++) {
+        enum sql_type type = shape->columns[i].type;
+        bool null = sql_is_null(columns[i], row);
+        if (!null && !is_binary(shape, i) && put_plain_value(out, type, columns[i].values[row])) {
+            continue;
+        }
         pg_store_u32(extend(out, 4), UINT32_MAX);
-        if (sql_is_null(columns[i], row)) {
+        if (null) {
             continue;
         }
         size_t value_start = out->size;
         if (is_binary(shape, i)) {
-            sql_binary_format(shape->columns[i].type, columns[i].values[row], out);
+            sql_binary_format(type, columns[i].values[row], out);
         } else {
-            sql_format(c, shape->columns[i].type, columns[i].values[row], out);
+            sql_format(c, type, columns[i].values[row], out);
         }
         if (out->size - start > SQL_LIMIT_ROW_SIZE) {
             out->size = start;

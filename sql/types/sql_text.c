@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "sql/catalog/sql_catalog.h"
+#include "sql/types/sql_digits.h"
 #include "sql/types/sql_json.h"
 #include "sql/types/sql_time.h"
 
@@ -299,46 +300,6 @@ bool sql_input(struct sql_arena *a, enum sql_type type, struct bytes text, union
     return !sql_failed(c);
 }
 
-/* Prints digits * 10^-decimals without trailing zeros after the point. */
-static void format_decimal(bool negative, uint64_t digits, int decimals, struct buf *out)
-{
-    char text[48];
-    size_t at = sizeof text;
-    for (; decimals > 0 && digits % 10 == 0; decimals--) {
-        digits /= 10;
-    }
-    for (int i = 0; digits > 0 || i <= decimals; i++, digits /= 10) {
-        if (i == decimals && i > 0) {
-            text[--at] = '.';
-        }
-        text[--at] = (char)('0' + (digits % 10));
-    }
-    if (negative) {
-        text[--at] = '-';
-    }
-    buf_put(out, text + at, sizeof text - at);
-}
-
-/* Most measurements have few digits. If 15 digits read back as the value, no shorter form differs
- * from them by more than trailing zeros. */
-static bool format_short_real(double real, struct buf *out)
-{
-    double size = fabs(real);
-    if (size < 1e-4 || size >= 1e15) {
-        return false;
-    }
-    int decimals = (int)SQL_COUNT(tens) - 1;
-    while (decimals > 0 && size * tens[decimals] >= 1e15) {
-        decimals--;
-    }
-    double digits = rint(size * tens[decimals]);
-    if (digits / tens[decimals] != size) {
-        return false;
-    }
-    format_decimal(real < 0, (uint64_t)digits, decimals, out);
-    return true;
-}
-
 /* The shortest text that reads back as the same value. */
 static void format_real(enum sql_type type, double real, struct buf *out)
 {
@@ -347,7 +308,10 @@ static void format_real(enum sql_type type, double real, struct buf *out)
         buf_printf(out, "%s%s", real < 0 ? "-" : "", isnan(real) ? "NaN" : "Infinity");
         return;
     }
-    if (!single && format_short_real(real, out)) {
+    uint8_t plain[SQL_DIGITS_SIZE];
+    size_t size = single ? 0 : sql_digits_of_real(real, plain);
+    if (size > 0) {
+        buf_put(out, plain, size);
         return;
     }
     int plain_max = single ? FLT_DIG : DBL_DIG;
@@ -452,8 +416,7 @@ void sql_format(const struct sql_context *c, enum sql_type type, union sql_value
     } else if (type >= SQL_DATE && type <= SQL_TIME) {
         sql_time_print(c, type, value.integer, out);
     } else if (!is_object_name(type) || !sql_object_print(c, type, value.integer, out)) {
-        format_decimal(value.integer < 0,
-                       value.integer < 0 ? -(uint64_t)value.integer : (uint64_t)value.integer, 0,
-                       out);
+        uint8_t text[SQL_DIGITS_SIZE];
+        buf_put(out, text, sql_digits_of_integer(value.integer, text));
     }
 }

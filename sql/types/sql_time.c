@@ -278,10 +278,13 @@ static void put_digits(struct buf *out, uint64_t value, size_t count_min)
     }
 }
 
-static void put_field(struct buf *out, char separator, int64_t value)
+/* 'value' is from 0 to 99. */
+static inline void put_field(struct buf *out, char separator, int64_t value)
 {
-    buf_put_u8(out, (uint8_t)separator);
-    put_digits(out, (uint64_t)value, 2);
+    uint8_t *text = buf_extend(out, 3);
+    text[0] = (uint8_t)separator;
+    text[1] = (uint8_t)('0' + ((unsigned)value / 10));
+    text[2] = (uint8_t)('0' + ((unsigned)value % 10));
 }
 
 static void print_clock(const struct sql_context *c, int64_t seconds, int64_t fraction,
