@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/sql/sql_gateway.h"
+#include "node/sql/sql_helper_threads.h"
 #include "node/sql/sql_protocol.h"
 #include "rpc/net_listener.h"
 #include "rpc/pg_message.h"
@@ -71,6 +72,7 @@ struct sql_server {
     struct sql_gateway gateway;
     struct sql_memory_pool memory;
     struct sql_activities *activities;
+    struct sql_helper_threads helpers;
     struct sql_id_pool ids;
     struct sql_protocol_counters counters;
 
@@ -268,6 +270,7 @@ static void open_protocol(struct connection *c)
         .admit = admit,
         .cancel = cancel,
     };
+    options.backend.helpers = &s->helpers.helpers;
     options.backend.process_id = (int32_t)c->process_id;
     options.backend.activities = s->activities;
     options.backend.client = endpoint_of(c->fd, true);
@@ -417,6 +420,7 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     struct sql_server *s = mem_zalloc(sizeof *s);
     s->options = *options;
     s->memory.limit = options->memory_size_max;
+    sql_helper_threads_init(&s->helpers, uv_available_parallelism() - 1);
     int rv = pthread_mutex_init(&s->mutex, NULL);
     rv |= pthread_mutex_init(&s->ids.mutex, NULL);
     CHECK(rv == 0);

@@ -12,10 +12,11 @@
 #include "tsdb/tsdb.h"
 
 struct sql_backend {
-    void *self;                   /* the first argument of each call */
-    struct io *io;                /* reads time zones; may be NULL */
-    struct sql_memory_pool *pool; /* of all sessions of the node; may be NULL */
-    int32_t process_id;           /* as the client knows it from BackendKeyData */
+    void *self;                        /* the first argument of each call */
+    struct io *io;                     /* reads time zones; may be NULL */
+    struct sql_memory_pool *pool;      /* of all sessions of the node; may be NULL */
+    const struct sql_helpers *helpers; /* may be NULL */
+    int32_t process_id;                /* as the client knows it from BackendKeyData */
 
     struct sql_activities *activities;  /* where the session shows what it does; may be NULL */
     struct sql_endpoint client, server; /* of the connection */

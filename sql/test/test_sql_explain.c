@@ -68,11 +68,11 @@ TEST(sql_explain, each_form_is_pushed_down_unless_that_is_off)
          " FROM m) q WHERE row_number = 1",
          "the newest"},
         {"EXPLAIN SELECT date_trunc('month', time), sum(i) FROM m GROUP BY 1", "By time"},
-
+        {"EXPLAIN SELECT floor(extract(epoch FROM time) / 60) * 60, avg(x) FROM m GROUP BY 1",
+         "By time"},
         {"EXPLAIN SELECT upper(host), count(*) FROM m GROUP BY ROLLUP (1)", "By tags: host"},
         {"EXPLAIN SELECT host, sum(x * i) FROM m GROUP BY 1", "Input ordered by: host"},
-        {"EXPLAIN SELECT (SELECT count(*) FROM m WHERE time < t) FROM (SELECT max(time) FROM m) q "
-         "(t)",
+        {"EXPLAIN SELECT (SELECT count(*) FROM m WHERE time < t) FROM (SELECT now()) q (t)",
          "Time range: (time < $outer1)"},
         {"EXPLAIN ANALYZE SELECT i FROM m WHERE host = 'a'", "(rows=3 series=1 loops=1)"},
     };

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_helper_threads.h"
+
+#include <pthread.h>
+
+#include "testkit/test.h"
+
+enum { JOB_COUNT = 20 };
+
+struct record {
+    pthread_t threads[JOB_COUNT];
+    unsigned calls[JOB_COUNT];
+};
+
+static void note_call(void *argument, size_t index)
+{
+    struct record *r = argument;
+    r->threads[index] = pthread_self();
+    r->calls[index]++;
+}
+
+TEST(sql_helper_threads, without_helpers_the_caller_does_each_job_once)
+{
+    struct sql_helper_threads t;
+    struct record r = {0};
+    sql_helper_threads_init(&t, 0);
+    t.helpers.run(t.helpers.threads, JOB_COUNT, note_call, &r);
+    for (size_t i = 0; i < JOB_COUNT; i++) {
+        EXPECT_UINT(r.calls[i], 1);
+        EXPECT(pthread_equal(r.threads[i], pthread_self()) != 0);
+    }
+}
+
+static void meet(void *barrier, size_t index)
+{
+    (void)index;
+    (void)pthread_barrier_wait(barrier);
+}
+
+/* Three jobs can pass the barrier only if they run at the same time. */
+TEST(sql_helper_threads, jobs_run_in_parallel_and_return_their_helpers)
+{
+    struct sql_helper_threads t;
+    pthread_barrier_t barrier;
+    sql_helper_threads_init(&t, 2);
+    REQUIRE(pthread_barrier_init(&barrier, NULL, 3) == 0);
+    t.helpers.run(t.helpers.threads, 3, meet, &barrier);
+    EXPECT_INT(t.spare, 2);
+    pthread_barrier_destroy(&barrier);
+}
