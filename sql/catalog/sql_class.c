@@ -98,9 +98,12 @@ bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class
             return true;
         }
     }
+    if (oid < SQL_OID_FIRST_TABLE) {
+        return false;
+    }
     bool is_key = oid >= SQL_OID_FIRST_INDEX;
     int64_t id = oid - (is_key ? SQL_OID_FIRST_INDEX : SQL_OID_FIRST_TABLE);
-    for (size_t i = 0, count = stored_count(c); id > 0 && i < count; i++) {
+    for (size_t i = 0, count = stored_count(c); i < count; i++) {
         const struct table *t = catalog_table(c->catalog, i);
         if (t->id == (uint64_t)id) {
             *out = is_key ? sql_class_of_key(c, t) : of_table(c, t);
@@ -123,16 +126,26 @@ static bool find_key(const struct sql_context *c, const char *database, const ch
     return false;
 }
 
-bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
-                       struct sql_class *out)
+static const struct sql_virtual_table *find_virtual(const char *schema, const char *name)
 {
     const struct sql_virtual_table *v = NULL;
     for (size_t i = 0; (v = sql_virtual_table_at(i)) != NULL; i++) {
-        if (v->name[0] == name.name[0] && strcmp(v->name, name.name) == 0 &&
-            strcmp(sql_virtual_schema(v), name.schema != NULL ? name.schema : "pg_catalog") == 0) {
-            *out = of_virtual(v);
-            return true;
+        if (v->name[0] == name[0] && strcmp(v->name, name) == 0 &&
+            strcmp(sql_virtual_schema(v), schema) == 0) {
+            return v;
         }
+    }
+    return NULL;
+}
+
+bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
+                       struct sql_class *out)
+{
+    const struct sql_virtual_table *v =
+        find_virtual(name.schema != NULL ? name.schema : "pg_catalog", name.name);
+    if (v != NULL) {
+        *out = of_virtual(v);
+        return true;
     }
     bool in_public = name.schema == NULL || strcmp(name.schema, "public") == 0;
     if (c->catalog == NULL || (!in_public && name.database != NULL)) {
@@ -151,7 +164,10 @@ bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
 
 bool sql_class_is_visible(const struct sql_class *k)
 {
-    return strcmp(k->schema, "public") == 0 || strcmp(k->schema, "pg_catalog") == 0;
+    if (strcmp(k->schema, "public") == 0) {
+        return find_virtual("pg_catalog", k->name) == NULL;
+    }
+    return strcmp(k->schema, "pg_catalog") == 0;
 }
 
 struct sql_attribute sql_stored_attribute(const struct table *t, size_t index)

@@ -59,6 +59,7 @@ TEST(sql_catalog, privileges_need_an_existing_table)
     EXPECT_SQL("SELECT has_table_privilege('m', 'select'), has_table_privilege(1, 'select'), "
                "has_column_privilege(user, 'm', 'x', 'select')",
                "t|NULL|t");
+    EXPECT_SQL("SELECT has_table_privilege(-9223372036854775807 - 1, 'select')", "NULL");
     EXPECT_SQL("SELECT has_table_privilege('n', 'select')", "ERROR 42P01");
 }
 
@@ -67,4 +68,16 @@ TEST(sql_catalog, every_stored_type_has_a_sql_type)
     for (enum value_type type = VALUE_TIMESTAMP; type < VALUE_TYPE_END; type++) {
         EXPECT(!value_type_is_valid(type) || sql_type_of_stored(type) != SQL_NONE);
     }
+}
+
+TEST(sql_catalog, a_table_with_the_name_of_a_system_table_needs_its_schema)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_OK(create_table(&f.store, "pg_am"));
+    EXPECT_SQL_IN(&f,
+                  "SELECT oid::regclass, pg_table_is_visible(oid) FROM pg_class "
+                  "WHERE relname = 'pg_am' ORDER BY oid",
+                  "pg_am|t\npublic.pg_am|f");
+    sql_fixture_close(&f);
 }
