@@ -153,6 +153,21 @@ static bool read_date_style(struct sql_context *c, const struct sql_variable_def
     return read_text(c, d, d->initial, out);
 }
 
+/* In a timestamp these are fixed offsets. As a session's zone they are tzdata's aliases. */
+static const char *with_summer_time(const char *name)
+{
+    static const char *const aliases[][2] = {{"CET", "Europe/Brussels"},
+                                             {"MET", "Europe/Brussels"},
+                                             {"EET", "Europe/Athens"},
+                                             {"WET", "Europe/Lisbon"}};
+    for (size_t i = 0; i < SQL_COUNT(aliases); i++) {
+        if (strcasecmp(name, aliases[i][0]) == 0) {
+            return aliases[i][1];
+        }
+    }
+    return name;
+}
+
 /* A bare number counts hours east of Greenwich, but the name of a fixed zone counts west. */
 static bool read_zone(struct sql_context *c, const struct sql_variable_definition *d,
                       const char *text, struct buf *out)
@@ -166,7 +181,7 @@ static bool read_zone(struct sql_context *c, const struct sql_variable_definitio
                        (int)(minutes / 60), (int)(minutes % 60));
         text = fixed;
     }
-    const struct time_zone *zone = sql_zone_find(c, bytes_str(text));
+    const struct time_zone *zone = sql_zone_find(c, bytes_str(with_summer_time(text)));
     return zone != NULL && read_text(c, d, time_zone_name(zone), out);
 }
 

@@ -32,6 +32,8 @@ TEST(sql_variables, the_time_zone_applies_at_once_and_is_reported)
     EXPECT_RUN(c, "SET TIME ZONE 'europe/berlin'; SELECT 'now'::timestamptz",
                "SET\n2024-01-02 04:04:05+01");
     EXPECT_STR((const char *)c->parameters.data, "TimeZone=Europe/Berlin\n");
+    EXPECT_RUN(c, "SET TIME ZONE 'CET'; SELECT '2024-07-01 12:00 CET'::timestamptz",
+               "SET\n2024-07-01 13:00:00+02");
     EXPECT_RUN(c, "SET TIME ZONE -7; SELECT 'now'::timestamptz", "SET\n2024-01-01 20:04:05-07");
     EXPECT_RUN(c, "SET TIME ZONE INTERVAL '+05:30' HOUR TO MINUTE; SELECT 'now'::timestamptz",
                "SET\n2024-01-02 08:34:05+05:30");

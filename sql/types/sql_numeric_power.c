@@ -62,6 +62,7 @@ static const struct sql_numeric *finish(struct sql_arena *a, struct sql_arena *s
 {
     x = sql_numeric_copy(a, to_scale(scratch, x, scale));
     sql_arena_deinit(scratch);
+    (void)sql_continue(a->context); /* a batch of numbers with many digits takes long */
     return x;
 }
 

@@ -113,7 +113,7 @@ static int64_t read_word(struct reader *r, const struct sql_keyword *k)
     for (size_t i = 0; (word = sql_template_word(k, i, &size)) != NULL; i++) {
         size_t same = 0;
         while (same < size && r->at + same < r->text.size &&
-               toupper(r->text.data[r->at + same]) == word[same]) {
+               sql_char_upper(r->text.data[r->at + same]) == word[same]) {
             same++;
         }
         if (same == size && size > best_size) {

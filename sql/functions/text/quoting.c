@@ -87,7 +87,7 @@ static bool read_identifier(struct reader *r, struct buf *name)
     for (uint8_t c = peek(r);
          isalpha(c) || c == '_' || c >= 0x80 || (name->size > 0 && (isdigit(c) || c == '$'));
          c = peek(r)) {
-        buf_put_u8(name, (uint8_t)(c < 0x80 ? tolower(c) : c));
+        buf_put_u8(name, (uint8_t)(c < 0x80 ? sql_char_lower(c) : c));
         r->at++;
     }
     return name->size > 0;

@@ -72,8 +72,8 @@ static void skip_comments(struct translator *t)
         } else {
             return;
         }
-        while (t->at < t->pattern.size && t->pattern.data[t->at++] != end) {
-        }
+        size_t found = sql_chars_find(t->pattern, t->at, bytes_of(&end, 1));
+        t->at = found != SQL_NOT_FOUND ? found + 1 : t->pattern.size;
     }
 }
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/functions/time/sql_time_unit.h"
 
-#include <ctype.h>
-
 #include "base/check.h"
+#include "sql/functions/text/sql_chars.h"
 #include "sql/types/sql_time.h"
 
 /* PostgreSQL compares only the first ten letters. */
@@ -42,7 +41,9 @@ enum sql_time_unit sql_time_unit_of(struct bytes name)
     char word[LETTERS + 3] = " ";
     size_t size = name.size < LETTERS ? name.size : LETTERS;
     for (size_t i = 0; i < size; i++) {
-        word[i + 1] = (char)(name.data[i] == ' ' ? '?' : tolower(name.data[i]));
+        word[i + 1] =
+            (char)(name.data[i] == ' ' || name.data[i] >= 0x80 ? '?'
+                                                               : sql_char_lower(name.data[i]));
     }
     word[size + 1] = ' ';
     enum sql_time_unit unit = SQL_UNIT_MICROSECOND;
