@@ -40,8 +40,7 @@ struct sql_statement *sql_parse_query(struct sql_parser *p)
     return s;
 }
 
-bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_other,
-               struct sql_list *out)
+bool sql_parse(struct sql_arena *a, struct bytes text, struct sql_list *out)
 {
     struct sql_parser p;
     sql_parser_init(&p, a, text);
@@ -51,15 +50,10 @@ bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_o
         }
         uint32_t start = p.token.position - 1;
         p.deepest = 0;
-        bool is_query = sql_at(&p, "explain") || sql_at_query(&p) || sql_at(&p, "(");
-        struct sql_statement *s = is_query ? sql_parse_query(&p) : sql_new(a, 1, sizeof *s);
-        if (!is_query && parse_other != NULL) {
-            s->other = parse_other(&p);
-        }
+        struct sql_statement *s = sql_parse_query(&p);
         s->start = start;
         s->end = p.previous_end;
-        if ((s->select == NULL && s->other == NULL) ||
-            (p.token.kind != SQL_TOKEN_END && !sql_at(&p, ";"))) {
+        if (p.token.kind != SQL_TOKEN_END && !sql_at(&p, ";")) {
             sql_syntax_error(&p);
         }
         sql_list_add(a, out, s);

@@ -19,23 +19,17 @@ struct tsdb_view;
 struct sql_statement {
     uint32_t start; /* its bytes in the text, without the semicolon */
     uint32_t end;
-    struct sql_select *select; /* a query, or the query of an EXPLAIN; else NULL */
+    struct sql_select *select; /* also of an EXPLAIN */
     bool explain;
     bool analyze;
-    void *other; /* what the parser of other statements returned */
 };
 
 /* Parses a query, or EXPLAIN and a query. */
 struct sql_statement *sql_parse_query(struct sql_parser *p);
 
-/* Parses a statement that is not a query, up to its semicolon. Returns NULL, without consuming
- * anything, if it does not know the statement. */
-typedef void *sql_other_parser(struct sql_parser *p);
-
-/* Appends each struct sql_statement of the text to 'out'. Empty statements are left out.
- * 'parse_other' may be NULL. The trees do not refer to the text. */
-MUST_CHECK bool sql_parse(struct sql_arena *a, struct bytes text, sql_other_parser *parse_other,
-                          struct sql_list *out);
+/* Appends a struct sql_statement for each query of the text to 'out'. Empty statements are left out.
+ * The trees do not refer to the text. */
+MUST_CHECK bool sql_parse(struct sql_arena *a, struct bytes text, struct sql_list *out);
 
 struct sql_bind_options {
     /* The declared types of $1, $2, ...; SQL_NONE: infer it. Further parameters are inferred. */

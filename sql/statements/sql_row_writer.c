@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/suggestion.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "sql/changes/sql_transaction.h"
@@ -16,14 +17,29 @@ enum {
     MEMORY_CHECK_ROWS = 16,
 };
 
+static void suggest_column(struct sql_context *c, const struct table *t, const char *name)
+{
+    size_t count = t->column_count + t->tag_count;
+    const char **names = mem_array(count, sizeof *names);
+    for (size_t i = 0; i < count; i++) {
+        names[i] = sql_stored_column(t, i).name;
+    }
+    const char *similar = suggestion_find(name, names, count);
+    if (similar != NULL) {
+        sql_hint(c, "Did you mean the column \"%s\"?", similar);
+    }
+    mem_free((void *)names);
+}
+
 static bool find_target(struct sql_context *c, const struct table *t, const char *name, bool *seen,
                         size_t *index)
 {
     size_t tag = table_find_tag(t, bytes_str(name), 0);
     *index = tag != SIZE_MAX ? t->column_count + tag : table_find_column(t, bytes_str(name), 0);
     if (*index == SIZE_MAX) {
-        return sql_fail(c, "42703", "column \"%s\" of relation \"%s\" does not exist", name,
-                        t->name);
+        sql_fail(c, "42703", "column \"%s\" of relation \"%s\" does not exist", name, t->name);
+        suggest_column(c, t, name);
+        return false;
     }
     if (seen[*index]) {
         return sql_fail(c, "42701", "column \"%s\" specified more than once", name);

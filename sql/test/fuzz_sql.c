@@ -50,7 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     sql_context_init(&c, &settings, NULL);
     struct sql_arena a = {.context = &c};
     struct sql_list statements = {0};
-    bool ok = sql_parse(&a, bytes_of(data, size), NULL, &statements);
+    bool ok = sql_parse(&a, bytes_of(data, size), &statements);
     for (uint32_t i = 0; ok && i < statements.count; i++) {
         const struct sql_statement *s = statements.items[i];
         CHECK(s->start < s->end);

@@ -100,7 +100,7 @@ UNUSED_OK static const char *sql_fixture_run(struct sql_fixture *f, struct bytes
     struct sql_list statements = {0};
     buf_reset(&f->text);
     buf_reset(&f->columns);
-    const struct sql_query *query = sql_parse(&a, text, NULL, &statements) && statements.count > 0
+    const struct sql_query *query = sql_parse(&a, text, &statements) && statements.count > 0
                                         ? sql_bind(&a, statements.items[0], &f->options)
                                         : NULL;
     if (query != NULL) {

@@ -58,7 +58,7 @@ TEST(sql, a_query_is_stale_once_its_table_is_replaced)
     sql_context_init(&c, &f.settings, before);
     struct sql_arena a = {.context = &c};
     struct sql_list statements = {0};
-    REQUIRE(sql_parse(&a, bytes_str("; TABLE m; SELECT 1"), NULL, &statements));
+    REQUIRE(sql_parse(&a, bytes_str("; TABLE m; SELECT 1"), &statements));
     EXPECT_UINT(statements.count, 2);
     const struct sql_query *query = sql_bind(&a, statements.items[0], NULL);
     REQUIRE(query != NULL);

@@ -43,7 +43,8 @@ TEST(sql_row_writer, violations_have_the_states_of_postgresql)
     EXPECT_RUN(c, "INSERT INTO t VALUES (1, 1, 'a', 'h', 1)", "ERROR 42601");
     EXPECT_RUN(c, "INSERT INTO t (ts, n) VALUES (1)", "ERROR 42601");
     EXPECT_RUN(c, "INSERT INTO t (ts, ts) VALUES (1, 1)", "ERROR 42701");
-    EXPECT_RUN(c, "INSERT INTO t (nope) VALUES (1)", "ERROR 42703");
+    EXPECT_RUN(c, "INSERT INTO m (time, hots) VALUES (1, 'a')", "ERROR 42703");
+    EXPECT_CONTAINS(c->hint, "\"host\"");
     EXPECT_RUN(c, "INSERT INTO pg_namespace VALUES (1)", "ERROR 42501");
     EXPECT_RUN(c, "SELECT count(*) FROM t", "0");
     session_fixture_close(&f);

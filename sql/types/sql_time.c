@@ -162,6 +162,7 @@ const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name)
         (c->settings->io == NULL || time_zone_open(c->settings->io, text, &zone, NULL) != ERR_OK)) {
         sql_fail(c, "22023", "time zone \"%.*s\" not recognized", (int)name.size,
                  (const char *)name.data);
+        sql_hint(c, "Use a name such as 'Europe/Berlin'. The table pg_timezone_names lists them.");
         return NULL;
     }
     sql_defer(c, release_zone, zone);
