@@ -16,6 +16,17 @@ bool sql_at_select_clause(const struct sql_parser *p)
            sql_at(p, "order") || sql_at(p, "limit") || sql_at(p, "offset") || sql_at(p, "fetch");
 }
 
+/* A reserved word can name a column without AS where it cannot mean anything else. */
+static bool at_keyword_label(const struct sql_parser *p)
+{
+    struct sql_parser ahead = *p;
+    if (p->token.kind != SQL_TOKEN_WORD || sql_at(p, "from")) {
+        return false;
+    }
+    sql_advance(&ahead);
+    return sql_at(&ahead, ",") || sql_at(&ahead, "from");
+}
+
 static struct sql_target *parse_target(struct sql_parser *p)
 {
     struct sql_target *target = sql_new(p->arena, 1, sizeof *target);
@@ -24,7 +35,7 @@ static struct sql_target *parse_target(struct sql_parser *p)
         return target;
     }
     target->value = sql_parse_expression(p);
-    if (sql_accept(p, "as") || sql_at_name(p)) {
+    if (sql_accept(p, "as") || sql_at_name(p) || at_keyword_label(p)) {
         target->alias = sql_parse_label(p);
     }
     return target;

@@ -50,6 +50,7 @@ WITH RECURSIVE w (n) AS (WITH s AS (SELECT 2 AS k) SELECT k FROM s UNION ALL SEL
 ((SELECT 1) UNION (SELECT 2.5)) INTERSECT ((VALUES (1), (3)))
 VALUES (2, 'b'), (1, NULL) ORDER BY column1 -- ordered
 TABLE sites
+SELECT min(ts) start, max(ts) end, max(site) user FROM sites
 SELECT FROM sites
 SELECT ALL site s, rain "Rain", visitors AS "from", height AS select, ts time, outdoor value FROM sites
 SELECT site FROM sites ORDER BY site USING >, ts USING < -- ordered
