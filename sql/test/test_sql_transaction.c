@@ -123,6 +123,31 @@ TEST(sql_transaction, a_new_table_is_usable_at_once_and_outlives_the_rollback)
     changes_close(&f);
 }
 
+TEST(sql_transaction, a_column_is_added_at_once_and_dropped_at_the_commit)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); TABLE a; ALTER TABLE a ADD COLUMN w int;"
+           "INSERT INTO a (ts, w, host) VALUES (2, 7, 'x')");
+    EXPECT_RUN(c, "SELECT v, w FROM a ORDER BY ts", "1|NULL\nNULL|7");
+    EXPECT_RUN(&f.other, "SELECT count(w) FROM a", "0");
+    RUN(c, "ALTER TABLE a DROP COLUMN v");
+    EXPECT_RUN(&f.other, "SELECT count(v) FROM a", "0");
+    EXPECT_RUN(c, "COMMIT; SELECT w FROM a ORDER BY ts; SELECT v FROM a",
+               "COMMIT\nNULL\n7\nERROR 42703");
+    changes_close(&f);
+}
+
+TEST(sql_transaction, renaming_a_column_that_the_transaction_wrote_waits_for_the_commit)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 5, 'x'); ALTER TABLE a RENAME COLUMN v TO w");
+    EXPECT_RUN(&f.other, "SELECT count(v) FROM a", "0");
+    EXPECT_RUN(c, "COMMIT; SELECT w FROM a", "COMMIT\n5");
+    changes_close(&f);
+}
+
 TEST(sql_transaction, drop_and_truncate_wait_for_the_commit)
 {
     struct changes f;
