@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import functools
 import os
+import signal
 import sys
 import time
 
@@ -145,6 +146,8 @@ class Benchmark:
 
     def read_slowly(self) -> None:
         progress("reading all rows slowly")
+        self.node.stop(0, signal.SIGTERM)  # memory that earlier work has freed would hide growth
+        self.node.start_all()
         pid = self.node.processes[0].pid
         with self.ours.connect() as line:
             before = forget_peak(pid)
