@@ -170,7 +170,7 @@ static void run_fetch(struct sql_execution *x)
 
 static void run_move(struct sql_execution *x)
 {
-    struct sql_batch batch;
+    struct sql_batch batch = {0};
     run_fetch(x);
     while (x->next != NULL && next_rows(x->source, SQL_LIMIT_BATCH_ROWS, &batch)) {
         x->row_count += batch.row_count;

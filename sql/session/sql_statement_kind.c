@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/session/sql_statement_kind.h"
 
-#include <ctype.h>
-
 #include "sql/session/session_state.h"
 
 static const struct sql_statement_set *const sets[] = {
@@ -51,6 +49,13 @@ static const struct {
     {"import", "Use COPY FROM STDIN."},
 };
 
+static void to_upper_case(char *text)
+{
+    for (; *text != 0; text++) {
+        *text = (char)(*text >= 'a' && *text <= 'z' ? *text - 'a' + 'A' : *text);
+    }
+}
+
 static void refuse(struct sql_parser *p)
 {
     for (size_t i = 0; i < SQL_COUNT(unsupported); i++) {
@@ -63,9 +68,7 @@ static void refuse(struct sql_parser *p)
                    has_object ? sql_peek_second(p).text : "");
         char *what = sql_string(p->arena, buf_bytes(&name));
         buf_deinit(&name);
-        for (char *at = what; *at != 0; at++) {
-            *at = (char)toupper((uint8_t)*at);
-        }
+        to_upper_case(what);
         if (has_object && sql_peek_second(p).kind != SQL_TOKEN_WORD) {
             sql_advance(p);
             break;

@@ -129,10 +129,10 @@ static bool read_encoding(struct sql_context *c, const struct sql_variable_defin
     char letters[16] = "";
     for (size_t i = 0, size = 0; text[i] != 0 && size + 1 < sizeof letters; i++) {
         if (isalnum((uint8_t)text[i])) {
-            letters[size++] = (char)tolower((uint8_t)text[i]);
+            letters[size++] = text[i];
         }
     }
-    if (strcmp(letters, "utf8") == 0 || strcmp(letters, "unicode") == 0) {
+    if (strcasecmp(letters, "utf8") == 0 || strcasecmp(letters, "unicode") == 0) {
         return read_text(c, d, "UTF8", out);
     }
     return read_choice(c, d, text, out);

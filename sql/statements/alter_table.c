@@ -107,8 +107,11 @@ static void parse_action(struct sql_parser *p, struct action *a)
         a->retention_ms = sql_parse_period(p);
     } else if (p->token.kind != SQL_TOKEN_WORD) {
         sql_syntax_error(p);
-    } else if (!sql_accept(p, "set") || (a->text = sql_parse_ignored_clause(p)) == NULL) {
-        sql_unsupported(p, "this action of ALTER TABLE");
+    } else {
+        a->text = sql_accept(p, "set") ? sql_parse_ignored_clause(p) : NULL;
+        if (a->text == NULL) {
+            sql_unsupported(p, "this action of ALTER TABLE");
+        }
     }
 }
 
@@ -195,7 +198,7 @@ static struct table *try_action(struct sql_execution *x, const struct table *t,
         sql_notice_ignored(x, a->text);
         return NULL;
     }
-    if (a->field != NULL && a->field->precision > 0 && a->field->precision != t->precision) {
+    if (a->kind != RETAIN && a->field->precision > 0 && a->field->precision != t->precision) {
         sql_fail_at(x->context, a->field->position, "0A000",
                     "all times of a table have one precision, and \"%s\" has %u", t->name,
                     t->precision);

@@ -323,7 +323,7 @@ static bool read_time(struct sql_row_writer *w, struct bytes text, int64_t *out)
     unsigned hour = read_pair(at + 11);
     unsigned minute = read_pair(at + 14);
     unsigned second = read_pair(at + 17);
-    int64_t seconds = w->date_s + (hour * 3600) + (minute * 60) + second;
+    int64_t seconds = w->date_s + ((int64_t)hour * 3600) + ((int64_t)minute * 60) + second;
     int64_t nanos = 0;
     size_t i = TIME_TEXT_SIZE_MIN;
     if (i + 1 < text.size && at[i] == '.') {

@@ -179,14 +179,15 @@ static const char *const statements[] = {
     "SELECT host, rack, @b, @e FROM m WHERE @c GROUP BY 1, 2, 3 ORDER BY 3, 1, 2",
     "SELECT DISTINCT @k FROM m WHERE @c ORDER BY 1",
     "SELECT DISTINCT ON (host) host, time, x FROM m WHERE @c ORDER BY host, time @d, rack",
-    "SELECT host, rack, time, i FROM (SELECT *, row_number() OVER (PARTITION BY host, rack"
-    " ORDER BY time @d) n FROM m WHERE @c) q WHERE n @o 1 ORDER BY 1, 2, 3 @l",
-    "SELECT host, time, rack, lag(i) OVER (PARTITION BY host ORDER BY time, rack) FROM m WHERE @c"
-    " ORDER BY 1, 2, 3 @l",
-    "SELECT h, q.* FROM (VALUES ('a', 1), ('b', 7), (NULL, 0)) v (h, n), LATERAL (SELECT time, rack"
-    " FROM m WHERE host = h AND i @o n ORDER BY time DESC, rack @l) q ORDER BY 1, 2, 3",
-    "SELECT t, (SELECT count(*) FROM m WHERE time @o t) FROM (VALUES (@t::timestamptz),"
-    " (@t::timestamptz), (NULL)) v (t) ORDER BY 1",
+    ("SELECT host, rack, time, i FROM (SELECT *, row_number() OVER (PARTITION BY host, rack"
+     " ORDER BY time @d) n FROM m WHERE @c) q WHERE n @o 1 ORDER BY 1, 2, 3 @l"),
+    ("SELECT host, time, rack, lag(i) OVER (PARTITION BY host ORDER BY time, rack) FROM m WHERE @c"
+     " ORDER BY 1, 2, 3 @l"),
+    ("SELECT h, q.* FROM (VALUES ('a', 1), ('b', 7), (NULL, 0)) v (h, n), LATERAL (SELECT time, "
+     "rack"
+     " FROM m WHERE host = h AND i @o n ORDER BY time DESC, rack @l) q ORDER BY 1, 2, 3"),
+    ("SELECT t, (SELECT count(*) FROM m WHERE time @o t) FROM (VALUES (@t::timestamptz),"
+     " (@t::timestamptz), (NULL)) v (t) ORDER BY 1"),
 };
 
 /* Reads the shares in another order than the scan itself would. */

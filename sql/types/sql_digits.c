@@ -71,9 +71,10 @@ static uint64_t shortest_digits(double real, size_t *decimals)
         fives *= 5;
     }
     int shift = 54 - exponent - places;
-    wide value = (wide)((fraction | UINT64_C(1) << 52) * 4) * fives;
-    uint64_t low = (uint64_t)((value - (fraction == 0 ? fives : 2 * fives)) >> shift) + 1;
-    uint64_t high = (uint64_t)((value + (2 * fives) - 1) >> shift);
+    wide mantissa = fraction | UINT64_C(1) << 52;
+    wide value = mantissa * 4 * fives;
+    uint64_t low = (uint64_t)((value - (fraction == 0 ? fives : (wide)2 * fives)) >> shift) + 1;
+    uint64_t high = (uint64_t)((value + ((wide)2 * fives) - 1) >> shift);
     uint64_t digits = (uint64_t)(value >> shift);
     uint64_t unit = 1;
     for (; places > 0 && (low + 9) / 10 <= high / 10; places--) {

@@ -171,6 +171,7 @@ static bool next_groups(struct group_scan *g)
     }
     *range = (struct group_range){range->end, range->end, r->from, r->until};
     uint64_t most = RANGE_SIZE / buckets_item_size(r->aggregate_count);
+    CHECK(most > 0);
     uint64_t enough = count_enough(g);
     uint64_t work = 0;
     for (uint64_t count = 0;

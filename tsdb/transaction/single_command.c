@@ -198,6 +198,7 @@ static enum err_code add_step(struct joined *j, const struct catalog *catalog,
     if (code != ERR_OK) {
         return code;
     }
+    CHECK(w->table != NULL);
     if (j->table == NULL) {
         j->table = w->table;
         j->columns = mem_array(w->table->column_count, sizeof *j->columns);

@@ -4,6 +4,7 @@
 #include <float.h>
 #include <math.h>
 
+#include "base/check.h"
 #include "sql/functions/format/sql_template.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
@@ -95,6 +96,7 @@ static bool read_layout(struct sql_call *call, struct layout *l)
             continue;
         }
         int key = item.keyword->id;
+        CHECK(key >= 0);
         if ((l->keys & conflicts_of(key)) != 0) {
             return sql_fail(call->context, "42601",
                             "\"%s\" conflicts with an earlier part of the template",
@@ -274,10 +276,10 @@ static void put_scientific(struct sql_call *call, const struct layout *l, struct
     struct sql_arena *a = call->arena;
     const struct sql_numeric *x = call->types[0] > SQL_NUMERIC ? NULL : numeric_argument(call);
     if (x == NULL ? !isfinite(call->args[0].real) : x->kind != SQL_NUMERIC_FINITE) {
-        for (int i = 0; i < l->before + l->after + 6; i++) {
+        buf_put_u8(out, ' ');
+        for (int i = 1; i < l->before + l->after + 6; i++) {
             buf_put_u8(out, i == l->before + 1 ? '.' : '#');
         }
-        out->data[0] = ' ';
     } else if (x == NULL) {
         buf_printf(out, "% .*e", l->after, call->args[0].real);
     } else {
