@@ -155,7 +155,7 @@ static void lead(struct cluster *c, size_t node)
 static void expect_refused(enum err_code code, const struct err *e)
 {
     EXPECT_STR(err_name(code), err_name(ERR_STATE));
-    EXPECT_CONTAINS(e->text, "ts.wal.wal_level = 3");
+    EXPECT_CONTAINS(e->text, "to 3 first");
 }
 
 /* The way that docs/membership.md names: 1 -> 3 nodes and back, nothing stops. */

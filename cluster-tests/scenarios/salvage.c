@@ -186,7 +186,7 @@ TEST(salvage, a_copy_of_a_running_nodes_checkpoint_is_a_backup)
     cluster_close(c);
 }
 
-/* The commands of docs/backup.md, "Going back to before a mistake", but for rsync, which is
+/* The commands of docs/backup.md, "Point-in-time restore", but for rsync, which is
  * not everywhere: $1 client address, $2 DIR, $3 COPY, $4 NEWDIR. */
 static const char go_back[] =
     "PATH=" TEST_PROGRAM_DIR ":$PATH; here=$(dirname $3); cd $here; mkdir ARCHIVE SRC\n"

@@ -60,15 +60,15 @@ static const struct config_option options[] = {
      .help = "the address for HTTP (line protocol, metrics and probes), or off; if the default "
              "address is in use, the node runs without HTTP"},
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
-     .help = "the address for psql and PostgreSQL drivers, or off; if the default address is in "
-             "use, the node does not listen for them"},
+     .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql'; if "
+             "the default address is in use, the node does not listen on it"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "
              "directory is created"},
     {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
-     .help = "the initial WAL level of a standalone node, which the setting ts.wal.wal_level "
-             "changes later"},
+     .help = "the initial WAL level of a standalone node (byrl commits through the Raft log); the "
+             "setting ts.wal.wal_level changes it later"},
     {"recovery-mode", OPTION_CHOICE, FIELD(recovery_mode), .choices = wal_recovery_mode_names,
      .fallback_help = "the setting ts.wal.recovery_mode",
      .help = "how to recover a corrupt local WAL, for this start only"},

@@ -200,9 +200,8 @@ static void expect_refused(struct solo *s, const char *manifest)
 {
     EXPECT(s->stopped);
     EXPECT_INT(s->exit_code, 1);
-    EXPECT_STR(
-        s->reason,
-        "/data/tsdb contains checkpoints of another node; run 'tidemarkd salvage' to use them");
+    EXPECT_STR(s->reason, "/data/tsdb contains checkpoints of another node; run 'tidemarkd "
+                          "restore' or 'tidemarkd salvage'");
     EXPECT(fake_disk_has(s->disk, manifest));
 }
 

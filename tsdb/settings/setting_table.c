@@ -165,9 +165,11 @@ static const struct setting table[] = {
      .unit = "",
      .scope = "cluster",
      .restart = true,
-     .description = "What a node does at startup if its local WAL is corrupt. In the order of the "
-                    "choices: accept corruption only at the end, refuse to start, keep only what "
-                    "precedes the corruption, or skip the corrupt records."},
+     .description =
+         "What a node does at startup if its local WAL is corrupt. tolerate_corrupted_tail_records "
+         "accepts corruption only at the end. absolute_consistency refuses to start. "
+         "point_in_time_recovery keeps only what precedes the corruption. "
+         "skip_any_corrupted_records skips the corrupt records."},
     {.name = "ts.wal.wal_level",
      .type = SETTING_INT,
      .min = 0,

@@ -49,10 +49,10 @@ static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e
     enum err_code code = io_list(storage_io(s), storage_tsdb_dir(s), &names, &count, e);
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         if (strncmp(names[i].name, "checkpoint-", 11) == 0 && tsdb_name_is_valid(names[i].name)) {
-            code = err_set(
-                e, ERR_EXISTS,
-                "%s contains checkpoints of another node; run 'tidemarkd salvage' to use them",
-                storage_tsdb_dir(s));
+            code = err_set(e, ERR_EXISTS,
+                           "%s contains checkpoints of another node; run 'tidemarkd restore' or "
+                           "'tidemarkd salvage'",
+                           storage_tsdb_dir(s));
         }
     }
     mem_free(names);
