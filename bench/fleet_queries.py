@@ -63,7 +63,7 @@ def questions(hosts, seconds, chance):
     yield Question("last point of each host", {"newest": True},
                    "SELECT * FROM cpu GROUP BY hostname ORDER BY time DESC LIMIT 1", FIGURES)
     between, when = stretch(hour)
-    yield Question("1 host, 1 h, most of each minute",
+    yield Question("1 host, 1 h, maximum per minute",
                    {**between, "aggregates": aggregate("MAX"), "bucket": {"width": MINUTE * SECOND},
                     "tags": [{"tag": "hostname", "any_of": [host.encode()]}]},
                    f"SELECT max(usage_user) FROM cpu WHERE hostname = '{host}' AND {when} "
@@ -80,7 +80,7 @@ def questions(hosts, seconds, chance):
                                           "value": str(HIGH).encode()}]},
                    f"SELECT * FROM cpu WHERE usage_user > {HIGH}.0 AND {when}", FIGURES)
     last = stretch(hour)[0]["until"]
-    yield Question("most of each minute, the newest 5",
+    yield Question("maximum per minute, the newest 5",
                    {"has_until": True, "until": last, "aggregates": aggregate("MAX"),
                     "bucket": {"width": MINUTE * SECOND}, "order": "TIME_DESCENDING", "limit": 5},
                    f"SELECT max(usage_user) FROM cpu WHERE time < {last} "
