@@ -105,15 +105,20 @@ void buf_put_u64(struct buf *b, uint64_t v)
 
 void buf_put_varint(struct buf *b, uint64_t v)
 {
-    size_t size = 1;
-    for (uint64_t rest = v >> 7; rest != 0; rest >>= 7) {
-        size++;
+    enum { VARINT_SIZE_MAX = 10 };
+    if (b->capacity - b->size < VARINT_SIZE_MAX) { /* grows only if the value needs it */
+        size_t size = 1;
+        for (uint64_t rest = v >> 7; rest != 0; rest >>= 7) {
+            size++;
+        }
+        buf_reserve(b, size);
     }
-    uint8_t *at = buf_extend(b, size);
+    uint8_t *at = b->data + b->size;
     for (; v >= 0x80; v >>= 7) {
         *at++ = (uint8_t)(v | 0x80);
     }
     *at = (uint8_t)v;
+    b->size = (size_t)(at - b->data) + 1;
 }
 
 void buf_put_blob(struct buf *b, struct bytes bytes)

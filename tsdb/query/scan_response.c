@@ -24,18 +24,31 @@ static void put_head(struct buf *b, const struct scan_batch *batch)
     wire_put_uint(b, PB_SCAN_RESPONSE_INDEX, batch->index);
 }
 
+/* The tags are usually wanted in the order in which they are stored, so it tries the next one first. */
+static bool find_tag(struct bytes tags, struct cursor *next, uint32_t id, struct bytes *value)
+{
+    struct cursor after = *next;
+    uint32_t found = 0;
+    if (tags_next(&after, &found, value) && found == id) {
+        *next = after;
+        return true;
+    }
+    return tags_find(tags, id, value);
+}
+
 /* 'text' is scratch memory. */
 static void put_series(struct buf *b, const struct scan_batch *batch, struct bytes tags,
                        struct buf *text)
 {
     uint8_t nulls[(LIMIT_TAGS_MAX + 7) / 8] = {0};
     bool any_null = false;
+    struct cursor next = cursor_of(tags);
     size_t mark = wire_begin(b, PB_SCAN_RESPONSE_SERIES);
     for (size_t i = 0; i < batch->tag_count; i++) {
         const struct tag *tag = tag_at(batch, i);
         struct bytes value;
         buf_reset(text);
-        if (tags_find(tags, tag->id, &value)) {
+        if (find_tag(tags, &next, tag->id, &value)) {
             bool good = value_print_tag(tag->type, value, text);
             CHECK(good);
         } else {
