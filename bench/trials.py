@@ -108,7 +108,7 @@ def fleet_trial(programs: str, inputs: str, quick: bool) -> Trial:
             figures["on disk, before compaction", "bytes/value"] = stored / values
         with started(programs, folder, 3) as cluster:
             figures[f"line protocol, {fleet.THREE}", "values/s"] = post_lines(cluster)
-        for name, count, queries in ((fleet.THREE, 3, 0), (fleet.ALONE, 1, 10)):
+        for name, count, queries in ((fleet.THREE, 3, 0), (fleet.ALONE, 1, 40)):
             with started(programs, folder, count) as cluster:
                 report = json.loads(output_of(cluster.command(
                     "--format=json", "--timeout=60s", "bench", "--keep", f"--queries={queries}",
