@@ -127,21 +127,26 @@ static enum err_code apply_open_session(struct run *r, struct err *e)
 }
 
 /* The settings after a log.v1.SetSetting. */
-static enum err_code change_setting(const struct settings *s, struct bytes request, uint64_t index,
+static enum err_code change_setting(const struct version *v, struct bytes request, uint64_t index,
                                     struct settings **out, struct err *e)
 {
     *out = NULL;
     struct setting_change c;
+    size_t i = 0;
     enum err_code code = settings_read_change(request, &c, e);
-    return code == ERR_OK ? settings_change(s, c.name, c.reset ? NULL : &c.value, index, out, e)
-                          : code;
+    if (code == ERR_OK) {
+        code = settings_find_at(c.name, catalog_cluster_version(v->catalog), &i, e);
+    }
+    return code == ERR_OK
+               ? settings_change(v->settings, c.name, c.reset ? NULL : &c.value, index, out, e)
+               : code;
 }
 
 static enum err_code apply_set_setting(struct run *r, struct err *e)
 {
     struct settings *changed = NULL;
-    enum err_code code = change_setting(r->db->versions.current->settings, r->command->body,
-                                        r->result->index, &changed, e);
+    enum err_code code =
+        change_setting(r->db->versions.current, r->command->body, r->result->index, &changed, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -574,7 +579,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
     case COMMAND_TRANSACTION:
         return transaction_validate(v, command->body, load, e);
     case COMMAND_SET_SETTING:
-        code = change_setting(v->settings, command->body, 1, &settings, e);
+        code = change_setting(v, command->body, 1, &settings, e);
         settings_unref(settings);
         return code;
     case COMMAND_CREATE_DATABASE:

@@ -34,9 +34,10 @@ static enum err_code malformed(struct err *e)
     return err_set(e, ERR_INVALID, "the request is malformed");
 }
 
-static enum err_code list_settings(const struct settings *s, struct bytes request,
+static enum err_code list_settings(const struct version *v, struct bytes request,
                                    struct buf *answer, struct err *e)
 {
+    const struct settings *s = v->settings;
     struct bytes pattern = {0};
     bool changed_only = false;
     struct cursor c = cursor_of(request);
@@ -56,7 +57,8 @@ static enum err_code list_settings(const struct settings *s, struct bytes reques
         bool named =
             name.size >= pattern.size && bytes_equal(bytes_of(name.data, pattern.size), pattern);
         bool changed = strcmp(settings_text(s, i), settings_at(i)->initial) != 0;
-        if (named && (changed || !changed_only)) {
+        bool exists = settings_exists_at(settings_at(i), catalog_cluster_version(v->catalog));
+        if (exists && named && (changed || !changed_only)) {
             size_t mark = wire_begin(answer, PB_LIST_SETTINGS_RESPONSE_SETTINGS);
             put_setting(s, i, answer);
             wire_end(answer, mark);
@@ -65,7 +67,7 @@ static enum err_code list_settings(const struct settings *s, struct bytes reques
     return ERR_OK;
 }
 
-static enum err_code get_setting(const struct settings *s, struct bytes request, struct buf *answer,
+static enum err_code get_setting(const struct version *v, struct bytes request, struct buf *answer,
                                  struct err *e)
 {
     struct bytes name = {0};
@@ -80,9 +82,9 @@ static enum err_code get_setting(const struct settings *s, struct bytes request,
         return malformed(e);
     }
     size_t i = 0;
-    enum err_code code = settings_find(name, &i, e);
+    enum err_code code = settings_find_at(name, catalog_cluster_version(v->catalog), &i, e);
     if (code == ERR_OK) {
-        put_setting(s, i, answer);
+        put_setting(v->settings, i, answer);
     }
     return code;
 }
@@ -212,9 +214,9 @@ static enum err_code answer_in(const struct version *v, enum tsdb_question quest
 {
     switch (question) {
     case TSDB_LIST_SETTINGS:
-        return list_settings(v->settings, request, answer, e);
+        return list_settings(v, request, answer, e);
     case TSDB_GET_SETTING:
-        return get_setting(v->settings, request, answer, e);
+        return get_setting(v, request, answer, e);
     case TSDB_LIST_DATABASES:
         catalog_list_databases(v->catalog, answer);
         return ERR_OK;

@@ -414,7 +414,7 @@ static void done_set(struct member_request *r, const struct member_reply *reply)
 static void set(struct grpc_call *grpc, struct bytes message, struct service *s, bool reset)
 {
     char name[LIMIT_NAME_SIZE_MAX + 1] = "";
-    char value[LIMIT_ADDRESS_SIZE_MAX + 1] = "";
+    char value[SETTING_VALUE_SIZE] = "";
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {

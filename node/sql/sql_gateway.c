@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "node/sql/sql_node_figures.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
 
@@ -129,6 +130,43 @@ static void checkpoint(struct member *m, struct member_request *r)
     }
 }
 
+static void work_figures(struct job *job)
+{
+    struct sql_channel *c = job->context;
+    sql_node_figures_source(c->request->figures_kind)
+        ->on_lane(c->gateway->member, c->request->figures);
+}
+
+static void done_figures(struct job *job)
+{
+    struct sql_channel *c = job->context;
+    member_view_closed(c->gateway->member);
+    answer(c, ERR_OK, "");
+}
+
+/* A job counts as a view, so that no snapshot replaces the state or the logs under it. */
+static void read_figures(struct sql_channel *c)
+{
+    struct member *m = c->gateway->member;
+    const struct sql_figures_source *source = sql_node_figures_source(c->request->figures_kind);
+    if (source->on_lane != NULL && (member_tsdb(m) == NULL || !member_may_view(m))) {
+        answer(c, ERR_UNAVAILABLE, "this node is installing a snapshot from a peer");
+        return;
+    }
+    if (source->on_loop != NULL) {
+        source->on_loop(m, c->request->figures);
+    }
+    if (source->on_lane == NULL) {
+        answer(c, ERR_OK, "");
+        return;
+    }
+    member_view_opened(m);
+    set_state(c, CHANNEL_WORKING);
+    c->job = (struct job){
+        .lane = source->lane, .work = work_figures, .done = done_figures, .context = c};
+    member_host(m)->submit(member_host(m)->context, &c->job);
+}
+
 static void ask(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
@@ -157,6 +195,9 @@ static void ask(struct sql_channel *c)
     }
     case SQL_REQUEST_STATUS:
         c->gateway->cluster_status(c->gateway->owner, done_status, c);
+        break;
+    case SQL_REQUEST_FIGURES:
+        read_figures(c);
         break;
     }
 }

@@ -290,6 +290,13 @@ static enum err_code cluster_status(void *self, struct buf *answer, struct err *
     return repeat(self, &r, e);
 }
 
+static enum err_code read_figures(void *self, unsigned kind, void *figures, struct err *e)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_FIGURES, .figures_kind = kind, .figures = figures};
+    start_deadline(self);
+    return repeat(self, &r, e);
+}
+
 static int64_t now_ns(void *self)
 {
     return io_wall_us(((struct sql_node_backend *)self)->io) * 1000;
@@ -323,5 +330,6 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .set_setting = set_setting,
         .checkpoint = checkpoint,
         .cluster_status = cluster_status,
+        .figures = read_figures,
     };
 }

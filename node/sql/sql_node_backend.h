@@ -25,6 +25,7 @@ enum sql_request_kind {
     SQL_REQUEST_CHECKPOINT,   /* answered when the leader has one */
     SQL_REQUEST_CHECKPOINTED, /* ERR_UNAVAILABLE unless this node has one of 'index_min' */
     SQL_REQUEST_STATUS,
+    SQL_REQUEST_FIGURES, /* sql_node_figures.h */
 };
 
 /* One attempt. */
@@ -35,6 +36,8 @@ struct sql_request {
     struct command command;
     struct buf encoded; /* of a large command; the node may take it in place of a copy */
     struct buf *status;
+    unsigned figures_kind;
+    void *figures;
     bool (*gives_up)(void *caller); /* asked while there is no answer */
     void *caller;
 

@@ -8,6 +8,7 @@
 
 #include "base/suggestion.h"
 #include "sql/binder/binder.h"
+#include "sql/catalog/sql_class.h"
 
 enum { NO_MATCH = 1000000 };
 
@@ -263,6 +264,10 @@ struct sql_expr *sql_resolve(struct sql_binder *b, const char *name, struct sql_
 {
     struct candidate best = {.cost = NO_MATCH};
     const struct sql_function_set *set = NULL;
+    char spelling[SQL_LIMIT_NAME_SIZE + 1];
+    if (sql_postgres_spelling(name, spelling) && sql_function_named(spelling) != NULL) {
+        name = sql_function_named(spelling)->name;
+    }
     for (size_t i = 0; !sql_failed(b->context) && (set = sql_function_set_at(i)) != NULL; i++) {
         for (size_t j = 0; j < set->count; j++) {
             const struct sql_function *f = &set->functions[j];

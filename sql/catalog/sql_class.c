@@ -138,8 +138,18 @@ static const struct sql_virtual_table *find_virtual(const char *schema, const ch
     return NULL;
 }
 
-bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
-                       struct sql_class *out)
+bool sql_postgres_spelling(const char *name, char out[SQL_LIMIT_NAME_SIZE + 1])
+{
+    static const char prefix[] = "sys_";
+    if (strncmp(name, prefix, sizeof prefix - 1) != 0) {
+        return false;
+    }
+    (void)snprintf(out, SQL_LIMIT_NAME_SIZE + 1, "pg_%s", name + sizeof prefix - 1);
+    return true;
+}
+
+static bool find_as_spelled(const struct sql_context *c, struct sql_table_name name,
+                            struct sql_class *out)
 {
     const struct sql_virtual_table *v =
         find_virtual(name.schema != NULL ? name.schema : "pg_catalog", name.name);
@@ -160,6 +170,24 @@ bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
     CHECK(t != NULL);
     *out = of_table(c, t);
     return true;
+}
+
+/* A stored table comes first, because users may have named one sys_user. */
+bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
+                       struct sql_class *out)
+{
+    if (find_as_spelled(c, name, out)) {
+        return true;
+    }
+    char spelling[SQL_LIMIT_NAME_SIZE + 1];
+    bool in_catalog = name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0 ||
+                      strcmp(name.schema, "sys_catalog") == 0;
+    const char *table = sql_postgres_spelling(name.name, spelling) ? spelling : name.name;
+    const struct sql_virtual_table *v = in_catalog ? find_virtual("pg_catalog", table) : NULL;
+    if (v != NULL) {
+        *out = of_virtual(v);
+    }
+    return v != NULL;
 }
 
 bool sql_class_is_visible(const struct sql_class *k)

@@ -32,6 +32,8 @@ bool sql_class_next(struct sql_context *c, size_t *position, struct sql_class *o
 bool sql_class_next_stored(struct sql_context *c, size_t *position, struct sql_class *out);
 /* Also finds the tables of other databases, whose schema is then the database. */
 bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class *out);
+/* Turns KingbaseES's sys_NAME into pg_NAME. False: the name has no such prefix. */
+bool sql_postgres_spelling(const char *name, char out[SQL_LIMIT_NAME_SIZE + 1]);
 /* False, without an error: there is none. */
 bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
                        struct sql_class *out);

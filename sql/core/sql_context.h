@@ -27,6 +27,7 @@
 struct catalog;
 struct io;
 struct sql_activities;
+struct sql_backend;
 struct sql_context;
 struct time_zone;
 struct tsdb_view;
@@ -66,6 +67,8 @@ struct sql_setting_info {
 struct sql_settings {
     const char *database;
     const char *user;
+    const struct sql_backend
+        *backend; /* the node (session/sql_backend.h); NULL outside a session */
     struct sql_activities *activities; /* of all sessions of the node; may be NULL */
     int32_t process_id;                /* of the connection, as its client knows it */
     const struct time_zone *zone;      /* NULL: UTC */

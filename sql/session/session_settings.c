@@ -185,6 +185,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
 {
     s->settings = (struct sql_settings){.database = s->database,
                                         .user = s->user,
+                                        .backend = &s->backend,
                                         .activities = s->backend.activities,
                                         .process_id = s->backend.process_id,
                                         .io = s->backend.io,

@@ -47,6 +47,8 @@ struct sql_backend {
     enum err_code (*checkpoint)(void *self, struct err *e);
     /* Appends an encoded tidemark.v1.ClusterStatusResponse. */
     enum err_code (*cluster_status)(void *self, struct buf *answer, struct err *e);
+    /* Fills the struct that sql_figures.h names for 'kind', an enum sql_figures_kind. May be NULL. */
+    enum err_code (*figures)(void *self, unsigned kind, void *figures, struct err *e);
 };
 
 #endif

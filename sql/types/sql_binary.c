@@ -314,6 +314,9 @@ static int64_t input_integer(struct sql_context *c, enum sql_type type, struct c
     if (type == SQL_DATE) {
         return sql_date_make(c, (int32_t)bits + EPOCH_DAYS);
     }
+    if (type == SQL_LSN && value < 0) {
+        sql_fail(c, "22003", "pg_lsn out of range");
+    }
     if (type == SQL_TIME) {
         bool in_range = bits <= SQL_DAY / 1000 || sql_fail(c, "22008", "time out of range");
         return in_range ? value * 1000 : 0;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/lsn.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/types/sql_digits.h"
 #include "sql/types/sql_json.h"
@@ -263,6 +264,16 @@ static bool input_array(struct sql_arena *a, enum sql_type type, struct bytes te
     return input_items(a, text, separator, array);
 }
 
+static bool input_lsn(struct sql_context *c, struct bytes text, int64_t *out)
+{
+    uint64_t index = 0;
+    if (!lsn_parse(text, &index)) {
+        return invalid(c, SQL_LSN, text);
+    }
+    *out = (int64_t)index;
+    return index <= INT64_MAX || out_of_range(c, SQL_LSN, text);
+}
+
 static bool is_object_name(enum sql_type type)
 {
     return type >= SQL_REGCLASS && type <= SQL_REGROLE;
@@ -285,6 +296,9 @@ bool sql_input(struct sql_arena *a, enum sql_type type, struct bytes text, union
     }
     if (type == SQL_BOOL) {
         return input_bool(c, text, &out->integer);
+    }
+    if (type == SQL_LSN) {
+        return input_lsn(c, text, &out->integer);
     }
     if (type == SQL_NUMERIC) {
         out->numeric = sql_numeric_parse(a, text);
@@ -411,6 +425,9 @@ void sql_format(const struct sql_context *c, enum sql_type type, union sql_value
         sql_numeric_print(value.numeric, out);
     } else if (type == SQL_INTERVAL) {
         sql_interval_print(c, value.interval, out);
+    } else if (type == SQL_LSN) {
+        char text[LSN_TEXT_SIZE];
+        buf_put_bytes(out, bytes_str(lsn_print((uint64_t)value.integer, text)));
     } else if (type == SQL_BOOL) {
         buf_put_u8(out, value.integer != 0 ? 't' : 'f');
     } else if (type >= SQL_DATE && type <= SQL_TIME) {

@@ -44,6 +44,7 @@ static const struct type_entry types[SQL_TYPE_END] = {
     [SQL_REGNAMESPACE] = TYPE("regnamespace", "regnamespace", 4089, 4090, 4, 'N', SQL_AS_INTEGER),
     [SQL_REGPROC] = TYPE("regproc", "regproc", 24, 1008, 4, 'N', SQL_AS_INTEGER),
     [SQL_REGROLE] = TYPE("regrole", "regrole", 4096, 4097, 4, 'N', SQL_AS_INTEGER),
+    [SQL_LSN] = TYPE("pg_lsn", "pg_lsn", 3220, 3221, 8, 'U', SQL_AS_INTEGER),
     [SQL_JSON] = TYPE("json", "json", 114, 199, -1, 'U', SQL_AS_TEXT),
     [SQL_VOID] = TYPE("void", "void", 2278, 0, 4, 'P', SQL_AS_TEXT),
     [SQL_INT2VECTOR] = TYPE("int2vector", "int2vector", 22, 1006, -1, 'A', SQL_AS_ARRAY),

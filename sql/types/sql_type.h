@@ -3,7 +3,7 @@
  *
  * A value is one word. Its type says which member of the union holds it:
  *
- *   integer   bool (0, 1), int2, int4, int8, oid and the reg types; date, time, timestamp and
+ *   integer   bool (0, 1), int2, int4, int8, pg_lsn, oid and the reg types; date, time, timestamp and
  *             timestamptz as sql_time.h describes them
  *   real      float8; float4, widened exactly
  *   text      text, varchar, bpchar, name, "char", json (all UTF-8), bytea, unknown, void
@@ -43,6 +43,7 @@ enum sql_type {
     SQL_REGNAMESPACE,
     SQL_REGPROC,
     SQL_REGROLE,
+    SQL_LSN, /* pg_lsn: the index of a log entry (base/lsn.h) */
     SQL_JSON,
     SQL_VOID,
     SQL_INT2VECTOR, /* an array that starts at 0 and is printed with blanks */

@@ -16,6 +16,34 @@ enum { KIB = 1024, FRACTION_ONE = 1000 };
 
 /* Sorted by name (checked by a test). */
 static const struct setting table[] = {
+    {.name = "archive_command",
+     .type = SETTING_TEXT,
+     .initial = "",
+     .unit = "",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "The shell command that stores one file of the archive. %p is the file's path, and %f is "
+         "its name. A node runs it only if it was started with --allow-archive-command."},
+    {.name = "archive_mode",
+     .type = SETTING_ENUM,
+     .choices = "off|on",
+     .initial = "off",
+     .unit = "",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "Whether the committed log is archived, for a restore to a point in time."},
+    {.name = "archive_timeout",
+     .type = SETTING_DURATION,
+     .min = 0,
+     .max = 365 * DAY,
+     .initial = "0ms",
+     .unit = "ms",
+     .postgres_unit = "s",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "How long a change may wait before its archive file is completed. 0 means no limit."},
     {.name = "checkpoint_completion_target",
      .type = SETTING_FRACTION,
      .min = 0,
@@ -32,6 +60,7 @@ static const struct setting table[] = {
      .max = 16 * TIB,
      .initial = "256MiB",
      .unit = "bytes",
+     .postgres_unit = "MB",
      .scope = "cluster",
      .description = "The most Raft log that is retained for slow or absent replicas, in complete "
                     "segments and in addition to the last 1,024 entries. A replica that needs more "
@@ -42,17 +71,29 @@ static const struct setting table[] = {
      .max = 16 * TIB,
      .initial = "1GiB",
      .unit = "bytes",
+     .postgres_unit = "MB",
      .scope = "cluster",
      .description =
          "How much the log may grow between two checkpoints. If the log grows quickly, a "
          "checkpoint starts ahead of schedule. It starts early enough to finish, at the pace set "
          "by checkpoint_completion_target, by the time the log has grown by this amount."},
+    {.name = "max_wal_senders",
+     .type = SETTING_INT,
+     .min = 0,
+     .max = 262143,
+     .initial = "10",
+     .unit = "streams",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "How many change streams a node serves at the same time. It never limits Raft peers."},
     {.name = "min_wal_size",
      .type = SETTING_BYTES,
      .min = 8 * MIB,
      .max = 16 * TIB,
      .initial = "80MiB",
      .unit = "bytes",
+     .postgres_unit = "MB",
      .scope = "cluster",
      .description = "Segments that a checkpoint frees are kept for reuse while the log is smaller "
                     "than this. The rest are deleted. It must not exceed max_wal_size."},
@@ -188,6 +229,7 @@ static const struct setting table[] = {
      .max = 16 * MIB,
      .initial = "1MiB",
      .unit = "bytes",
+     .postgres_unit = "8kB",
      .scope = "cluster",
      .description = "The maximum size of the records that are batched into one log write. A larger "
                     "record is written alone. The status counts how often the buffer was full."},
@@ -209,6 +251,17 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description =
          "How many old segments of the Raft log are retained even if no replica needs them."},
+    {.name = "wal_level",
+     .type = SETTING_ENUM,
+     .choices = "minimal|replica|logical",
+     .initial = "replica",
+     .unit = "",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "What the log may be used for besides recovery and Raft. minimal allows nothing else, "
+         "replica allows the archive, and logical also allows the change stream. It never limits "
+         "Raft peers, and it is not the same setting as ts.wal.wal_level."},
     {.name = "wal_sync_method",
      .type = SETTING_ENUM,
      .choices = "fdatasync|fsync|open_datasync|open_sync",

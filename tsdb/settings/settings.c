@@ -10,10 +10,18 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
+#include "base/utf8.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 
-enum { NAME_SIZE_MAX = 64, KIB = 1024, FRACTION_ONE = 1000, FRACTION_DIGITS = 3 };
+enum {
+    NAME_SIZE_MAX = 64,
+    SHOWN_SIZE_MAX = 64,
+    KIB = 1024,
+    FRACTION_ONE = 1000,
+    FRACTION_DIGITS = 3
+};
 
 #define MIB (INT64_C(1024) * KIB)
 #define GIB (INT64_C(1024) * MIB)
@@ -54,6 +62,8 @@ const char *settings_type_name(enum setting_type type)
         return "fraction";
     case SETTING_ENUM:
         return "enum";
+    case SETTING_TEXT:
+        return "text";
     }
     PANIC("setting type %d", (int)type);
 }
@@ -126,6 +136,22 @@ enum err_code settings_find(struct bytes name, size_t *i, struct err *e)
                    (const char *)name.data, meant);
 }
 
+bool settings_exists_at(const struct setting *s, uint32_t cluster_version)
+{
+    return !s->needs_version_2 || cluster_version >= CLUSTER_VERSION_2;
+}
+
+enum err_code settings_find_at(struct bytes name, uint32_t cluster_version, size_t *i,
+                               struct err *e)
+{
+    enum err_code code = settings_find(name, i, e);
+    if (code == ERR_OK && !settings_exists_at(settings_at(*i), cluster_version)) {
+        return cluster_version_refuse(e, ERR_NOT_FOUND, CLUSTER_VERSION_2, "the setting %s",
+                                      settings_at(*i)->name);
+    }
+    return code;
+}
+
 /* --- numbers with units --- */
 
 struct unit {
@@ -181,6 +207,9 @@ void settings_range(const struct setting *s, char dst[SETTING_RANGE_SIZE])
     switch (s->type) {
     case SETTING_BOOL:
         (void)snprintf(dst, SETTING_RANGE_SIZE, "on | off");
+        return;
+    case SETTING_TEXT:
+        (void)snprintf(dst, SETTING_RANGE_SIZE, "up to %d bytes", SETTING_VALUE_SIZE - 1);
         return;
     case SETTING_INT:
     case SETTING_DURATION:
@@ -352,6 +381,22 @@ static struct bytes trim(struct bytes text)
     return text;
 }
 
+static bool parse_text(struct bytes text, char *canonical, int64_t *number)
+{
+    if (text.size >= SETTING_VALUE_SIZE || !utf8_is_valid(text)) {
+        return false;
+    }
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] < ' ' || text.data[i] == 0x7f) {
+            return false;
+        }
+        canonical[i] = (char)text.data[i];
+    }
+    canonical[text.size] = '\0';
+    *number = (int64_t)text.size;
+    return true;
+}
+
 static bool parse_typed(const struct setting *s, struct bytes text, char *canonical,
                         int64_t *number)
 {
@@ -365,6 +410,8 @@ static bool parse_typed(const struct setting *s, struct bytes text, char *canoni
         return parse_with_units(text, bytes_units, number);
     case SETTING_FRACTION:
         return parse_fraction(text, number);
+    case SETTING_TEXT:
+        return parse_text(text, canonical, number);
     case SETTING_BOOL:
         (void)snprintf(canonical, SETTING_VALUE_SIZE, "%s",
                        parse_bool(text, number) && *number != 0 ? "on" : "off");
@@ -395,6 +442,8 @@ static const char *how_written(enum setting_type type)
         return "is not a number such as 0, 0.5 or 0.125";
     case SETTING_ENUM:
         return "is not one of the choices";
+    case SETTING_TEXT:
+        return "is too long, or is not one line of UTF-8";
     }
     PANIC("setting type %d", (int)type);
 }
@@ -404,14 +453,14 @@ enum err_code settings_parse(const struct setting *s, struct bytes text,
 {
     char range[SETTING_RANGE_SIZE];
     settings_range(s, range);
-    text = trim(text);
-    int shown = (int)(text.size < SETTING_VALUE_SIZE ? text.size : SETTING_VALUE_SIZE);
+    text = s->type == SETTING_TEXT ? text : trim(text);
+    int shown = (int)(text.size < SHOWN_SIZE_MAX ? text.size : SHOWN_SIZE_MAX);
     const char *start = text.size > 0 ? (const char *)text.data : "";
     if (!parse_typed(s, text, canonical, number)) {
         return err_set(e, ERR_INVALID, "%s: \"%.*s\" %s (%s)", s->name, shown, start,
                        how_written(s->type), range);
     }
-    if (s->type == SETTING_BOOL || s->type == SETTING_ENUM) {
+    if (s->type == SETTING_BOOL || s->type == SETTING_ENUM || s->type == SETTING_TEXT) {
         return ERR_OK;
     }
     if (*number < s->min || *number > s->max) {
@@ -481,12 +530,22 @@ uint64_t settings_changed(const struct settings *s, size_t i)
     return s->values[i].changed_index;
 }
 
-int64_t settings_value(const struct settings *s, const char *name)
+static const struct value *value_of(const struct settings *s, const char *name)
 {
     size_t i = 0;
     enum err_code code = settings_find(bytes_str(name), &i, NULL);
     CHECK(code == ERR_OK);
-    return s->values[i].number;
+    return &s->values[i];
+}
+
+int64_t settings_value(const struct settings *s, const char *name)
+{
+    return value_of(s, name)->number;
+}
+
+const char *settings_value_text(const struct settings *s, const char *name)
+{
+    return value_of(s, name)->text;
 }
 
 /* What must hold between settings, whichever of them is changed. */
@@ -502,6 +561,10 @@ static enum err_code check_relations(const struct settings *s, struct err *e)
     }
     if (settings_value(s, "min_wal_size") > settings_value(s, "max_wal_size")) {
         return err_set(e, ERR_RANGE, "min_wal_size must be at most max_wal_size");
+    }
+    if (settings_value(s, "archive_mode") != 0 &&
+        settings_value(s, "wal_level") == SETTING_WAL_MINIMAL) {
+        return err_set(e, ERR_RANGE, "archive_mode = on needs wal_level replica or logical");
     }
     return ERR_OK;
 }

@@ -12,6 +12,7 @@
  *   bytes     65536, 64KiB, 1GiB                 likewise: 64KiB
  *   fraction  0.5, 0.50, 1                       at most three decimals: 0.5
  *   enum      one of its words, in any case      the word
+ *   text      UTF-8 without control characters   as it was given
  *
  * A struct settings is immutable. A change creates a new one, and the old one stays valid for
  * its readers. Any thread. */
@@ -32,21 +33,28 @@ enum setting_type {
     SETTING_BYTES,
     SETTING_FRACTION, /* thousandths */
     SETTING_ENUM,
+    SETTING_TEXT,
 };
 
-enum { SETTING_VALUE_SIZE = 64, SETTING_RANGE_SIZE = 160 };
+enum { SETTING_VALUE_SIZE = 1024, SETTING_RANGE_SIZE = 160 };
 
 struct setting {
     const char *name;
     enum setting_type type;
-    int64_t min, max;    /* INT, DURATION, BYTES, FRACTION; both included */
-    const char *choices; /* ENUM: "auto|manual" */
-    const char *initial; /* the default, canonical */
-    const char *unit;    /* "", "ms", "rows", ... */
-    const char *scope;   /* "cluster": one value for all nodes */
-    bool restart;        /* takes effect only after a restart */
+    int64_t min, max;     /* INT, DURATION, BYTES, FRACTION; both included */
+    const char *choices;  /* ENUM: "auto|manual" */
+    const char *initial;  /* the default, canonical */
+    const char *unit;     /* "", "ms", "rows", ... */
+    const char *scope;    /* "cluster": one value for all nodes */
+    bool restart;         /* takes effect only after a restart */
+    bool needs_version_2; /* release 0.1.0 does not have it */
+    /* DURATION, BYTES: the unit in which PostgreSQL counts it, such as "s" or "MB". NULL: "ms" or "B". */
+    const char *postgres_unit;
     const char *description;
 };
+
+/* The values of the setting wal_level. */
+enum setting_wal_level { SETTING_WAL_MINIMAL, SETTING_WAL_REPLICA, SETTING_WAL_LOGICAL };
 
 /* --- the table --- */
 
@@ -54,6 +62,11 @@ size_t settings_count(void);
 const struct setting *settings_at(size_t i); /* sorted by name */
 /* ERR_NOT_FOUND, with a name that may have been meant. */
 MUST_CHECK enum err_code settings_find(struct bytes name, size_t *i, struct err *e);
+/* Whether a cluster of that version has the setting. */
+bool settings_exists_at(const struct setting *s, uint32_t cluster_version);
+/* As settings_find(), and ERR_NOT_FOUND for a setting that needs a higher cluster version. */
+MUST_CHECK enum err_code settings_find_at(struct bytes name, uint32_t cluster_version, size_t *i,
+                                          struct err *e);
 const char *settings_type_name(enum setting_type type);
 /* What values are allowed, for people: "0..3", "auto | manual". */
 void settings_range(const struct setting *s, char dst[SETTING_RANGE_SIZE]);
@@ -93,6 +106,7 @@ int64_t settings_number(const struct settings *s, size_t i);   /* ENUM: place am
 uint64_t settings_changed(const struct settings *s, size_t i); /* index; 0: never */
 /* By name, which must be in the table. */
 int64_t settings_value(const struct settings *s, const char *name);
+const char *settings_value_text(const struct settings *s, const char *name); /* borrows from 's' */
 
 /* Only what differs from the defaults or was ever changed:
  *   count varint | (name str | value str | changed_index varint) ... */

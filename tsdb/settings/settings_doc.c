@@ -32,7 +32,10 @@ void settings_doc(struct buf *out)
         for (const char *c = range; *c != '\0'; c++) {
             buf_printf(out, *c == '|' ? "\\%c" : "%c", *c);
         }
-        buf_printf(out, "` | `%s` | %s | %s |\n", s->initial, s->scope,
-                   s->restart ? "after a restart" : "at once");
+        buf_printf(out, "` | `%s` | %s | %s |\n", s->initial[0] != '\0' ? s->initial : "''",
+                   s->scope, s->restart ? "after a restart" : "at once");
+        if (s->needs_version_2) {
+            buf_printf(out, "\nIt needs [cluster version](../upgrading.md) 2.\n");
+        }
     }
 }

@@ -25,9 +25,13 @@ TEST(ask, all_settings_are_listed_with_what_is_known_of_them)
     struct fixture f = fixture_open(true);
     EXPECT_OK(set_setting(&f, "ts.wal.checkpoint_interval", "90s"));
     Tidemark__V1__ListSettingsResponse *r = list(&f, "", false);
-    REQUIRE_UINT(r->n_settings, settings_count());
-    for (size_t i = 0; i < r->n_settings; i++) {
-        const Tidemark__V1__Setting *s = r->settings[i];
+    size_t listed = 0;
+    for (size_t i = 0; i < settings_count(); i++) {
+        if (!settings_exists_at(settings_at(i), tsdb_cluster_version(f.db))) {
+            continue;
+        }
+        REQUIRE(listed < r->n_settings);
+        const Tidemark__V1__Setting *s = r->settings[listed++];
         EXPECT_STR(s->name, settings_at(i)->name);
         EXPECT_STR(s->default_value, settings_at(i)->initial);
         EXPECT(strlen(s->description) > 20);
@@ -38,6 +42,7 @@ TEST(ask, all_settings_are_listed_with_what_is_known_of_them)
         EXPECT_UINT(s->changed_index, changed ? f.index : 0);
         EXPECT(s->restart == settings_at(i)->restart);
     }
+    EXPECT_UINT(r->n_settings, listed);
     tidemark__v1__list_settings_response__free_unpacked(r, NULL);
     fixture_close(&f);
 }

@@ -116,8 +116,8 @@ TEST(settings, an_unknown_name_is_answered_with_what_may_have_been_meant)
     struct err e;
     EXPECT_ERR(settings_find(bytes_str("ts.wal.wal_levle"), &i, &e), ERR_NOT_FOUND);
     EXPECT_STR(e.text, "no setting \"ts.wal.wal_levle\"; did you mean \"ts.wal.wal_level\"?");
-    EXPECT_ERR(settings_find(bytes_str("wal_level"), &i, &e), ERR_NOT_FOUND);
-    EXPECT_CONTAINS(e.text, "did you mean \"ts.wal.wal_level\"?");
+    EXPECT_ERR(settings_find(bytes_str("recovery_mode"), &i, &e), ERR_NOT_FOUND);
+    EXPECT_CONTAINS(e.text, "did you mean \"ts.wal.recovery_mode\"?");
     EXPECT_ERR(settings_find(bytes_str("nothing.like.it"), &i, &e), ERR_NOT_FOUND);
     EXPECT_STR(e.text, "no setting \"nothing.like.it\"; list them to see all");
     EXPECT_ERR(settings_find(bytes_str(""), &i, &e), ERR_NOT_FOUND);
@@ -205,4 +205,43 @@ TEST(settings, what_a_newer_program_wrote_is_refused_not_forgotten)
     EXPECT_ERR(settings_decode(&c, &s, &e), ERR_UNSUPPORTED);
     EXPECT_CONTAINS(e.text, "a newer program wrote this: no setting \"a.later.setting\"");
     buf_deinit(&b);
+}
+
+TEST(settings, a_new_setting_is_unknown_at_cluster_version_1)
+{
+    size_t i = 0;
+    struct err e;
+    EXPECT_ERR(settings_find_at(bytes_str("wal_level"), 1, &i, &e), ERR_NOT_FOUND);
+    EXPECT_CONTAINS(e.text, "tidemark upgrade finalize");
+    EXPECT_OK(settings_find_at(bytes_str("wal_level"), 2, &i, &e));
+    size_t released = 0;
+    for (i = 0; i < settings_count(); i++) {
+        released += settings_exists_at(settings_at(i), 1) ? 1 : 0;
+    }
+    EXPECT_UINT(released, 22);
+}
+
+TEST(settings, a_text_is_one_line_that_is_kept_as_it_was_given)
+{
+    struct err e;
+    EXPECT_STR(parse("archive_command", " cp %p '/a b'/%f ", &e), " cp %p '/a b'/%f ");
+    EXPECT_STR(parse("archive_command", "a\nb", &e), err_name(ERR_INVALID));
+    EXPECT_STR(parse("archive_command", "\xff", &e), err_name(ERR_INVALID));
+    char text[SETTING_VALUE_SIZE + 1] = "";
+    memset(text, 'x', SETTING_VALUE_SIZE - 1);
+    EXPECT_STR(parse("archive_command", text, &e), text);
+    text[SETTING_VALUE_SIZE - 1] = 'x';
+    EXPECT_STR(parse("archive_command", text, &e), err_name(ERR_INVALID));
+}
+
+TEST(settings, the_archive_and_the_minimal_level_exclude_each_other)
+{
+    struct err e;
+    struct settings *s = settings_new();
+    EXPECT_STR(change(&s, "archive_mode", "on", &e), err_name(ERR_OK));
+    EXPECT_STR(change(&s, "wal_level", "minimal", &e), err_name(ERR_RANGE));
+    EXPECT_STR(change(&s, "archive_mode", NULL, &e), err_name(ERR_OK));
+    EXPECT_STR(change(&s, "wal_level", "minimal", &e), err_name(ERR_OK));
+    EXPECT_STR(change(&s, "archive_mode", "on", &e), err_name(ERR_RANGE));
+    settings_unref(s);
 }
