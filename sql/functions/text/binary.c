@@ -2,9 +2,8 @@
 /* Functions of bytea: encodings, digests, and single bytes and bits. */
 #include <ctype.h>
 #include <inttypes.h>
-#include <md5.h>
-#include <sha2.h>
 
+#include "base/openssl.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
 #include "sql/types/sql_binary.h"
@@ -153,32 +152,36 @@ static bool convert(struct sql_call *call)
     return sql_return_buf(call, &out);
 }
 
+/* Fails where the system's configuration of OpenSSL disables the algorithm. */
+static bool digest_argument(struct sql_call *call, const EVP_MD *algorithm, uint8_t *digest)
+{
+    struct bytes data = sql_text_arg(call, 0);
+    return EVP_Digest(data.data, data.size, digest, NULL, algorithm, NULL) == 1 ||
+           sql_fail(call->context, "0A000",
+                    "this digest is disabled in the configuration of OpenSSL");
+}
+
 static bool md5(struct sql_call *call)
 {
-    char digest[MD5_DIGEST_STRING_LENGTH];
-    struct bytes data = sql_text_arg(call, 0);
-    return sql_return_text(call, bytes_str(MD5Data(data.data, data.size, digest)));
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    if (!digest_argument(call, EVP_md5(), digest)) {
+        return false;
+    }
+    struct buf out = {0};
+    put_hex(bytes_of(digest, (size_t)EVP_MD_get_size(EVP_md5())), &out);
+    return sql_return_buf(call, &out);
 }
 
 /* 'variant' is the size of the digest. */
 static bool sha(struct sql_call *call)
 {
-    struct bytes data = sql_text_arg(call, 0);
     size_t size = (size_t)call->function->variant;
-    uint8_t digest[SHA512_DIGEST_LENGTH];
-    SHA2_CTX state;
-    if (size == SHA256_DIGEST_LENGTH) {
-        SHA256Init(&state);
-        SHA256Update(&state, data.data, data.size);
-        SHA256Final(digest, &state);
-    } else if (size == SHA384_DIGEST_LENGTH) {
-        SHA384Init(&state);
-        SHA384Update(&state, data.data, data.size);
-        SHA384Final(digest, &state);
-    } else {
-        SHA512Init(&state);
-        SHA512Update(&state, data.data, data.size);
-        SHA512Final(digest, &state);
+    const EVP_MD *algorithm = size == SHA256_DIGEST_LENGTH   ? EVP_sha256()
+                              : size == SHA384_DIGEST_LENGTH ? EVP_sha384()
+                                                             : EVP_sha512();
+    uint8_t digest[EVP_MAX_MD_SIZE];
+    if (!digest_argument(call, algorithm, digest)) {
+        return false;
     }
     return sql_return_text(call, bytes_of(digest, size));
 }
