@@ -65,6 +65,16 @@ static const struct setting table[] = {
      .description = "The most Raft log that is retained for slow or absent replicas, in complete "
                     "segments and in addition to the last 1,024 entries. A replica that needs more "
                     "installs a snapshot. 0 retains nothing for replicas."},
+    {.name = "max_wal_senders",
+     .type = SETTING_INT,
+     .min = 0,
+     .max = 262143,
+     .initial = "10",
+     .unit = "streams",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "How many change streams a node serves at the same time. It never limits Raft peers."},
     {.name = "max_wal_size",
      .type = SETTING_BYTES,
      .min = 32 * MIB,
@@ -77,16 +87,6 @@ static const struct setting table[] = {
          "How much the log may grow between two checkpoints. If the log grows quickly, a "
          "checkpoint starts ahead of schedule. It starts early enough to finish, at the pace set "
          "by checkpoint_completion_target, by the time the log has grown by this amount."},
-    {.name = "max_wal_senders",
-     .type = SETTING_INT,
-     .min = 0,
-     .max = 262143,
-     .initial = "10",
-     .unit = "streams",
-     .scope = "cluster",
-     .needs_version_2 = true,
-     .description =
-         "How many change streams a node serves at the same time. It never limits Raft peers."},
     {.name = "min_wal_size",
      .type = SETTING_BYTES,
      .min = 8 * MIB,
