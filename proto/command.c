@@ -15,7 +15,16 @@ void command_put(struct buf *entry, const struct command *command)
     buf_put_blob(entry, command->body);
 }
 
-enum err_code command_next(struct cursor *entry, struct command *out, struct err *e)
+enum { COMMIT_TIME_MARK = 0xff };
+
+_Static_assert((int)COMMAND_KIND_COUNT <= (int)COMMIT_TIME_MARK, "no command starts with the mark");
+
+static bool is_commit_time(const struct cursor *rest)
+{
+    return rest->size == COMMIT_TIME_SIZE && rest->data[0] == COMMIT_TIME_MARK;
+}
+
+static enum err_code read_command(struct cursor *entry, struct command *out, struct err *e)
 {
     uint8_t kind = cursor_u8(entry);
     out->session = cursor_varint(entry);
@@ -30,6 +39,35 @@ enum err_code command_next(struct cursor *entry, struct command *out, struct err
     }
     out->kind = (enum command_kind)kind;
     return ERR_OK;
+}
+
+enum err_code command_next(struct cursor *entry, struct command *out, struct err *e)
+{
+    enum err_code code = read_command(entry, out, e);
+    if (code == ERR_OK && is_commit_time(entry)) {
+        (void)cursor_take(entry, COMMIT_TIME_SIZE);
+    }
+    return code;
+}
+
+void commit_time_write(uint8_t *dst, uint64_t time_us)
+{
+    CHECK(time_us != 0);
+    dst[0] = COMMIT_TIME_MARK;
+    bytes_put_u64(dst + 1, time_us);
+}
+
+uint64_t commit_time_of_entry(struct bytes entry)
+{
+    /* The last bytes of a body can look like a time, so the commands are counted off. */
+    struct cursor c = cursor_of(entry);
+    struct command command;
+    while (c.size > 0 && read_command(&c, &command, NULL) == ERR_OK) {
+        if (is_commit_time(&c)) {
+            return bytes_get_u64(c.data + 1);
+        }
+    }
+    return 0;
 }
 
 static bool part_is_valid(const struct command_part *part)

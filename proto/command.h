@@ -2,8 +2,13 @@
 /* What stands in a log entry: commands, one behind the other, so that one
  * entry carries many requests.
  *
- *   entry payload:  command | command | ...
+ *   entry payload:  command | command | ... | commit time
  *   command:        kind u8 | session varint | sequence varint | open varint | size varint | body[size]
+ *   commit time:    0xff | microseconds since 1970 UTC, u64
+ *
+ * Entries have a commit time from cluster version 2 on. It is no command: command_next() skips it,
+ * and a command that is "alone in its entry" has it too. The times in a log never fall. A barrier
+ * or a configuration has no commands, and counts as committed at the time of the entry before it.
  *
  * The body is a protobuf message, for writes the very bytes that the client sent.
  *
@@ -59,6 +64,15 @@ struct command {
 void command_put(struct buf *entry, const struct command *command);
 /* The next command of an entry. ERR_CORRUPT: cut, or an unknown kind. */
 MUST_CHECK enum err_code command_next(struct cursor *entry, struct command *out, struct err *e);
+
+/* --- the commit time --- */
+
+enum { COMMIT_TIME_SIZE = 9 };
+
+/* Writes the last bytes of an entry. 'time_us' is not 0. */
+void commit_time_write(uint8_t *dst, uint64_t time_us);
+/* Of an entry's payload, packed or not. 0: it has none, or it is malformed. */
+uint64_t commit_time_of_entry(struct bytes entry);
 
 /* --- large commands --- */
 

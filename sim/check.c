@@ -255,6 +255,32 @@ static void check_copies(struct node *n)
     buf_deinit(&storage);
 }
 
+/* Whatever the clocks of the leaders said. */
+static void check_commit_times(struct node *n)
+{
+    struct wal *log = storage_wal(n->storage, STORAGE_RAFT);
+    if (log == NULL) {
+        return;
+    }
+    struct buf storage = {0};
+    uint64_t before_us = 0;
+    for (uint64_t index = wal_index_first(log); index <= wal_index_last(log); index++) {
+        struct wal_entry record;
+        size_t count = 0;
+        buf_reset(&storage);
+        if (wal_read(log, index, 1, 1, &storage, &record, &count, NULL) != ERR_OK || count == 0 ||
+            record.type != WAL_COMMAND) {
+            continue;
+        }
+        uint64_t time_us = commit_time_of_entry(record.payload);
+        if (time_us < before_us) {
+            world_fail(n->world, "%s: the commit time falls at entry %" PRIu64, n->name, index);
+        }
+        before_us = time_us;
+    }
+    buf_deinit(&storage);
+}
+
 static struct hash128 state_hash(struct node *n)
 {
     struct tsdb_view *view = tsdb_view_pin(member_tsdb(n->member));
@@ -294,6 +320,7 @@ void check_end(struct world *w)
     }
     for (size_t i = 0; i < w->node_count; i++) {
         check_copies(&w->nodes[i]);
+        check_commit_times(&w->nodes[i]);
     }
     struct hash128 first = state_hash(&w->nodes[0]);
     for (size_t i = 1; i < w->node_count; i++) {

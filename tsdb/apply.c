@@ -481,6 +481,17 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
     return c.bad ? (struct checkpoint_order){0} : order;
 }
 
+static void note_commit_time(struct tsdb *db, struct bytes entry)
+{
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_2) {
+        return;
+    }
+    uint64_t time_us = commit_time_of_entry(entry);
+    if (time_us > tsdb_commit_time_us(db)) {
+        atomic_store_explicit(&db->commit_time_us, time_us, memory_order_relaxed);
+    }
+}
+
 enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct bytes entry,
                          struct tsdb_results *results, struct err *e)
 {
@@ -494,6 +505,7 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     if (checkpoint && db->freeze != NULL) {
         return err_set(e, ERR_STATE, "the checkpoint before is still being written");
     }
+    note_commit_time(db, entry);
     if (code == ERR_OK && first.kind == COMMAND_PART) {
         code = apply_part(db, index, term, first.body, results, e);
     } else if (code == ERR_OK && first.kind == COMMAND_PACKED) {
@@ -509,6 +521,7 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     if (checkpoint) {
         (void)add_result(results, COMMAND_CHECKPOINT, index);
         struct checkpoint_order order = read_order(first.body);
+        sections_update(db); /* for the commit time */
         checkpoint_freeze(db, &order);
     }
     versions_reap(&db->versions);

@@ -12,6 +12,7 @@
 #include "tsdb/tsdb.h"
 #include "tsdb/version.h"
 
+struct archive_state;
 struct freeze;
 struct last_rows;
 struct merge;
@@ -31,12 +32,14 @@ struct tsdb {
     uint64_t configuration_index; /* 0: none */
     struct buf sections;          /* encoded (sections.h) */
     struct hash128 sections_hash;
+    struct archive_state *archive;
     _Atomic uint32_t cluster_version; /* that of the current catalog */
     _Atomic uint64_t cluster_version_index;
 
     _Atomic uint64_t applied_index;
     _Atomic uint64_t applied_term;
     _Atomic uint64_t checkpoint_index;
+    _Atomic uint64_t commit_time_us;
     uint64_t gaps_until; /* entries up to this index may follow one that is lost */
     uint64_t series_id_next;
     uint64_t series_count;          /* of all tables */

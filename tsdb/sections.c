@@ -27,13 +27,27 @@ static void decode_upgrade(struct tsdb *db, struct cursor *in)
     atomic_store(&db->cluster_version_index, cursor_varint(in));
 }
 
+static void encode_commit_time(const struct tsdb *db, struct buf *out)
+{
+    if (tsdb_commit_time_us(db) != 0) {
+        buf_put_varint(out, tsdb_commit_time_us(db));
+    }
+}
+
+static void decode_commit_time(struct tsdb *db, struct cursor *in)
+{
+    atomic_store(&db->commit_time_us, cursor_varint(in));
+}
+
 static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
+    [SECTION_COMMIT_TIME] = {"commit time", encode_commit_time, decode_commit_time},
 };
 
 void sections_update(struct tsdb *db)
 {
     struct buf body = {0};
+    struct buf hashed = {0};
     buf_reset(&db->sections);
     for (unsigned section = 1; section < SECTION_END; section++) {
         buf_reset(&body);
@@ -42,10 +56,16 @@ void sections_update(struct tsdb *db)
             buf_put_varint(&db->sections, section);
             buf_put_blob(&db->sections, buf_bytes(&body));
         }
+        /* Like the applied index, the commit time is a position in the log and not content. */
+        if (body.size > 0 && section != SECTION_COMMIT_TIME) {
+            buf_put_varint(&hashed, section);
+            buf_put_blob(&hashed, buf_bytes(&body));
+        }
     }
     buf_deinit(&body);
     CHECK(db->sections.size == 0 || tsdb_cluster_version(db) >= CLUSTER_VERSION_2);
-    db->sections_hash = hash128(buf_bytes(&db->sections));
+    db->sections_hash = hash128(buf_bytes(&hashed));
+    buf_deinit(&hashed);
 }
 
 /* 'bodies' starts empty, and stays so for a section that is absent. */

@@ -229,6 +229,11 @@ uint32_t tsdb_cluster_version(const struct tsdb *db)
     return atomic_load(&db->cluster_version);
 }
 
+uint64_t tsdb_commit_time_us(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->commit_time_us, memory_order_relaxed);
+}
+
 uint64_t tsdb_cluster_version_index(const struct tsdb *db)
 {
     return atomic_load(&db->cluster_version_index);

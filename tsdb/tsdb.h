@@ -61,6 +61,9 @@ bool tsdb_frozen(const struct tsdb *db);
  * raised it, which is 0 at version 1. */
 uint32_t tsdb_cluster_version(const struct tsdb *db);
 uint64_t tsdb_cluster_version_index(const struct tsdb *db);
+/* Any thread. The commit time (proto/command.h) of the entry that is being applied, or else of the
+ * last one. It never falls. 0: no entry had one yet. */
+uint64_t tsdb_commit_time_us(const struct tsdb *db);
 /* Owner, or while it is idle: parts of a large change wait for its other parts. */
 bool tsdb_has_open_change(const struct tsdb *db);
 size_t tsdb_memory_size(const struct tsdb *db); /* bytes in memory tables */

@@ -342,6 +342,10 @@ static bool filter_entry(struct salvage *s, struct bytes payload)
             command_put(&s->entry, &command);
         }
     }
+    uint64_t time_us = commit_time_of_entry(payload);
+    if (s->entry.size > 0 && time_us != 0) {
+        commit_time_write(buf_extend(&s->entry, COMMIT_TIME_SIZE), time_us);
+    }
     return count > 0 && !(part && count > 1);
 }
 

@@ -22,6 +22,7 @@
 #include "node/member/checkpoint/member_snapshot_send.h"
 #include "node/member/checkpoint/member_truncate.h"
 #include "node/member/commit/member_apply.h"
+#include "node/member/commit/member_commit_time.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/commit/member_forward.h"
 #include "node/member/commit/member_level.h"
@@ -106,6 +107,7 @@ struct member {
     struct member_standalone standalone;
     struct level_switch *level; /* NULL: the level is not being changed */
     struct member_proposer proposer;
+    struct member_commit_time commit_time;
     struct member_forwarder forwarder;
     struct member_apply apply;
     struct member_reads reads;
@@ -124,6 +126,7 @@ struct member {
     struct member_compaction compaction;
     struct member_retention retention;
     struct member_snapshots snapshot;
+    struct archiver *archiver;
 
     /* repair/ */
     struct member_repair repair;

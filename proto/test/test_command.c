@@ -170,3 +170,56 @@ TEST(command, a_kind_out_of_range_is_a_bug)
     struct buf entry = {0};
     EXPECT_DIES(put_no_kind, &entry, "command->kind < COMMAND_KIND_COUNT");
 }
+
+TEST(command, the_commit_time_follows_the_commands_and_is_none_of_them)
+{
+    struct buf entry = {0};
+    struct command c = example(COMMAND_WRITE, "\xff"
+                                              "12345678");
+    command_put(&entry, &c);
+    command_put(&entry, &c);
+    EXPECT_UINT(commit_time_of_entry(buf_bytes(&entry)), 0);
+    commit_time_write(buf_extend(&entry, COMMIT_TIME_SIZE), 1234567);
+    EXPECT_UINT(commit_time_of_entry(buf_bytes(&entry)), 1234567);
+    struct cursor cursor = cursor_of(buf_bytes(&entry));
+    EXPECT_OK(command_next(&cursor, &c, NULL));
+    EXPECT_OK(command_next(&cursor, &c, NULL));
+    EXPECT_UINT(cursor.size, 0);
+    cursor = cursor_of(bytes_of(entry.data + entry.size - COMMIT_TIME_SIZE, COMMIT_TIME_SIZE));
+    EXPECT_ERR(command_next(&cursor, &c, NULL), ERR_CORRUPT);
+    buf_deinit(&entry);
+}
+
+TEST(command, a_cut_or_misplaced_commit_time_is_corrupt)
+{
+    struct buf entry = {0};
+    struct command c = example(COMMAND_CHECKPOINT, "body");
+    command_put(&entry, &c);
+    size_t commands_size = entry.size;
+    commit_time_write(buf_extend(&entry, COMMIT_TIME_SIZE), 77);
+    command_put(&entry, &c);
+    for (size_t size = commands_size + 1; size <= entry.size; size++) {
+        bool exact = size == commands_size + COMMIT_TIME_SIZE;
+        struct cursor cursor = cursor_of(bytes_of(entry.data, size));
+        EXPECT_UINT(commit_time_of_entry(bytes_of(entry.data, size)), exact ? 77 : 0);
+        EXPECT_OK(command_next(&cursor, &c, NULL));
+        EXPECT(exact ? cursor.size == 0 : command_next(&cursor, &c, NULL) == ERR_CORRUPT);
+    }
+    buf_deinit(&entry);
+}
+
+TEST(command, a_part_has_a_commit_time_that_is_not_in_its_piece)
+{
+    struct buf entry = {0};
+    struct command_part part = {.place = 1, .count = 2, .piece = bytes_str("piece")};
+    command_put_part(&entry, &part);
+    commit_time_write(buf_extend(&entry, COMMIT_TIME_SIZE), UINT64_MAX);
+    EXPECT_UINT(commit_time_of_entry(buf_bytes(&entry)), UINT64_MAX);
+    struct cursor cursor = cursor_of(buf_bytes(&entry));
+    struct command c;
+    REQUIRE_OK(command_next(&cursor, &c, NULL));
+    EXPECT_OK(command_read_part(c.body, &part, NULL));
+    EXPECT(bytes_equal(part.piece, bytes_str("piece")));
+    EXPECT_UINT(cursor.size, 0);
+    buf_deinit(&entry);
+}

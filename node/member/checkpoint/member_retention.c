@@ -50,7 +50,7 @@ static uint64_t clock_of(const struct member *m, uint64_t id, uint64_t now_ms)
     return 0;
 }
 
-static uint64_t time_of_voters(const struct member *m)
+uint64_t member_time_of_voters_ms(const struct member *m)
 {
     uint64_t clocks[LIMIT_NODES_MAX];
     size_t count = 0;
@@ -73,7 +73,7 @@ void member_retention_tick(struct member *m)
     m->retention.next_ms = m->now_ms + POLL_MS;
     Tidemark__Log__V1__Expire expire;
     tidemark__log__v1__expire__init(&expire);
-    expire.time_ms = time_of_voters(m);
+    expire.time_ms = member_time_of_voters_ms(m);
     if (!tsdb_retention_due(m->db, expire.time_ms)) {
         return;
     }

@@ -8,7 +8,7 @@
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 
-/* What commands may hold in one entry: each adds a few bytes of its own. */
+/* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */
 enum {
     COMMAND_OVERHEAD_SIZE = 64,
     COMMANDS_SIZE_MAX = MEMBER_BATCH_SIZE_MAX - COMMAND_OVERHEAD_SIZE
@@ -110,7 +110,7 @@ static struct entry *pack_entry(const struct member *m)
     struct entry *entry = NULL;
     if (packed_put(&payload, (enum packed_method)m->settings.wal_compression, all) &&
         payload.size <= COMMANDS_SIZE_MAX) {
-        entry = entry_new(ENTRY_COMMAND, 0, 0, buf_bytes(&payload));
+        entry = member_entry_new(m, buf_bytes(&payload));
     }
     buf_deinit(&payload);
     return entry;
@@ -125,7 +125,7 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
         return 1;
     }
     if (!m->proposer.batch_is_large) {
-        entries[0] = entry_new(ENTRY_COMMAND, 0, 0, all);
+        entries[0] = member_entry_new(m, all);
         return 1;
     }
     CHECK(m->proposer.batch_count == 1);
@@ -168,6 +168,7 @@ static void submit_batch(struct member *m, struct entry **entries, size_t count)
     for (size_t i = 0; i < count; i++) {
         entries[i]->vgroups = m->proposer.batch_load.vgroups;
     }
+    member_commit_time_stamp(m, entries, count);
     if (member_is_ending(m)) {
         refuse_batch(m, ERR_UNAVAILABLE, "the node is stopping");
     } else if (m->state == MEMBER_STANDALONE) {

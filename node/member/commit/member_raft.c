@@ -145,6 +145,7 @@ static void run_append(struct member *m, struct action *a)
                          "another leader took over before this was committed: retry with the same "
                          "request id");
     }
+    member_commit_time_seen(m, a->entries, a->count);
     struct append_job *job = mem_zalloc(sizeof *job);
     job->member = m;
     job->generation = m->raft.generation;

@@ -201,6 +201,7 @@ static void take_load(struct member *m, struct load_job *l)
         return;
     }
     member_recovery_loaded(m, &l->steps);
+    member_commit_time_seen(m, l->entries, l->count);
     m->loader.entries = l->entries;
     m->loader.count = l->count;
     m->loader.index_first = l->first;

@@ -23,7 +23,7 @@ struct entry *member_split_part(const struct member *m, struct bytes command, si
     };
     struct buf payload = {0};
     command_put_part(&payload, &part);
-    struct entry *entry = entry_new(ENTRY_COMMAND, 0, 0, buf_bytes(&payload));
+    struct entry *entry = member_entry_new(m, buf_bytes(&payload));
     buf_deinit(&payload);
     return entry;
 }
