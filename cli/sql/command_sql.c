@@ -7,23 +7,14 @@
 #include "base/mem.h"
 #include "cli/commands.h"
 #include "cli/import/import_input.h"
+#include "cli/sql/sql_connection.h"
 #include "cli/sql/sql_printer.h"
 #include "cli/sql/sql_script.h"
 #include "csv/csv_decoder.h"
-#include "rpc/pg_stream.h"
-#include "rpc/pg_switch.h"
-
-enum {
-    ENDPOINT_TIMEOUT_MS = 3000, /* when there are others to try */
-    STARTING_PAUSE_MS = 100,
-};
 
 struct run {
     struct cli *cli;
-    const char *database;
-    struct pg_stream stream;
-    bool connected;
-    char status; /* of the transaction, as in ReadyForQuery */
+    struct sql_connection connection;
     struct sql_printer printer;
     bool copying_out;
 
@@ -36,8 +27,7 @@ struct run {
     struct sql_script script;
     const char *argument; /* the text of an -e that is not read yet */
     bool from_arguments;
-    bool has_run;       /* any statement */
-    struct err failure; /* of the statement */
+    bool has_run; /* any statement */
 };
 
 /* --- input --- */
@@ -71,7 +61,8 @@ static enum err_code read_script(void *context, struct bytes *text, struct err *
     }
     (void)text_sink_flush(&r->cli->out); /* whoever writes the script may wait for the results */
     if (r->interactive) {
-        (void)fprintf(r->cli->err, "%s%s> ", r->database, r->script.statement.size > 0 ? "-" : "=");
+        (void)fprintf(r->cli->err, "%s%s> ", r->connection.database,
+                      r->script.statement.size > 0 ? "-" : "=");
         (void)fflush(r->cli->err);
     }
     enum err_code code = read_input(r, text, e);
@@ -80,13 +71,6 @@ static enum err_code read_script(void *context, struct bytes *text, struct err *
 }
 
 /* --- responses --- */
-
-static enum err_code code_of(const char *state)
-{
-    bool unreachable =
-        strcmp(state, "57P01") == 0 || strcmp(state, "57P03") == 0 || strcmp(state, "53300") == 0;
-    return unreachable ? ERR_UNAVAILABLE : ERR_INVALID;
-}
 
 /* The line of the script that holds a character of the statement. */
 static uint64_t line_of(const struct sql_script *s, uint32_t position)
@@ -97,29 +81,6 @@ static uint64_t line_of(const struct sql_script *s, uint32_t position)
         position -= (s->statement.data[i] & 0xc0) != 0x80 ? 1 : 0;
     }
     return line;
-}
-
-static bool take_report(struct run *r, struct pg_message m)
-{
-    struct pg_report report;
-    if (!pg_read_report(m.body, &report)) {
-        return false;
-    }
-    if (m.type == PG_NOTICE) {
-        (void)text_sink_flush(&r->cli->out);
-        cli_note(r->cli, "%s: %s", report.severity, report.message);
-        return true;
-    }
-    if (r->failure.code != ERR_OK) {
-        return true; /* the first error is the cause */
-    }
-    (void)err_set(&r->failure, code_of(report.state), "%s%s%s (SQLSTATE %s)%s%s", report.where,
-                  report.where[0] != 0 ? ": " : "", report.message, report.state,
-                  report.hint[0] != 0 ? ". " : "", report.hint);
-    if (!r->from_arguments && !r->interactive && r->script.statement.size > 0) {
-        (void)err_wrap(&r->failure, "line %" PRIu64, line_of(&r->script, report.position));
-    }
-    return true;
 }
 
 static void take_tag(struct run *r, struct bytes body)
@@ -140,13 +101,13 @@ static void take_tag(struct run *r, struct bytes body)
 /* The server reports a bad row at once, and then discards the rest of the data. */
 static bool is_copy_accepted(struct run *r)
 {
-    struct pollfd socket = {.fd = r->stream.fd, .events = POLLIN};
+    struct pollfd socket = {.fd = r->connection.stream.fd, .events = POLLIN};
     struct pg_message m;
     if (r->interactive || poll(&socket, 1, 0) <= 0) {
         return true;
     }
-    return pg_stream_read(&r->stream, false, INT32_MAX, &m) == ERR_OK && take_report(r, m) &&
-           r->failure.code == ERR_OK;
+    return pg_stream_read(&r->connection.stream, false, INT32_MAX, &m) == ERR_OK &&
+           sql_connection_take_report(&r->connection, m) && r->connection.failure.code == ERR_OK;
 }
 
 /* 'after' 0 erases the line. */
@@ -164,41 +125,40 @@ static void show_progress(const struct run *r, uint64_t before, uint64_t after)
 
 static bool send_copy_data(struct run *r)
 {
-    struct buf *out = &r->stream.out;
+    struct buf *out = &r->connection.stream.out;
     struct bytes data = {0};
     uint64_t sent = 0;
     bool open = true;
     do {
         size_t mark = pg_begin(out, PG_COPY_DATA);
         do {
-            r->failure.code = r->from_arguments ? read_input(r, &data, &r->failure)
-                                                : sql_script_data(&r->script, &data, &r->failure);
-            data.size = r->failure.code == ERR_OK ? data.size : 0;
+            r->connection.failure.code =
+                r->from_arguments ? read_input(r, &data, &r->connection.failure)
+                                  : sql_script_data(&r->script, &data, &r->connection.failure);
+            data.size = r->connection.failure.code == ERR_OK ? data.size : 0;
             buf_put_bytes(out, data);
         } while (data.size > 0 && out->size < PG_STREAM_BUFFER_SIZE);
         pg_end(out, mark);
         show_progress(r, sent, sent + out->size);
         sent += out->size;
-        open = pg_stream_flush(&r->stream) && is_copy_accepted(r);
+        open = pg_stream_flush(&r->connection.stream) && is_copy_accepted(r);
     } while (open && data.size > 0);
     show_progress(r, sent, 0);
-    bool failed = r->failure.code != ERR_OK;
+    bool failed = r->connection.failure.code != ERR_OK;
     pg_put_message(out, failed ? PG_COPY_FAIL : PG_COPY_DONE, bytes_of("", failed ? 1 : 0));
-    (void)pg_stream_flush(&r->stream); /* the next read says why it has failed */
+    (void)pg_stream_flush(&r->connection.stream); /* the next read says why it has failed */
     return true;
 }
 
 /* False: the message is malformed. */
-static bool take_message(struct run *r, struct pg_message m)
+static bool take_message(void *owner, struct pg_message m)
 {
+    struct run *r = owner;
     switch (m.type) {
     case PG_ROW_DESCRIPTION:
         return sql_printer_begin(&r->printer, m.body);
     case PG_DATA_ROW:
         return sql_printer_row(&r->printer, m.body);
-    case PG_ERROR:
-    case PG_NOTICE:
-        return take_report(r, m);
     case PG_COPY_IN:
         return send_copy_data(r);
     case PG_COPY_DATA:
@@ -210,109 +170,25 @@ static bool take_message(struct run *r, struct pg_message m)
     case PG_COMMAND_COMPLETE:
         take_tag(r, m.body);
         return true;
-    case PG_AUTHENTICATION:
-        return m.body.size == 4 && bytes_is_zero(m.body);
-    case PG_READY:
-        r->status = (char)(m.body.size == 1 ? m.body.data[0] : 0);
-        return m.body.size == 1;
     default:
         return true;
     }
 }
 
-static void disconnect(struct run *r)
-{
-    if (r->connected) {
-        (void)close(r->stream.fd);
-        pg_stream_deinit(&r->stream);
-        r->connected = false;
-    }
-}
+/* --- the command --- */
 
-/* Sends the request, and takes the responses up to ReadyForQuery. */
-static enum err_code exchange(struct run *r, struct err *e)
+static enum err_code run_statement(struct run *r, struct err *e)
 {
-    struct pg_message m = {0};
-    r->failure.code = ERR_OK;
     r->copying_out = false;
-    (void)pg_stream_flush(&r->stream); /* the server may have said why it has closed */
-    bool open = true;
-    while (open && m.type != PG_READY) {
-        open = !r->cli->out.failed && pg_stream_read(&r->stream, false, INT32_MAX, &m) == ERR_OK &&
-               take_message(r, m);
-    }
+    r->connection.failure_position = UINT32_MAX;
+    enum err_code code = sql_connection_run(&r->connection, buf_bytes(&r->script.statement), e);
     (void)sql_printer_end(&r->printer, false);
-    if (!open) {
-        disconnect(r);
-    }
-    if (r->failure.code != ERR_OK) {
-        *e = r->failure;
-        return e->code;
-    }
-    if (r->cli->out.failed) {
-        return err_set(e, ERR_IO, "cannot write to standard output");
-    }
-    return open ? ERR_OK
-                : err_set(e, ERR_UNAVAILABLE, "the connection was lost%s",
-                          r->status != 0 ? ", and the statement may have taken effect" : "");
-}
-
-/* --- connecting --- */
-
-static enum err_code connect_to(struct run *r, const char *address, uint64_t timeout_ms,
-                                bool *answered, struct err *e)
-{
-    int fd = -1;
-    enum err_code code = pg_switch_connect(address, timeout_ms, &fd, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    *answered = true;
-    pg_stream_init(&r->stream, fd);
-    r->connected = true;
-    const char *const parameters[] = {
-        "user", "root", "database", r->database, "application_name", "tidemark sql", ""};
-    struct buf *out = &r->stream.out;
-    pg_put_u32(out, 0);
-    pg_put_u32(out, PG_VERSION_3);
-    for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++) {
-        pg_put_string(out, parameters[i]);
-    }
-    pg_end(out, 0);
-    code = exchange(r, e);
-    if (code == ERR_OK) {
-        pg_switch_wait_forever(fd);
-    } else {
-        disconnect(r);
+    uint32_t position = r->connection.failure_position;
+    if (position != UINT32_MAX && !r->from_arguments && !r->interactive) {
+        (void)err_wrap(e, "line %" PRIu64, line_of(&r->script, position));
     }
     return code;
 }
-
-/* Tries the endpoints in turn, and again while one of them is there but not ready. */
-static enum err_code connect_any(struct run *r, struct cluster *cluster, struct err *e)
-{
-    const struct endpoint_list *endpoints = cluster_endpoints(cluster);
-    uint64_t end_ms = cluster_now_ms(cluster) + r->cli->timeout_ms;
-    bool hurry = endpoints->given > 1 && r->cli->timeout_ms > ENDPOINT_TIMEOUT_MS;
-    for (;;) {
-        bool answered = false;
-        for (size_t i = 0; i < endpoints->given; i++) {
-            enum err_code code =
-                connect_to(r, endpoints->addresses[i],
-                           hurry ? ENDPOINT_TIMEOUT_MS : r->cli->timeout_ms, &answered, e);
-            if (code == ERR_OK || code == ERR_INVALID) {
-                return code;
-            }
-            (void)err_wrap(e, "cannot connect to %s", endpoints->addresses[i]);
-        }
-        cluster_wait(cluster, answered ? STARTING_PAUSE_MS : 0);
-        if (!answered || cluster_now_ms(cluster) >= end_ms) {
-            return e->code;
-        }
-    }
-}
-
-/* --- the command --- */
 
 static enum err_code run_script(struct run *r, struct err *e)
 {
@@ -326,9 +202,7 @@ static enum err_code run_script(struct run *r, struct err *e)
         }
         if (code == ERR_OK) {
             r->has_run = true;
-            buf_put_u8(statement, 0);
-            pg_put_message(&r->stream.out, PG_QUERY, buf_bytes(statement));
-            code = exchange(r, e);
+            code = run_statement(r, e);
         }
         if (code != ERR_OK) {
             return code;
@@ -344,7 +218,7 @@ static enum err_code run_all(struct run *r, struct err *e)
         r->argument = flag_list_item(r->cli->flags, "execute", i);
         code = run_script(r, e);
     }
-    while (code == ERR_INVALID && r->interactive && r->connected) {
+    while (code == ERR_INVALID && r->interactive && r->connection.connected) {
         (void)text_sink_flush(&r->cli->out);
         (void)cli_fail(r->cli, e);
         code = run_script(r, e);
@@ -352,7 +226,7 @@ static enum err_code run_all(struct run *r, struct err *e)
     if (code == ERR_OK && !r->has_run && !r->interactive) {
         cli_note(r->cli, "the input has no statement");
     }
-    if (code == ERR_OK && r->status != 'I') {
+    if (code == ERR_OK && r->connection.status != 'I') {
         code = err_set(e, ERR_STATE, "the last transaction has no COMMIT, and is rolled back");
     }
     if (code != ERR_OK && !r->from_arguments && strcmp(r->path, "-") != 0) {
@@ -380,7 +254,11 @@ static enum cli_exit run_sql(struct cli *cli)
     }
     struct run *r = mem_zalloc(sizeof *r);
     r->cli = cli;
-    r->database = database != NULL ? database : "defaultdb";
+    r->connection = (struct sql_connection){.cli = cli,
+                                            .database = database != NULL ? database : "defaultdb",
+                                            .application = "tidemark sql",
+                                            .take = take_message,
+                                            .owner = r};
     r->path = path != NULL ? path : "-";
     r->from_arguments = from_arguments;
     r->interactive = !from_arguments && path == NULL && cli->terminal && isatty(STDIN_FILENO);
@@ -392,9 +270,10 @@ static enum cli_exit run_sql(struct cli *cli)
     };
     struct err e = {0};
     bool succeeded = import_input_open(&r->input, r->path, &e) == ERR_OK &&
-                     connect_any(r, cluster, &e) == ERR_OK && run_all(r, &e) == ERR_OK;
+                     sql_connection_open(&r->connection, cluster, &e) == ERR_OK &&
+                     run_all(r, &e) == ERR_OK;
     (void)text_sink_flush(&cli->out);
-    disconnect(r);
+    sql_connection_close(&r->connection);
     sql_script_deinit(&r->script);
     csv_decoder_close(r->decoder);
     import_input_close(&r->input);
