@@ -25,27 +25,33 @@ static size_t pack(enum packed_method method, struct bytes src, uint8_t *dst, si
     return ZSTD_isError(size) != 0 ? 0 : size;
 }
 
-bool packed_put(struct buf *entry, enum packed_method method, struct bytes commands)
+bool packed_put_body(struct buf *body, enum packed_method method, struct bytes plain)
 {
-    if (method == PACKED_OFF || commands.size < PACKED_SIZE_MIN ||
-        commands.size > PACKED_SIZE_MAX) {
+    if (method == PACKED_OFF || plain.size < PACKED_SIZE_MIN || plain.size > PACKED_SIZE_MAX) {
         return false;
     }
-    struct buf body = {0};
-    buf_put_u8(&body, (uint8_t)method);
-    buf_put_varint(&body, commands.size);
-    size_t header = body.size;
-    CHECK(header <= HEADER_SIZE_MAX);
+    size_t start = body->size;
+    buf_put_u8(body, (uint8_t)method);
+    buf_put_varint(body, plain.size);
+    size_t header_end = body->size;
+    CHECK(header_end - start <= HEADER_SIZE_MAX);
     /* An eighth must be won: less is not worth what unpacking costs every replica. */
-    size_t room = commands.size - commands.size / 8;
-    size_t size = pack(method, commands, buf_extend(&body, room), room);
-    if (size > 0) {
-        body.size = header + size;
+    size_t room = plain.size - plain.size / 8;
+    size_t size = pack(method, plain, buf_extend(body, room), room);
+    body->size = size > 0 ? header_end + size : start;
+    return size > 0;
+}
+
+bool packed_put(struct buf *entry, enum packed_method method, struct bytes commands)
+{
+    struct buf body = {0};
+    bool packed = packed_put_body(&body, method, commands);
+    if (packed) {
         const struct command command = {.kind = COMMAND_PACKED, .body = buf_bytes(&body)};
         command_put(entry, &command);
     }
     buf_deinit(&body);
-    return size > 0;
+    return packed;
 }
 
 /* Whether 'src' decodes to exactly 'size' bytes. */

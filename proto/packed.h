@@ -31,6 +31,8 @@ enum {
 /* Appends a PACKED command that holds 'commands' to 'entry'. False, and nothing
  * appended: off, too small or too large, or no smaller that way. */
 bool packed_put(struct buf *entry, enum packed_method method, struct bytes commands);
+/* The same for the body alone, of any bytes. */
+bool packed_put_body(struct buf *body, enum packed_method method, struct bytes plain);
 /* Sets *commands to what the body of a PACKED command holds. ERR_CORRUPT. */
 MUST_CHECK enum err_code packed_read(struct bytes body, struct buf *commands, struct err *e);
 

@@ -9,6 +9,9 @@
 _Static_assert((int)STEP_WRITE == (int)PB_STEP_WRITE, "a kind is its field number");
 _Static_assert((int)STEP_DELETE == (int)PB_STEP_DELETE_ROWS, "a kind is its field number");
 _Static_assert((int)STEP_SET_TAGS == (int)PB_STEP_SET_TAGS, "a kind is its field number");
+_Static_assert((int)STEP_UPDATE_ROWS == (int)PB_STEP_UPDATE_ROWS, "a kind is its field number");
+_Static_assert((int)STEP_REMOVE_ROWS == (int)PB_STEP_REMOVE_ROWS, "a kind is its field number");
+_Static_assert((int)STEP_STAMP == (int)PB_STEP_STAMP, "a kind is its field number");
 
 static size_t varint_size(uint64_t v)
 {
@@ -33,8 +36,9 @@ enum err_code transaction_next_step(struct cursor *transaction, struct step *out
     struct wire_field f;
     if (wire_next(transaction, &f) && f.number == PB_TRANSACTION_STEPS) {
         struct cursor step = cursor_of(wire_bytes(transaction, &f));
-        bool known = wire_next(&step, &f) && f.number >= STEP_WRITE && f.number <= STEP_SET_TAGS;
-        if (known && f.type == WIRE_BYTES && cursor_done(&step)) {
+        bool known = wire_next(&step, &f) && f.number >= STEP_WRITE && f.number <= STEP_STAMP;
+        bool in_place = known && (f.number != STEP_STAMP || transaction->size == 0);
+        if (in_place && f.type == WIRE_BYTES && cursor_done(&step)) {
             *out = (struct step){(enum step_kind)f.number, f.bytes};
             return ERR_OK;
         }
@@ -51,6 +55,7 @@ void transaction_put_change(struct buf *body, const struct series_change *change
     wire_put_uint(body, PB_SERIES_CHANGE_ALL_SERIES, change->all_series ? 1 : 0);
     wire_put_fixed64(body, PB_SERIES_CHANGE_FIRST, (uint64_t)change->first);
     wire_put_fixed64(body, PB_SERIES_CHANGE_LAST, (uint64_t)change->last);
+    wire_put_bytes(body, PB_SERIES_CHANGE_LASTS, change->lasts);
 }
 
 void transaction_put_key(struct buf *body, struct bytes key)
@@ -98,9 +103,28 @@ static void read_field(struct cursor *c, const struct wire_field *f, struct seri
     case PB_SERIES_CHANGE_VALUES:
         (void)wire_bytes(c, f);
         break;
+    case PB_SERIES_CHANGE_LASTS:
+        out->lasts = wire_bytes(c, f);
+        break;
     default:
         c->bad = true;
     }
+}
+
+int64_t transaction_last_of(const struct series_change *change, size_t key)
+{
+    return change->lasts.size == 0 ? change->last
+                                   : (int64_t)bytes_get_u64(change->lasts.data + 8 * key);
+}
+
+static bool has_valid_lasts(const struct series_change *change)
+{
+    bool valid = change->lasts.size == 0 || change->lasts.size == 8 * change->key_count;
+    for (size_t i = 0; valid && i < change->lasts.size / 8; i++) {
+        int64_t last = transaction_last_of(change, i);
+        valid = last >= change->first && last <= change->last;
+    }
+    return valid;
 }
 
 enum err_code transaction_read_change(struct bytes body, struct series_change *out, struct err *e)
@@ -111,7 +135,8 @@ enum err_code transaction_read_change(struct bytes body, struct series_change *o
     while (wire_next(&c, &f)) {
         read_field(&c, &f, out);
     }
-    if (c.bad || out->first > out->last || (out->all_series && out->key_count > 0)) {
+    if (c.bad || out->first > out->last || (out->all_series && out->key_count > 0) ||
+        !has_valid_lasts(out)) {
         return err_set(e, ERR_INVALID, "a delete or tag change of the transaction is malformed");
     }
     return ERR_OK;
@@ -127,4 +152,62 @@ bool transaction_next_key(struct cursor *body, struct bytes *key)
         }
     }
     return false;
+}
+
+/* --- stamps --- */
+
+void transaction_put_stamp(struct buf *transaction, const struct stamp *stamp)
+{
+    struct buf body = {0};
+    wire_put_uint(&body, PB_STAMP_ID, stamp->id);
+    wire_put_uint(&body, PB_STAMP_SNAPSHOT, stamp->snapshot);
+    wire_put_uint(&body, PB_STAMP_BEGINS, stamp->begins ? 1 : 0);
+    transaction_put_step(transaction, &(struct step){STEP_STAMP, buf_bytes(&body)});
+    buf_deinit(&body);
+}
+
+enum err_code transaction_read_stamp(struct bytes body, struct stamp *out, struct err *e)
+{
+    *out = (struct stamp){0};
+    struct cursor c = cursor_of(body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_STAMP_ID) {
+            out->id = wire_uint(&c, &f);
+        } else if (f.number == PB_STAMP_SNAPSHOT) {
+            out->snapshot = wire_uint(&c, &f);
+        } else if (f.number == PB_STAMP_BEGINS) {
+            out->begins = wire_bool(&c, &f);
+        } else {
+            c.bad = true;
+        }
+    }
+    if (c.bad) {
+        *out = (struct stamp){0};
+        return err_set(e, ERR_INVALID, "the stamp of the transaction is malformed");
+    }
+    return ERR_OK;
+}
+
+bool transaction_find_stamp(struct bytes transaction, struct stamp *out)
+{
+    *out = (struct stamp){0};
+    struct cursor c = cursor_of(transaction);
+    struct step step;
+    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        if (step.kind == STEP_STAMP) {
+            return transaction_read_stamp(step.body, out, NULL) == ERR_OK;
+        }
+    }
+    return false;
+}
+
+uint64_t transaction_id(struct bytes transaction, uint64_t index)
+{
+    struct stamp stamp;
+    (void)transaction_find_stamp(transaction, &stamp);
+    if (stamp.begins) {
+        return 0;
+    }
+    return stamp.id != 0 ? stamp.id : index;
 }

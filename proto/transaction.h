@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The body of a TRANSACTION command, a log.v1.Transaction: a list of steps.
  *
- * The steps take effect in order at one log index, all or none. The concatenation of two bodies is
- * a body, and so is a body that is cut between two steps.
+ * The steps take effect in order at one log index, all or none. A body that is cut between two
+ * steps is a body.
+ *
+ * The last step may be a stamp, which names the transaction's snapshot and its id. A transaction
+ * with a stamp is alone in its log entry.
+ *
+ * A transaction id is a log index, so it never wraps. It is the index of the commit, unless the
+ * transaction has asked for its id earlier. It then proposes a stamp that "begins", takes the
+ * index of that entry, and names it in the stamp of its commit.
  *
  * Readers refuse fields that they do not know. A later release can therefore add a kind of step or
  * a condition without the risk that an older node ignores it. Reading borrows from the body. */
@@ -13,9 +20,12 @@
 #include "base/err.h"
 
 enum step_kind {
-    STEP_WRITE = 1,    /* tidemark.v1.WriteRequest */
-    STEP_DELETE = 2,   /* log.v1.SeriesChange */
-    STEP_SET_TAGS = 3, /* log.v1.SeriesChange */
+    STEP_WRITE = 1,       /* tidemark.v1.WriteRequest */
+    STEP_DELETE = 2,      /* log.v1.SeriesChange */
+    STEP_SET_TAGS = 3,    /* log.v1.SeriesChange */
+    STEP_UPDATE_ROWS = 4, /* log.v1.RowChange (row_change.h) */
+    STEP_REMOVE_ROWS = 5, /* log.v1.RowChange */
+    STEP_STAMP = 6,       /* log.v1.Stamp */
 };
 
 struct step {
@@ -31,7 +41,14 @@ struct series_change {
     bool all_series;
     int64_t first; /* both included */
     int64_t last;
-    size_t key_count; /* set by the reader */
+    struct bytes lasts; /* see transaction_last_of() */
+    size_t key_count;   /* set by the reader */
+};
+
+struct stamp {
+    uint64_t id;       /* 0: the index of its entry */
+    uint64_t snapshot; /* index; 0: the transaction has read nothing, and has no conflicts */
+    bool begins;       /* it only reserves an id */
 };
 
 void transaction_put_step(struct buf *transaction, const struct step *step);
@@ -49,5 +66,17 @@ MUST_CHECK enum err_code transaction_read_change(struct bytes body, struct serie
                                                  struct err *e);
 /* The next key of a body that transaction_read_change() has accepted; false at its end. */
 bool transaction_next_key(struct cursor *body, struct bytes *key);
+/* The last time that a delete takes of the series with key number 'key'. */
+int64_t transaction_last_of(const struct series_change *change, size_t key);
+
+/* Appends the whole step. */
+void transaction_put_stamp(struct buf *transaction, const struct stamp *stamp);
+/* ERR_INVALID. */
+MUST_CHECK enum err_code transaction_read_stamp(struct bytes body, struct stamp *out,
+                                                struct err *e);
+/* False, and zeros in *out: the transaction has no stamp, or is malformed. */
+bool transaction_find_stamp(struct bytes transaction, struct stamp *out);
+/* The id of the transaction that is applied at 'index'. 0: it only reserves an id. */
+uint64_t transaction_id(struct bytes transaction, uint64_t index);
 
 #endif

@@ -79,7 +79,7 @@ TEST(transaction, a_change_keeps_its_range_and_its_keys_also_an_empty_one)
 
 TEST(transaction, what_a_later_release_may_add_is_refused)
 {
-    static const char *const bodies[] = {"\x10\x01", "\x0a\x03\x22\x01x", "\x0a\x02\x08\x01",
+    static const char *const bodies[] = {"\x10\x01", "\x0a\x03\x7a\x01x", "\x0a\x02\x08\x01",
                                          "\x0a\x06\x0a\x01x\x0a\x01x", "\x0a\x05"};
     for (size_t i = 0; i < sizeof bodies / sizeof bodies[0]; i++) {
         struct cursor c = cursor_of(bytes_str(bodies[i]));
@@ -89,7 +89,7 @@ TEST(transaction, what_a_later_release_may_add_is_refused)
     struct buf body = {0};
     struct series_change change;
     put_delete(&body);
-    wire_put_uint(&body, 10, 1);
+    wire_put_uint(&body, 99, 1);
     EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
     buf_deinit(&body);
 }
@@ -181,5 +181,92 @@ TEST(transaction, an_empty_tag_value_is_not_null)
     tidemark__v1__tag_value__free_unpacked(site, NULL);
     tidemark__v1__tag_value__free_unpacked(rack, NULL);
     tidemark__log__v1__series_change__free_unpacked(c, NULL);
+    buf_deinit(&body);
+}
+
+TEST(transaction, its_id_is_the_reserved_one_or_the_index_of_its_entry)
+{
+    struct buf b = {0};
+    struct stamp stamp;
+    transaction_put_step(&b, &(struct step){STEP_WRITE, bytes_str("rows")});
+    EXPECT(!transaction_find_stamp(buf_bytes(&b), &stamp));
+    EXPECT(transaction_id(buf_bytes(&b), 9) == 9);
+    transaction_put_stamp(&b, &(struct stamp){.id = 7, .snapshot = 5});
+    EXPECT(transaction_find_stamp(buf_bytes(&b), &stamp) && stamp.snapshot == 5);
+    EXPECT(transaction_id(buf_bytes(&b), 9) == 7);
+    transaction_put_step(&b, &(struct step){STEP_WRITE, bytes_str("after the stamp")});
+    EXPECT(!transaction_find_stamp(buf_bytes(&b), &stamp));
+    buf_reset(&b);
+    transaction_put_stamp(&b, &(struct stamp){.begins = true});
+    EXPECT(transaction_id(buf_bytes(&b), 9) == 0);
+    buf_deinit(&b);
+}
+
+static enum err_code read_with_lasts(const int64_t *lasts, size_t count, struct buf *body,
+                                     struct series_change *out)
+{
+    struct buf packed = {0};
+    for (size_t i = 0; i < count; i++) {
+        buf_put_u64(&packed, (uint64_t)lasts[i]);
+    }
+    buf_reset(body);
+    transaction_put_key(body, bytes_str("a"));
+    transaction_put_key(body, bytes_str("b"));
+    transaction_put_change(
+        body, &(struct series_change){.first = -5, .last = 9, .lasts = buf_bytes(&packed)});
+    buf_deinit(&packed);
+    return transaction_read_change(buf_bytes(body), out, NULL);
+}
+
+TEST(transaction, a_delete_may_end_earlier_in_each_series)
+{
+    struct buf body = {0};
+    struct series_change change;
+    EXPECT_OK(read_with_lasts((int64_t[]){-5, 9}, 2, &body, &change));
+    EXPECT(transaction_last_of(&change, 0) == -5);
+    EXPECT(transaction_last_of(&change, 1) == 9);
+    EXPECT_OK(read_with_lasts(NULL, 0, &body, &change));
+    EXPECT(transaction_last_of(&change, 0) == 9);
+    buf_deinit(&body);
+}
+
+TEST(transaction, the_ends_of_a_delete_match_its_keys_and_lie_in_its_range)
+{
+    struct buf body = {0};
+    struct series_change change;
+    EXPECT_ERR(read_with_lasts((int64_t[]){1}, 1, &body, &change), ERR_INVALID);
+    EXPECT_ERR(read_with_lasts((int64_t[]){1, 2, 3}, 3, &body, &change), ERR_INVALID);
+    EXPECT_ERR(read_with_lasts((int64_t[]){-6, 1}, 2, &body, &change), ERR_INVALID);
+    EXPECT_ERR(read_with_lasts((int64_t[]){1, 10}, 2, &body, &change), ERR_INVALID);
+    buf_deinit(&body);
+}
+
+TEST(transaction, a_stamp_is_what_protobuf_reads)
+{
+    struct buf b = {0};
+    transaction_put_stamp(&b, &(struct stamp){.id = UINT64_MAX, .snapshot = 3, .begins = true});
+    Tidemark__Log__V1__Transaction *t =
+        tidemark__log__v1__transaction__unpack(NULL, b.size, b.data);
+    bool has_stamp = t != NULL && t->n_steps == 1 &&
+                     t->steps[0]->change_case == TIDEMARK__LOG__V1__STEP__CHANGE_STAMP;
+    EXPECT(has_stamp);
+    if (has_stamp) {
+        EXPECT_UINT(t->steps[0]->stamp->id, UINT64_MAX);
+        EXPECT_UINT(t->steps[0]->stamp->snapshot, 3);
+        EXPECT(t->steps[0]->stamp->begins);
+    }
+    tidemark__log__v1__transaction__free_unpacked(t, NULL);
+    buf_deinit(&b);
+}
+
+TEST(transaction, a_stamp_with_an_unknown_condition_is_refused)
+{
+    struct buf body = {0};
+    struct stamp stamp;
+    wire_put_uint(&body, PB_STAMP_SNAPSHOT, 4);
+    EXPECT_OK(transaction_read_stamp(buf_bytes(&body), &stamp, NULL));
+    wire_put_uint(&body, 99, 1);
+    EXPECT_ERR(transaction_read_stamp(buf_bytes(&body), &stamp, NULL), ERR_INVALID);
+    EXPECT_UINT(stamp.snapshot, 0);
     buf_deinit(&body);
 }

@@ -39,6 +39,9 @@ enum err_code series_step_init(struct series_step *s, const struct catalog *cata
 {
     CHECK(step->kind != STEP_WRITE);
     *s = (struct series_step){0};
+    if (step->kind > STEP_SET_TAGS) {
+        return err_set(e, ERR_INVALID, "a step of the transaction is not supported");
+    }
     struct series_change change;
     enum err_code code = transaction_read_change(step->body, &change, e);
     if (code == ERR_OK) {

@@ -263,6 +263,10 @@ static void apply_all(struct progress *p, struct bytes body)
         case STEP_SET_TAGS:
             apply_tags(p, &step);
             break;
+        case STEP_UPDATE_ROWS:
+        case STEP_REMOVE_ROWS:
+        case STEP_STAMP:
+            PANIC("step kind %d", (int)step.kind);
         }
     }
 }

@@ -7,6 +7,7 @@
 
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
+#include "proto/transaction.h"
 
 /* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */
 enum {
@@ -223,12 +224,19 @@ static void add_in_parts(struct member *m, const struct command *command, struct
     submit_batch(m, splitter->entries, splitter->count);
 }
 
+/* The index of its entry is its id, and no later command may share its place in the history. */
+static bool is_stamped(const struct command *command)
+{
+    struct stamp stamp;
+    return command->kind == COMMAND_TRANSACTION && transaction_find_stamp(command->body, &stamp);
+}
+
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
                          struct member_request *r)
 {
     /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
-                 is_large(m, command);
+                 is_large(m, command) || is_stamped(command);
     bool full = m->proposer.batch_count == MEMBER_BATCH_COMMANDS_MAX ||
                 m->proposer.batch.size + command->body.size > COMMANDS_SIZE_MAX;
     if (m->proposer.batch_count > 0 && (alone || full)) {

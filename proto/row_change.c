@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/row_change.h"
+
+#include "base/check.h"
+#include "proto/packed.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+
+enum { COMPRESSED_SIZE_MIN = 16 * LIMIT_KIB };
+
+static void put_rows(struct buf *body, uint32_t field, struct bytes request)
+{
+    size_t mark = wire_begin(body, field);
+    if (request.size < COMPRESSED_SIZE_MIN || !packed_put_body(body, PACKED_ZSTD, request)) {
+        buf_put_u8(body, PACKED_OFF);
+        buf_put_bytes(body, request);
+    }
+    wire_end(body, mark);
+}
+
+void row_change_put(struct buf *body, const struct row_change *change)
+{
+    wire_put_bytes(body, PB_ROW_CHANGE_DATABASE, change->database);
+    wire_put_bytes(body, PB_ROW_CHANGE_TABLE, change->table);
+    wire_put_uint(body, PB_ROW_CHANGE_ROW_COUNT, change->row_count);
+    put_rows(body, PB_ROW_CHANGE_OLD_ROWS, change->old_rows);
+    if (change->new_rows.size > 0) {
+        put_rows(body, PB_ROW_CHANGE_NEW_ROWS, change->new_rows);
+    }
+}
+
+static enum err_code refuse(struct err *e)
+{
+    return err_set(e, ERR_INVALID, "a row change of the transaction is malformed");
+}
+
+enum err_code row_change_read(const struct step *step, struct row_change *out, struct err *e)
+{
+    CHECK(step->kind == STEP_UPDATE_ROWS || step->kind == STEP_REMOVE_ROWS);
+    *out = (struct row_change){0};
+    struct cursor c = cursor_of(step->body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        switch (f.number) {
+        case PB_ROW_CHANGE_DATABASE:
+            out->database = wire_bytes(&c, &f);
+            break;
+        case PB_ROW_CHANGE_TABLE:
+            out->table = wire_bytes(&c, &f);
+            break;
+        case PB_ROW_CHANGE_ROW_COUNT:
+            out->row_count = wire_uint(&c, &f);
+            break;
+        case PB_ROW_CHANGE_OLD_ROWS:
+            out->old_rows = wire_bytes(&c, &f);
+            break;
+        case PB_ROW_CHANGE_NEW_ROWS:
+            out->new_rows = wire_bytes(&c, &f);
+            break;
+        default:
+            c.bad = true;
+        }
+    }
+    bool updates = step->kind == STEP_UPDATE_ROWS;
+    return c.bad || out->old_rows.size == 0 || updates != (out->new_rows.size > 0) ? refuse(e)
+                                                                                   : ERR_OK;
+}
+
+enum err_code row_change_unpack(struct bytes rows, struct buf *scratch, struct bytes *request,
+                                struct err *e)
+{
+    *request = (struct bytes){0};
+    if (rows.size > 0 && rows.data[0] == PACKED_OFF) {
+        *request = bytes_of(rows.data + 1, rows.size - 1);
+        return ERR_OK;
+    }
+    if (packed_read(rows, scratch, NULL) != ERR_OK) {
+        return refuse(e);
+    }
+    *request = buf_bytes(scratch);
+    return ERR_OK;
+}

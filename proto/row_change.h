@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The body of a step that updates or removes single rows, a log.v1.RowChange.
+ *
+ * The old rows and the new rows are each a tidemark.v1.WriteRequest with all tags and columns of
+ * the table. Row n of the new rows replaces row n of the old rows, and has its series and time.
+ * The old rows are those that the transaction saw. They are stored as follows:
+ *
+ *   rows:  0 u8 | request        or        the body of a PACKED command (packed.h)
+ *
+ * Any thread. */
+#ifndef TIDEMARK_PROTO_ROW_CHANGE_H
+#define TIDEMARK_PROTO_ROW_CHANGE_H
+
+#include "proto/transaction.h"
+
+struct row_change {
+    struct bytes database;
+    struct bytes table;
+    uint64_t row_count;
+    struct bytes old_rows;
+    struct bytes new_rows; /* empty: the rows are removed */
+};
+
+/* Appends the body of a step. The rows of 'change' are plain requests. */
+void row_change_put(struct buf *body, const struct row_change *change);
+/* Reads a STEP_UPDATE_ROWS or STEP_REMOVE_ROWS, and leaves the rows as they are stored. The result
+ * borrows from the step. ERR_INVALID. */
+MUST_CHECK enum err_code row_change_read(const struct step *step, struct row_change *out,
+                                         struct err *e);
+/* The request in stored rows. It borrows from them or from 'scratch'. ERR_INVALID. */
+MUST_CHECK enum err_code row_change_unpack(struct bytes rows, struct buf *scratch,
+                                           struct bytes *request, struct err *e);
+
+#endif
