@@ -48,11 +48,14 @@ enum {
     LIMIT_WRITE_ROWS_MAX = 256 * LIMIT_KIB,        /* of one write request */
     LIMIT_WRITE_MEMORY_SIZE_MAX = 128 * LIMIT_MIB, /* that its rows may take */
     LIMIT_DATABASES_MAX = 1024,
-    LIMIT_TABLES_MAX = 4096,                 /* of all databases */
-    LIMIT_CATALOG_COLUMNS_MAX = 256 * 1024,  /* columns and tags of all tables */
-    LIMIT_SERIES_MAX = 1024 * 1024,          /* of all tables */
-    LIMIT_SERIES_SIZE_MAX = 256 * LIMIT_MIB, /* tags of all series together, as stored */
-    LIMIT_REMOVED_NODES_MAX = 4096,          /* the last ones: their ids never come back */
+    LIMIT_TABLES_MAX = 4096,                /* of all databases */
+    LIMIT_CATALOG_COLUMNS_MAX = 256 * 1024, /* columns and tags of all tables */
+    /* The series of all tables at cluster version 1, and the bytes of their tags. Version 2 has
+     * settings instead (tsdb/series/series_limits.h). */
+    LIMIT_SERIES_MAX = 1024 * 1024,
+    LIMIT_SERIES_SIZE_MAX = 256 * LIMIT_MIB,
+    LIMIT_SERIES_SETTING_MAX = 500 * 1000 * 1000,
+    LIMIT_REMOVED_NODES_MAX = 4096, /* the last ones: their ids never come back */
 
     /* --- checkpoints --- */
 
@@ -82,6 +85,8 @@ enum {
     LIMIT_SCANS_OPENING = 64,
     /* Last rows of blocks that were read for the newest rows of series, kept for the next time. */
     LIMIT_LAST_ROWS_SIZE_MAX = 64 * LIMIT_MIB,
+    /* Pages of block indexes and decoded shared blocks, of all parts. */
+    LIMIT_PART_CACHE_SIZE_MAX = 64 * LIMIT_MIB,
 
     /* --- at most once (answers that the replicated state remembers) --- */
 
@@ -168,7 +173,6 @@ _Static_assert(1LL * LIMIT_COLUMNS_MAX * (LIMIT_STRING_SIZE_MAX + 64) < LIMIT_BL
 _Static_assert(LIMIT_BUCKETS_SIZE_MAX <= LIMIT_SCANS_SIZE_MAX / 2, "no scan needs all the room");
 _Static_assert(LIMIT_VOTERS_MAX % 2 == 1, "an even number of voters tolerates no more");
 _Static_assert(LIMIT_VOTERS_MAX < LIMIT_NODES_MAX, "room for standbys beside the voters");
-_Static_assert(LIMIT_TOMBSTONE_RUNS >= LIMIT_SERIES_MAX / 2, "one delete can name any series");
 _Static_assert(LIMIT_V1_PRIMARY_TAGS_MAX <= LIMIT_V1_TAGS_MAX, "primary tags are tags");
 _Static_assert(LIMIT_NAME_SIZE_MAX <= LIMIT_ADDRESS_SIZE_MAX, "a node's name can be its address");
 _Static_assert((LIMIT_SEGMENT_SIZE_MIN & (LIMIT_SEGMENT_SIZE_MIN - 1)) == 0, "a power of two");

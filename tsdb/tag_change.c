@@ -9,6 +9,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
+#include "tsdb/query/series_search.h"
 
 struct change {
     struct scan_request request; /* which series */
@@ -58,49 +59,27 @@ static void set_tags(struct tsdb *db, struct series_set *set, struct series *s, 
     versions_discard(&db->versions, series_set_tags(set, s, index, tags), size, mem_free);
 }
 
-/* The series that may match: all, or the only one. */
-struct candidates {
-    struct series_set *set;
-    struct series *only; /* NULL: all of the set */
-    size_t count;
-};
-
-static struct candidates find_candidates(const struct change *c)
-{
-    struct candidates found = {.set = c->request.table->series};
-    struct buf key = {0};
-    found.count = series_set_count(found.set);
-    if (scan_request_key(&c->request, &key)) {
-        struct bytes k = buf_bytes(&key); /* may be empty */
-        found.only = series_set_find(found.set, series_key_hash(k), k);
-        found.count = found.only != NULL ? 1 : 0;
-    }
-    buf_deinit(&key);
-    return found;
-}
-
 /* How many series match; *size, what their tags take more than before. NULL: only looks. */
 static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
                       series_visitor *visitor, int64_t *size)
 {
-    struct candidates candidates = find_candidates(c);
+    struct series_set *set = c->request.table->series;
+    struct series_search search;
     struct buf tags = {0};
     uint64_t found = 0;
     *size = 0;
-    for (size_t i = 0; i < candidates.count; i++) {
-        struct series *s =
-            candidates.only != NULL ? candidates.only : series_set_at(candidates.set, i);
-        if (!scan_request_matches(&c->request, s)) {
-            continue;
-        }
+    series_search_init_current(&search, &c->request);
+    while (series_search_next(&search) != NULL) {
+        struct series *s = series_set_at(set, series_search_position(&search));
         found++;
         if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
             *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             if (visitor != NULL) {
-                visitor(db, candidates.set, s, index, buf_bytes(&tags));
+                visitor(db, set, s, index, buf_bytes(&tags));
             }
         }
     }
+    series_search_deinit(&search);
     buf_deinit(&tags);
     return found;
 }

@@ -33,17 +33,7 @@ void tsdb_view_unpin(struct tsdb_view *v)
 
 size_t view_series_count(const struct tsdb_view *v, const struct table *t)
 {
-    size_t low = 0;
-    size_t high = series_set_count(t->series);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (series_set_at(t->series, middle)->index_created <= v->index) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return series_set_count_at(t->series, v->index);
 }
 
 size_t view_find_memory(const struct tsdb_view *v, const struct series *s,

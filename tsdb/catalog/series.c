@@ -6,30 +6,29 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "tsdb/catalog/tag_index.h"
 #include "tsdb/core/index_map.h"
+#include "tsdb/core/stable_array.h"
 
-/* The list is in pages of 64, 128, 256 ... places, which never move. */
-enum { PAGE_FIRST = 64, PAGES = 26 };
+_Static_assert(VGROUP_COUNT == 4, "a series has two bits for its VGroup");
 
 /* Tags outside the keys: which series have a value of one, or had it since. */
 struct other_tags {
     struct other_tags *older; /* only for readers of a state that needs it, as in changed_tags */
     uint64_t since;           /* index of the first state that this one has all values of */
     size_t added;             /* sets of tags: one for each series, and one for each change */
-    size_t size_new;          /* bytes, when it was made */
     struct tag_index index;
 };
 
-/* Sets and bytes of the past that are no reason to begin anew. */
-enum { OTHER_TAGS_MIN = 1000, OTHER_TAGS_SIZE_MIN = 16 * LIMIT_MIB };
+/* So many sets of the past are no reason to begin anew. */
+enum { OTHER_TAGS_MIN = 1000 };
 
 struct series_set {
     atomic_uint references;
     struct index_map by_key;
     struct tag_index by_primary_tag;
     _Atomic(struct other_tags *) others; /* NULL: no series has any */
-    _Atomic(struct series **) pages[PAGES];
+    struct stable_array items;
+    _Atomic uint64_t retagged_index;
     atomic_size_t count;
     atomic_size_t size;
 };
@@ -48,19 +47,12 @@ struct series_set *series_set_ref(struct series_set *s)
     return s;
 }
 
-/* The page of place i, and the place in it. */
-static size_t page_of(size_t i, size_t *place)
+static void unref_series(struct series *s)
 {
-    size_t page = 0;
-    size_t first = PAGE_FIRST;
-    while (i >= first) {
-        i -= first;
-        first *= 2;
-        page++;
+    if (atomic_fetch_sub_explicit(&s->references, 1, memory_order_acq_rel) == 1) {
+        mem_free(atomic_load_explicit(&s->changed, memory_order_relaxed));
+        mem_free(s);
     }
-    CHECK(page < PAGES);
-    *place = i;
-    return page;
 }
 
 void series_set_unref(struct series_set *s)
@@ -74,13 +66,9 @@ void series_set_unref(struct series_set *s)
         return;
     }
     for (size_t i = 0; i < series_set_count(s); i++) {
-        struct series *series = series_set_at(s, i);
-        mem_free(atomic_load_explicit(&series->changed, memory_order_relaxed));
-        mem_free(series);
+        unref_series(series_set_at(s, i));
     }
-    for (size_t i = 0; i < PAGES; i++) {
-        mem_free(atomic_load_explicit(&s->pages[i], memory_order_relaxed));
-    }
+    stable_array_deinit(&s->items);
     index_map_deinit(&s->by_key);
     tag_index_deinit(&s->by_primary_tag);
     series_free_past(atomic_load_explicit(&s->others, memory_order_relaxed));
@@ -96,10 +84,9 @@ static struct series *make_series(struct bytes key, struct bytes tags)
         memcpy(data, key.data, key.size);
     }
     series->key = bytes_of(data, key.size);
-    series->first_tags = series->key;
     if (!shared) {
         memcpy(data + key.size, tags.data, tags.size);
-        series->first_tags = bytes_of(data + key.size, tags.size);
+        series->first_tags_size = tags.size & ((1U << 30) - 1);
     }
     return series;
 }
@@ -109,19 +96,18 @@ static struct other_tags *new_other_tags(struct other_tags *older, uint64_t sinc
     struct other_tags *x = mem_zalloc(sizeof *x);
     x->older = older;
     x->since = since;
-    x->index.copies = true;
     return x;
 }
 
-static void add_other_tags(struct other_tags *x, const struct series *s, struct bytes tags,
+static void add_other_tags(struct other_tags *x, size_t position, struct bytes tags,
                            struct bytes known)
 {
     x->added++;
-    tag_index_add(&x->index, s, tags, known);
+    tag_index_add(&x->index, position, tags, known);
 }
 
 /* Those that are not in 'known' are new for the series. */
-static void note_other_tags(struct series_set *set, const struct series *s, struct bytes tags,
+static void note_other_tags(struct series_set *set, size_t position, struct bytes tags,
                             struct bytes known)
 {
     struct other_tags *x = atomic_load_explicit(&set->others, memory_order_relaxed);
@@ -129,7 +115,24 @@ static void note_other_tags(struct series_set *set, const struct series *s, stru
         x = new_other_tags(NULL, 0); /* nothing is missing: no series had any */
         atomic_store_explicit(&set->others, x, memory_order_release);
     }
-    add_other_tags(x, s, tags, known);
+    add_other_tags(x, position, tags, known);
+}
+
+static void append(struct series_set *s, struct series *series)
+{
+    size_t position = s->items.count;
+    struct bytes tags = series_tags(series, UINT64_MAX);
+    (void)atomic_fetch_add_explicit(&series->references, 1, memory_order_relaxed);
+    *(struct series **)stable_array_append(&s->items, sizeof(struct series *)) = series;
+    /* Readers look at a place only below the count. */
+    atomic_store_explicit(&s->count, position + 1, memory_order_release);
+    index_map_prefetch(&s->by_key, series->hash);
+    tag_index_add(&s->by_primary_tag, position, series->key, (struct bytes){0});
+    if (tags.size > series->key.size) {
+        note_other_tags(s, position, tags, series->key);
+    }
+    index_map_put(&s->by_key, series->hash, series);
+    series_set_resize(s, (int64_t)(series->key.size + tags.size));
 }
 
 struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index, struct bytes key,
@@ -143,26 +146,39 @@ struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index,
     series->id = id;
     series->index_created = index;
     series->hash = hash;
-    series->vgroup = series_vgroup(hash);
-
-    size_t count = atomic_load_explicit(&s->count, memory_order_relaxed);
-    size_t place = 0;
-    size_t page = page_of(count, &place);
-    struct series **items = atomic_load_explicit(&s->pages[page], memory_order_relaxed);
-    if (items == NULL) {
-        items = mem_array((size_t)PAGE_FIRST << page, sizeof(struct series *));
-        atomic_store_explicit(&s->pages[page], items, memory_order_release);
-    }
-    items[place] = series;
-    /* Readers look at a place only below the count. */
-    atomic_store_explicit(&s->count, count + 1, memory_order_release);
-    index_map_put(&s->by_key, hash, series);
-    tag_index_add(&s->by_primary_tag, series, series->key, (struct bytes){0});
-    if (tags.size > key.size) {
-        note_other_tags(s, series, tags, key);
-    }
-    series_set_resize(s, (int64_t)(key.size + tags.size));
+    series->vgroup = series_vgroup(hash) % VGROUP_COUNT;
+    append(s, series);
     return series;
+}
+
+void series_set_reserve(struct series_set *s, size_t count)
+{
+    index_map_reserve(&s->by_key, count);
+}
+
+void series_set_prefetch(const struct series_set *s, uint64_t hash)
+{
+    index_map_prefetch(&s->by_key, hash);
+}
+
+struct series_set *series_set_without(const struct series_set *s, const size_t *positions,
+                                      size_t count)
+{
+    struct series_set *rest = series_set_new();
+    size_t total = series_set_count(s);
+    size_t removed = 0;
+    CHECK(count <= total);
+    series_set_reserve(rest, total - count);
+    for (size_t i = 0; i < total; i++) {
+        if (removed < count && positions[removed] == i) {
+            removed++;
+        } else {
+            append(rest, series_set_at(s, i));
+        }
+    }
+    CHECK(removed == count);
+    atomic_store(&rest->retagged_index, series_set_retagged_index(s));
+    return rest;
 }
 
 static bool has_key(const void *item, const void *key)
@@ -176,15 +192,53 @@ struct series *series_set_find(const struct series_set *s, uint64_t hash, struct
     return index_map_find(&s->by_key, hash, has_key, &key);
 }
 
-const struct tag_value *series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
-                                          struct bytes value)
+struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
+                                       struct bytes value)
 {
-    const struct tag_value *v = tag_index_find(&s->by_primary_tag, tag, value);
+    struct tagged_series primary = tag_index_find(&s->by_primary_tag, tag, value);
     const struct other_tags *x = atomic_load_explicit(&s->others, memory_order_acquire);
     while (x != NULL && x->since > index) {
         x = x->older;
     }
-    return v != NULL || x == NULL ? v : tag_index_find(&x->index, tag, value);
+    return primary.count > 0 || x == NULL ? primary : tag_index_find(&x->index, tag, value);
+}
+
+size_t series_set_value_count(const struct series_set *s, uint32_t tag)
+{
+    return tag_index_value_count(&s->by_primary_tag, tag);
+}
+
+/* The number of series whose id is below 'id' and that were created up to 'index'. Both ascend. */
+static size_t count_before(const struct series_set *s, uint64_t id, uint64_t index)
+{
+    size_t low = 0;
+    size_t high = series_set_count(s);
+    size_t middle = high - 1; /* most readers see all of them */
+    while (low < high) {
+        const struct series *series = series_set_at(s, middle);
+        if (series->id < id && series->index_created <= index) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+        middle = low + (high - low) / 2;
+    }
+    return low;
+}
+
+size_t series_set_position(const struct series_set *s, uint64_t id)
+{
+    return count_before(s, id, UINT64_MAX);
+}
+
+size_t series_set_count_at(const struct series_set *s, uint64_t index)
+{
+    return count_before(s, UINT64_MAX, index);
+}
+
+uint64_t series_set_retagged_index(const struct series_set *s)
+{
+    return atomic_load_explicit(&s->retagged_index, memory_order_relaxed);
 }
 
 size_t series_set_count(const struct series_set *s)
@@ -195,9 +249,7 @@ size_t series_set_count(const struct series_set *s)
 struct series *series_set_at(const struct series_set *s, size_t i)
 {
     CHECK(i < series_set_count(s));
-    size_t place = 0;
-    size_t page = page_of(i, &place);
-    return atomic_load_explicit(&s->pages[page], memory_order_acquire)[place];
+    return *(struct series **)stable_array_at(&s->items, i, sizeof(struct series *));
 }
 
 size_t series_set_size(const struct series_set *s)
@@ -205,18 +257,35 @@ size_t series_set_size(const struct series_set *s)
     return atomic_load_explicit(&s->size, memory_order_relaxed);
 }
 
-struct bytes series_tags(const struct series *s, uint64_t index)
+static const struct changed_tags *change_at(const struct series *s, uint64_t index)
 {
     const struct changed_tags *t = atomic_load_explicit(&s->changed, memory_order_acquire);
     while (t != NULL && t->index > index) {
         t = t->older;
     }
-    return t == NULL ? s->first_tags : t->tags;
+    return t;
+}
+
+struct bytes series_tags(const struct series *s, uint64_t index)
+{
+    const struct changed_tags *t = change_at(s, index);
+    if (t != NULL) {
+        return t->tags;
+    }
+    return s->first_tags_size == 0 ? s->key
+                                   : bytes_of(s->key.data + s->key.size, s->first_tags_size);
+}
+
+uint64_t series_retagged_index(const struct series *s, uint64_t index)
+{
+    const struct changed_tags *t = change_at(s, index);
+    return t == NULL ? 0 : t->index;
 }
 
 void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, struct bytes tags)
 {
-    note_other_tags(set, s, tags, series_tags(s, UINT64_MAX));
+    note_other_tags(set, series_set_position(set, s->id), tags, series_tags(s, UINT64_MAX));
+    atomic_store_explicit(&set->retagged_index, index, memory_order_relaxed);
     struct changed_tags *t = mem_alloc(sizeof *t + tags.size);
     uint8_t *data = (uint8_t *)(t + 1);
     struct changed_tags *before = atomic_load_explicit(&s->changed, memory_order_relaxed);
@@ -234,16 +303,14 @@ void *series_set_forget_past(struct series_set *s, uint64_t index)
 {
     struct other_tags *old = atomic_load_explicit(&s->others, memory_order_relaxed);
     size_t count = series_set_count(s);
-    if (old == NULL || (old->added < 2 * count + OTHER_TAGS_MIN &&
-                        old->index.arena.size < 2 * old->size_new + OTHER_TAGS_SIZE_MIN)) {
+    if (old == NULL || old->added < 2 * count + OTHER_TAGS_MIN) {
         return NULL;
     }
     struct other_tags *x = new_other_tags(old, index);
     for (size_t i = 0; i < count; i++) {
         const struct series *series = series_set_at(s, i);
-        add_other_tags(x, series, series_tags(series, UINT64_MAX), series->key);
+        add_other_tags(x, i, series_tags(series, UINT64_MAX), series->key);
     }
-    x->size_new = x->index.arena.size;
     atomic_store_explicit(&s->others, x, memory_order_release);
     return old;
 }
@@ -260,7 +327,7 @@ void series_free_past(void *past)
 size_t series_past_size(const void *past)
 {
     const struct other_tags *x = past;
-    return x == NULL ? 0 : sizeof *x + x->index.values.size + x->index.arena.size;
+    return x == NULL ? 0 : sizeof *x + x->index.size;
 }
 
 void series_set_resize(struct series_set *s, int64_t more)

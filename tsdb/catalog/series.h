@@ -9,7 +9,10 @@
  *
  * The apply lane adds series and changes tags that are not primary. Any thread may look up and
  * list series concurrently. A reader of the state after index V skips series created after V,
- * and sees the tags as they were at V. */
+ * and sees the tags as they were at V.
+ *
+ * A set only grows. To remove series, the apply lane makes a new set that shares the others with
+ * the old one. Readers of an earlier state keep the old set. */
 #ifndef TIDEMARK_TSDB_CATALOG_SERIES_H
 #define TIDEMARK_TSDB_CATALOG_SERIES_H
 
@@ -19,14 +22,14 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "tsdb/catalog/tag_index.h"
 
 /* Shares of the series, by hash of the key. Part of the format. */
 enum { VGROUP_COUNT = 4 };
 
 struct memory_series;
-struct tag_value; /* tag_index.h */
 
-/* Tags from one index on; those before it are in 'older', or first_tags. */
+/* Tags from one index on; those before it are in 'older', or follow the key. */
 struct changed_tags {
     struct changed_tags *older; /* only for readers of a state that needs it */
     uint64_t index;
@@ -36,10 +39,11 @@ struct changed_tags {
 struct series {
     uint64_t id; /* never used again, in no table */
     uint64_t index_created;
-    uint64_t hash; /* of the key */
-    unsigned vgroup;
+    uint64_t hash;          /* of the key */
+    atomic_uint references; /* of sets */
+    unsigned vgroup : 2;
+    unsigned first_tags_size : 30; /* of those behind the key; 0: they are the key */
     struct bytes key;
-    struct bytes first_tags;                /* as the series was made with; see series_tags() */
     _Atomic(struct changed_tags *) changed; /* the newest; NULL: never */
     /* Apply lane only: where its newest rows are, while the generation is that
      * of the memory table in use. */
@@ -58,16 +62,34 @@ void series_set_unref(struct series_set *s); /* NULL is fine */
 struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index, struct bytes key,
                               struct bytes tags);
 struct series *series_set_find(const struct series_set *s, uint64_t hash, struct bytes key);
-/* Those whose tags as of 'index' (as in series_tags()) have a value, in its stored form; NULL:
- * none. Unless the tag is primary, others may be among them, and one may be there twice. */
-const struct tag_value *series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
-                                          struct bytes value);
+/* Apply lane only. Makes room for 'count' series in all. */
+void series_set_reserve(struct series_set *s, size_t count);
+/* Starts to load the memory that series_set_find() will read first. */
+void series_set_prefetch(const struct series_set *s, uint64_t hash);
+/* Apply lane only. A new set, the caller's, without the series at the given positions, which
+ * ascend. It serves readers of the state after the current entry, and later ones. */
+struct series_set *series_set_without(const struct series_set *s, const size_t *positions,
+                                      size_t count);
+/* Those whose tags as of 'index' (as in series_tags()) have a value, in its stored form. Others
+ * may be among them. Unless the tag is primary, one may be there twice, and they are in no order. */
+struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
+                                       struct bytes value);
+/* How many values a primary tag has, as tag_index_value_count() counts them. */
+size_t series_set_value_count(const struct series_set *s, uint32_t tag);
+/* The number of series with a lower id, which is the position of that series if it is there. */
+size_t series_set_position(const struct series_set *s, uint64_t id);
+/* The number of series that were created up to 'index'. They are the first ones. */
+size_t series_set_count_at(const struct series_set *s, uint64_t index);
+/* The index of the last change of tags; 0: none since the set was loaded. */
+uint64_t series_set_retagged_index(const struct series_set *s);
 size_t series_set_count(const struct series_set *s);
 struct series *series_set_at(const struct series_set *s, size_t i); /* by rising id */
 size_t series_set_size(const struct series_set *s);                 /* bytes of keys and tags */
 
 /* All tags as of 'index'; of a view that is pinned, or UINT64_MAX on the apply lane. */
 struct bytes series_tags(const struct series *s, uint64_t index);
+/* The index of the change that gave the series those tags; 0: none since it was made or loaded. */
+uint64_t series_retagged_index(const struct series *s, uint64_t index);
 /* Apply lane only; the primary ones stay. Returns the tags before, which readers of
  * an earlier state may still look at: memory for versions_discard(). May be NULL. */
 void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, struct bytes tags);

@@ -93,27 +93,11 @@ void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t s
     buf_put_varint(out, series_id_next);
 }
 
-/* Indexes rise with ids, so the series up to 'index' are the first ones. */
-static size_t series_up_to(const struct series_set *s, uint64_t index)
-{
-    size_t low = 0;
-    size_t high = series_set_count(s);
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (series_set_at(s, middle)->index_created <= index) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index)
 {
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct series_set *set = catalog_table(c, i)->series;
-        size_t count = series_up_to(set, index);
+        size_t count = series_set_count_at(set, index);
         buf_put_varint(out, count);
         for (size_t j = 0; j < count; j++) {
             const struct series *s = series_set_at(set, j);

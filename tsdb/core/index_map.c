@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/pages.h"
 
 enum { CAPACITY_MIN = 16 };
 
@@ -40,11 +41,10 @@ static void table_put(struct index_table *t, uint64_t hash, void *item)
     atomic_store_explicit(&t->slots[i].item, item, memory_order_release);
 }
 
-/* Twice as large. Items of one hash keep their order only by chance: keys of
+/* Items of one hash keep their order only by chance: keys of
  * items are unique, so that it does not matter. */
-static struct index_table *grow(struct index_map *m, struct index_table *old)
+static struct index_table *grow(struct index_map *m, struct index_table *old, size_t capacity)
 {
-    size_t capacity = old == NULL ? CAPACITY_MIN : old->capacity * 2;
     size_t size = sizeof *old + capacity * sizeof old->slots[0];
     struct index_table *t = mem_zalloc(size);
     t->older = old;
@@ -56,8 +56,31 @@ static struct index_table *grow(struct index_map *m, struct index_table *old)
         }
     }
     m->size += size;
-    atomic_store_explicit(&m->current, t, memory_order_release);
+    atomic_store(&m->current, t);
+    if (old != NULL) {
+        pages_discard(old->slots, old->capacity * sizeof old->slots[0]);
+    }
     return t;
+}
+
+void index_map_reserve(struct index_map *m, size_t count)
+{
+    struct index_table *t = atomic_load_explicit(&m->current, memory_order_relaxed);
+    size_t capacity = CAPACITY_MIN;
+    while (count > capacity / 4 * 3) {
+        capacity *= 2;
+    }
+    if (t == NULL || capacity > t->capacity) {
+        (void)grow(m, t, capacity);
+    }
+}
+
+void index_map_prefetch(const struct index_map *m, uint64_t hash)
+{
+    const struct index_table *t = atomic_load_explicit(&m->current, memory_order_acquire);
+    if (t != NULL) {
+        __builtin_prefetch(&t->slots[hash & (t->capacity - 1)]);
+    }
 }
 
 void index_map_put(struct index_map *m, uint64_t hash, void *item)
@@ -65,19 +88,15 @@ void index_map_put(struct index_map *m, uint64_t hash, void *item)
     CHECK(item != NULL);
     struct index_table *t = atomic_load_explicit(&m->current, memory_order_relaxed);
     if (t == NULL || m->count + 1 > t->capacity / 4 * 3) {
-        t = grow(m, t);
+        t = grow(m, t, t == NULL ? CAPACITY_MIN : t->capacity * 2);
     }
     table_put(t, hash, item);
     m->count++;
 }
 
-void *index_map_find(const struct index_map *m, uint64_t hash,
-                     bool (*match)(const void *item, const void *key), const void *key)
+static void *table_find(struct index_table *t, uint64_t hash,
+                        bool (*match)(const void *item, const void *key), const void *key)
 {
-    struct index_table *t = atomic_load_explicit(&m->current, memory_order_acquire);
-    if (t == NULL) {
-        return NULL;
-    }
     for (size_t i = (size_t)hash;; i++) {
         struct slot *slot = &t->slots[i & (t->capacity - 1)];
         void *item = atomic_load_explicit(&slot->item, memory_order_acquire);
@@ -88,4 +107,20 @@ void *index_map_find(const struct index_map *m, uint64_t hash,
             return item;
         }
     }
+}
+
+void *index_map_find(const struct index_map *m, uint64_t hash,
+                     bool (*match)(const void *item, const void *key), const void *key)
+{
+    struct index_table *searched = NULL;
+    struct index_table *t = atomic_load(&m->current);
+    while (t != searched) { /* a table that was replaced meanwhile may read as empty */
+        void *item = table_find(t, hash, match, key);
+        if (item != NULL) {
+            return item;
+        }
+        searched = t;
+        t = atomic_load(&m->current);
+    }
+    return NULL;
 }

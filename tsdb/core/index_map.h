@@ -2,10 +2,9 @@
 /* An insert-only hash table. One thread inserts, and any thread may look up concurrently
  * without a lock.
  *
- * To grow, the writer fills a larger table and publishes it with one store. The old tables are
- * kept until the map is freed, because readers may still be using them. Together they are
- * smaller than the current table. A reader of an old table misses only items that were inserted
- * after its lookup began. */
+ * To grow, the writer fills a larger table and publishes it with one store. Readers may still be
+ * using the old tables, so these keep their addresses until the map is freed, but their pages go
+ * back to the system. A reader that misses in an old table searches the new one. */
 #ifndef TIDEMARK_TSDB_CORE_INDEX_MAP_H
 #define TIDEMARK_TSDB_CORE_INDEX_MAP_H
 
@@ -26,6 +25,10 @@ struct index_map {
 void index_map_deinit(struct index_map *m);
 /* Owner only. The item is borrowed and must be whole: readers see it at once. */
 void index_map_put(struct index_map *m, uint64_t hash, void *item);
+/* Owner only. Makes room for 'count' items in all. */
+void index_map_reserve(struct index_map *m, size_t count);
+/* Starts to load the memory that a lookup or insertion of 'hash' will read. */
+void index_map_prefetch(const struct index_map *m, uint64_t hash);
 /* The first item put under 'hash' for which match(item, key) is true, or NULL. */
 void *index_map_find(const struct index_map *m, uint64_t hash,
                      bool (*match)(const void *item, const void *key), const void *key);

@@ -3,13 +3,16 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/catalog/tag_index.h"
 
-enum { FEW = 8 }; /* worth a list: at most one series of so many */
+enum {
+    FEW = 8,             /* worth a list: at most one series of so many */
+    KEY_LOOKUP_MIN = 16, /* so many candidates take longer than a lookup by key */
+};
 
-static const struct tag_value *find_tagged(const struct scan_request *r,
-                                           const struct scan_filter *f, size_t i)
+static struct tagged_series find_tagged(const struct scan_request *r, const struct scan_filter *f,
+                                        size_t i)
 {
     return series_set_tagged(r->table->series, r->index, r->table->tags[f->position].id,
                              f->any_of[i]);
@@ -21,17 +24,16 @@ static size_t count_tagged(const struct scan_request *r, const struct scan_filte
 {
     size_t count = 0;
     for (size_t i = 0; i < f->count; i++) {
-        const struct tag_value *v = find_tagged(r, f, i);
-        count += v == NULL ? 0 : atomic_load_explicit(&v->count, memory_order_relaxed);
+        count += find_tagged(r, f, i).count;
     }
     return count;
 }
 
-static int compare_ages(const void *a, const void *b)
+static int compare_positions(const void *a, const void *b)
 {
-    const struct series *x = *(const struct series *const *)a;
-    const struct series *y = *(const struct series *const *)b;
-    return x->id < y->id ? -1 : x->id > y->id;
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return x < y ? -1 : x > y;
 }
 
 /* Each once, from the oldest to the newest: a value may be named twice, and a series may have
@@ -39,7 +41,7 @@ static int compare_ages(const void *a, const void *b)
 static void arrange(struct series_search *x)
 {
     size_t count = 0;
-    qsort(x->found, x->end, sizeof(struct series *), compare_ages);
+    qsort(x->found, x->end, sizeof *x->found, compare_positions);
     for (size_t i = 0; i < x->end; i++) {
         if (count == 0 || x->found[count - 1] != x->found[i]) {
             x->found[count++] = x->found[i];
@@ -48,28 +50,58 @@ static void arrange(struct series_search *x)
     x->end = count;
 }
 
-static void list_tagged(struct series_search *x, uint64_t index, const struct scan_filter *f)
+static void reverse(struct series_search *x)
 {
+    for (size_t i = 0; i < x->end / 2; i++) {
+        uint32_t position = x->found[i];
+        x->found[i] = x->found[x->end - 1 - i];
+        x->found[x->end - 1 - i] = position;
+    }
+}
+
+static void list_tagged(struct series_search *x, const struct scan_filter *f)
+{
+    size_t visible = x->end;
     size_t capacity = 1;
     x->end = 0;
-    x->found = mem_array(capacity, sizeof(struct series *));
+    x->found = mem_array(capacity, sizeof *x->found);
     for (size_t i = 0; i < f->count; i++) {
-        const struct tag_value *v = find_tagged(x->request, f, i);
-        const struct tagged_series *s = v == NULL ? NULL : &v->first;
-        for (; s != NULL; s = tagged_series_next(s)) {
-            if (s->series->index_created <= index) {
-                x->found = mem_grow(x->found, &capacity, x->end + 1, sizeof(struct series *));
-                x->found[x->end++] = s->series;
+        struct tagged_series s = find_tagged(x->request, f, i);
+        x->found = mem_grow(x->found, &capacity, x->end + s.count, sizeof *x->found);
+        while (s.count > 0) {
+            size_t position = tagged_series_next(&s);
+            if (position < visible) {
+                x->found[x->end++] = (uint32_t)position;
             }
         }
     }
     if (f->count > 1 || !x->request->table->tags[f->position].primary) {
         arrange(x);
+    } else {
+        reverse(x);
     }
 }
 
-void series_search_init(struct series_search *x, const struct tsdb_view *v,
-                        const struct scan_request *r)
+/* False: the filters do not fix every primary tag. */
+static bool list_by_key(struct series_search *x)
+{
+    const struct series_set *set = x->request->table->series;
+    struct buf key = {0};
+    bool fixed = scan_request_key(x->request, &key);
+    if (fixed) {
+        struct bytes k = buf_bytes(&key); /* may be empty */
+        const struct series *s = series_set_find(set, series_key_hash(k), k);
+        size_t position = s == NULL ? x->end : series_set_position(set, s->id);
+        x->found = mem_array(1, sizeof *x->found);
+        x->found[0] = (uint32_t)position;
+        x->end = position < x->end ? 1 : 0;
+    }
+    buf_deinit(&key);
+    return fixed;
+}
+
+/* Among the first 'visible' series of the table. */
+static void search(struct series_search *x, const struct scan_request *r, size_t visible)
 {
     *x = (struct series_search){.request = r};
     if (r->empty) {
@@ -79,7 +111,7 @@ void series_search_init(struct series_search *x, const struct tsdb_view *v,
         x->end = r->series_count;
         return;
     }
-    x->end = view_series_count(v, r->table);
+    x->end = visible;
     const struct scan_filter *best = NULL;
     size_t least = x->end / FEW + 1;
     for (size_t i = 0; i < r->filter_count; i++) {
@@ -90,9 +122,20 @@ void series_search_init(struct series_search *x, const struct tsdb_view *v,
             least = count;
         }
     }
-    if (best != NULL) {
-        list_tagged(x, v->index, best);
+    if ((least < KEY_LOOKUP_MIN || !list_by_key(x)) && best != NULL) {
+        list_tagged(x, best);
     }
+}
+
+void series_search_init(struct series_search *x, const struct tsdb_view *v,
+                        const struct scan_request *r)
+{
+    search(x, r, view_series_count(v, r->table));
+}
+
+void series_search_init_current(struct series_search *x, const struct scan_request *r)
+{
+    search(x, r, series_set_count(r->table->series));
 }
 
 void series_search_deinit(struct series_search *x)
@@ -106,7 +149,7 @@ const struct series *series_search_at(const struct series_search *x, size_t at)
     if (x->request->series != NULL) {
         return x->request->series[at];
     }
-    return x->found != NULL ? x->found[at] : series_set_at(x->request->table->series, at);
+    return series_set_at(x->request->table->series, x->found != NULL ? x->found[at] : at);
 }
 
 const struct series *series_search_next(struct series_search *x)
@@ -118,4 +161,11 @@ const struct series *series_search_next(struct series_search *x)
         }
     }
     return NULL;
+}
+
+size_t series_search_position(const struct series_search *x)
+{
+    CHECK(x->request->series == NULL);
+    CHECK(x->at > 0);
+    return x->found != NULL ? x->found[x->at - 1] : x->at - 1;
 }

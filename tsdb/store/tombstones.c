@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
+#include "tsdb/query/series_search.h"
 
 struct tombstone {
     unsigned references;
@@ -171,30 +172,16 @@ static void add_series(struct tombstone *x, const struct series *s, bool follows
 /* The series that match now: how many. */
 static uint64_t find_series(struct tombstone *x, const struct scan_request *r)
 {
-    const struct series_set *set = r->table->series;
-    struct buf key = {0};
+    struct series_search search;
     uint64_t found = 0;
-    if (scan_request_key(r, &key)) {
-        struct bytes k = buf_bytes(&key);
-        const struct series *s = series_set_find(set, series_key_hash(k), k); /* may be empty */
-        if (s != NULL && scan_request_matches(r, s)) {
-            add_series(x, s, false);
-            found = 1;
-        }
-        buf_deinit(&key);
-        return found;
+    size_t next = 0; /* the position behind the last one */
+    series_search_init_current(&search, r);
+    for (const struct series *s = series_search_next(&search); s != NULL;
+         s = series_search_next(&search)) {
+        add_series(x, s, found++ > 0 && series_search_position(&search) == next);
+        next = series_search_position(&search) + 1;
     }
-    buf_deinit(&key);
-    bool follows = false;
-    for (size_t i = 0; i < series_set_count(set); i++) {
-        const struct series *s = series_set_at(set, i);
-        bool matches = scan_request_matches(r, s);
-        if (matches) {
-            add_series(x, s, follows);
-            found++;
-        }
-        follows = matches;
-    }
+    series_search_deinit(&search);
     return found;
 }
 

@@ -131,8 +131,7 @@ static struct bytes tags_of(struct buf *b, const char *host, const char *state)
 /* As of 'index', with repeats and what had it at another time. */
 static unsigned count_tagged(const struct series_set *set, uint64_t index, const char *state)
 {
-    const struct tag_value *v = series_set_tagged(set, index, 2, bytes_str(state));
-    return v == NULL ? 0 : atomic_load(&v->count);
+    return (unsigned)series_set_tagged(set, index, 2, bytes_str(state)).count;
 }
 
 /* A reader of the state before has the old index; whoever comes later finds what the entry that
@@ -170,26 +169,29 @@ TEST(series, values_of_the_past_are_forgotten_when_there_are_many)
     buf_deinit(&tags);
 }
 
-TEST(series, long_values_of_the_past_are_forgotten_early)
+TEST(series, a_set_without_some_series_shares_the_others_with_the_old_set)
 {
-    enum { VALUE_SIZE = 60000, CHANGES = 400 }; /* 24 MB; far fewer than it takes of short ones */
     struct series_set *set = series_set_new();
     struct buf key = {0};
     struct buf tags = {0};
-    struct series *s =
-        series_set_add(set, 1, 1, tags_of(&key, "a", NULL), tags_of(&tags, "a", "first"));
-    static uint8_t value[VALUE_SIZE];
-    void *past = NULL;
-    for (uint64_t index = 2; past == NULL && index < CHANGES; index++) {
-        bytes_put_u64(value, index);
-        (void)tags_of(&tags, "a", NULL);
-        tags_put(&tags, 2, bytes_of(value, sizeof value));
-        mem_free(series_set_tags(set, s, index, buf_bytes(&tags)));
-        past = series_set_forget_past(set, index);
-    }
-    EXPECT(past != NULL);
-    series_free_past(past);
+    (void)series_set_add(set, 1, 1, tags_of(&key, "a", NULL), tags_of(&tags, "a", "up"));
+    struct series *b =
+        series_set_add(set, 5, 2, tags_of(&key, "b", NULL), tags_of(&tags, "b", "up"));
+    (void)series_set_add(set, 9, 3, tags_of(&key, "c", NULL), tags_of(&tags, "c", "up"));
+    mem_free(series_set_tags(set, b, 4, tags_of(&tags, "b", "down")));
+    struct series_set *rest = series_set_without(set, (const size_t[]){0, 2}, 2);
+    EXPECT_UINT(series_set_count(set), 3);
+    EXPECT_UINT(series_set_position(set, 6), 2);
+    EXPECT_UINT(series_set_count_at(set, 2), 2);
     series_set_unref(set);
+    REQUIRE(series_set_count(rest) == 1);
+    EXPECT(series_set_find(rest, b->hash, b->key) == b);
+    EXPECT(series_set_find(rest, series_key_hash(buf_bytes(&key)), buf_bytes(&key)) == NULL);
+    EXPECT_UINT(count_tagged(rest, 4, "up"), 0);
+    EXPECT_UINT(count_tagged(rest, 4, "down"), 1);
+    EXPECT_UINT(series_set_size(rest), b->key.size + tags.size);
+    EXPECT_UINT(series_set_retagged_index(rest), 4);
+    series_set_unref(rest);
     buf_deinit(&key);
     buf_deinit(&tags);
 }

@@ -211,9 +211,7 @@ static size_t count_listed(struct fixture *f)
     for (int i = 0; i < STATES; i++) {
         char state[8];
         (void)snprintf(state, sizeof state, "s%d", i);
-        const struct tag_value *x =
-            series_set_tagged(t->series, v->index, t->tags[3].id, bytes_str(state));
-        count += x == NULL ? 0 : atomic_load(&x->count);
+        count += series_set_tagged(t->series, v->index, t->tags[3].id, bytes_str(state)).count;
     }
     tsdb_view_unpin(v);
     return count;
