@@ -50,6 +50,7 @@ enum command_kind {
     /* Kinds from here on need cluster version 2. */
     COMMAND_ALTER_DATABASE = 19, /* tidemark.v1.AlterDatabaseRequest */
     COMMAND_TRANSACTION = 20,    /* log.v1.Transaction (transaction.h) */
+    COMMAND_ACCESS = 21,         /* tsdb/access/access_change.h */
     COMMAND_KIND_COUNT
 };
 

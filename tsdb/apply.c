@@ -10,6 +10,7 @@
 #include "proto/packed.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/access/access_change.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
 #include "tsdb/row_insert.h"
@@ -192,9 +193,27 @@ static enum err_code apply_catalog(struct run *r, struct err *e)
     }
     catalog_unref(v.catalog);
     v.catalog = changed;
+    struct access *remaining = access_without_dropped(v.access, changed);
     versions_put(&r->db->versions, v);
     db_count_series(r->db);
+    if (remaining != NULL) {
+        db_put_access(r->db, remaining);
+        sections_update(r->db);
+    }
     return ERR_OK;
+}
+
+static enum err_code apply_access(struct run *r, struct err *e)
+{
+    const struct version *now = r->db->versions.current;
+    struct access *changed = NULL;
+    enum err_code code =
+        access_change_apply(now->access, now->catalog, r->command->body, &changed, e);
+    if (code == ERR_OK) {
+        db_put_access(r->db, changed);
+        sections_update(r->db);
+    }
+    return code;
 }
 
 /* What has expired is gone for all readers that come, at once; its bytes go with checkpoints. */
@@ -289,6 +308,8 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
     case COMMAND_CLUSTER_FORMED:
     case COMMAND_NODE_REMOVED:
         return apply_nodes(r, e);
+    case COMMAND_ACCESS:
+        return apply_access(r, e);
     case COMMAND_EXPIRE:
         return apply_expire(r, e);
     case COMMAND_CLUSTER_VERSION:
@@ -581,6 +602,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
 {
     struct catalog *catalog = NULL;
     struct settings *settings = NULL;
+    struct access *access = NULL;
     enum err_code code = ERR_OK;
     switch (command->kind) {
     case COMMAND_WRITE:
@@ -594,6 +616,10 @@ static enum err_code validate_in(const struct version *v, const struct command *
     case COMMAND_SET_SETTING:
         code = change_setting(v, command->body, 1, &settings, e);
         settings_unref(settings);
+        return code;
+    case COMMAND_ACCESS:
+        code = access_change_apply(v->access, v->catalog, command->body, &access, e);
+        access_unref(access);
         return code;
     case COMMAND_CREATE_DATABASE:
     case COMMAND_ALTER_DATABASE:

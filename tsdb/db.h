@@ -72,6 +72,8 @@ void db_update_nodes_hash(struct tsdb *db);
 void db_update_memory_size(struct tsdb *db);
 /* The next manifest will take so many bytes more. */
 void db_grow_manifest(struct tsdb *db, uint64_t more);
+/* Makes the users and rights current. Takes the reference. */
+void db_put_access(struct tsdb *db, struct access *access);
 /* Series of all tables counted anew (a table is gone). */
 void db_count_series(struct tsdb *db);
 

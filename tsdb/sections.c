@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "proto/cluster_version.h"
+#include "tsdb/access/access_state.h"
 #include "tsdb/db.h"
 
 struct codec {
@@ -39,9 +40,20 @@ static void decode_commit_time(struct tsdb *db, struct cursor *in)
     atomic_store(&db->commit_time_us, cursor_varint(in));
 }
 
+static void encode_access(const struct tsdb *db, struct buf *out)
+{
+    access_encode(db->versions.current->access, out);
+}
+
+static void decode_access(struct tsdb *db, struct cursor *in)
+{
+    db_put_access(db, access_decode(in));
+}
+
 static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
     [SECTION_COMMIT_TIME] = {"commit time", encode_commit_time, decode_commit_time},
+    [SECTION_ACCESS] = {"access", encode_access, decode_access},
 };
 
 void sections_update(struct tsdb *db)

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/access/access.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
@@ -88,6 +89,7 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts)
     atomic_store(&db->manifest_size, m->size);
     versions_put(&db->versions, (struct version){.catalog = m->catalog,
                                                  .settings = m->settings,
+                                                 .access = access_new(),
                                                  .parts = parts,
                                                  .tombstones = m->tombstones,
                                                  .active = memory});
@@ -133,6 +135,7 @@ static void open_empty(struct tsdb *db)
     versions_put(&db->versions,
                  (struct version){.catalog = catalog_new(),
                                   .settings = settings_new(),
+                                  .access = access_new(),
                                   .parts = part_set_new(),
                                   .active = memory_new(db->generation_next++, DEDUP_OVERRIDE)});
     db_update_nodes_hash(db);
@@ -314,7 +317,23 @@ struct catalog *tsdb_catalog(struct tsdb *db)
     return c;
 }
 
+struct access *tsdb_access(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    struct access *a = access_ref(v->access);
+    version_unpin(v);
+    return a;
+}
+
 /* --- what the modules share --- */
+
+void db_put_access(struct tsdb *db, struct access *access)
+{
+    struct version v = versions_copy(&db->versions);
+    access_unref(v.access);
+    v.access = access;
+    versions_put(&db->versions, v);
+}
 
 void db_update_nodes_hash(struct tsdb *db)
 {

@@ -156,11 +156,14 @@ int64_t tsdb_setting_value(struct tsdb *db, const char *name);
 
 struct settings;
 struct catalog;
+struct access;
 
 /* Any thread. All values as they are now; one reference, the caller's. */
 struct settings *tsdb_settings(struct tsdb *db);
 /* Any thread. The databases and tables as they are now; one reference, the caller's. */
 struct catalog *tsdb_catalog(struct tsdb *db);
+/* Any thread. The users and their rights as they are now; one reference, the caller's. */
+struct access *tsdb_access(struct tsdb *db);
 
 /* --- questions for the Admin service, answered from what is applied --- */
 

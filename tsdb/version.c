@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/access/access.h"
 
 struct memory *memory_new(uint64_t generation, enum dedup_rule rule)
 {
@@ -160,6 +161,7 @@ static void free_version(struct version *x)
 {
     catalog_unref(x->catalog);
     settings_unref(x->settings);
+    access_unref(x->access);
     part_set_unref(x->parts);
     tombstones_unref(x->tombstones);
     memory_unref(x->frozen);
@@ -183,6 +185,7 @@ void versions_put(struct versions *v, struct version pieces)
     struct version *x = mem_zalloc(sizeof *x);
     x->catalog = pieces.catalog;
     x->settings = pieces.settings;
+    x->access = pieces.access;
     x->parts = pieces.parts;
     x->tombstones = pieces.tombstones;
     x->frozen = pieces.frozen;
@@ -208,6 +211,7 @@ struct version versions_copy(const struct versions *v)
     return (struct version){
         .catalog = catalog_ref(x->catalog),
         .settings = settings_ref(x->settings),
+        .access = access_ref(x->access),
         .parts = part_set_ref(x->parts),
         .tombstones = tombstones_ref(x->tombstones),
         .frozen = x->frozen == NULL ? NULL : memory_ref(x->frozen),

@@ -37,6 +37,8 @@ struct part_set {
     size_t counts[VGROUP_COUNT];
 };
 
+struct access;
+
 struct version {
     atomic_uint pins;
     atomic_uint readers;  /* pins of those who read rows */
@@ -44,6 +46,7 @@ struct version {
     uint64_t number;      /* one more than that of the one before */
     struct catalog *catalog;
     struct settings *settings;
+    struct access *access;
     struct part_set *parts;
     struct tombstones *tombstones; /* deletes that hide rows of what follows, and of parts */
     struct memory *frozen;         /* being written by a checkpoint, or NULL */

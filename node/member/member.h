@@ -28,6 +28,7 @@
 #include "node/cluster/identity.h"
 #include "node/disk/recovery.h"
 #include "node/member/lane.h"
+#include "proto/actor.h"
 #include "proto/command.h"
 #include "raft/repair.h"
 #include "tsdb/tsdb.h"
@@ -161,6 +162,7 @@ struct member_request {
     struct member_request *next; /* the member's */
     struct member_request *prev;
     uint64_t deadline_ms; /* 0: none */
+    struct actor actor;   /* who asks; the leader refuses with ERR_PERMISSION */
     uint64_t token;       /* the member's, as all that follows */
     uint64_t index;
     uint64_t peer;   /* that was asked; only_index: that asks */
@@ -309,6 +311,8 @@ void member_damage_seen(struct member *m);
 bool member_has_others(const struct member *m);
 /* The tsdb, for jobs that the services run on LANE_APPLY; NULL while there is none. */
 struct tsdb *member_tsdb(const struct member *m);
+/* The users and rights as applied here; one reference, the caller's. NULL while there is no tsdb. */
+struct access *member_access(const struct member *m);
 struct storage *member_storage(const struct member *m);
 const struct member_host *member_host(const struct member *m);
 bool member_peer_connected(const struct member *m, uint64_t id);

@@ -223,3 +223,18 @@ TEST(command, a_part_has_a_commit_time_that_is_not_in_its_piece)
     EXPECT_UINT(cursor.size, 0);
     buf_deinit(&entry);
 }
+
+/* As metadata it reaches the local WAL at every level, so no crash can bring a revoked right back. */
+TEST(command, a_change_of_users_is_metadata_of_cluster_version_2)
+{
+    struct buf entry = {0};
+    command_put(&entry, &(struct command){.kind = COMMAND_ACCESS, .body = bytes_str("change")});
+    struct cursor in = cursor_of(buf_bytes(&entry));
+    struct command read;
+    REQUIRE_OK(command_next(&in, &read, NULL));
+    EXPECT_UINT(read.kind, COMMAND_ACCESS);
+    EXPECT(command_is_metadata(read.kind));
+    EXPECT(!command_adds_rows(read.kind));
+    EXPECT_UINT(command_cluster_version(read.kind), 2);
+    buf_deinit(&entry);
+}

@@ -3,6 +3,7 @@
  * when a disk is full, or when a client requests one. */
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
@@ -93,6 +94,9 @@ void member_schedule_tick(struct member *m)
 void member_checkpoint(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
+    if (!member_admit_admin(m, "start a checkpoint", "", r)) {
+        return;
+    }
     if (member_is_ending(m) || !member_may_propose(m)) {
         member_reply_error(
             r, ERR_UNAVAILABLE, "%s",

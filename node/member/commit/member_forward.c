@@ -18,6 +18,9 @@ static bool send_request(struct member *m, const struct member_request *r,
                          Tidemark__Peer__V1__Forward *forward, struct bytes request)
 {
     forward->token = r->token;
+    forward->actor_user = r->actor.user;
+    forward->actor_token = r->actor.token;
+    forward->actor_for_lines = r->actor.for_lines;
     forward->request.data = (uint8_t *)(uintptr_t)request.data;
     forward->request.len = request.size;
     Tidemark__Peer__V1__PeerMessage message;
@@ -183,6 +186,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_DELETE:
     case COMMAND_SET_TAGS:
     case COMMAND_TRANSACTION:
+    case COMMAND_ACCESS:
         return true;
     case COMMAND_CHECKPOINT:
     case COMMAND_NODE_START:
@@ -199,13 +203,16 @@ static bool is_of_client(enum command_kind kind)
 }
 
 /* A request whose reply goes to the follower. It frees itself then. */
-static struct member_request *start_forwarded(struct member *m, uint64_t peer_id, uint64_t token)
+static struct member_request *start_forwarded(struct member *m, uint64_t peer_id,
+                                              const Tidemark__Peer__V1__Forward *forward)
 {
     struct forwarded *f = mem_zalloc(sizeof *f);
+    f->request.actor =
+        (struct actor){forward->actor_user, forward->actor_token, forward->actor_for_lines != 0};
     f->request.done = done_forwarded;
     f->owner = m;
     f->peer = peer_id;
-    f->token = token;
+    f->token = forward->token;
     member_start_request(m, &f->request);
     return &f->request;
 }
@@ -232,7 +239,8 @@ static void take_command(struct member *m, struct bytes request, struct buf *own
     }
 }
 
-static void take_piece(struct member *m, const struct upload_piece *piece)
+static void take_piece(struct member *m, const struct upload_piece *piece,
+                       const Tidemark__Peer__V1__Forward *forward)
 {
     struct buf whole = {0};
     Tidemark__Peer__V1__ForwardAnswer answer;
@@ -244,17 +252,17 @@ static void take_piece(struct member *m, const struct upload_piece *piece)
         send_answer(m, piece->peer, &answer);
         break;
     case UPLOAD_WHOLE:
-        take_command(m, buf_bytes(&whole), &whole, start_forwarded(m, piece->peer, piece->token));
+        take_command(m, buf_bytes(&whole), &whole, start_forwarded(m, piece->peer, forward));
         break;
     case UPLOAD_REPEATED:
         break;
     case UPLOAD_UNKNOWN: /* it may repeat a piece of a transaction that was proposed */
         member_reply_error(
-            start_forwarded(m, piece->peer, piece->token), ERR_UNKNOWN_OUTCOME,
+            start_forwarded(m, piece->peer, forward), ERR_UNKNOWN_OUTCOME,
             "the leader lacks a piece of the transaction: retry with the same request id");
         break;
     case UPLOAD_FULL:
-        member_reply_error(start_forwarded(m, piece->peer, piece->token), ERR_UNAVAILABLE,
+        member_reply_error(start_forwarded(m, piece->peer, forward), ERR_UNAVAILABLE,
                            "the leader is receiving too many large transactions: retry");
         break;
     }
@@ -266,11 +274,13 @@ void member_take_forward(struct member *m, uint64_t peer_id,
 {
     struct bytes request = bytes_of(forward->request.data, forward->request.len);
     if (member_is_leader(m) && forward->total > 0) {
-        take_piece(m, &(struct upload_piece){peer_id, forward->token, forward->offset,
-                                             forward->total, request});
+        take_piece(m,
+                   &(struct upload_piece){peer_id, forward->token, forward->offset, forward->total,
+                                          request},
+                   forward);
         return;
     }
-    struct member_request *r = start_forwarded(m, peer_id, forward->token);
+    struct member_request *r = start_forwarded(m, peer_id, forward);
     if (!member_is_leader(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "that node is no longer the leader; retry");
     } else if (forward->kind == 0) {

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 #include "proto/transaction.h"
@@ -296,6 +297,9 @@ static void propose_here(struct member *m, const struct command *command, struct
 {
     struct err e;
     struct tsdb_load load = {0};
+    if (!member_admit_command(m, command, r)) {
+        return;
+    }
     bool room =
         frees_space(command->kind) || (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
                                        member_disk_space_of_majority(m, &e) == ERR_OK);
@@ -308,8 +312,11 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_reply_error(r, e.code, "%s", e.text);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
-    } else if (!member_level_take(m, command, r)) {
-        add_to_batch(m, command, load, r);
+    } else {
+        member_audit_command(m, command, r);
+        if (!member_level_take(m, command, r)) {
+            add_to_batch(m, command, load, r);
+        }
     }
 }
 

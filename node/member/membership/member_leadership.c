@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 
 uint64_t member_leadership_successor(const struct member *m)
@@ -49,6 +50,9 @@ void member_leadership_transfer(struct member *m)
 void member_transfer(struct member *m, const char *name, struct member_request *r)
 {
     member_start_request(m, r);
+    if (!member_admit_admin(m, "transfer leadership", name, r)) {
+        return;
+    }
     const struct server *to = member_server_named(m, name, true);
     struct event ev = {.type = EVENT_TRANSFER, .id = to == NULL ? 0 : to->id};
     struct err e;

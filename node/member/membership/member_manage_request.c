@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "node/member/membership/member_manage_goal.h"
 
@@ -157,7 +158,16 @@ static enum err_code make_goal(const struct member *m, const struct member_chang
 void member_change(struct member *m, const struct member_change_request *change,
                    struct member_request *r)
 {
+    static const char *const actions[] = {
+        [MEMBER_ADD] = "add node",
+        [MEMBER_PROMOTE] = "promote node",
+        [MEMBER_REMOVE] = "remove node",
+        [MEMBER_REPLACE] = "replace node",
+    };
     member_start_request(m, r);
+    if (!member_admit_admin(m, actions[change->change], change->name, r)) {
+        return;
+    }
     struct manage goal = {.request = r};
     struct err e;
     if (m->state == MEMBER_STANDALONE) {

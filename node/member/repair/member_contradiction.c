@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "raft/repair_wire.h"
 
@@ -173,6 +174,9 @@ static void done_acknowledge(struct job *job)
 void member_acknowledge(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
+    if (!member_admit_admin(m, "acknowledge a contradiction", "", r)) {
+        return;
+    }
     if (member_is_ending(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
         return;

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/member_access.h"
+
+#include "node/member/member_internal.h"
+#include "tsdb/access/command_rights.h"
+
+struct access *member_access(const struct member *m)
+{
+    struct tsdb *db = member_tsdb(m);
+    return db != NULL ? tsdb_access(db) : NULL;
+}
+
+static void log_action(const struct member *m, const struct access *a, struct actor actor,
+                       struct buf *action, bool allowed)
+{
+    if (action->size == 0) {
+        return;
+    }
+    for (size_t i = 0; i < action->size; i++) { /* a name must not end the quoted value */
+        uint8_t c = action->data[i];
+        action->data[i] = c == '"' || c == '\\' || c == 0 ? (uint8_t)'?' : c;
+    }
+    log_info(m->log, "access", "audit", "user=%s action=\"%.*s\" allowed=%s",
+             access_actor_name(a, actor), (int)action->size, (const char *)action->data,
+             allowed ? "yes" : "no");
+}
+
+static void log_command(const struct member *m, const struct access *a, struct actor actor,
+                        const struct command *command, bool allowed)
+{
+    struct buf action = {0};
+    command_rights_describe(command, &action);
+    log_action(m, a, actor, &action, allowed);
+    buf_deinit(&action);
+}
+
+bool member_admit_command(struct member *m, const struct command *command, struct member_request *r)
+{
+    struct access *a = tsdb_access(m->db);
+    struct err e;
+    enum err_code code = ERR_OK;
+    if (access_has_users(a) && r->actor.user != ACTOR_NODE && member_leadership_is_behind(m)) {
+        /* Those entries may hold a grant or a revocation that was acknowledged. */
+        code = err_set(&e, ERR_UNAVAILABLE,
+                       "the new leader is still applying earlier log entries; retry");
+    } else {
+        code = command_rights_check(a, r->actor, command, &e);
+    }
+    if (code == ERR_PERMISSION) {
+        log_command(m, a, r->actor, command, false);
+    }
+    access_unref(a);
+    if (code != ERR_OK) {
+        member_reply_error(r, code, "%s", e.text);
+    }
+    return code == ERR_OK;
+}
+
+void member_audit_command(const struct member *m, const struct command *command,
+                          const struct member_request *r)
+{
+    if (!command_is_metadata(command->kind)) {
+        return;
+    }
+    struct access *a = tsdb_access(m->db);
+    if (access_has_users(a) || command->kind == COMMAND_ACCESS) {
+        log_command(m, a, r->actor, command, true);
+    }
+    access_unref(a);
+}
+
+bool member_admit_admin(struct member *m, const char *action, const char *object,
+                        struct member_request *r)
+{
+    struct access *a = member_access(m);
+    struct err e;
+    enum err_code code = ERR_OK;
+    if (a != NULL && access_has_users(a)) {
+        code = access_need_admin(a, r->actor, action, &e);
+        struct buf text = {0};
+        buf_printf(&text, "%s%s%s", action, object[0] != '\0' ? " " : "", object);
+        log_action(m, a, r->actor, &text, code == ERR_OK);
+        buf_deinit(&text);
+    }
+    access_unref(a);
+    if (code != ERR_OK) {
+        member_reply_error(r, code, "%s", e.text);
+    }
+    return code == ERR_OK;
+}

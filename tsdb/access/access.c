@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/access/access.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "base/utf8.h"
+#include "tsdb/access/access_state.h"
+
+static const struct {
+    unsigned right;
+    const char *name;
+} right_names[] = {
+    {ACCESS_SELECT, "SELECT"}, {ACCESS_INSERT, "INSERT"}, {ACCESS_UPDATE, "UPDATE"},
+    {ACCESS_DELETE, "DELETE"}, {ACCESS_ALL, "ALL"},
+};
+
+enum { RIGHT_NAME_COUNT = sizeof right_names / sizeof right_names[0] };
+
+struct access *access_new(void)
+{
+    struct access *a = mem_zalloc(sizeof *a);
+    atomic_init(&a->references, 1);
+    a->id_next = 1;
+    return a;
+}
+
+struct access *access_ref(struct access *a)
+{
+    if (a != NULL) {
+        unsigned before = atomic_fetch_add_explicit(&a->references, 1, memory_order_relaxed);
+        CHECK(before > 0);
+    }
+    return a;
+}
+
+void access_unref(struct access *a)
+{
+    if (a != NULL && atomic_fetch_sub_explicit(&a->references, 1, memory_order_acq_rel) == 1) {
+        mem_free(a->users);
+        mem_free(a->grants);
+        mem_free(a->tokens);
+        mem_free(a);
+    }
+}
+
+/* --- looking --- */
+
+bool access_has_users(const struct access *a)
+{
+    return a->user_count > 0;
+}
+
+const struct access_user *access_users(const struct access *a, size_t *count)
+{
+    *count = a->user_count;
+    return a->users;
+}
+
+const struct access_grant *access_grants(const struct access *a, size_t *count)
+{
+    *count = a->grant_count;
+    return a->grants;
+}
+
+const struct access_token *access_tokens(const struct access *a, size_t *count)
+{
+    *count = a->token_count;
+    return a->tokens;
+}
+
+const struct access_user *access_find_user(const struct access *a, struct bytes name)
+{
+    for (size_t i = 0; i < a->user_count; i++) {
+        if (bytes_equal(bytes_str(a->users[i].name), name)) {
+            return &a->users[i];
+        }
+    }
+    return NULL;
+}
+
+/* Users and tokens both begin with their id. */
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+static const void *find_id(const void *items, size_t count, size_t size, uint64_t id)
+{
+    return count == 0 ? NULL : bsearch(&id, items, count, size, compare_ids);
+}
+
+const struct access_user *access_user_by_id(const struct access *a, uint64_t id)
+{
+    return find_id(a->users, a->user_count, sizeof *a->users, id);
+}
+
+void access_put_rights(struct buf *text, unsigned rights)
+{
+    if (rights == ACCESS_ALL) {
+        buf_printf(text, "ALL");
+        return;
+    }
+    const char *separator = "";
+    for (size_t i = 0; i < RIGHT_NAME_COUNT; i++) {
+        if ((rights & right_names[i].right) == right_names[i].right) {
+            buf_printf(text, "%s%s", separator, right_names[i].name);
+            separator = ", ";
+        }
+    }
+}
+
+unsigned access_right_named(struct bytes word)
+{
+    for (size_t i = 0; i < RIGHT_NAME_COUNT; i++) {
+        if (word.size == strlen(right_names[i].name) &&
+            strncasecmp((const char *)word.data, right_names[i].name, word.size) == 0) {
+            return right_names[i].right;
+        }
+    }
+    return 0;
+}
+
+/* --- logging in --- */
+
+struct scram_verifier access_verifier(const struct access *a, struct bytes name,
+                                      struct actor *actor)
+{
+    struct scram_verifier mock = scram_verifier_mock(&a->seed, name); /* the same work for all */
+    const struct access_user *u = access_find_user(a, name);
+    *actor = (struct actor){.user = u != NULL ? u->id : 0};
+    return u != NULL ? u->verifier : mock;
+}
+
+bool access_login_token(const struct access *a, struct bytes token, struct actor *actor)
+{
+    /* The time of a comparison tells something about a hash at most, and nothing about a token. */
+    struct secret_hash hash = secret_sha256(token);
+    *actor = (struct actor){0};
+    for (size_t i = 0; i < a->token_count; i++) {
+        if (memcmp(a->tokens[i].hash.bytes, hash.bytes, SECRET_HASH_SIZE) == 0) {
+            *actor = (struct actor){.user = a->tokens[i].user, .token = a->tokens[i].id};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- rights --- */
+
+/* NULL: the actor has no login, or it has ended. */
+static const struct access_user *user_of(const struct access *a, struct actor actor)
+{
+    if (actor.token != 0 &&
+        find_id(a->tokens, a->token_count, sizeof *a->tokens, actor.token) == NULL) {
+        return NULL;
+    }
+    return access_user_by_id(a, actor.user);
+}
+
+static bool is_unrestricted(const struct access *a, struct actor actor)
+{
+    return a->user_count == 0 || actor.user == ACTOR_NODE;
+}
+
+bool access_knows(const struct access *a, struct actor actor)
+{
+    return is_unrestricted(a, actor) || user_of(a, actor) != NULL;
+}
+
+bool access_is_admin(const struct access *a, struct actor actor)
+{
+    const struct access_user *u = user_of(a, actor);
+    return is_unrestricted(a, actor) || (u != NULL && u->admin);
+}
+
+static unsigned granted(const struct access *a, uint64_t user, struct bytes database,
+                        struct bytes table)
+{
+    size_t i = access_grant_place(a, user, database, table);
+    return access_grant_is_in(a, i, user, database) &&
+                   bytes_equal(bytes_str(a->grants[i].table), table)
+               ? a->grants[i].rights
+               : 0;
+}
+
+unsigned access_rights(const struct access *a, struct actor actor, struct bytes database,
+                       struct bytes table)
+{
+    if (access_is_admin(a, actor)) {
+        return ACCESS_ALL;
+    }
+    if (user_of(a, actor) == NULL) {
+        return 0;
+    }
+    return granted(a, actor.user, database, bytes_str("")) |
+           granted(a, actor.user, database, table);
+}
+
+bool access_may_see(const struct access *a, struct actor actor, struct bytes database,
+                    struct bytes table)
+{
+    if (access_rights(a, actor, database, table) != 0) {
+        return true;
+    }
+    return table.size == 0 && user_of(a, actor) != NULL &&
+           access_grant_is_in(a, access_grant_place(a, actor.user, database, table), actor.user,
+                              database);
+}
+
+const char *access_actor_name(const struct access *a, struct actor actor)
+{
+    const struct access_user *u = access_user_by_id(a, actor.user);
+    return u != NULL ? u->name : actor.user == ACTOR_NODE ? "(node)" : "(none)";
+}
+
+enum err_code access_need_login(const struct access *a, struct actor actor, struct err *e)
+{
+    if (access_knows(a, actor)) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_PERMISSION, "%s",
+                   actor.user == 0 ? "this cluster has users: log in with a user and a password"
+                                   : "the login has ended, because its user or token was dropped");
+}
+
+enum err_code access_need_admin(const struct access *a, struct actor actor, const char *action,
+                                struct err *e)
+{
+    if (!access_knows(a, actor)) {
+        return access_need_login(a, actor, e);
+    }
+    if (access_is_admin(a, actor)) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_PERMISSION,
+                   "permission denied: user \"%s\" may not %s; only an admin may",
+                   access_actor_name(a, actor), action);
+}
+
+static int shown_size(struct bytes name)
+{
+    return name.size <= LIMIT_SCHEMA_NAME_SIZE_MAX && utf8_is_valid(name) ? (int)name.size : 0;
+}
+
+static const char *shown_text(struct bytes name)
+{
+    return name.size > 0 ? (const char *)name.data : "";
+}
+
+enum err_code access_need(const struct access *a, struct actor actor, unsigned rights,
+                          struct bytes database, struct bytes table, struct err *e)
+{
+    if ((access_rights(a, actor, database, table) & rights) != 0) {
+        return ERR_OK;
+    }
+    if (!access_knows(a, actor)) {
+        return access_need_login(a, actor, e);
+    }
+    size_t i = 0;
+    while (i + 1 < RIGHT_NAME_COUNT && (right_names[i].right & rights) == 0) {
+        i++;
+    }
+    return err_set(e, ERR_PERMISSION,
+                   "permission denied for %s %.*s%s%.*s: user \"%s\" needs the right %s",
+                   table.size > 0 ? "table" : "database", shown_size(database),
+                   shown_text(database), table.size > 0 ? "." : "", shown_size(table),
+                   shown_text(table), access_actor_name(a, actor), right_names[i].name);
+}

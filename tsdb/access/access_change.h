@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The body of an ACCESS command: changes of users, grants and tokens.
+ *
+ *   body:    change | change | ...
+ *   change:  operation u8 | flags u8 | actor's user varint | actor's token varint | user blob
+ *            | verifier as text blob | rights varint | database blob | table blob
+ *            | token name blob | hash blob | time varint
+ *   flags:   1 admin, 2 lenient
+ *
+ * The hash is that of a new token. When a user is created, it is a random seed for the mock
+ * verifiers. No body holds a password or a token.
+ *
+ * The body names its actor, so its rights are checked once more when it is applied. An admin may
+ * make every change. Other users may change their own password and tokens, if they have logged in
+ * with their password. */
+#ifndef TIDEMARK_TSDB_ACCESS_ACCESS_CHANGE_H
+#define TIDEMARK_TSDB_ACCESS_ACCESS_CHANGE_H
+
+#include "tsdb/access/access.h"
+
+struct catalog;
+
+enum access_operation {
+    ACCESS_CREATE_USER = 1,  /* verifier, admin, lenient. The first user is always an admin */
+    ACCESS_SET_PASSWORD = 2, /* verifier */
+    ACCESS_DROP_USER = 3,    /* lenient. Also drops the user's grants and tokens */
+    ACCESS_GRANT = 4,        /* rights, database, table */
+    ACCESS_REVOKE = 5,       /* the same. On a database it also takes the rights on its tables */
+    ACCESS_GRANT_ADMIN = 6,
+    ACCESS_REVOKE_ADMIN = 7,
+    ACCESS_CREATE_TOKEN = 8, /* token, hash, time_ms */
+    ACCESS_DROP_TOKEN = 9,   /* token, lenient */
+    ACCESS_FIRST_ADMIN = 10, /* verifier. Creates the user, or does nothing if there is any user */
+    ACCESS_RESET_ADMIN =
+        11, /* verifier. Creates the user or sets its password; makes it an admin */
+    ACCESS_OPERATION_END
+};
+
+/* Every operation takes 'actor' and 'user'. All bytes are borrowed. */
+struct access_change {
+    enum access_operation operation;
+    struct actor actor;
+    struct bytes user;
+    struct scram_verifier verifier;
+    bool admin;
+    bool lenient; /* IF NOT EXISTS, or IF EXISTS */
+    unsigned rights;
+    struct bytes database;
+    struct bytes table; /* empty: the whole database */
+    struct bytes token; /* its name */
+    struct secret_hash hash;
+    uint64_t time_ms; /* since 1970 */
+};
+
+/* Appends a change to a body. The changes of one body take effect in order, all or none. */
+void access_change_put(struct buf *body, const struct access_change *change);
+/* Reads the next change of a body. ERR_INVALID. */
+MUST_CHECK enum err_code access_change_next(struct cursor *body, struct access_change *out,
+                                            struct err *e);
+/* For logs, without secrets: "grant SELECT on plant.power to ann". */
+void access_change_describe(const struct access_change *change, struct buf *text);
+
+/* ERR_PERMISSION: 'actor' may not make the change. */
+MUST_CHECK enum err_code access_change_check(const struct access *a, struct actor actor,
+                                             const struct access_change *change, struct err *e);
+/* The state after all changes of a body; one reference, the caller's. ERR_PERMISSION, ERR_INVALID,
+ * ERR_EXISTS, ERR_NOT_FOUND, ERR_RANGE: a limit. ERR_STATE: no admin would be left. */
+MUST_CHECK enum err_code access_change_apply(const struct access *a, const struct catalog *catalog,
+                                             struct bytes body, struct access **out, struct err *e);
+/* Without the grants on objects that 'catalog' lacks; the caller's. NULL: there are none. */
+struct access *access_without_dropped(const struct access *a, const struct catalog *catalog);
+
+#endif

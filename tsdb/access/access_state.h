@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The struct behind access.h and its encoding, for the code that makes a new one.
+ *
+ *   encoded:  next id varint | seed[32]
+ *             | users varint | (id varint, admin u8, name str, verifier as text blob) ...
+ *             | grants varint | (user varint, rights varint, database str, table str) ...
+ *             | tokens varint | (id varint, user varint, time varint, hash[32], name str) ...
+ *
+ * A state without users encodes to nothing. */
+#ifndef TIDEMARK_TSDB_ACCESS_ACCESS_STATE_H
+#define TIDEMARK_TSDB_ACCESS_ACCESS_STATE_H
+
+#include <stdatomic.h>
+
+#include "tsdb/access/access.h"
+
+struct access {
+    atomic_uint references;
+    uint64_t id_next;        /* of users and tokens */
+    struct secret_hash seed; /* of mock verifiers */
+    struct access_user *users;
+    struct access_grant *grants;
+    struct access_token *tokens;
+    size_t user_count;
+    size_t grant_count;
+    size_t token_count;
+};
+
+/* A copy that the caller owns, and may change until it shares it. */
+struct access *access_copy(const struct access *a);
+/* The place of the first grant that does not sort before the given one. */
+size_t access_grant_place(const struct access *a, uint64_t user, struct bytes database,
+                          struct bytes table);
+/* Whether there is a grant at 'place', of that user and in that database. */
+bool access_grant_is_in(const struct access *a, size_t place, uint64_t user, struct bytes database);
+/* 'what' is "user" or "token". ERR_INVALID. */
+MUST_CHECK enum err_code access_check_name(struct bytes name, const char *what, struct err *e);
+
+void access_encode(const struct access *a, struct buf *out);
+/* The caller owns the result. Marks the cursor as bad if the bytes are no valid state. */
+struct access *access_decode(struct cursor *in);
+
+#endif

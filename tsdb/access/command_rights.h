@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The right that each kind of command needs. The leader checks it before it proposes a client's
+ * command, because the node that serves the client may not have applied a revocation yet.
+ *
+ * A step of a transaction does not tell which statement made it. An update may write and delete
+ * rows, so UPDATE is enough for both steps. The serving node checks the exact right. Any thread. */
+#ifndef TIDEMARK_TSDB_ACCESS_COMMAND_RIGHTS_H
+#define TIDEMARK_TSDB_ACCESS_COMMAND_RIGHTS_H
+
+#include "proto/command.h"
+#include "tsdb/access/access.h"
+
+/* ERR_PERMISSION. ERR_INVALID: the command is malformed. */
+MUST_CHECK enum err_code command_rights_check(const struct access *a, struct actor actor,
+                                              const struct command *command, struct err *e);
+/* Appends what a command does, for the audit log: "drop table plant.power". Appends nothing for a
+ * command that changes only rows. The text holds no secret. */
+void command_rights_describe(const struct command *command, struct buf *text);
+
+#endif

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Any bytes as stored users and as an ACCESS command. What a command makes can be stored and read. */
+#include "base/check.h"
+#include "tsdb/access/access_change.h"
+#include "tsdb/access/access_state.h"
+#include "tsdb/access/command_rights.h"
+#include "tsdb/catalog/catalog.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check_round_trip(const struct access *a)
+{
+    struct buf encoded = {0};
+    access_encode(a, &encoded);
+    struct cursor in = cursor_of(buf_bytes(&encoded));
+    access_unref(access_decode(&in));
+    CHECK(cursor_done(&in) == access_has_users(a));
+    buf_deinit(&encoded);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct cursor in = cursor_of(bytes_of(data, size));
+    struct access *a = access_decode(&in);
+    if (in.bad) {
+        access_unref(a);
+        a = access_new();
+        in = cursor_of(bytes_of(data, size));
+    }
+    struct command command = {.kind = COMMAND_ACCESS, .body = bytes_of(in.data, in.size)};
+    struct catalog *empty = catalog_new();
+    struct catalog *catalog = NULL;
+    enum err_code code = catalog_create_database(empty, bytes_str("\n\001d"), &catalog, NULL);
+    CHECK(code == ERR_OK);
+    struct access *next = NULL;
+    if (access_change_apply(a, catalog, command.body, &next, NULL) == ERR_OK) {
+        check_round_trip(next);
+    }
+    struct buf text = {0};
+    command_rights_describe(&command, &text);
+    buf_deinit(&text);
+    access_unref(next);
+    access_unref(a);
+    catalog_unref(catalog);
+    catalog_unref(empty);
+    return 0;
+}
