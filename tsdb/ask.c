@@ -4,9 +4,11 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/db.h"
+#include "tsdb/settings/parameter.h"
 
 /* A page of tables ends with the table that reaches this size. Most gRPC clients accept 4 MiB. */
 enum { PAGE_FULL_SIZE = 1024 * 1024 };
@@ -81,8 +83,13 @@ static enum err_code get_setting(const struct version *v, struct bytes request, 
     if (c.bad) {
         return malformed(e);
     }
+    uint32_t version = catalog_cluster_version(v->catalog);
+    struct parameter p;
+    for (size_t i = 0; version >= CLUSTER_VERSION_2 && parameter_at(i, &p); i++) {
+        name = bytes_equal(name, bytes_str(p.name)) ? bytes_str(p.setting->name) : name;
+    }
     size_t i = 0;
-    enum err_code code = settings_find_at(name, catalog_cluster_version(v->catalog), &i, e);
+    enum err_code code = settings_find_at(name, version, &i, e);
     if (code == ERR_OK) {
         put_setting(v->settings, i, answer);
     }

@@ -155,6 +155,9 @@ struct member_reply {
     struct bytes data;         /* of a status; borrowed for the call */
 };
 
+/* Whether a standalone node syncs a change of rows before it replies. Raft always syncs. */
+enum member_commit { MEMBER_COMMIT_BY_LEVEL, MEMBER_COMMIT_UNSYNCED, MEMBER_COMMIT_SYNCED };
+
 /* One request; embedded in the requester's own struct, which lives until done.
  * done() may submit jobs and send answers, but not call the member: it can be in the middle of a step. */
 struct member_request {
@@ -162,8 +165,9 @@ struct member_request {
     struct member_request *next; /* the member's */
     struct member_request *prev;
     uint64_t deadline_ms; /* 0: none */
-    struct actor actor;   /* who asks; the leader refuses with ERR_PERMISSION */
-    uint64_t token;       /* the member's, as all that follows */
+    enum member_commit commit;
+    struct actor actor; /* who asks; the leader refuses with ERR_PERMISSION */
+    uint64_t token;     /* the member's, as all that follows */
     uint64_t index;
     uint64_t peer;   /* that was asked; only_index: that asks */
     bool only_index; /* a read of another node: it waits for the index itself */

@@ -35,9 +35,25 @@ void member_recovery_step(struct member *m, const struct recovery_step *step)
                        v.remaining_ms);
 }
 
+static void begin(struct member *m, enum recovery_phase phase)
+{
+    uint64_t analysis_ms = storage_analysis_ms(m->storage);
+    if (m->recovery.times.start_us == 0) {
+        m->recovery.times.start_us =
+            io_wall_us(storage_io(m->storage)) - ((int64_t)analysis_ms * 1000);
+    }
+    recovery_begin(&m->recovery.progress, phase, m->now_ms, analysis_ms);
+}
+
+struct recovery_times member_recovery_times(const struct member *m)
+{
+    return m->recovery.times;
+}
+
 void member_recovery_end(struct member *m)
 {
     struct recovery *r = &m->recovery.progress;
+    m->recovery.times.end_us = io_wall_us(storage_io(m->storage));
     /* Of an open change the other parts never came: it never took effect (safety-rules.md W2). */
     recovery_end(r, m->now_ms, m->state == MEMBER_STANDALONE && tsdb_has_open_change(m->db));
     log_info(m->log, "node", "recovered",
@@ -51,8 +67,7 @@ void member_recovery_end(struct member *m)
 void member_recovery_load(struct member *m)
 {
     if (m->recovery.progress.phase != RECOVERY_DONE) {
-        recovery_begin(&m->recovery.progress, RECOVERY_LOAD, m->now_ms,
-                       storage_analysis_ms(m->storage));
+        begin(m, RECOVERY_LOAD);
     }
 }
 
@@ -110,8 +125,7 @@ void member_recovery_applied(struct member *m)
 
 void member_recovery_replay(struct member *m)
 {
-    recovery_begin(&m->recovery.progress, RECOVERY_REDO, m->now_ms,
-                   storage_analysis_ms(m->storage));
+    begin(m, RECOVERY_REDO);
 }
 
 void member_recovery_close(struct member *m)

@@ -7,7 +7,13 @@
 #include "node/disk/recovery.h"
 #include "node/member/member.h"
 
+/* Since 1970; 0: not yet. */
+struct recovery_times {
+    int64_t start_us, end_us;
+};
+
 struct member_recovery {
+    struct recovery_times times;
     struct recovery progress;
     struct recovery_steps redo; /* of the Raft log: loaded, not applied yet */
 };
@@ -15,6 +21,7 @@ struct member_recovery {
 void member_recovery_step(struct member *m, const struct recovery_step *step);
 /* The whole log is applied. */
 void member_recovery_end(struct member *m);
+struct recovery_times member_recovery_times(const struct member *m);
 
 /* --- with a Raft log, in this order --- */
 

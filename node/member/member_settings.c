@@ -12,6 +12,7 @@ static void follow_settings(struct member *m)
     unsigned election_ms = s->election_ms;
     uint64_t interval_ms = s->checkpoint_interval_ms;
     s->wal_level = (unsigned)settings_value(m->settings.values, "ts.wal.wal_level");
+    s->fsync = settings_value(m->settings.values, "fsync") != 0;
     s->heartbeat_ms = (unsigned)settings_value(m->settings.values, "raft.heartbeat_interval");
     s->election_ms = (unsigned)settings_value(m->settings.values, "raft.election_timeout");
     s->checkpoint_interval_ms =
@@ -90,4 +91,56 @@ void member_apply_setting(struct member *m, const struct command *command, uint6
         member_schedule_now(m); /* it takes effect with the next one */
     }
     member_settings_applied(m);
+}
+
+bool member_fsync_is_off(const struct member *m)
+{
+    return m->state == MEMBER_STANDALONE && m->settings.values != NULL && !m->settings.fsync;
+}
+
+static enum err_code check_change(const struct member *m, struct bytes name,
+                                  const struct settings *next, struct err *e)
+{
+    bool standalone = m->state == MEMBER_STANDALONE;
+    bool of_level = bytes_equal(name, bytes_str("ts.wal.wal_level"));
+    int64_t level = settings_value(next, "ts.wal.wal_level");
+    if (settings_value(next, "fsync") == 0 && !standalone &&
+        bytes_equal(name, bytes_str("fsync"))) {
+        return err_set(e, ERR_STATE,
+                       "fsync = off is refused in a cluster and at ts.wal.wal_level 3, because "
+                       "Raft relies on synced logs");
+    }
+    if (settings_value(next, "fsync") == 0 && standalone && of_level && level == WAL_LEVEL_BYRL) {
+        return err_set(e, ERR_STATE, "ts.wal.wal_level 3 needs synced logs: set fsync to on first");
+    }
+    if (standalone && level == WAL_LEVEL_OFF &&
+        settings_value(next, "synchronous_commit") > SETTING_COMMIT_OFF &&
+        (of_level || bytes_equal(name, bytes_str("synchronous_commit")))) {
+        return err_set(e, ERR_STATE,
+                       "synchronous_commit = %s needs a log, and ts.wal.wal_level 0 writes none",
+                       settings_value_text(next, "synchronous_commit"));
+    }
+    return ERR_OK;
+}
+
+enum err_code member_settings_allow(const struct member *m, const struct command *command,
+                                    const struct member_request *r, struct err *e)
+{
+    if (r->commit == MEMBER_COMMIT_SYNCED && m->state == MEMBER_STANDALONE &&
+        m->settings.wal_level == WAL_LEVEL_OFF && !command_is_metadata(command->kind)) {
+        return err_set(e, ERR_STATE,
+                       "synchronous_commit needs a log, and ts.wal.wal_level is 0: set "
+                       "synchronous_commit to off, or raise the level");
+    }
+    struct setting_change c;
+    struct settings *next = NULL;
+    if (command->kind != COMMAND_SET_SETTING ||
+        settings_read_change(command->body, &c, NULL) != ERR_OK ||
+        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
+            ERR_OK) {
+        return ERR_OK; /* the state refuses an invalid change */
+    }
+    enum err_code code = check_change(m, c.name, next, e);
+    settings_unref(next);
+    return code;
 }

@@ -13,6 +13,7 @@ struct settings;
 struct member_settings {
     struct settings *values; /* all settings; the fields below cache some */
     unsigned wal_level;
+    bool fsync;
     unsigned heartbeat_ms;
     unsigned election_ms;
     uint64_t checkpoint_interval_ms;
@@ -32,6 +33,13 @@ void member_load_settings(struct member *m);
 /* Settings changed, by an entry or a snapshot. Updates the control file and
  * notifies the host. */
 void member_settings_applied(struct member *m);
+/* Refuses what the way in which this node commits cannot honour: fsync = off with Raft, and a synced
+ * commit without a log. ERR_STATE. */
+MUST_CHECK enum err_code member_settings_allow(const struct member *m,
+                                               const struct command *command,
+                                               const struct member_request *r, struct err *e);
+/* The node is standalone and does not sync its commits. */
+bool member_fsync_is_off(const struct member *m);
 /* The tsdb has applied this SET_SETTING command. */
 void member_apply_setting(struct member *m, const struct command *command, uint64_t index);
 

@@ -143,6 +143,12 @@ static void put_message(const struct member *m, char *dst, size_t size)
     if (dst[0] == '\0') {
         member_compaction_message(m, dst, size);
     }
+    if (member_fsync_is_off(m)) {
+        size_t used = strlen(dst);
+        (void)snprintf(dst + used, size - used,
+                       "%sfsync is off: a power failure can lose acknowledged writes",
+                       used > 0 ? "; " : "");
+    }
 }
 
 void member_status_poll(const struct member *m, struct member_status *s)

@@ -9,11 +9,12 @@
 #include <string.h>
 
 #include "node/service/service_internal.h"
+#include "proto/cluster_version.h"
 #include "proto/message.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "tsdb/catalog/database.h"
-#include "tsdb/settings/settings.h"
+#include "tsdb/settings/parameter.h"
 
 enum { SETTING_NOTE_SIZE = 200 };
 
@@ -431,6 +432,13 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
         grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
         return;
     }
+    struct parameter p;
+    char room[PARAMETER_NUMBER_SIZE];
+    const char *text = value;
+    if (member_status(s->member).cluster_version >= CLUSTER_VERSION_2 && parameter_find(name, &p)) {
+        (void)snprintf(name, sizeof name, "%s", p.setting->name);
+        text = parameter_translate(&p, value, true, room);
+    }
     struct admin_call *a = begin(s, grpc, done_set);
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
     (void)snprintf(a->note, sizeof a->note, "%s", settings_note(name));
@@ -438,8 +446,8 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     Tidemark__Log__V1__SetSetting setting;
     tidemark__log__v1__set_setting__init(&setting);
     setting.name = name;
-    setting.value = value;
-    setting.reset = reset;
+    setting.value = message_text(text != NULL ? text : "");
+    setting.reset = reset || text == NULL;
     message_encode(&setting.base, &body);
     struct command command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)};
     member_propose(s->member, &command, &a->call.request);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tidemark.v1.Data: OpenSession, and the requests that change rows (Write, Delete and
  * SetTags). The bytes of those requests go into the log unchanged. */
+#include "node/member/member_settings.h"
 #include "node/service/service_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -10,13 +11,14 @@ static void release(struct call *c)
     mem_free(c);
 }
 
-static unsigned durability_of(unsigned wal_level)
+static unsigned durability_of(const struct member *m)
 {
-    switch (wal_level) {
+    switch (member_wal_level(m)) {
     case WAL_LEVEL_OFF:
         return TIDEMARK__V1__DURABILITY__MEMORY;
     case WAL_LEVEL_SYNC:
-        return TIDEMARK__V1__DURABILITY__DISK;
+        return member_fsync_is_off(m) ? TIDEMARK__V1__DURABILITY__FILE_SYSTEM
+                                      : TIDEMARK__V1__DURABILITY__DISK;
     default:
         return TIDEMARK__V1__DURABILITY__FILE_SYSTEM;
     }
@@ -28,7 +30,7 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
         wire_put_uint(out, field, TIDEMARK__V1__DURABILITY__MAJORITY);
         return;
     }
-    wire_put_uint(out, field, durability_of(member_wal_level(s->member)));
+    wire_put_uint(out, field, durability_of(s->member));
     wire_put_fixed64(out, field + 1, s->start);
 }
 

@@ -179,6 +179,10 @@ static void ask(struct sql_channel *c)
         member_read(m, r->stale, r->index_min, &c->member_request);
         break;
     case SQL_REQUEST_PROPOSE:
+        if (r->commit != SETTING_COMMIT_AUTO) {
+            c->member_request.commit =
+                r->commit == SETTING_COMMIT_OFF ? MEMBER_COMMIT_UNSYNCED : MEMBER_COMMIT_SYNCED;
+        }
         if (r->encoded.size > 0) {
             member_propose_encoded(m, &r->encoded, &c->member_request);
         } else {

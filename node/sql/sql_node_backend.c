@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_node_backend.h"
 
+#include "proto/cluster_status.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
-#include "tsdb/settings/settings.h"
 
 enum {
     PAUSE_MS_FIRST = 2, /* a new leader is there within tens of milliseconds */
@@ -55,6 +55,13 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     buf_deinit(&r->encoded);
 }
 
+static void back_off(struct sql_node_backend *b, struct attempts *a)
+{
+    a->pause_ms = a->pause_ms == 0 ? PAUSE_MS_FIRST : a->pause_ms + (a->pause_ms / 2);
+    a->pause_ms = a->pause_ms < PAUSE_MS_MAX ? a->pause_ms : PAUSE_MS_MAX;
+    b->ops->pause(b->node, a->pause_ms);
+}
+
 /* Whether another attempt may fare better. If so, it pauses first. */
 static bool may_retry(struct sql_node_backend *b, struct attempts *a, const struct sql_request *r)
 {
@@ -66,9 +73,7 @@ static bool may_retry(struct sql_node_backend *b, struct attempts *a, const stru
     if (!transient || r->index != 0 || gives_up(b)) {
         return false;
     }
-    a->pause_ms = a->pause_ms == 0 ? PAUSE_MS_FIRST : a->pause_ms + (a->pause_ms / 2);
-    a->pause_ms = a->pause_ms < PAUSE_MS_MAX ? a->pause_ms : PAUSE_MS_MAX;
-    b->ops->pause(b->node, a->pause_ms);
+    back_off(b, a);
     return true;
 }
 
@@ -126,6 +131,22 @@ static void catch_up(struct sql_node_backend *b, uint64_t index)
 }
 
 /* --- changes --- */
+
+static enum setting_commit commit_mode(struct sql_node_backend *b)
+{
+    if (b->commit != SETTING_COMMIT_AUTO) {
+        return b->commit;
+    }
+    struct settings *values = b->ops->settings(b->node);
+    enum setting_commit mode = (enum setting_commit)settings_value(values, "synchronous_commit");
+    settings_unref(values);
+    return mode;
+}
+
+static void set_commit_mode(void *self, unsigned mode)
+{
+    ((struct sql_node_backend *)self)->commit = (enum setting_commit)mode;
+}
 
 static struct sql_request_id take_id(struct sql_id_pool *pool)
 {
@@ -191,6 +212,10 @@ static enum err_code conclude_change(struct sql_node_backend *b, const struct sq
     if (code == ERR_OK && r->index > b->index_written) {
         b->index_written = r->index;
     }
+    if (code == ERR_OK && r->commit == SETTING_COMMIT_REMOTE_APPLY &&
+        !b->ops->is_standalone(b->node)) {
+        b->index_awaited = b->index_written;
+    }
     /* After a refusal the session compares its catalog with the one that the leader had. */
     if (code == ERR_OK ? command_is_metadata(r->command.kind) : !is_failover(r->reply.code)) {
         catch_up(b, r->index);
@@ -217,7 +242,7 @@ static enum err_code propose(void *self, enum command_kind kind, struct bytes bo
                              struct tsdb_result *out, struct err *e)
 {
     struct sql_node_backend *b = self;
-    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE};
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE, .commit = commit_mode(b)};
     struct sql_request_id id = {0};
     bool in_doubt = false;
     start_deadline(b);
@@ -250,6 +275,7 @@ static enum err_code set_setting(void *self, const char *name, const char *value
     wire_put_str(&body, PB_SET_SETTING_VALUE, value != NULL ? value : "");
     wire_put_uint(&body, PB_SET_SETTING_RESET, value == NULL ? 1 : 0);
     struct sql_request r = {.kind = SQL_REQUEST_PROPOSE,
+                            .commit = commit_mode(b),
                             .command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)}};
     /* A change of the WAL level waits for a checkpoint, however long that takes. */
     bool slow = strcmp(name, "ts.wal.wal_level") == 0;
@@ -288,6 +314,42 @@ static enum err_code cluster_status(void *self, struct buf *answer, struct err *
     struct sql_request r = {.kind = SQL_REQUEST_STATUS, .status = answer};
     start_deadline(self);
     return repeat(self, &r, e);
+}
+
+static bool voters_have_applied(struct bytes status, uint64_t index)
+{
+    struct cursor in = cursor_of(status);
+    for (struct node_progress n; cluster_status_next(&in, &n);) {
+        if (n.votes && n.reachable && n.applied_index < index) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* As in PostgreSQL, only an interruption ends the wait for a voter that answers and stays behind. */
+static enum err_code await_apply(void *self, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct attempts a = {0};
+    struct buf status = {0};
+    enum err_code code = ERR_OK;
+    while (b->index_awaited != 0 && code == ERR_OK) {
+        buf_reset(&status);
+        code = cluster_status(b, &status, e);
+        const char *interruption = b->interruption(b->owner);
+        if (code != ERR_OK || voters_have_applied(buf_bytes(&status), b->index_awaited)) {
+            break;
+        }
+        if (interruption != NULL) {
+            code = err_set(e, ERR_CANCELLED, "%s", interruption);
+        } else {
+            back_off(b, &a);
+        }
+    }
+    b->index_awaited = 0;
+    buf_deinit(&status);
+    return code;
 }
 
 static enum err_code read_figures(void *self, unsigned kind, void *figures, struct err *e)
@@ -330,6 +392,8 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .set_setting = set_setting,
         .checkpoint = checkpoint,
         .cluster_status = cluster_status,
+        .set_commit_mode = set_commit_mode,
+        .await_apply = await_apply,
         .figures = read_figures,
     };
 }

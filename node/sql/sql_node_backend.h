@@ -17,6 +17,7 @@
 
 #include "node/sql/sql_limits.h"
 #include "sql/session/sql_backend.h"
+#include "tsdb/settings/settings.h"
 
 enum sql_request_kind {
     SQL_REQUEST_PIN,          /* member_read(), then a view */
@@ -34,6 +35,7 @@ struct sql_request {
     bool stale;
     uint64_t index_min;
     struct command command;
+    enum setting_commit commit;
     struct buf encoded; /* of a large command; the node may take it in place of a copy */
     struct buf *status;
     unsigned figures_kind;
@@ -77,8 +79,10 @@ struct sql_node_backend {
     const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
     void *owner;
 
-    uint64_t deadline_ms;   /* of the running call */
-    uint64_t index_written; /* even a stale read sees the connection's own changes */
+    uint64_t deadline_ms;       /* of the running call */
+    uint64_t index_written;     /* even a stale read sees the connection's own changes */
+    enum setting_commit commit; /* the connection's own synchronous_commit */
+    uint64_t index_awaited;     /* of a change that the voters still have to apply; 0: none */
 };
 
 /* The calls of 'b', which the result borrows. */

@@ -1,24 +1,100 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_node_figures.h"
 
+#include <stdio.h>
+
 #include "base/check.h"
+#include "node/member/commit/member_log.h"
+#include "node/member/member_durable.h"
+#include "node/member/member_recover.h"
 #include "sql/session/sql_figures.h"
+#include "wal/wal_segment.h"
 
 static void read_progress(struct member *m, void *figures)
 {
     struct member_status s = member_status(m);
-    *(struct sql_progress_figures *)figures = (struct sql_progress_figures){
+    struct sql_progress_figures *f = figures;
+    struct recovery_times recovery = member_recovery_times(m);
+    bool standalone = s.state == MEMBER_STANDALONE;
+    *f = (struct sql_progress_figures){
         .last_index = s.replica.last_index,
         .durable_index = s.replica.durable_index,
         .commit_index = s.replica.commit_heard,
         .applied_index = s.applied_index,
         .checkpoint_index = s.checkpoint_index,
         .checkpoint_time_ms = s.checkpoint_time_ms,
+        .applied_time_us = member_tsdb(m) != NULL ? tsdb_commit_time_us(member_tsdb(m)) : 0,
+        .age_ms = member_age_ms(m),
+        .recovery_start_us = recovery.start_us,
+        .recovery_end_us = recovery.end_us,
+        .node_id = s.directory_id,
+        .segment_size = storage_segment_size(member_storage(m)),
+        .timeline = member_control(m)->timeline,
+        .standalone = standalone,
+        .has_leader = standalone || s.replica.leader != 0,
+        .leads = !standalone && s.replica.role == REPLICA_LEADER,
+        .log_is_busy = member_log_is_busy(m),
     };
+    (void)snprintf(f->leader_address, sizeof f->leader_address, "%s",
+                   member_addresses_of(m, s.replica.leader).peer);
+}
+
+static void add_calls(struct sql_log_calls *sum, const struct wal_latency *l)
+{
+    sum->count += l->count;
+    sum->us += l->us;
+    sum->us_max = l->us_max > sum->us_max ? l->us_max : sum->us_max;
+}
+
+_Static_assert((int)SQL_LOG_FILE_NAME_SIZE == (int)WAL_SEGMENT_NAME_SIZE, "the name of a segment");
+
+static void locate(struct storage *storage, const struct wal *w, struct sql_log_figures *f)
+{
+    struct wal_layout layout = {.segment_size = storage_segment_size(storage)};
+    uint64_t position = wal_position(w, f->index).lsn;
+    wal_segment_name(&layout, storage_control(storage)->timeline,
+                     wal_lsn_segment(&layout, position), f->file);
+    f->offset = wal_lsn_offset(&layout, position);
+}
+
+/* The local WAL skips entries at level 0, so only the loop knows the last index. */
+static void begin_log(struct member *m, void *figures)
+{
+    struct sql_log_figures *f = figures;
+    struct member_status s = member_status(m);
+    *f = (struct sql_log_figures){.index = f->index,
+                                  .last_index = s.replica.last_index,
+                                  .is_local = s.state == MEMBER_STANDALONE};
+}
+
+static void read_log(struct member *m, void *figures)
+{
+    struct sql_log_figures *f = figures;
+    struct storage *storage = member_storage(m);
+    for (int i = STORAGE_RAFT; i <= STORAGE_LOCAL && storage_failed(storage) == NULL; i++) {
+        const struct wal *w = storage_wal(storage, (enum storage_log)i);
+        if (w == NULL) {
+            continue;
+        }
+        struct wal_stats stats = wal_stats(w);
+        f->records += stats.records;
+        f->size += stats.bytes;
+        f->buffers_full += stats.buffers_full;
+        add_calls(&f->writes, &stats.writes);
+        add_calls(&f->syncs, &stats.syncs);
+        if (f->is_local != (i == STORAGE_LOCAL)) {
+            continue;
+        }
+        f->durable_index = wal_index_durable(w);
+        if (f->index >= wal_extent(w).index_cut && f->index <= f->last_index) {
+            locate(storage, w, f);
+        }
+    }
 }
 
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
+    [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

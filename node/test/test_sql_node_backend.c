@@ -5,6 +5,9 @@
 
 #include "base/mem.h"
 #include "io/io_posix.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/tidemark/v1/admin.pb-c.h"
+#include "proto/wire.h"
 #include "testkit/test.h"
 
 /* A node that answers each attempt with the next letter of a script, and repeats the last:
@@ -18,17 +21,35 @@ struct fixture {
     bool standalone;
     const char *interruption;
     uint64_t sessions;
-    struct buf trace; /* the attempts */
+    uint64_t voter_applied; /* grows with each status */
+    struct buf trace;       /* the attempts */
     struct sql_id_pool ids;
     struct sql_node_backend backend;
     struct sql_backend calls;
     struct err err;
 };
 
+static void put_member(struct buf *b, const char *kind, unsigned role, uint64_t applied_index)
+{
+    size_t node = wire_begin(b, PB_CLUSTER_STATUS_RESPONSE_NODES);
+    size_t member = wire_begin(b, PB_NODE_STATUS_RESPONSE_SELF);
+    wire_put_str(b, PB_MEMBER_KIND, kind);
+    wire_end(b, member);
+    wire_put_uint(b, PB_NODE_STATUS_RESPONSE_ROLE, role);
+    wire_put_uint(b, PB_NODE_STATUS_RESPONSE_APPLIED_INDEX, applied_index);
+    wire_end(b, node);
+}
+
 static void call(void *node, struct sql_request *r)
 {
     struct fixture *f = node;
     r->reply = (struct err){.code = ERR_OK};
+    if (r->kind == SQL_REQUEST_STATUS) {
+        put_member(r->status, "voter", TIDEMARK__V1__ROLE__ROLE_FOLLOWER, ++f->voter_applied);
+        put_member(r->status, "voter", TIDEMARK__V1__ROLE__ROLE_UNREACHABLE, 0);
+        put_member(r->status, "standby", TIDEMARK__V1__ROLE__ROLE_FOLLOWER, 0);
+        return;
+    }
     if (r->kind == SQL_REQUEST_CATCH_UP) {
         return;
     }
@@ -63,6 +84,12 @@ static bool is_standalone(void *node)
     return ((struct fixture *)node)->standalone;
 }
 
+static struct settings *default_settings(void *node)
+{
+    (void)node;
+    return settings_new();
+}
+
 static const char *interruption(void *owner)
 {
     return ((struct fixture *)owner)->interruption;
@@ -70,8 +97,10 @@ static const char *interruption(void *owner)
 
 static struct fixture *fixture_open(void)
 {
-    static const struct sql_node_ops ops = {
-        .call = call, .pause = pause_a_second, .is_standalone = is_standalone};
+    static const struct sql_node_ops ops = {.call = call,
+                                            .pause = pause_a_second,
+                                            .settings = default_settings,
+                                            .is_standalone = is_standalone};
     struct fixture *f = mem_zalloc(sizeof *f);
     pthread_mutex_init(&f->ids.mutex, NULL);
     f->backend = (struct sql_node_backend){.ops = &ops,
@@ -149,4 +178,23 @@ TEST(sql_node_backend, a_read_waits_for_a_leader_and_for_the_connections_own_cha
     f->script = "ua";
     EXPECT_OK(f->calls.pin(f->calls.self, true, &view, &f->err));
     close_with_trace(f, "1.1 pin@9 pin@9 ");
+}
+
+TEST(sql_node_backend, remote_apply_waits_for_the_voters_that_answer)
+{
+    struct fixture *f = fixture_open();
+    EXPECT_OK(propose(f, "a"));
+    EXPECT_OK(f->calls.await_apply(f->calls.self, &f->err));
+    EXPECT_UINT(f->voter_applied, 0);
+    f->calls.set_commit_mode(f->calls.self, SETTING_COMMIT_REMOTE_APPLY);
+    EXPECT_OK(propose(f, "a"));
+    EXPECT_OK(f->calls.await_apply(f->calls.self, &f->err));
+    EXPECT_UINT(f->voter_applied, 9);
+
+    f->voter_applied = 0;
+    EXPECT_OK(propose(f, "a"));
+    f->interruption = "cancelled";
+    EXPECT_ERR(f->calls.await_apply(f->calls.self, &f->err), ERR_CANCELLED);
+    EXPECT_OK(f->calls.await_apply(f->calls.self, &f->err));
+    close_with_trace(f, NULL);
 }

@@ -45,7 +45,11 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     if (sql_bind_shared(b, scope, name, &result)) {
         return result;
     }
-    if (!sql_relation_find(b->context, name, &relation)) {
+    struct sql_table_name spelled = sql_class_respell(b->context, name);
+    /* A stored table of that name may be on its way to this node. Statistics must not need a leader. */
+    b->program->reads_catalog |=
+        spelled.name != name.name && strncmp(name.name, "sys_stat_", strlen("sys_stat_")) != 0;
+    if (!sql_relation_find(b->context, spelled, &relation)) {
         return (struct sql_result){.plan = sql_one_row(b)};
     }
     const struct table *t = relation.stored;

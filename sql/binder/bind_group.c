@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds GROUP BY, and rewrites the later clauses to read the result of the grouping. */
 #include "sql/binder/binder.h"
+#include "sql/catalog/sql_virtual.h"
 
 struct key_binder {
     struct sql_binder *binder;
@@ -29,6 +30,21 @@ static void add_set(struct key_binder *k, struct sql_list *sets, struct sql_list
 static struct sql_list set_at(struct sql_list sets, size_t index)
 {
     return *(struct sql_list *)sets.items[index];
+}
+
+/* Returns the index of the key, which may exist already. */
+static size_t add_key(struct key_binder *k, struct sql_expr *value)
+{
+    struct sql_binder *b = k->binder;
+    size_t index = sql_expr_find(k->plan->values, value);
+    if (index == SIZE_MAX) {
+        index = k->plan->values.count;
+        sql_list_add(b->arena, &k->plan->values, value);
+        sql_plan_define(b->program, k->plan,
+                        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->name : "key",
+                        value->type);
+    }
+    return index;
 }
 
 static void bind_keys(struct key_binder *k, const struct sql_node *node, struct sql_list *keys)
@@ -61,14 +77,7 @@ static void bind_keys(struct key_binder *k, const struct sql_node *node, struct 
                     SQL_LIMIT_COLUMNS);
         return;
     }
-    size_t index = sql_expr_find(k->plan->values, value);
-    if (index == SIZE_MAX) {
-        index = k->plan->values.count;
-        sql_list_add(b->arena, &k->plan->values, value);
-        sql_plan_define(b->program, k->plan,
-                        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->name : "key",
-                        value->type);
-    }
+    size_t index = add_key(k, value);
     sql_list_add(b->arena, keys, k->plan->defined.items[index]);
 }
 
@@ -98,6 +107,23 @@ static struct sql_list bind_item(struct key_binder *k, const struct sql_node *no
         }
     }
     return sets;
+}
+
+/* A table's key decides its other columns, so grouping by them too gives the same groups. */
+static void add_dependent_keys(struct key_binder *k, const struct sql_plan *from)
+{
+    if (from->kind == SQL_PLAN_FILTER || from->kind == SQL_PLAN_JOIN) {
+        add_dependent_keys(k, from->left);
+    }
+    if (from->kind == SQL_PLAN_JOIN) {
+        add_dependent_keys(k, from->right);
+    }
+    if (from->kind == SQL_PLAN_VIRTUAL && sql_virtual_has_key(from->virtual) &&
+        sql_expr_find(k->plan->values, from->defined.items[0]) != SIZE_MAX) {
+        for (uint32_t i = 1; i < from->defined.count; i++) {
+            (void)add_key(k, from->defined.items[i]);
+        }
+    }
 }
 
 static bool has_set(const struct sql_plan *plan, const bool *present)
@@ -144,6 +170,9 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
             add_set(&k, &product, set_at(sets, j / item.count), set_at(item, j % item.count));
         }
         sets = product;
+    }
+    if (sets.count == 1) {
+        add_dependent_keys(&k, input);
     }
     for (uint32_t i = sets.count; sets.count > 1 && i-- > 0;) {
         bool *present = sql_new(b->arena, plan->values.count, sizeof *present);

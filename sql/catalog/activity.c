@@ -3,6 +3,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_activity.h"
 #include "sql/functions/sql_function.h"
+#include "sql/session/sql_figures.h"
 
 static struct sql_list read_records(struct sql_arena *a)
 {
@@ -31,7 +32,27 @@ static void set_time(struct sql_row *r, const char *column, int64_t time)
     }
 }
 
-static void fill_activity(struct sql_row *r)
+/* The thread that writes the logs. Connections count from 1, so nothing can signal it. */
+static void add_wal_writer(struct sql_row *r)
+{
+    const struct sql_settings *s = r->context->settings;
+    struct sql_progress_figures f;
+    if (s->activities == NULL || s->backend == NULL ||
+        !sql_figures_read(r->context, SQL_FIGURES_NODE, &f)) {
+        return;
+    }
+    sql_row_integer(r, "pid", 0);
+    sql_row_text(r, "usesysid", NULL);
+    sql_row_text(r, "application_name", "");
+    sql_row_integer(r, "backend_start", sql_activities_start_time(s->activities));
+    sql_row_text(r, "wait_event_type", f.log_is_busy ? "IO" : "Activity");
+    sql_row_text(r, "wait_event", f.log_is_busy ? "WALWrite" : "WalWriterMain");
+    sql_row_text(r, "query", "");
+    sql_row_text(r, "backend_type", "walwriter");
+    sql_row_add(r);
+}
+
+static void add_backends(struct sql_row *r, bool keeps_start)
 {
     struct sql_list records = read_records(r->arena);
     for (uint32_t i = 0; i < records.count; i++) {
@@ -46,13 +67,33 @@ static void fill_activity(struct sql_row *r)
             sql_row_integer(r, "client_port", a->client.port);
         }
         set_time(r, "backend_start", a->session_start);
-        set_time(r, "xact_start", a->transaction_start);
+        set_time(r, "xact_start",
+                 keeps_start && a->state == 'I' ? a->commit_start : a->transaction_start);
+        set_time(r, "state_change", a->state_change);
+        set_time(r, "commit_timestamp", a->commit_end);
+        if (a->state != 'A') {
+            sql_row_text(r, "wait_event_type", "Client");
+            sql_row_text(r, "wait_event", "ClientRead");
+        }
         set_time(r, "query_start", a->query_start);
         sql_row_text(r, "state", state_name(a->state));
         sql_row_text(r, "query", a->query);
         sql_row_text(r, "backend_type", "client backend");
         sql_row_add(r);
     }
+    add_wal_writer(r);
+}
+
+static void fill_activity(struct sql_row *r)
+{
+    add_backends(r, false);
+}
+
+/* KingbaseES measures commits on idle connections, as commit_timestamp - xact_start. Tools for
+ * PostgreSQL would take such a connection for one with an open transaction. */
+static void fill_sys_activity(struct sql_row *r)
+{
+    add_backends(r, true);
 }
 
 static void fill_ssl(struct sql_row *r)
@@ -65,14 +106,16 @@ static void fill_ssl(struct sql_row *r)
     }
 }
 
+static const char activity_columns[] =
+    "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
+    "application_name:text client_addr:text client_hostname:text client_port:int4 "
+    "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
+    "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:oid "
+    "backend_xmin:oid query_id:int8 query:text backend_type:text commit_timestamp:timestamptz";
+
 static const struct sql_virtual_table tables[] = {
-    {"pg_stat_activity", 12222, 'v',
-     "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
-     "application_name:text client_addr:text client_hostname:text client_port:int4 "
-     "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
-     "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:oid "
-     "backend_xmin:oid query_id:int8 query:text backend_type:text",
-     fill_activity},
+    {"pg_stat_activity", 12222, 'v', activity_columns, fill_activity},
+    {"sys_stat_activity", 12402, 'v', activity_columns, fill_sys_activity},
     {"pg_stat_ssl", 12249, 'v',
      "pid:int4 ssl:bool=f version:text cipher:text bits:int4 client_dn:text "
      "client_serial:numeric issuer_dn:text",

@@ -127,13 +127,6 @@ static const struct sql_virtual_table tables[] = {
      NULL},
     {"pg_stat_gssapi", 12253, 'v', "pid:int4 gss_authenticated:bool principal:text encrypted:bool",
      NULL},
-    {"pg_stat_replication", 12227, 'v',
-     "pid:int4 usesysid:oid usename:name application_name:text client_addr:text "
-     "client_hostname:text client_port:int4 backend_start:timestamptz backend_xmin:oid "
-     "state:text sent_lsn:text write_lsn:text flush_lsn:text replay_lsn:text write_lag:interval "
-     "flush_lag:interval replay_lag:interval sync_priority:int4 sync_state:text "
-     "reply_time:timestamptz",
-     NULL},
     {"pg_stat_user_functions", 12275, 'v',
      "funcid:oid schemaname:name funcname:name calls:int8 total_time:float8 self_time:float8",
      NULL},

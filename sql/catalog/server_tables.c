@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables of pg_catalog that describe schemas, roles, settings and time zones. */
+/* The tables of pg_catalog that describe schemas, roles and time zones. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/types/sql_time.h"
 
@@ -23,32 +23,6 @@ static void fill_user(struct sql_row *r)
 {
     sql_row_text(r, "usename", r->context->settings->user);
     sql_row_add(r);
-}
-
-static const char *type_of_setting(const char *value)
-{
-    if (strcmp(value, "on") == 0 || strcmp(value, "off") == 0) {
-        return "bool";
-    }
-    return value[0] != 0 && value[strspn(value, "0123456789")] == 0 ? "integer" : "string";
-}
-
-static void fill_settings(struct sql_row *r)
-{
-    const struct sql_settings *s = r->context->settings;
-    struct sql_setting_info info;
-    for (size_t i = 0; s->setting_at != NULL && s->setting_at(i, &info); i++) {
-        const char *value = s->setting(s->session, info.name);
-        bool changed = !info.read_only && strcmp(value, info.initial) != 0;
-        sql_row_text(r, "name", info.name);
-        sql_row_text(r, "setting", value);
-        sql_row_text(r, "short_desc", info.description);
-        sql_row_text(r, "context", info.read_only ? "internal" : "user");
-        sql_row_text(r, "vartype", type_of_setting(value));
-        sql_row_text(r, "source", changed ? "session" : "default");
-        sql_row_text(r, "boot_val", info.read_only ? value : info.initial);
-        sql_row_add(r);
-    }
 }
 
 static bool add_zone(void *row, const struct time_zone *zone)
@@ -98,11 +72,6 @@ static const struct sql_virtual_table tables[] = {
      fill_role},
     {"pg_shadow", 12005, 'v', user_columns, fill_user},
     {"pg_user", 12014, 'v', user_columns, fill_user},
-    {"pg_settings", 12104, 'v',
-     "name:text setting:text unit:text category:text short_desc:text extra_desc:text "
-     "context:text vartype:text source:text min_val:text max_val:text enumvals:_text "
-     "boot_val:text reset_val:text sourcefile:text sourceline:int4 pending_restart:bool=f",
-     fill_settings},
     {"pg_timezone_names", 12126, 'v', "name:text abbrev:text utc_offset:interval is_dst:bool",
      fill_zones},
     /* Grafana groups with time_bucket() if it finds this row. */

@@ -146,7 +146,7 @@ static int64_t find_relation(struct sql_parser *p, bool required)
 {
     struct sql_table_name name = sql_parse_table_name(p);
     struct sql_class k;
-    if (sql_class_of_name(p->arena->context, name, &k)) {
+    if (sql_class_of_name(p->arena->context, sql_class_respell(p->arena->context, name), &k)) {
         return k.oid;
     }
     if (required) {

@@ -148,8 +148,8 @@ bool sql_postgres_spelling(const char *name, char out[SQL_LIMIT_NAME_SIZE + 1])
     return true;
 }
 
-static bool find_as_spelled(const struct sql_context *c, struct sql_table_name name,
-                            struct sql_class *out)
+bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
+                       struct sql_class *out)
 {
     const struct sql_virtual_table *v =
         find_virtual(name.schema != NULL ? name.schema : "pg_catalog", name.name);
@@ -172,22 +172,23 @@ static bool find_as_spelled(const struct sql_context *c, struct sql_table_name n
     return true;
 }
 
-/* A stored table comes first, because users may have named one sys_user. */
-bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
-                       struct sql_class *out)
+struct sql_table_name sql_class_respell(const struct sql_context *c, struct sql_table_name name)
 {
-    if (find_as_spelled(c, name, out)) {
-        return true;
-    }
     char spelling[SQL_LIMIT_NAME_SIZE + 1];
-    bool in_catalog = name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0 ||
-                      strcmp(name.schema, "sys_catalog") == 0;
-    const char *table = sql_postgres_spelling(name.name, spelling) ? spelling : name.name;
-    const struct sql_virtual_table *v = in_catalog ? find_virtual("pg_catalog", table) : NULL;
-    if (v != NULL) {
-        *out = of_virtual(v);
+    bool sys_schema = name.schema != NULL && strcmp(name.schema, "sys_catalog") == 0;
+    bool sys_name = sql_postgres_spelling(name.name, spelling);
+    bool in_catalog = sys_schema || name.schema == NULL || strcmp(name.schema, "pg_catalog") == 0;
+    struct sql_class k;
+    if (!in_catalog || !(sys_schema || sys_name) || sql_class_of_name(c, name, &k)) {
+        return name;
     }
-    return v != NULL;
+    const struct sql_virtual_table *v = find_virtual("pg_catalog", name.name);
+    v = v == NULL && sys_name ? find_virtual("pg_catalog", spelling) : v;
+    if (v != NULL) {
+        name.schema = "pg_catalog";
+        name.name = v->name;
+    }
+    return name;
 }
 
 bool sql_class_is_visible(const struct sql_class *k)

@@ -34,6 +34,9 @@ bool sql_class_next_stored(struct sql_context *c, size_t *position, struct sql_c
 bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class *out);
 /* Turns KingbaseES's sys_NAME into pg_NAME. False: the name has no such prefix. */
 bool sql_postgres_spelling(const char *name, char out[SQL_LIMIT_NAME_SIZE + 1]);
+/* For reading: the name of the catalog's table that sys_NAME or sys_catalog.NAME means. Any other
+ * name stays, and so does that of a stored table, which users may have called sys_user. */
+struct sql_table_name sql_class_respell(const struct sql_context *c, struct sql_table_name name);
 /* False, without an error: there is none. */
 bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
                        struct sql_class *out);

@@ -8,6 +8,7 @@
 static const struct sql_virtual_set *const sets[] = {
     &sql_relation_tables,    &sql_type_tables,     &sql_server_tables,
     &sql_information_tables, &sql_activity_tables, &sql_empty_tables,
+    &sql_settings_tables,    &sql_log_tables,      &sql_statement_tables,
 };
 
 const struct sql_virtual_table *sql_virtual_table_at(size_t index)
@@ -37,6 +38,11 @@ const char *sql_virtual_schema(const struct sql_virtual_table *v)
     return v->oid > SQL_OID_INFORMATION_SCHEMA ? "information_schema" : "pg_catalog";
 }
 
+bool sql_virtual_has_key(const struct sql_virtual_table *v)
+{
+    return v->columns[0] == '*';
+}
+
 size_t sql_virtual_width(const struct sql_virtual_table *v)
 {
     size_t count = 1;
@@ -61,7 +67,7 @@ static struct sql_column *read_columns(struct sql_arena *a, const struct sql_vir
                                        struct sql_datum *defaults)
 {
     struct sql_column *columns = sql_new(a, sql_virtual_width(v), sizeof *columns);
-    char *next = sql_string(a, bytes_str(v->columns));
+    char *next = sql_string(a, bytes_str(v->columns + (sql_virtual_has_key(v) ? 1 : 0)));
     for (size_t i = 0; next != NULL; i++) {
         char *name = next;
         next = split_at(name, ' ');

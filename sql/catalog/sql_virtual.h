@@ -13,7 +13,8 @@
  *   {"squares", 12345, 'v', "n:int4 exact:bool=t note:text", fill_squares}
  *
  * Each column is name:type or name:type=default, with the type's name in pg_type. A column that a
- * row does not set has its default, or else is null. */
+ * row does not set has its default, or else is null. A * before the first column makes it the key:
+ * a query that groups by it may use the other columns. */
 #ifndef TIDEMARK_SQL_CATALOG_SQL_VIRTUAL_H
 #define TIDEMARK_SQL_CATALOG_SQL_VIRTUAL_H
 
@@ -52,11 +53,16 @@ extern const struct sql_virtual_set sql_type_tables;
 extern const struct sql_virtual_set sql_server_tables;
 extern const struct sql_virtual_set sql_information_tables;
 extern const struct sql_virtual_set sql_empty_tables;
+/* In monitoring/. */
+extern const struct sql_virtual_set sql_settings_tables;
+extern const struct sql_virtual_set sql_log_tables;
+extern const struct sql_virtual_set sql_statement_tables;
 
 /* NULL after the last. */
 const struct sql_virtual_table *sql_virtual_table_at(size_t index);
 bool sql_virtual_reads_catalog(const struct sql_virtual_table *v);
 const char *sql_virtual_schema(const struct sql_virtual_table *v);
+bool sql_virtual_has_key(const struct sql_virtual_table *v);
 size_t sql_virtual_width(const struct sql_virtual_table *v);
 /* sql_virtual_width() columns, in the arena. */
 const struct sql_column *sql_virtual_columns(struct sql_arena *a,

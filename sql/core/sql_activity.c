@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/core/sql_statement_stats.h"
 
 struct sql_activity {
     TAILQ_ENTRY(sql_activity) entry;
@@ -18,6 +19,7 @@ struct sql_activities {
     int64_t start_time;
     sql_activity_signaller *signaller;
     void *owner;
+    struct sql_statement_stats *statements;
     pthread_mutex_t mutex; /* guards the list; taken before that of an activity */
     TAILQ_HEAD(, sql_activity) list;
 };
@@ -30,12 +32,14 @@ struct sql_activities *sql_activities_open(int64_t now, sql_activity_signaller *
     int rv = pthread_mutex_init(&all->mutex, NULL);
     CHECK(rv == 0);
     TAILQ_INIT(&all->list);
+    all->statements = sql_statement_stats_open();
     return all;
 }
 
 void sql_activities_close(struct sql_activities *all)
 {
     CHECK(TAILQ_EMPTY(&all->list));
+    sql_statement_stats_close(all->statements);
     pthread_mutex_destroy(&all->mutex);
     mem_free(all);
 }
@@ -43,6 +47,11 @@ void sql_activities_close(struct sql_activities *all)
 int64_t sql_activities_start_time(const struct sql_activities *all)
 {
     return all->start_time;
+}
+
+struct sql_statement_stats *sql_activities_statements(const struct sql_activities *all)
+{
+    return all->statements;
 }
 
 bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate)
@@ -133,16 +142,29 @@ void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now)
     copy_text(r->query, sizeof r->query, query);
     r->state = 'A';
     r->query_start = now;
+    r->state_change = now;
     r->transaction_start = r->transaction_start != 0 ? r->transaction_start : now;
     pthread_mutex_unlock(&a->mutex);
 }
 
-void sql_activity_end(struct sql_activity *a, char state)
+void sql_activity_commit(struct sql_activity *a, int64_t start, int64_t now)
 {
     if (a == NULL) {
         return;
     }
     pthread_mutex_lock(&a->mutex);
+    a->record.commit_start = start;
+    a->record.commit_end = now;
+    pthread_mutex_unlock(&a->mutex);
+}
+
+void sql_activity_end(struct sql_activity *a, char state, int64_t now)
+{
+    if (a == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&a->mutex);
+    a->record.state_change = a->record.state != state ? now : a->record.state_change;
     a->record.state = state;
     a->record.transaction_start = state != 'I' ? a->record.transaction_start : 0;
     pthread_mutex_unlock(&a->mutex);

@@ -25,11 +25,13 @@ struct sql_activity_record {
     char application[SQL_LIMIT_NAME_SIZE + 1];
     char query[SQL_ACTIVITY_QUERY_SIZE]; /* the start of the running or the last statement */
     char state;                          /* 'A' active, or idle as in sql_session_status() */
-    int64_t session_start, transaction_start, query_start;
+    int64_t session_start, transaction_start, query_start, state_change;
+    int64_t commit_start, commit_end; /* of the last transaction that has committed changes */
 };
 
 struct sql_activities;
 struct sql_activity;
+struct sql_statement_stats;
 
 /* Cancels the statement of a connection, or ends the connection. False: there is none. */
 typedef bool sql_activity_signaller(void *owner, int32_t process_id, bool terminate);
@@ -38,6 +40,7 @@ struct sql_activities *sql_activities_open(int64_t now, sql_activity_signaller *
                                            void *owner);
 void sql_activities_close(struct sql_activities *all); /* after all its activities */
 int64_t sql_activities_start_time(const struct sql_activities *all);
+struct sql_statement_stats *sql_activities_statements(const struct sql_activities *all);
 bool sql_activities_signal(const struct sql_activities *all, int32_t process_id, bool terminate);
 /* Copies of all records, oldest session first, in the arena. */
 struct sql_list sql_activities_read(struct sql_activities *all, struct sql_arena *a);
@@ -51,6 +54,8 @@ void sql_activity_set_names(struct sql_activity *a, const char *user, const char
                             const char *application);
 /* 'query' is UTF-8. */
 void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now);
-void sql_activity_end(struct sql_activity *a, char state);
+/* A transaction that began at 'start' has committed changes. */
+void sql_activity_commit(struct sql_activity *a, int64_t start, int64_t now);
+void sql_activity_end(struct sql_activity *a, char state, int64_t now);
 
 #endif

@@ -86,8 +86,6 @@ struct sql_settings {
     const char *(*interrupted)(void *session);
     /* The value of a session setting; NULL: there is none of that name. */
     const char *(*setting)(void *session, const char *name);
-    /* The session setting with that index. False after the last. */
-    bool (*setting_at)(size_t index, struct sql_setting_info *out);
     /* As SET [LOCAL]; a NULL value resets. On failure the error is in 'c'. */
     bool (*set_setting)(void *session, struct sql_context *c, const char *name, const char *value,
                         bool local);

@@ -32,6 +32,9 @@ static const struct sql_function_set *const sets[] = {
     &sql_object_functions,
     &sql_size_functions,
     &sql_activity_functions,
+    &sql_settings_functions,
+    &sql_lsn_functions,
+    &sql_statement_functions,
 };
 /* clang-format on */
 

@@ -107,6 +107,10 @@ extern const struct sql_function_set sql_session_functions;
 extern const struct sql_function_set sql_object_functions;
 extern const struct sql_function_set sql_size_functions;
 extern const struct sql_function_set sql_activity_functions;
+/* In monitoring/. */
+extern const struct sql_function_set sql_settings_functions;
+extern const struct sql_function_set sql_lsn_functions;
+extern const struct sql_function_set sql_statement_functions;
 
 extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_string_functions;

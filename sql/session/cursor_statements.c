@@ -26,7 +26,7 @@ static void *parse_declare(struct sql_parser *p)
     if (sql_at(p, "explain")) {
         sql_syntax_error(p);
     }
-    t->query = (struct sql_parsed){&sql_query_kind, sql_parse_query(p)};
+    t->query = (struct sql_parsed){.kind = &sql_query_kind, .tree = sql_parse_query(p)};
     return t;
 }
 

@@ -192,6 +192,7 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
         sql_fail(&r->context, "55000", "portal \"%.255s\" cannot be run", portal->name);
         return;
     }
+    bool was_done = portal->state == SQL_PORTAL_DONE;
     portal->execution.row_count = 0;
     if (portal->state == SQL_PORTAL_READY) {
         sql_portal_start(portal);
@@ -200,6 +201,11 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
         return;
     }
     *suspended = portal->state != SQL_PORTAL_DONE;
+    portal->run_ns += s->backend.now_ns(s->backend.self) - s->settings.statement_start;
+    portal->run_rows += portal->execution.row_count;
+    if (!*suspended && !was_done) {
+        sql_session_count_run(s, portal->prepared, portal->run_ns, portal->run_rows);
+    }
     if (portal->prepared->parsed == NULL) {
         s->client.complete(s->client.self, NULL);
     } else if (!*suspended) {

@@ -137,6 +137,7 @@ static bool prepare(struct sql_portal *portal)
 
 bool sql_execution_may_write(struct sql_execution *x)
 {
+    x->session->transaction_writes = true;
     return !sql_transaction_is_read_only(x->transaction) ||
            sql_fail(x->context, "25006", "cannot execute %.*s in a read-only transaction",
                     (int)strcspn(x->tag, "0") - (strchr(x->tag, '0') != NULL ? 1 : 0), x->tag);

@@ -75,6 +75,7 @@ void sql_prepared_unref(struct sql_prepared *p)
         mem_free(p->parameter_types);
         mem_free(p->parameter_oids);
         mem_free(p->name);
+        mem_free(p->normalized);
         mem_free(p);
     }
 }

@@ -8,15 +8,7 @@
 #include "sql/session/session_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/settings/settings.h"
-
-const char *sql_session_setting(struct sql_session *s, const char *name)
-{
-    if (strcasecmp(name, "transaction_read_only") == 0) {
-        return sql_transaction_is_read_only(s->transaction) ? "on" : "off";
-    }
-    return sql_variables_get(s->variables, name);
-}
+#include "tsdb/settings/parameter.h"
 
 static bool is_on(const struct sql_session *s, const char *name)
 {
@@ -34,6 +26,7 @@ void sql_session_apply_variables(struct sql_session *s)
     s->idle_timeout_ms = sql_variables_get_ms(v, "idle_session_timeout");
     s->idle_transaction_timeout_ms = sql_variables_get_ms(v, "idle_in_transaction_session_timeout");
     s->stale_reads = is_on(s, "stale_reads");
+    sql_session_follow_commit_mode(s);
 
     const char *database = sql_variables_get(v, "database");
     const char *zone_name = sql_variables_get(v, "TimeZone");
@@ -71,15 +64,14 @@ static bool check_database(struct sql_session *s, struct sql_context *c, const c
     return false;
 }
 
-bool sql_session_check_not_cluster_setting(struct sql_context *c, const char *verb,
-                                           const char *name)
+static bool check_not_cluster_setting(struct sql_context *c, const char *name)
 {
-    size_t index = 0;
-    if (settings_find(bytes_str(name), &index, NULL) != ERR_OK) {
+    struct parameter p;
+    if (!parameter_find(name, &p)) {
         return true;
     }
     sql_fail(c, "55P02", "\"%s\" is a cluster setting", name);
-    sql_hint(c, "Use %s CLUSTER SETTING %s.", verb, name);
+    sql_hint(c, "Use SET CLUSTER SETTING %s, or ALTER SYSTEM SET.", p.name);
     return false;
 }
 
@@ -90,8 +82,10 @@ bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *n
         return false;
     }
     /* SET ts.wal.wal_level = 1 must not pass as a setting of the application. */
-    if (sql_variables_get(s->variables, name) == NULL &&
-        !sql_session_check_not_cluster_setting(c, "SET", name)) {
+    if (sql_variables_get(s->variables, name) == NULL && !check_not_cluster_setting(c, name)) {
+        return false;
+    }
+    if (!sql_session_check_commit_mode(s, c, name, value)) {
         return false;
     }
     bool ok = sql_variables_set(s->variables, c, name, value, scope);
@@ -195,7 +189,6 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                                         .session = s,
                                         .interrupted = interrupted,
                                         .setting = setting,
-                                        .setting_at = sql_variables_describe,
                                         .set_setting = set_setting};
     const char *user = parameter_value(parameters, count, "user");
     const char *database = parameter_value(parameters, count, "database");

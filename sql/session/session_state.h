@@ -14,6 +14,7 @@
 #include "sql/session/sql_statement_kind.h"
 #include "sql/session/sql_variables.h"
 #include "sql/types/sql_rows.h"
+#include "tsdb/settings/settings.h"
 
 #define SQL_MESSAGE_RESULT_CHANGED "cached plan must not change result type"
 
@@ -49,6 +50,7 @@ struct sql_prepared {
     enum sql_type *parameter_types;  /* declared, and complete after the first binding */
     uint32_t *parameter_oids;
     size_t parameter_count;
+    char *normalized; /* its text without constants; NULL before its first run */
 };
 
 /*   READY ── start ──► RUNNING ── last row ──► DONE */
@@ -72,6 +74,8 @@ struct sql_portal {
     struct sql_datum *parameters;
     struct sql_rows rows; /* from sql_execution_add_row() */
     size_t rows_taken;
+    int64_t run_ns; /* of its Execute messages so far, and their rows */
+    uint64_t run_rows;
     struct sql_batch batch; /* from the source, and how much of it was passed on */
     size_t batch_taken;
     struct sql_vector *vectors; /* the rest of the batch */
@@ -96,6 +100,10 @@ struct sql_session {
     uint64_t idle_timeout_ms;
     uint64_t idle_transaction_timeout_ms;
     bool stale_reads;
+    bool refreshed; /* the running statement has called sql_session_refresh() */
+    bool transaction_writes;
+    char shown
+        [SETTING_VALUE_SIZE]; /* the last result of sql_session_setting(), if it was computed */
 
     struct sql_prepared *prepared; /* the most recently used first */
     size_t prepared_count;
@@ -163,11 +171,26 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                            const struct sql_startup_parameter *parameters, size_t count);
 bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
                      const char *value, enum sql_variable_scope scope);
-/* Fails if the name is that of a cluster setting. The hint names the statement 'verb'. */
-bool sql_session_check_not_cluster_setting(struct sql_context *c, const char *verb,
-                                           const char *name);
 /* Brings the fields of the session in line with its variables. */
 void sql_session_apply_variables(struct sql_session *s);
+
+/* --- session_parameters.c --- */
+
+/* Fails if the assignment asks for synced commits of a node that writes no log. */
+bool sql_session_check_commit_mode(struct sql_session *s, struct sql_context *c, const char *name,
+                                   const char *value);
+/* Tells the backend the session's synchronous_commit. */
+void sql_session_follow_commit_mode(struct sql_session *s);
+/* The wait of remote_apply. If it is interrupted, the client gets a warning. */
+void sql_session_await_commit(struct sql_session *s);
+
+/* --- session_statistics.c --- */
+
+/* Shows the text in pg_stat_activity. */
+void sql_session_show_query(const struct sql_session *s, struct bytes text, int64_t now);
+/* Counts a run that has succeeded in pg_stat_statements. */
+void sql_session_count_run(const struct sql_session *s, struct sql_prepared *p, int64_t ns,
+                           uint64_t rows);
 
 /* --- sql_session.c --- */
 

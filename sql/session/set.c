@@ -185,10 +185,9 @@ static void bind_show(struct sql_binding *b)
 static void run_show(struct sql_execution *x)
 {
     const struct assignment *a = x->tree;
-    const char *name = NULL;
-    for (size_t i = 0; a->name == NULL && (name = sql_variables_name(i)) != NULL; i++) {
-        const char *row[] = {name, sql_session_setting(x->session, name),
-                             sql_variables_description(i)};
+    for (struct sql_setting_info info = {0}; a->name == NULL && sql_next_setting(&info);) {
+        const char *row[] = {info.name, sql_session_setting(x->session, info.name),
+                             info.description};
         sql_execution_add_texts(x, row);
     }
     if (a->name == NULL) {
@@ -197,10 +196,10 @@ static void run_show(struct sql_execution *x)
     const char *value = sql_session_setting(x->session, a->name);
     if (value != NULL) {
         sql_execution_add_texts(x, &value);
-    } else if (sql_session_check_not_cluster_setting(x->context, "SHOW", a->name)) {
+    } else {
         sql_fail_at(x->context, a->position, "42704", "unrecognized configuration parameter \"%s\"",
                     a->name);
-        sql_hint(x->context, "SHOW ALL lists the settings of the session.");
+        sql_hint(x->context, "SHOW ALL lists the parameters.");
     }
 }
 

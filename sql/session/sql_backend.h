@@ -47,6 +47,12 @@ struct sql_backend {
     enum err_code (*checkpoint)(void *self, struct err *e);
     /* Appends an encoded tidemark.v1.ClusterStatusResponse. */
     enum err_code (*cluster_status)(void *self, struct buf *answer, struct err *e);
+    /* The connection's own synchronous_commit, an enum setting_commit, for the changes that follow.
+     * May be NULL, and so may the next. */
+    void (*set_commit_mode)(void *self, unsigned mode);
+    /* Waits until all reachable voters have applied the changes that were made with remote_apply.
+     * Those changes stay committed if it fails. */
+    enum err_code (*await_apply)(void *self, struct err *e);
     /* Fills the struct that sql_figures.h names for 'kind', an enum sql_figures_kind. May be NULL. */
     enum err_code (*figures)(void *self, unsigned kind, void *figures, struct err *e);
 };

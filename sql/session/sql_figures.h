@@ -9,10 +9,12 @@
 #ifndef TIDEMARK_SQL_SESSION_SQL_FIGURES_H
 #define TIDEMARK_SQL_SESSION_SQL_FIGURES_H
 
+#include "base/limits.h"
 #include "sql/core/sql_context.h"
 
 enum sql_figures_kind {
     SQL_FIGURES_NODE, /* struct sql_progress_figures */
+    SQL_FIGURES_LOG,  /* struct sql_log_figures */
     SQL_FIGURES_END
 };
 
@@ -24,6 +26,38 @@ struct sql_progress_figures {
     uint64_t applied_index;
     uint64_t checkpoint_index;
     uint64_t checkpoint_time_ms; /* since 1970; 0: not known */
+    uint64_t applied_time_us;    /* the commit time of the last applied entry; 0: it has none */
+    uint64_t age_ms; /* since the applied state was last known to be current; UINT64_MAX: never */
+    int64_t recovery_start_us, recovery_end_us; /* of this start, since 1970; 0: not yet */
+
+    uint64_t node_id;
+    uint64_t segment_size;
+    uint32_t timeline;
+    bool standalone; /* it commits without Raft */
+    bool has_leader; /* it knows one, or needs none */
+    bool leads;
+    bool log_is_busy;
+    char leader_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* for peers; "": not known */
+};
+
+struct sql_log_calls {
+    uint64_t count;
+    uint64_t us, us_max;
+};
+
+enum { SQL_LOG_FILE_NAME_SIZE = 25 };
+
+/* The counters are those of both logs since the start. The rest is of the log that commits. */
+struct sql_log_figures {
+    uint64_t index; /* the question: where does the log go on after this entry? */
+    char file[SQL_LOG_FILE_NAME_SIZE]; /* "": the log does not reach that entry, or no longer */
+    uint64_t offset;
+
+    bool is_local; /* the local WAL, not the Raft log */
+    uint64_t last_index;
+    uint64_t durable_index;
+    uint64_t records, size, buffers_full;
+    struct sql_log_calls writes, syncs;
 };
 
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */

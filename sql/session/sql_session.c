@@ -46,6 +46,11 @@ void sql_session_notice(struct sql_session *s, const char *severity, const char 
 
 void sql_session_transaction_ended(struct sql_session *s, bool committed)
 {
+    sql_session_await_commit(s);
+    if (committed && s->transaction_writes) {
+        sql_activity_commit(s->activity, s->settings.now, s->backend.now_ns(s->backend.self));
+    }
+    s->transaction_writes = false;
     s->transaction_has_time = false;
     sql_variables_end_transaction(s->variables, committed);
     sql_session_apply_variables(s);
@@ -95,6 +100,7 @@ bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool sta
 
 static void start_timer(struct sql_session *s)
 {
+    s->refreshed = false;
     s->deadline_ms = s->statement_timeout_ms > 0
                          ? s->backend.monotonic_ms(s->backend.self) + s->statement_timeout_ms
                          : 0;
@@ -118,9 +124,8 @@ void sql_request_begin(struct sql_request *r, struct sql_session *s)
 void sql_request_announce(const struct sql_request *r)
 {
     const struct sql_session *s = r->session;
-    sql_activity_begin(s->activity, r->text,
-                       s->transaction_has_time ? s->backend.now_ns(s->backend.self)
-                                               : s->settings.now);
+    sql_session_show_query(
+        s, r->text, s->transaction_has_time ? s->backend.now_ns(s->backend.self) : s->settings.now);
 }
 
 bool sql_request_end(struct sql_request *r)
@@ -137,7 +142,7 @@ bool sql_request_end(struct sql_request *r)
     sql_context_deinit(&r->context);
     sql_portal_sweep(s);
     s->deadline_ms = 0;
-    sql_activity_end(s->activity, sql_session_status(s));
+    sql_activity_end(s->activity, sql_session_status(s), s->backend.now_ns(s->backend.self));
     if (s->variables_reported != s->variables_applied) {
         s->variables_reported = s->variables_applied;
         sql_variables_report(s->variables, s->client.parameter, s->client.self);
@@ -266,6 +271,7 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
     const struct sql_parsed *parsed = script->statements.items[index];
     struct sql_prepared *prepared = sql_prepared_new(script, parsed, NULL, 0);
     char tag[SQL_TAG_SIZE] = "";
+    uint64_t rows = 0;
     bool ok = sql_session_admit(s, &r->context, parsed) &&
               sql_prepared_bind(s, &r->context, prepared, NULL);
     if (ok) {
@@ -273,15 +279,18 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
         ok = send_result(r, portal);
         if (ok) {
             sql_portal_tag(portal, tag);
+            rows = portal->execution.row_count;
         }
         sql_portal_free(portal);
     }
-    sql_prepared_unref(prepared);
     sql_portal_sweep(s);
     ok = ok && (index + 1 < script->statements.count || sql_request_commit(r));
     if (ok) {
+        sql_session_count_run(
+            s, prepared, s->backend.now_ns(s->backend.self) - s->settings.statement_start, rows);
         s->client.complete(s->client.self, tag);
     }
+    sql_prepared_unref(prepared);
     return ok;
 }
 

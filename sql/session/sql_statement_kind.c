@@ -6,9 +6,9 @@
 static const struct sql_statement_set *const sets[] = {
     &sql_insert_statements,   &sql_database_statements,    &sql_create_table_statements,
     &sql_variable_statements, &sql_alter_table_statements, &sql_drop_table_statements,
-    &sql_copy_statements,     &sql_cluster_statements,     &sql_prepare_statements,
-    &sql_cursor_statements,   &sql_transaction_statements, &sql_delete_statements,
-    &sql_update_statements,   &sql_show_statements,
+    &sql_copy_statements,     &sql_cluster_statements,     &sql_alter_system_statements,
+    &sql_prepare_statements,  &sql_cursor_statements,      &sql_transaction_statements,
+    &sql_delete_statements,   &sql_update_statements,      &sql_show_statements,
 };
 
 /* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as
@@ -107,6 +107,7 @@ static const struct sql_statement_kind *accept_kind(struct sql_parser *p)
 const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
 {
     struct sql_parsed *parsed = sql_new(p->arena, 1, sizeof *parsed);
+    uint32_t start = p->token.position;
     p->deepest = 0;
     parsed->kind = accept_kind(p);
     if (parsed->kind == NULL) {
@@ -119,7 +120,12 @@ const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
     if (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
         sql_syntax_error(p);
     }
-    return sql_failed(p->arena->context) ? NULL : parsed;
+    if (sql_failed(p->arena->context)) {
+        return NULL;
+    }
+    size_t end = p->token.kind == SQL_TOKEN_END ? p->text.size : p->token.position - 1;
+    parsed->text = bytes_of(p->text.data + start - 1, end - (start - 1));
+    return parsed;
 }
 
 bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out)

@@ -72,6 +72,9 @@ void sql_execution_add_texts(struct sql_execution *x, const char *const *texts);
 const struct catalog *sql_execution_newest_catalog(struct sql_execution *x, bool may_be_stale);
 /* Fails with 25006 in a read-only transaction. */
 bool sql_execution_may_write(struct sql_execution *x);
+/* Proposes the change, and reports its error or its note. 'value' NULL restores the default. */
+void sql_execution_set_cluster_setting(struct sql_execution *x, const char *name,
+                                       const char *value);
 
 enum sql_statement_flag {
     SQL_STATEMENT_COUNTS = 1,   /* the tag ends with the number of rows */
@@ -105,12 +108,14 @@ extern const struct sql_statement_set sql_drop_table_statements;
 extern const struct sql_statement_set sql_copy_statements;
 extern const struct sql_statement_set sql_show_statements;
 extern const struct sql_statement_set sql_cluster_statements;
+extern const struct sql_statement_set sql_alter_system_statements;
 extern const struct sql_statement_set sql_prepare_statements;
 extern const struct sql_statement_set sql_cursor_statements;
 
 struct sql_parsed {
     const struct sql_statement_kind *kind;
     const void *tree;
+    struct bytes text; /* points into the parsed text */
 };
 
 /* Parses one statement of any kind, up to its semicolon. Returns NULL on failure. */
@@ -130,8 +135,14 @@ bool sql_fail_without_client(struct sql_context *c);
 /* Sends a message of severity "NOTICE" or "WARNING". */
 void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
                         const char *format, ...) ERR_FORMAT(4, 5);
-/* The value of a session setting, such as default_transaction_read_only; NULL: there is none. */
+/* The value of a session or cluster setting as SHOW prints it, valid until the next call. NULL: there is none. */
 const char *sql_session_setting(struct sql_session *s, const char *name);
+/* What synchronous_commit is on a connection that has not set it. */
+const char *sql_session_default_commit_mode(struct sql_session *s);
+/* Steps through the settings of both kinds by name, from a zeroed *info. 'initial' is NULL for a cluster setting. False after the last. */
+bool sql_next_setting(struct sql_setting_info *info);
+/* Catches up with the leader, once in a statement. Without a leader the node's own state must do, so that settings and statistics can still be read. */
+void sql_session_refresh(struct sql_session *s);
 /* The transaction calls this each time that it ends, also an implicit one. The session then keeps
  * or undoes its SET statements, and closes its portals after the running statement. */
 void sql_session_transaction_ended(struct sql_session *s, bool committed);

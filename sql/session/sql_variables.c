@@ -110,12 +110,6 @@ const char *sql_variables_name(size_t index)
     return d != NULL ? d->name : NULL;
 }
 
-const char *sql_variables_description(size_t index)
-{
-    const struct sql_variable_definition *d = sql_variable_definition_at(index);
-    return d != NULL ? d->description : NULL;
-}
-
 bool sql_variables_describe(size_t index, struct sql_setting_info *out)
 {
     const struct sql_variable_definition *d = sql_variable_definition_at(index);

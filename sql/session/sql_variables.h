@@ -22,7 +22,6 @@ uint64_t sql_variables_get_ms(const struct sql_variables *v, const char *name); 
 const char *sql_variables_spelling(const struct sql_variables *v, const char *name);
 /* The settings in the table, in order of name; NULL after the last. */
 const char *sql_variables_name(size_t index);
-const char *sql_variables_description(size_t index);
 bool sql_variables_describe(size_t index, struct sql_setting_info *out); /* false after the last */
 
 enum sql_variable_scope {

@@ -47,8 +47,7 @@ static bool read_label(struct sql_context *c, const struct sql_variable_definiti
     return true;
 }
 
-static bool read_choice(struct sql_context *c, const struct sql_variable_definition *d,
-                        const char *text, struct buf *out)
+static bool put_choice(const struct sql_variable_definition *d, const char *text, struct buf *out)
 {
     for (const char *choice = d->choices; *choice != 0;) {
         size_t size = strcspn(choice, "|");
@@ -58,20 +57,48 @@ static bool read_choice(struct sql_context *c, const struct sql_variable_definit
         }
         choice += size + (choice[size] != 0 ? 1 : 0);
     }
-    return unsupported(c, d, text);
+    return false;
 }
 
-static bool read_bool(struct sql_context *c, const struct sql_variable_definition *d,
-                      const char *text, struct buf *out)
+static bool read_choice(struct sql_context *c, const struct sql_variable_definition *d,
+                        const char *text, struct buf *out)
+{
+    return put_choice(d, text, out) || unsupported(c, d, text);
+}
+
+/* "on" or "off"; NULL: the text is no Boolean value. */
+static const char *switch_word(const char *text)
 {
     static const char *const words[] = {"off", "on", "false", "true", "no",
                                         "yes", "0",  "1",     "f",    "t"};
     for (size_t i = 0; i < SQL_COUNT(words); i++) {
         if (strcasecmp(text, words[i]) == 0) {
-            return (d->choices != NULL ? read_choice : read_text)(c, d, words[i % 2], out);
+            return words[i % 2];
         }
     }
-    return sql_fail(c, "22023", "parameter \"%s\" requires a Boolean value", d->name);
+    return NULL;
+}
+
+static bool read_bool(struct sql_context *c, const struct sql_variable_definition *d,
+                      const char *text, struct buf *out)
+{
+    const char *word = switch_word(text);
+    return word != NULL
+               ? (d->choices != NULL ? read_choice : read_text)(c, d, word, out)
+               : sql_fail(c, "22023", "parameter \"%s\" requires a Boolean value", d->name);
+}
+
+/* A choice among all that PostgreSQL has, which include on and off. */
+static bool read_mode(struct sql_context *c, const struct sql_variable_definition *d,
+                      const char *text, struct buf *out)
+{
+    const char *word = switch_word(text);
+    if (put_choice(d, word != NULL ? word : text, out)) {
+        return true;
+    }
+    invalid(c, d, text);
+    sql_hint(c, "Available values: %s.", d->choices);
+    return false;
 }
 
 static bool read_integer(struct sql_context *c, const struct sql_variable_definition *d,
@@ -246,8 +273,8 @@ static const struct sql_variable_definition definitions[] = {
      "A backslash in a plain string is an ordinary character."},
     {"statement_timeout", "0", read_timeout, NULL, false,
      "Cancels a statement that takes longer than this."},
-    {"synchronous_commit", "on", read_choice, "on|off|local|remote_write|remote_apply", false,
-     "Durability follows the cluster setting ts.wal.wal_level, whatever the value."},
+    {"synchronous_commit", "auto", read_mode, "auto|off|local|remote_write|on|remote_apply", false,
+     "What a commit waits for. The default is the cluster setting of the same name."},
     {"TimeZone", "UTC", read_zone, NULL, true, "The zone in which times are read and printed."},
     {"transaction_deferrable", "off", NULL, NULL, false, "Reported for compatibility."},
     {"transaction_isolation", "repeatable read", NULL, NULL, false,
@@ -255,6 +282,7 @@ static const struct sql_variable_definition definitions[] = {
     {"transaction_read_only", "off", NULL, NULL, false,
      "Whether the current transaction refuses changes."},
     {"transaction_timeout", "0", read_choice, "0", false, NO_EFFECT},
+    {"wal_segment_size", "", NULL, NULL, false, "The size of a log segment on this node."},
     {"work_mem", "4MB", read_text, NULL, false, NO_EFFECT},
     {"xmloption", "content", read_text, NULL, false, NO_EFFECT},
 };

@@ -4,10 +4,10 @@
 #include "proto/wire.h"
 #include "sql/changes/sql_transaction.h"
 #include "sql/session/sql_statement_kind.h"
-#include "tsdb/settings/settings.h"
+#include "tsdb/settings/parameter.h"
 
 struct cluster_setting {
-    size_t index;      /* in the table of settings */
+    struct parameter parameter;
     const char *value; /* NULL: the default */
 };
 
@@ -16,8 +16,10 @@ static void *parse_name(struct sql_parser *p)
     struct cluster_setting *s = sql_new(p->arena, 1, sizeof *s);
     uint32_t position = p->token.position;
     const char *name = sql_parse_setting_name(p);
+    size_t index = 0;
     struct err e;
-    if (!sql_failed(p->arena->context) && settings_find(bytes_str(name), &s->index, &e) != ERR_OK) {
+    if (!parameter_find(name, &s->parameter) &&
+        settings_find(bytes_str(name), &index, &e) != ERR_OK) {
         sql_fail_at(p->arena->context, position, "42704", "%s", e.text);
         sql_hint(p->arena->context, "SHOW CLUSTER SETTINGS lists all settings.");
     }
@@ -34,15 +36,14 @@ static void *parse_set(struct sql_parser *p)
     return s;
 }
 
-static void run_set(struct sql_execution *x)
+void sql_execution_set_cluster_setting(struct sql_execution *x, const char *name, const char *value)
 {
-    const struct cluster_setting *s = x->tree;
     struct buf note = {0};
     struct err e;
-    enum err_code code =
-        x->backend->set_setting(x->backend->self, settings_at(s->index)->name, s->value, &note, &e);
+    enum err_code code = x->backend->set_setting(x->backend->self, name, value, &note, &e);
     if (code != ERR_OK) {
         e.code = code == ERR_RANGE ? ERR_INVALID : code;
+        e.code = code == ERR_NOT_FOUND ? ERR_STATE : e.code; /* the cluster version is too low */
         sql_fail_with(x->context, &e);
     } else if (note.size > 0) {
         sql_session_notice(x->session, "NOTICE", "00000", "%.*s", (int)note.size,
@@ -55,11 +56,20 @@ static void run_set(struct sql_execution *x)
     buf_deinit(&note);
 }
 
+static void run_set(struct sql_execution *x)
+{
+    const struct cluster_setting *s = x->tree;
+    char room[PARAMETER_NUMBER_SIZE];
+    const char *value =
+        s->value != NULL ? parameter_translate(&s->parameter, s->value, true, room) : NULL;
+    sql_execution_set_cluster_setting(x, s->parameter.setting->name, value);
+}
+
 static void bind_show_one(struct sql_binding *b)
 {
     const struct cluster_setting *s = b->tree;
     struct sql_column *column = sql_take(b->arena, sizeof *column);
-    *column = (struct sql_column){settings_at(s->index)->name, SQL_TEXT, -1};
+    *column = (struct sql_column){s->parameter.name, SQL_TEXT, -1};
     b->columns = column;
     b->column_count = 1;
 }
@@ -87,7 +97,7 @@ static void run_show(struct sql_execution *x)
         const char *row[] = {
             s->name,       settings_text(values, i), settings_type_name(s->type), s->initial, range,
             s->description};
-        if (one == NULL || one->index == i) {
+        if (one == NULL || one->parameter.index == i) {
             sql_execution_add_texts(x, one == NULL ? row : row + 1);
         }
     }

@@ -20,12 +20,17 @@ TEST(sql_activity, a_session_is_shown_from_its_opening_to_its_close)
                           &(struct sql_activity_record){.process_id = 7, .client = {"::1", 5}});
     sql_activity_set_names(a, "u", "d", "psql");
     sql_activity_begin(a, bytes_str("BEGIN"), SQL_SECOND);
-    sql_activity_end(a, 'T');
+    sql_activity_end(a, 'T', 2 * SQL_SECOND);
     EXPECT_SQL_IN(&f, query, "7|u|::1|idle in transaction|BEGIN|00:00:00");
     sql_activity_begin(a, bytes_str("COMMIT"), 3 * SQL_SECOND);
     EXPECT_SQL_IN(&f, query, "7|u|::1|active|COMMIT|00:00:02");
-    sql_activity_end(a, 'I');
+    sql_activity_commit(a, SQL_SECOND, 4 * SQL_SECOND);
+    sql_activity_end(a, 'I', 5 * SQL_SECOND);
     EXPECT_SQL_IN(&f, query, "7|u|::1|idle|COMMIT|NULL");
+    EXPECT_SQL_IN(&f,
+                  "SELECT commit_timestamp - xact_start, state_change - query_start, wait_event "
+                  "FROM sys_stat_activity",
+                  "00:00:03|00:00:02|ClientRead");
 
     struct buf text = {0};
     while (text.size < 2 * (size_t)SQL_ACTIVITY_QUERY_SIZE) {

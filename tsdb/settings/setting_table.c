@@ -54,6 +54,16 @@ static const struct setting table[] = {
      .description = "The fraction of ts.wal.checkpoint_interval over which a checkpoint spreads "
                     "its writes, to leave disk bandwidth for clients. 0 writes at full speed. So "
                     "does a checkpoint that is late or that a request waits for."},
+    {.name = "fsync",
+     .type = SETTING_BOOL,
+     .initial = "on",
+     .unit = "",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "Whether a standalone node syncs rows before it acknowledges them, and after "
+         "wal_writer_delay. With off, a power failure can lose acknowledged writes at every level. "
+         "Definitions and checkpoints are still synced. Level 3 and clusters refuse off."},
     {.name = "max_slot_wal_keep_size",
      .type = SETTING_BYTES,
      .min = 0,
@@ -124,6 +134,18 @@ static const struct setting table[] = {
      .unit = "ms",
      .scope = "cluster",
      .description = "How often an idle leader sends a heartbeat to its followers."},
+    {.name = "synchronous_commit",
+     .type = SETTING_ENUM,
+     .choices = "auto|off|local|remote_write|on|remote_apply",
+     .initial = "auto",
+     .unit = "",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "What a commit waits for on a SQL connection that has not set its own value. auto follows "
+         "ts.wal.wal_level. On a standalone node, off skips the sync and the other values wait for "
+         "it. In a cluster every value waits for a majority, and remote_apply also waits until all "
+         "reachable voters have applied the commit."},
     {.name = "ts.dedup.rule",
      .type = SETTING_ENUM,
      .choices = "override|merge|discard",
@@ -197,7 +219,7 @@ static const struct setting table[] = {
      .unit = "ms",
      .scope = "cluster",
      .description = "The time between checkpoints. A checkpoint moves rows from memory to parts, "
-                    "so that the log can be truncated."},
+                    "so that the log can be truncated. Its other name is checkpoint_timeout."},
     {.name = "ts.wal.recovery_mode",
      .type = SETTING_ENUM,
      .choices = "tolerate_corrupted_tail_records|absolute_consistency|point_in_time_recovery|"

@@ -56,6 +56,16 @@ struct setting {
 /* The values of the setting wal_level. */
 enum setting_wal_level { SETTING_WAL_MINIMAL, SETTING_WAL_REPLICA, SETTING_WAL_LOGICAL };
 
+/* The values of the setting synchronous_commit. */
+enum setting_commit {
+    SETTING_COMMIT_AUTO, /* as ts.wal.wal_level says */
+    SETTING_COMMIT_OFF,
+    SETTING_COMMIT_LOCAL,
+    SETTING_COMMIT_REMOTE_WRITE,
+    SETTING_COMMIT_ON,
+    SETTING_COMMIT_REMOTE_APPLY,
+};
+
 /* --- the table --- */
 
 size_t settings_count(void);

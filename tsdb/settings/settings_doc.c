@@ -11,11 +11,12 @@ static const char head[] =
     "\n"
     "A setting is replicated, so it has one value on all nodes. Change it while the cluster runs\n"
     "with `tidemark settings set NAME VALUE` or `tidemark settings reset NAME`.\n"
-    "In SQL, use `SET CLUSTER SETTING NAME = VALUE`.\n"
+    "In SQL, use `SET CLUSTER SETTING NAME = VALUE` or [`ALTER SYSTEM`](../parameters.md).\n"
     "`tidemark settings list` shows the current values. Each node also has [options](options.md).\n"
     "\n"
     "Write times as `500ms`, `90s`, `1m30s`, `2h` or `1d`, and sizes as `65536`, `64KiB`, `16MiB`\n"
-    "or `1GiB`. A fraction such as `0.5` has at most three decimal places.\n";
+    "or `1GiB`. A fraction such as `0.5` has at most three decimal places.\n"
+    "From cluster version 2 on, PostgreSQL's units such as `10min` and `4GB` are accepted too.\n";
 
 void settings_doc(struct buf *out)
 {

@@ -49,7 +49,7 @@ void member_log_follow(struct member *m)
 {
     enum wal_sync_method method =
         (enum wal_sync_method)settings_value(m->settings.values, "wal_sync_method");
-    bool synced = m->settings.wal_level == WAL_LEVEL_SYNC;
+    bool synced = m->settings.wal_level == WAL_LEVEL_SYNC && m->settings.fsync;
     const struct storage_log_settings next = {
         .sync_method =
             {[STORAGE_RAFT] = method, [STORAGE_LOCAL] = synced ? method : by_call(method)},
@@ -204,6 +204,11 @@ void member_mark(struct member *m)
     k->member = m;
     k->commit = m->applied_index;
     member_submit(m, &k->job, LANE_LOG, work_mark, done_mark);
+}
+
+bool member_log_is_busy(const struct member *m)
+{
+    return m->jobs.log_count > 0;
 }
 
 void member_log_open(struct member *m)

@@ -27,6 +27,7 @@ void member_log_follow(struct member *m);
 void member_log_unsynced(struct member *m);
 /* A job of the log lane has ended. It may have written a position record. */
 void member_log_job_ended(struct member *m);
+bool member_log_is_busy(const struct member *m); /* the log lane has jobs of the member */
 void member_log_tick(struct member *m);
 /* Writes a MARK record if the logs have been idle since an append. */
 void member_mark(struct member *m);

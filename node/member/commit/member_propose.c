@@ -138,15 +138,30 @@ static size_t make_entries(const struct member *m, struct entry *entries[COMMAND
     return count;
 }
 
+/* The commands of a batch share an entry, so one of them is enough to have it synced. */
+static bool batch_wants_sync(const struct member *m)
+{
+    bool by_level =
+        m->settings.wal_level == WAL_LEVEL_SYNC || m->settings.wal_level == WAL_LEVEL_BYRL;
+    bool wanted = false;
+    for (size_t i = 0; i < m->proposer.batch_count; i++) {
+        const struct member_request *r = m->proposer.batch_requests[i];
+        enum member_commit commit = r != NULL ? r->commit : MEMBER_COMMIT_BY_LEVEL;
+        wanted |= commit == MEMBER_COMMIT_BY_LEVEL ? by_level : commit == MEMBER_COMMIT_SYNCED;
+    }
+    return wanted;
+}
+
 static void propose_standalone(struct member *m, struct entry **entries, size_t count)
 {
+    bool sync = batch_wants_sync(m);
     for (size_t i = 0; i < count; i++) {
         entries[i]->index = m->standalone.index + 1 + i;
         entries[i]->term = m->standalone.term;
     }
     keep_proposals(m, entries, count);
     for (size_t i = 0; i < count; i++) {
-        member_standalone_submit(m, entries[i]);
+        member_standalone_submit(m, entries[i], sync);
     }
 }
 
@@ -308,7 +323,8 @@ static void propose_here(struct member *m, const struct command *command, struct
     }
     if (room && command_adds_rows(command->kind) && member_memory_holds(m)) {
         member_memory_hold(m, command, r);
-    } else if (!room || is_refused(m, command, &load, &e)) {
+    } else if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
+               is_refused(m, command, &load, &e)) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
@@ -393,7 +409,7 @@ void member_propose_configuration(struct member *m, const struct configuration *
     struct entry *entry =
         entry_new(ENTRY_CHANGE, m->standalone.index + 1, m->standalone.term, buf_bytes(&bytes));
     (void)add_proposal(m, entry, 0);
-    member_standalone_submit(m, entry);
+    member_standalone_submit(m, entry, true);
     entry_unref(entry);
     buf_deinit(&bytes);
 }

@@ -2,8 +2,8 @@
 /* Commits without Raft, through the local WAL of a single node.
  *
  * The level decides what a reply waits for: nothing (off), the group sync
- * (sync), or the write into the file system (flush). Metadata is synced at
- * every level. */
+ * (sync), or the write into the file system (flush). A request may ask for
+ * more or less (enum member_commit). Metadata is synced at every level. */
 #include "node/member/commit/member_standalone.h"
 
 #include <inttypes.h>
@@ -224,7 +224,7 @@ static enum wal_type wal_type_of(const struct entry *entry)
     return command_is_metadata((enum command_kind)entry->payload[0]) ? WAL_METADATA : WAL_COMMAND;
 }
 
-void member_standalone_submit(struct member *m, struct entry *entry)
+void member_standalone_submit(struct member *m, struct entry *entry, bool sync)
 {
     CHECK(m->state == MEMBER_STANDALONE);
     CHECK(entry->index == m->standalone.index + 1);
@@ -234,14 +234,16 @@ void member_standalone_submit(struct member *m, struct entry *entry)
     c->entry = entry_ref(entry);
     c->type = wal_type_of(entry);
     bool data = c->type == WAL_COMMAND;
-    unsigned level = m->settings.wal_level; /* 3: until a change of the level is finished */
-    c->append = !data || level != WAL_LEVEL_OFF;
-    c->sync = !data || level == WAL_LEVEL_SYNC || level == WAL_LEVEL_BYRL;
+    /* An entry on its way may turn fsync on, and this one would be answered under that promise. */
+    bool fsync = m->settings.fsync || m->standalone.metadata_index > m->applied_index;
+    m->standalone.metadata_index = data ? m->standalone.metadata_index : entry->index;
+    c->append = !data || m->settings.wal_level != WAL_LEVEL_OFF;
+    c->sync = !data || (c->append && sync && fsync);
     if (c->append) {
         member_disk_space_appended(m, entry->size);
         member_log_appended(m);
     }
-    if (c->append && !c->sync) {
+    if (c->append && !c->sync && fsync) {
         member_log_unsynced(m);
     }
     member_submit(m, &c->job, LANE_LOG, work_commit, done_commit);

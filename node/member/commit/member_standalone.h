@@ -13,6 +13,7 @@
 struct member_standalone {
     uint64_t index; /* of the last entry submitted to the local WAL */
     uint64_t term;
+    uint64_t metadata_index; /* of the last metadata entry submitted */
     uint64_t replay_next; /* where reading resumes when the apply queue is shorter; 0: not paused */
     bool replay_read;     /* the whole WAL is read and is being applied */
     bool ready;           /* the whole WAL is applied */
@@ -21,8 +22,9 @@ struct member_standalone {
 void member_standalone_start(struct member *m);
 /* The apply lane finished a batch, which may be the last one of the replay. */
 void member_standalone_applied(struct member *m);
-/* Appends the entry, which must have the next index, and applies it. */
-void member_standalone_submit(struct member *m, struct entry *entry);
+/* Appends the entry, which must have the next index, and applies it. With 'sync' its rows are
+ * synced first, unless fsync is off. Metadata is always synced. */
+void member_standalone_submit(struct member *m, struct entry *entry, bool sync);
 /* A level change leaves Raft. Commits continue after 'index', with nothing to
  * replay. */
 void member_standalone_enter(struct member *m, uint64_t index, uint64_t term);

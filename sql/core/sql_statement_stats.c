@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/core/sql_statement_stats.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/mem.h"
+#include "sql/parser/sql_lexer.h"
+
+/* --- the text --- */
+
+struct normalizer {
+    struct sql_list tokens;  /* struct sql_token */
+    unsigned long parameter; /* the highest number in use */
+    bool cut;
+};
+
+static bool is_token(const struct sql_token *t, enum sql_token_kind kind, const char *text)
+{
+    return t->kind == kind && strcmp(t->text, text) == 0;
+}
+
+static bool is_constant(const struct sql_token *t)
+{
+    return t->kind == SQL_TOKEN_STRING || t->kind == SQL_TOKEN_NUMBER ||
+           t->kind == SQL_TOKEN_DURATION;
+}
+
+/* Stops at the second row of an INSERT, so that neither the time nor the record depends on the
+ * number of rows. */
+static void read_tokens(struct sql_arena *a, struct bytes text, struct normalizer *n)
+{
+    size_t size = 0;
+    int depth = 0;
+    bool in_rows = false;
+    for (struct sql_token t = sql_lex(a, text, 0);
+         t.kind != SQL_TOKEN_END && !sql_failed(a->context); t = sql_lex(a, text, t.end)) {
+        size += is_constant(&t) ? sizeof "$1000" : t.end - t.position + 2;
+        if (size > SQL_STATEMENT_TEXT_SIZE_MAX ||
+            (in_rows && depth == 0 && is_token(&t, SQL_TOKEN_SYMBOL, ","))) {
+            n->cut = true;
+            return;
+        }
+        sql_list_add(a, &n->tokens, memcpy(sql_take(a, sizeof t), &t, sizeof t));
+        depth += is_token(&t, SQL_TOKEN_SYMBOL, "(") - is_token(&t, SQL_TOKEN_SYMBOL, ")");
+        if (depth == 0 && t.kind == SQL_TOKEN_WORD) {
+            in_rows = strcmp(t.text, "values") == 0 &&
+                      is_token(n->tokens.items[0], SQL_TOKEN_WORD, "insert");
+        }
+        unsigned long number = t.kind == SQL_TOKEN_PARAMETER ? strtoul(t.text, NULL, 10) : 0;
+        n->parameter = number > n->parameter ? number : n->parameter;
+    }
+}
+
+void sql_statement_normalize(struct bytes text, struct buf *out)
+{
+    static const struct sql_settings none = {0};
+    struct sql_context c;
+    sql_context_init(&c, &none, NULL);
+    struct sql_arena arena = {.context = &c};
+    struct normalizer n = {0};
+    read_tokens(&arena, text, &n);
+    const struct sql_token *previous = NULL;
+    for (uint32_t i = 0; i < n.tokens.count; i++) {
+        const struct sql_token *t = n.tokens.items[i];
+        if (previous != NULL && t->position - 1 > previous->end) {
+            buf_put_u8(out, ' ');
+        }
+        if (is_constant(t)) {
+            buf_printf(out, "$%lu", ++n.parameter);
+        } else {
+            buf_put(out, text.data + t->position - 1, t->end - t->position + 1);
+        }
+        previous = t;
+    }
+    if (n.cut) {
+        buf_put_bytes(out, bytes_str(" ..."));
+    }
+    sql_arena_deinit(&arena);
+    sql_context_deinit(&c);
+}
+
+/* --- the records --- */
+
+struct slot {
+    struct sql_statement_record record; /* its texts point into 'texts' */
+    char *texts;
+    uint64_t used; /* the value of 'clock' at its last run */
+};
+
+struct sql_statement_stats {
+    pthread_mutex_t mutex; /* guards the rest */
+    uint64_t clock;
+    size_t count;
+    uint64_t ids[SQL_STATEMENT_RECORDS_MAX]; /* apart from the slots, for a quick search */
+    struct slot slots[SQL_STATEMENT_RECORDS_MAX];
+};
+
+struct sql_statement_stats *sql_statement_stats_open(void)
+{
+    struct sql_statement_stats *s = mem_zalloc(sizeof *s);
+    int rv = pthread_mutex_init(&s->mutex, NULL);
+    CHECK(rv == 0);
+    return s;
+}
+
+void sql_statement_stats_close(struct sql_statement_stats *s)
+{
+    sql_statement_stats_reset(s);
+    pthread_mutex_destroy(&s->mutex);
+    mem_free(s);
+}
+
+static uint64_t id_of(const struct sql_statement_run *run)
+{
+    uint64_t parts[] = {hash64(bytes_str(run->user)), hash64(bytes_str(run->database)),
+                        hash64(bytes_str(run->text))};
+    return hash64(bytes_of(parts, sizeof parts));
+}
+
+static size_t free_slot(struct sql_statement_stats *s)
+{
+    if (s->count < SQL_STATEMENT_RECORDS_MAX) {
+        return s->count++;
+    }
+    size_t oldest = 0;
+    for (size_t i = 1; i < s->count; i++) {
+        oldest = s->slots[i].used < s->slots[oldest].used ? i : oldest;
+    }
+    mem_free(s->slots[oldest].texts);
+    return oldest;
+}
+
+static struct slot *find_or_add(struct sql_statement_stats *s, uint64_t id,
+                                const struct sql_statement_run *run)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->ids[i] == id) {
+            return &s->slots[i];
+        }
+    }
+    size_t user_size = strlen(run->user) + 1;
+    size_t database_size = strlen(run->database) + 1;
+    size_t text_size = strlen(run->text) + 1;
+    char *texts = mem_alloc(user_size + database_size + text_size);
+    size_t i = free_slot(s);
+    s->ids[i] = id;
+    s->slots[i] = (struct slot){
+        .record = {.id = id,
+                   .user = memcpy(texts, run->user, user_size),
+                   .database = memcpy(texts + user_size, run->database, database_size),
+                   .text = memcpy(texts + user_size + database_size, run->text, text_size),
+                   .min_ms = run->ms},
+        .texts = texts};
+    return &s->slots[i];
+}
+
+void sql_statement_stats_add(struct sql_statement_stats *s, const struct sql_statement_run *run)
+{
+    uint64_t id = id_of(run);
+    pthread_mutex_lock(&s->mutex);
+    struct slot *slot = find_or_add(s, id, run);
+    struct sql_statement_record *r = &slot->record;
+    slot->used = ++s->clock;
+    double mean_before = r->calls > 0 ? r->total_ms / (double)r->calls : run->ms;
+    r->calls++;
+    r->rows += run->rows;
+    r->total_ms += run->ms;
+    r->min_ms = run->ms < r->min_ms ? run->ms : r->min_ms;
+    r->max_ms = run->ms > r->max_ms ? run->ms : r->max_ms;
+    r->squares += (run->ms - mean_before) * (run->ms - (r->total_ms / (double)r->calls));
+    pthread_mutex_unlock(&s->mutex);
+}
+
+void sql_statement_stats_reset(struct sql_statement_stats *s)
+{
+    pthread_mutex_lock(&s->mutex);
+    for (; s->count > 0; s->count--) {
+        mem_free(s->slots[s->count - 1].texts);
+    }
+    pthread_mutex_unlock(&s->mutex);
+}
+
+struct sql_list sql_statement_stats_read(struct sql_statement_stats *s, struct sql_arena *a)
+{
+    struct sql_list records = {0};
+    pthread_mutex_lock(&s->mutex);
+    for (size_t i = 0; i < s->count; i++) {
+        struct sql_statement_record *copy = sql_take(a, sizeof *copy);
+        *copy = s->slots[i].record;
+        copy->user = sql_string(a, bytes_str(copy->user));
+        copy->database = sql_string(a, bytes_str(copy->database));
+        copy->text = sql_string(a, bytes_str(copy->text));
+        sql_list_add(a, &records, copy);
+    }
+    pthread_mutex_unlock(&s->mutex);
+    return records;
+}

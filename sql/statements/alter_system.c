@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ALTER SYSTEM: changes cluster settings by PostgreSQL's names and units. */
+#include <strings.h>
+
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_statement_kind.h"
+#include "sql/session/sql_variables.h"
+#include "tsdb/settings/parameter.h"
+
+struct alteration {
+    bool all;
+    struct parameter parameter;
+    const char *value; /* NULL: the default */
+};
+
+static void refuse_name(struct sql_context *c, uint32_t position, const char *name)
+{
+    struct sql_setting_info info;
+    for (size_t i = 0; sql_variables_describe(i, &info); i++) {
+        if (strcasecmp(info.name, name) != 0) {
+            continue;
+        }
+        if (info.read_only) {
+            sql_fail_at(c, position, "55P02", "parameter \"%s\" cannot be changed", info.name);
+        } else {
+            sql_fail_at(c, position, "55P02", "parameter \"%s\" belongs to a connection",
+                        info.name);
+            sql_hint(c, "Use SET, or the connection's options.");
+        }
+        return;
+    }
+    size_t index = 0;
+    struct err e = {0};
+    sql_fail_at(c, position, "42704", "unrecognized configuration parameter \"%.100s\"", name);
+    const char *meant = settings_find(bytes_str(name), &index, &e) != ERR_OK
+                            ? strstr(e.text, "did you mean ")
+                            : NULL;
+    if (meant != NULL) {
+        sql_hint(c, "D%s", meant + 1);
+    } else {
+        sql_hint(c, "SHOW ALL lists the parameters.");
+    }
+}
+
+static struct alteration *parse_name(struct sql_parser *p)
+{
+    struct alteration *a = sql_new(p->arena, 1, sizeof *a);
+    uint32_t position = p->token.position;
+    const char *name = sql_parse_setting_name(p);
+    if (!parameter_find(name, &a->parameter)) {
+        refuse_name(p->arena->context, position, name);
+    }
+    return a;
+}
+
+static void *parse_set(struct sql_parser *p)
+{
+    struct alteration *a = parse_name(p);
+    if (!sql_accept(p, "to")) {
+        sql_expect(p, "=");
+    }
+    a->value = sql_parse_setting_value(p, false);
+    return a;
+}
+
+static void *parse_reset(struct sql_parser *p)
+{
+    if (!sql_accept(p, "all")) {
+        return parse_name(p);
+    }
+    struct alteration *a = sql_new(p->arena, 1, sizeof *a);
+    a->all = true;
+    return a;
+}
+
+static void hint_choices(struct sql_context *c, const char *choices)
+{
+    struct buf list = {0};
+    for (const char *at = choices; *at != 0; at++) {
+        buf_put(&list, *at == '|' ? ", " : at, *at == '|' ? 2 : 1);
+    }
+    sql_hint(c, "Available values: %.*s.", (int)list.size, (const char *)list.data);
+    buf_deinit(&list);
+}
+
+static void refuse_value(struct sql_context *c, const struct alteration *a, enum err_code code)
+{
+    const struct parameter *p = &a->parameter;
+    const struct setting *s = p->setting;
+    if (code == ERR_RANGE) {
+        const char *(*print)(const struct parameter *, int64_t, char *) =
+            p->unit != NULL ? parameter_print : parameter_print_bare;
+        char min[PARAMETER_NUMBER_SIZE];
+        char max[PARAMETER_NUMBER_SIZE];
+        sql_fail(c, "22023", "%.100s is outside the valid range for parameter \"%s\" (%s .. %s)",
+                 a->value, p->name, print(p, s->min, min), print(p, s->max, max));
+        return;
+    }
+    if (s->type == SETTING_BOOL) {
+        sql_fail(c, "22023", "parameter \"%s\" requires a Boolean value", p->name);
+        return;
+    }
+    sql_fail(c, "22023", "invalid value for parameter \"%s\": \"%.100s\"", p->name, a->value);
+    if (s->type == SETTING_ENUM) {
+        hint_choices(c, s->choices);
+    } else if (s->type == SETTING_TEXT) {
+        sql_hint(c, "Give one line of up to %d bytes.", SETTING_VALUE_SIZE - 1);
+    } else if (p->unit != NULL) {
+        sql_hint(c, "Give a number that is not negative, with one of the units %s.",
+                 s->type == SETTING_BYTES ? "B, kB, MB, GB and TB" : "ms, s, min, h and d");
+    }
+}
+
+/* Each round resets what no other setting holds back, as archive_mode holds back wal_level. Names
+ * with a dot stay, because their defaults can weaken durability or change what a write means. */
+static void reset_all(struct sql_execution *x)
+{
+    enum { ROUNDS = 2 };
+    for (int round = 1; round <= ROUNDS && sql_execution_newest_catalog(x, false) != NULL;
+         round++) {
+        struct settings *values = x->backend->settings(x->backend->self);
+        struct parameter p;
+        for (size_t i = 0; !sql_failed(x->context) && parameter_at(i, &p); i++) {
+            if (strchr(p.name, '.') != NULL ||
+                strcmp(settings_text(values, p.index), p.setting->initial) == 0) {
+                continue;
+            }
+            struct buf note = {0};
+            struct err e;
+            enum err_code code =
+                x->backend->set_setting(x->backend->self, p.setting->name, NULL, &note, &e);
+            buf_deinit(&note);
+            if (code != ERR_OK && (code != ERR_RANGE || round == ROUNDS)) {
+                sql_fail_with(x->context, &e);
+            }
+        }
+        settings_unref(values);
+    }
+}
+
+static void run(struct sql_execution *x)
+{
+    const struct alteration *a = x->tree;
+    if (sql_transaction_status(x->transaction) != 'I') {
+        sql_fail(x->context, "25001", "ALTER SYSTEM cannot run inside a transaction block");
+        return;
+    }
+    if (a->all) {
+        reset_all(x);
+        return;
+    }
+    char room[PARAMETER_NUMBER_SIZE];
+    char canonical[SETTING_VALUE_SIZE];
+    int64_t number = 0;
+    const struct setting *s = a->parameter.setting;
+    const char *value =
+        a->value != NULL ? parameter_translate(&a->parameter, a->value, false, room) : NULL;
+    enum err_code code =
+        value != NULL ? settings_parse(s, bytes_str(value), canonical, &number, NULL) : ERR_OK;
+    if (code != ERR_OK) {
+        refuse_value(x->context, a, code);
+    } else {
+        sql_execution_set_cluster_setting(x, s->name, value != NULL ? canonical : NULL);
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"alter system set", "ALTER SYSTEM", SQL_STATEMENT_WRITES, parse_set, NULL, run},
+    {"alter system reset", "ALTER SYSTEM", SQL_STATEMENT_WRITES, parse_reset, NULL, run},
+};
+const struct sql_statement_set sql_alter_system_statements = {kinds, SQL_COUNT(kinds)};

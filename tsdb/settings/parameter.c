@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/settings/parameter.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/check.h"
+
+struct unit {
+    const char *name;
+    int64_t factor;
+};
+
+/* Largest first. A number is printed in the first unit that divides it. */
+static const struct unit time_units[] = {{"d", 86400000}, {"h", 3600000}, {"min", 60000},
+                                         {"s", 1000},     {"ms", 1},      {NULL, 0}};
+static const struct unit size_units[] = {
+    {"TB", INT64_C(1) << 40}, {"GB", 1 << 30}, {"MB", 1 << 20}, {"kB", 1 << 10}, {"B", 1},
+    {"8kB", 8 << 10},         {NULL, 0}};
+
+static const struct {
+    const char *name;
+    const char *setting;
+    const char *unit;
+} other_names[] = {{"checkpoint_timeout", "ts.wal.checkpoint_interval", "s"}};
+
+static const char *unit_of(const struct setting *s)
+{
+    if (s->postgres_unit != NULL) {
+        return s->postgres_unit;
+    }
+    if (s->type == SETTING_DURATION) {
+        return "ms";
+    }
+    return s->type == SETTING_BYTES ? "B" : NULL;
+}
+
+bool parameter_at(size_t i, struct parameter *out)
+{
+    if (i < settings_count()) {
+        const struct setting *s = settings_at(i);
+        *out = (struct parameter){s->name, i, s, unit_of(s)};
+        return true;
+    }
+    i -= settings_count();
+    if (i >= sizeof other_names / sizeof other_names[0]) {
+        return false;
+    }
+    size_t index = 0;
+    enum err_code code = settings_find(bytes_str(other_names[i].setting), &index, NULL);
+    CHECK(code == ERR_OK);
+    *out = (struct parameter){other_names[i].name, index, settings_at(index), other_names[i].unit};
+    return true;
+}
+
+bool parameter_find(const char *name, struct parameter *out)
+{
+    for (size_t i = 0; parameter_at(i, out); i++) {
+        if (strcasecmp(out->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct unit *units_of(const struct parameter *p)
+{
+    return p->setting->type == SETTING_DURATION ? time_units : size_units;
+}
+
+/* 0: there is no such unit. */
+static int64_t factor_of(const struct parameter *p, const char *name, size_t size)
+{
+    const struct unit *u = units_of(p);
+    while (u->name != NULL && (strlen(u->name) != size || strncasecmp(u->name, name, size) != 0)) {
+        u++;
+    }
+    return u->factor;
+}
+
+static const char *translate_amount(const struct parameter *p, const char *text,
+                                    char room[PARAMETER_NUMBER_SIZE])
+{
+    const char *digits = text + strspn(text, " ");
+    char *end = NULL;
+    double number = strtod(digits, &end);
+    if (end == digits || (size_t)(end - digits) != strspn(digits, "0123456789.")) {
+        return text;
+    }
+    const char *unit = end + strspn(end, " ");
+    size_t size = strcspn(unit, " ");
+    int64_t factor = size > 0 ? factor_of(p, unit, size) : factor_of(p, p->unit, strlen(p->unit));
+    double total = (number * (double)factor) + 0.5;
+    if (factor == 0 || unit[size + strspn(unit + size, " ")] != 0 || total >= (double)INT64_MAX) {
+        return text;
+    }
+    (void)snprintf(room, PARAMETER_NUMBER_SIZE, "%" PRId64 "%s", (int64_t)total,
+                   p->setting->type == SETTING_DURATION ? "ms" : "");
+    return room;
+}
+
+/* PostgreSQL's enums with the choices on and off also take the other Boolean words. */
+static const char *translate_word(const struct parameter *p, const char *text)
+{
+    static const char *const words[] = {"false", "true", "no", "yes", "0", "1", "f", "t"};
+    const struct setting *s = p->setting;
+    bool is_switch =
+        s->type == SETTING_BOOL || (s->type == SETTING_ENUM && strstr(s->choices, "|on") != NULL);
+    for (size_t i = 0; is_switch && i < sizeof words / sizeof words[0]; i++) {
+        if (strcasecmp(text, words[i]) == 0) {
+            return i % 2 == 0 ? "off" : "on";
+        }
+    }
+    return text;
+}
+
+const char *parameter_translate(const struct parameter *p, const char *text, bool own_first,
+                                char room[PARAMETER_NUMBER_SIZE])
+{
+    char canonical[SETTING_VALUE_SIZE];
+    int64_t number = 0;
+    if (own_first &&
+        settings_parse(p->setting, bytes_str(text), canonical, &number, NULL) != ERR_INVALID) {
+        return text;
+    }
+    if (strcmp(text, "-1") == 0 && strcmp(p->name, "wal_buffers") == 0) {
+        return NULL; /* automatic */
+    }
+    if (strcmp(text, "-1") == 0 && strcmp(p->name, "max_slot_wal_keep_size") == 0) {
+        (void)snprintf(room, PARAMETER_NUMBER_SIZE, "%" PRId64, p->setting->max); /* no limit */
+        return room;
+    }
+    return p->unit != NULL ? translate_amount(p, text, room) : translate_word(p, text);
+}
+
+const char *parameter_print(const struct parameter *p, int64_t number,
+                            char dst[PARAMETER_NUMBER_SIZE])
+{
+    CHECK(p->unit != NULL);
+    const struct unit *u = units_of(p);
+    while (number % u->factor != 0) {
+        u++;
+    }
+    (void)snprintf(dst, PARAMETER_NUMBER_SIZE, "%" PRId64 "%s", number / u->factor,
+                   number != 0 ? u->name : "");
+    return dst;
+}
+
+const char *parameter_print_bare(const struct parameter *p, int64_t number,
+                                 char dst[PARAMETER_NUMBER_SIZE])
+{
+    if (p->setting->type == SETTING_FRACTION) {
+        (void)snprintf(dst, PARAMETER_NUMBER_SIZE, "%g", (double)number / 1000);
+        return dst;
+    }
+    int64_t factor = p->unit != NULL ? factor_of(p, p->unit, strlen(p->unit)) : 1;
+    CHECK(factor > 0);
+    (void)snprintf(dst, PARAMETER_NUMBER_SIZE, "%" PRId64,
+                   (number / factor) + (number % factor > 0 ? 1 : 0));
+    return dst;
+}
