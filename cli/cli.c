@@ -17,6 +17,11 @@ static const struct flag_definition global_flags[] = {
      .default_value = "127.0.0.1:7070",
      .environment = "TIDEMARK_ENDPOINTS",
      .help = "gRPC addresses of nodes, tried in order; any node leads the client to the leader"},
+    {.name = "ca-file",
+     .type = FLAG_FILE,
+     .value_name = "FILE",
+     .environment = "TIDEMARK_CA_FILE",
+     .help = "use TLS, and verify the nodes and their host names with this CA certificate"},
     {.name = "timeout",
      .type = FLAG_DURATION,
      .value_name = "TIME",
@@ -316,7 +321,17 @@ enum err_code cli_open_cluster(struct cli *cli, struct err *e)
     };
     enum err_code code = cluster_open(&options, &cli->cluster, e);
     cli->bad_endpoints = code == ERR_INVALID;
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "--endpoints");
+    if (code != ERR_OK) {
+        return err_wrap(e, "--endpoints");
+    }
+    const char *ca_file = flag_text(cli->flags, "ca-file");
+    if (ca_file != NULL && cluster_use_tls(cli->cluster, ca_file, e) != ERR_OK) {
+        cluster_close(cli->cluster);
+        cli->cluster = NULL;
+        cli->bad_endpoints = true;
+        return err_wrap(e, "--ca-file");
+    }
+    return ERR_OK;
 }
 
 struct cluster *cli_cluster(struct cli *cli, enum cli_exit *exit)

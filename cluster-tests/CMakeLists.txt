@@ -60,6 +60,9 @@ foreach(part Cluster Standalone)
         /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_server.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 endforeach()
+# TLS on every port.
+tidemark_add_ctest(cluster.tls cluster ${SECONDS_MAX}
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tls.py" "${CMAKE_BINARY_DIR}/bin")
 # The answers to SQL queries, compared with PostgreSQL's.
 foreach(part Corpus Listed Random)
     string(TOLOWER cluster.sql-comparison.${part} name)

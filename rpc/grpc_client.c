@@ -276,3 +276,8 @@ struct grpc_client_call *grpc_channel_call(struct grpc_channel *c,
     }
     return call;
 }
+
+bool grpc_channel_needs_tls(const struct grpc_channel *c)
+{
+    return c->needs_tls;
+}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A gRPC client over HTTP/2 without TLS (prior knowledge), on one uv loop.
+/* A gRPC client over HTTP/2, with TLS or without (prior knowledge), on one uv loop.
  *
  * A channel is one server's address. It connects when a call needs it, keeps the
  * connection, and makes a new one when that is lost or told to go away (GOAWAY;
@@ -31,6 +31,7 @@
 struct grpc_channel;
 struct grpc_client_call;
 struct log;
+struct tls_context;
 struct uv_loop_s;
 
 /* Where a field says "0: n", 0 stands for n. */
@@ -39,6 +40,7 @@ struct grpc_channel_options {
     const struct log *log;         /* NULL: silent */
     const char *address;           /* "host:port", copied; names are resolved at each connect */
     size_t message_size_max;       /* of one answer. 0: LIMIT_ANSWERS_SIZE */
+    struct tls_context *tls;       /* borrowed; NULL: no TLS */
     size_t calls_max;              /* open at once; one more is refused. 0: LIMIT_CLIENT_CALLS */
     unsigned connect_ms;           /* until a connection stands. 0: 5,000 */
     unsigned backoff_min_ms;       /* after a failed attempt, doubling. 0: 20 */
@@ -91,6 +93,9 @@ MUST_CHECK enum err_code grpc_channel_open(const struct grpc_channel_options *op
 /* Calls still open end without done(). Memory goes as the loop runs on. NULL is
  * fine. */
 void grpc_channel_close(struct grpc_channel *c);
+
+/* Whether the server has refused a connection because it had no TLS. */
+bool grpc_channel_needs_tls(const struct grpc_channel *c);
 
 /* Borrows 'events' until the call has ended. NULL: calls_max are open (RESOURCE_EXHAUSTED
  * would be the answer). The pointer is valid until done() returns. */

@@ -50,6 +50,13 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
     if (frame->hd.type == NGHTTP2_SETTINGS) {
         c->greeted = true;
         c->channel->failures = 0;
+    } else if (frame->hd.type == NGHTTP2_GOAWAY && c->net.tls.session == NULL &&
+               frame->goaway.error_code == NGHTTP2_INADEQUATE_SECURITY &&
+               frame->goaway.last_stream_id == 0) {
+        c->needs_tls = true;
+        c->greeted = false;
+        c->channel->needs_tls = true;
+        return NGHTTP2_ERR_CALLBACK_FAILURE;
     } else if (frame->hd.type == NGHTTP2_GOAWAY) {
         channel_goaway(c->channel, c, frame->goaway.error_code);
     } else if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
@@ -110,6 +117,7 @@ static void lose(struct client_conn *c, const char *reason)
     while (!LIST_EMPTY(&c->calls)) {
         struct grpc_client_call *call = LIST_FIRST(&c->calls);
         detach(call);
+        call->unprocessed = call->unprocessed || c->needs_tls;
         client_call_end(call, GRPC_UNAVAILABLE, "connection to %s: %s", channel->address_text,
                         reason);
     }
@@ -124,7 +132,9 @@ static void on_read(struct net_conn *net, struct bytes input)
     c->pinged_ms = 0;
     ssize_t used = nghttp2_session_mem_recv(c->session, input.data, input.size);
     if (used < 0) {
-        lose(c, nghttp2_strerror((int)used));
+        lose(c, c->needs_tls
+                    ? "the node requires TLS; give the certificate of its CA with --ca-file"
+                    : nghttp2_strerror((int)used));
         return;
     }
     net_conn_mark(net);
@@ -174,7 +184,7 @@ static void on_connected(struct net_conn *net)
 
 static void on_ended(struct net_conn *net, int status)
 {
-    lose(conn_of(net), net_conn_reason(status));
+    lose(conn_of(net), net_conn_explain(net, status));
 }
 
 static void on_closed(struct net_conn *net)
@@ -196,6 +206,7 @@ struct client_conn *client_conn_dial(struct grpc_channel *channel)
     LIST_INSERT_HEAD(&channel->conns, c, entry);
     net_conn_dial(&c->net, &channel->loop, &conn_ops, &channel->address,
                   channel->options.connect_ms);
+    net_conn_connect_tls(&c->net, channel->options.tls, TLS_GRPC, channel->address.host);
     return c;
 }
 
@@ -235,7 +246,8 @@ static size_t request_fields(const struct grpc_client_call *call, nghttp2_nv *fi
 {
     size_t n = 0;
     fields[n++] = h2_literal(":method", "POST");
-    fields[n++] = h2_literal(":scheme", "http");
+    fields[n++] =
+        h2_field(":scheme", bytes_str(call->channel->options.tls != NULL ? "https" : "http"));
     fields[n++] = h2_field(":path", bytes_str(call->path));
     fields[n++] = h2_field(":authority", bytes_str(call->channel->address_text));
     fields[n++] = h2_literal("te", "trailers"); /* check: spelling: the name of a header */

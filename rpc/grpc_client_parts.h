@@ -71,6 +71,7 @@ struct client_conn {
     uint64_t heard_ms;
     uint64_t pinged_ms; /* 0: no ping of ours is out */
     bool greeted;       /* the server's SETTINGS came */
+    bool needs_tls;     /* the server has refused it for that reason */
     LIST_ENTRY(client_conn) entry;
 };
 LIST_HEAD(client_conn_list, client_conn);
@@ -80,6 +81,7 @@ enum channel_state { CHANNEL_IDLE, CHANNEL_CONNECTING, CHANNEL_READY, CHANNEL_WA
 
 struct grpc_channel {
     enum channel_state state;
+    bool needs_tls;
     struct grpc_channel_options options; /* defaults filled in */
     char address_text[LIMIT_ADDRESS_SIZE_MAX + 1];
     struct net_address address;

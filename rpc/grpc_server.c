@@ -189,6 +189,7 @@ enum err_code grpc_server_open(const struct grpc_server_options *options, struct
         .protocol = &server_conn_protocol,
         .owner = s,
         .log = options->log,
+        .tls = s->options.tls,
         .connections_max = s->options.connections_max,
         .timeout_ms_min = shortest_timeout_ms(&s->options),
     };

@@ -40,6 +40,7 @@
 struct grpc_call;
 struct grpc_server;
 struct log;
+struct tls_context;
 struct uv_loop_s;
 
 #define GRPC_NO_DEADLINE UINT64_MAX
@@ -62,6 +63,7 @@ struct grpc_method {
 /* Where a field says "0: n", 0 stands for n. */
 struct grpc_server_options {
     struct uv_loop_s *loop;
+    struct tls_context *tls;       /* borrowed; NULL: no TLS */
     const struct log *log;         /* NULL: silent */
     const char *address;           /* "host:port"; port 0: any free one */
     size_t message_size_max;       /* of a request. 0: LIMIT_MESSAGE_SIZE_MAX */

@@ -197,10 +197,33 @@ static void switch_to_sql(struct server_conn *c)
     }
 }
 
+static bool asks_for_sql(const struct server_conn *c, struct bytes input)
+{
+    return !c->greeted && c->net.conn.tls.session == NULL && c->server->options.take_sql != NULL &&
+           pg_switch_is_request(input);
+}
+
+/* The SQL server demands TLS itself. Other clients get SETTINGS and GOAWAY. */
+static void on_lacks_tls(struct net_conn *net, struct bytes input, struct buf *out)
+{
+    static const char text[] = "this port requires TLS";
+    struct server_conn *c = conn_of(net);
+    if (asks_for_sql(c, input)) {
+        switch_to_sql(c);
+        return;
+    }
+    (void)nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE, 0, NGHTTP2_INADEQUATE_SECURITY,
+                                (const uint8_t *)text, sizeof text - 1);
+    const uint8_t *data = NULL;
+    for (ssize_t size; (size = nghttp2_session_mem_send(c->session, &data)) > 0;) {
+        buf_put(out, data, (size_t)size);
+    }
+}
+
 static void on_read(struct net_conn *net, struct bytes input)
 {
     struct server_conn *c = conn_of(net);
-    if (!c->greeted && c->server->options.take_sql != NULL && pg_switch_is_request(input)) {
+    if (asks_for_sql(c, input)) {
         switch_to_sql(c);
         return;
     }
@@ -274,8 +297,11 @@ static void on_closed(struct net_conn *net)
     mem_free(conn_of(net));
 }
 
-static const struct net_conn_ops conn_ops = {
-    .read = on_read, .fill = on_fill, .ended = on_ended, .closed = on_closed};
+static const struct net_conn_ops conn_ops = {.read = on_read,
+                                             .fill = on_fill,
+                                             .lacks_tls = on_lacks_tls,
+                                             .ended = on_ended,
+                                             .closed = on_closed};
 
 static void open_session(struct server_conn *c)
 {
@@ -383,6 +409,7 @@ void server_conn_goaway(struct server_conn *c)
 
 const struct net_server_protocol server_conn_protocol = {
     .client_size = sizeof(struct server_conn),
+    .tls_protocol = TLS_GRPC,
     .conn_ops = &conn_ops,
     .accepted = on_accepted,
     .idle_since_ms = idle_since_ms,

@@ -59,6 +59,7 @@ enum err_code http_server_open(const struct http_server_options *options, struct
         .protocol = &http_conn_protocol,
         .owner = s,
         .log = options->log,
+        .tls = s->options.tls,
         .connections_max = s->options.connections_max,
         .timeout_ms_min = shortest_timeout_ms(&s->options),
     };

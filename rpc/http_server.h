@@ -48,6 +48,7 @@ struct http_request;
 struct http_server;
 struct log;
 struct io;
+struct tls_context;
 struct uv_loop_s;
 
 struct http_route {
@@ -62,6 +63,7 @@ struct http_route {
 /* Where a field says "0: n", 0 stands for n. */
 struct http_server_options {
     struct uv_loop_s *loop;
+    struct tls_context *tls; /* borrowed; NULL: no TLS */
     const struct log *log;   /* NULL: silent */
     struct io *io;           /* the clock; NULL: responses have no Date header */
     const char *address;     /* "host:port"; port 0: any free one */

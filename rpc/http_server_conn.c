@@ -291,6 +291,20 @@ static void on_read(struct net_conn *net, struct bytes input)
     advance(c);
 }
 
+static void on_lacks_tls(struct net_conn *net, struct bytes input, struct buf *out)
+{
+    (void)input;
+    conn_of(net)->server->stats.requests_refused++;
+    struct buf body = {0};
+    http_error_put(&body, HTTP_BAD_REQUEST, "this port requires TLS: use https://");
+    buf_printf(out,
+               "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\n"
+               "Content-Length: %zu\r\nConnection: close\r\n\r\n",
+               body.size);
+    buf_put_bytes(out, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
 static void on_input_ended(struct net_conn *net)
 {
     struct http_conn *c = conn_of(net);
@@ -352,6 +366,7 @@ static void on_closed(struct net_conn *net)
 static const struct net_conn_ops conn_ops = {.read = on_read,
                                              .fill = on_fill,
                                              .input_ended = on_input_ended,
+                                             .lacks_tls = on_lacks_tls,
                                              .ended = on_ended,
                                              .closed = on_closed};
 
@@ -404,6 +419,7 @@ static void sweep(struct net_client *client, uint64_t now_ms)
 
 const struct net_server_protocol http_conn_protocol = {
     .client_size = sizeof(struct http_conn),
+    .tls_protocol = TLS_HTTP,
     .conn_ops = &conn_ops,
     .accepted = on_accepted,
     .idle_since_ms = idle_since_ms,

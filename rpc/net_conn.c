@@ -36,8 +36,24 @@ static void leave_lingering(struct net_conn *c)
     }
 }
 
+static void free_dial(struct net_conn *c)
+{
+    if (c->dial != NULL) {
+        net_dial_free(c->dial);
+        c->dial = NULL;
+    }
+}
+
 static void end(struct net_conn *c, int status)
 {
+    if (c->dial != NULL && c->tls.phase == NET_HANDSHAKE && c->state == NET_CONN_OPEN &&
+        c->tls.failure == NULL) {
+        c->tls.failure = status == UV_ETIMEDOUT
+                             ? "TLS: the handshake timed out"
+                             : "TLS: it closed the connection during the handshake; it may run "
+                               "without --certs-dir";
+    }
+    free_dial(c);
     leave_lingering(c);
     set_state(c, NET_CONN_ENDED);
     unmark(c);
@@ -52,23 +68,100 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
     *out = uv_buf_init((char *)c->loop->input, NET_INPUT_SIZE);
 }
 
+static void end_input(struct net_conn *c)
+{
+    if (c->state == NET_CONN_OPEN && c->tls.phase == NET_READY && c->ops->input_ended != NULL) {
+        (void)uv_read_stop((uv_stream_t *)&c->tcp);
+        c->ops->input_ended(c);
+    } else {
+        end(c, 0);
+    }
+}
+
+/* Gives the owner all that the session has been fed, in one piece. */
+static void decrypt(struct net_conn *c)
+{
+    struct buf *plain = &c->loop->plain;
+    enum tls_result result = TLS_DONE;
+    buf_reset(plain);
+    while (result == TLS_DONE) {
+        size_t size = 0;
+        buf_reserve(plain, TLS_RECORD_SIZE_MAX);
+        result =
+            tls_session_read(c->tls.session, plain->data + plain->size, TLS_RECORD_SIZE_MAX, &size);
+        plain->size += size;
+    }
+    if (plain->size > 0) {
+        c->ops->read(c, buf_bytes(plain));
+    }
+    if (c->state == NET_CONN_OPEN && result == TLS_FAILED) {
+        c->tls.failure = tls_session_failure(c->tls.session);
+        end(c, UV_EPROTO);
+    } else if (c->state == NET_CONN_OPEN && result == TLS_CLOSED) {
+        end_input(c);
+    }
+}
+
+/* The connection lingers, so that the other side can read why. */
+static void refuse(struct net_conn *c, const char *why)
+{
+    c->tls.phase = NET_REFUSED;
+    c->tls.failure = why;
+    net_conn_finish(c);
+}
+
+static void begin_plain(struct net_conn *c)
+{
+    struct buf first = c->tls.held;
+    c->tls.held = (struct buf){0};
+    if (!tls_context_is_required(c->tls.context)) {
+        c->tls.phase = NET_READY;
+        net_conn_mark(c);
+        c->ops->read(c, buf_bytes(&first));
+    } else {
+        if (c->ops->lacks_tls != NULL) {
+            c->ops->lacks_tls(c, buf_bytes(&first), &c->tls.held);
+        }
+        refuse(c, "it does not use TLS, which this node requires");
+    }
+    buf_deinit(&first);
+}
+
+/* net_conn_flush() does the steps of a handshake, so that the loop can limit their number. */
+static void hold(struct net_conn *c, struct bytes input)
+{
+    buf_put_bytes(&c->tls.held, input);
+    if (c->tls.phase == NET_DETECTING) {
+        enum tls_result detected = tls_session_detect(buf_bytes(&c->tls.held));
+        if (detected == TLS_FAILED) {
+            begin_plain(c);
+        }
+        if (detected != TLS_DONE) {
+            return;
+        }
+        c->tls.phase = NET_HANDSHAKE;
+    }
+    (void)uv_read_stop((uv_stream_t *)&c->tcp);
+    net_conn_mark(c);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 {
     struct net_conn *c = stream->data;
     bool reads = c->state == NET_CONN_OPEN || c->state == NET_CONN_LINGERING;
-    if (!reads || size == 0) {
+    if (!reads || size == 0 || (size > 0 && c->finishing)) {
         return;
     }
-    if (size == UV_EOF && c->state == NET_CONN_OPEN && c->ops->input_ended != NULL) {
-        (void)uv_read_stop(stream);
-        c->ops->input_ended(c);
-        return;
-    }
-    if (size < 0) {
-        end(c, size == UV_EOF ? 0 : (int)size);
-        return;
-    }
-    if (!c->finishing) {
+    if (size == UV_EOF) {
+        end_input(c);
+    } else if (size < 0) {
+        end(c, (int)size);
+    } else if (c->tls.phase != NET_READY) {
+        hold(c, bytes_of(buf->base, (size_t)size));
+    } else if (c->tls.session != NULL) {
+        tls_session_feed(c->tls.session, bytes_of(buf->base, (size_t)size));
+        decrypt(c);
+    } else {
         c->ops->read(c, bytes_of(buf->base, (size_t)size));
     }
 }
@@ -82,20 +175,22 @@ void net_conn_opened(struct net_conn *c)
         net_address_format((struct sockaddr *)&sa, c->peer);
     }
     CHECK(uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read) == 0);
-    if (c->dial != NULL) {
-        net_dial_free(c->dial);
-        c->dial = NULL;
-        set_state(c, NET_CONN_OPEN);
+    if (c->dial == NULL) {
+        return;
+    }
+    set_state(c, NET_CONN_OPEN);
+    if (c->tls.phase == NET_HANDSHAKE) {
+        net_dial_await_handshake(c->dial);
+        net_conn_mark(c);
+    } else {
+        free_dial(c);
         c->ops->connected(c);
     }
 }
 
 void net_conn_dial_failed(struct net_conn *c, int status)
 {
-    net_dial_free(c->dial);
-    c->dial = NULL;
-    set_state(c, NET_CONN_ENDED);
-    c->ops->ended(c, status);
+    end(c, status);
 }
 
 void net_conn_dial(struct net_conn *c, struct net_loop *l, const struct net_conn_ops *ops,
@@ -122,6 +217,36 @@ int net_conn_take(struct net_conn *c, struct net_loop *l, const struct net_conn_
     }
     net_conn_opened(c);
     return 0;
+}
+
+void net_conn_connect_tls(struct net_conn *c, struct tls_context *context,
+                          enum tls_protocol protocol, const char *host)
+{
+    CHECK(c->state == NET_CONN_DIALING);
+    if (context != NULL) {
+        c->tls.phase = NET_HANDSHAKE;
+        c->tls.session = tls_session_connect(context, protocol, host);
+    }
+}
+
+void net_conn_accept_tls(struct net_conn *c, struct tls_context *context,
+                         enum tls_protocol protocol)
+{
+    CHECK(c->state == NET_CONN_OPEN);
+    if (context != NULL) {
+        c->tls = (struct net_tls){.phase = NET_DETECTING,
+                                  .context = context,
+                                  .protocol = protocol,
+                                  .due_ms = net_loop_now_ms(c->loop) + NET_HANDSHAKE_MS};
+    }
+}
+
+/* Where TLS is optional, a silent connection may be an idle plain one. */
+bool net_conn_handshake_is_late(const struct net_conn *c)
+{
+    bool waits = c->tls.phase == NET_DETECTING ? tls_context_is_required(c->tls.context)
+                                               : c->tls.phase != NET_READY;
+    return waits && net_loop_now_ms(c->loop) > c->tls.due_ms;
 }
 
 void net_conn_mark(struct net_conn *c)
@@ -181,6 +306,14 @@ static void write_rest(struct net_conn *c, struct buf *out, size_t taken)
     }
 }
 
+static void empty(struct buf *out)
+{
+    if (out->capacity > 2 * KEEP_CAPACITY_MAX) {
+        buf_deinit(out);
+    }
+    buf_reset(out);
+}
+
 /* One write of what is there. True: the kernel took all of it. */
 static bool write_out(struct net_conn *c, struct buf *out)
 {
@@ -196,11 +329,24 @@ static bool write_out(struct net_conn *c, struct buf *out)
         write_rest(c, out, size);
         return false;
     }
-    if (out->capacity > 2 * KEEP_CAPACITY_MAX) {
-        buf_deinit(out);
-    }
-    buf_reset(out);
+    empty(out);
     return true;
+}
+
+/* As write_out(), for what the session has to send and then 'plain'. */
+static bool write_sealed(struct net_conn *c, struct buf *plain)
+{
+    struct buf *sealed = &c->loop->sealed;
+    bool good = tls_session_write(c->tls.session, buf_bytes(plain), sealed);
+    bool wanted = plain->size > 0;
+    empty(plain);
+    if (wanted && !good) {
+        buf_reset(sealed);
+        c->tls.failure = tls_session_failure(c->tls.session);
+        end(c, UV_EPROTO);
+        return false;
+    }
+    return sealed->size == 0 || write_out(c, sealed);
 }
 
 static void on_shutdown(uv_shutdown_t *shutdown, int status)
@@ -213,6 +359,12 @@ static void on_shutdown(uv_shutdown_t *shutdown, int status)
 static void linger(struct net_conn *c)
 {
     uv_stream_t *stream = (uv_stream_t *)&c->tcp;
+    if (c->tls.session != NULL) {
+        tls_session_finish(c->tls.session);
+        if (!write_sealed(c, &(struct buf){0})) {
+            return;
+        }
+    }
     set_state(c, NET_CONN_LINGERING);
     unmark(c);
     net_loop_linger(c->loop, c);
@@ -230,10 +382,69 @@ void net_conn_linger_over(struct net_conn *c)
     end(c, UV_ETIMEDOUT);
 }
 
+static void complete_handshake(struct net_conn *c)
+{
+    c->tls.phase = NET_READY;
+    net_conn_mark(c);
+    if (c->dial != NULL) {
+        free_dial(c);
+        c->ops->connected(c);
+    }
+    if (c->state == NET_CONN_OPEN) {
+        decrypt(c);
+    }
+}
+
+static void step_handshake(struct net_conn *c)
+{
+    if (c->tls.session == NULL) {
+        c->tls.session = tls_session_accept(c->tls.context, c->tls.protocol);
+    }
+    tls_session_feed(c->tls.session, buf_bytes(&c->tls.held));
+    enum tls_result result = tls_session_handshake(c->tls.session);
+    c->tls.failure = tls_session_failure(c->tls.session);
+    (void)write_sealed(c, &(struct buf){0});
+    if (c->state != NET_CONN_OPEN) {
+        return;
+    }
+    (void)uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read); /* it may read already */
+    if (result == TLS_DONE) {
+        complete_handshake(c);
+    } else if (result == TLS_FAILED && c->dial != NULL) {
+        end(c, UV_EPROTO);
+    } else if (result == TLS_FAILED) {
+        refuse(c, c->tls.failure);
+    }
+    buf_deinit(&c->tls.held);
+}
+
+static void flush_before_ready(struct net_conn *c)
+{
+    if (c->writing) {
+        return;
+    }
+    if (c->finishing) {
+        bool has_refusal = c->tls.phase == NET_REFUSED && c->tls.held.size > 0;
+        if (!has_refusal || write_out(c, &c->tls.held)) {
+            linger(c);
+        }
+    } else if (c->tls.phase != NET_HANDSHAKE) {
+        return;
+    } else if (c->loop->handshake_steps++ < NET_HANDSHAKE_STEPS_MAX) {
+        step_handshake(c);
+    } else {
+        net_conn_mark(c);
+    }
+}
+
 void net_conn_flush(struct net_conn *c)
 {
     unmark(c);
     CHECK(c->state == NET_CONN_OPEN);
+    if (c->tls.phase != NET_READY) {
+        flush_before_ready(c);
+        return;
+    }
     struct buf *out = c->ops->fill == NULL ? &c->out : &c->loop->output;
     size_t written = 0;
     while (!c->writing) {
@@ -252,7 +463,7 @@ void net_conn_flush(struct net_conn *c)
             }
             return;
         }
-        if (!write_out(c, out)) {
+        if (!(c->tls.session != NULL ? write_sealed : write_out)(c, out)) {
             return;
         }
         written += size;
@@ -286,6 +497,8 @@ void net_conn_closed(uv_handle_t *handle)
     struct net_loop *l = c->loop;
     buf_deinit(&c->out);
     buf_deinit(&c->flight);
+    buf_deinit(&c->tls.held);
+    tls_session_close(c->tls.session);
     c->ops->closed(c); /* 'c' may be gone */
     net_loop_release(l);
 }
@@ -298,10 +511,7 @@ void net_conn_close(struct net_conn *c)
     leave_lingering(c);
     set_state(c, NET_CONN_CLOSING);
     unmark(c);
-    if (c->dial != NULL) {
-        net_dial_free(c->dial);
-        c->dial = NULL;
-    }
+    free_dial(c);
     if (!uv_is_closing((uv_handle_t *)&c->tcp)) {
         uv_close((uv_handle_t *)&c->tcp, net_conn_closed);
     }
@@ -315,4 +525,9 @@ bool net_conn_is_open(const struct net_conn *c)
 const char *net_conn_reason(int status)
 {
     return status == 0 ? "closed by the other side" : uv_strerror(status);
+}
+
+const char *net_conn_explain(const struct net_conn *c, int status)
+{
+    return c->tls.failure != NULL ? c->tls.failure : net_conn_reason(status);
 }

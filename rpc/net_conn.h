@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One TCP connection, dialed or taken: bytes in as they come, bytes out gathered
- * and written once per turn of the loop. What a TLS stream would replace.
+ * and written once per turn of the loop.
  *
  *   net_conn_dial ─► DIALING ── connected() ─► OPEN ── ended() ─► ENDED ─┐
  *   net_conn_take ───────────────────────────► OPEN                      │
@@ -19,6 +19,13 @@
  * input_ended(), and then the connection stays OPEN: that the other side is gone altogether
  * shows only when something is written.
  *
+ * With TLS, the owner still sees only plain bytes. An OPEN connection then has phases:
+ *
+ *   taken:   DETECTING ─► HANDSHAKE ─► READY      DETECTING ─► READY, for a permitted plain one
+ *   dialed:               HANDSHAKE ─► READY      DETECTING, HANDSHAKE ─► REFUSED
+ *
+ * Before READY there is no connected(), read() or fill(), and the owner's output waits.
+ *
  * Embedded in its owner, first or found by 'owner'; belongs to its net_loop's thread. */
 #ifndef TIDEMARK_RPC_NET_CONN_H
 #define TIDEMARK_RPC_NET_CONN_H
@@ -27,6 +34,7 @@
 #include "base/err.h"
 #include "rpc/net_address.h"
 #include "rpc/net_loop.h"
+#include "rpc/tls_session.h"
 
 struct net_dial;
 
@@ -39,6 +47,9 @@ struct net_conn_ops {
     /* The other side sends no more; net_conn_finish() follows when it is answered. NULL: ended(0)
      * comes instead. */
     void (*input_ended)(struct net_conn *c);
+    /* TLS is required, but the input begins otherwise. The owner may append a refusal in its own
+     * protocol to 'out', or close. Only ended() follows. May be NULL. */
+    void (*lacks_tls)(struct net_conn *c, struct bytes input, struct buf *out);
     void (*ended)(struct net_conn *c, int status); /* 0: closed in order; else as uv_strerror() */
     void (*closed)(struct net_conn *c);
 };
@@ -51,6 +62,18 @@ enum net_conn_state {
     NET_CONN_CLOSING
 };
 
+enum net_phase { NET_READY, NET_DETECTING, NET_HANDSHAKE, NET_REFUSED };
+
+struct net_tls {
+    enum net_phase phase;
+    struct tls_context *context; /* while DETECTING */
+    enum tls_protocol protocol;
+    struct tls_session *session; /* owned; NULL: a plain connection */
+    struct buf held;             /* input that waits before READY; a refusal when REFUSED */
+    uint64_t due_ms;             /* for the handshake of a taken connection */
+    const char *failure;         /* NULL: TLS has not ended the connection */
+};
+
 struct net_conn {
     uv_tcp_t tcp;
     struct net_loop *loop;
@@ -58,9 +81,10 @@ struct net_conn {
     void *owner;
     enum net_conn_state state;
     struct net_dial *dial; /* owned, while the state is DIALING */
-    bool finishing;        /* lingers when all is written; input is dropped */
-    bool is_dirty;         /* in loop->dirty */
-    uint64_t turn;         /* of the loop in which it was flushed last */
+    struct net_tls tls;
+    bool finishing; /* lingers when all is written; input is dropped */
+    bool is_dirty;  /* in loop->dirty */
+    uint64_t turn;  /* of the loop in which it was flushed last */
     TAILQ_ENTRY(net_conn) dirty_entry;
     uint64_t linger_end_ms; /* in loop->lingering, while the state is LINGERING */
     TAILQ_ENTRY(net_conn) linger_entry;
@@ -82,6 +106,15 @@ void net_conn_dial(struct net_conn *c, struct net_loop *l, const struct net_conn
 MUST_CHECK int net_conn_take(struct net_conn *c, struct net_loop *l, const struct net_conn_ops *ops,
                              uv_stream_t *listener);
 
+/* These two directly follow net_conn_dial() or net_conn_take(). With 'context' NULL they do
+ * nothing. */
+void net_conn_connect_tls(struct net_conn *c, struct tls_context *context,
+                          enum tls_protocol protocol, const char *host);
+void net_conn_accept_tls(struct net_conn *c, struct tls_context *context,
+                         enum tls_protocol protocol);
+/* Whether the owner should close a taken connection because its handshake takes too long. */
+bool net_conn_handshake_is_late(const struct net_conn *c);
+
 /* There is something to write, or may be. */
 void net_conn_mark(struct net_conn *c);
 /* Bytes that the kernel has not taken yet, without what fill() would give. */
@@ -97,6 +130,8 @@ bool net_conn_is_open(const struct net_conn *c);
 
 /* "connection refused"; 0 is "closed by the other side". */
 const char *net_conn_reason(int status);
+/* The same for ended(), or why TLS has failed; valid until the loop runs on. */
+const char *net_conn_explain(const struct net_conn *c, int status);
 
 /* Called by net_loop. */
 void net_conn_flush(struct net_conn *c);

@@ -187,6 +187,13 @@ void net_dial_start(struct net_conn *c, const struct net_address *address, unsig
     }
 }
 
+void net_dial_await_handshake(struct net_dial *d)
+{
+    d->next = d->count;
+    d->failure = 0;
+    net_timer_start(&d->timer, NET_HANDSHAKE_MS, 0);
+}
+
 static void on_timer_closed(void *owner)
 {
     release(owner);

@@ -16,6 +16,7 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct net_loop *l = prepare->data;
     l->turn++;
+    l->handshake_steps = 0;
     for (;;) {
         struct net_conn *c = TAILQ_FIRST(&l->dirty);
         if (c == NULL || c->turn == l->turn) {
@@ -124,6 +125,8 @@ void net_loop_release(struct net_loop *l)
     CHECK(TAILQ_EMPTY(&l->lingering));
     mem_free(l->input);
     buf_deinit(&l->output);
+    buf_deinit(&l->plain);
+    buf_deinit(&l->sealed);
     l->closed(l->owner);
 }
 

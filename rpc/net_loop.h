@@ -27,7 +27,10 @@ enum {
     NET_FILL_SIZE = 64 * 1024,  /* gathered before a write, at least, if there is as much */
     /* Written to one connection before others have their turn. */
     NET_TURN_SIZE_MAX = 1024 * 1024,
-    NET_LINGER_MS = 2000, /* for the other side to read what was said last, and to close */
+    NET_LINGER_MS = 2000,     /* for the other side to read what was said last, and to close */
+    NET_HANDSHAKE_MS = 10000, /* for the TLS handshake */
+    /* A step of a TLS handshake takes up to a millisecond. Further ones wait for the next turn. */
+    NET_HANDSHAKE_STEPS_MAX = 8,
 };
 
 struct net_conn;
@@ -50,9 +53,12 @@ struct net_loop {
     struct net_conn_list lingering; /* in the order in which their time is over */
     struct net_timer linger_timer;  /* for the first of them */
     uint64_t turn;
-    uint8_t *input;    /* NET_INPUT_SIZE, for every read */
-    struct buf output; /* for every write */
-    size_t handles;    /* not closed yet, and requests under way */
+    uint8_t *input;           /* NET_INPUT_SIZE, for every read */
+    struct buf output;        /* for every write */
+    struct buf plain;         /* the input, decrypted */
+    struct buf sealed;        /* the output, encrypted */
+    unsigned handshake_steps; /* in this turn */
+    size_t handles;           /* not closed yet, and requests under way */
     bool closing;
     void (*closed)(void *owner); /* the owner may free itself */
     void *owner;

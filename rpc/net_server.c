@@ -43,6 +43,7 @@ static void accept_client(struct net_server *s)
         c->conn.ops = &failed_ops; /* the protocol never sees it */
         return;
     }
+    net_conn_accept_tls(&c->conn, s->options.tls, protocol->tls_protocol);
     LIST_INSERT_HEAD(&s->clients, c, entry);
     s->client_count++;
     s->accepted_count++;
@@ -69,7 +70,11 @@ static void on_sweep(void *owner)
     struct net_client *next = NULL;
     for (struct net_client *c = LIST_FIRST(&s->clients); c != NULL; c = next) {
         next = LIST_NEXT(c, entry);
-        protocol->sweep(c, now_ms);
+        if (net_conn_handshake_is_late(&c->conn)) {
+            protocol->evict(c);
+        } else {
+            protocol->sweep(c, now_ms);
+        }
     }
     if (protocol->swept != NULL) {
         protocol->swept(s->options.owner, now_ms);
@@ -92,6 +97,11 @@ void net_server_open(struct net_server *s, struct net_loop *loop, int fd, uint16
 void net_server_remove(struct net_server *s, struct net_client *c)
 {
     CHECK(s->client_count > 0);
+    const char *failure = c->conn.tls.failure;
+    if (failure != NULL && log_news_take(&s->news, net_loop_now_ms(c->conn.loop), 0, failure)) {
+        log_warn(s->options.log, "rpc", "tls-client-failed", "address=%s port=%u reason=\"%s\"",
+                 c->conn.peer, (unsigned)s->listener.port, failure);
+    }
     LIST_REMOVE(c, entry);
     s->client_count--;
     net_conn_close(&c->conn);

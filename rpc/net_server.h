@@ -11,6 +11,7 @@
 #define TIDEMARK_RPC_NET_SERVER_H
 
 #include "base/log.h"
+#include "base/log_news.h"
 #include "rpc/net_conn.h"
 #include "rpc/net_listener.h"
 
@@ -24,6 +25,7 @@ struct net_client {
 
 struct net_server_protocol {
     size_t client_size; /* of the protocol's connection struct */
+    enum tls_protocol tls_protocol;
     /* Its closed() frees the connection with mem_free(). */
     const struct net_conn_ops *conn_ops;
     /* A new connection is open and listed. The rest of its struct is zero. */
@@ -41,7 +43,8 @@ struct net_server_protocol {
 struct net_server_options {
     const struct net_server_protocol *protocol; /* borrowed */
     void *owner;
-    const struct log *log; /* NULL: silent */
+    const struct log *log;   /* NULL: silent */
+    struct tls_context *tls; /* borrowed; NULL: no TLS */
     size_t connections_max;
     unsigned timeout_ms_min; /* the protocol's shortest timeout; sets the pace of sweeps */
 };
@@ -53,6 +56,7 @@ struct net_server {
     LIST_HEAD(, net_client) clients; /* newest first */
     size_t client_count;
     uint64_t accepted_count; /* since the start */
+    struct log_news news;    /* of TLS failures */
 };
 
 enum { NET_SWEEP_MS_MIN = 5, NET_SWEEP_MS_MAX = 1000 };

@@ -340,9 +340,40 @@ static void on_frame(struct peer_link *link, struct bytes message)
     }
 }
 
+static void report_tls_failure(struct peer_link *link, const char *reason)
+{
+    struct peer_net *n = link->net;
+    const char *address = link->target != NULL ? link->target->text : link->conn.peer;
+    if (log_news_take(&n->news, now_ms(link), link->target != NULL ? link->target->id : 0,
+                      reason)) {
+        log_warn(n->options.log, "rpc", "tls-peer-failed", "address=%s reason=\"%s\"", address,
+                 reason);
+    }
+}
+
+/* The refusal has no Hello, so the other side learns nothing about this node. */
+static void on_lacks_tls(struct net_conn *conn, struct bytes input, struct buf *out)
+{
+    (void)conn;
+    (void)input;
+    const struct peer_welcome w = {
+        .refusal.reason = "the cluster requires TLS; start this node with --certs-dir"};
+    struct buf message = {0};
+    peer_welcome_encode(&w, &message);
+    struct bytes part = buf_bytes(&message);
+    peer_frame_put(out, &part, 1);
+    buf_deinit(&message);
+}
+
 static void on_read(struct net_conn *conn, struct bytes input)
 {
     struct peer_link *link = (struct peer_link *)conn;
+    if (link->heard_ms == 0 && link->state == LINK_AWAIT_HELLO &&
+        tls_session_detect(input) == TLS_DONE) {
+        report_tls_failure(link, "it uses TLS, but this node has no --certs-dir");
+        peer_link_end(link, "it uses TLS");
+        return;
+    }
     link->heard_ms = now_ms(link);
     peer_inbox_push(&link->inbox, input);
     while (link->state != LINK_ENDED) {
@@ -379,8 +410,15 @@ static void on_ended(struct net_conn *conn, int status)
         peer_link_drop(link);
     } else {
         CHECK(link->state != LINK_ENDED);
+        if (conn->tls.failure != NULL) {
+            report_tls_failure(link, conn->tls.failure);
+        }
+        if (conn->tls.session != NULL && link->target != NULL && link->state != LINK_UP &&
+            conn->peer[0] != '\0') {
+            link->target->plain = !tls_context_is_required(link->net->options.tls);
+        }
         close_conn(link);
-        leave(link, net_conn_reason(status),
+        leave(link, net_conn_explain(conn, status),
               link->state == LINK_DIALING && status == UV_ECONNREFUSED);
     }
 }
@@ -392,8 +430,11 @@ static void on_closed(struct net_conn *conn)
     mem_free(link);
 }
 
-static const struct net_conn_ops link_ops = {
-    .connected = on_connected, .read = on_read, .ended = on_ended, .closed = on_closed};
+static const struct net_conn_ops link_ops = {.connected = on_connected,
+                                             .read = on_read,
+                                             .lacks_tls = on_lacks_tls,
+                                             .ended = on_ended,
+                                             .closed = on_closed};
 static const struct net_conn_ops failed_ops = {.closed = on_closed};
 
 static void enter(struct peer_net *n, struct peer_link *link, enum link_state state)
@@ -413,6 +454,7 @@ void peer_link_take(struct peer_net *n)
         link->conn.ops = &failed_ops;
         return;
     }
+    net_conn_accept_tls(&link->conn, n->options.tls, TLS_PEER);
     enter(n, link, LINK_AWAIT_HELLO);
 }
 
@@ -421,6 +463,8 @@ struct peer_link *peer_link_dial(struct peer_target *t)
     struct peer_net *n = t->net;
     struct peer_link *link = mem_zalloc(sizeof *link);
     net_conn_dial(&link->conn, &n->loop, &link_ops, &t->address, n->options.hello_ms);
+    net_conn_connect_tls(&link->conn, t->plain ? NULL : n->options.tls, TLS_PEER, t->address.host);
+    t->plain = false;
     link->dialed = true;
     link->target = t;
     enter(n, link, LINK_DIALING);

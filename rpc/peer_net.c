@@ -111,8 +111,9 @@ void peer_link_is_up(struct peer_net *n, struct peer_link *link)
             t->moved = true;
         }
     }
-    log_info(n->options.log, "rpc", "link-up", "peer=%016" PRIx64 " name=%s address=%s dialed=%d",
-             id, link->hello.name, link->conn.peer, link->dialed ? 1 : 0);
+    log_info(n->options.log, "rpc", "link-up",
+             "peer=%016" PRIx64 " name=%s address=%s dialed=%d tls=%d", id, link->hello.name,
+             link->conn.peer, link->dialed ? 1 : 0, link->conn.tls.session != NULL ? 1 : 0);
     struct peer_hello hello = link->hello;
     n->options.events->up(n->options.context, id, &hello);
 }

@@ -15,6 +15,9 @@
  * (acceptor) once more, with known_counter and known_nonce; one that refuses ends
  * the connection.
  *
+ * With TLS, all of that follows a handshake in which both sides show a node's certificate. Where
+ * TLS is optional, the attempt after a failed handshake is plain.
+ *
  * One link per pair of directories. Of two connections whose other side is in the same
  * start, the one dialed by the lower id wins; if the same side dialed both, that side
  * keeps the first (it has found one node under two addresses) and the other side the
@@ -41,6 +44,7 @@
 
 struct log;
 struct peer_net;
+struct tls_context;
 struct uv_loop_s;
 
 struct peer_events {
@@ -66,6 +70,7 @@ struct peer_net_options {
     const struct log *log;            /* NULL: silent */
     const char *listen;               /* "host:port"; port 0: any free one */
     struct peer_hello hello;          /* ours; a peer_address of "" is filled in from 'listen' */
+    struct tls_context *tls;          /* borrowed; NULL: no TLS */
     uint64_t seed;                    /* of the back-off */
     const struct peer_events *events; /* borrowed */
     void *context;

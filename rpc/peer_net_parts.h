@@ -73,6 +73,7 @@ struct peer_target {
     uint64_t id;            /* of who was found there last; 0: nobody yet */
     bool moved;             /* it is linked from elsewhere: nobody being here says nothing of it */
     bool slow;              /* we were refused there, or found ourselves */
+    bool plain;             /* the next attempt is without TLS */
     struct peer_link *link; /* dialed, and not ended; NULL: none */
     unsigned failures;      /* in a row */
     struct net_timer timer; /* to the next attempt */

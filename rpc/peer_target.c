@@ -86,6 +86,7 @@ void peer_target_wake(struct peer_target *t)
 {
     t->failures = 0;
     t->slow = false;
+    t->plain = false;
     if (t->link == NULL) {
         net_timer_start(&t->timer, next_delay(t), 0);
     }

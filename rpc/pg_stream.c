@@ -8,13 +8,17 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "base/check.h"
 #include "base/mem.h"
+#include "rpc/net_address.h"
 
 enum {
     KEEP_ALIVE_IDLE_S = 60,
     KEEP_ALIVE_INTERVAL_S = 10,
     OUT_CAPACITY_KEPT = 16 * PG_STREAM_BUFFER_SIZE,
     FINISH_READS_MAX = 16,
+    SEAL_SIZE = 2 * PG_STREAM_BUFFER_SIZE,
+    SEALED_IN_SIZE = 2 * TLS_RECORD_SIZE_MAX,
 };
 
 static void set_option(int fd, int level, int name, int value)
@@ -37,6 +41,10 @@ void pg_stream_deinit(struct pg_stream *s)
 {
     buf_deinit(&s->in);
     buf_deinit(&s->out);
+    buf_deinit(&s->sealed_in);
+    buf_deinit(&s->sealed_out);
+    tls_session_close(s->tls);
+    s->tls = NULL;
 }
 
 static size_t unread_size(const struct pg_stream *s)
@@ -44,14 +52,37 @@ static size_t unread_size(const struct pg_stream *s)
     return s->in.size - s->in_used;
 }
 
-static bool receive(struct pg_stream *s)
+static bool receive_into(int fd, struct buf *in)
 {
     ssize_t size;
     do {
-        size = recv(s->fd, s->in.data + s->in.size, s->in.capacity - s->in.size, 0);
+        size = recv(fd, in->data + in->size, in->capacity - in->size, 0);
     } while (size < 0 && errno == EINTR);
-    s->in.size += size > 0 ? (size_t)size : 0;
+    in->size += size > 0 ? (size_t)size : 0;
     return size > 0;
+}
+
+static bool feed_session(struct pg_stream *s)
+{
+    buf_reset(&s->sealed_in);
+    bool open = receive_into(s->fd, &s->sealed_in);
+    tls_session_feed(s->tls, buf_bytes(&s->sealed_in));
+    return open;
+}
+
+static bool receive(struct pg_stream *s)
+{
+    if (s->tls == NULL) {
+        return receive_into(s->fd, &s->in);
+    }
+    size_t size = 0;
+    enum tls_result result;
+    do {
+        result =
+            tls_session_read(s->tls, s->in.data + s->in.size, s->in.capacity - s->in.size, &size);
+    } while (result == TLS_MORE && feed_session(s));
+    s->in.size += size;
+    return result == TLS_DONE;
 }
 
 static bool resize(struct pg_stream *s, size_t capacity)
@@ -136,13 +167,12 @@ static bool wait_for(const struct pg_stream *s, short event)
     return poll(&wanted, 1, PG_STREAM_WAIT_MS) > 0;
 }
 
-bool pg_stream_flush(struct pg_stream *s)
+static bool send_all(struct pg_stream *s, struct bytes data)
 {
     size_t sent = 0;
     bool open = true;
-    while (open && sent < s->out.size) {
-        ssize_t size =
-            send(s->fd, s->out.data + sent, s->out.size - sent, MSG_NOSIGNAL | MSG_DONTWAIT);
+    while (open && sent < data.size) {
+        ssize_t size = send(s->fd, data.data + sent, data.size - sent, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (size >= 0) {
             sent += (size_t)size;
         } else if (errno != EAGAIN && errno != EINTR) {
@@ -151,6 +181,76 @@ bool pg_stream_flush(struct pg_stream *s)
             open = s->keep_waiting(s->owner);
         }
     }
+    return open;
+}
+
+/* In pieces, so that a large message is not in memory twice. */
+static bool send_sealed(struct pg_stream *s, struct bytes plain)
+{
+    bool open = true;
+    size_t sent = 0;
+    do {
+        size_t size = plain.size - sent < SEAL_SIZE ? plain.size - sent : SEAL_SIZE;
+        buf_reset(&s->sealed_out);
+        bool good = tls_session_write(s->tls, bytes_of(size > 0 ? plain.data + sent : NULL, size),
+                                      &s->sealed_out);
+        open = send_all(s, buf_bytes(&s->sealed_out)) && good;
+        sent += size;
+    } while (open && sent < plain.size);
+    return open;
+}
+
+enum err_code pg_stream_start_tls(struct pg_stream *s, struct tls_session *session, struct err *e)
+{
+    CHECK(s->tls == NULL);
+    CHECK(!pg_stream_has_input(s));
+    s->tls = session;
+    buf_reserve(&s->sealed_in, SEALED_IN_SIZE);
+    enum tls_result result;
+    bool open;
+    do {
+        result = tls_session_handshake(session);
+        open = send_sealed(s, (struct bytes){0});
+    } while (open && result == TLS_MORE && feed_session(s));
+    if (open && result == TLS_DONE) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_IO, "%s",
+                   result == TLS_FAILED ? tls_session_failure(session)
+                                        : "TLS: the handshake was not completed");
+}
+
+enum err_code pg_stream_request_tls(struct pg_stream *s, struct tls_context *context,
+                                    const char *address, struct err *e)
+{
+    struct net_address parsed;
+    if (context == NULL) {
+        return ERR_OK;
+    }
+    if (net_address_parse(address, &parsed, e) != ERR_OK) {
+        return ERR_INVALID;
+    }
+    pg_put_u32(&s->out, 2 * sizeof(uint32_t));
+    pg_put_u32(&s->out, PG_CODE_SSL);
+    uint8_t answer = 0;
+    if (!pg_stream_flush(s) || !receive_into(s->fd, &(struct buf){&answer, 0, 1})) {
+        return err_set(e, ERR_UNAVAILABLE, "no answer to the request for TLS");
+    }
+    if (answer != 'S') {
+        return err_set(e, ERR_UNAVAILABLE, "%s",
+                       answer == 'N' ? "TLS: it does not use TLS; a node needs --certs-dir for that"
+                                     : "it accepts no more connections");
+    }
+    struct err cause;
+    return pg_stream_start_tls(s, tls_session_connect(context, TLS_SQL, parsed.host), &cause) ==
+                   ERR_OK
+               ? ERR_OK
+               : err_set(e, ERR_UNAVAILABLE, "%s", cause.text);
+}
+
+bool pg_stream_flush(struct pg_stream *s)
+{
+    bool open = (s->tls != NULL ? send_sealed : send_all)(s, buf_bytes(&s->out));
     if (s->out.capacity > OUT_CAPACITY_KEPT) {
         buf_deinit(&s->out);
     }
@@ -160,11 +260,15 @@ bool pg_stream_flush(struct pg_stream *s)
 
 void pg_stream_finish(struct pg_stream *s)
 {
+    if (s->tls != NULL) {
+        tls_session_finish(s->tls);
+        (void)send_sealed(s, (struct bytes){0});
+    }
     (void)shutdown(s->fd, SHUT_WR);
     bool open = true;
     for (size_t i = 0; open && i < FINISH_READS_MAX; i++) {
         s->in.size = 0;
         s->in_used = 0;
-        open = wait_for(s, POLLIN) && receive(s);
+        open = wait_for(s, POLLIN) && receive_into(s->fd, &s->in);
     }
 }

@@ -8,6 +8,7 @@
 #define TIDEMARK_RPC_PG_STREAM_H
 
 #include "rpc/pg_message.h"
+#include "rpc/tls_session.h"
 
 enum {
     PG_STREAM_BUFFER_SIZE = 64 * 1024, /* read at once; output is flushed from this size on */
@@ -18,7 +19,9 @@ struct pg_stream {
     int fd;         /* borrowed */
     struct buf out; /* the owner appends whole messages */
     struct buf in;
-    size_t in_used; /* bytes of 'in' that have been returned */
+    size_t in_used;          /* bytes of 'in' that have been returned */
+    struct tls_session *tls; /* owned; NULL: a plain connection */
+    struct buf sealed_in, sealed_out;
 
     void *owner; /* for the callbacks, which may be NULL */
     /* Called while the other side does not read. False ends the flush. */
@@ -30,6 +33,15 @@ struct pg_stream {
 /* Makes the socket blocking, and turns on TCP keep-alive. */
 void pg_stream_init(struct pg_stream *s, int fd);
 void pg_stream_deinit(struct pg_stream *s);
+
+/* Does the TLS handshake, after the server has agreed to an SSLRequest. Takes 'session'. The stream
+ * must have no input. ERR_IO: it has failed, and the connection can only be closed. */
+MUST_CHECK enum err_code pg_stream_start_tls(struct pg_stream *s, struct tls_session *session,
+                                             struct err *e);
+/* For a client, before its first message: sends the SSLRequest, and does the handshake.
+ * ERR_UNAVAILABLE: either has failed. With 'context' NULL it does nothing. */
+MUST_CHECK enum err_code pg_stream_request_tls(struct pg_stream *s, struct tls_context *context,
+                                               const char *address, struct err *e);
 
 /* Reads the next message, which is valid until the next read. 'first': it has no type byte.
  *

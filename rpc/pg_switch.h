@@ -7,7 +7,8 @@
  *   client:  "TIDEMARK SQL/1\r\n" in one write, in place of the HTTP/2 preface
  *   server:  the HTTP/2 frames that it has sent already, then an empty frame of type 0xf1
  *
- * A server that does not serve SQL closes the connection. */
+ * A server that does not serve SQL closes the connection. The switch itself is never encrypted.
+ * TLS begins after it with an SSLRequest, as on the SQL port. */
 #ifndef TIDEMARK_RPC_PG_SWITCH_H
 #define TIDEMARK_RPC_PG_SWITCH_H
 

@@ -26,9 +26,11 @@ def free_ports(count):
 
 
 class Cluster:
-    """'count' nodes of one cluster, or one node alone with its own flags."""
+    """'count' nodes of one cluster, or one node alone with its own flags.
 
-    def __init__(self, programs, folder, count=3, flags=()):
+    With 'tls', the nodes require TLS, and command() verifies them with 'ca_file'."""
+
+    def __init__(self, programs, folder, count=3, flags=(), tls=False):
         self.programs = programs
         self.folder = folder
         self.count = count
@@ -41,6 +43,20 @@ class Cluster:
         usage = subprocess.run([os.path.join(programs, "tidemarkd"), "--help"], capture_output=True)
         self.has_sql = b"--listen-sql" in usage.stdout
         self.processes = [None] * count
+        self.client_flags = []  # of every command()
+        self.certs = os.path.join(folder, "certs")
+        self.ca_file = None
+        if tls:
+            self.create_certificates()
+            self.flags.append(f"--certs-dir={self.certs}")
+            self.use_tls_in_clients()
+
+    def create_certificates(self, *more):
+        self.run("cert", "create", self.certs, "--hosts=127.0.0.1", *more)
+
+    def use_tls_in_clients(self):
+        self.ca_file = os.path.join(self.certs, "ca.crt")
+        self.client_flags.append(f"--ca-file={self.ca_file}")
 
     def data(self, i):
         return os.path.join(self.folder, f"n{i + 1}")
@@ -80,7 +96,8 @@ class Cluster:
 
     def command(self, *arguments):
         endpoints = ",".join(self.clients)
-        return [os.path.join(self.programs, "tidemark"), "--endpoints", endpoints, *arguments]
+        program = os.path.join(self.programs, "tidemark")
+        return [program, "--endpoints", endpoints, *self.client_flags, *arguments]
 
     def run(self, *arguments, check=True):
         done = subprocess.run(

@@ -20,8 +20,9 @@ from nodes import WAIT_SECONDS, Cluster, Failure
 class SqlCluster(Cluster):
     """One standalone node, or a cluster of 'count'. The nodes are numbered from 0."""
 
-    def __init__(self, programs: str, count: int = 1, flags: Sequence[str] = ()) -> None:
-        super().__init__(programs, tempfile.mkdtemp(prefix="tidemark-sql-"), count, flags)
+    def __init__(self, programs: str, count: int = 1, flags: Sequence[str] = (),
+                 tls: bool = False) -> None:
+        super().__init__(programs, tempfile.mkdtemp(prefix="tidemark-sql-"), count, flags, tls)
 
     def __enter__(self) -> "SqlCluster":
         try:
@@ -40,7 +41,8 @@ class SqlCluster(Cluster):
         return [i for i in range(self.count) if i not in leaders]
 
     def dsn(self, node: int = 0, database: str = "defaultdb") -> str:
-        return f"postgresql://root@127.0.0.1:{self.sql_ports[node]}/{database}"
+        tls = f"?sslmode=verify-full&sslrootcert={self.ca_file}" if self.ca_file else ""
+        return f"postgresql://root@127.0.0.1:{self.sql_ports[node]}/{database}{tls}"
 
     def psql(self, text: str, node: int = 0, database: str = "defaultdb") -> str:
         """Runs a psql script, and returns its rows as 'a|b' lines. An error raises Failure."""

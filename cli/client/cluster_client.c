@@ -11,6 +11,7 @@
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "rpc/tls_context.h"
 
 enum { CONNECT_MS = 1000, QUICK_ATTEMPT_MS = 3000, EXPLAIN_MS = 1000 };
 
@@ -18,6 +19,7 @@ struct cluster {
     struct endpoint_list endpoints;
     struct grpc_channel *channels[ENDPOINTS_MAX]; /* owned; NULL: not needed yet */
     struct grpc_blocking *blocking;
+    struct tls_context *tls; /* owned; NULL: no TLS */
     uint64_t timeout_ms;
 };
 
@@ -58,7 +60,23 @@ void cluster_close(struct cluster *c)
         grpc_channel_close(c->channels[i]);
     }
     grpc_blocking_close(c->blocking);
+    tls_context_close(c->tls);
     mem_free(c);
+}
+
+enum err_code cluster_use_tls(struct cluster *c, const char *ca_file, struct err *e)
+{
+    CHECK(c->tls == NULL);
+    for (size_t i = 0; i < ENDPOINTS_MAX; i++) {
+        grpc_channel_close(c->channels[i]);
+        c->channels[i] = NULL;
+    }
+    return tls_context_open_client(ca_file, &c->tls, e);
+}
+
+struct tls_context *cluster_tls(struct cluster *c)
+{
+    return c->tls;
 }
 
 struct endpoint_list *cluster_endpoints(struct cluster *c)
@@ -84,6 +102,7 @@ struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct 
             .loop = grpc_blocking_loop(c->blocking),
             .address = c->endpoints.addresses[endpoint],
             .connect_ms = CONNECT_MS,
+            .tls = c->tls,
         };
         if (grpc_channel_open(&options, &c->channels[endpoint], e) != ERR_OK) {
             return NULL;
@@ -171,9 +190,10 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
         t->responder = endpoint;
     }
     if (t->unreachable >= c->endpoints.given) {
-        (void)err_set(e, ERR_UNAVAILABLE,
-                      "no node can be reached: %s; check that a node is running at --endpoints",
-                      outcome->message);
+        (void)err_set(e, ERR_UNAVAILABLE, "no node can be reached: %s%s", outcome->message,
+                      strstr(outcome->message, "TLS") != NULL
+                          ? ""
+                          : "; check that a node is running at --endpoints");
         return false;
     }
     bool named = outcome->leader[0] != '\0' && t->failures == 1;

@@ -32,6 +32,10 @@ struct cluster_options {
 MUST_CHECK enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
                                       struct err *e);
 void cluster_close(struct cluster *c); /* NULL is fine */
+/* Makes all connections from now on with TLS. No call may be open. 'ca_file' and the errors are
+ * as for tls_context_open_client(). */
+MUST_CHECK enum err_code cluster_use_tls(struct cluster *c, const char *ca_file, struct err *e);
+struct tls_context *cluster_tls(struct cluster *c); /* NULL: none */
 
 enum cluster_manner {
     CLUSTER_QUICK, /* an attempt that takes seconds is tried elsewhere */

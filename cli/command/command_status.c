@@ -38,15 +38,25 @@ static const char *role_name(Tidemark__V1__Role role)
 
 /* --- asking --- */
 
+/* A health check sends no secret and wants only a verdict, so it needs no --ca-file. */
+static bool follow_into_tls(struct cli *cli)
+{
+    struct grpc_channel *channel = cluster_channel(cli->cluster, 0, NULL);
+    return flag_switch(cli->flags, "check") && channel != NULL && grpc_channel_needs_tls(channel) &&
+           cluster_use_tls(cli->cluster, NULL, NULL) == ERR_OK;
+}
+
 static enum err_code ask(struct cli *cli, struct answer *a, bool local, struct err *e)
 {
     if (!local) {
         return cluster_view_ask_once(cli->cluster, &a->cluster, &a->missing, e);
     }
     ProtobufCMessage *message = NULL;
-    enum err_code code =
-        cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/NodeStatus",
-                       &tidemark__v1__node_status_response__descriptor, &message, e);
+    enum err_code code;
+    do {
+        code = cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/NodeStatus",
+                              &tidemark__v1__node_status_response__descriptor, &message, e);
+    } while (code != ERR_OK && follow_into_tls(cli));
     if (code == ERR_OK) {
         a->local = (Tidemark__V1__NodeStatusResponse *)message;
         return ERR_OK;

@@ -108,9 +108,14 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
     if (code != ERR_OK) {
         return code;
     }
-    *answered = true;
     pg_stream_init(&c->stream, fd);
     c->connected = true;
+    code = pg_stream_request_tls(&c->stream, cluster_tls(c->cli->cluster), address, e);
+    if (code != ERR_OK) {
+        sql_connection_close(c);
+        return code;
+    }
+    *answered = true;
     const char *const parameters[] = {
         "user", "root", "database", c->database, "application_name", c->application, ""};
     struct buf *out = &c->stream.out;

@@ -119,3 +119,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files"
           description: Raise the limit of open files, which is LimitNOFILE under systemd.
+
+      - alert: TidemarkCertificateExpiring
+        expr: tidemark_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in
+            {{ $value | humanizeDuration }}
+          description: After that, new connections fail. Renew it as docs/tls.md describes.

@@ -170,3 +170,14 @@ tests:
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="TidemarkFileLimit", instance="bad"}', value: 1}
+
+  # Certificates with 29 and 31 days left.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_certificate_expiry_timestamp_seconds{instance="bad"}', values: 2505600x2}
+      - {series: 'tidemark_certificate_expiry_timestamp_seconds{instance="good"}', values: 2678400x2}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="TidemarkCertificateExpiring", instance="bad"}', value: 1}

@@ -10,6 +10,7 @@ import json
 import pathlib
 import re
 import shutil
+import ssl
 import subprocess
 import sys
 import tempfile
@@ -64,7 +65,8 @@ def unmatched(query, samples):
 class AgainstNode(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.node = Cluster(PROGRAMS, cls.enterClassContext(tempfile.TemporaryDirectory()), count=1)
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.node = Cluster(PROGRAMS, folder, count=1, tls=True)
         cls.addClassCleanup(cls.node.end)
         cls.node.start_all()
         cls.samples = [(name, dict(re.findall(r'(\w+)="(.*?)"', labels))) for name, labels
@@ -72,8 +74,10 @@ class AgainstNode(unittest.TestCase):
 
     @classmethod
     def get(cls, path):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{cls.node.https[0]}{path}", timeout=60) as response:
+        tls = urllib.request.HTTPSHandler(
+            context=ssl.create_default_context(cafile=cls.node.ca_file))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), tls)
+        with opener.open(f"https://{cls.node.https[0]}{path}", timeout=60) as response:
             return response.read().decode()
 
     def test_a_wrong_metric_or_label_is_noticed(self):

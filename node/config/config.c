@@ -345,6 +345,14 @@ static enum err_code check_segment_size(const struct config *c, struct err *e)
     return ERR_OK;
 }
 
+static enum err_code check_tls(const struct config *c, struct err *e)
+{
+    if (c->certs_dir[0] == '\0' && c->sources[config_option_find("tls-mode")] != CONFIG_DEFAULT) {
+        return err_set(e, ERR_INVALID, "tls-mode is set, but TLS needs certs-dir");
+    }
+    return ERR_OK;
+}
+
 static enum err_code check_cluster(const struct config *c, struct err *e)
 {
     if (!c->cluster) {
@@ -417,6 +425,9 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
     }
     if (code == ERR_OK) {
         code = check_segment_size(out, e);
+    }
+    if (code == ERR_OK) {
+        code = check_tls(out, e);
     }
     return code == ERR_OK ? check_cluster(out, e) : code;
 }

@@ -21,13 +21,14 @@
 #include "wal/wal.h"
 
 enum {
-    CONFIG_OPTIONS_MAX = 32,
+    CONFIG_OPTIONS_MAX = 48,
     CONFIG_FILE_SIZE_MAX = 256 * LIMIT_KIB,
     CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* with test-small-segments */
 };
 
 enum config_command { CONFIG_RUN, CONFIG_HELP, CONFIG_VERSION, CONFIG_PRINT };
 enum config_source { CONFIG_DEFAULT, CONFIG_FILE, CONFIG_ENVIRONMENT, CONFIG_FLAG };
+enum config_tls_mode { CONFIG_TLS_REQUIRE, CONFIG_TLS_OPTIONAL };
 enum config_log_format { CONFIG_LOG_TEXT, CONFIG_LOG_JSON };
 
 struct config_peers {
@@ -56,6 +57,8 @@ struct config {
     bool listen_sql_given;                           /* then it must be free */
     struct config_peers peers;                       /* empty: standalone */
     bool cluster;                                    /* peers were given */
+    char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
+    enum config_tls_mode tls_mode;
 
     uint64_t wal_segment_size;     /* of a new data directory */
     bool wal_segment_size_given;   /* then an older one must have it, too */

@@ -29,6 +29,12 @@ static const char *const log_formats[] = {
     NULL,
 };
 
+static const char *const tls_modes[] = {
+    [CONFIG_TLS_REQUIRE] = "require",
+    [CONFIG_TLS_OPTIONAL] = "optional",
+    NULL,
+};
+
 static const char *const wal_levels[] = {
     [WAL_LEVEL_OFF] = "off",
     [WAL_LEVEL_SYNC] = "sync",
@@ -62,6 +68,13 @@ static const struct config_option options[] = {
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
      .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql'; if "
              "the default address is in use, the node does not listen on it"},
+    {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
+     .value_help = "DIR",
+     .help = "turns on TLS for all ports, with the files ca.crt, node.crt and node.key in this "
+             "directory; SIGHUP reloads them"},
+    {"tls-mode", OPTION_CHOICE, FIELD(tls_mode), .choices = tls_modes, .fallback = "require",
+     .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
+             "in which a running cluster moves to TLS"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "

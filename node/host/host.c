@@ -16,6 +16,7 @@
 #include "node/disk/storage.h"
 #include "node/host/host_lanes.h"
 #include "node/host/host_notify.h"
+#include "node/host/host_tls.h"
 #include "node/member/member.h"
 #include "node/service/service.h"
 #include "proto/cluster_version.h"
@@ -35,8 +36,9 @@ struct host {
     uv_loop_t loop;
     uv_prepare_t prepare;
     uv_timer_t timer;
-    uv_signal_t term, interrupt;
-    bool asked_to_stop; /* by a signal */
+    uv_signal_t term, interrupt, hang_up;
+    struct tls_context *tls; /* NULL: no TLS */
+    bool asked_to_stop;      /* by a signal */
     struct storage *storage;
     const struct storage_progress *opening; /* while the directory is opened */
     struct host_notify *notify;
@@ -330,6 +332,15 @@ static void on_signal(uv_signal_t *handle, int number)
     h->asked_to_stop = true;
 }
 
+static void on_hang_up(uv_signal_t *handle, int number)
+{
+    (void)number;
+    const struct host *h = handle->data;
+    if (h->tls != NULL) {
+        host_tls_reload(h->tls, h->options->config, h->options->log);
+    }
+}
+
 /* --- the end --- */
 
 static void end_if_done(struct host *h)
@@ -370,6 +381,7 @@ static bool empty_loop(struct host *h)
     host_notify_close(h->notify);
     uv_close((uv_handle_t *)&h->term, NULL);
     uv_close((uv_handle_t *)&h->interrupt, NULL);
+    uv_close((uv_handle_t *)&h->hang_up, NULL);
     uv_update_time(&h->loop);
     int rv = uv_timer_init(&h->loop, &h->timer);
     rv |= uv_timer_start(&h->timer, on_late, LOOKUP_GRACE_MS, 0);
@@ -482,6 +494,7 @@ static enum err_code open_net(struct host *h, struct err *e)
         .loop = &h->loop,
         .log = h->options->log,
         .listen = c->listen_peer,
+        .tls = h->tls,
         .seed = io_entropy_u64(h->options->io),
         .events = &net_events,
         .context = h,
@@ -512,13 +525,19 @@ static void open_signals(struct host *h)
 {
     h->term.data = h;
     h->interrupt.data = h;
+    h->hang_up.data = h;
     int rv = uv_signal_init(&h->loop, &h->term);
     rv |= uv_signal_init(&h->loop, &h->interrupt);
     rv |= uv_signal_start(&h->term, on_signal, SIGTERM);
     rv |= uv_signal_start(&h->interrupt, on_signal, SIGINT);
+    rv |= uv_signal_init(&h->loop, &h->hang_up);
+    if (h->options->config->certs_dir[0] != '\0') {
+        rv |= uv_signal_start(&h->hang_up, on_hang_up, SIGHUP);
+    }
     CHECK(rv == 0);
     uv_unref((uv_handle_t *)&h->term); /* no reason for the loop to turn */
     uv_unref((uv_handle_t *)&h->interrupt);
+    uv_unref((uv_handle_t *)&h->hang_up);
 }
 
 static void describe_start(void *context, struct buf *text)
@@ -569,6 +588,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .log = h->options->log,
         .io = h->options->io,
         .address = c->listen_client,
+        .tls = h->tls,
         .message_size_max = c->message_size_max,
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,
@@ -662,13 +682,18 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
                                                                .address = options->notify_socket,
                                                                .describe = describe_start,
                                                                .context = h});
-    enum err_code code = ERR_OK;
+    enum err_code code = host_tls_open(options->config, options->log, &h->tls, e);
     bool again = false;
-    do {
+    while (code == ERR_OK) {
         code = run_member(h, e);
         again = h->exit_code == MEMBER_EXIT_AGAIN;
-    } while (code == ERR_OK && again && !h->asked_to_stop);
+        if (!again || h->asked_to_stop) {
+            break;
+        }
+    }
     *exit_code = again ? 0 : h->exit_code;
+    tls_context_close(h->tls);
+    h->tls = NULL;
     if (empty_loop(h)) {
         rv = uv_loop_close(&h->loop);
         CHECK(rv == 0);

@@ -69,6 +69,7 @@ enum err_code service_open(const struct service_options *options, struct service
     struct service *s = mem_zalloc(sizeof *s);
     s->log = options->log;
     s->io = options->io;
+    s->tls = options->tls;
     s->started_us = io_monotonic_us(s->io);
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;
@@ -80,6 +81,7 @@ enum err_code service_open(const struct service_options *options, struct service
         .loop = options->loop,
         .log = options->log,
         .address = options->address,
+        .tls = options->tls,
         .message_size_max = options->message_size_max,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
         .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),

@@ -20,6 +20,7 @@
 #include "node/member/member.h"
 
 struct service;
+struct tls_context;
 struct uv_loop_s;
 
 struct service_options {
@@ -27,6 +28,7 @@ struct service_options {
     const struct log *log;
     struct io *io;
     const char *address;      /* "host:port" to listen on */
+    struct tls_context *tls;  /* borrowed; NULL: no TLS */
     size_t message_size_max;  /* of one request */
     const char *http_address; /* NULL: no HTTP */
     bool http_may_be_taken;   /* then there is none, and a warning */

@@ -139,6 +139,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
         .log = options->log,
         .io = options->io,
         .address = options->http_address,
+        .tls = options->tls,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
     };
     enum err_code code = http_server_open(&server, &s->http, e);

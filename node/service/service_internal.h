@@ -56,7 +56,8 @@ struct log_figures {
 struct service {
     const struct log *log;
     struct io *io;
-    struct member *member; /* NULL until service_start() */
+    struct tls_context *tls; /* NULL: no TLS */
+    struct member *member;   /* NULL until service_start() */
     char name[LIMIT_NAME_SIZE_MAX + 1];
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1];
     const struct storage_progress *opening; /* of the directory; NULL: no longer */

@@ -9,6 +9,7 @@
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
+#include "rpc/tls_context.h"
 
 /* One number of a struct: a family of its own, or one sample of it. */
 struct metric {
@@ -361,6 +362,19 @@ static void put_outer(struct buf *out, const struct service *s, const struct pro
     put_table(out, outer_metrics, COUNT(outer_metrics), &v);
 }
 
+static void put_certificates(struct buf *out, const struct tls_context *tls)
+{
+    static const char name[] = "tidemark_certificate_expiry_timestamp_seconds";
+    if (tls == NULL) {
+        return;
+    }
+    struct tls_node_facts facts = tls_context_facts(tls);
+    metrics_text_family(out, name, METRICS_GAUGE, "When a loaded certificate expires, since 1970.");
+    metrics_text_uint(out, name, (struct metrics_label){"certificate", "node"},
+                      facts.node_expiry_s);
+    metrics_text_uint(out, name, (struct metrics_label){"certificate", "ca"}, facts.ca_expiry_s);
+}
+
 #define OF_SQL(field) offsetof(struct sql_server_stats, field)
 
 static const struct metric sql_metrics[] = {
@@ -407,6 +421,7 @@ static void on_figures(struct figures *f)
         put_logs(&text, f);
         put_outer(&text, s, &f->process);
         put_sql(&text, s);
+        put_certificates(&text, s->tls);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));
     buf_deinit(&text);

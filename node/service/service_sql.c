@@ -41,6 +41,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
     s->sql = sql_server_open(&(struct sql_server_options){
         .loop = options->loop,
         .io = s->io,
+        .tls = options->tls,
         .connections_max = connections_max(s),
         .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .cluster_status = cluster_status,

@@ -14,6 +14,7 @@
 #include "sql/session/sql_backend.h"
 
 struct sql_protocol;
+struct tls_context;
 
 /* The FATAL error with which a connection ends. It must outlive the connection. */
 struct sql_ending {
@@ -30,7 +31,8 @@ struct sql_protocol_counters {
 };
 
 struct sql_protocol_options {
-    int fd; /* borrowed */
+    int fd;                  /* borrowed */
+    struct tls_context *tls; /* borrowed; NULL: no TLS */
     struct sql_backend backend;
     struct sql_protocol_counters *counters;
     uint32_t process_id, secret; /* with which the client can cancel */

@@ -262,6 +262,7 @@ static void open_protocol(struct connection *c)
     };
     struct sql_protocol_options options = {
         .fd = c->fd,
+        .tls = s->options.tls,
         .backend = sql_node_backend_calls(&c->backend, &s->memory),
         .counters = &s->counters,
         .process_id = c->process_id,

@@ -15,11 +15,13 @@
 #include "node/member/member.h"
 
 struct sql_server;
+struct tls_context;
 struct uv_loop_s;
 
 struct sql_server_options {
     struct uv_loop_s *loop;
     struct io *io;
+    struct tls_context *tls; /* borrowed; NULL: no TLS */
     size_t connections_max;
     size_t memory_size_max; /* of all statements */
     /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */

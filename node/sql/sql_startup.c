@@ -11,7 +11,10 @@ static const char extension_prefix[] = "_pq_.";
 
 static const struct sql_ending malformed = {
     "08P01", "invalid startup message",
-    "This port speaks the PostgreSQL protocol, version 3, without encryption."};
+    "This port speaks the PostgreSQL protocol, version 3. TLS begins with an SSLRequest."};
+static const struct sql_ending lacks_tls = {
+    "28000", "this node requires TLS",
+    "Connect with sslmode=verify-full and sslrootcert, or give tidemark the option --ca-file."};
 static const struct sql_ending old_version = {
     "0A000", "unsupported frontend protocol: the server supports version 3.0", NULL};
 
@@ -91,6 +94,26 @@ static void cancel(struct sql_protocol *p, struct cursor body)
     }
 }
 
+/* Answers a request for encryption. False: the connection has ended. */
+static bool answer_encryption(struct sql_protocol *p, uint32_t request)
+{
+    bool agreed = request == PG_CODE_SSL && p->options.tls != NULL && p->stream.tls == NULL;
+    buf_put_u8(&p->stream.out, agreed ? 'S' : 'N');
+    (void)sql_protocol_flush(p);
+    if (!agreed) {
+        return true;
+    }
+    if (pg_stream_start_tls(&p->stream, tls_session_accept(p->options.tls, TLS_SQL), NULL) !=
+        ERR_OK) {
+        p->output_closed = true;
+        return false;
+    }
+    struct sql_endpoint *client = &p->options.backend.client;
+    client->tls_bits =
+        tls_session_describe(p->stream.tls, &client->tls_version, &client->tls_cipher);
+    return true;
+}
+
 struct sql_session *sql_startup_run(struct sql_protocol *p)
 {
     for (size_t i = 0; i <= ENCRYPTION_REQUESTS_MAX; i++) {
@@ -109,6 +132,10 @@ struct sql_session *sql_startup_run(struct sql_protocol *p)
             return NULL;
         }
         if (version >> 16 == PG_VERSION_3 >> 16) {
+            if (p->stream.tls == NULL && tls_context_is_required(p->options.tls)) {
+                sql_protocol_refuse(p, &lacks_tls);
+                return NULL;
+            }
             p->deadline_ms = 0;
             return start(p, version, body);
         }
@@ -120,8 +147,9 @@ struct sql_session *sql_startup_run(struct sql_protocol *p)
         if (pg_stream_has_input(&p->stream)) {
             break;
         }
-        buf_put_u8(&p->stream.out, 'N');
-        (void)sql_protocol_flush(p);
+        if (!answer_encryption(p, version)) {
+            return NULL;
+        }
     }
     sql_protocol_refuse(p, &malformed);
     return NULL;

@@ -115,6 +115,8 @@ static const struct sample samples[] = {
     {"recovery-mode",
      {"absolute_consistency", "skip_any_corrupted_records", "tolerate_corrupted_tail_records"},
      false},
+    {"certs-dir", {"a", "b", "c"}, false},
+    {"tls-mode", {"optional", "require", "optional"}, false},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
@@ -151,6 +153,9 @@ static void check_sources(const struct sample *s, unsigned given)
     }
     if (strcmp(s->name, "peers") == 0) {
         arg(f, "--advertise-peer=h:1");
+    }
+    if (strcmp(s->name, "tls-mode") == 0) {
+        arg(f, "--certs-dir=d");
     }
     EXPECT_OK(load(f));
     enum config_source highest = CONFIG_FILE;
@@ -536,6 +541,8 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "advertise-peer = n1:1             # flag --advertise-peer\n"
                "listen-http = 127.0.0.1:8080      # default\n"
                "listen-sql = 127.0.0.1:26257      # default\n"
+               "certs-dir =                       # default (none: no TLS)\n"
+               "tls-mode = require                # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"

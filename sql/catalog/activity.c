@@ -102,6 +102,12 @@ static void fill_ssl(struct sql_row *r)
     for (uint32_t i = 0; i < records.count; i++) {
         const struct sql_activity_record *a = records.items[i];
         sql_row_integer(r, "pid", a->process_id);
+        if (a->client.tls_version != NULL) {
+            sql_row_integer(r, "ssl", 1);
+            sql_row_text(r, "version", a->client.tls_version);
+            sql_row_text(r, "cipher", a->client.tls_cipher);
+            sql_row_integer(r, "bits", a->client.tls_bits);
+        }
         sql_row_add(r);
     }
 }

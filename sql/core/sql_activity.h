@@ -14,6 +14,8 @@ enum { SQL_ACTIVITY_QUERY_SIZE = 1024, SQL_ACTIVITY_ADDRESS_SIZE = 46 };
 struct sql_endpoint {
     char address[SQL_ACTIVITY_ADDRESS_SIZE];
     uint16_t port;
+    const char *tls_version, *tls_cipher; /* static; NULL: no TLS, or the server's end */
+    int tls_bits;
 };
 
 /* Times are timestamps as in sql_time.h; 0: none. */

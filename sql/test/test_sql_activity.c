@@ -15,9 +15,9 @@ TEST(sql_activity, a_session_is_shown_from_its_opening_to_its_close)
     struct sql_fixture f;
     sql_fixture_open(&f);
     f.settings.activities = sql_activities_open(SQL_SECOND, note_signal, NULL);
-    struct sql_activity *a =
-        sql_activity_open(f.settings.activities,
-                          &(struct sql_activity_record){.process_id = 7, .client = {"::1", 5}});
+    struct sql_activity *a = sql_activity_open(
+        f.settings.activities,
+        &(struct sql_activity_record){.process_id = 7, .client = {.address = "::1", .port = 5}});
     sql_activity_set_names(a, "u", "d", "psql");
     sql_activity_begin(a, bytes_str("BEGIN"), SQL_SECOND);
     sql_activity_end(a, 'T', 2 * SQL_SECOND);

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tidemark cert create */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/commands.h"
+#include "io/io_posix.h"
+#include "rpc/tls_context.h"
+#include "rpc/tls_issue.h"
+
+#define CA_KEY_FILE "ca.key"
+
+enum { CA_DAYS = 3650, PEM_SIZE_MAX = 1024 * 1024, PUBLIC_MODE = 0644, SECRET_MODE = 0600 };
+
+static bool exists(const char *dir, const char *name)
+{
+    char path[IO_PATH_MAX];
+    return io_join(path, dir, name, NULL) == ERR_OK && access(path, F_OK) == 0;
+}
+
+static enum err_code read_pem(const char *dir, const char *name, struct buf *out, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    if (io_join(path, dir, name, e) != ERR_OK) {
+        return e->code;
+    }
+    return io_read_file(io_posix(), path, PEM_SIZE_MAX, out, e);
+}
+
+/* No other user can ever read a key, and a node that reloads never sees half a file. A replaced
+ * file keeps its owner, so that the node can read what root has renewed. */
+static enum err_code write_pem(const char *dir, const char *name, const struct buf *text,
+                               mode_t mode, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    char temporary[IO_PATH_MAX];
+    if (io_join(path, dir, name, e) != ERR_OK || io_join(temporary, dir, ".XXXXXX", e) != ERR_OK) {
+        return e->code;
+    }
+    int fd = mkstemp(temporary);
+    if (fd < 0) {
+        return err_set(e, ERR_IO, "cannot write in %s: %s", dir, strerror(errno));
+    }
+    struct stat old;
+    bool keeps_owner = geteuid() == 0 && stat(path, &old) == 0;
+    errno = ENOSPC; /* the cause of a short write */
+    bool good = (!keeps_owner || fchown(fd, old.st_uid, old.st_gid) == 0) &&
+                fchmod(fd, mode) == 0 && write(fd, text->data, text->size) == (ssize_t)text->size &&
+                fsync(fd) == 0 && rename(temporary, path) == 0;
+    enum err_code code =
+        good ? ERR_OK : err_set(e, ERR_IO, "cannot write %s: %s", path, strerror(errno));
+    (void)close(fd);
+    if (!good) {
+        (void)unlink(temporary);
+    }
+    return code;
+}
+
+struct creation {
+    const char *dir;
+    const char *ca_dir; /* NULL: the CA is new */
+    struct tls_pair ca, node;
+};
+
+static enum err_code get_ca(struct creation *c, struct err *e)
+{
+    if (c->ca_dir == NULL) {
+        return tls_issue_ca(CA_DAYS, &c->ca, e);
+    }
+    if (!exists(c->ca_dir, CA_KEY_FILE)) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "%s has no " CA_KEY_FILE " to sign with; give the directory of the CA with "
+                       "--ca",
+                       c->ca_dir);
+    }
+    if (read_pem(c->ca_dir, TLS_CA_FILE, &c->ca.certificate, e) != ERR_OK ||
+        read_pem(c->ca_dir, CA_KEY_FILE, &c->ca.key, e) != ERR_OK) {
+        return e->code;
+    }
+    return ERR_OK;
+}
+
+static enum err_code write_all(const struct creation *c, struct err *e)
+{
+    enum { DIRECTORY_MODE = 0755 };
+    if (mkdir(c->dir, DIRECTORY_MODE) != 0 && errno != EEXIST) {
+        return err_set(e, ERR_IO, "cannot create %s: %s", c->dir, strerror(errno));
+    }
+    bool good = (c->ca_dir != NULL ||
+                 write_pem(c->dir, CA_KEY_FILE, &c->ca.key, SECRET_MODE, e) == ERR_OK) &&
+                (exists(c->dir, TLS_CA_FILE) ||
+                 write_pem(c->dir, TLS_CA_FILE, &c->ca.certificate, PUBLIC_MODE, e) == ERR_OK) &&
+                write_pem(c->dir, TLS_NODE_KEY_FILE, &c->node.key, SECRET_MODE, e) == ERR_OK &&
+                write_pem(c->dir, TLS_NODE_FILE, &c->node.certificate, PUBLIC_MODE, e) == ERR_OK;
+    return good ? io_sync_dir(io_posix(), c->dir, e) : e->code;
+}
+
+/* A ca.crt that was there already may lack the CA of --ca. */
+static enum err_code verify(const char *dir, struct err *e)
+{
+    struct tls_context *tls = NULL;
+    enum err_code code = tls_context_open_node(dir, true, &tls, e);
+    tls_context_close(tls);
+    return code == ERR_OK ? ERR_OK
+                          : err_wrap(e, "the files are written, but a node cannot use them");
+}
+
+static enum cli_exit create(struct cli *cli, struct creation *c)
+{
+    struct err e = {0};
+    if (get_ca(c, &e) != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    enum err_code code = tls_issue_node(&c->ca, flag_text(cli->flags, "hosts"),
+                                        (unsigned)flag_uint(cli->flags, "days"), &c->node, &e);
+    if (code == ERR_INVALID) {
+        return cli_usage(cli, "--hosts: %s", e.text);
+    }
+    if (code != ERR_OK || write_all(c, &e) != ERR_OK || verify(c->dir, &e) != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    if (c->ca_dir == NULL) {
+        cli_note(cli, "created a CA; keep %s/" CA_KEY_FILE " secret, the nodes do not need it",
+                 c->dir);
+    }
+    cli_note(cli,
+             "created %s/" TLS_NODE_FILE "; nodes take --certs-dir %s, and clients take "
+             "--ca-file %s/" TLS_CA_FILE,
+             c->dir, c->dir, c->dir);
+    return cli_done(cli);
+}
+
+static enum cli_exit run_create(struct cli *cli)
+{
+    struct creation c = {.dir = cli_argument(cli, 0), .ca_dir = flag_text(cli->flags, "ca")};
+    if (flag_text(cli->flags, "hosts") == NULL) {
+        return cli_usage(cli, "--hosts is required: give every name and IP address at which "
+                              "clients and other nodes reach the nodes");
+    }
+    if (!flag_switch(cli->flags, "renew") &&
+        (exists(c.dir, TLS_NODE_FILE) || exists(c.dir, TLS_NODE_KEY_FILE))) {
+        struct err e;
+        (void)err_set(&e, ERR_EXISTS,
+                      "%s has a node certificate already; --renew replaces it and keeps the CA",
+                      c.dir);
+        return cli_fail(cli, &e);
+    }
+    if (c.ca_dir == NULL && (exists(c.dir, TLS_CA_FILE) || exists(c.dir, CA_KEY_FILE))) {
+        c.ca_dir = c.dir;
+    }
+    enum cli_exit exit = create(cli, &c);
+    tls_pair_deinit(&c.ca);
+    tls_pair_deinit(&c.node);
+    return exit;
+}
+
+static const struct flag_definition flags[] = {
+    {.name = "hosts",
+     .type = FLAG_TEXT,
+     .value_name = "HOST,...",
+     .help = "every name and IP address at which clients and other nodes reach the nodes"},
+    {.name = "days",
+     .type = FLAG_UINT,
+     .value_name = "N",
+     .default_value = "730",
+     .help = "how long the node certificate is valid",
+     .min = 1,
+     .max = CA_DAYS},
+    {.name = "ca",
+     .type = FLAG_FILE,
+     .value_name = "DIR",
+     .help = "sign with the CA in this directory, and copy only its certificate"},
+    {.name = "renew", .type = FLAG_SWITCH, .help = "replace the node certificate and its key"},
+};
+
+static const struct cli_command commands[] = {
+    {.path = "cert create",
+     .arguments = "DIR",
+     .arguments_min = 1,
+     .arguments_max = 1,
+     .summary = "create a CA and a node certificate for TLS",
+     .details =
+         "  Files in DIR:\n"
+         "    ca.crt     the CA's certificate, for nodes and for --ca-file; valid for 10 years\n"
+         "    ca.key     the CA's key; only this command needs it\n"
+         "    node.crt   the certificate of the nodes, valid for all --hosts\n"
+         "    node.key   the key of that certificate\n"
+         "\n"
+         "  Only their owner may read the keys. An existing CA is never replaced.\n"
+         "\n"
+         "  Examples:\n"
+         "    tidemark cert create certs --hosts db1,db2,db3,localhost,127.0.0.1\n"
+         "    tidemark cert create certs-db4 --hosts db4 --ca certs",
+     .arguments_are_files = true,
+     .flags = flags,
+     .flag_count = sizeof flags / sizeof flags[0],
+     .run = run_create},
+};
+
+struct cli_commands commands_of_certificates(void)
+{
+    return (struct cli_commands){commands, sizeof commands / sizeof commands[0]};
+}

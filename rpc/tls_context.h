@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The certificates of a node or of a client, from which TLS sessions are made (tls_session.h).
+ *
+ * A node's directory has three PEM files:
+ *
+ *   ca.crt     the certificates of the CAs that it trusts
+ *   node.crt   its own certificate, followed by those of any intermediate CAs
+ *   node.key   the private key of that certificate, without a passphrase
+ *
+ * A certificate is a node's only if its common name is TLS_NODE_NAME and its extended key usage
+ * lists both serverAuth and clientAuth. So a CA may also sign certificates for other purposes.
+ *
+ * One thread opens, reloads and closes a context. Any thread may make sessions from it. */
+#ifndef TIDEMARK_RPC_TLS_CONTEXT_H
+#define TIDEMARK_RPC_TLS_CONTEXT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+#define TLS_NODE_NAME "tidemark-node"
+#define TLS_CA_FILE "ca.crt"
+#define TLS_NODE_FILE "node.crt"
+#define TLS_NODE_KEY_FILE "node.key"
+
+struct ssl_st;
+struct tls_context;
+struct x509_st;
+
+struct tls_node_facts {
+    uint64_t node_expiry_s; /* since 1970 */
+    uint64_t ca_expiry_s;   /* the earliest of the CAs that have signed the node's certificate */
+    bool key_is_exposed;    /* every user of the machine may read the key */
+};
+
+/* 'required': connections without TLS are refused. ERR_INVALID: a file cannot be used, or other
+ * nodes with the same CA would reject the certificate. The caller owns *out. */
+MUST_CHECK enum err_code tls_context_open_node(const char *dir, bool required,
+                                               struct tls_context **out, struct err *e);
+/* With 'ca_file' NULL, the client accepts any server, and must send it nothing secret. */
+MUST_CHECK enum err_code tls_context_open_client(const char *ca_file, struct tls_context **out,
+                                                 struct err *e);
+void tls_context_close(struct tls_context *c); /* NULL is fine */
+
+/* Reads a node's files again, for new sessions. A failure leaves the context as it was. */
+MUST_CHECK enum err_code tls_context_reload(struct tls_context *c, struct err *e);
+
+bool tls_context_is_required(const struct tls_context *c); /* false for NULL */
+struct tls_node_facts tls_context_facts(const struct tls_context *c);
+/* Whether the node's certificate is valid for that name or IP address. */
+bool tls_context_covers(const struct tls_context *c, const char *host);
+
+/* For tls_session. The caller owns the result, and sets its app data to the name of the protocol
+ * that ALPN is to select. */
+struct ssl_st *tls_context_new_ssl(struct tls_context *c);
+bool tls_certificate_is_of_node(struct x509_st *certificate);
+/* Describes the oldest error that OpenSSL has queued for this thread, and empties the queue. */
+const char *tls_take_error(void);
+
+#endif

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* TLS for one connection, without I/O. The owner feeds it the bytes that arrive, and sends the
+ * bytes that tls_session_write() gives.
+ *
+ *   accept, connect ──► handshake ... ──► read, write ... ──► finish, write ──► close
+ *
+ * Any call may leave bytes to send, such as the alert that explains a failure. A write of nothing
+ * gives just those. A failure is final.
+ *
+ * Between nodes (TLS_PEER), both sides must show a node's certificate. Other clients show none.
+ * The connecting side verifies the host name. A session belongs to one thread at a time. */
+#ifndef TIDEMARK_RPC_TLS_SESSION_H
+#define TIDEMARK_RPC_TLS_SESSION_H
+
+#include "base/bytes.h"
+#include "rpc/tls_context.h"
+
+enum {
+    TLS_HANDSHAKE_SIZE_MAX = 64 * 1024, /* of the input until the handshake is complete */
+    TLS_RECORD_SIZE_MAX = 16 * 1024,    /* of the plaintext in one record */
+};
+
+enum tls_protocol { TLS_PEER, TLS_GRPC, TLS_HTTP, TLS_SQL };
+
+enum tls_result {
+    TLS_DONE,
+    TLS_MORE,   /* all input is used, and more is needed */
+    TLS_CLOSED, /* the other side sends no more */
+    TLS_FAILED,
+};
+
+struct tls_session;
+
+struct tls_session *tls_session_accept(struct tls_context *c, enum tls_protocol protocol);
+struct tls_session *tls_session_connect(struct tls_context *c, enum tls_protocol protocol,
+                                        const char *host);
+void tls_session_close(struct tls_session *s); /* NULL is fine */
+
+/* Borrows 'input' until a call returns another result than TLS_DONE. */
+void tls_session_feed(struct tls_session *s, struct bytes input);
+/* Never TLS_CLOSED. After TLS_DONE, the rest of the input is for tls_session_read(). */
+enum tls_result tls_session_handshake(struct tls_session *s);
+/* With TLS_DONE, *size is at least 1. */
+enum tls_result tls_session_read(struct tls_session *s, uint8_t *dst, size_t capacity,
+                                 size_t *size);
+/* Appends to 'out' what waits to be sent, and then 'plain' in records. False: it has failed. */
+bool tls_session_write(struct tls_session *s, struct bytes plain, struct buf *out);
+/* Tells the other side that nothing follows. */
+void tls_session_finish(struct tls_session *s);
+
+/* After the handshake: sets static names, and returns the bits of the cipher's key. */
+int tls_session_describe(const struct tls_session *s, const char **version, const char **cipher);
+/* Why it has failed, for people; valid until it is closed. NULL: it has not. */
+const char *tls_session_failure(const struct tls_session *s);
+
+/* Whether a connection that begins with these bytes uses TLS: TLS_DONE for yes, TLS_FAILED for
+ * no, TLS_MORE if they are too few. No plain protocol of a node begins like TLS. */
+enum tls_result tls_session_detect(struct bytes first);
+
+#endif
