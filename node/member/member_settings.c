@@ -128,7 +128,7 @@ enum err_code member_settings_allow(const struct member *m, const struct command
 {
     if (r->commit == MEMBER_COMMIT_SYNCED && m->state == MEMBER_STANDALONE &&
         m->settings.wal_level == WAL_LEVEL_OFF && !command_is_metadata(command->kind)) {
-        return err_set(e, ERR_STATE,
+        return err_set(e, ERR_INVALID,
                        "synchronous_commit needs a log, and ts.wal.wal_level is 0: set "
                        "synchronous_commit to off, or raise the level");
     }

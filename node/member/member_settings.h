@@ -34,7 +34,8 @@ void member_load_settings(struct member *m);
  * notifies the host. */
 void member_settings_applied(struct member *m);
 /* Refuses what the way in which this node commits cannot honour: fsync = off with Raft, and a synced
- * commit without a log. ERR_STATE. */
+ * commit without a log. ERR_STATE for a setting. ERR_INVALID for a
+ * commit, because ERR_STATE would invite the client to retry. */
 MUST_CHECK enum err_code member_settings_allow(const struct member *m,
                                                const struct command *command,
                                                const struct member_request *r, struct err *e);

@@ -135,12 +135,13 @@ static const struct sql_column checkpoint_columns[] = {{"checkpoint_lsn", SQL_LS
 
 static void put(struct sql_call *call, const char *column, struct sql_datum datum)
 {
-    size_t i = 0;
-    while (strcmp(checkpoint_columns[i].name, column) != 0) {
-        i++;
-        CHECK(checkpoint_columns[i].name != NULL);
+    for (size_t i = 0; checkpoint_columns[i].name != NULL; i++) {
+        if (strcmp(checkpoint_columns[i].name, column) == 0) {
+            call->row[i] = datum;
+            return;
+        }
     }
-    call->row[i] = datum;
+    PANIC("column %s", column);
 }
 
 static bool control_checkpoint(struct sql_call *call)

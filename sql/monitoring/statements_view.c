@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pg_stat_statements and its reset. */
-#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 
@@ -28,8 +27,8 @@ static void set_calls(struct sql_row *r, uint64_t calls, double total_ms, double
 static void add_statement(struct sql_row *r, const struct sql_statement_record *s)
 {
     struct buf name = {0};
-    for (const char *at = s->text; isalpha((uint8_t)*at); at++) {
-        buf_put_u8(&name, (uint8_t)tolower((uint8_t)*at));
+    for (const char *at = s->text; (*at | ' ') >= 'a' && (*at | ' ') <= 'z'; at++) {
+        buf_put_u8(&name, (uint8_t)(*at | ' '));
     }
     buf_printf(&name, "_%016" PRIx64, s->id);
     sql_row_buf(r, "name", &name);
