@@ -334,6 +334,11 @@ static enum err_code await_apply(void *self, struct err *e)
     struct attempts a = {0};
     struct buf status = {0};
     enum err_code code = ERR_OK;
+    if (b->index_awaited != 0) {
+        /* This node catches up first, because each status may wait for a silent peer. */
+        start_deadline(b);
+        catch_up(b, 0);
+    }
     while (b->index_awaited != 0 && code == ERR_OK) {
         buf_reset(&status);
         code = cluster_status(b, &status, e);

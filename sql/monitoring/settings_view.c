@@ -53,6 +53,7 @@ static void describe_segment_size(struct sql_row *r)
         buf_printf(&size, "%llu", (unsigned long long)f.segment_size);
         sql_row_buf(r, "setting", &size);
         sql_row_text(r, "unit", "B");
+        sql_row_text(r, "boot_val", NULL);
         sql_row_text(r, "vartype", "integer");
     }
 }
