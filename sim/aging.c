@@ -2,14 +2,21 @@
 /* A table whose rows expire, and somebody who writes to it: rows of now, as the
  * clock of some node has it, and now and then a tag of their series. What is left of
  * them is for the state hashes to say: nobody is told more than that a change was taken.
+ * Its keys move on with the time, so that series are removed, and some come back. At cluster
+ * version 2 it makes the series files tiny in two seeds of three.
  * Draws from a stream of its own. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "sim/world.h"
 #include "tsdb/db.h"
 
 enum { PAUSE_MIN_MS = 50, PAUSE_MAX_MS = 500, RETENTION_MS = 3000, KEYS = 8, ROWS_MAX = 8 };
+enum { KEY_SIZE = 24 };
 
 struct aging {
     struct member_request request; /* first */
@@ -17,8 +24,10 @@ struct aging {
     struct random random;
     enum command_kind kind; /* asked for last */
     bool asked;
-    bool made;     /* the table */
-    int64_t floor; /* rows before it were seen to have expired */
+    bool made;            /* the table */
+    bool has_files;       /* the setting is made, or is not wanted */
+    uint64_t series_gone; /* the most that a node was seen to have removed */
+    int64_t floor;        /* rows before it were seen to have expired */
     uint64_t next_us;
 };
 
@@ -29,6 +38,7 @@ static void on_answer(struct member_request *r, const struct member_reply *reply
     bool done = reply->code == ERR_OK;
     a->world->counts.aging_writes += done && a->kind == COMMAND_WRITE ? 1 : 0;
     a->world->counts.tag_changes += done && a->kind == COMMAND_SET_TAGS ? 1 : 0;
+    a->has_files = a->has_files || (done && a->kind == COMMAND_SET_SETTING);
     a->made = a->made || done || reply->code == ERR_EXISTS;
 }
 
@@ -68,6 +78,21 @@ static void put_values(struct buf *out, const char *name, const uint64_t *values
     wire_end(out, column);
 }
 
+static void choose_key(struct aging *a, char key[KEY_SIZE])
+{
+    uint64_t first = a->world->now_us / (2 * WORLD_SECOND);
+    uint64_t number = random_chance(&a->random, 1, 8) ? random_below(&a->random, first + 1)
+                                                      : first + random_below(&a->random, KEYS);
+    (void)snprintf(key, KEY_SIZE, "%" PRIu64, number);
+}
+
+static void make_file_setting(struct aging *a, struct buf *out)
+{
+    const char count[] = {(char)('2' + random_below(&a->random, 8)), '\0'};
+    wire_put_str(out, 1, "ts.series.per_file");
+    wire_put_str(out, 2, count);
+}
+
 static void make_write(struct aging *a, const struct node *n, struct buf *out)
 {
     int64_t now_us = (int64_t)a->world->now_us + a->world->wall_offset_us[n->number];
@@ -76,7 +101,8 @@ static void make_write(struct aging *a, const struct node *n, struct buf *out)
     for (size_t i = 0; i < count; i++) {
         times[i] = (uint64_t)(now_us / (int64_t)WORLD_MS) + i * 100;
     }
-    const char key[] = {(char)('0' + random_below(&a->random, KEYS)), '\0'};
+    char key[KEY_SIZE];
+    choose_key(a, key);
     wire_put_str(out, 2, "sim");
     wire_put_str(out, 3, "aging");
     wire_put_item(out, 4, bytes_str("key"));
@@ -90,7 +116,8 @@ static void make_write(struct aging *a, const struct node *n, struct buf *out)
 /* The site of one key, or of all. */
 static void make_tag_change(struct aging *a, struct buf *out)
 {
-    const char key[] = {(char)('0' + random_below(&a->random, KEYS)), '\0'};
+    char key[KEY_SIZE];
+    choose_key(a, key);
     const char site[] = {(char)('0' + random_below(&a->random, 10)), '\0'};
     wire_put_str(out, 2, "sim");
     wire_put_str(out, 3, "aging");
@@ -112,6 +139,7 @@ void aging_open(struct world *w, bool on)
     a->world = w;
     a->random = random_seeded(w->seed * UINT64_C(0x9E3779B97F4A7C15) + 5);
     a->floor = INT64_MIN;
+    a->has_files = w->seed % 3 == 0;
     a->next_us = on ? w->now_us + 3 * WORLD_SECOND : UINT64_MAX;
     w->aging = a;
 }
@@ -134,6 +162,10 @@ static void look(struct aging *a, const struct node *n)
         a->floor = table->time_floor;
         a->world->counts.expiries++;
     }
+    if (db != NULL && db->series_removed > a->series_gone) {
+        a->world->counts.removed_series += db->series_removed - a->series_gone;
+        a->series_gone = db->series_removed;
+    }
 }
 
 void aging_run(struct world *w)
@@ -152,6 +184,9 @@ void aging_run(struct world *w)
     if (!a->made) {
         a->kind = COMMAND_CREATE_TABLE;
         make_table(&body);
+    } else if (!a->has_files && tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_2) {
+        a->kind = COMMAND_SET_SETTING;
+        make_file_setting(a, &body);
     } else if (random_chance(&a->random, 1, 8)) {
         a->kind = COMMAND_SET_TAGS;
         make_tag_change(a, &body);

@@ -43,6 +43,7 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->fail_stops += one->fail_stops;
     total->full_disks += one->full_disks;
     total->level_changes += one->level_changes;
+    total->removed_series += one->removed_series;
     total->aging_writes += one->aging_writes;
     total->tag_changes += one->tag_changes;
     total->expiries += one->expiries;
@@ -54,21 +55,21 @@ static void add(struct world_counts *total, const struct world_counts *one)
 
 static void print(const char *label, const struct world_counts *c)
 {
-    (void)printf("%s: commits %" PRIu64 " acked %" PRIu64 " (large %" PRIu64 ") deletes %" PRIu64
-                 " reads %" PRIu64 " unknown %" PRIu64 " elections %" PRIu64 " crashes %" PRIu64
-                 " (power %" PRIu64 ") lost tails %" PRIu64 " damages %" PRIu64 " repaired %" PRIu64
-                 " (running %" PRIu64 " repaired %" PRIu64 ") wipes %" PRIu64 " rollbacks %" PRIu64
-                 " partitions %" PRIu64 " checkpoints %" PRIu64 " (merges %" PRIu64
-                 ") fail-stops %" PRIu64 " full disks %" PRIu64 " levels %" PRIu64 " aging %" PRIu64
-                 " (tags %" PRIu64 " expiries %" PRIu64 ") finalized %" PRIu64
-                 " (crossed by snapshot %" PRIu64 ") transactions %" PRIu64 " (reads %" PRIu64
-                 ")\n",
-                 label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes,
-                 c->acked_reads, c->unknown, c->elections, c->crashes, c->power_failures,
-                 c->lost_tails, c->damages, c->repairs, c->hurts, c->hurts_repaired, c->wipes,
-                 c->rollbacks, c->partitions, c->checkpoints, c->merges, c->fail_stops,
-                 c->full_disks, c->level_changes, c->aging_writes, c->tag_changes, c->expiries,
-                 c->finalizations, c->crossing_snapshots, c->transactions, c->transaction_reads);
+    (void)printf(
+        "%s: commits %" PRIu64 " acked %" PRIu64 " (large %" PRIu64 ") deletes %" PRIu64
+        " reads %" PRIu64 " unknown %" PRIu64 " elections %" PRIu64 " crashes %" PRIu64
+        " (power %" PRIu64 ") lost tails %" PRIu64 " damages %" PRIu64 " repaired %" PRIu64
+        " (running %" PRIu64 " repaired %" PRIu64 ") wipes %" PRIu64 " rollbacks %" PRIu64
+        " partitions %" PRIu64 " checkpoints %" PRIu64 " (merges %" PRIu64 ") fail-stops %" PRIu64
+        " full disks %" PRIu64 " levels %" PRIu64 " aging %" PRIu64 " (tags %" PRIu64
+        " expiries %" PRIu64 " removed series %" PRIu64 ") finalized %" PRIu64
+        " (crossed by snapshot %" PRIu64 ") transactions %" PRIu64 " (reads %" PRIu64 ")\n",
+        label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes, c->acked_reads,
+        c->unknown, c->elections, c->crashes, c->power_failures, c->lost_tails, c->damages,
+        c->repairs, c->hurts, c->hurts_repaired, c->wipes, c->rollbacks, c->partitions,
+        c->checkpoints, c->merges, c->fail_stops, c->full_disks, c->level_changes, c->aging_writes,
+        c->tag_changes, c->expiries, c->removed_series, c->finalizations, c->crossing_snapshots,
+        c->transactions, c->transaction_reads);
 }
 
 static uint64_t number_of(const char *text)

@@ -49,8 +49,8 @@ struct world_counts {
     uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
-        aging_writes, tag_changes, expiries, lost_tails, finalizations, crossing_snapshots,
-        transactions, transaction_reads;
+        aging_writes, tag_changes, expiries, removed_series, lost_tails, finalizations,
+        crossing_snapshots, transactions, transaction_reads;
 };
 
 /* What one side of a link knows. */

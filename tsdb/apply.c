@@ -20,6 +20,8 @@
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
 
+enum { PREFETCH_DISTANCE = 8 };
+
 /* One command being applied. */
 struct run {
     struct tsdb *db;
@@ -59,6 +61,9 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
     uint64_t size = 0;
     for (size_t i = 0; i < w->series_count; i++) {
         struct write_series *s = &w->series[i];
+        if (i + PREFETCH_DISTANCE < w->series_count) {
+            series_set_prefetch(w->table->series, s[PREFETCH_DISTANCE].hash);
+        }
         s->series = s->used ? series_set_find(w->table->series, s->hash, s->key) : NULL;
         if (s->used && s->series == NULL) {
             count++;
@@ -284,6 +289,9 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
     if (needed > tsdb_cluster_version(r->db)) {
         return cluster_version_refuse(e, ERR_STATE, needed, "this command");
     }
+    if (db_prepare_series(r->db, r->command, r->result->index, e) != ERR_OK) {
+        return e->code;
+    }
     switch (r->command->kind) {
     case COMMAND_WRITE:
         return apply_write(r, e);
@@ -497,6 +505,8 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
             read_lost(&c, &f, &order.lost);
         } else if (f.number == PB_CHECKPOINT_MERGE_INDEX) {
             order.merge_index = wire_uint(&c, &f);
+        } else if (f.number == PB_CHECKPOINT_EMPTY_SERIES) {
+            order.empty_series = wire_bytes(&c, &f);
         }
     }
     return c.bad ? (struct checkpoint_order){0} : order;
@@ -667,6 +677,9 @@ enum err_code tsdb_validate(struct tsdb *db, const struct command *command, stru
     }
     struct version *v = versions_pin(&db->versions);
     enum err_code code = validate_in(v, command, load, e);
+    if (code == ERR_OK) {
+        code = db_check_series_budget(db, v, command, e);
+    }
     version_unpin(v);
     return code;
 }

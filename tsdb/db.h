@@ -45,6 +45,12 @@ struct tsdb {
     uint64_t series_count;          /* of all tables */
     uint64_t series_size;           /* bytes of their tags */
     _Atomic uint64_t manifest_size; /* of the last one, and what series took since */
+    _Atomic uint64_t series_memory; /* see tsdb_series.h */
+    _Atomic uint64_t series_budget;
+    _Atomic uint64_t series_files_size;
+    _Atomic uint64_t series_removed;
+    _Atomic uint64_t emptied_index; /* of the last entry that may have left a series without rows */
+    _Atomic uint64_t frozen_index;  /* of the last checkpoint, even if it is not written yet */
     uint64_t generation_next;
     atomic_size_t memory_size;
     atomic_size_t retained_size;
@@ -76,6 +82,13 @@ void db_grow_manifest(struct tsdb *db, uint64_t more);
 void db_put_access(struct tsdb *db, struct access *access);
 /* Series of all tables counted anew (a table is gone). */
 void db_count_series(struct tsdb *db);
+/* Before a command is applied: checks the limit on the series of each table (ERR_FULL), and notes
+ * whether the command may leave a series without rows. */
+MUST_CHECK enum err_code db_prepare_series(struct tsdb *db, const struct command *command,
+                                           uint64_t index, struct err *e);
+/* Any thread. ERR_FULL: the command adds series, and these have reached their memory budget. */
+MUST_CHECK enum err_code db_check_series_budget(const struct tsdb *db, const struct version *v,
+                                                const struct command *command, struct err *e);
 
 /* Owner. Merges what the task says, from now on, and nothing else; one of zeros: nothing. */
 void db_begin_merge(struct tsdb *db, const struct compaction_task *task,

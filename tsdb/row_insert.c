@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/row_insert.h"
 
-#include <inttypes.h>
+#include "tsdb/series/series_limits.h"
 
 /* What a manifest says of a series besides its tags, about. */
 enum { MANIFEST_SERIES_SIZE = 16 };
@@ -9,16 +9,11 @@ enum { MANIFEST_SERIES_SIZE = 16 };
 enum err_code row_insert_check_room(const struct tsdb *db, uint64_t count, uint64_t size,
                                     struct err *e)
 {
-    if (db->series_count + count > LIMIT_SERIES_MAX) {
-        return err_set(e, ERR_FULL, "there are %" PRIu64 " series, at most %d are allowed",
-                       db->series_count, LIMIT_SERIES_MAX);
-    }
-    if (db->series_size + size > LIMIT_SERIES_SIZE_MAX) {
-        return err_set(e, ERR_FULL,
-                       "the tags of all series take %" PRIu64 " bytes, at most %d are allowed",
-                       db->series_size, LIMIT_SERIES_SIZE_MAX);
-    }
-    return ERR_OK;
+    const struct version *v = db->versions.current;
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    return series_limits_check(&limits, v->catalog,
+                               (struct series_usage){db->series_count, db->series_size},
+                               (struct series_usage){count, size}, e);
 }
 
 void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t index)
@@ -35,6 +30,9 @@ void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t ind
             db->series_count++;
             db->series_size += s->key.size + s->tags.size;
             db_grow_manifest(db, MANIFEST_SERIES_SIZE + s->tags.size);
+            if (w->table->time_floor > INT64_MIN) { /* its rows may have expired already */
+                atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);
+            }
         }
     }
 }

@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/tag_change.h"
 
-#include <inttypes.h>
-
 #include "base/check.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/row_insert.h"
 
 struct change {
     struct scan_request request; /* which series */
@@ -122,11 +120,8 @@ enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t i
         return code;
     }
     *series = visit(db, &c, index, NULL, &size);
-    if (size > 0 && db->series_size + (uint64_t)size > LIMIT_SERIES_SIZE_MAX) {
-        code = err_set(e, ERR_FULL,
-                       "the tags of all series take %" PRIu64 " bytes, at most %d are allowed",
-                       db->series_size, LIMIT_SERIES_SIZE_MAX);
-    } else {
+    code = row_insert_check_room(db, 0, size > 0 ? (uint64_t)size : 0, e);
+    if (code == ERR_OK) {
         struct series_set *set = c.request.table->series;
         (void)visit(db, &c, index, set_tags, &size);
         end_change(db, set, index, size);

@@ -13,6 +13,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
 #include "tsdb/sections.h"
+#include "tsdb/series/series_limits.h"
 #include "tsdb/store/last_rows.h"
 #include "tsdb/tsdb_install.h"
 
@@ -87,6 +88,9 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts)
     atomic_store(&db->applied_term, m->term);
     atomic_store(&db->checkpoint_index, m->index);
     atomic_store(&db->manifest_size, m->size);
+    atomic_store(&db->frozen_index, m->index);
+    atomic_store(&db->emptied_index, m->index);
+    atomic_store(&db->series_files_size, part_set_size(parts, PART_GROUP_SERIES));
     versions_put(&db->versions, (struct version){.catalog = m->catalog,
                                                  .settings = m->settings,
                                                  .access = access_new(),
@@ -118,6 +122,10 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
     }
     struct part_set *parts = part_set_new();
     code = open_parts(db, &m, parts, e);
+    if (code == ERR_OK) {
+        code =
+            manifest_load(&m, parts->items[PART_GROUP_SERIES], parts->counts[PART_GROUP_SERIES], e);
+    }
     if (code == ERR_OK) {
         adopt(db, &m, parts);
         code = sections_load(db, buf_bytes(&m.sections), e);
@@ -348,6 +356,8 @@ void db_update_memory_size(struct tsdb *db)
     const struct version *v = db->versions.current;
     size_t size = memory_size(v->active) + (v->frozen == NULL ? 0 : memory_size(v->frozen));
     atomic_store_explicit(&db->memory_size, size, memory_order_relaxed);
+    struct series_usage series = {db->series_count, db->series_size};
+    atomic_store_explicit(&db->series_memory, series_usage_memory(series), memory_order_relaxed);
     atomic_store_explicit(&db->retained_size, versions_retained(&db->versions),
                           memory_order_relaxed);
 }

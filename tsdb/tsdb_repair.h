@@ -22,7 +22,7 @@ struct tsdb;
  * index is, any of its VGroup. */
 struct tsdb_damage {
     struct tsdb_file file;
-    unsigned vgroup;
+    unsigned vgroup; /* or PART_GROUP_SERIES: a series file, whose rows are series */
     uint64_t row_count;
 };
 

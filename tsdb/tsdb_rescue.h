@@ -19,7 +19,8 @@ struct tsdb_rescued {
     unsigned parts_kept;
     unsigned parts_dropped; /* damaged or missing */
     uint64_t rows_kept;
-    uint64_t rows_dropped;      /* a dropped row may uncover an older one of its series and time */
+    uint64_t rows_dropped;   /* a dropped row may uncover an older one of its series and time */
+    uint64_t series_dropped; /* of corrupt series files; their rows count as kept, but are lost */
     char reason[ERR_TEXT_SIZE]; /* of the last manifest or part that was left out */
 };
 

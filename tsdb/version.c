@@ -78,7 +78,7 @@ void part_set_unref(struct part_set *s)
     if (--s->references > 0) {
         return;
     }
-    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
         for (size_t j = 0; j < s->counts[i]; j++) {
             part_close(s->items[i][j]);
         }
@@ -89,7 +89,7 @@ void part_set_unref(struct part_set *s)
 
 void part_set_put(struct part_set *s, unsigned vgroup, struct part *p)
 {
-    CHECK(vgroup < VGROUP_COUNT);
+    CHECK(vgroup < PART_GROUP_COUNT);
     size_t count = s->counts[vgroup];
     struct part **items = mem_resize(s->items[vgroup], (count + 1) * sizeof(struct part *));
     CHECK(count == 0 || part_info(items[0])->index_until < part_info(p)->index_from);
@@ -106,6 +106,15 @@ size_t part_set_count(const struct part_set *s)
         count += s->counts[i];
     }
     return count;
+}
+
+uint64_t part_set_size(const struct part_set *s, unsigned group)
+{
+    uint64_t size = 0;
+    for (size_t i = 0; i < s->counts[group]; i++) {
+        size += part_info(s->items[group][i])->size;
+    }
+    return size;
 }
 
 /* --- versions --- */

@@ -30,11 +30,11 @@ struct memory {
     struct memtable *tables[VGROUP_COUNT];
 };
 
-/* The parts of each VGroup, newest first. */
+/* The parts of each VGroup, and the series files, newest first. */
 struct part_set {
     unsigned references;
-    struct part **items[VGROUP_COUNT]; /* one reference each */
-    size_t counts[VGROUP_COUNT];
+    struct part **items[PART_GROUP_COUNT]; /* one reference each */
+    size_t counts[PART_GROUP_COUNT];
 };
 
 struct access;
@@ -64,7 +64,8 @@ struct part_set *part_set_ref(struct part_set *s);
 void part_set_unref(struct part_set *s); /* NULL is fine */
 /* Takes the reference to the part; it is the newest. */
 void part_set_put(struct part_set *s, unsigned vgroup, struct part *p);
-size_t part_set_count(const struct part_set *s);
+size_t part_set_count(const struct part_set *s);                  /* without the series files */
+uint64_t part_set_size(const struct part_set *s, unsigned group); /* bytes of its files */
 
 struct discarded; /* memory that readers of old versions may still look at */
 

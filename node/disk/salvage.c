@@ -301,6 +301,9 @@ static enum err_code open_state(struct salvage *s, struct err *e)
         buf_printf(s->text, "dropped: %u parts with %" PRIu64 " rows: %s\n", r.parts_dropped,
                    r.rows_dropped, r.reason);
     }
+    if (r.series_dropped > 0) {
+        buf_printf(s->text, "dropped: %" PRIu64 " series with all their rows\n", r.series_dropped);
+    }
     const struct tsdb_options options = {.io = s->options->io,
                                          .log = s->options->log,
                                          .dir = storage_tsdb_dir(s->storage),

@@ -27,6 +27,7 @@ struct host_options {
     struct log *log; /* gets the node's name: the directory may know it by another than 'config' */
     struct io *io;
     uint64_t rows_size_max;    /* as in struct member_options */
+    uint64_t series_budget;    /* as in struct member_options */
     const char *notify_socket; /* of the service manager (host_notify.h); NULL: none */
     /* Called each time the sockets are bound, with their ports; may be NULL. */
     void (*listening)(void *context, const struct host_ports *ports);

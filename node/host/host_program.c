@@ -49,6 +49,7 @@ static void raise_file_limit(void)
 static enum err_code fit_address_space(struct host_options *o, struct err *e)
 {
     enum { ROWS_SHARE = 3 }; /* scans may pin as much again, and requests need the rest */
+    o->series_budget = process_memory_size(o->io) / 2;
     uint64_t size = process_address_space_size(o->io);
     if (size == 0) {
         return ERR_OK;

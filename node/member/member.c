@@ -160,6 +160,7 @@ void member_load_state(struct member *m)
         member_checkpoint_loaded(m, &m->committed);
     }
     member_compaction_forget(m);
+    member_series_forget(m);
     member_load_settings(m);
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
     member_nodes_load(m);
@@ -224,6 +225,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.wal_level = o->wal_level;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
+    m->options.series_budget = o->series_budget;
     m->options.rows_size_max = o->rows_size_max != 0 ? o->rows_size_max : UINT64_MAX;
     m->options.cache_size_max =
         o->cache_size_max != 0 ? o->cache_size_max : (size_t)MEMBER_CACHE_SIZE;
@@ -292,6 +294,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_checkpoint_tick(m);
         member_compaction_tick(m);
         member_retention_tick(m);
+        member_series_tick(m);
         member_manage_tick(m);
         member_level_tick(m);
         member_mark(m);

@@ -18,6 +18,7 @@
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 #include "node/member/checkpoint/member_compaction.h"
 #include "node/member/checkpoint/member_retention.h"
+#include "node/member/checkpoint/member_series.h"
 #include "node/member/checkpoint/member_snapshot.h"
 #include "node/member/checkpoint/member_snapshot_send.h"
 #include "node/member/checkpoint/member_truncate.h"
@@ -67,6 +68,7 @@ struct member_config {
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;
     uint64_t rows_size_max;
+    uint64_t series_budget;
     uint64_t scrub_pause_ms;
     uint64_t recovery_grace_ms;
     size_t checkpoint_step;
@@ -125,6 +127,7 @@ struct member {
     struct member_checkpointer checkpointer;
     struct member_compaction compaction;
     struct member_retention retention;
+    struct member_series series;
     struct member_snapshots snapshot;
     struct archiver *archiver;
 

@@ -514,6 +514,7 @@ void member_send_progress(struct member *m)
     progress.no_room = member_disk_space_is_low(m);
     progress.no_merge_room = member_compaction_lacks_space(m);
     progress.clock_ms = member_wall_ms(m);
+    progress.series_budget = m->options.series_budget;
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
@@ -588,6 +589,7 @@ static void take_progress(struct member *m, uint64_t peer_id,
         member_divergence_peer(m, p, progress);
         p->disk_full = progress->no_room;
         p->compaction_blocked = progress->no_merge_room;
+        p->series_budget = progress->series_budget;
         p->clock_ms = progress->clock_ms;
         p->clock_at_ms = m->now_ms;
     }

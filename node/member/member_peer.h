@@ -56,6 +56,7 @@ struct peer {
     uint64_t checkpoint_index; /* its newest durable checkpoint */
     uint64_t applied_index;
     bool disk_full;          /* its disk is full */
+    uint64_t series_budget;  /* as in struct member_options */
     bool compaction_blocked; /* it lacks space for the current compaction */
     uint64_t clock_ms;       /* its wall clock, since 1970; 0: no report yet */
     uint64_t clock_at_ms;    /* when the report arrived */

@@ -228,6 +228,7 @@ void member_close(struct member *m)
     member_part_repair_close(m);
     member_manifest_repair_close(m);
     member_scrub_close(m);
+    member_series_forget(m);
     member_checkpoint_close(m);
     tsdb_close(m->db);
     member_apply_close(m);

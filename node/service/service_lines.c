@@ -29,6 +29,7 @@
 #include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/lines/line_batch.h"
+#include "tsdb/tsdb_series.h"
 
 enum {
     ROUNDS_MAX = 9, /* times that a request is read: others may change the catalog, too */
@@ -377,6 +378,7 @@ static void read_text(struct lines *l)
     }
     l->state = READING;
     l->options.create = tsdb_setting_value(db, "ts.line_protocol.auto_create") != 0;
+    l->options.series_limits = tsdb_series_limits(db);
     catalog_unref(l->catalog);
     l->catalog = tsdb_catalog(db);
     l->change_next = 0;

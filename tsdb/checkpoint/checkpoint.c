@@ -11,6 +11,7 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/checkpoint/part_build.h"
+#include "tsdb/series/series_removal.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
 
@@ -114,6 +115,8 @@ static void close_made(struct freeze *f)
     }
     part_build_close(f->build);
     f->build = NULL;
+    series_plan_close(f->series);
+    f->series = NULL;
     compaction_task_deinit(&f->next);
 }
 
@@ -186,6 +189,31 @@ static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpo
     return !valid || compaction_has_lost(db->merge, &order->lost) ? MERGE_VOID : MERGE_GOES_ON;
 }
 
+/* After a gap in the log, the ids in the list may mean other series. */
+static void remove_series(struct tsdb *db, struct freeze *f, struct bytes list)
+{
+    if (f->fate == MERGE_GOES_ON || f->index <= db->gaps_until) {
+        return;
+    }
+    struct catalog *rest = series_removal_apply(f->version->catalog, f->version->frozen,
+                                                tsdb_checkpoint_index(db), list);
+    if (rest == NULL) {
+        return;
+    }
+    struct version v = versions_copy(&db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = rest;
+    version_unpin(f->version);
+    versions_put(&db->versions, v);
+    f->version = versions_pin(&db->versions);
+    uint64_t before = db->series_count;
+    db_count_series(db);
+    (void)atomic_fetch_add(&db->series_removed, before - db->series_count);
+    log_info(db->log, "tsdb", "series-removed",
+             "index=%" PRIu64 " removed=%" PRIu64 " left=%" PRIu64, f->index,
+             before - db->series_count, db->series_count);
+}
+
 void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
 {
     CHECK(db->freeze == NULL);
@@ -211,7 +239,10 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     f->manifest_size_then = tsdb_manifest_size(db);
     f->fate = fate_of_merge(db, order);
     f->lost = order->lost;
+    f->series_id_next = db->series_id_next;
     find_gone(db, f);
+    remove_series(db, f, order->empty_series);
+    atomic_store(&db->frozen_index, f->index);
     if (f->fate != MERGE_GOES_ON) {
         atomic_store_explicit(&db->merge_index, 0, memory_order_release);
     }
@@ -339,6 +370,25 @@ static enum err_code write_parts(struct tsdb *db, struct freeze *f, uint64_t siz
     return code;
 }
 
+static enum err_code write_series(struct tsdb *db, struct freeze *f, uint64_t size_max,
+                                  struct err *e)
+{
+    if (f->series == NULL) {
+        const struct series_plan_state state = {f->version, f->index, tsdb_checkpoint_index(db),
+                                                f->series_id_next};
+        f->series = series_plan_open(&state);
+    }
+    enum err_code code = ERR_OK;
+    for (uint64_t written = 0;
+         code == ERR_OK && written < size_max && !series_plan_is_written(f->series);) {
+        uint64_t size = 0;
+        code = series_plan_write(f->series, db->io, db->dir, &size, e);
+        written += size;
+        f->progress.bytes_written += size;
+    }
+    return code;
+}
+
 /* What is merged after this checkpoint: as before, or decided now that all parts are known. */
 static const struct compaction_task *choose_next(const struct tsdb *db, struct freeze *f,
                                                  const struct part_list lists[VGROUP_COUNT])
@@ -365,7 +415,7 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
     list_parts_then(db, f, lists);
     f->progress.parts_written = 0; /* a try before may have found no room */
     f->progress.parts_kept = 0;
-    size_t count = 0;
+    size_t count = series_plan_count(f->series);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         count += lists[i].count;
     }
@@ -379,6 +429,10 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
             manifest_put_part(b, part_info(p), part_extents(p));
         }
     }
+    for (size_t i = series_plan_count(f->series); i-- > 0;) {
+        const struct part *file = series_plan_file(f->series, i);
+        manifest_put_part(b, part_info(file), part_extents(file));
+    }
     f->progress.parts_dropped = (unsigned)part_set_count(parts_before(f)) - f->progress.parts_kept;
     tombstones_encode(f->version->tombstones, b);
     compaction_task_encode(choose_next(db, f, lists), b);
@@ -386,7 +440,7 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
     manifest_put_catalog(b, f->version->catalog, f->version->settings);
     buf_put_bytes(b, buf_bytes(&f->members));
     buf_put_bytes(b, buf_bytes(&f->sessions));
-    manifest_put_series(b, f->version->catalog, f->index);
+    manifest_put_series(b, f->version->catalog, f->index, series_plan_id_last(f->series));
     manifest_end(b, f->version->catalog, buf_bytes(&f->sections));
 }
 
@@ -419,7 +473,10 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     CHECK(size_max > 0);
     *done = false;
     enum err_code code = write_parts(db, f, size_max, e);
-    bool whole = f->vgroup == VGROUP_COUNT;
+    if (code == ERR_OK && f->vgroup == VGROUP_COUNT) {
+        code = write_series(db, f, size_max, e);
+    }
+    bool whole = f->series != NULL && series_plan_is_written(f->series);
     if (code == ERR_OK && whole) {
         code = io_sync_dir(db->io, db->dir, e); /* the parts' names, before the manifest */
     }
@@ -471,6 +528,9 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
             part_set_put(s, i, part_ref(lists[i].items[j - 1]));
         }
     }
+    for (size_t i = 0; i < series_plan_count(f->series); i++) {
+        part_set_put(s, PART_GROUP_SERIES, part_ref(series_plan_file(f->series, i)));
+    }
     free_lists(lists);
     return s;
 }
@@ -490,6 +550,7 @@ enum err_code tsdb_checkpoint_finish(struct tsdb *db, struct err *e)
         db_begin_merge(db, &f->next, v.parts, f->version->catalog, f->version->tombstones);
     }
     atomic_store_explicit(&db->checkpoint_index, f->index, memory_order_release);
+    atomic_store(&db->series_files_size, part_set_size(v.parts, PART_GROUP_SERIES));
     uint64_t since = tsdb_manifest_size(db) - f->manifest_size_then;
     atomic_store_explicit(&db->manifest_size, f->manifest_size + since, memory_order_relaxed);
     checkpoint_drop(db);

@@ -8,7 +8,7 @@
  *
  * The content depends only on the replicated state, so every node writes the same bytes. Each
  * VGroup's frozen memtable becomes one new part, and parts whose rows have all expired are
- * dropped. Compaction runs separately (compaction.h). Its result replaces its inputs in the
+ * dropped. The series files that changed are written again (series_plan.h). Compaction runs separately (compaction.h). Its result replaces its inputs in the
  * checkpoint whose command requests that.
  *
  * A crash at any point leaves the previous checkpoint intact. A part gets its final name only
@@ -18,6 +18,7 @@
 
 #include "tsdb/checkpoint/compaction_task.h"
 #include "tsdb/db.h"
+#include "tsdb/series/series_plan.h"
 #include "tsdb/tsdb_checkpoint.h"
 
 struct part_build;
@@ -35,6 +36,7 @@ struct checkpoint_order {
     bool merge_goes_on;
     uint64_t merge_index; /* that joins if it does not; 0: whichever there is */
     struct lost_parts lost;
+    struct bytes empty_series; /* series_removal.h */
 };
 
 struct freeze {
@@ -44,6 +46,7 @@ struct freeze {
     struct buf members;      /* encoded pieces of the manifest that change with every entry */
     struct buf sessions;
     struct buf sections;
+    uint64_t series_id_next;
     uint64_t manifest_size_then; /* what was expected of it when the state was frozen */
     bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
     enum merge_fate fate;
@@ -56,6 +59,7 @@ struct freeze {
     unsigned vgroup;                 /* those before it are done */
     struct part_build *build;        /* of this one; NULL: not begun */
     uint64_t rows_made;
+    struct series_plan *series;  /* NULL: not made yet */
     struct compaction_task next; /* decided with this checkpoint */
     uint64_t manifest_size;      /* as written */
     struct tsdb_checkpoint progress;

@@ -48,13 +48,19 @@ static void add_made(struct needed *n, const struct freeze *f)
     if (f->merged != NULL) {
         add_needed(n, part_info(f->merged)->hash);
     }
+    for (size_t i = 0; f->series != NULL && i < series_plan_count(f->series); i++) {
+        const struct part *file = series_plan_file(f->series, i);
+        if (file != NULL) {
+            add_needed(n, part_info(file)->hash);
+        }
+    }
 }
 
 static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t count,
                                  struct needed *n, uint64_t *unknown, struct err *e)
 {
     for (const struct version *v = db->versions.all; v != NULL; v = v->next) {
-        for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
             for (size_t j = 0; j < v->parts->counts[i]; j++) {
                 add_needed(n, part_info(v->parts->items[i][j])->hash);
             }

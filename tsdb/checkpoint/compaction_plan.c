@@ -37,8 +37,7 @@ void compaction_rules_deinit(struct compaction_rules *r)
 
 /* --- looking at a part --- */
 
-/* NULL: it was dropped. */
-static const struct table *find_table(const struct compaction_rules *r, uint64_t id)
+const struct table *compaction_rules_table(const struct compaction_rules *r, uint64_t id)
 {
     size_t low = 0;
     size_t high = r->table_count;
@@ -80,7 +79,7 @@ static bool is_gone(const struct table *t, const struct extent *e)
 static void look_at_extent(const struct compaction_rules *r, const struct extent *e,
                            struct merge_part *out)
 {
-    const struct table *t = find_table(r, e->table_id);
+    const struct table *t = compaction_rules_table(r, e->table_id);
     if (is_gone(t, e)) {
         out->size_gone += e->size;
         return;
@@ -100,7 +99,7 @@ static void look_at_extent(const struct compaction_rules *r, const struct extent
 bool compaction_is_gone(const struct compaction_rules *r, const struct extents *x)
 {
     size_t i = 0;
-    while (i < x->count && is_gone(find_table(r, x->items[i].table_id), &x->items[i])) {
+    while (i < x->count && is_gone(compaction_rules_table(r, x->items[i].table_id), &x->items[i])) {
         i++;
     }
     return i == x->count;

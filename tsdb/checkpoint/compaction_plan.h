@@ -33,6 +33,8 @@ struct compaction_rules {
 
 void compaction_rules_init(struct compaction_rules *r, const struct catalog *catalog,
                            int64_t partition_ms);
+/* The table of that id; NULL: it was dropped. */
+const struct table *compaction_rules_table(const struct compaction_rules *r, uint64_t id);
 void compaction_rules_deinit(struct compaction_rules *r);
 
 /* What a decision needs to know of a part. */

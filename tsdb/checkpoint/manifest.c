@@ -10,6 +10,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/sections.h"
+#include "tsdb/series/series_file.h"
 #include "tsdb/tsdb_install.h"
 
 enum { HEADER_SIZE = 20, FORMAT_AT = 4, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
@@ -30,6 +31,7 @@ void manifest_deinit(struct manifest *m)
     nodes_deinit(&m->nodes);
     sessions_close(m->sessions);
     buf_deinit(&m->configuration);
+    buf_deinit(&m->series);
     buf_deinit(&m->sections);
     *m = (struct manifest){0};
 }
@@ -93,13 +95,15 @@ void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t s
     buf_put_varint(out, series_id_next);
 }
 
-void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index)
+void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index,
+                         uint64_t id_filed)
 {
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct series_set *set = catalog_table(c, i)->series;
         size_t count = series_set_count_at(set, index);
-        buf_put_varint(out, count);
-        for (size_t j = 0; j < count; j++) {
+        size_t first = series_set_position(set, id_filed + 1);
+        buf_put_varint(out, count - first);
+        for (size_t j = first; j < count; j++) {
             const struct series *s = series_set_at(set, j);
             buf_put_varint(out, s->id);
             buf_put_varint(out, s->index_created);
@@ -158,7 +162,7 @@ static void decode_part(struct cursor *in, struct part_info *p)
     p->index_from = cursor_varint(in);
     p->index_until = cursor_varint(in);
     p->index_deletes = cursor_varint(in);
-    in->bad = in->bad || p->index_deletes < p->index_until || p->vgroup >= VGROUP_COUNT ||
+    in->bad = in->bad || p->index_deletes < p->index_until || p->vgroup >= PART_GROUP_COUNT ||
               p->index_from > p->index_until || p->size < PART_HEADER_SIZE + PART_FOOTER_SIZE ||
               p->size > INT64_MAX;
 }
@@ -178,79 +182,100 @@ static enum err_code decode_parts(struct cursor *in, struct manifest *m, struct 
         decode_part(in, p);
         extents_decode(in, p->row_count, &m->extents[i]);
         m->part_count++;
-        in->bad = in->bad || p->index_deletes > m->index;
+        in->bad = in->bad || (p->vgroup != PART_GROUP_SERIES && p->index_deletes > m->index);
         if (i > 0 && p->vgroup == p[-1].vgroup) {
             in->bad = in->bad || p->index_until >= p[-1].index_from;
         } else {
-            in->bad = in->bad || p->index_until > m->index || (i > 0 && p->vgroup < p[-1].vgroup);
+            in->bad = in->bad || (i > 0 && p->vgroup < p[-1].vgroup);
         }
     }
     return in->bad ? err_set(e, ERR_CORRUPT, "its list of parts is malformed") : ERR_OK;
 }
 
-/* The key of a series: of its tags the primary ones. Tags that the table has dropped
- * since are still there, and never were primary. */
-static bool make_key(const struct table *t, struct bytes tags, struct buf *key)
+/* The highest id that the series files cover; 0: there are none. */
+static uint64_t id_filed(const struct manifest *m)
 {
-    buf_reset(key);
-    size_t place = 0;
-    struct cursor c = cursor_of(tags);
-    struct bytes value;
-    uint32_t id = 0;
-    uint32_t id_min = 0;
-    while (tags_next(&c, &id, &value)) {
-        if (id < id_min || id >= t->tag_id_next) {
-            return false;
-        }
-        id_min = id + 1;
-        while (place < t->tag_count && t->tags[place].id < id) {
-            place++;
-        }
-        if (place < t->tag_count && t->tags[place].id == id && t->tags[place].primary) {
-            tags_put(key, id, value);
+    for (size_t i = 0; i < m->part_count; i++) {
+        if (m->parts[i].vgroup == PART_GROUP_SERIES) {
+            return m->parts[i].index_until;
         }
     }
-    return !c.bad && key->size <= LIMIT_SERIES_KEY_SIZE_MAX;
+    return 0;
 }
 
-static void decode_one_series(struct cursor *in, const struct table *t, const struct manifest *m,
-                              struct buf *key)
-{
-    uint64_t id = cursor_varint(in);
-    uint64_t index = cursor_varint(in);
-    struct bytes tags = cursor_blob(in);
-    size_t count = series_set_count(t->series);
-    const struct series *before = count == 0 ? NULL : series_set_at(t->series, count - 1);
-    bool rising = before == NULL || (id > before->id && index >= before->index_created);
-    if (in->bad || id == 0 || id >= m->series_id_next || index > m->index || !rising ||
-        !make_key(t, tags, key)) {
-        in->bad = true;
-        return;
-    }
-    if (series_set_find(t->series, series_key_hash(buf_bytes(key)), buf_bytes(key)) != NULL) {
-        in->bad = true;
-        return;
-    }
-    (void)series_set_add(t->series, id, index, buf_bytes(key), tags);
-}
-
-static enum err_code decode_series(struct cursor *in, struct manifest *m, struct err *e)
+/* With 'adds' the series go into their tables. */
+static enum err_code read_series(struct cursor *in, const struct manifest *m, bool adds,
+                                 struct err *e)
 {
     struct buf key = {0};
-    m->series_id_next = cursor_varint(in);
-    in->bad = in->bad || m->series_id_next == 0;
-    uint64_t total = 0;
+    uint64_t filed = id_filed(m);
     for (size_t i = 0; i < catalog_table_count(m->catalog) && !in->bad; i++) {
         const struct table *t = catalog_table(m->catalog, i);
         uint64_t count = cursor_varint(in);
-        total += count <= LIMIT_SERIES_MAX ? count : LIMIT_SERIES_MAX + 1;
-        in->bad = in->bad || total > LIMIT_SERIES_MAX;
         for (uint64_t j = 0; j < count && !in->bad; j++) {
-            decode_one_series(in, t, m, &key);
+            struct stored_series s = {.id = cursor_varint(in)};
+            s.index_created = cursor_varint(in);
+            s.tags = cursor_blob(in);
+            in->bad = in->bad || s.id <= filed || s.id >= m->series_id_next ||
+                      s.index_created > m->index || (adds && !series_file_add(t, &s, &key));
         }
     }
     buf_deinit(&key);
     return in->bad ? err_set(e, ERR_CORRUPT, "its series are malformed") : ERR_OK;
+}
+
+static enum err_code decode_series(struct cursor *in, struct manifest *m, struct err *e)
+{
+    m->series_id_next = cursor_varint(in);
+    uint64_t filed = id_filed(m);
+    in->bad = in->bad || m->series_id_next <= filed ||
+              (filed > 0 && catalog_cluster_version(m->catalog) < CLUSTER_VERSION_2);
+    struct cursor start = *in;
+    enum err_code code = read_series(in, m, filed == 0, e);
+    if (code == ERR_OK) {
+        buf_put_bytes(&m->series, cursor_take(&start, start.size - in->size));
+    }
+    return code;
+}
+
+static void reserve_series(const struct compaction_rules *tables, struct part *const *files,
+                           size_t count)
+{
+    struct extents all = {0};
+    for (size_t i = 0; i < count; i++) {
+        const struct extents *x = part_extents(files[i]);
+        for (size_t j = 0; j < x->count && !part_is_damaged(files[i]); j++) {
+            extents_add(&all, &x->items[j]);
+        }
+    }
+    for (size_t i = 0; i < all.count; i++) {
+        const struct table *t = compaction_rules_table(tables, all.items[i].table_id);
+        if (t != NULL && all.items[i].row_count <= LIMIT_SERIES_SETTING_MAX) {
+            series_set_reserve(t->series, (size_t)all.items[i].row_count);
+        }
+    }
+    extents_deinit(&all);
+}
+
+enum err_code manifest_load(struct manifest *m, struct part *const *files, size_t count,
+                            struct err *e)
+{
+    if (count == 0) {
+        return ERR_OK;
+    }
+    struct compaction_rules tables;
+    compaction_rules_init(&tables, m->catalog, 1);
+    reserve_series(&tables, files, count);
+    enum err_code code = ERR_OK;
+    for (size_t i = count; i-- > 0 && code == ERR_OK;) {
+        code = series_file_load(files[i], &tables, m->index, e);
+    }
+    compaction_rules_deinit(&tables);
+    if (code != ERR_OK) {
+        return err_wrap(e, "loading the series");
+    }
+    struct cursor in = cursor_of(buf_bytes(&m->series));
+    return read_series(&in, m, true, e);
 }
 
 static enum err_code decode_sections(struct cursor *in, unsigned format, struct manifest *m,

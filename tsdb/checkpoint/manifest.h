@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The manifest of a checkpoint: all replicated state but the rows, and the list
- * of the parts that hold those.
+/* The manifest of a checkpoint: the list of its parts and series files, and all replicated state
+ * that these do not hold.
  *
  *   file:    magic u32 "TMCK" | version u16 | zero u16 | size u64 | crc32c u32 | body[size - 20]
  *   body:    index u64 | term u64
@@ -16,6 +16,8 @@
  *            | sections (sections.h), up to the end of the file            format 7 only
  *
  * The version in the header is the format: 6 at cluster version 1, and 7 at cluster version 2.
+ * Format 7 lists the series files (series_file.h) as the parts of a fifth VGroup. The series in the
+ * manifest itself are those with higher ids than the files have.
  * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
@@ -43,7 +45,8 @@ struct manifest {
     size_t part_count;
     struct tombstones *tombstones;
     struct compaction_task merge;
-    struct catalog *catalog; /* with its series */
+    struct catalog *catalog; /* with its series; if there are series files, see manifest_load() */
+    struct buf series;       /* those in the manifest itself, encoded */
     struct settings *settings;
     struct nodes nodes;
     struct sessions *sessions;
@@ -64,6 +67,10 @@ uint32_t manifest_cluster_version(struct bytes file);
 /* Reads the file of that index. ERR_NOT_FOUND, ERR_CORRUPT; names the file. */
 MUST_CHECK enum err_code manifest_read(struct io *io, const char *dir, uint64_t index,
                                        bool only_parts, struct manifest *out, struct err *e);
+/* Adds the series of a manifest that lists series files to its catalog. 'files' are those files,
+ * open and newest first. ERR_CORRUPT, ERR_IO. */
+MUST_CHECK enum err_code manifest_load(struct manifest *m, struct part *const *files, size_t count,
+                                       struct err *e);
 
 /* --- writing: begin, parts, tombstones_encode(), compaction_task_encode(), the rest in this
  * order, end --- */
@@ -75,8 +82,9 @@ void manifest_put_catalog(struct buf *out, const struct catalog *c, const struct
 void manifest_put_members(struct buf *out, const struct nodes *n, struct bytes configuration,
                           uint64_t configuration_index);
 void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t series_id_next);
-/* Series made up to 'index'; may run beside the apply lane. */
-void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index);
+/* Series made up to 'index' with ids above id_filed; may run beside the apply lane. */
+void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index,
+                         uint64_t id_filed);
 /* The catalog's cluster version selects the format. 'sections' is empty at version 1. */
 void manifest_end(struct buf *out, const struct catalog *c, struct bytes sections);
 

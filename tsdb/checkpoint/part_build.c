@@ -2,7 +2,6 @@
 #include "tsdb/checkpoint/part_build.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -19,8 +18,6 @@ struct item {
 };
 
 struct part_build {
-    struct io *io;
-    char dir[IO_PATH_MAX];
     struct part_content content;
     struct part_info info;
     struct part_writer *writer;
@@ -289,11 +286,8 @@ enum err_code part_build_open(struct io *io, const char *dir, const struct part_
 {
     *out = NULL;
     struct part_build *x = mem_zalloc(sizeof *x);
-    x->io = io;
     x->info = *info;
     x->content = *content;
-    CHECK(strlen(dir) < sizeof x->dir);
-    memcpy(x->dir, dir, strlen(dir) + 1);
     enum err_code code = part_writer_open(io, dir, info, &x->writer, e);
     if (code != ERR_OK) {
         part_build_close(x);
@@ -343,17 +337,7 @@ uint64_t part_build_rows(const struct part_build *b)
 enum err_code part_build_finish(struct part_build *b, struct part **out, struct err *e)
 {
     CHECK(b->at == b->count);
-    *out = NULL;
-    struct part_info info;
-    enum err_code code = part_writer_finish(b->writer, &info, e);
-    if (code == ERR_OK && info.row_count > 0) {
-        code = part_open(b->io, b->dir, &info, out, e);
-    }
-    if (code == ERR_OK && *out != NULL) {
-        struct extents extents = part_writer_take_extents(b->writer);
-        part_set_extents(*out, &extents);
-    }
-    return code;
+    return part_writer_finish_and_open(b->writer, out, e);
 }
 
 void part_build_close(struct part_build *b)

@@ -163,6 +163,17 @@ static enum err_code rescue_part(struct rescue *r, const struct part_info *info,
     return code == ERR_OK && exists ? io_unlink(r->io, path, e) : code;
 }
 
+static void count_rows(struct tsdb_rescued *out, const struct part_info *info, bool kept)
+{
+    if (info->vgroup == PART_GROUP_SERIES) {
+        out->series_dropped += kept ? 0 : info->row_count;
+    } else if (kept) {
+        out->rows_kept += info->row_count;
+    } else {
+        out->rows_dropped += info->row_count;
+    }
+}
+
 static enum err_code rescue_parts(struct rescue *r, struct err *e)
 {
     struct manifest *m = &r->manifest;
@@ -191,11 +202,10 @@ static enum err_code rescue_parts(struct rescue *r, struct err *e)
         if (kept) {
             m->parts[count] = info;
             m->extents[count++] = x;
-            r->out->rows_kept += info.row_count;
         } else {
             extents_deinit(&x);
-            r->out->rows_dropped += info.row_count;
         }
+        count_rows(r->out, &info, kept);
     }
     r->out->parts_kept = (unsigned)count;
     r->out->parts_dropped = (unsigned)(m->part_count - count);
@@ -220,7 +230,7 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
     manifest_put_catalog(&b, m->catalog, m->settings);
     manifest_put_members(&b, &nobody, (struct bytes){0}, 0);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);
-    manifest_put_series(&b, m->catalog, m->index);
+    buf_put_bytes(&b, buf_bytes(&m->series));
     manifest_end(&b, m->catalog, buf_bytes(&m->sections));
     tsdb_manifest_name(m->index, name);
     enum err_code code = io_sync_dir(r->io, r->to, e); /* the parts' names, before it */

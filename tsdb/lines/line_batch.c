@@ -316,6 +316,9 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
     b->counts = options->before;
     line_tables_begin(&b->tables, catalog, options->database, options->create,
                       text.size - options->before.size);
+    if (options->series_limits.count_max > 0) {
+        line_limits_set_series(&b->tables.limits, &options->series_limits, text.size);
+    }
     enum err_code code = check_database(b, e);
     if (code == ERR_OK) {
         read_lines(b, text);

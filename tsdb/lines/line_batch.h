@@ -29,6 +29,7 @@
 #include "base/limits.h"
 #include "proto/command.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/series/series_limits.h"
 
 /* What a batch holds when it leaves the lines that follow to the next one. */
 enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
@@ -50,6 +51,7 @@ struct line_options {
     int64_t now_ns;  /* since 1970 UTC; for lines without a time, truncated to the unit */
     bool create;     /* what lines name and the catalog lacks is made */
     size_t size_max; /* of a write request, about; 0: as large as one log entry */
+    struct series_limits series_limits; /* zeros: the defaults */
     /* Of the batches that read the text in front of this one: it goes on, and counts on, there. */
     struct line_counts before;
     /* 0, or where the batch ended when it was read before: it ends no later, but for lines of a

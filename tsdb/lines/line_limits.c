@@ -2,6 +2,7 @@
 #include "tsdb/lines/line_limits.h"
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 
 enum {
@@ -17,46 +18,56 @@ static size_t rest(size_t limit, size_t used)
 void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size)
 {
     size_t columns = 0;
-    size_t series = 0;
-    size_t size = 0;
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *t = catalog_table(c, i);
         columns += t->column_count + t->tag_count;
-        series += series_set_count(t->series);
-        size += series_set_size(t->series);
     }
     r->left = (struct line_limits_share){
         .tables = rest(LIMIT_TABLES_MAX, catalog_table_count(c)),
         .columns = rest(LIMIT_CATALOG_COLUMNS_MAX, columns),
-        .series = rest(LIMIT_SERIES_MAX, series),
-        .series_size = rest(LIMIT_SERIES_SIZE_MAX, size),
     };
-    r->taken = (struct line_limits_share){0};
-    r->series_counted =
-        r->left.series < text_size / LINE_SIZE_MIN || r->left.series_size / STORED_MAX < text_size;
+    r->catalog = c;
+    r->series = series_usage_of(c);
+    line_limits_begin(r);
+    struct series_limits limits = series_limits_of(c, NULL);
+    line_limits_set_series(r, &limits, text_size);
+}
+
+void line_limits_set_series(struct line_limits *r, const struct series_limits *limits,
+                            size_t text_size)
+{
+    r->series_limits = *limits;
+    r->series_counted = limits->budget_reached > 0 || limits->table_count_max > 0 ||
+                        rest(limits->count_max, r->series.count) < text_size / LINE_SIZE_MIN ||
+                        rest(limits->size_max, r->series.size) / STORED_MAX < text_size;
+    extents_deinit(&r->table_series);
 }
 
 void line_limits_deinit(struct line_limits *r)
 {
     buf_deinit(&r->key);
+    extents_deinit(&r->table_series);
 }
 
 void line_limits_begin(struct line_limits *r)
 {
     r->taken = (struct line_limits_share){0};
+    r->series_taken = (struct series_usage){0};
+    r->table_taken = 0;
 }
 
 void line_limits_keep(struct line_limits *r)
 {
     CHECK(r->taken.tables <= r->left.tables);
     CHECK(r->taken.columns <= r->left.columns);
-    CHECK(r->taken.series <= r->left.series);
-    CHECK(r->taken.series_size <= r->left.series_size);
     r->left.tables -= r->taken.tables;
     r->left.columns -= r->taken.columns;
-    r->left.series -= r->taken.series;
-    r->left.series_size -= r->taken.series_size;
-    r->taken = (struct line_limits_share){0};
+    r->series.count += r->series_taken.count;
+    r->series.size += r->series_taken.size;
+    if (r->table_taken != 0) {
+        extents_add(&r->table_series, &(struct extent){.table_id = r->table_taken, .row_count = 1});
+    }
+    line_limits_begin(r);
 }
 
 enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
@@ -120,10 +131,20 @@ enum err_code line_limits_take_series(struct line_limits *r, const struct row_dr
     for (size_t i = 0; i < d->tag_count; i++) {
         size += tags[i].data == NULL ? 0 : 2 * (tags[i].size + TAG_SIZE);
     }
-    if (r->taken.series == r->left.series || size > r->left.series_size) {
-        return err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");
+    struct series_usage more = {r->series_taken.count + 1, r->series_taken.size + size};
+    if (series_limits_check(&r->series_limits, r->catalog, r->series, more, e) != ERR_OK) {
+        return catalog_cluster_version(r->catalog) >= CLUSTER_VERSION_2
+                   ? ERR_FULL
+                   : err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");
     }
-    r->taken.series++;
-    r->taken.series_size += size;
+    if (d->table != NULL && r->series_limits.table_count_max > 0) {
+        const struct extent *added = extents_find(&r->table_series, d->table->id);
+        uint64_t count = 1 + (added == NULL ? 0 : added->row_count);
+        if (series_limits_check_table(&r->series_limits, d->table, count, e) != ERR_OK) {
+            return ERR_FULL;
+        }
+        r->table_taken = d->table->id;
+    }
+    r->series_taken = more;
     return ERR_OK;
 }

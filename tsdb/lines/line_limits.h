@@ -13,23 +13,32 @@
 #include "base/err.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/lines/row_draft.h"
+#include "tsdb/series/series_limits.h"
+#include "tsdb/store/extent.h"
 
 struct line_limits_share {
     size_t tables;
     size_t columns; /* and tags */
-    size_t series;
-    size_t series_size; /* of their tags, about */
 };
 
 struct line_limits {
     struct line_limits_share left;
     struct line_limits_share taken; /* by the line that is being read */
-    bool series_counted;            /* else there is room for any that the text can name */
+    const struct catalog *catalog;
+    struct series_limits series_limits;
+    struct series_usage series;       /* of the catalog and the stored lines */
+    struct series_usage series_taken; /* by the line */
+    struct extents table_series;      /* counts the new series of each table as its rows */
+    uint64_t table_taken;             /* the id of the table that the line adds one to, or 0 */
+    bool series_counted;              /* else there is room for any that the text can name */
     struct buf key;
 };
 
 /* For lines of so many bytes. A room of zeros may be given; it keeps its memory. */
 void line_limits_init(struct line_limits *r, const struct catalog *c, size_t text_size);
+/* Replaces the default limits on series, right after line_limits_init(). */
+void line_limits_set_series(struct line_limits *r, const struct series_limits *limits,
+                            size_t text_size);
 void line_limits_deinit(struct line_limits *r);
 
 void line_limits_begin(struct line_limits *r); /* a line; what the one before took is free again */

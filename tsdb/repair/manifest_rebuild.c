@@ -10,6 +10,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/repair/copy_merge.h"
 #include "tsdb/repair/part_copy.h"
+#include "tsdb/repair/part_rebuild.h"
 #include "tsdb/tsdb_install.h"
 
 /* Fields of the header (manifest.h). */
@@ -113,4 +114,69 @@ bool manifest_rebuild(uint64_t index, struct buf *copies, size_t count, struct b
         }
     }
     return false;
+}
+
+/* --- series files --- */
+
+static bool is_corrupt(struct io *io, const char *dir, const struct part_info *info)
+{
+    struct part *p = NULL;
+    enum err_code code = part_open(io, dir, info, &p, NULL);
+    code = code == ERR_OK ? part_verify(p, NULL) : code;
+    part_close(p);
+    return code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND;
+}
+
+uint64_t manifest_rebuild_find_series(struct io *io, const char *dir, uint64_t *term,
+                                      struct tsdb_file *file)
+{
+    struct manifest m;
+    uint64_t index = 0;
+    if (manifest_read(io, dir, newest_index(io, dir), true, &m, NULL) != ERR_OK) {
+        return 0;
+    }
+    for (size_t i = 0; i < m.part_count && index == 0; i++) {
+        if (m.parts[i].vgroup == PART_GROUP_SERIES && is_corrupt(io, dir, &m.parts[i])) {
+            index = m.index;
+            *term = m.term;
+            part_name(m.parts[i].hash, file->name);
+            file->size = m.parts[i].size;
+        }
+    }
+    manifest_deinit(&m);
+    return index;
+}
+
+static void serve_range(struct replica_ranges *ranges, const struct buf *copies)
+{
+    struct replica_request wanted = replica_ranges_wanted(ranges);
+    const struct buf *copy = &copies[wanted.replica];
+    struct bytes data = {0};
+    if (wanted.offset < copy->size) {
+        size_t left = copy->size - (size_t)wanted.offset;
+        data = bytes_of(copy->data + wanted.offset, wanted.size < left ? wanted.size : left);
+    }
+    replica_ranges_give(ranges, data);
+}
+
+enum err_code manifest_rebuild_series(struct io *io, const char *dir, const struct tsdb_file *file,
+                                      const struct buf *copies, size_t count, struct err *e)
+{
+    CHECK(count < REPLICAS_MAX);
+    const struct part_rebuild_options options = {
+        .io = io, .dir = dir, .file = *file, .replicas = (UINT32_C(1) << count) - 1};
+    struct part_rebuild *b = NULL;
+    enum rebuild_progress progress = REBUILD_GOES_ON;
+    enum err_code code = part_rebuild_open(&options, &b, e);
+    while (code == ERR_OK && progress != REBUILD_DONE) {
+        code = part_rebuild_step(b, &progress, e);
+        if (code == ERR_OK && progress == REBUILD_NEEDS_RANGE) {
+            serve_range(part_rebuild_ranges(b), copies);
+        } else if (code == ERR_OK && progress == REBUILD_STUCK) {
+            code = err_set(e, ERR_CORRUPT, "the %zu reachable copies are not enough to repair %s",
+                           count + 1, file->name);
+        }
+    }
+    part_rebuild_close(b);
+    return code;
 }

@@ -16,7 +16,7 @@ size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
 {
     size_t count = 0;
     const struct part_set *parts = db->versions.current->parts;
-    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
         for (size_t j = 0; j < parts->counts[i] && count < TSDB_DAMAGE_MAX; j++) {
             if (part_is_damaged(parts->items[i][j])) {
                 add_damage(&out[count++], parts->items[i][j]);
@@ -33,7 +33,7 @@ static struct part *find_part(const struct part_set *parts, const char *name)
     if (!part_hash(name, &hash)) {
         return NULL;
     }
-    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
         for (size_t j = 0; j < parts->counts[i]; j++) {
             struct hash128 x = part_info(parts->items[i][j])->hash;
             if (hash128_equal(x, hash)) {

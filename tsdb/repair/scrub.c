@@ -34,7 +34,7 @@ void tsdb_scrub_close(struct tsdb_scrub *s)
 /* The first part at or behind the place; NULL: none. Damaged ones are known. */
 static struct part *find(const struct tsdb_scrub *s, const struct part_set *parts)
 {
-    for (unsigned i = s->vgroup; i < VGROUP_COUNT; i++) {
+    for (unsigned i = s->vgroup; i < PART_GROUP_COUNT; i++) {
         for (size_t j = parts->counts[i]; j-- > 0;) { /* the oldest first */
             struct part *p = parts->items[i][j];
             bool read = i == s->vgroup && part_info(p)->index_from < s->index_from;

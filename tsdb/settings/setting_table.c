@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The definitions of all cluster settings: name, type, range, default and description. */
 #include "base/check.h"
+#include "base/limits.h"
 #include "tsdb/settings/settings.h"
 
 enum { KIB = 1024, FRACTION_ONE = 1000 };
@@ -202,6 +203,37 @@ static const struct setting table[] = {
      .description =
          "How fast each node reads its logs and parts in the background to find corruption, which "
          "it then repairs from the other nodes. 0 turns scrubbing off."},
+    {.name = "ts.series.max_count",
+     .type = SETTING_INT,
+     .min = 1,
+     .max = LIMIT_SERIES_SETTING_MAX,
+     .initial = "20000000",
+     .unit = "series",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "The maximum number of series in all tables together. Writes that would add "
+                    "more are refused. At cluster version 1 the limit is 1,048,576."},
+    {.name = "ts.series.max_per_table",
+     .type = SETTING_INT,
+     .min = 0,
+     .max = LIMIT_SERIES_SETTING_MAX,
+     .initial = "0",
+     .unit = "series",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "The maximum number of series in each table, so that one table cannot use up "
+                    "ts.series.max_count. 0 means no limit."},
+    {.name = "ts.series.per_file",
+     .type = SETTING_INT,
+     .min = 2,
+     .max = 1 * MIB,
+     .initial = "65536",
+     .unit = "series",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "The maximum number of series in one series file. A checkpoint rewrites each "
+                    "file in which a series was removed or got other tags, so smaller files make "
+                    "that cheaper."},
     {.name = "ts.snapshot.rate",
      .type = SETTING_BYTES,
      .min = 0,

@@ -35,6 +35,7 @@
 #include "base/err.h"
 #include "base/hash.h"
 #include "io/io.h"
+#include "tsdb/catalog/series.h"
 #include "tsdb/codec/block.h"
 #include "tsdb/codec/rows.h"
 #include "tsdb/store/extent.h"
@@ -48,6 +49,9 @@ enum {
     PART_NAME_SIZE = 64,
     PART_INDEX_ITEM_SIZE = 40
 };
+
+/* A part belongs to a VGroup, or is a series file (series_file.h). */
+enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_COUNT };
 
 #define PART_MAGIC UINT32_C(0x54504d54) /* "TMPT" */
 

@@ -73,7 +73,7 @@ void part_writer_name(const struct part_info *info, char dst[PART_NAME_SIZE])
 enum err_code part_writer_open(struct io *io, const char *dir, const struct part_info *info,
                                struct part_writer **out, struct err *e)
 {
-    CHECK(info->vgroup < VGROUP_COUNT);
+    CHECK(info->vgroup < PART_GROUP_COUNT);
     CHECK(info->index_from <= info->index_until);
     *out = NULL;
     struct part_writer *w = mem_zalloc(sizeof *w);
@@ -213,6 +213,20 @@ enum err_code part_writer_finish(struct part_writer *w, struct part_info *info, 
     }
     *info = w->info;
     return ERR_OK;
+}
+
+enum err_code part_writer_finish_and_open(struct part_writer *w, struct part **out, struct err *e)
+{
+    *out = NULL;
+    struct part_info info;
+    enum err_code code = part_writer_finish(w, &info, e);
+    if (code == ERR_OK && info.row_count > 0) {
+        code = part_open(w->io, w->dir, &info, out, e);
+    }
+    if (code == ERR_OK && *out != NULL) {
+        part_set_extents(*out, &w->extents);
+    }
+    return code;
 }
 
 void part_writer_close(struct part_writer *w)

@@ -38,6 +38,9 @@ MUST_CHECK enum err_code part_writer_sync(struct part_writer *w, struct err *e);
  * without rows leaves no file, and info->row_count is 0. */
 MUST_CHECK enum err_code part_writer_finish(struct part_writer *w, struct part_info *info,
                                             struct err *e);
+/* The same, and opens the part with its extents. NULL: it has no rows. */
+MUST_CHECK enum err_code part_writer_finish_and_open(struct part_writer *w, struct part **out,
+                                                     struct err *e);
 void part_writer_close(struct part_writer *w); /* removes what is unfinished; NULL is fine */
 
 #endif

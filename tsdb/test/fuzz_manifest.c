@@ -21,7 +21,7 @@ static void check_again(const struct manifest *m)
     manifest_put_catalog(&b, m->catalog, m->settings);
     manifest_put_members(&b, &m->nodes, buf_bytes(&m->configuration), m->configuration_index);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);
-    manifest_put_series(&b, m->catalog, m->index);
+    buf_put_bytes(&b, buf_bytes(&m->series));
     manifest_end(&b, m->catalog, buf_bytes(&m->sections));
     enum err_code code = manifest_decode(buf_bytes(&b), &again, NULL);
     CHECK(code == ERR_OK);

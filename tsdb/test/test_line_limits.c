@@ -36,7 +36,7 @@ TEST(line_limits, what_the_catalog_has_is_taken_already)
     begin(&f, 100);
     EXPECT_UINT(f.room.left.tables, LIMIT_TABLES_MAX - 1);
     EXPECT_UINT(f.room.left.columns, LIMIT_CATALOG_COLUMNS_MAX - 7 - 3);
-    EXPECT_UINT(f.room.left.series, LIMIT_SERIES_MAX);
+    EXPECT_UINT(f.room.series_limits.count_max, LIMIT_SERIES_MAX);
     end(&f);
 }
 
@@ -70,7 +70,7 @@ TEST(line_limits, a_series_that_is_there_takes_no_room)
     EXPECT(f.room.series_counted);
     tags_put(&key, f.table->tags[0].id, bytes_str("a"));
     (void)series_set_add(f.table->series, 1, 1, buf_bytes(&key), buf_bytes(&key));
-    f.room.left.series = 1;
+    f.room.series_limits.count_max = 1;
     tags[0] = bytes_str("b");
     EXPECT_OK(line_limits_take_series(&f.room, &f.draft, tags, &f.err));
     line_limits_keep(&f.room);
@@ -95,7 +95,7 @@ TEST(line_limits, series_are_looked_up_only_when_the_text_could_name_too_many)
     struct bytes tags[LIMIT_TAGS_MAX] = {{0}};
     begin(&f, 100);
     EXPECT(!f.room.series_counted);
-    f.room.left.series = 0;
+    f.room.series_limits.count_max = 0;
     EXPECT_OK(line_limits_take_series(&f.room, &f.draft, tags, &f.err));
     end(&f);
 }

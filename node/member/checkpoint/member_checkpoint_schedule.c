@@ -23,6 +23,7 @@ void member_checkpoint_body(const struct member *m, struct buf *out)
     for (size_t i = 0; i < count; i++) {
         wire_put_str(out, PB_CHECKPOINT_LOST_PARTS, lost[i].file.name);
     }
+    member_series_put_empty(m, out);
 }
 
 void member_checkpoint_propose(struct member *m)
@@ -52,9 +53,10 @@ static bool is_due(struct member *m)
     }
     bool merged = member_compaction_is_complete(m) && member_compaction_that_joins(m) != 0;
     bool changed = m->schedule.index_changed > member_control(m)->checkpoint_index || merged ||
-                   member_checkpoint_left_files(m);
+                   member_checkpoint_left_files(m) || member_series_can_remove(m);
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
+    grown = grown || (m->series.near_limit && member_series_can_remove(m));
     changed = changed || (full && member_truncate_is_possible(m));
     if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
         return true;

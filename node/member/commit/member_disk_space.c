@@ -22,6 +22,7 @@
 #include <stdio.h>
 
 #include "node/member/member_internal.h"
+#include "tsdb/tsdb_series.h"
 
 enum { ASK_MS = 1000, RETRY_MS = 1000, TRANSFER_MS = 10000, SEGMENT_SHARE = 8 };
 
@@ -194,7 +195,8 @@ static uint64_t wanted(const struct member *m, uint64_t size)
     const struct storage_room *found = &m->disk_space.measured;
     uint64_t memory = m->db == NULL ? 0 : tsdb_memory_size(m->db);
     uint64_t log = m->disk_space.appended + log_size(m, size) + found->unit;
-    uint64_t manifests = m->db == NULL ? 0 : MANIFESTS * tsdb_manifest_size(m->db);
+    uint64_t manifests =
+        m->db == NULL ? 0 : MANIFESTS * tsdb_manifest_size(m->db) + tsdb_series_files_size(m->db);
     uint64_t checkpoint =
         memory + m->disk_space.appended + size + manifests + LIMIT_ROOM_MARGIN_SIZE;
     uint64_t lacks = log > found->taken ? log - found->taken : 0;

@@ -25,6 +25,7 @@ struct manifest_repair {
     struct buf copies[COPY_MERGE_COPIES_MAX]; /* ours, then one for each peer that has some */
     size_t copy_count;                        /* complete; the next one is being fetched */
     struct durable_checkpoint checkpoint;
+    struct tsdb_file series; /* the corrupt series file; no name: the manifest is corrupt */
     enum err_code code;
     struct err err;
 };
@@ -59,7 +60,10 @@ static void work_merge(struct job *job)
     struct storage *s = r->member->storage;
     struct durable_checkpoint *c = &r->checkpoint;
     struct buf manifest = {0};
-    if (manifest_rebuild(c->index, r->copies, r->copy_count, &manifest, &c->term)) {
+    if (r->series.name[0] != '\0') {
+        r->code = manifest_rebuild_series(storage_io(s), storage_tsdb_dir(s), &r->series,
+                                          r->copies + 1, r->copy_count - 1, &r->err);
+    } else if (manifest_rebuild(c->index, r->copies, r->copy_count, &manifest, &c->term)) {
         char name[TSDB_NAME_SIZE];
         tsdb_manifest_name(c->index, name);
         r->code = io_replace_file(storage_io(s), storage_tsdb_dir(s), name, buf_bytes(&manifest),
@@ -108,6 +112,7 @@ static void fetch_more(struct manifest_repair *r)
                                      .index = r->checkpoint.index,
                                      .offset = r->copies[r->copy_count].size,
                                      .size = LIMIT_CHUNK_SIZE_MAX};
+    memcpy(r->fetch.part, r->series.name, sizeof r->fetch.part);
     member_fetch_start(r->member, &r->fetch);
 }
 
@@ -129,7 +134,8 @@ bool member_manifest_repair_response(struct member *m, uint64_t peer_id,
         return outcome != FETCH_NOT_OURS;
     }
     struct buf *copy = &r->copies[r->copy_count];
-    bool usable = !answer->gone && answer->index == r->checkpoint.index && answer->data.len > 0 &&
+    bool meant = r->series.name[0] != '\0' || answer->index == r->checkpoint.index;
+    bool usable = !answer->gone && meant && answer->data.len > 0 &&
                   answer->file_size <= LIMIT_MANIFEST_SIZE_MAX;
     if (usable) {
         buf_put(copy, answer->data.data, answer->data.len);
@@ -149,6 +155,11 @@ static void work_read(struct job *job)
     struct manifest_repair *r = (struct manifest_repair *)job;
     struct storage *s = r->member->storage;
     r->checkpoint.index = manifest_rebuild_find(storage_io(s), storage_tsdb_dir(s), &r->copies[0]);
+    r->series = (struct tsdb_file){0};
+    if (r->checkpoint.index == 0) {
+        r->checkpoint.index = manifest_rebuild_find_series(storage_io(s), storage_tsdb_dir(s),
+                                                           &r->checkpoint.term, &r->series);
+    }
 }
 
 static void done_read(struct job *job)

@@ -5,7 +5,8 @@
  * A node without a checkpoint first tries to install a peer's snapshot. If that
  * makes no progress, this module fetches each peer's copy of the corrupt
  * manifest and merges the copies (tsdb/repair/manifest_rebuild.h). The node then
- * restarts with its checkpoint.
+ * restarts with its checkpoint. A corrupt series file is repaired in the same way,
+ * one file for each restart.
  *
  *   WAITING ─► READING ─► FETCHING ─► MERGING ─► restart
  *      ▲──────────┴──────────────────────┘ nothing to repair, or no match */

@@ -21,6 +21,7 @@
 #include "node/member/member_internal.h"
 #include "node/member/repair/member_fetch.h"
 #include "tsdb/repair/part_rebuild.h"
+#include "tsdb/store/part.h"
 
 enum { WAIT_MIN_MS = 1000, WAIT_MAX_MS = 60000 };
 
@@ -177,6 +178,9 @@ static void take_list(struct member *m, const struct part_job *j)
             log_error(m->log, "node", "part-damaged",
                       "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name, d->vgroup,
                       d->row_count, d->file.size);
+            if (d->vgroup == PART_GROUP_SERIES) { /* a checkpoint writes it again from memory */
+                member_checkpoint_need(m, member_control(m)->checkpoint_index + 1);
+            }
         }
     }
     size_t known = 0;

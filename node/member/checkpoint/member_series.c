@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/checkpoint/member_series.h"
+
+#include "node/member/member_internal.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/series/series_sweep.h"
+#include "tsdb/tsdb_series.h"
+
+enum {
+    POLL_MS = 250,
+    STEP_SERIES = 65536,
+    PAUSE_MIN_MS = 1000,
+    PAUSE_FACTOR = 20, /* searches that find nothing take a twentieth of the time at most */
+};
+
+struct sweep_job {
+    struct job job;
+    struct member *member;
+    struct series_sweep *sweep;
+    struct tsdb_view *view;
+};
+
+static void end_step(struct sweep_job *j, bool go)
+{
+    struct member *m = j->member;
+    struct member_series *s = &m->series;
+    s->sweep = j->sweep;
+    s->step_running = false;
+    member_view_closed(m);
+    mem_free(j);
+    if (!go) {
+        return;
+    }
+    if (s->began_ms != 0 && !series_sweep_goes_on(s->sweep, m->db)) {
+        bool found = series_sweep_found(s->sweep, m->db) > 0;
+        s->search_ms =
+            m->now_ms + PAUSE_MIN_MS + (found ? 0 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
+        s->began_ms = 0;
+    }
+    member_series_tick(m);
+}
+
+static void work_step(struct job *job)
+{
+    struct sweep_job *j = (struct sweep_job *)job;
+    series_sweep_step(j->sweep, j->member->db, j->view, STEP_SERIES);
+    tsdb_view_unpin(j->view);
+}
+
+static void done_step(struct job *job)
+{
+    struct sweep_job *j = (struct sweep_job *)job;
+    end_step(j, member_job_ended(j->member, job));
+}
+
+static void work_pin(struct job *job)
+{
+    struct sweep_job *j = (struct sweep_job *)job;
+    j->view = tsdb_view_pin(j->member->db);
+}
+
+static void done_pin(struct job *job)
+{
+    struct sweep_job *j = (struct sweep_job *)job;
+    if (member_job_ended(j->member, job)) {
+        member_submit(j->member, job, LANE_POOL, work_step, done_step);
+        return;
+    }
+    if (j->view != NULL) {
+        tsdb_view_unpin(j->view);
+    }
+    end_step(j, false);
+}
+
+static void begin_step(struct member *m)
+{
+    struct sweep_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->sweep = m->series.sweep;
+    m->series.sweep = NULL;
+    m->series.step_running = true;
+    member_view_opened(m);
+    member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+}
+
+/* A voter that is away keeps the budget that it reported last. */
+static uint64_t smallest_budget(struct member *m)
+{
+    uint64_t smallest = m->options.series_budget;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *server = &m->configuration.servers[i];
+        const struct peer *p = server->role == SERVER_VOTER ? member_peer(m, server->id) : NULL;
+        if (p != NULL && p->series_budget > 0 && (smallest == 0 || p->series_budget < smallest)) {
+            smallest = p->series_budget;
+        }
+    }
+    return smallest;
+}
+
+void member_series_tick(struct member *m)
+{
+    struct member_series *s = &m->series;
+    if (!member_may_view(m)) {
+        return;
+    }
+    if (m->now_ms >= s->poll_ms) {
+        s->poll_ms = m->now_ms + POLL_MS;
+        tsdb_series_set_budget(m->db, smallest_budget(m));
+        s->near_limit = member_series_can_remove(m) && tsdb_series_are_near_limit(m->db);
+    }
+    if (s->step_running || !member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
+        return;
+    }
+    s->sweep = s->sweep != NULL ? s->sweep : series_sweep_open();
+    if (series_sweep_goes_on(s->sweep, m->db)) {
+        begin_step(m);
+    } else if (m->now_ms >= s->search_ms && series_sweep_may_find(s->sweep, m->db)) {
+        s->began_ms = m->now_ms;
+        begin_step(m);
+    }
+}
+
+bool member_series_can_remove(const struct member *m)
+{
+    const struct series_sweep *sweep = m->series.sweep;
+    return sweep != NULL && m->db != NULL && series_sweep_found(sweep, m->db) > 0 &&
+           (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0);
+}
+
+void member_series_put_empty(const struct member *m, struct buf *checkpoint)
+{
+    if (member_series_can_remove(m)) {
+        struct buf list = {0};
+        series_sweep_put_list(m->series.sweep, &list);
+        wire_put_bytes(checkpoint, PB_CHECKPOINT_EMPTY_SERIES, buf_bytes(&list));
+        buf_deinit(&list);
+    }
+}
+
+void member_series_forget(struct member *m)
+{
+    CHECK(!m->series.step_running);
+    series_sweep_close(m->series.sweep);
+    m->series = (struct member_series){0};
+}

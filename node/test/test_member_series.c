@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/checkpoint/member_series.h"
+
+#include "node/member/member_internal.h"
+#include "node/test/solo.h"
+#include "proto/cluster_version.h"
+#include "proto/wire.h"
+#include "testkit/test.h"
+#include "tsdb/tsdb_series.h"
+
+static void open_with_series(struct solo *s, size_t count)
+{
+    solo_open(s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_2});
+    EXPECT_OK(solo_make_table(s));
+    EXPECT_OK(solo_write_series(s, 1, count));
+}
+
+static void delete_all(struct solo *s)
+{
+    struct buf body = {0};
+    wire_put_str(&body, 2, "t");
+    wire_put_str(&body, 3, "kv");
+    wire_put_uint(&body, 6, 1);
+    wire_put_fixed64(&body, 7, 1000);
+    EXPECT_OK(solo_propose(s, COMMAND_DELETE, buf_bytes(&body)));
+    buf_deinit(&body);
+}
+
+TEST(member_series, an_idle_node_removes_empty_series_and_is_silent_then)
+{
+    struct solo s;
+    open_with_series(&s, 20);
+    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
+    delete_all(&s);
+    solo_run(&s, 25000);
+    EXPECT_UINT(tsdb_series_removed(member_tsdb(s.member)), 20);
+    uint64_t index = member_status(s.member).applied_index;
+    solo_run(&s, 60000);
+    EXPECT_UINT(member_status(s.member).applied_index, index);
+    solo_close(&s);
+}
+
+TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
+{
+    struct solo s;
+    open_with_series(&s, 20);
+    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
+    EXPECT_OK(solo_set(&s, "ts.series.max_count", "20"));
+    EXPECT_ERR(solo_write_key(&s, bytes_str("new"), 1), ERR_FULL);
+    delete_all(&s);
+    solo_run(&s, 3000);
+    EXPECT_OK(solo_write_key(&s, bytes_str("new"), 1));
+    solo_close(&s);
+}
+
+TEST(member_series, the_memory_budget_refuses_new_series)
+{
+    struct solo s;
+    open_with_series(&s, 20);
+    s.member->options.series_budget = tsdb_series_memory(member_tsdb(s.member));
+    solo_run(&s, 1000);
+    EXPECT_ERR(solo_write_key(&s, bytes_str("new"), 1), ERR_FULL);
+    EXPECT(strstr(s.text, "add memory") != NULL);
+    EXPECT_OK(solo_write_key(&s, bytes_str("k1"), 2));
+    solo_close(&s);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A series file: the series of all tables whose ids lie in one range (cluster version 2).
+ *
+ * The file is a part (part.h) of the group PART_GROUP_SERIES, so snapshots, backups, scrubbing and
+ * repair treat it like any other. Its rows are series:
+ *
+ *   part:    index_from, index_until   the range of series ids
+ *   block:   series id                 the id of the table
+ *   row:     time                      the id of the series
+ *            column 1                  the index at which it was created
+ *            column 2 ...              its encoded tags, in pieces of LIMIT_STRING_SIZE_MAX
+ *
+ * The bytes depend only on the range and its series. A node has all series in memory, so it reads
+ * these files only when it opens a checkpoint. One thread at a time. */
+#ifndef TIDEMARK_TSDB_SERIES_SERIES_FILE_H
+#define TIDEMARK_TSDB_SERIES_SERIES_FILE_H
+
+#include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/store/part.h"
+
+struct series_file_content {
+    const struct compaction_rules *tables; /* by id */
+    uint64_t index;                        /* of the state, which is pinned */
+    uint64_t id_first;
+    uint64_t id_last;
+};
+
+/* The range must have a series. The part is the caller's. The directory is not yet synced. */
+MUST_CHECK enum err_code series_file_write(struct io *io, const char *dir,
+                                           const struct series_file_content *content,
+                                           struct part **out, struct err *e);
+/* Adds the file's series to their tables, which have only lower ids. ERR_CORRUPT, ERR_IO. */
+MUST_CHECK enum err_code series_file_load(struct part *file, const struct compaction_rules *tables,
+                                          uint64_t index, struct err *e);
+
+/* A series as a checkpoint stores it. */
+struct stored_series {
+    uint64_t id;
+    uint64_t index_created;
+    struct bytes tags;
+};
+
+/* Adds it to the table. False: it is malformed, is there already, or is not the newest. 'key' is
+ * scratch memory. */
+bool series_file_add(const struct table *t, const struct stored_series *s, struct buf *key);
+
+#endif

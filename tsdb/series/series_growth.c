@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/series/series_growth.h"
+
+#include "proto/transaction.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/core/arena.h"
+#include "tsdb/core/index_map.h"
+#include "tsdb/store/write_batch.h"
+
+/* A new series, or with no key the count of a table's new series. */
+struct item {
+    uint64_t table_id;
+    struct bytes key;
+    uint64_t count;
+};
+
+struct growth {
+    const struct series_limits *limits;
+    const struct catalog *catalog;
+    struct write_batch batch;
+    struct arena arena;
+    struct index_map series;
+    struct index_map tables;
+};
+
+static bool is_same(const void *item, const void *key)
+{
+    const struct item *a = item;
+    const struct item *b = key;
+    return a->table_id == b->table_id && bytes_equal(a->key, b->key);
+}
+
+/* Returns how often the item has been counted. */
+static uint64_t count(struct growth *g, struct index_map *map, uint64_t hash, struct item wanted)
+{
+    struct item *item = index_map_find(map, hash, is_same, &wanted);
+    if (item == NULL) {
+        item = arena_take(&g->arena, sizeof *item);
+        *item = (struct item){wanted.table_id, arena_copy(&g->arena, wanted.key), 0};
+        index_map_put(map, hash, item);
+    }
+    return ++item->count;
+}
+
+static enum err_code check_write(struct growth *g, struct bytes request, struct err *e)
+{
+    struct write_batch *w = &g->batch;
+    if (write_batch_read(w, g->catalog, request, NULL) != ERR_OK) {
+        return ERR_OK;
+    }
+    const struct table *t = w->table;
+    uint64_t added = 0; /* to the table, by all writes so far */
+    for (size_t i = 0; i < w->series_count; i++) {
+        const struct write_series *s = &w->series[i];
+        if (s->used && series_set_find(t->series, s->hash, s->key) == NULL &&
+            count(g, &g->series, s->hash, (struct item){t->id, s->key, 0}) == 1) {
+            added = count(g, &g->tables, t->id, (struct item){.table_id = t->id});
+        }
+    }
+    if (added > 0 && g->limits->budget_reached > 0) {
+        return series_limits_check(g->limits, g->catalog, series_usage_of(g->catalog),
+                                   (struct series_usage){added, 0}, e);
+    }
+    return series_limits_check_table(g->limits, t, added, e);
+}
+
+enum err_code series_growth_check(const struct series_limits *limits, const struct catalog *catalog,
+                                  const struct command *command, struct err *e)
+{
+    struct growth g = {.limits = limits, .catalog = catalog};
+    enum err_code code = ERR_OK;
+    if (command->kind == COMMAND_WRITE) {
+        code = check_write(&g, command->body, e);
+    }
+    struct cursor c = cursor_of(command->body);
+    struct step step;
+    while (command->kind == COMMAND_TRANSACTION && code == ERR_OK && c.size > 0 &&
+           transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        code = step.kind == STEP_WRITE ? check_write(&g, step.body, e) : ERR_OK;
+    }
+    write_batch_deinit(&g.batch);
+    index_map_deinit(&g.series);
+    index_map_deinit(&g.tables);
+    arena_deinit(&g.arena);
+    return code;
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/series/series_limits.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "proto/cluster_version.h"
+#include "tsdb/catalog/series.h"
+
+enum {
+    SIZE_PER_SERIES = 1024,  /* of keys and tags, on average over ts.series.max_count */
+    MEMORY_PER_SERIES = 160, /* without its tags */
+    NAME_SIZE_SHOWN = 48,    /* so that the advice still fits into the text */
+    CULPRIT_SIZE = 4 * NAME_SIZE_SHOWN + 64,
+};
+
+struct series_limits series_limits_of(const struct catalog *c, const struct settings *settings)
+{
+    if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
+        return (struct series_limits){.count_max = LIMIT_SERIES_MAX,
+                                      .size_max = LIMIT_SERIES_SIZE_MAX};
+    }
+    struct settings *defaults = settings == NULL ? settings_new() : NULL;
+    settings = settings == NULL ? defaults : settings;
+    struct series_limits l = {
+        .count_max = (uint64_t)settings_value(settings, "ts.series.max_count"),
+        .table_count_max = (uint64_t)settings_value(settings, "ts.series.max_per_table"),
+    };
+    l.size_max = l.count_max * SIZE_PER_SERIES;
+    l.size_max = l.size_max > LIMIT_SERIES_SIZE_MAX ? l.size_max : LIMIT_SERIES_SIZE_MAX;
+    settings_unref(defaults);
+    return l;
+}
+
+struct series_usage series_usage_of(const struct catalog *c)
+{
+    struct series_usage usage = {0};
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        usage.count += series_set_count(catalog_table(c, i)->series);
+        usage.size += series_set_size(catalog_table(c, i)->series);
+    }
+    return usage;
+}
+
+/* The size counts the primary tags twice, and memory holds them once. */
+uint64_t series_usage_memory(struct series_usage usage)
+{
+    return usage.count * MEMORY_PER_SERIES + usage.size;
+}
+
+const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count)
+{
+    const struct tag *widest = NULL;
+    *value_count = 0;
+    for (size_t i = 0; i < t->tag_count; i++) {
+        uint64_t count = series_set_value_count(t->series, t->tags[i].id);
+        if (t->tags[i].primary && (widest == NULL || count > *value_count)) {
+            widest = &t->tags[i];
+            *value_count = count;
+        }
+    }
+    return widest;
+}
+
+static const struct table *largest_table(const struct catalog *c)
+{
+    const struct table *largest = NULL;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        if (largest == NULL || series_set_count(t->series) > series_set_count(largest->series)) {
+            largest = t;
+        }
+    }
+    return largest;
+}
+
+/* Checkpoints store this text, so it is the same on every node. */
+static enum err_code refuse(const struct table *t, const char *limit, const char *advice,
+                            struct err *e)
+{
+    char culprit[CULPRIT_SIZE] = "";
+    uint64_t values = 0;
+    const struct tag *tag = t == NULL ? NULL : series_widest_tag(t, &values);
+    if (tag != NULL) {
+        (void)snprintf(culprit, sizeof culprit,
+                       "; %.*s.%.*s has %zu, and its tag %.*s has %" PRIu64 " values",
+                       NAME_SIZE_SHOWN, t->database, NAME_SIZE_SHOWN, t->name,
+                       series_set_count(t->series), NAME_SIZE_SHOWN, tag->name, values);
+    }
+    return err_set(e, ERR_FULL, "cannot add series: %s%s: delete rows or %s", limit, culprit,
+                   advice);
+}
+
+/* These are the texts of release 0.1.0. */
+static enum err_code refuse_version_1(bool by_count, struct series_usage now, struct err *e)
+{
+    if (by_count) {
+        return err_set(e, ERR_FULL, "there are %" PRIu64 " series, at most %d are allowed",
+                       now.count, LIMIT_SERIES_MAX);
+    }
+    return err_set(e, ERR_FULL,
+                   "the tags of all series take %" PRIu64 " bytes, at most %d are allowed",
+                   now.size, LIMIT_SERIES_SIZE_MAX);
+}
+
+enum err_code series_limits_check(const struct series_limits *l, const struct catalog *c,
+                                  struct series_usage now, struct series_usage more, struct err *e)
+{
+    char limit[NAME_SIZE_SHOWN * 2];
+    if (more.count > 0 && l->budget_reached > 0) {
+        (void)snprintf(limit, sizeof limit,
+                       "they fill the %" PRIu64 " MiB that a voter has for them",
+                       l->budget_reached / LIMIT_MIB);
+        return refuse(largest_table(c), limit, "add memory", e);
+    }
+    bool by_count = more.count > 0 && now.count + more.count > l->count_max;
+    if (!by_count && (more.size == 0 || now.size + more.size <= l->size_max)) {
+        return ERR_OK;
+    }
+    if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
+        return refuse_version_1(by_count, now, e);
+    }
+    (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 "%s",
+                   by_count ? l->count_max : l->size_max, by_count ? "" : " bytes of tags");
+    return refuse(largest_table(c), limit, "raise ts.series.max_count", e);
+}
+
+enum err_code series_limits_check_table(const struct series_limits *l, const struct table *t,
+                                        uint64_t more, struct err *e)
+{
+    if (more == 0 || l->table_count_max == 0 ||
+        series_set_count(t->series) + more <= l->table_count_max) {
+        return ERR_OK;
+    }
+    char limit[NAME_SIZE_SHOWN * 2];
+    (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 " for each table",
+                   l->table_count_max);
+    return refuse(t, limit, "raise ts.series.max_per_table", e);
+}

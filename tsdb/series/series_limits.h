@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The limits on series, and the refusals that name where the series come from.
+ *
+ * Cluster version 1 has fixed limits. Version 2 has the settings ts.series.max_count and
+ * ts.series.max_per_table. Every node checks them when it applies a command. The memory budget
+ * differs between nodes, so only the leader checks it, before it proposes. Any thread. */
+#ifndef TIDEMARK_TSDB_SERIES_SERIES_LIMITS_H
+#define TIDEMARK_TSDB_SERIES_SERIES_LIMITS_H
+
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
+
+struct series_limits {
+    uint64_t count_max;       /* of all tables */
+    uint64_t table_count_max; /* of one table; 0: none */
+    uint64_t size_max;        /* bytes of the keys and tags of all tables */
+    uint64_t budget_reached;  /* the memory budget in bytes if the series have reached it, or 0 */
+};
+
+struct series_usage {
+    uint64_t count;
+    uint64_t size; /* as series_set_size() */
+};
+
+/* 'settings' NULL: the defaults. */
+struct series_limits series_limits_of(const struct catalog *c, const struct settings *settings);
+struct series_usage series_usage_of(const struct catalog *c);
+/* The memory that such series take with their indexes, about. */
+uint64_t series_usage_memory(struct series_usage usage);
+
+/* Whether 'more' may be added to 'now'. ERR_FULL. */
+MUST_CHECK enum err_code series_limits_check(const struct series_limits *l, const struct catalog *c,
+                                             struct series_usage now, struct series_usage more,
+                                             struct err *e);
+/* Whether the table may get so many more. ERR_FULL. */
+MUST_CHECK enum err_code series_limits_check_table(const struct series_limits *l,
+                                                   const struct table *t, uint64_t more,
+                                                   struct err *e);
+
+/* The primary tag with the most values, and their number. NULL: the table has none. */
+const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count);
+
+#endif

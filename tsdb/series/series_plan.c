@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/series/series_plan.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "tsdb/series/series_file.h"
+
+enum {
+    INLINE_SHARE = 64, /* the manifest holds fewer series than this share of a full file */
+    INLINE_SIZE_MAX = 256 * LIMIT_KIB,
+    FULL_FILES_MAX = 4096, /* more series make the files larger than the setting says */
+    MERGE_GROWTH = 2,
+};
+
+struct planned_file {
+    uint64_t id_first;
+    uint64_t id_last;
+    uint64_t count;
+    struct part *kept; /* borrowed from the version */
+    struct part *made; /* owned */
+};
+
+struct series_plan {
+    struct series_plan_state state;
+    struct compaction_rules tables;
+    uint64_t count_max; /* of one file */
+    struct planned_file *files;
+    size_t count;
+    size_t capacity;
+    size_t next; /* those before it exist */
+};
+
+/* Where two files have about the same size, or the newer one is larger, they become one. */
+static void add_file(struct series_plan *p, struct planned_file file)
+{
+    if (file.count == 0) {
+        return;
+    }
+    while (p->count > 0) {
+        const struct planned_file *older = &p->files[p->count - 1];
+        if (older->count + file.count > p->count_max || older->count > MERGE_GROWTH * file.count) {
+            break;
+        }
+        file = (struct planned_file){.id_first = older->id_first,
+                                     .id_last = file.id_last,
+                                     .count = older->count + file.count};
+        p->count--;
+    }
+    p->files = mem_grow(p->files, &p->capacity, p->count + 1, sizeof *p->files);
+    p->files[p->count++] = file;
+}
+
+static bool was_retagged(const struct series_plan *p, const struct series_set *set, size_t first,
+                         size_t end)
+{
+    bool any = series_set_retagged_index(set) > p->state.index_before;
+    for (size_t i = first; any && i < end; i++) {
+        if (series_retagged_index(series_set_at(set, i), p->state.index) > p->state.index_before) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_old_file(struct series_plan *p, struct part *part)
+{
+    const struct part_info *info = part_info(part);
+    const struct extents *extents = part_extents(part);
+    struct planned_file file = {.id_first = info->index_from, .id_last = info->index_until};
+    bool changed = part_is_damaged(part);
+    for (size_t i = 0; i < extents->count; i++) {
+        const struct table *t = compaction_rules_table(&p->tables, extents->items[i].table_id);
+        if (t != NULL) {
+            size_t first = series_set_position(t->series, file.id_first);
+            size_t end = series_set_position(t->series, file.id_last + 1);
+            file.count += end - first;
+            changed = changed || was_retagged(p, t->series, first, end);
+        }
+    }
+    file.kept = changed || file.count != info->row_count ? NULL : part;
+    add_file(p, file);
+}
+
+static uint64_t count_between(const struct series_plan *p, uint64_t id_first, uint64_t id_end)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < p->tables.table_count; i++) {
+        const struct series_set *set = p->tables.tables[i]->series;
+        count += series_set_position(set, id_end) - series_set_position(set, id_first);
+    }
+    return count;
+}
+
+static bool fit_in_manifest(const struct series_plan *p, uint64_t id_first)
+{
+    if (count_between(p, id_first, p->state.series_id_next) >= p->count_max / INLINE_SHARE) {
+        return false;
+    }
+    size_t size = 0;
+    for (size_t i = 0; i < p->tables.table_count; i++) {
+        const struct series_set *set = p->tables.tables[i]->series;
+        size_t end = series_set_position(set, p->state.series_id_next);
+        for (size_t j = series_set_position(set, id_first); j < end; j++) {
+            size += series_tags(series_set_at(set, j), p->state.index).size;
+        }
+    }
+    return size <= INLINE_SIZE_MAX;
+}
+
+/* The lowest id of a series from 'id' on, or the id of the next series. */
+static uint64_t next_id(const struct series_plan *p, uint64_t id)
+{
+    uint64_t next = p->state.series_id_next;
+    for (size_t i = 0; i < p->tables.table_count; i++) {
+        const struct series_set *set = p->tables.tables[i]->series;
+        size_t count = series_set_count_at(set, p->state.index);
+        size_t at = series_set_position(set, id);
+        next = at < count && series_set_at(set, at)->id < next ? series_set_at(set, at)->id : next;
+    }
+    return next;
+}
+
+static void add_new_files(struct series_plan *p)
+{
+    uint64_t id_next = p->state.series_id_next;
+    uint64_t first = next_id(p, series_plan_id_last(p) + 1);
+    if (fit_in_manifest(p, first)) {
+        return;
+    }
+    while (first < id_next) {
+        uint64_t end = id_next - first < p->count_max ? id_next : first + p->count_max;
+        add_file(p, (struct planned_file){.id_first = first,
+                                          .id_last = end - 1,
+                                          .count = count_between(p, first, end)});
+        first = next_id(p, end);
+    }
+}
+
+static void skip_kept(struct series_plan *p)
+{
+    while (p->next < p->count && p->files[p->next].kept != NULL) {
+        p->next++;
+    }
+}
+
+struct series_plan *series_plan_open(const struct series_plan_state *state)
+{
+    const struct version *v = state->version;
+    struct series_plan *p = mem_zalloc(sizeof *p);
+    p->state = *state;
+    if (catalog_cluster_version(v->catalog) < CLUSTER_VERSION_2) {
+        return p;
+    }
+    compaction_rules_init(&p->tables, v->catalog, 1);
+    uint64_t least = count_between(p, 0, state->series_id_next) / FULL_FILES_MAX;
+    p->count_max = (uint64_t)settings_value(v->settings, "ts.series.per_file");
+    p->count_max = p->count_max > least ? p->count_max : least;
+    for (size_t i = v->parts->counts[PART_GROUP_SERIES]; i-- > 0;) {
+        add_old_file(p, v->parts->items[PART_GROUP_SERIES][i]);
+    }
+    add_new_files(p);
+    skip_kept(p);
+    return p;
+}
+
+void series_plan_close(struct series_plan *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < p->count; i++) {
+        part_close(p->files[i].made);
+    }
+    compaction_rules_deinit(&p->tables);
+    mem_free(p->files);
+    mem_free(p);
+}
+
+bool series_plan_is_written(const struct series_plan *p)
+{
+    return p->next == p->count;
+}
+
+enum err_code series_plan_write(struct series_plan *p, struct io *io, const char *dir,
+                                uint64_t *size, struct err *e)
+{
+    CHECK(p->next < p->count);
+    struct planned_file *file = &p->files[p->next];
+    const struct series_file_content content = {&p->tables, p->state.index, file->id_first,
+                                                file->id_last};
+    enum err_code code = series_file_write(io, dir, &content, &file->made, e);
+    if (code == ERR_OK) {
+        *size = part_info(file->made)->size;
+        p->next++;
+        skip_kept(p);
+    }
+    return code;
+}
+
+size_t series_plan_count(const struct series_plan *p)
+{
+    return p->count;
+}
+
+struct part *series_plan_file(const struct series_plan *p, size_t i)
+{
+    CHECK(i < p->count);
+    return p->files[i].kept != NULL ? p->files[i].kept : p->files[i].made;
+}
+
+uint64_t series_plan_id_last(const struct series_plan *p)
+{
+    return p->count == 0 ? 0 : p->files[p->count - 1].id_last;
+}

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/series/series_sweep.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/db.h"
+#include "tsdb/series/series_removal.h"
+#include "tsdb/tsdb_series.h"
+#include "tsdb/view.h"
+
+enum {
+    EMPTY_SHARE = 16,
+    FOUND_MAX = 4 * 1024 * 1024, /* the search ends there, and a later one finds the rest */
+    LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
+};
+
+enum state { IDLE, SEARCHING, READY, CONFIRMING };
+
+static const unsigned allowed[] = {
+    [IDLE] = 1U << SEARCHING,
+    [SEARCHING] = 1U << READY | 1U << IDLE,
+    [READY] = 1U << CONFIRMING,
+    [CONFIRMING] = 1U << READY | 1U << IDLE,
+};
+
+/* Series ids by ascending table id and id. */
+struct found {
+    uint64_t *table_ids;
+    uint64_t *ids;
+    size_t count;
+    size_t table_capacity;
+    size_t capacity;
+};
+
+struct series_sweep {
+    enum state state;
+    uint64_t searched_index; /* the last search saw all deletes up to here; 0: search again */
+    uint64_t index;          /* of the first view of this search or confirmation */
+    uint64_t table_id;       /* SEARCHING: where to go on */
+    uint64_t series_id;
+    size_t table_first; /* SEARCHING: the first of 'found' that belongs to that table */
+    size_t checked;     /* CONFIRMING: of 'found'; the first 'confirmed' of them stay */
+    size_t confirmed;
+    struct found found;
+};
+
+/* Reads the series of one table. */
+struct probe {
+    const struct tsdb_view *view;
+    const struct table *table;
+    struct row_merge *merge;
+    struct rows rows;
+    bool failed;
+};
+
+static void set_state(struct series_sweep *s, enum state next)
+{
+    CHECK((allowed[s->state] & 1U << next) != 0);
+    s->state = next;
+}
+
+struct series_sweep *series_sweep_open(void)
+{
+    return mem_zalloc(sizeof(struct series_sweep));
+}
+
+static void free_found(struct found *f)
+{
+    mem_free(f->table_ids);
+    mem_free(f->ids);
+    *f = (struct found){0};
+}
+
+void series_sweep_close(struct series_sweep *s)
+{
+    if (s != NULL) {
+        free_found(&s->found);
+        mem_free(s);
+    }
+}
+
+static void leave_table(struct probe *p)
+{
+    row_merge_close(p->merge);
+    rows_deinit(&p->rows);
+    p->merge = NULL;
+}
+
+static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
+{
+    if (p->table != t) {
+        leave_table(p);
+        p->table = t;
+        p->merge = row_merge_new(&(struct row_range){t, NULL, 0, INT64_MIN, INT64_MAX});
+        rows_init(&p->rows, t, NULL, 0);
+    }
+    row_merge_begin(p->merge);
+    view_add_sources(p->view, s, p->merge);
+    rows_clear(&p->rows);
+    bool done = false;
+    enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, NULL);
+    p->failed = p->failed || code != ERR_OK;
+    return code == ERR_OK && done && p->rows.count == 0;
+}
+
+static void add_found(struct found *f, uint64_t table_id, uint64_t id)
+{
+    f->table_ids = mem_grow(f->table_ids, &f->table_capacity, f->count + 1, sizeof(uint64_t));
+    f->ids = mem_grow(f->ids, &f->capacity, f->count + 1, sizeof(uint64_t));
+    f->table_ids[f->count] = table_id;
+    f->ids[f->count++] = id;
+}
+
+static void end_pass(struct series_sweep *s)
+{
+    set_state(s, s->found.count > 0 ? READY : IDLE);
+    if (s->state == IDLE) {
+        free_found(&s->found);
+    }
+}
+
+/* Returns whether the table is done. */
+static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
+                         size_t *left)
+{
+    size_t end = view_series_count(p->view, t);
+    size_t at = series_set_position(t->series, s->series_id);
+    for (; *left > 0 && at < end && s->found.count < FOUND_MAX; at++, (*left)--) {
+        const struct series *series = series_set_at(t->series, at);
+        s->series_id = series->id + 1;
+        if (series->index_created > s->index) {
+            return true; /* a search that followed the new ones might never end */
+        }
+        if (is_empty(p, t, series)) {
+            add_found(&s->found, t->id, series->id);
+        }
+    }
+    return at >= end;
+}
+
+static void search(struct series_sweep *s, struct probe *p, const struct compaction_rules *tables,
+                   bool is_urgent, size_t left)
+{
+    for (size_t i = 0; i < tables->table_count; i++) {
+        const struct table *t = tables->tables[i];
+        if (t->id < s->table_id) {
+            continue;
+        }
+        if (t->id > s->table_id) {
+            s->table_id = t->id;
+            s->series_id = 0;
+            s->table_first = s->found.count;
+        }
+        bool done = search_table(s, p, t, &left);
+        if (s->found.count == FOUND_MAX) {
+            s->searched_index = 0;
+            break;
+        }
+        if (!done) {
+            return;
+        }
+        size_t total = series_set_count(t->series);
+        if (!is_urgent && total > SWEEP_TABLE_SMALL &&
+            s->found.count - s->table_first < total / EMPTY_SHARE) {
+            s->found.count = s->table_first;
+        }
+        s->table_id++;
+        s->series_id = 0;
+        s->table_first = s->found.count;
+    }
+    end_pass(s);
+}
+
+static void confirm(struct series_sweep *s, struct probe *p, const struct compaction_rules *tables,
+                    size_t left)
+{
+    struct found *f = &s->found;
+    for (; s->checked < f->count && left > 0; s->checked++, left--) {
+        const struct table *t = compaction_rules_table(tables, f->table_ids[s->checked]);
+        uint64_t id = f->ids[s->checked];
+        size_t at = t == NULL ? 0 : series_set_position(t->series, id);
+        if (t != NULL && at < view_series_count(p->view, t) &&
+            series_set_at(t->series, at)->id == id &&
+            is_empty(p, t, series_set_at(t->series, at))) {
+            f->table_ids[s->confirmed] = t->id;
+            f->ids[s->confirmed++] = id;
+        }
+    }
+    if (s->checked == f->count) {
+        f->count = s->confirmed;
+        end_pass(s);
+    }
+}
+
+static void begin_pass(struct series_sweep *s, uint64_t index)
+{
+    s->index = index;
+    if (s->state == IDLE) {
+        set_state(s, SEARCHING);
+        s->searched_index = index;
+        s->table_id = 0;
+        s->series_id = 0;
+    } else {
+        set_state(s, CONFIRMING);
+        s->checked = 0;
+        s->confirmed = 0;
+    }
+}
+
+void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsdb_view *v,
+                       size_t count)
+{
+    if (s->state == IDLE || s->state == READY) {
+        begin_pass(s, v->index);
+    }
+    struct probe p = {.view = v};
+    struct compaction_rules tables;
+    compaction_rules_init(&tables, v->version->catalog, 1);
+    if (s->state == SEARCHING) {
+        search(s, &p, &tables, tsdb_series_are_near_limit(db), count);
+    } else {
+        confirm(s, &p, &tables, count);
+    }
+    s->searched_index = p.failed ? 0 : s->searched_index;
+    leave_table(&p);
+    compaction_rules_deinit(&tables);
+}
+
+static bool is_current(const struct series_sweep *s, const struct tsdb *db)
+{
+    return s->state == READY && s->index >= atomic_load(&db->frozen_index);
+}
+
+bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db)
+{
+    return s->state == IDLE && tsdb_cluster_version(db) >= CLUSTER_VERSION_2 &&
+           atomic_load(&db->emptied_index) > s->searched_index;
+}
+
+bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db)
+{
+    return s->state != IDLE && !is_current(s, db);
+}
+
+size_t series_sweep_found(const struct series_sweep *s, const struct tsdb *db)
+{
+    return is_current(s, db) ? s->found.count : 0;
+}
+
+void series_sweep_put_list(const struct series_sweep *s, struct buf *out)
+{
+    CHECK(s->state == READY);
+    const struct found *f = &s->found;
+    buf_put_varint(out, s->index);
+    for (size_t first = 0, end = 0; first < f->count; first = end) {
+        while (end < f->count && f->table_ids[end] == f->table_ids[first]) {
+            end++;
+        }
+        series_removal_put_table(out, f->table_ids[first], f->ids + first, end - first,
+                                 LIST_SIZE_MAX);
+    }
+}

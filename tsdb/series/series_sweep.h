@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Searches for series without rows, in small steps, and lists them for a CHECKPOINT command
+ * (series_removal.h). Only the leader sweeps.
+ *
+ *   IDLE ── a delete or expiry ──► SEARCHING ──► READY ── a checkpoint ──► CONFIRMING
+ *    ▲                                 │           ▲                           │
+ *    └────────── none is empty ────────┴───────────┴───────────────────────────┘
+ *
+ * A checkpoint outdates the list, whether or not it removes the series. The sweep then reads only
+ * the listed series again. A series whose rows cannot be read stays.
+ *
+ * Removing series copies the indexes of their table. In a table of more than SWEEP_TABLE_SMALL
+ * series, the empty ones therefore wait until they are a sixteenth, or a limit is near.
+ *
+ * One thread at a time. */
+#ifndef TIDEMARK_TSDB_SERIES_SERIES_SWEEP_H
+#define TIDEMARK_TSDB_SERIES_SERIES_SWEEP_H
+
+#include "tsdb/tsdb.h"
+
+enum { SWEEP_TABLE_SMALL = 65536 };
+
+struct series_sweep;
+
+struct series_sweep *series_sweep_open(void);
+void series_sweep_close(struct series_sweep *s); /* NULL is fine */
+
+/* Whether a new search may find something. */
+bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db);
+/* Whether a search or a confirmation needs further steps. */
+bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db);
+/* Looks at up to 'count' series in the view, which must not be older than that of the last step. */
+void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsdb_view *v,
+                       size_t count);
+/* How many series the list has. 0: there is no current list. */
+size_t series_sweep_found(const struct series_sweep *s, const struct tsdb *db);
+/* Appends the list. There must be a current one. */
+void series_sweep_put_list(const struct series_sweep *s, struct buf *out);
+
+#endif

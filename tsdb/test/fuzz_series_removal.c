@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The input is the list of empty series in a CHECKPOINT command. */
+#include "base/check.h"
+#include "proto/cluster_version.h"
+#include "tsdb/series/series_removal.h"
+#include "tsdb/test/line_catalog.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    enum { SERIES = 20 };
+    struct catalog *old = line_catalog();
+    struct catalog *c = catalog_with_cluster_version(old, CLUSTER_VERSION_2);
+    struct memory *memory = memory_new(1, DEDUP_OVERRIDE);
+    for (uint8_t id = 1; id <= SERIES; id++) {
+        const uint8_t key[] = {1, 1, id};
+        struct bytes k = bytes_of(key, sizeof key);
+        (void)series_set_add(catalog_table(c, 0)->series, id, 1, k, k);
+    }
+    struct catalog *rest = series_removal_apply(c, memory, 1, bytes_of(data, size));
+    CHECK(rest == NULL || series_set_count(catalog_table(rest, 0)->series) < SERIES);
+    CHECK(series_set_count(catalog_table(c, 0)->series) == SERIES);
+    catalog_unref(rest);
+    memory_unref(memory);
+    catalog_unref(c);
+    catalog_unref(old);
+    return 0;
+}
