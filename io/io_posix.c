@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "io/io_posix_parts.h"
 
 enum {
     WRITE_PARTS = 64, /* parts for one pwritev2() */
@@ -67,6 +68,11 @@ static enum err_code fail(struct err *e, const char *path, const char *call)
     char text[ERRNO_TEXT_SIZE];
     return err_set(e, code_of_errno(number), "%s: %s: %s", path, call,
                    strerror_r(number, text, sizeof text));
+}
+
+enum err_code io_posix_fail(struct err *e, const char *path, const char *call)
+{
+    return fail(e, path, call);
 }
 
 /* "PATH: CALL at OFFSET: Input/output error" from errno. */
@@ -251,7 +257,7 @@ static const struct file_ops posix_file_ops = {
     .write_through = posix_write_through,
 };
 
-static struct file *file_of_fd(int fd, const char *path)
+struct file *io_posix_file(int fd, const char *path)
 {
     struct posix_file *p = mem_alloc(sizeof *p);
     *p = (struct posix_file){{.ops = &posix_file_ops}, fd, mem_strdup(path)};
@@ -280,7 +286,7 @@ static enum err_code posix_open(struct io *io, const char *path, unsigned flags,
     if (fd < 0) {
         return fail(e, path, "open");
     }
-    *out = file_of_fd(fd, path);
+    *out = io_posix_file(fd, path);
     return ERR_OK;
 }
 
@@ -355,14 +361,9 @@ static enum err_code read_names(DIR *dir, const char *path, struct io_name **nam
     return ERR_OK;
 }
 
-static enum err_code posix_list(struct io *io, const char *path, struct io_name **names,
-                                size_t *count, struct err *e)
+enum err_code io_posix_list(DIR *dir, const char *path, struct io_name **names, size_t *count,
+                            struct err *e)
 {
-    (void)io;
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return fail(e, path, "opendir");
-    }
     enum err_code code = read_names(dir, path, names, count, e);
     (void)closedir(dir);
     if (code != ERR_OK) {
@@ -371,6 +372,14 @@ static enum err_code posix_list(struct io *io, const char *path, struct io_name 
         *count = 0;
     }
     return code;
+}
+
+static enum err_code posix_list(struct io *io, const char *path, struct io_name **names,
+                                size_t *count, struct err *e)
+{
+    (void)io;
+    DIR *dir = opendir(path);
+    return dir != NULL ? io_posix_list(dir, path, names, count, e) : fail(e, path, "opendir");
 }
 
 /* File systems that are made once and only read have no such call: squashfs, erofs, isofs. */
@@ -430,7 +439,7 @@ static enum err_code take_lock(const char *path, bool write, struct file **out, 
         if (write) {
             write_pid(fd);
         }
-        *out = file_of_fd(fd, path);
+        *out = io_posix_file(fd, path);
         return ERR_OK;
     }
     enum err_code code = errno == EAGAIN || errno == EACCES ? fail_held(fd, path, e)

@@ -2,11 +2,13 @@
 /* The command `tidemark import`: its flags and their meaning. import_csv.h imports a CSV
  * file, and command_import_lines.c a file in InfluxDB's line protocol. */
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/check.h"
 #include "cli/commands.h"
 #include "cli/import/import_csv.h"
 #include "cli/import/import_window.h"
+#include "cli/transfer/transfer_commands.h"
 #include "io/io_posix.h"
 
 /* Each list of choices is in the order of its enum. */
@@ -138,6 +140,17 @@ static enum cli_exit run_lines(struct cli *cli)
 
 static enum cli_exit run_import(struct cli *cli)
 {
+    struct stat status;
+    const char *path = cli_argument(cli, 0);
+    if (strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
+        return transfer_import_directory(cli);
+    }
+    if (flag_is_set(cli->flags, "option") || flag_is_set(cli->flags, "meta-only") ||
+        flag_is_set(cli->flags, "data-only")) {
+        return cli_usage(
+            cli, "--option, --meta-only and --data-only apply to a directory, and %s is none",
+            path);
+    }
     if (flag_text(cli->flags, "lines") != NULL) {
         return run_lines(cli);
     }
@@ -307,14 +320,21 @@ static const struct flag_definition flags[] = {
      .min = 1,
      .max = WINDOW_BATCHES_MAX,
      .help = "maximum number of concurrent writes; rows that override each other stay in order"},
+    {.name = "meta-only", .type = FLAG_SWITCH, .help = "with DIR: only create the tables"},
+    {.name = "data-only", .type = FLAG_SWITCH, .help = "with DIR: add the rows to existing tables"},
+    {.name = "option",
+     .type = FLAG_LIST,
+     .value_name = "NAME=VALUE",
+     .help =
+         "with DIR: an option of IMPORT: delimiter, enclosed, escaped, nullif, charset or skip"},
 };
 
 static const struct cli_command commands[] = {
     {.path = "import",
-     .arguments = "FILE",
+     .arguments = "FILE|DIR",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "import a CSV or line protocol file (- for standard input)",
+     .summary = "import a CSV or line protocol file (- for standard input), or an export",
      .details =
          "  The dialect of a CSV file, its time column and the types of a new table are detected\n"
          "  from the first MiB and printed. An ambiguous file is rejected before any row is "
@@ -331,7 +351,12 @@ static const struct cli_command commands[] = {
          "  epoch_ns), --map, --rejects and --max-rejects apply. The databases of an InfluxDB\n"
          "  export keep their names if there are several.\n"
          "\n"
+         "  DIR is the directory of an export. Its database and tables are created and filled.\n"
+         "  --database names another database, and --table an existing table. Besides the flags\n"
+         "  that mention DIR, only --rejects and --max-rejects apply.\n"
+         "\n"
          "  Examples:\n"
+         "    tidemark import metrics-export\n"
          "    tidemark import --create --table metrics.cpu --tags host,core cpu.csv\n"
          "    tidemark import --lines metrics cpu.lines",
      .arguments_are_files = true,

@@ -330,7 +330,8 @@ static enum err_code derive(struct config *c, struct err *e)
     c->wal_segment_size_given = !is_default(c, "wal-segment-size");
     c->recovery_mode_given = !is_default(c, "recovery-mode");
     c->cluster = c->peers.count > 0;
-    return ERR_OK;
+    return is_default(c, "external-dir") ? io_join(c->external_dir, c->data_dir, "extern", e)
+                                         : ERR_OK;
 }
 
 static enum err_code check_segment_size(const struct config *c, struct err *e)

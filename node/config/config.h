@@ -47,6 +47,7 @@ struct config {
     char name[LIMIT_NAME_SIZE_MAX + 1]; /* default: from advertise_peer */
     bool name_given;                    /* else a member keeps the one that it has */
     char data_dir[IO_PATH_MAX];
+    char external_dir[IO_PATH_MAX]; /* or "off"; default: "extern" in data_dir */
     char listen_client[LIMIT_ADDRESS_SIZE_MAX + 1];
     char advertise_client[LIMIT_ADDRESS_SIZE_MAX + 1]; /* default: listen_client */
     char listen_peer[LIMIT_ADDRESS_SIZE_MAX + 1];

@@ -51,6 +51,10 @@ static const struct config_option options[] = {
      .help = "the name of this node; without this option, a member keeps its current name"},
     {"data-dir", OPTION_TEXT, FIELD(data_dir), .fallback = "tidemark-data", .value_help = "DIR",
      .help = "the data directory; it is created if it is missing"},
+    {"external-dir", OPTION_TEXT, FIELD(external_dir), .fallback_help = "extern in data-dir",
+     .value_help = "DIR",
+     .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
+             "files, or off"},
     {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
      .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
              "the same list"},

@@ -33,6 +33,7 @@ struct service_options {
     const char *http_address; /* NULL: no HTTP */
     bool http_may_be_taken;   /* then there is none, and a warning */
     const char *sql_address;  /* NULL: no SQL */
+    const char *external_dir; /* of EXPORT and IMPORT; borrowed; may be NULL */
     bool sql_may_be_taken;    /* then there is no SQL port, and a warning */
     const char *name;         /* of the node, as these two until service_start() */
     const char *client_address;

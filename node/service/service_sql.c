@@ -42,6 +42,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .loop = options->loop,
         .io = s->io,
         .tls = options->tls,
+        .external_dir = options->external_dir,
         .connections_max = connections_max(s),
         .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .cluster_status = cluster_status,

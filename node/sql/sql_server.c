@@ -272,6 +272,7 @@ static void open_protocol(struct connection *c)
         .cancel = cancel,
     };
     options.backend.helpers = &s->helpers.helpers;
+    options.backend.external_dir = s->options.external_dir;
     options.backend.process_id = (int32_t)c->process_id;
     options.backend.activities = s->activities;
     options.backend.client = endpoint_of(c->fd, true);

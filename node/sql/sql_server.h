@@ -21,7 +21,8 @@ struct uv_loop_s;
 struct sql_server_options {
     struct uv_loop_s *loop;
     struct io *io;
-    struct tls_context *tls; /* borrowed; NULL: no TLS */
+    struct tls_context *tls;  /* borrowed; NULL: no TLS */
+    const char *external_dir; /* borrowed; NULL: EXPORT and IMPORT may use no files */
     size_t connections_max;
     size_t memory_size_max; /* of all statements */
     /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */

@@ -16,6 +16,7 @@ struct sql_backend {
     struct io *io;                     /* reads time zones; may be NULL */
     struct sql_memory_pool *pool;      /* of all sessions of the node; may be NULL */
     const struct sql_helpers *helpers; /* may be NULL */
+    const char *external_dir;          /* of EXPORT and IMPORT; may be NULL */
     int32_t process_id;                /* as the client knows it from BackendKeyData */
 
     struct sql_activities *activities;  /* where the session shows what it does; may be NULL */

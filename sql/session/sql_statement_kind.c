@@ -9,6 +9,7 @@ static const struct sql_statement_set *const sets[] = {
     &sql_copy_statements,     &sql_cluster_statements,     &sql_alter_system_statements,
     &sql_prepare_statements,  &sql_cursor_statements,      &sql_transaction_statements,
     &sql_delete_statements,   &sql_update_statements,      &sql_show_statements,
+    &sql_export_statements,   &sql_import_statements,
 };
 
 /* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as
@@ -45,8 +46,8 @@ static const struct {
     {"do", NULL},
     {"merge", "Use INSERT with ON CONFLICT."},
     {"upsert", "Use INSERT with ON CONFLICT."},
-    {"export", "Use COPY TO STDOUT."},
-    {"import", "Use COPY FROM STDIN."},
+    {"export", "Write EXPORT INTO CSV \"nodelocal://1/PATH\" FROM DATABASE, TABLE or SELECT."},
+    {"import", "Write IMPORT DATABASE, IMPORT TABLE CREATE USING or IMPORT INTO."},
 };
 
 static void to_upper_case(char *text)

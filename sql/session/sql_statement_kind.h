@@ -106,6 +106,8 @@ extern const struct sql_statement_set sql_variable_statements;
 extern const struct sql_statement_set sql_alter_table_statements;
 extern const struct sql_statement_set sql_drop_table_statements;
 extern const struct sql_statement_set sql_copy_statements;
+extern const struct sql_statement_set sql_export_statements;
+extern const struct sql_statement_set sql_import_statements;
 extern const struct sql_statement_set sql_show_statements;
 extern const struct sql_statement_set sql_cluster_statements;
 extern const struct sql_statement_set sql_alter_system_statements;

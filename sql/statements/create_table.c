@@ -86,6 +86,7 @@ static struct sql_list parse_columns(struct sql_parser *p, struct create_table *
             sql_unsupported(p, "this kind of table constraint");
         } else {
             struct sql_field *field = sql_parse_field(p);
+            field->is_tag = sql_accept(p, "tag");
             if (field->primary) {
                 note_key(p, t, position);
                 t->has_key = true;
@@ -265,12 +266,20 @@ static void warn_of_order(struct sql_execution *x, const struct create_table *t)
     }
 }
 
-static void run_create_table(struct sql_execution *x)
+const char *sql_create_table_names(struct sql_arena *a, const void *tree, struct sql_list *fields)
 {
-    const struct create_table *t = x->tree;
-    const char *database = database_of(x, t->name);
-    if (database == NULL || sql_execution_newest_catalog(x, false) == NULL ||
-        !sql_need_database(x, database)) {
+    const struct create_table *t = tree;
+    for (uint32_t i = 0; i < t->fields.count; i++) {
+        const struct sql_field *field = t->fields.items[i];
+        sql_list_add(a, fields, (void *)(uintptr_t)field->name);
+    }
+    return t->name.name;
+}
+
+void sql_create_table_in(struct sql_execution *x, const void *tree, const char *database)
+{
+    const struct create_table *t = tree;
+    if (sql_execution_newest_catalog(x, false) == NULL || !sql_need_database(x, database)) {
         return;
     }
     struct buf body = {0};
@@ -285,6 +294,15 @@ static void run_create_table(struct sql_execution *x)
     } else if (!sql_failed(x->context)) {
         sql_session_notice(x->session, "NOTICE", "42P07",
                            "relation \"%s\" already exists, skipping", t->name.name);
+    }
+}
+
+static void run_create_table(struct sql_execution *x)
+{
+    const struct create_table *t = x->tree;
+    const char *database = database_of(x, t->name);
+    if (database != NULL) {
+        sql_create_table_in(x, t, database);
     }
 }
 

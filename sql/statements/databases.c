@@ -16,6 +16,7 @@ struct database_change {
     bool cascade;
     bool has_retention;
     uint64_t retention_ms;
+    const char *policy;  /* InfluxDB's name of the retention, or NULL */
     const char *ignored; /* the name of a clause, or NULL */
 };
 
@@ -52,7 +53,9 @@ static void *parse_create(struct sql_parser *p)
     d->name = sql_parse_name(p);
     sql_accept(p, "with");
     for (bool more = true; more;) {
-        more = parse_clause(p, d);
+        bool names_policy = sql_accept(p, "policy");
+        d->policy = names_policy ? sql_parse_label(p) : d->policy;
+        more = names_policy || parse_clause(p, d);
     }
     return d;
 }
@@ -98,11 +101,10 @@ static bool check_name(struct sql_context *c, const char *name)
     return true;
 }
 
-static void run_create(struct sql_execution *x)
+static void create_database(struct sql_execution *x, const struct database_change *d)
 {
-    const struct database_change *d = x->tree;
     if (sql_execution_newest_catalog(x, false) == NULL || !check_name(x->context, d->name) ||
-        (d->retention_ms > 0 && !check_retention(x->context))) {
+        ((d->retention_ms > 0 || d->policy != NULL) && !check_retention(x->context))) {
         return;
     }
     bool created = false;
@@ -110,6 +112,7 @@ static void run_create(struct sql_execution *x)
         struct buf body = {0};
         wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, d->name);
         wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, d->retention_ms);
+        wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_POLICY, d->policy != NULL ? d->policy : "");
         created = sql_define(x, COMMAND_CREATE_DATABASE, &body, false, ERR_EXISTS);
     }
     if (created) {
@@ -120,6 +123,24 @@ static void run_create(struct sql_execution *x)
         sql_session_notice(x->session, "NOTICE", "42P04",
                            "database \"%s\" already exists, skipping", d->name);
     }
+}
+
+static void run_create(struct sql_execution *x)
+{
+    create_database(x, x->tree);
+}
+
+const char *sql_create_database_name(const void *tree)
+{
+    return ((const struct database_change *)tree)->name;
+}
+
+void sql_create_database_as(struct sql_execution *x, const void *tree, const char *name)
+{
+    struct database_change d = {0};
+    d = tree != NULL ? *(const struct database_change *)tree : d;
+    d.name = name;
+    create_database(x, &d);
 }
 
 static void run_alter(struct sql_execution *x)

@@ -52,4 +52,19 @@ bool sql_need_database(struct sql_execution *x, const char *name);
 const struct table *sql_need_table(struct sql_execution *x, struct sql_table_name name,
                                    bool if_exists);
 
+/* --- for EXPORT and IMPORT: show.c, databases.c and create_table.c --- */
+
+struct database;
+
+/* Both append a CREATE statement without its semicolon. */
+void sql_print_database(const struct database *d, struct buf *out);
+void sql_print_table(const struct table *t, bool states_retention, struct buf *out);
+const char *sql_create_database_name(const void *tree);
+/* Runs a CREATE DATABASE under another name. 'tree' NULL: one without clauses. */
+void sql_create_database_as(struct sql_execution *x, const void *tree, const char *name);
+/* Returns the name of the table, and appends those of its columns and tags as they are declared. */
+const char *sql_create_table_names(struct sql_arena *a, const void *tree, struct sql_list *fields);
+/* Runs a CREATE TABLE in that database, whichever the statement names. */
+void sql_create_table_in(struct sql_execution *x, const void *tree, const char *database);
+
 #endif

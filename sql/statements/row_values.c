@@ -102,6 +102,7 @@ static bool put_long(struct sql_row_writer *w, struct row_field *f, struct bytes
                         f->name, value.size, f->size_max);
     }
     if (!f->is_tag) {
+        f->last_start = f->values.size;
         put_item(&f->values, PB_COLUMN_STRING_VALUES, value);
         w->size += value.size + ITEM_HEADER_SIZE_MAX;
         return true;
@@ -248,6 +249,50 @@ bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target)
         return put_long(w, f, bytes_str(""));
     }
     return f->stored == VALUE_FLOAT ? put_real(w, f, 0) : put_word(w, f, 0);
+}
+
+bool sql_row_writer_put_word(struct sql_row_writer *w, size_t target, uint64_t word)
+{
+    struct row_field *f = &w->fields[target];
+    if (f->stored != VALUE_FLOAT) {
+        return put_word(w, f, word);
+    }
+    bytes_put_u32(row_extend(&f->values, 4), (uint32_t)word);
+    w->size += 4;
+    return true;
+}
+
+static void drop_value(struct sql_row_writer *w, struct row_field *f)
+{
+    size_t row = w->row_count;
+    if (value_is_long(f->stored)) {
+        struct cursor item =
+            cursor_of(bytes_of(f->values.data + f->last_start, f->values.size - f->last_start));
+        struct wire_field value;
+        w->size -= wire_next(&item, &value) ? value.bytes.size + ITEM_HEADER_SIZE_MAX : 0;
+        f->values.size = f->last_start;
+    } else {
+        size_t size = f->stored == VALUE_FLOAT ? 4 : 8;
+        w->size -= size;
+        f->values.size -= f->stored == VALUE_BOOL ? 1 : size;
+    }
+    if (f->nulls.size > row / 8) {
+        f->nulls.data[row / 8] &= (uint8_t)~(1U << (row % 8));
+        f->nulls.size = (row + 7) / 8;
+    }
+}
+
+void sql_row_writer_drop_row(struct sql_row_writer *w, size_t put_count)
+{
+    for (size_t i = 0; i < put_count; i++) {
+        if (!w->fields[i].is_tag) {
+            drop_value(w, &w->fields[i]);
+        }
+    }
+    buf_reset(&w->tags);
+    memset(w->tag_nulls, 0, sizeof w->tag_nulls);
+    w->has_null_tag = false;
+    sql_arena_reset(&w->scratch);
 }
 
 /* --- text forms. Each returns false for a text that it leaves to sql_input(). --- */

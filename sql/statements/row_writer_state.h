@@ -14,6 +14,7 @@ struct row_field {
     bool is_tag;
     size_t tag_position; /* among the tags of the request */
     struct buf values;   /* of a column: as in its message, strings with their field headers */
+    size_t last_start;   /* of the last string in 'values' */
     struct buf nulls;    /* of a column: a bit a row, up to the last null */
 };
 

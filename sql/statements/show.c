@@ -83,6 +83,20 @@ static void bind_create_database(struct sql_binding *b)
     return_texts(b, "database_name", "create_statement");
 }
 
+void sql_print_database(const struct database *d, struct buf *out)
+{
+    buf_printf(out, "CREATE TS DATABASE ");
+    sql_quote_name(bytes_str(d->name), out);
+    if (d->retention_ms > 0) {
+        buf_printf(out, " RETENTIONS ");
+        sql_print_period(d->retention_ms, out);
+    }
+    if (d->policy[0] != 0) {
+        buf_printf(out, " POLICY ");
+        sql_quote_name(bytes_str(d->policy), out);
+    }
+}
+
 static void run_create_database(struct sql_execution *x)
 {
     const struct database *d = need_database(x);
@@ -90,12 +104,7 @@ static void run_create_database(struct sql_execution *x)
         return;
     }
     struct buf text = {0};
-    buf_printf(&text, "CREATE TS DATABASE ");
-    sql_quote_name(bytes_str(d->name), &text);
-    if (d->retention_ms > 0) {
-        buf_printf(&text, " RETENTIONS ");
-        sql_print_period(d->retention_ms, &text);
-    }
+    sql_print_database(d, &text);
     add_named(x, d->name, &text);
 }
 
@@ -203,21 +212,33 @@ static void run_tags(struct sql_execution *x)
 
 /* --- SHOW CREATE TABLE --- */
 
-/* Prints the fields of the TAGS clause, or the others. With a PRIMARY KEY, primary tags are not in
- * that clause. */
-static void print_fields(const struct table *t, bool has_key, bool of_clause, struct buf *out)
+/* The place of the first field of the TAGS clause. With a PRIMARY KEY, the clause has only the other
+ * tags at the end of the table, so that the statement keeps the order of all fields. */
+static size_t find_tags_clause(const struct table *t, bool has_key)
+{
+    size_t place = t->column_count + t->tag_count;
+    for (; place > 0; place--) {
+        struct sql_field field = sql_field_of(t, table_field_at(t, place - 1));
+        if (!field.is_tag || (has_key && field.primary)) {
+            break;
+        }
+    }
+    return place;
+}
+
+/* Prints the fields of the TAGS clause, or the others. */
+static void print_fields(const struct table *t, size_t clause, bool of_clause, struct buf *out)
 {
     const char *separator = "\n";
-    for (size_t i = 0; i < t->column_count + t->tag_count; i++) {
+    size_t end = of_clause ? t->column_count + t->tag_count : clause;
+    for (size_t i = of_clause ? clause : 0; i < end; i++) {
         struct sql_field field = sql_field_of(t, table_field_at(t, i));
-        if ((field.is_tag && !(has_key && field.primary)) != of_clause) {
-            continue;
-        }
         buf_printf(out, "%s    ", separator);
         sql_quote_name(bytes_str(field.name), out);
         buf_put_u8(out, ' ');
         print_type(t, &field, out);
         buf_printf(out, "%s", field.not_null ? " NOT NULL" : (field.primary ? " NULL" : ""));
+        buf_printf(out, "%s", field.is_tag && !field.primary && !of_clause ? " TAG" : "");
         separator = ",\n";
     }
 }
@@ -239,27 +260,28 @@ static void print_key(const struct table *t, bool with_time, struct buf *out)
     buf_put_u8(out, ')');
 }
 
-static void print_table(const struct table *t, bool inherits_retention, struct buf *out)
+void sql_print_table(const struct table *t, bool states_retention, struct buf *out)
 {
     bool has_key = t->fields_by_position != NULL || t->primary_count == 0;
+    size_t clause = find_tags_clause(t, has_key);
     buf_printf(out, "CREATE TABLE ");
     sql_quote_name(bytes_str(t->name), out);
     buf_printf(out, " (");
-    print_fields(t, has_key, false, out);
+    print_fields(t, clause, false, out);
     if (has_key) {
         buf_printf(out, ",\n    PRIMARY KEY ");
         print_key(t, true, out);
     }
-    if (!has_key || t->tag_count > t->primary_count) {
+    if (clause < t->column_count + t->tag_count) {
         buf_printf(out, "\n) TAGS (");
-        print_fields(t, has_key, true, out);
+        print_fields(t, clause, true, out);
     }
     buf_printf(out, "\n)");
     if (!has_key) {
         buf_printf(out, " PRIMARY TAGS ");
         print_key(t, false, out);
     }
-    if (t->retention_ms > 0 || inherits_retention) {
+    if (t->retention_ms > 0 || states_retention) {
         buf_printf(out, " RETENTIONS ");
         sql_print_period(t->retention_ms, out);
     }
@@ -278,7 +300,7 @@ static void run_create_table(struct sql_execution *x)
         const struct database *d =
             catalog_find_database(x->context->catalog, bytes_str(t->database));
         struct buf text = {0};
-        print_table(t, d != NULL && d->retention_ms > 0, &text);
+        sql_print_table(t, d != NULL && d->retention_ms > 0, &text);
         add_named(x, t->name, &text);
     }
 }

@@ -2,6 +2,7 @@
 #include "sql/statements/sql_copy_reader.h"
 
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "sql/types/sql_binary.h"
 
 enum byte_class { PLAIN, DELIMITER, LINE_FEED, SPECIAL };
@@ -31,6 +32,7 @@ void sql_copy_reader_deinit(struct sql_copy_reader *r)
 {
     sql_account(r->context, r->data.capacity, 0);
     buf_deinit(&r->data);
+    buf_deinit(&r->line_copy);
     mem_free(r->fields);
 }
 
@@ -102,9 +104,19 @@ static bool read_plain_line(struct sql_copy_reader *r)
         return false;
     }
     r->has_line_feed = true;
+    r->is_ascii = true;
+    r->raw = bytes_of(first, (size_t)(at - first) - (at[-2] == '\r' ? 2 : 1));
     r->start += (size_t)(at - first);
     r->line_next++;
     return true;
+}
+
+/* Whether the first of two bytes inside quotes makes the second one literal. */
+static inline bool escapes_in_quotes(const struct sql_copy_reader *r, const uint8_t *at)
+{
+    const struct sql_copy_format *f = &r->format;
+    return (at[0] == f->escape && (at[1] == f->quote || at[1] == f->escape)) ||
+           (r->of_file && at[0] == f->quote && at[1] == f->quote);
 }
 
 /* The size of the line without its end. Counts the line ends inside it. */
@@ -119,13 +131,11 @@ static size_t measure_line(const struct sql_copy_reader *r, struct bytes rest, b
         if (!*quoted && (c == '\n' || c == '\r')) {
             break;
         }
-        bool escapes = csv ? *quoted && c == f->escape && c != f->quote &&
-                                 (rest.data[at + 1] == f->quote || rest.data[at + 1] == f->escape)
-                           : c == '\\';
+        bool escapes = csv ? *quoted && escapes_in_quotes(r, rest.data + at) : c == '\\';
         if (escapes && at + 1 < rest.size) {
             at++;
         } else if (csv && c == f->quote) {
-            *quoted = !*quoted;
+            *quoted = !*quoted && (!r->of_file || at == 0 || rest.data[at - 1] == f->delimiter);
         }
         *inner_count += rest.data[at] == '\n' ? 1 : 0;
     }
@@ -180,10 +190,9 @@ static size_t read_csv_field(struct sql_copy_reader *r, uint8_t *line, size_t si
     size_t kept = 0;
     size_t at = 0;
     for (; at < size && (inside || line[at] != f->delimiter); at++) {
-        if (inside && line[at] == f->escape && at + 1 < size &&
-            (line[at + 1] == f->quote || line[at + 1] == f->escape)) {
+        if (inside && at + 1 < size && escapes_in_quotes(r, line + at)) {
             line[kept++] = line[++at];
-        } else if (line[at] == f->quote) {
+        } else if (line[at] == f->quote && (inside || at == 0 || !r->of_file)) {
             inside = !inside;
         } else {
             line[kept++] = line[at];
@@ -195,18 +204,24 @@ static size_t read_csv_field(struct sql_copy_reader *r, uint8_t *line, size_t si
 
 static enum outcome split_line(struct sql_copy_reader *r, uint8_t *line, size_t size)
 {
-    if (size == 2 && line[0] == '\\' && line[1] == '.') {
+    if (!r->of_file && size == 2 && line[0] == '\\' && line[1] == '.') {
         r->finished = true;
         return STOPPED;
     }
     if (size == 0) {
         return SKIPPED;
     }
+    r->is_ascii = false;
+    if (r->of_file) {
+        buf_reset(&r->line_copy);
+        buf_put(&r->line_copy, line, size);
+        r->raw = buf_bytes(&r->line_copy);
+    }
     for (size_t at = 0; at <= size; at++) {
         at += (r->format.encoding == SQL_COPY_CSV ? read_csv_field : read_text_field)(r, line + at,
                                                                                       size - at);
     }
-    for (size_t i = 0; i < r->field_count && i < r->width; i++) {
+    for (size_t i = 0; !r->of_file && i < r->field_count && i < r->width; i++) {
         if (!sql_check_encoding(r->context, r->fields[i].text)) {
             sql_hint(r->context, "Convert the data to UTF-8, for example with iconv.");
             return STOPPED;
@@ -374,4 +389,9 @@ bool sql_copy_reader_next(struct sql_copy_reader *r)
         await_more(r);
     }
     return outcome == ROW;
+}
+
+bool sql_copy_field_is_valid(struct sql_context *c, struct bytes text, bool is_stored_text)
+{
+    return (is_stored_text && utf8_is_valid(text)) || sql_check_encoding(c, text);
 }

@@ -28,10 +28,11 @@ struct session_node {
     uint64_t tick_ms;     /* added to monotonic_ms by each reading */
     size_t barrier_count; /* pins that were not stale */
     size_t proposal_count;
-    size_t pinned_count;     /* views that are pinned now */
-    enum err_code failure;   /* of the next proposal, which then has no effect */
-    struct catalog *lagging; /* owned; what catalog() returns until the next barrier */
-    struct buf status;       /* the answer of cluster_status() */
+    size_t pinned_count;      /* views that are pinned now */
+    enum err_code failure;    /* of the next proposal, which then has no effect */
+    struct catalog *lagging;  /* owned; what catalog() returns until the next barrier */
+    const char *external_dir; /* of sessions that connect later; may be NULL */
+    struct buf status;        /* the answer of cluster_status() */
 };
 
 struct session_client {
@@ -261,6 +262,7 @@ UNUSED_OK static void session_connect_with(struct session_client *c, struct sess
     const struct sql_backend backend = {.self = n,
                                         .io = io_posix(),
                                         .pool = &n->pool,
+                                        .external_dir = n->external_dir,
                                         .now_ns = session_node_now,
                                         .monotonic_ms = session_node_monotonic,
                                         .catalog = session_node_catalog,

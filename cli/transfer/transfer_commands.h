@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What 'tidemark export' and 'tidemark import DIR' share. The node does the work, with EXPORT and
+ * IMPORT. The client only moves the pieces of the files (csv/export_layout.h). */
+#ifndef TIDEMARK_CLI_TRANSFER_TRANSFER_COMMANDS_H
+#define TIDEMARK_CLI_TRANSFER_TRANSFER_COMMANDS_H
+
+#include "cli/sql/sql_connection.h"
+#include "csv/export_writer.h"
+
+/* Starts with 'cli' and the connection's database, application, take and owner set. */
+struct transfer {
+    struct cli *cli;
+    struct sql_connection connection;
+    struct buf statement;
+    bool has_options;
+    struct export_writer *writer; /* owned; for the pieces that the node sends */
+
+    char file[IO_PATH_MAX]; /* that was begun last */
+    uint64_t file_count;
+    uint64_t size;       /* of the pieces so far */
+    uint64_t size_total; /* 0: not known */
+    uint64_t started_us;
+    uint64_t shown_us; /* 0: no progress is shown */
+};
+
+/* --- transfer_statement.c --- */
+
+/* Both append to the statement, in quotes. */
+void transfer_put_name(struct transfer *t, const char *name);
+void transfer_put_table(struct transfer *t, const struct cli_table *table);
+/* 'value' may be NULL. */
+void transfer_put_option(struct transfer *t, struct bytes name, const char *value);
+/* Those of --option, --meta-only and --data-only. */
+void transfer_put_flags(struct transfer *t);
+
+/* Connects, and runs the statement. */
+MUST_CHECK enum err_code transfer_run(struct transfer *t, struct err *e);
+void transfer_deinit(struct transfer *t);
+/* Counts a piece, and shows the progress. */
+void transfer_count(struct transfer *t, struct export_piece piece);
+void transfer_erase_progress(struct transfer *t);
+
+/* --- import_directory.c --- */
+
+enum cli_exit transfer_import_directory(struct cli *cli);
+
+#endif

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Builds the statement of an export or import, runs it, and shows its progress. */
+#include "cli/import/import_report.h"
+#include "cli/transfer/transfer_commands.h"
+#include "io/io_posix.h"
+
+static void put_quoted(struct buf *out, struct bytes text, uint8_t quote)
+{
+    buf_put_u8(out, quote);
+    for (size_t i = 0; i < text.size; i++) {
+        buf_put(out, &quote, text.data[i] == quote ? 1 : 0);
+        buf_put_u8(out, text.data[i]);
+    }
+    buf_put_u8(out, quote);
+}
+
+void transfer_put_name(struct transfer *t, const char *name)
+{
+    put_quoted(&t->statement, bytes_str(name), '"');
+}
+
+void transfer_put_table(struct transfer *t, const struct cli_table *table)
+{
+    transfer_put_name(t, table->database);
+    buf_printf(&t->statement, ".public.");
+    transfer_put_name(t, table->table);
+}
+
+void transfer_put_option(struct transfer *t, struct bytes name, const char *value)
+{
+    buf_printf(&t->statement, "%s", t->has_options ? ", " : " WITH ");
+    t->has_options = true;
+    put_quoted(&t->statement, name, '"');
+    if (value != NULL) {
+        buf_printf(&t->statement, " = ");
+        put_quoted(&t->statement, bytes_str(value), '\'');
+    }
+}
+
+void transfer_put_flags(struct transfer *t)
+{
+    const struct flag_set *flags = t->cli->flags;
+    for (size_t i = 0; i < flag_list_count(flags, "option"); i++) {
+        const char *option = flag_list_item(flags, "option", i);
+        size_t size = strcspn(option, "=");
+        transfer_put_option(t, bytes_of(option, size),
+                            option[size] != 0 ? option + size + 1 : NULL);
+    }
+    if (flag_switch(flags, "meta-only")) {
+        transfer_put_option(t, bytes_str("meta_only"), NULL);
+    }
+    if (flag_switch(flags, "data-only")) {
+        transfer_put_option(t, bytes_str("data_only"), NULL);
+    }
+}
+
+enum err_code transfer_run(struct transfer *t, struct err *e)
+{
+    t->connection.cli = t->cli;
+    enum err_code code = sql_connection_open(&t->connection, t->cli->cluster, e);
+    t->started_us = io_monotonic_us(io_posix());
+    code = code == ERR_OK ? sql_connection_run(&t->connection, buf_bytes(&t->statement), e) : code;
+    transfer_erase_progress(t);
+    sql_connection_close(&t->connection);
+    return code;
+}
+
+void transfer_deinit(struct transfer *t)
+{
+    export_writer_close(t->writer);
+    buf_deinit(&t->statement);
+}
+
+void transfer_count(struct transfer *t, struct export_piece piece)
+{
+    if (piece.kind == EXPORT_FILE) {
+        (void)snprintf(t->file, sizeof t->file, "%.*s", (int)piece.bytes.size,
+                       (const char *)piece.bytes.data);
+        t->file_count++;
+        return;
+    }
+    t->size += piece.bytes.size;
+    uint64_t now_us = io_monotonic_us(io_posix());
+    uint64_t last_us = t->shown_us > 0 ? t->shown_us : t->started_us;
+    if (!t->cli->progress || t->cli->quiet ||
+        now_us - last_us < UINT64_C(1000) * IMPORT_PROGRESS_EVERY_MS) {
+        return;
+    }
+    t->shown_us = now_us;
+    char bar[IMPORT_BAR_SIZE];
+    double mib = (double)t->size / LIMIT_MIB;
+    (void)fprintf(t->cli->err, "\r\x1b[K%s%.0f MiB  %.0f MiB/s  %.28s",
+                  import_progress_bar(t->size, t->size_total, bar), mib,
+                  mib * 1e6 / (double)(now_us - t->started_us), t->file);
+    (void)fflush(t->cli->err);
+}
+
+void transfer_erase_progress(struct transfer *t)
+{
+    if (t->shown_us > 0) {
+        (void)fputs("\r\x1b[K", t->cli->err);
+    }
+    t->shown_us = 0;
+}

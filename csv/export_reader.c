@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): strverscmp */
+#endif
+#include "csv/export_reader.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+
+struct export_reader {
+    struct confined_dir dir;
+    char path[IO_PATH_MAX];
+    char **names; /* relative to 'path' */
+    size_t count;
+    size_t capacity;
+    uint64_t size;
+    size_t next;
+    struct file *file;
+    uint64_t offset;
+    uint8_t piece[EXPORT_PIECE_SIZE];
+};
+
+static enum err_code join(char out[IO_PATH_MAX], const char *dir, const char *name, struct err *e)
+{
+    if (dir[0] != 0 && name[0] != 0) {
+        return io_join(out, dir, name, e);
+    }
+    (void)snprintf(out, IO_PATH_MAX, "%s%s", dir, name);
+    return ERR_OK;
+}
+
+static enum err_code open_file(const struct export_reader *r, const char *name, struct file **out,
+                               struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = join(path, r->path, name, e);
+    return code == ERR_OK ? confined_dir_open(r->dir, path, out, e) : code;
+}
+
+/* Opens the file once now, so that an unreadable one is refused before any row is stored. */
+static enum err_code add_file(struct export_reader *r, const char *dir, const char *name,
+                              struct err *e)
+{
+    char relative[IO_PATH_MAX];
+    struct file *file = NULL;
+    uint64_t size = 0;
+    enum err_code code = join(relative, dir, name, e);
+    code = code == ERR_OK ? open_file(r, relative, &file, e) : code;
+    code = code == ERR_OK ? file_size(file, &size, e) : code;
+    file_close(file);
+    if (code == ERR_OK) {
+        r->names =
+            (char **)mem_grow((void *)r->names, &r->capacity, r->count + 1, sizeof *r->names);
+        r->names[r->count++] = mem_strdup(relative);
+        r->size += size;
+    }
+    return code;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strverscmp(((const struct io_name *)a)->name, ((const struct io_name *)b)->name);
+}
+
+static enum err_code list(const struct export_reader *r, const char *dir, struct io_name **names,
+                          size_t *count, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = join(path, r->path, dir, e);
+    code = code == ERR_OK ? confined_dir_list(r->dir, path, names, count, e) : code;
+    if (*count > 1) {
+        qsort(*names, *count, sizeof **names, compare_names);
+    }
+    return code;
+}
+
+static enum err_code add_data(struct export_reader *r, const char *dir, struct err *e)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = list(r, dir, &names, &count, e);
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        code = export_is_data_name(names[i].name) ? add_file(r, dir, names[i].name, e) : ERR_OK;
+    }
+    mem_free(names);
+    return code;
+}
+
+static enum err_code add_tables(struct export_reader *r, struct err *e)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = list(r, EXPORT_TABLES_DIR, &names, &count, e);
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        char dir[IO_PATH_MAX];
+        code = io_join(dir, EXPORT_TABLES_DIR, names[i].name, e);
+        code = code == ERR_OK && names[i].name[0] != '.' ? add_data(r, dir, e) : code;
+    }
+    mem_free(names);
+    return code;
+}
+
+static bool has_name(const struct io_name *names, size_t count, const char *name)
+{
+    size_t i = 0;
+    while (i < count && strcmp(names[i].name, name) != 0) {
+        i++;
+    }
+    return i < count;
+}
+
+static enum err_code add_export(struct export_reader *r, const struct io_name *names, size_t count,
+                                struct err *e)
+{
+    const char *slash = r->path[0] != 0 ? "/" : "";
+    if (has_name(names, count, EXPORT_INCOMPLETE_NAME)) {
+        return err_set(e, ERR_STATE,
+                       "the export in %s%s%s is incomplete: it is still running, or it was "
+                       "interrupted",
+                       r->dir.root, slash, r->path);
+    }
+    enum err_code code =
+        has_name(names, count, EXPORT_META_NAME) ? add_file(r, "", EXPORT_META_NAME, e) : ERR_OK;
+    code = code == ERR_OK ? add_data(r, "", e) : code;
+    code = code == ERR_OK && has_name(names, count, EXPORT_TABLES_DIR) ? add_tables(r, e) : code;
+    if (code == ERR_OK && r->count == 0) {
+        return err_set(e, ERR_NOT_FOUND, "%s%s%s has neither " EXPORT_META_NAME " nor .csv files",
+                       r->dir.root, slash, r->path);
+    }
+    return code;
+}
+
+enum err_code export_reader_open(struct confined_dir dir, const char *path,
+                                 struct export_reader **out, struct err *e)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = confined_dir_list(dir, path, &names, &count, e);
+    struct export_reader *r = mem_zalloc(sizeof *r);
+    r->dir = dir;
+    (void)snprintf(r->path, sizeof r->path, "%s", path);
+    if (code == ERR_OK) {
+        code = add_export(r, names, count, e);
+    } else if (code == ERR_INVALID) {
+        size_t size = export_dir_of(bytes_str(r->path)).size;
+        r->path[size] = 0;
+        code = add_file(r, "", path + size + (path[size] == '/' ? 1 : 0), e);
+    }
+    mem_free(names);
+    if (code != ERR_OK) {
+        export_reader_close(r);
+        return code;
+    }
+    *out = r;
+    return ERR_OK;
+}
+
+void export_reader_close(struct export_reader *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < r->count; i++) {
+        mem_free(r->names[i]);
+    }
+    mem_free((void *)r->names);
+    file_close(r->file);
+    mem_free(r);
+}
+
+const char *export_reader_dir(const struct export_reader *r)
+{
+    return r->path;
+}
+
+uint64_t export_reader_size(const struct export_reader *r)
+{
+    return r->size;
+}
+
+enum err_code export_reader_next(struct export_reader *r, struct export_piece *out, struct err *e)
+{
+    *out = (struct export_piece){.kind = EXPORT_END};
+    if (r->file != NULL) {
+        size_t size = 0;
+        enum err_code code = file_read_at(r->file, r->offset, r->piece, sizeof r->piece, &size, e);
+        if (code != ERR_OK || size > 0) {
+            r->offset += size;
+            *out = (struct export_piece){EXPORT_DATA, bytes_of(r->piece, size)};
+            return code;
+        }
+        file_close(r->file);
+        r->file = NULL;
+    }
+    if (r->next == r->count) {
+        return ERR_OK;
+    }
+    const char *name = r->names[r->next++];
+    r->offset = 0;
+    *out = (struct export_piece){EXPORT_FILE, bytes_str(name)};
+    return open_file(r, name, &r->file, e);
+}

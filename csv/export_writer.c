@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "csv/export_writer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/limits.h"
+#include "base/mem.h"
+#include "io/io_posix.h"
+
+enum { SPACE_CHECK_SIZE = 16 * LIMIT_MIB };
+
+struct export_writer {
+    struct export_writer_options options;
+    char path[IO_PATH_MAX];
+    char **made; /* the files and directories below 'path', parents first */
+    size_t made_count;
+    size_t made_capacity;
+    char dir[IO_PATH_MAX]; /* of the current file, relative to the export */
+    struct file *file;
+    uint64_t file_size;
+    uint64_t unchecked_size; /* written since the last look at the free space */
+    bool finished;
+};
+
+static enum err_code path_of(const struct export_writer *w, struct bytes name,
+                             char out[IO_PATH_MAX], struct err *e)
+{
+    int size = snprintf(out, IO_PATH_MAX, "%s%s%.*s", w->path, w->path[0] != 0 ? "/" : "",
+                        (int)name.size, (const char *)name.data);
+    return size < IO_PATH_MAX ? ERR_OK : err_set(e, ERR_RANGE, "the path is too long: %s", out);
+}
+
+static void remember(struct export_writer *w, const char *path)
+{
+    w->made =
+        (char **)mem_grow((void *)w->made, &w->made_capacity, w->made_count + 1, sizeof *w->made);
+    w->made[w->made_count++] = mem_strdup(path);
+}
+
+/* Dropping the cache starts the write-back, so that the syncs at the end find little to do. */
+static void end_file(struct export_writer *w)
+{
+    if (w->file != NULL) {
+        file_forget(w->file, 0, w->file_size);
+    }
+    file_close(w->file);
+    w->file = NULL;
+    w->file_size = 0;
+}
+
+static enum err_code enter_dir(struct export_writer *w, struct bytes dir, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    enum err_code code = ERR_OK;
+    size_t known = strlen(w->dir);
+    for (size_t end = 1; end <= dir.size && code == ERR_OK; end++) {
+        bool shared = end <= known && memcmp(w->dir, dir.data, end) == 0 &&
+                      (end == known || w->dir[end] == '/');
+        if ((end == dir.size || dir.data[end] == '/') && !shared) {
+            code = path_of(w, bytes_of(dir.data, end), path, e);
+            code = code == ERR_OK ? confined_dir_make(w->options.dir, path, e) : code;
+            remember(w, path);
+        }
+    }
+    (void)snprintf(w->dir, sizeof w->dir, "%.*s", (int)dir.size, (const char *)dir.data);
+    return code;
+}
+
+static enum err_code begin_file(struct export_writer *w, struct bytes name, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    end_file(w);
+    enum err_code code = path_of(w, name, path, e);
+    code = code == ERR_OK ? enter_dir(w, export_dir_of(name), e) : code;
+    code = code == ERR_OK ? confined_dir_create(w->options.dir, path, &w->file, e) : code;
+    if (code == ERR_OK) {
+        remember(w, path);
+    }
+    return code;
+}
+
+static enum err_code claim(struct export_writer *w, struct err *e)
+{
+    struct confined_dir dir = w->options.dir;
+    struct io_name *names = NULL;
+    size_t count = 0;
+    enum err_code code = confined_dir_make(dir, w->path, e);
+    code = code == ERR_OK ? confined_dir_list(dir, w->path, &names, &count, e) : code;
+    count -= count == 1 && strcmp(names[0].name, "lost+found") == 0 ? 1 : 0;
+    mem_free(names);
+    if (count > 0) {
+        return err_set(e, ERR_EXISTS,
+                       "export path %s%s%s is not empty (contains %zu file%s); name a new or an "
+                       "empty directory",
+                       dir.root, w->path[0] != 0 ? "/" : "", w->path, count, count == 1 ? "" : "s");
+    }
+    code = code == ERR_OK ? begin_file(w, bytes_str(EXPORT_INCOMPLETE_NAME), e) : code;
+    end_file(w);
+    return code == ERR_OK ? confined_dir_sync(dir, w->path, e) : code;
+}
+
+enum err_code export_writer_open(const struct export_writer_options *options,
+                                 struct export_writer **out, struct err *e)
+{
+    if (strlen(options->path) >= IO_PATH_MAX) {
+        return err_set(e, ERR_RANGE, "a path may have %d bytes", IO_PATH_MAX - 1);
+    }
+    struct export_writer *w = mem_zalloc(sizeof *w);
+    w->options = *options;
+    w->unchecked_size = SPACE_CHECK_SIZE;
+    (void)snprintf(w->path, sizeof w->path, "%s", options->path);
+    enum err_code code = options->adds ? ERR_OK : claim(w, e);
+    if (code != ERR_OK) {
+        export_writer_close(w);
+        return code;
+    }
+    *out = w;
+    return ERR_OK;
+}
+
+void export_writer_close(struct export_writer *w)
+{
+    if (w == NULL) {
+        return;
+    }
+    file_close(w->file);
+    bool removes = !w->finished && !w->options.adds;
+    for (size_t i = w->made_count; i > 0; i--) {
+        /* The marker goes last, and stays if anything else does. */
+        removes = removes && confined_dir_remove(w->options.dir, w->made[i - 1], NULL) == ERR_OK;
+        mem_free(w->made[i - 1]);
+    }
+    mem_free((void *)w->made);
+    mem_free(w);
+}
+
+static enum err_code check_space(struct export_writer *w, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    uint64_t free_size = 0;
+    if (w->options.free_size_min == 0 || w->unchecked_size < SPACE_CHECK_SIZE) {
+        return ERR_OK;
+    }
+    w->unchecked_size = 0;
+    enum err_code code = io_join(path, w->options.dir.root, w->path[0] != 0 ? w->path : ".", e);
+    code = code == ERR_OK ? io_space(io_posix(), path, &free_size, e) : code;
+    if (code == ERR_OK && free_size < w->options.free_size_min) {
+        return err_set(e, ERR_NO_SPACE, "%s has less than %" PRIu64 " MiB of free space", path,
+                       w->options.free_size_min / LIMIT_MIB);
+    }
+    return code;
+}
+
+enum err_code export_writer_put(struct export_writer *w, struct export_piece piece, struct err *e)
+{
+    if (piece.kind == EXPORT_FILE) {
+        return begin_file(w, piece.bytes, e);
+    }
+    if (w->file == NULL) {
+        return err_set(e, ERR_INVALID, "the export has data outside a file");
+    }
+    enum err_code code = check_space(w, e);
+    code = code == ERR_OK ? file_write_at(w->file, w->file_size, &piece.bytes, 1, e) : code;
+    w->file_size += piece.bytes.size;
+    w->unchecked_size += piece.bytes.size;
+    return code;
+}
+
+enum err_code export_writer_finish(struct export_writer *w, struct err *e)
+{
+    struct confined_dir dir = w->options.dir;
+    enum err_code code = ERR_OK;
+    end_file(w);
+    for (size_t i = 0; i < w->made_count && code == ERR_OK; i++) {
+        code = confined_dir_sync(dir, w->made[i], e);
+    }
+    code = code == ERR_OK ? confined_dir_sync(dir, w->path, e) : code;
+    if (code == ERR_OK && !w->options.adds) {
+        code = confined_dir_remove(dir, w->made[0], e);
+        w->finished = code == ERR_OK;
+        code = code == ERR_OK ? confined_dir_sync(dir, w->path, e) : code;
+    }
+    return code;
+}

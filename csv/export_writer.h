@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the pieces of an export (export_layout.h) as files.
+ *
+ *   open ──► put ... ──► finish ──► close
+ *
+ * A new export has the file "incomplete" until finish() has synced all others. If it is closed
+ * before that, the writer removes what it has written. No file is ever replaced. One thread. */
+#ifndef TIDEMARK_CSV_EXPORT_WRITER_H
+#define TIDEMARK_CSV_EXPORT_WRITER_H
+
+#include "csv/export_layout.h"
+#include "io/confined_dir.h"
+
+struct export_writer;
+
+struct export_writer_options {
+    struct confined_dir dir; /* its root must outlive the writer */
+    const char *path;        /* of the export's directory, which is created if it is missing */
+    bool adds;               /* the files join an existing export, and always stay */
+    uint64_t free_size_min;  /* writing stops before the file system has less free space */
+};
+
+/* ERR_EXISTS: the directory of a new export is not empty. */
+MUST_CHECK enum err_code export_writer_open(const struct export_writer_options *options,
+                                            struct export_writer **out, struct err *e);
+void export_writer_close(struct export_writer *w); /* NULL is fine */
+
+MUST_CHECK enum err_code export_writer_put(struct export_writer *w, struct export_piece piece,
+                                           struct err *e);
+MUST_CHECK enum err_code export_writer_finish(struct export_writer *w, struct err *e);
+
+#endif

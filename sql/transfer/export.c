@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* EXPORT INTO CSV. All tables come from the statement's one view, and so do their definitions. */
+#include <inttypes.h>
+
+#include "sql/session/sql_session.h"
+#include "sql/statements/definitions.h"
+#include "sql/transfer/export_state.h"
+#include "tsdb/catalog/catalog.h"
+
+struct export_tree {
+    const char *path; /* NULL: to the client */
+    const char *database;
+    struct sql_table_name table;
+    struct sql_select *select;
+    struct transfer_options options;
+    struct sql_copy_format format;
+};
+
+struct export_plan {
+    const struct sql_query *query;
+    struct sql_list tables; /* struct table */
+};
+
+static void *parse_source(struct sql_parser *p, const char *path)
+{
+    struct sql_context *c = p->arena->context;
+    struct export_tree *tree = sql_new(p->arena, 1, sizeof *tree);
+    tree->path = path;
+    sql_expect(p, "from");
+    if (sql_accept(p, "database")) {
+        tree->database = sql_parse_name(p);
+    } else if (sql_accept(p, "table")) {
+        tree->table = sql_parse_table_name(p);
+    } else {
+        tree->select = sql_parse_select(p);
+    }
+    if (sql_accept(p, "with")) {
+        transfer_parse_options(p, TRANSFER_EXPORT, &tree->options);
+    }
+    if (tree->select != NULL && (transfer_has(&tree->options, TRANSFER_META_ONLY) ||
+                                 transfer_has(&tree->options, TRANSFER_DATA_ONLY))) {
+        sql_fail(c, "42601", "cannot use meta_only or data_only in the export of a query");
+    }
+    transfer_format(c, &tree->options, &tree->format);
+    return tree;
+}
+
+static void *parse_to_files(struct sql_parser *p)
+{
+    return parse_source(p, transfer_parse_url(p));
+}
+
+static void *parse_to_client(struct sql_parser *p)
+{
+    return parse_source(p, NULL);
+}
+
+static void bind_database(struct sql_arena *a, const char *name, struct sql_list *tables)
+{
+    const struct catalog *catalog = a->context->catalog;
+    if (!catalog_has_database(catalog, bytes_str(name)) &&
+        strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
+        sql_fail(a->context, "3D000", "database \"%s\" does not exist", name);
+    }
+    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
+        if (strcmp(catalog_table(catalog, i)->database, name) == 0) {
+            sql_list_add(a, tables, catalog_table(catalog, i));
+        }
+    }
+}
+
+static void bind_table(struct sql_arena *a, struct sql_table_name name, struct sql_list *tables)
+{
+    struct sql_relation relation;
+    if (sql_relation_find(a->context, name, &relation) && relation.stored == NULL) {
+        sql_fail_at(a->context, name.position, "42809", "\"%s\" is a system catalog", name.name);
+        sql_hint(a->context, "Export its rows with FROM SELECT.");
+    }
+    sql_list_add(a, tables, (void *)(uintptr_t)relation.stored);
+}
+
+static void bind_export(struct sql_binding *b)
+{
+    static const struct sql_column result = {"result", SQL_TEXT, -1};
+    const struct export_tree *tree = b->tree;
+    struct export_plan *plan = sql_new(b->arena, 1, sizeof *plan);
+    if (tree->select != NULL) {
+        plan->query = sql_binding_query(b, tree->select, NULL, 0);
+    } else if (tree->database != NULL) {
+        bind_database(b->arena, tree->database, &plan->tables);
+    } else {
+        bind_table(b->arena, tree->table, &plan->tables);
+    }
+    if (plan->query != NULL && plan->query->column_count == 0) {
+        sql_fail(b->arena->context, "42601", "the query of an export needs a column");
+    }
+    b->plan = plan;
+    b->needs_view |= tree->select == NULL;
+    b->columns = tree->path != NULL ? &result : NULL;
+    b->column_count = tree->path != NULL ? 1 : 0;
+}
+
+/* A table states its retention even if it has none, because the database that it is imported into
+ * may have a default. */
+static void print_definitions(struct sql_execution *x, struct buf *out)
+{
+    const struct export_tree *tree = x->tree;
+    const struct export_plan *plan = x->plan;
+    buf_printf(out, TRANSFER_OPTIONS_LINE);
+    transfer_print_dialect(&tree->options, out);
+    buf_put_u8(out, '\n');
+    if (tree->database != NULL) {
+        static const struct database unstored = {.name = SQL_DEFAULT_DATABASE};
+        const struct database *d =
+            catalog_find_database(x->context->catalog, bytes_str(tree->database));
+        sql_print_database(d != NULL ? d : &unstored, out);
+        buf_printf(out, ";\n");
+    } else {
+        buf_printf(out, TRANSFER_DATABASE_LINE);
+        sql_quote_name(bytes_str(((const struct table *)plan->tables.items[0])->database), out);
+        buf_put_u8(out, '\n');
+    }
+    for (uint32_t i = 0; i < plan->tables.count; i++) {
+        sql_print_table(plan->tables.items[i], true, out);
+        buf_printf(out, ";\n");
+    }
+}
+
+/* meta.sql comes last, because it holds the number of rows of each table. */
+static uint64_t export_tables(struct exporter *e)
+{
+    struct sql_context *c = e->x->context;
+    const struct export_tree *tree = e->x->tree;
+    const struct export_plan *plan = e->x->plan;
+    struct buf meta = {0};
+    uint64_t total = 0;
+    print_definitions(e->x, &meta);
+    uint32_t count = transfer_has(e->options, TRANSFER_META_ONLY) ? 0 : plan->tables.count;
+    for (uint32_t i = 0; i < count && sql_continue(c); i++) {
+        const struct table *t = plan->tables.items[i];
+        char dir[EXPORT_TABLE_DIR_SIZE] = "";
+        if (tree->database != NULL) {
+            export_table_dir(t->name, dir);
+        }
+        uint64_t rows = export_table_rows(e, t, dir);
+        buf_printf(&meta, TRANSFER_ROWS_LINE "%" PRIu64 " ", rows);
+        sql_quote_name(bytes_str(t->name), &meta);
+        buf_put_u8(&meta, '\n');
+        total += rows;
+    }
+    bool ok = !transfer_has(e->options, TRANSFER_DATA_ONLY) && !sql_failed(c) &&
+              transfer_output_put(&e->output, EXPORT_FILE, bytes_str(EXPORT_META_NAME));
+    for (struct cursor in = cursor_of(buf_bytes(&meta)); ok && in.size > 0;) {
+        size_t size = in.size < EXPORT_PIECE_SIZE ? in.size : EXPORT_PIECE_SIZE;
+        ok = transfer_output_put(&e->output, EXPORT_DATA, cursor_take(&in, size));
+    }
+    buf_deinit(&meta);
+    return total;
+}
+
+static void run_export(struct sql_execution *x)
+{
+    const struct export_tree *tree = x->tree;
+    const struct export_plan *plan = x->plan;
+    const struct sql_client *client = sql_session_client(x->session);
+    struct exporter e = {x, &tree->options, tree->format, {.x = x}};
+    if (!transfer_may_run(x, "EXPORT")) {
+        return;
+    }
+    transfer_notice_ignored(x, e.options);
+    if (tree->path != NULL ? !transfer_output_open(&e.output, tree->path, false)
+                           : !client->copy_begin(client->self, false, true, 1)) {
+        sql_fail_without_client(x->context);
+        return;
+    }
+    uint64_t rows = plan->query != NULL ? export_query_rows(&e, plan->query) : export_tables(&e);
+    transfer_output_close(&e.output);
+    if (tree->path != NULL) {
+        sql_execution_add_texts(x, (const char *const[]){"succeed"});
+    } else if (!sql_failed(x->context)) {
+        client->copy_end(client->self);
+        x->row_count = rows;
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"export into csv", "EXPORT", 0, parse_to_files, bind_export, run_export},
+    {"export into csv stdout", "EXPORT", SQL_STATEMENT_COUNTS, parse_to_client, bind_export,
+     run_export},
+};
+const struct sql_statement_set sql_export_statements = {kinds, SQL_COUNT(kinds)};

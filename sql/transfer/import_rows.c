@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Stores the rows of one CSV file.
+ *
+ *   bytes ──► decoder ──► charset ──► reader ──► row writer ──► commit
+ *                                                    └──► file of rejected rows
+ *
+ * The reader and the row writer have a context of their own. An error of the data in it rejects
+ * one row, and is then forgotten. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/mem.h"
+#include "csv/csv_charset.h"
+#include "csv/csv_decoder.h"
+#include "csv/csv_name.h"
+#include "sql/changes/sql_transaction.h"
+#include "sql/statements/sql_row_writer.h"
+#include "sql/transfer/exact_text.h"
+#include "sql/transfer/import_state.h"
+
+enum {
+    HOPELESS_ROW_COUNT = 1000, /* if so many rows come before a good one, the dialect is wrong */
+    LARGE_ROW_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4, /* gets a request of its own */
+};
+
+struct import_file {
+    struct importer *importer;
+    struct import_table *table;
+    char name[IO_PATH_MAX];
+    struct sql_context context;
+    struct sql_arena arena;
+    struct csv_decoder *decoder;
+    struct csv_charset *charset; /* NULL: UTF-8 */
+    struct sql_copy_reader reader;
+    uint64_t skip_count; /* rows that are still to be skipped */
+    bool awaits_header;
+    struct sql_targets targets;
+    enum value_type *exact_types; /* for each target that exact_text_read() serves; else 0 */
+    struct sql_row_writer *writer;
+    uint64_t committed_count;
+    struct buf rejects; /* not yet passed on */
+};
+
+static bool is_running(const struct import_file *f)
+{
+    return !sql_failed(&f->context) && !sql_failed(f->importer->x->context);
+}
+
+static bool commit_request(void *self, struct bytes request)
+{
+    struct import_file *f = self;
+    struct sql_execution *x = f->importer->x;
+    struct buf copy = {0};
+    buf_put_bytes(&copy, request);
+    if (!sql_transaction_write(x->transaction, x->context, f->targets.table, &copy) ||
+        !sql_transaction_finish(x->transaction, x->context)) {
+        return false;
+    }
+    f->importer->row_count += sql_row_writer_row_count(f->writer) - f->committed_count;
+    f->committed_count = sql_row_writer_row_count(f->writer);
+    return sql_continue(x->context);
+}
+
+static bool bind_targets(struct import_file *f, struct sql_list columns)
+{
+    if (f->writer != NULL) {
+        sql_row_writer_close(f->writer);
+        f->writer = NULL;
+    }
+    if (!sql_targets_bind(&f->arena, f->table->name, columns, &f->targets)) {
+        return false;
+    }
+    const struct table *t = f->targets.table;
+    f->exact_types = sql_new(&f->arena, f->targets.count, sizeof *f->exact_types);
+    for (size_t i = 0; i < f->targets.count; i++) {
+        size_t index = f->targets.indexes[i];
+        bool is_tag = index >= t->column_count;
+        enum value_type type =
+            is_tag ? t->tags[index - t->column_count].type : t->columns[index].type;
+        if (type == VALUE_TIMESTAMP || type == VALUE_UINT64 ||
+            (!is_tag && (type == VALUE_DOUBLE || type == VALUE_FLOAT))) {
+            f->exact_types[i] = type;
+        }
+    }
+    f->writer = sql_row_writer_open(&f->context, f->importer->x->transaction, &f->targets);
+    sql_row_writer_divert(f->writer, commit_request, f);
+    return true;
+}
+
+struct import_file *import_file_open(struct importer *im, struct import_table *table,
+                                     struct bytes name)
+{
+    struct import_file *f = mem_zalloc(sizeof *f);
+    f->importer = im;
+    f->table = table;
+    (void)snprintf(f->name, sizeof f->name, "%.*s", (int)name.size, (const char *)name.data);
+    sql_context_init(&f->context, im->x->context->settings, im->x->context->catalog);
+    f->arena.context = &f->context;
+    f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
+    f->awaits_header = true;
+    const char *charset = transfer_charset(&im->options);
+    /* A text with zero bytes at the start of a file would look like UTF-16. */
+    f->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, im->is_own_export || charset != NULL
+                                                            ? CSV_ENCODING_UTF8
+                                                            : CSV_ENCODING_AUTO);
+    struct sql_copy_format format;
+    struct err e;
+    if (charset != NULL && csv_charset_open(charset, "UTF-8", &f->charset, &e) != ERR_OK) {
+        sql_fail_with(&f->context, &e);
+    }
+    if (!transfer_format(&f->context, &im->options, &format) || !bind_targets(f, table->columns) ||
+        !is_running(f)) {
+        import_file_close(f);
+        return NULL;
+    }
+    sql_copy_reader_init(&f->reader, &f->context, &format, f->targets.count);
+    f->reader.of_file = true;
+    return f;
+}
+
+/* --- rejected rows --- */
+
+/* Each directory with rejected rows gets one file. */
+static bool begin_rejects(const struct import_file *f)
+{
+    struct importer *im = f->importer;
+    const struct sql_backend *backend = im->x->backend;
+    struct bytes dir = export_dir_of(bytes_str(f->name));
+    if (im->reject_name != NULL && bytes_equal(dir, export_dir_of(bytes_str(im->reject_name)))) {
+        return true;
+    }
+    struct buf name = {0};
+    buf_printf(&name, "%.*s%sreject.n1.%" PRId64 ".txt", (int)dir.size, f->name,
+               dir.size > 0 ? "/" : "",
+               (backend->now_ns(backend->self) / 1000) + (int64_t)im->reject_file_count++);
+    im->reject_name = sql_string(im->x->arena, buf_bytes(&name));
+    if (im->first_reject == NULL) {
+        buf_reset(&name);
+        bool in_dir = im->dir != NULL && im->dir[0] != 0;
+        buf_printf(&name, "%s%s%s", in_dir ? im->dir : "", in_dir ? "/" : "", im->reject_name);
+        im->first_reject = sql_string(im->x->arena, buf_bytes(&name));
+    }
+    buf_deinit(&name);
+    return (im->dir == NULL || im->rejects.writer != NULL ||
+            transfer_output_open(&im->rejects, im->dir, true)) &&
+           transfer_output_put(&im->rejects, EXPORT_FILE, bytes_str(im->reject_name));
+}
+
+static void flush_rejects(struct import_file *f)
+{
+    if (f->rejects.size > 0 && begin_rejects(f)) {
+        transfer_output_put(&f->importer->rejects, EXPORT_DATA, buf_bytes(&f->rejects));
+    }
+    buf_reset(&f->rejects);
+}
+
+static void note_reject(struct import_file *f, const char *column)
+{
+    size_t start = f->rejects.size;
+    buf_printf(&f->rejects, "# %s, line %" PRIu64 "%s%s: %s", f->name, f->reader.line,
+               column != NULL ? ", column " : "", column != NULL ? column : "",
+               f->context.error.message);
+    for (size_t i = start; i < f->rejects.size; i++) {
+        f->rejects.data[i] = f->rejects.data[i] < ' ' ? ' ' : f->rejects.data[i];
+    }
+    buf_put_u8(&f->rejects, '\n');
+    buf_put_bytes(&f->rejects, f->reader.raw);
+    buf_put_u8(&f->rejects, '\n');
+    if (f->rejects.size >= EXPORT_PIECE_SIZE) {
+        flush_rejects(f);
+    }
+}
+
+/* The context has the reason. 'put_count' values of the row are in the writer. */
+static void reject(struct import_file *f, size_t put_count, const char *column)
+{
+    struct importer *im = f->importer;
+    struct sql_error *error = &f->context.error;
+    if (strncmp(error->state, "22", 2) != 0 && strncmp(error->state, "23", 2) != 0) {
+        return;
+    }
+    sql_row_writer_drop_row(f->writer, put_count);
+    bool limited = transfer_has(&im->options, TRANSFER_REJECTED_ROWS);
+    uint64_t limit = transfer_number(&im->options, TRANSFER_REJECTED_ROWS,
+                                     im->accepted_count == 0 ? HOPELESS_ROW_COUNT : UINT64_MAX);
+    if (im->reject_count < limit) {
+        im->reject_count++;
+        note_reject(f, column);
+        *error = (struct sql_error){0};
+        return;
+    }
+    struct sql_error cause = *error;
+    *error = (struct sql_error){0};
+    if (!sql_row_writer_finish(f->writer)) {
+        return;
+    }
+    sql_fail(&f->context, cause.state, "%s%s%s%s", column != NULL ? "column " : "",
+             column != NULL ? column : "", column != NULL ? ": " : "", cause.message);
+    sql_hint(&f->context,
+             limited ? "The limit of %" PRIu64 " rejected rows is reached. Correct the file, or "
+                       "raise rejected_rows (--max-rejects)."
+                     : "The first %" PRIu64 " rows were all rejected. Check the delimiter and the "
+                       "order of the columns.",
+             limit);
+}
+
+/* --- rows --- */
+
+static const char *find_column(const struct sql_targets *targets, struct bytes name)
+{
+    const char *similar = NULL;
+    for (size_t i = 0; i < targets->count; i++) {
+        if (bytes_equal(name, bytes_str(targets->columns[i].name))) {
+            return targets->columns[i].name;
+        }
+        bool matches = csv_name_equal(name, bytes_str(targets->columns[i].name));
+        similar = matches ? targets->columns[i].name : similar;
+    }
+    return similar;
+}
+
+/* A row that holds only names of columns is a header, and gives their order in this file. */
+static bool take_header(struct import_file *f)
+{
+    const struct sql_copy_reader *r = &f->reader;
+    struct sql_list columns = {0};
+    for (size_t i = 0; i < r->field_count; i++) {
+        const char *name = i < r->width ? find_column(&f->targets, r->fields[i].text) : NULL;
+        if (name == NULL) {
+            return false;
+        }
+        sql_list_add(&f->arena, &columns, (void *)(uintptr_t)name);
+    }
+    bind_targets(f, columns);
+    return true;
+}
+
+static bool is_data(struct import_file *f)
+{
+    bool is_header = f->awaits_header && take_header(f);
+    bool skipped = f->skip_count > 0;
+    f->skip_count -= skipped ? 1 : 0;
+    f->awaits_header = f->awaits_header && skipped && !is_header;
+    return !is_header && !skipped;
+}
+
+static inline bool put_field(struct import_file *f, size_t i)
+{
+    const struct sql_copy_field *field = &f->reader.fields[i];
+    uint64_t word = 0;
+    if (field->null) {
+        return sql_row_writer_put_null(f->writer, i);
+    }
+    if (f->exact_types[i] != 0 &&
+        exact_text_read(f->exact_types[i], f->targets.table->precision, field->text, &word)) {
+        return sql_row_writer_put_word(f->writer, i, word);
+    }
+    if (!f->reader.is_ascii && !sql_copy_field_is_valid(&f->context, field->text,
+                                                        f->targets.columns[i].type == SQL_TEXT)) {
+        return false;
+    }
+    return sql_row_writer_put_text(f->writer, i, field->text);
+}
+
+static void store_row(struct import_file *f)
+{
+    size_t count = f->targets.count;
+    f->table->rows_read++;
+    if (f->reader.field_count != count) {
+        sql_fail(&f->context, "22P04", "the row has %zu field%s for %zu columns",
+                 f->reader.field_count, f->reader.field_count == 1 ? "" : "s", count);
+        reject(f, 0, NULL);
+        return;
+    }
+    if (f->reader.raw.size >= LARGE_ROW_SIZE && !sql_row_writer_finish(f->writer)) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!put_field(f, i)) {
+            reject(f, i, f->targets.columns[i].name);
+            return;
+        }
+    }
+    f->importer->accepted_count += sql_row_writer_end_row(f->writer) ? 1 : 0;
+}
+
+static void read_rows(struct import_file *f)
+{
+    while (is_running(f) && sql_copy_reader_next(&f->reader)) {
+        if (is_data(f)) {
+            store_row(f);
+        }
+    }
+}
+
+/* An empty text ends the file. */
+static void take_text(struct import_file *f, struct bytes text)
+{
+    bool last = text.size == 0;
+    if (f->charset != NULL) {
+        (void)csv_charset_convert(f->charset, text, &text); /* a bad byte rejects its row */
+    }
+    sql_copy_reader_feed(&f->reader, text);
+    if (last) {
+        sql_copy_reader_end(&f->reader);
+    }
+    read_rows(f);
+}
+
+static void decode(struct import_file *f)
+{
+    struct bytes text;
+    struct err e;
+    while (is_running(f) && sql_continue(f->importer->x->context)) {
+        if (csv_decoder_next(f->decoder, &text, &e) != ERR_OK) {
+            sql_fail(&f->context, "22P04", "%s", e.text);
+        } else if (text.size == 0) {
+            return;
+        } else {
+            take_text(f, text);
+        }
+    }
+}
+
+static void pass_error(struct import_file *f)
+{
+    struct sql_execution *x = f->importer->x;
+    if (sql_failed(&f->context) && !sql_failed(x->context)) {
+        x->context->error = f->context.error;
+        x->context->error.position = 0;
+    }
+}
+
+void import_file_feed(struct import_file *f, struct bytes data)
+{
+    csv_decoder_feed(f->decoder, data);
+    decode(f);
+    pass_error(f);
+}
+
+static void explain_error(const struct import_file *f)
+{
+    struct sql_execution *x = f->importer->x;
+    struct buf where = {0};
+    buf_printf(&where, "IMPORT %s", f->name);
+    if (f->reader.line > 0) {
+        buf_printf(&where, ", line %" PRIu64, f->reader.line);
+    }
+    buf_printf(&where, "; rows stored: %" PRIu64, f->importer->row_count);
+    x->where = sql_string(x->arena, buf_bytes(&where));
+    buf_deinit(&where);
+}
+
+void import_file_close(struct import_file *f)
+{
+    if (f == NULL) {
+        return;
+    }
+    if (is_running(f)) {
+        csv_decoder_end(f->decoder);
+        decode(f);
+    }
+    if (is_running(f)) {
+        take_text(f, bytes_str(""));
+    }
+    (void)(is_running(f) && sql_row_writer_finish(f->writer));
+    pass_error(f);
+    flush_rejects(f);
+    if (!is_running(f)) {
+        explain_error(f);
+    }
+    if (f->writer != NULL) {
+        sql_row_writer_close(f->writer);
+    }
+    if (f->reader.context != NULL) {
+        sql_copy_reader_deinit(&f->reader);
+    }
+    csv_charset_close(f->charset);
+    csv_decoder_close(f->decoder);
+    buf_deinit(&f->rejects);
+    sql_arena_deinit(&f->arena);
+    sql_context_deinit(&f->context);
+    mem_free(f);
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The URLs of EXPORT and IMPORT, and the files or messages that they write. */
+#include <strings.h>
+
+#include "sql/changes/sql_transaction.h"
+#include "sql/session/sql_session.h"
+#include "sql/transfer/transfer.h"
+
+#define SCHEME "nodelocal://"
+
+/* The external directory often shares its disk with the node's logs. */
+enum { FREE_SIZE_MIN = 256 * LIMIT_MIB };
+
+const char *transfer_parse_text(struct sql_parser *p)
+{
+    if (p->token.kind != SQL_TOKEN_QUOTED) {
+        return sql_parse_string(p);
+    }
+    if (p->token.end - p->token.position - 1 > SQL_LIMIT_NAME_SIZE) { /* the lexer has cut it */
+        sql_fail_at(p->arena->context, p->token.position, "42622",
+                    "a text of more than %d bytes needs single quotes", SQL_LIMIT_NAME_SIZE);
+    }
+    return sql_advance(p).text;
+}
+
+const char *transfer_parse_url(struct sql_parser *p)
+{
+    struct sql_context *c = p->arena->context;
+    uint32_t position = p->token.position;
+    const char *url = transfer_parse_text(p);
+    if (strncasecmp(url, SCHEME, strlen(SCHEME)) != 0) {
+        sql_fail_at(c, position, "0A000", "the URL \"%.200s\" is not supported", url);
+        sql_hint(c, "Write " SCHEME "1/PATH for a path in the node's --external-dir. 'tidemark "
+                    "export' and 'tidemark import' use files on the client.");
+        return "";
+    }
+    const char *host = url + strlen(SCHEME);
+    struct bytes node = bytes_of(host, strcspn(host, "/"));
+    if (!bytes_equal(node, bytes_str("1")) && !bytes_equal(node, bytes_str("self"))) {
+        sql_fail_at(c, position, "22023", "the URL \"%.200s\" does not name this node", url);
+        sql_hint(c, "Connect to the node that holds the files. There, write " SCHEME
+                    "1/PATH or " SCHEME "self/PATH.");
+    }
+    struct bytes path = bytes_str(host + node.size + strspn(host + node.size, "/"));
+    while (path.size > 0 && path.data[path.size - 1] == '/') {
+        path.size--;
+    }
+    return sql_string(p->arena, path);
+}
+
+bool transfer_may_run(struct sql_execution *x, const char *verb)
+{
+    return sql_transaction_status(x->transaction) == 'I' ||
+           sql_fail(x->context, "25001", "%s cannot be used inside a transaction", verb);
+}
+
+bool transfer_external_dir(struct sql_execution *x, struct confined_dir *out)
+{
+    *out = (struct confined_dir){.root = x->backend->external_dir};
+    if (out->root == NULL) {
+        sql_fail(x->context, "55000", "this node has no external directory");
+        sql_hint(x->context, "Start it with --external-dir DIR, or use 'tidemark export' and "
+                             "'tidemark import'.");
+    }
+    return out->root != NULL;
+}
+
+bool transfer_fail_file(struct sql_context *c, const struct err *e)
+{
+    if (e->code == ERR_NOT_FOUND || e->code == ERR_EXISTS) {
+        return sql_fail(c, e->code == ERR_EXISTS ? "58P02" : "58P01", "%s", e->text);
+    }
+    return sql_fail_with(c, e);
+}
+
+bool transfer_output_open(struct transfer_output *o, const char *path, bool adds)
+{
+    struct export_writer_options options = {
+        .path = path, .adds = adds, .free_size_min = FREE_SIZE_MIN};
+    struct err e;
+    return transfer_external_dir(o->x, &options.dir) &&
+           (export_writer_open(&options, &o->writer, &e) == ERR_OK ||
+            transfer_fail_file(o->x->context, &e));
+}
+
+bool transfer_output_put(struct transfer_output *o, enum export_piece_kind kind, struct bytes bytes)
+{
+    struct export_piece piece = {kind, bytes};
+    struct sql_context *c = o->x->context;
+    struct err e;
+    if (o->writer != NULL) {
+        return export_writer_put(o->writer, piece, &e) == ERR_OK || transfer_fail_file(c, &e);
+    }
+    const struct sql_client *client = sql_session_client(o->x->session);
+    buf_reset(&o->message);
+    export_piece_put(&o->message, piece);
+    return client->copy_write(client->self, buf_bytes(&o->message)) || sql_fail_without_client(c);
+}
+
+void transfer_output_close(struct transfer_output *o)
+{
+    struct err e;
+    if (o->writer != NULL && !sql_failed(o->x->context) &&
+        export_writer_finish(o->writer, &e) != ERR_OK) {
+        transfer_fail_file(o->x->context, &e);
+    }
+    export_writer_close(o->writer);
+    o->writer = NULL;
+    buf_deinit(&o->message);
+}
