@@ -27,6 +27,7 @@ struct cli_commands commands_of_nodes(void);
 struct cli_commands commands_of_upgrade(void);
 struct cli_commands commands_of_state(void);
 struct cli_commands commands_of_backup(void);
+struct cli_commands commands_of_archive(void);
 struct cli_commands commands_of_certificates(void);
 struct cli_commands commands_of_wal(void);
 struct cli_commands commands_of_bench(void);

@@ -95,6 +95,8 @@ set_tests_properties(cluster.cluster-tests.failover cluster.cluster-tests.kill P
 
 tidemark_add_ctest(cluster.backup cluster 300 ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/backup.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.archive cluster 300 ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/archive.py" "${CMAKE_BINARY_DIR}/bin")
 # SQL transactions. Debian's psycopg is for /usr/bin/python3.
 tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_transactions.py" "${CMAKE_BINARY_DIR}/bin")

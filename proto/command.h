@@ -51,6 +51,7 @@ enum command_kind {
     COMMAND_ALTER_DATABASE = 19, /* tidemark.v1.AlterDatabaseRequest */
     COMMAND_TRANSACTION = 20,    /* log.v1.Transaction (transaction.h) */
     COMMAND_ACCESS = 21,         /* tsdb/access/access_change.h */
+    COMMAND_ARCHIVE = 22,        /* archive_event.h */
     COMMAND_KIND_COUNT
 };
 

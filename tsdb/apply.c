@@ -9,8 +9,10 @@
 #include "proto/cluster_version.h"
 #include "proto/packed.h"
 #include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/transaction.h"
 #include "proto/wire.h"
 #include "tsdb/access/access_change.h"
+#include "tsdb/archive_state.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
 #include "tsdb/row_insert.h"
@@ -47,6 +49,7 @@ static struct tsdb_result *add_result(struct tsdb_results *r, enum command_kind 
     result->index = index;
     result->session = 0;
     result->rows = 0;
+    result->transaction_id = 0;
     result->text[0] = '\0';
     return result;
 }
@@ -322,6 +325,8 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
         return apply_expire(r, e);
     case COMMAND_CLUSTER_VERSION:
         return apply_cluster_version(r, e);
+    case COMMAND_ARCHIVE:
+        return archive_state_apply(r->db, r->command->body, e);
     case COMMAND_CHECKPOINT: /* see tsdb_apply() */
     case COMMAND_PART:       /* see apply_part() */
     case COMMAND_PACKED:     /* see apply_packed() */
@@ -353,6 +358,10 @@ static void apply_command(struct tsdb *db, const struct command *command,
     result->code = apply_by_kind(&r, &e);
     if (result->code != ERR_OK) {
         (void)snprintf(result->text, sizeof result->text, "%s", e.text);
+    } else {
+        result->transaction_id = command->kind == COMMAND_TRANSACTION
+                                     ? transaction_id(command->body, result->index)
+                                     : result->index;
     }
     if (verdict == SESSION_NEW) {
         sessions_record(db->sessions, command, result);
@@ -551,8 +560,12 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     note_applied(db, index, term);
     if (checkpoint) {
         (void)add_result(results, COMMAND_CHECKPOINT, index);
+    }
+    const struct archive_record record = {.index = index, .term = term, .payload = entry};
+    archive_state_add_entry(db, &record, results);
+    if (checkpoint) {
         struct checkpoint_order order = read_order(first.body);
-        sections_update(db); /* for the commit time */
+        sections_update(db); /* for those that change with every entry */
         checkpoint_freeze(db, &order);
     }
     versions_reap(&db->versions);
@@ -643,6 +656,8 @@ static enum err_code validate_in(const struct version *v, const struct command *
         }
         catalog_unref(catalog);
         return code;
+    case COMMAND_ARCHIVE:
+        return archive_state_check(v->settings, command->body, e);
     case COMMAND_OPEN_SESSION:
     case COMMAND_CHECKPOINT:
     case COMMAND_NODE_START:

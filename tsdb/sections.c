@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "tsdb/access/access_state.h"
+#include "tsdb/archive_state.h"
 #include "tsdb/db.h"
 
 struct codec {
@@ -54,6 +55,7 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
     [SECTION_COMMIT_TIME] = {"commit time", encode_commit_time, decode_commit_time},
     [SECTION_ACCESS] = {"access", encode_access, decode_access},
+    [SECTION_ARCHIVE] = {"archive", archive_state_encode, archive_state_decode},
 };
 
 void sections_update(struct tsdb *db)
@@ -68,8 +70,8 @@ void sections_update(struct tsdb *db)
             buf_put_varint(&db->sections, section);
             buf_put_blob(&db->sections, buf_bytes(&body));
         }
-        /* Like the applied index, the commit time is a position in the log and not content. */
-        if (body.size > 0 && section != SECTION_COMMIT_TIME) {
+        /* Like the applied index, these two are positions in the log and not content. */
+        if (body.size > 0 && section != SECTION_COMMIT_TIME && section != SECTION_ARCHIVE) {
             buf_put_varint(&hashed, section);
             buf_put_blob(&hashed, buf_bytes(&body));
         }

@@ -25,6 +25,7 @@ enum section {
     SECTION_UPGRADE = 1, /* index varint: the entry that last raised the cluster version */
     SECTION_COMMIT_TIME, /* time_us varint; current only in a checkpoint, and not hashed */
     SECTION_ACCESS,      /* tsdb/access/access_state.h */
+    SECTION_ARCHIVE,     /* archive_state.h; treated like the commit time */
     SECTION_END
 };
 

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/access/access.h"
+#include "tsdb/archive_state.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
@@ -179,6 +180,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->generation_next = 1;
     versions_init(&db->versions);
     db->last_rows = last_rows_new();
+    db->archive = archive_state_open();
     if (options->checkpoint_index == 0) {
         open_empty(db);
     } else {
@@ -208,6 +210,7 @@ void tsdb_close(struct tsdb *db)
     compaction_close(db->merge);
     versions_deinit(&db->versions);
     last_rows_close(db->last_rows);
+    archive_state_close(db->archive);
     sessions_close(db->sessions);
     nodes_deinit(&db->nodes);
     buf_deinit(&db->configuration);

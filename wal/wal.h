@@ -99,6 +99,9 @@ struct wal_options {
                 * opening when something was lost */
     bool fresh;        /* the directory has never held a log: 'extent' is ignored */
     struct wal_extent extent; /* the last one that extent_changed() made durable */
+    /* Local role. A loss of entries up to here is ERR_CORRUPT in every mode, so that the caller can
+     * open the log again with its cut there. 0: none. */
+    uint64_t index_covered;
     /* Borrowed until the log is closed; NULL: a lost tail can look as if it was never written. */
     struct wal_position_file *position;
     unsigned segments_min; /* see wal_keep_segments() */

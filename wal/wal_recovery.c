@@ -331,6 +331,9 @@ static enum err_code decide(struct recovery *r, struct err *e)
     if (w->role != WAL_LOCAL) {
         return ERR_OK;
     }
+    if (loss->found && loss->index_kept < r->options->index_covered) {
+        return refuse_position(r, loss->lsn, "damaged below the checkpoint", e);
+    }
     switch (w->recovery_mode) {
     case WAL_ABSOLUTE_CONSISTENCY:
         if (loss->found) {

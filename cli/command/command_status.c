@@ -458,6 +458,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     json_put_message(j, "recovery", (const ProtobufCMessage *)n->recovery);
     json_put_message(j, "snapshot", (const ProtobufCMessage *)n->snapshot);
     json_put_message(j, "storage", (const ProtobufCMessage *)n->storage);
+    json_put_message(j, "archive", (const ProtobufCMessage *)n->archive);
     json_key(j, "logs");
     json_begin_array(j);
     for (size_t i = 0; i < n->n_logs; i++) {

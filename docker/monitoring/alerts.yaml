@@ -112,6 +112,24 @@ groups:
             No reachable node has an intact copy. Start the nodes that are down, and see
             docs/corruption.md.
 
+      - alert: TidemarkArchiveFailing
+        expr: >-
+          tidemark_archive_failing == 1
+          or tidemark_archive_waiting_bytes > tidemark_archive_keep_bytes / 2
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports that the archive fails or falls behind"
+          description: >-
+            Run tidemark status for the reason. Beyond archive_keep_size the archive gets a gap.
+
+      - alert: TidemarkArchiveGap
+        expr: changes(tidemark_archive_gap_timestamp_seconds[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports a gap in the archive"
+          description: No restore can cross the gap. Repair the archive, then make a new backup.
+
       - alert: TidemarkFileLimit
         expr: process_open_fds{job="tidemark"} / process_max_fds{job="tidemark"} > 0.8
         for: 5m

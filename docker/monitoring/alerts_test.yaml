@@ -158,6 +158,23 @@ tests:
           - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="worse"}', value: 1}
 
+  # An archive that fails, one that falls behind, and one with a new gap. An old gap is no alert.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_archive_failing{instance="bad"}', values: 1x4}
+      - {series: 'tidemark_archive_failing{instance="good"}', values: 1 0x3}
+      - {series: 'tidemark_archive_waiting_bytes{instance="slow"}', values: 600x4}
+      - {series: 'tidemark_archive_keep_bytes{instance="slow"}', values: 1000x4}
+      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="worse"}', values: 0 0 77x2}
+      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="good"}', values: 77x4}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="TidemarkArchiveFailing", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkArchiveFailing", instance="slow"}', value: 1}
+          - {labels: '{alertname="TidemarkArchiveGap", instance="worse"}', value: 1}
+
   # Nearly all file descriptors in use.
   - interval: 1m
     input_series:

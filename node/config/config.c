@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "node/config/config_option.h"
+#include "node/config/restore_flags.h"
 #include "node/config/toml.h"
 #include "rpc/net_address.h"
 
@@ -517,15 +518,20 @@ static void print_wrapped(struct bytes text, struct buf *out)
     buf_printf(out, "%.*s\n", (int)left, p);
 }
 
-static void print_option_help(const struct config_option *option, struct buf *out)
+static void print_flag(const char *name, const char *value_name, struct bytes help, struct buf *out)
 {
     size_t start = out->size;
-    buf_printf(out, "  --%s %s", option->name, config_option_value_name(option));
+    buf_printf(out, "  --%s %s", name, value_name);
     size_t used = out->size - start;
     buf_printf(out, "%*s", used < HELP_COLUMN ? (int)(HELP_COLUMN - used) : 1, "");
+    print_wrapped(help, out);
+}
+
+static void print_option_help(const struct config_option *option, struct buf *out)
+{
     struct buf text = {0};
     config_option_describe(option, &text);
-    print_wrapped(buf_bytes(&text), out);
+    print_flag(option->name, config_option_value_name(option), buf_bytes(&text), out);
     buf_deinit(&text);
 }
 
@@ -537,7 +543,8 @@ void config_print_help(struct buf *out)
         out, "tidemarkd runs one node of Tidemark, either standalone or as a member of a cluster.\n"
              "\n"
              "usage: tidemarkd [--OPTION VALUE | --OPTION=VALUE]...\n"
-             "       tidemarkd restore BACKUP NEWDIR [--name NAME] [--wal-segment-size SIZE]\n"
+             "       tidemarkd restore BACKUP NEWDIR [RESTORE OPTIONS] [--name NAME] "
+             "[--wal-segment-size SIZE]\n"
              "       tidemarkd salvage SRC NEWDIR [--until ENTRY] [--name NAME] "
              "[--wal-segment-size SIZE]\n"
              "\n"
@@ -558,5 +565,11 @@ void config_print_help(struct buf *out)
                "Every option above --config is also a variable (TIDEMARK_DATA_DIR) and a key of "
                "the configuration\n"
                "file (data-dir). A flag overrides a variable, and a variable overrides the file.\n"
-               "TIDEMARK_CONFIG can name the file.\n");
+               "TIDEMARK_CONFIG can name the file.\n"
+               "\n"
+               "Restore options, with at most one target (by default the end of the archive):\n");
+    for (size_t i = 0; restore_flag_at(i) != NULL; i++) {
+        const struct restore_flag *flag = restore_flag_at(i);
+        print_flag(flag->name, flag->value_name, bytes_str(flag->help), out);
+    }
 }

@@ -73,6 +73,8 @@ struct config {
     uint64_t drain_limit_ms;    /* how long SIGTERM waits for open requests */
     enum log_level log_level;
     enum config_log_format log_format;
+    char archive_dir[IO_PATH_MAX]; /* "": none */
+    bool allow_archive_command;
     uint64_t until; /* salvage alone: the last entry that is taken; 0: all */
 };
 

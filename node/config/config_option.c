@@ -98,6 +98,11 @@ static const struct config_option options[] = {
      .help = "the maximum size of a client's request"},
     {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
      .help = "how long a shutdown waits for open requests"},
+    {"archive-dir", OPTION_TEXT, FIELD(archive_dir), .fallback_help = "none", .value_help = "DIR",
+     .help = "where this node stores archive files while it leads and archive_mode is on"},
+    {"allow-archive-command", OPTION_SWITCH, FIELD(allow_archive_command), .fallback = "false",
+     .help = "run the setting archive_command in a shell; whoever can change settings can then "
+             "run any command as the node's user"},
     {"log-level", OPTION_CHOICE, FIELD(log_level), .choices = log_levels, .fallback = "info",
      .help = "the lowest level of log lines to print"},
     {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",

@@ -4,6 +4,7 @@
 
 #include "base/roff.h"
 #include "node/config/config_option.h"
+#include "node/config/restore_flags.h"
 
 /* --- Markdown --- */
 
@@ -65,7 +66,7 @@ static const char man_head[] =
     "[\\fIOPTIONS\\fR]\n"
     ".br\n"
     ".B tidemarkd restore\n"
-    "\\fIBACKUP NEWDIR\\fR [\\fB\\-\\-name\\fR \\fINAME\\fR]\n"
+    "\\fIBACKUP NEWDIR\\fR [\\fIRESTORE OPTIONS\\fR] [\\fB\\-\\-name\\fR \\fINAME\\fR]\n"
     "[\\fB\\-\\-wal\\-segment\\-size\\fR \\fISIZE\\fR]\n"
     ".br\n"
     ".B tidemarkd salvage\n"
@@ -132,6 +133,15 @@ void options_doc_man_page(const char *version, struct buf *out)
             put_man_option(out, &options[i]);
         }
     }
+    buf_printf(out, ".SH RESTORE OPTIONS\nA restore has at most one target.\n");
+    for (size_t i = 0; restore_flag_at(i) != NULL; i++) {
+        const struct restore_flag *flag = restore_flag_at(i);
+        struct buf text = {0};
+        buf_printf(out, ".TP\n.B ");
+        buf_printf(&text, "--%s %s\n%s\n", flag->name, flag->value_name, flag->help);
+        roff_put_text(out, buf_bytes(&text));
+        buf_deinit(&text);
+    }
     buf_printf(out, "%s", man_tail);
 }
 
@@ -165,9 +175,14 @@ void options_doc_completion(struct buf *out)
                "    if ((COMP_CWORD > 1)) && [[ ${COMP_WORDS[1]} =~ ^(restore|salvage)$ ]]; then\n"
                "        words='--name --wal-segment-size'\n"
                "        [[ ${COMP_WORDS[1]} == restore ]] || words+=' --until'\n"
-               "        ((COMP_CWORD > 3)) || words=\n"
-               "    fi\n"
-               "    case ${COMP_WORDS[COMP_CWORD-1]} in\n");
+               "        [[ ${COMP_WORDS[1]} == salvage ]] || words+='");
+    for (size_t i = 0; restore_flag_at(i) != NULL; i++) {
+        buf_printf(out, " --%s", restore_flag_at(i)->name);
+    }
+    buf_printf(out, "'\n"
+                    "        ((COMP_CWORD > 3)) || words=\n"
+                    "    fi\n"
+                    "    case ${COMP_WORDS[COMP_CWORD-1]} in\n");
     for (size_t i = 0; i < count; i++) {
         if (options[i].kind != OPTION_SWITCH) {
             put_value_words(out, &options[i]);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/lsn.h"
 #include "proto/backup_description.h"
 #include "proto/cluster_version.h"
 
@@ -27,7 +28,40 @@ static enum err_code describe(const struct salvage_options *o,
     return code;
 }
 
-static enum err_code restore(const struct salvage_options *options,
+struct replay {
+    struct archive_replay_options options;
+    struct archive_replay_progress done;
+    bool failed;
+};
+
+static enum err_code replay_archive(void *context, struct salvage *s, uint32_t *timeline,
+                                    struct err *e)
+{
+    struct replay *r = context;
+    enum err_code code = archive_replay(&r->options, s, &r->done, e);
+    if (code == ERR_OK) {
+        code = archive_shelf_free_timeline(&r->options.shelf, timeline, e);
+    }
+    r->failed = code != ERR_OK;
+    return code;
+}
+
+static void report(const struct salvage_options *o, const Tidemark__V1__BackupDescription *d,
+                   const struct replay *r, const struct salvage_figures *f, struct buf *text)
+{
+    if (r->done.files > 0) {
+        char lsn[LSN_TEXT_SIZE];
+        buf_printf(text, "applied %" PRIu64 " archive files, up to LSN %s, committed at %s\n",
+                   r->done.files, lsn_print(r->done.index, lsn), r->done.time);
+    }
+    buf_printf(text,
+               "restored entry %" PRIu64 " of cluster %016" PRIx64 " into %s: cluster %016" PRIx64
+               ", timeline %" PRIu32 "\n",
+               r->done.files > 0 ? r->done.index : d->index, d->cluster_id, o->to, f->cluster_id,
+               f->timeline);
+}
+
+static enum err_code restore(const struct salvage_options *options, struct replay *replay,
                              const Tidemark__V1__BackupDescription *d, struct buf *text,
                              struct err *e)
 {
@@ -40,30 +74,46 @@ static enum err_code restore(const struct salvage_options *options,
     strict.until = d->index;
     strict.strict = true;
     strict.timeline = d->timeline + 1;
+    replay->options.cluster_id = d->cluster_id;
+    if (archive_shelf_places(&replay->options.shelf) > 0) {
+        strict.replay = replay_archive;
+        strict.replay_context = replay;
+    }
     struct salvage_figures figures;
     struct buf details = {0};
     enum err_code code = salvage_run(&strict, &figures, &details, e);
     buf_deinit(&details);
-    if (code == ERR_CORRUPT) {
+    if (replay->failed) {
+        buf_printf(text, "%s is incomplete, and no node starts on it; delete it before a retry\n",
+                   options->to);
+    } else if (code == ERR_CORRUPT) {
         return err_wrap(
             e, "the backup is corrupt (delete %s; 'tidemarkd salvage' can take the intact parts)",
             options->to);
     }
     if (code == ERR_OK) {
-        buf_printf(text,
-                   "restored entry %" PRIu64 " of cluster %016" PRIx64
-                   " into %s: cluster %016" PRIx64 ", timeline %" PRIu32 "\n",
-                   d->index, d->cluster_id, options->to, figures.cluster_id, strict.timeline);
+        report(options, d, replay, &figures, text);
     }
     return code;
 }
 
-enum err_code restore_run(const struct salvage_options *options, struct buf *text, struct err *e)
+enum err_code restore_run(const struct salvage_options *options,
+                          const struct archive_replay_options *archive, struct buf *text,
+                          struct err *e)
 {
+    struct replay replay = {0};
+    if (archive != NULL) {
+        replay.options = *archive;
+    }
+    replay.options.shelf.io = options->io;
+    replay.options.shelf.scratch_dir = options->to;
     Tidemark__V1__BackupDescription *d = NULL;
-    enum err_code code = describe(options, &d, e);
+    enum err_code code = archive_shelf_check(&replay.options.shelf, e);
+    if (code == ERR_OK) {
+        code = describe(options, &d, e);
+    }
     if (d != NULL) {
-        code = restore(options, d, text, e);
+        code = restore(options, &replay, d, text, e);
     }
     backup_description_free(d);
     return code;

@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tidemarkd restore BACKUP NEWDIR: makes the first node of a new cluster from a backup
- * (proto/backup_description.h). It is a salvage that accepts no loss. */
+ * (proto/backup_description.h), and optionally from the archive after it. It is a salvage that
+ * accepts no loss. */
 #ifndef TIDEMARK_NODE_DISK_RESTORE_H
 #define TIDEMARK_NODE_DISK_RESTORE_H
 
+#include "node/archive/archive_replay.h"
 #include "node/disk/salvage.h"
 
 /* Sets 'until', 'strict' and 'timeline' from the backup. 'text' gets the report for people.
  * ERR_NOT_FOUND: 'from' has no complete backup. ERR_CORRUPT names a file of the backup.
- * ERR_UNSUPPORTED: a newer program made it. ERR_EXISTS: 'to' is not empty. */
-MUST_CHECK enum err_code restore_run(const struct salvage_options *options, struct buf *text,
+ * ERR_UNSUPPORTED: a newer program made it. ERR_EXISTS: 'to' is not empty.
+ * 'archive' may be NULL or have no places. Otherwise the errors of archive_replay() apply too. */
+MUST_CHECK enum err_code restore_run(const struct salvage_options *options,
+                                     const struct archive_replay_options *archive, struct buf *text,
                                      struct err *e);
 
 #endif

@@ -11,8 +11,11 @@
 #include "base/mem.h"
 #include "io/io_twin.h"
 #include "node/disk/storage.h"
+#include "proto/cluster_version.h"
 #include "proto/command.h"
-#include "proto/tidemark/log/v1/log.pb-c.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/archive_state.h"
 #include "tsdb/settings/settings.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/tsdb_checkpoint.h"
@@ -431,6 +434,31 @@ static enum err_code apply_entry(struct salvage *s, struct source *source, struc
     return code;
 }
 
+struct tsdb *salvage_state(const struct salvage *s)
+{
+    return s->db;
+}
+
+enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
+                            const struct tsdb_results **results, struct err *e)
+{
+    CHECK(entry->index > tsdb_applied_index(s->db));
+    if (entry->term < s->term || !filter_entry(s, entry->payload)) {
+        return err_set(e, ERR_CORRUPT, "entry %" PRIu64 " is malformed", entry->index);
+    }
+    s->term = entry->term;
+    s->results.count = 0;
+    *results = &s->results;
+    if (is_checkpoint(entry->payload)) {
+        return apply_checkpoint(s, entry, e);
+    }
+    if (s->entry.size == 0) {
+        tsdb_apply_barrier(s->db, entry->index, entry->term);
+        return ERR_OK;
+    }
+    return tsdb_apply(s->db, entry->index, entry->term, buf_bytes(&s->entry), &s->results, e);
+}
+
 /* Entries before this one were there, and no log says what became of them. What is missing
  * behind it was said when the logs were looked at; and a local WAL may skip indexes. */
 static uint64_t index_before(const struct salvage *s)
@@ -506,25 +534,55 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
 
 /* --- the new node --- */
 
+static enum err_code apply_setting(struct salvage *s, const char *name, const char *value,
+                                   struct err *e)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_SET_SETTING_NAME, name);
+    wire_put_str(&body, PB_SET_SETTING_VALUE, value);
+    enum err_code code = apply_own(s, COMMAND_SET_SETTING, buf_bytes(&body), e);
+    CHECK(code != ERR_OK || s->results.items[0].code == ERR_OK);
+    buf_deinit(&body);
+    return code;
+}
+
+/* The new cluster must not write into the archive of the old one, nor use its file names. */
+static enum err_code leave_archive(struct salvage *s, struct err *e)
+{
+    if (tsdb_cluster_version(s->db) < CLUSTER_VERSION_2) {
+        return ERR_OK;
+    }
+    enum err_code code =
+        archive_state_status(s->db).on ? apply_setting(s, "archive_mode", "off", e) : ERR_OK;
+    if (code == ERR_OK) {
+        archive_state_begin_timeline(s->db, s->figures->timeline);
+    }
+    return code;
+}
+
+static enum err_code choose_timeline_and_replay(struct salvage *s, struct err *e)
+{
+    const struct salvage_options *o = s->options;
+    uint32_t next = archive_state_status(s->db).timeline + 1;
+    s->figures->timeline = next > o->timeline ? next : o->timeline;
+    if (o->replay == NULL) {
+        return ERR_OK;
+    }
+    tsdb_expect_gaps(s->db, 0);
+    return o->replay(o->replay_context, s, &s->figures->timeline, e);
+}
+
 /* Its own settings, and a checkpoint of everything: it has nothing to replay. */
 static enum err_code finish_state(struct salvage *s, struct err *e)
 {
-    Tidemark__Log__V1__SetSetting set;
-    tidemark__log__v1__set_setting__init(&set);
-    char name[] = "ts.wal.wal_level";
-    char value[] = "2";
-    set.name = name;
-    set.value = value;
-    struct buf body = {0};
-    size_t size = tidemark__log__v1__set_setting__get_packed_size(&set);
-    (void)tidemark__log__v1__set_setting__pack(&set, buf_extend(&body, size));
     s->term += s->term == 0;
-    enum err_code code = apply_own(s, COMMAND_SET_SETTING, buf_bytes(&body), e);
-    CHECK(code != ERR_OK || s->results.items[0].code == ERR_OK);
+    enum err_code code = apply_setting(s, "ts.wal.wal_level", "2", e);
+    if (code == ERR_OK) {
+        code = leave_archive(s, e);
+    }
     if (code == ERR_OK) {
         code = apply_own(s, COMMAND_CHECKPOINT, (struct bytes){0}, e);
     }
-    buf_deinit(&body);
     return code == ERR_OK ? write_checkpoint(s, e) : code;
 }
 
@@ -639,7 +697,15 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
         code = apply_entries(s, e);
     }
     if (code == ERR_OK) {
+        code = choose_timeline_and_replay(s, e);
+    }
+    if (code == ERR_OK) {
         code = finish_state(s, e);
+    }
+    if (code == ERR_OK && s->options->timeline != 0) {
+        struct control control = *storage_control(s->storage);
+        control.timeline = s->figures->timeline;
+        code = storage_put_control(s->storage, &control, e);
     }
     return code == ERR_OK ? found(s, e) : code;
 }

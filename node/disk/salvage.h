@@ -26,6 +26,11 @@
 #include "base/log.h"
 #include "io/io.h"
 
+struct salvage;
+struct tsdb;
+struct tsdb_results;
+struct wal_entry;
+
 struct salvage_options {
     struct io *io;
     const struct log *log; /* may be NULL */
@@ -40,6 +45,10 @@ struct salvage_options {
     /* Called as the parts are copied, with their bytes. May be NULL. */
     void (*progress)(void *context, uint64_t done, uint64_t size);
     void *context;
+    /* For a restore: applies more entries after the checkpoint with salvage_apply(), and may raise
+     * the new timeline. May be NULL. */
+    enum err_code (*replay)(void *context, struct salvage *s, uint32_t *timeline, struct err *e);
+    void *replay_context;
 };
 
 struct salvage_figures {
@@ -52,6 +61,7 @@ struct salvage_figures {
     uint64_t commit;     /* highest commit index that is stated anywhere */
     uint64_t index;      /* of the last entry kept */
     uint64_t cluster_id, directory_id;
+    uint32_t timeline; /* in the names of the new cluster's archive files */
 };
 
 /* 'text' gets the report for people, a line each: what was kept, and everything
@@ -61,5 +71,12 @@ struct salvage_figures {
 MUST_CHECK enum err_code salvage_run(const struct salvage_options *options,
                                      struct salvage_figures *figures, struct buf *text,
                                      struct err *e);
+
+/* --- for options.replay --- */
+
+struct tsdb *salvage_state(const struct salvage *s);
+/* Applies the next committed command entry. *results is borrowed until the next call. */
+MUST_CHECK enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
+                                       const struct tsdb_results **results, struct err *e);
 
 #endif

@@ -113,6 +113,23 @@ static struct wal_extent local_extent(const struct control *c)
     return extent;
 }
 
+/* The archive may need entries below the checkpoint. They stay if they are intact: their
+ * corruption must not cost the writes after them. */
+static bool open_uncut(struct storage *s, const struct wal_options *options, enum err_code *code,
+                       struct err *e)
+{
+    struct wal_options uncut = *options;
+    uncut.extent = control_get(s->control)->local_extent;
+    uncut.index_covered = options->extent.index_cut;
+    if (options->fresh || uncut.extent.index_cut == uncut.index_covered ||
+        hard_state_cluster_version(s->hard) < CLUSTER_VERSION_2) {
+        return false;
+    }
+    struct log_state *l = &s->logs[STORAGE_LOCAL];
+    *code = wal_open(&uncut, &l->wal, &l->report, e);
+    return *code != ERR_CORRUPT;
+}
+
 static enum err_code open_log(struct storage *s, enum storage_log which, bool fresh, struct err *e)
 {
     const struct control *control = control_get(s->control);
@@ -147,7 +164,9 @@ static enum err_code open_log(struct storage *s, enum storage_log which, bool fr
     };
     struct log_state *l = &s->logs[which];
     s->opening = which;
-    code = wal_open(&options, &l->wal, &l->report, e);
+    if (raft || !open_uncut(s, &options, &code, e)) {
+        code = wal_open(&options, &l->wal, &l->report, e);
+    }
     return code == ERR_OK ? ERR_OK : err_wrap(e, "log %s", dir);
 }
 

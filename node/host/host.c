@@ -483,6 +483,8 @@ static void open_member(struct host *h, const struct member_host *ops)
             c->test_cluster_version != 0 ? (uint32_t)c->test_cluster_version : CLUSTER_VERSION_MAX,
         .rows_size_max = h->options->rows_size_max,
         .series_budget = h->options->series_budget,
+        .archive_dir = c->archive_dir,
+        .archive_command_allowed = c->allow_archive_command,
         .seed = io_entropy_u64(h->options->io),
     };
     h->member = member_open(&options, now_ms(h));

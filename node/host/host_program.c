@@ -13,7 +13,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/mem.h"
 #include "base/version.h"
+#include "node/config/restore_flags.h"
 #include "node/disk/restore.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
@@ -148,8 +150,34 @@ static void show_progress(void *context, uint64_t done, uint64_t size)
                   done == size ? "\n" : "");
 }
 
-static int salvage(const struct host_program *program, const struct config *config)
+struct replay_display {
+    struct io *io;
+    bool terminal;
+    bool line_open;
+    uint64_t shown_us;
+};
+
+/* A log file gets a line every few seconds. */
+static void show_replay(void *context, const struct archive_replay_progress *p)
 {
+    enum { LINE_US = 5 * 1000 * 1000 };
+    struct replay_display *d = context;
+    uint64_t now_us = io_monotonic_us(d->io);
+    if (d->terminal || d->shown_us == 0 || now_us >= d->shown_us + LINE_US) {
+        d->shown_us = now_us;
+        d->line_open = d->terminal;
+        (void)fprintf(stderr, "%sarchive file %" PRIu64 ": %" PRIu64 " MiB applied, up to %s%s",
+                      d->terminal ? "\r" : "", p->files, p->size / LIMIT_MIB, p->time,
+                      d->terminal ? "" : "\n");
+    }
+}
+
+static int salvage(const struct host_program *program, const struct config *config,
+                   struct archive_replay_options archive)
+{
+    struct replay_display display = {.io = program->io, .terminal = isatty(STDERR_FILENO) != 0};
+    archive.progress = show_replay;
+    archive.context = &display;
     const struct salvage_options options = {
         .io = program->io,
         .from = program->argv[SALVAGE_WORDS - 2],
@@ -163,8 +191,11 @@ static int salvage(const struct host_program *program, const struct config *conf
     struct buf text = {0};
     struct err e;
     enum err_code code = is_command(program, "restore")
-                             ? restore_run(&options, &text, &e)
+                             ? restore_run(&options, &archive, &text, &e)
                              : salvage_run(&options, &figures, &text, &e);
+    if (display.line_open) {
+        (void)fputc('\n', stderr);
+    }
     int status = print_and_free(&text);
     if (code != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: %s: %s\n", program->argv[1], e.text);
@@ -175,22 +206,36 @@ static int salvage(const struct host_program *program, const struct config *conf
 
 /* --- all of it --- */
 
-static enum err_code load(const struct host_program *program, struct config *config, struct err *e)
+static enum err_code load(const struct host_program *program, struct config *config,
+                          struct archive_replay_options *archive, struct err *e)
 {
     bool restores = is_command(program, "restore");
     int skipped = restores || is_command(program, "salvage") ? SALVAGE_WORDS - 1 : 0;
+    if (restores && program->argc == 3 && strcmp(program->argv[2], "--help") == 0) {
+        config->command = CONFIG_HELP;
+        return ERR_OK;
+    }
     if (skipped > 0 && (program->argc < SALVAGE_WORDS || program->argv[2][0] == '-' ||
                         program->argv[3][0] == '-')) {
         return err_set(e, ERR_INVALID, "usage: tidemarkd %s NEWDIR [OPTIONS]",
                        restores ? "restore BACKUP" : "salvage SRC");
     }
+    int argc = program->argc - skipped;
+    const char **argv = mem_array((size_t)argc + 1, sizeof *argv);
+    for (int i = 0; i < argc; i++) {
+        argv[i] = program->argv[skipped + i];
+    }
+    enum err_code code = restores ? restore_flags_take(&argc, argv, archive, e) : ERR_OK;
     const struct config_input input = {
-        .argc = program->argc - skipped,
-        .argv = (const char *const *)program->argv + skipped,
+        .argc = argc,
+        .argv = argv,
         .environment = (const char *const *)program->environment,
         .io = program->io,
     };
-    enum err_code code = config_load(&input, config, e);
+    if (code == ERR_OK) {
+        code = config_load(&input, config, e);
+    }
+    mem_free((void *)argv);
     if (code == ERR_OK && (skipped == 0 || restores) && config->until != 0) {
         return err_set(e, ERR_INVALID, "--until applies only to tidemarkd salvage SRC NEWDIR");
     }
@@ -201,13 +246,14 @@ int host_program_run(const struct host_program *program)
 {
     struct config *config = &(struct config){0};
     struct err e;
-    if (load(program, config, &e) != ERR_OK) {
+    struct archive_replay_options archive = {.shelf.io = program->io};
+    if (load(program, config, &archive, &e) != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_USAGE;
     }
     bool copies = is_command(program, "salvage") || is_command(program, "restore");
     if (copies && config->command == CONFIG_RUN) {
-        return salvage(program, config);
+        return salvage(program, config, archive);
     }
     struct buf text = {0};
     switch (config->command) {

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 
@@ -255,6 +256,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     member_log_open(m);
     member_requests_open(m);
     member_durable_open(m);
+    m->archiver = archiver_open(options);
     if (member_contradiction_text(m)[0] != '\0') {
         log_error(m->log, "node", "history-contradicted", "reason=\"%s\"",
                   member_contradiction_text(m));
@@ -295,6 +297,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_compaction_tick(m);
         member_retention_tick(m);
         member_series_tick(m);
+        archiver_tick(m);
         member_manage_tick(m);
         member_level_tick(m);
         member_mark(m);
@@ -338,5 +341,6 @@ uint64_t member_deadline_ms(const struct member *m)
     at = earliest(at, member_doubt_deadline_ms(m));
     at = earliest(at, member_scrub_deadline_ms(m));
     at = earliest(at, member_split_deadline_ms(m));
+    at = earliest(at, archiver_deadline_ms(m));
     return at <= m->now_ms ? m->now_ms + 1 : at;
 }

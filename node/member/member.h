@@ -91,6 +91,8 @@ struct member_options {
     uint32_t cluster_version_new;
     /* The simulator plays an older program with this. 0: CLUSTER_VERSION_MAX. */
     uint32_t cluster_version_max;
+    const char *archive_dir; /* NULL or "": none */
+    bool archive_command_allowed;
 };
 
 enum member_state {

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "base/version.h"
+#include "node/archive/archive_source.h"
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -669,6 +671,12 @@ static void take_message(struct member *m, uint64_t peer_id,
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED:
         take_stored(m, peer_id, p->hello_stored);
+        break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_ARCHIVE_REQUEST:
+        archive_source_request(m, peer_id, p->archive_request);
+        break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_ARCHIVE_RESPONSE:
+        archiver_response(m, peer_id, p->archive_response);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__NOT_SET:
     case _TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__CASE_IS_INT_SIZE:

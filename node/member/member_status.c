@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 
 unsigned member_wal_level(const struct member *m)
@@ -142,6 +143,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
     if (dst[0] == '\0') {
         member_compaction_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        archiver_message(m, dst, size);
     }
     if (member_fsync_is_off(m)) {
         size_t used = strlen(dst);

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
 
@@ -230,6 +231,7 @@ void member_close(struct member *m)
     member_scrub_close(m);
     member_series_forget(m);
     member_checkpoint_close(m);
+    archiver_close(m->archiver);
     tsdb_close(m->db);
     member_apply_close(m);
     for (size_t i = 0; i < m->options.peer_count; i++) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/version.h"
+#include "node/archive/archiver.h"
 #include "node/service/metrics_text.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
@@ -401,6 +402,52 @@ static void put_sql(struct buf *out, const struct service *s)
     put_table(out, sql_metrics, COUNT(sql_metrics), &stats);
 }
 
+/* --- the archive --- */
+
+struct archive_values {
+    struct archive_status status;
+    uint64_t on, failing, keep_size;
+};
+
+#define OF_ARCHIVE(field) offsetof(struct archive_values, field)
+
+static const struct metric archive_metrics[] = {
+    {"tidemark_archive_on", METRICS_GAUGE, "1: archive_mode is on.", OF_ARCHIVE(on), false},
+    {"tidemark_archive_failing", METRICS_GAUGE, "1: the last attempt to store a file failed.",
+     OF_ARCHIVE(failing), false},
+    {"tidemark_archive_files_total", METRICS_COUNTER, "Archive files that the cluster has stored.",
+     OF_ARCHIVE(status.stats.stored_count), false},
+    {"tidemark_archive_failures_total", METRICS_COUNTER, "Failed attempts to store a file.",
+     OF_ARCHIVE(status.stats.failed_count), false},
+    {"tidemark_archive_index", METRICS_GAUGE, "The last log entry in the archive.",
+     OF_ARCHIVE(status.stored_index), false},
+    {"tidemark_archive_timestamp_seconds", METRICS_GAUGE, "When the last file was stored.",
+     OF_ARCHIVE(status.stats.stored_us), true},
+    {"tidemark_archive_waiting_files", METRICS_GAUGE, "Complete files that are not stored yet.",
+     OF_ARCHIVE(status.pending_count), false},
+    {"tidemark_archive_waiting_bytes", METRICS_GAUGE, "Log that is kept for those files.",
+     OF_ARCHIVE(status.held_size), false},
+    {"tidemark_archive_keep_bytes", METRICS_GAUGE, "The bound of that log, archive_keep_size.",
+     OF_ARCHIVE(keep_size), false},
+    {"tidemark_archive_gaps_total", METRICS_COUNTER, "Gaps in the archive.",
+     OF_ARCHIVE(status.gaps.count), false},
+    {"tidemark_archive_gap_timestamp_seconds", METRICS_GAUGE, "When the archive last lost a file.",
+     OF_ARCHIVE(status.gaps.time_us), true},
+};
+
+static void put_archive(struct buf *out, const struct member *m)
+{
+    struct tsdb *db = member_tsdb(m);
+    if (db == NULL) {
+        return;
+    }
+    struct archive_values v = {.status = archiver_status(m)};
+    v.on = v.status.on;
+    v.failing = v.status.failure[0] != '\0';
+    v.keep_size = (uint64_t)tsdb_setting_value(db, "archive_keep_size");
+    put_table(out, archive_metrics, COUNT(archive_metrics), &v);
+}
+
 /* --- the request --- */
 
 struct scrape {
@@ -422,6 +469,7 @@ static void on_figures(struct figures *f)
         put_outer(&text, s, &f->process);
         put_sql(&text, s);
         put_certificates(&text, s->tls);
+        put_archive(&text, s->member);
     }
     http_request_answer(scrape->request, HTTP_OK, METRICS_TEXT_TYPE, buf_bytes(&text));
     buf_deinit(&text);

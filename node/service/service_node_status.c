@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/version.h"
+#include "node/archive/archiver.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 #include "proto/cluster_version.h"
@@ -268,6 +269,37 @@ static Tidemark__V1__StorageStatus *storage_status(struct arena *a, struct tsdb 
     return r;
 }
 
+static char *archive_file_name(struct arena *a, uint32_t timeline, uint64_t number)
+{
+    char name[ARCHIVE_NAME_SIZE];
+    return copy_text(a, number == 0 ? "" : archive_name(timeline, number, false, name));
+}
+
+static Tidemark__V1__ArchiveStatus *archive_status(struct arena *a, const struct member *m)
+{
+    struct archive_status s = archiver_status(m);
+    if (s.open.number == 0) {
+        return NULL;
+    }
+    Tidemark__V1__ArchiveStatus *r = arena_take(a, sizeof *r);
+    tidemark__v1__archive_status__init(r);
+    r->on = s.on;
+    r->open_file = archive_file_name(a, s.timeline, s.on ? s.open.number : 0);
+    r->files_waiting = s.pending_count;
+    r->bytes_waiting = s.held_size;
+    r->files_stored = s.stats.stored_count;
+    r->last_file = archive_file_name(a, s.timeline, s.stats.stored_number);
+    r->last_index = s.stored_index;
+    r->last_time_ms = s.stats.stored_us / 1000;
+    r->failures = s.stats.failed_count;
+    r->failure = copy_text(a, s.failure);
+    r->gaps = s.gaps.count;
+    r->gap_first_index = s.gaps.index_first;
+    r->gap_last_index = s.gaps.index_last;
+    r->gap_time_ms = s.gaps.time_us / 1000;
+    return r;
+}
+
 /* --- the whole status --- */
 
 static void add_logs(struct arena *a, const struct figures *f, const struct member_status *s,
@@ -328,6 +360,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->recovery = recovery_status(a, &s, storage_report(member_storage(m), STORAGE_LOCAL));
     r->snapshot = snapshot_status(a, &s.snapshot);
     r->storage = storage_status(a, member_tsdb(m));
+    r->archive = archive_status(a, m);
     add_logs(a, f, &s, r);
     return r;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "node/archive/archiver.h"
 #include "node/member/commit/member_log.h"
 #include "node/member/member_durable.h"
 #include "node/member/member_recover.h"
@@ -92,9 +93,15 @@ static void read_log(struct member *m, void *figures)
     }
 }
 
+static void read_archive(struct member *m, void *figures)
+{
+    *(struct archive_status *)figures = archiver_status(m);
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
     [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
+    [SQL_FIGURES_ARCHIVE] = {.on_loop = read_archive},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

@@ -157,6 +157,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .cache_size_max = s->options.cache_size,
         .checkpoint_step = s->options.checkpoint_step,
         .weaken = s->options.weaken,
+        .archive_dir = s->options.archive_dir,
     };
     s->stopped = false;
     s->member = member_open(&options, s->now_ms);

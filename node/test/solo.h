@@ -20,6 +20,7 @@ struct solo_options {
     size_t cache_size;            /* of applied entries in memory; 0: as in production */
     size_t checkpoint_step;       /* bytes of a checkpoint written at a time; 0: as in production */
     unsigned weaken;              /* node/member/member_weaken.h */
+    const char *archive_dir;      /* NULL: none */
     bool hold_apply_when_open;    /* once the state is open, the apply lane stands still */
 };
 

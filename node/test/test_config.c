@@ -120,6 +120,8 @@ static const struct sample samples[] = {
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
+    {"archive-dir", {"a", "b", "c"}, false},
+    {"allow-archive-command", {"true", "false", "true"}, true},
     {"log-level", {"debug", "warn", "error"}, false},
     {"log-format", {"json", "text", "json"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
@@ -549,6 +551,8 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "recovery-grace = 10s              # default\n"
                "message-size-max = 4MiB           # default\n"
                "drain-limit = 90s                 # file t.toml\n"
+               "archive-dir =                     # default (none)\n"
+               "allow-archive-command = false     # default\n"
                "log-level = debug                 # variable TIDEMARK_LOG_LEVEL\n"
                "log-format = text                 # default\n"
                "config = t.toml                   # flag --config\n");

@@ -54,7 +54,7 @@ static enum err_code restore(struct solo *s, const char *from, struct err *e)
                                             .name = "n9",
                                             .segment_size = (uint64_t)64 * 1024};
     struct buf text = {0};
-    enum err_code code = restore_run(&options, &text, e);
+    enum err_code code = restore_run(&options, NULL, &text, e);
     buf_deinit(&text);
     return code;
 }

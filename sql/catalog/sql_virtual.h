@@ -48,6 +48,7 @@ struct sql_virtual_set {
 };
 
 extern const struct sql_virtual_set sql_activity_tables;
+extern const struct sql_virtual_set sql_archive_tables;
 extern const struct sql_virtual_set sql_relation_tables;
 extern const struct sql_virtual_set sql_type_tables;
 extern const struct sql_virtual_set sql_server_tables;

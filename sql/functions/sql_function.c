@@ -35,6 +35,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_settings_functions,
     &sql_lsn_functions,
     &sql_statement_functions,
+    &sql_archive_functions,
 };
 /* clang-format on */
 

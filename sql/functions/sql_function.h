@@ -112,6 +112,7 @@ extern const struct sql_function_set sql_settings_functions;
 extern const struct sql_function_set sql_lsn_functions;
 extern const struct sql_function_set sql_statement_functions;
 
+extern const struct sql_function_set sql_archive_functions;
 extern const struct sql_function_set sql_arithmetic_functions;
 extern const struct sql_function_set sql_string_functions;
 extern const struct sql_function_set sql_letter_functions;

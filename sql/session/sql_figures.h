@@ -13,8 +13,9 @@
 #include "sql/core/sql_context.h"
 
 enum sql_figures_kind {
-    SQL_FIGURES_NODE, /* struct sql_progress_figures */
-    SQL_FIGURES_LOG,  /* struct sql_log_figures */
+    SQL_FIGURES_NODE,    /* struct sql_progress_figures */
+    SQL_FIGURES_LOG,     /* struct sql_log_figures */
+    SQL_FIGURES_ARCHIVE, /* struct archive_status of tsdb/archive_state.h */
     SQL_FIGURES_END
 };
 

@@ -40,6 +40,7 @@ static const struct rule rules[COMMAND_KIND_COUNT] = {
     [COMMAND_OPEN_SESSION] = {.need = NEED_LOGIN},
     [COMMAND_ACCESS] = {.need = NEED_CHANGES},
     [COMMAND_SET_SETTING] = {NEED_ADMIN, 0, PB_SET_SETTING_NAME, 0, "change setting"},
+    [COMMAND_ARCHIVE] = {NEED_ADMIN, 0, 0, 0, "control the archive"},
     [COMMAND_CREATE_DATABASE] = {NEED_ADMIN, 0, PB_CREATE_DATABASE_REQUEST_DATABASE, 0,
                                  "create database"},
     [COMMAND_ALTER_DATABASE] = {NEED_RIGHT, ACCESS_DEFINE, PB_ALTER_DATABASE_REQUEST_DATABASE, 0,

@@ -26,6 +26,29 @@ static const struct setting table[] = {
      .description =
          "The shell command that stores one file of the archive. %p is the file's path, and %f is "
          "its name. A node runs it only if it was started with --allow-archive-command."},
+    {.name = "archive_file_size",
+     .type = SETTING_BYTES,
+     .min = 64 * KIB,
+     .max = GIB,
+     .initial = "16MiB",
+     .unit = "bytes",
+     .postgres_unit = "kB",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "The size at which an archive file is completed. A file is also completed at a "
+                    "quarter of archive_keep_size."},
+    {.name = "archive_keep_size",
+     .type = SETTING_BYTES,
+     .min = 4 * MIB,
+     .max = 1024 * GIB,
+     .initial = "4GiB",
+     .unit = "bytes",
+     .postgres_unit = "MB",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description =
+         "How much log every node keeps for archive files that are not stored yet. Beyond "
+         "it, the oldest files are given up and the archive gets a gap."},
     {.name = "archive_mode",
      .type = SETTING_ENUM,
      .choices = "off|on",

@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 
 enum {
@@ -38,6 +39,7 @@ struct checkpoint_job {
     uint64_t kept_segments;
     uint64_t slot_index; /* what that is, as indexes */
     uint64_t kept_index;
+    bool archived;  /* the archive reads the local WAL */
     bool forget;    /* what was fetched and not put to use */
     bool spare;     /* leave damaged parts as they are */
     unsigned tries; /* that ended at a damaged part */
@@ -68,7 +70,9 @@ static void work_name(struct job *job)
     if (storage_failed(s) != NULL) {
         return;
     }
-    if (storage_put_control(s, &c->control, &e) != ERR_OK ||
+    /* No start replays the entries that the checkpoint holds, but the archive needs them. */
+    if ((c->archived && wal_sync(storage_wal(s, STORAGE_LOCAL), &e) != ERR_OK) ||
+        storage_put_control(s, &c->control, &e) != ERR_OK ||
         storage_raise_counter(s, &e) != ERR_OK) {
         (void)storage_fail(s, &e);
         return;
@@ -240,6 +244,7 @@ static void name(struct member *m, struct checkpoint_job *c)
     c->control = *member_control(m);
     c->slot_segments = m->settings.slot_size_max / member_control(m)->segment_size;
     c->kept_segments = m->settings.segments_kept;
+    c->archived = m->state == MEMBER_STANDALONE && archiver_status(m).on;
     member_submit(m, &c->job, LANE_LOG, work_name, done_name);
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 
 /* --- how far --- */
@@ -89,6 +90,11 @@ static uint64_t find_reach(struct member *m)
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by, "wal_keep_segments, %" PRIu64,
                        m->settings.segments_kept);
+    }
+    if (lower(&reach, archiver_truncation_max(m, false))) {
+        (void)snprintf(m->checkpointer.truncation.retained_by,
+                       sizeof m->checkpointer.truncation.retained_by, "the archive, at %" PRIu64,
+                       reach);
     }
     bool damaged = m->checkpointer.truncation.index_min > reach &&
                    m->checkpointer.truncation.index_min <= majority;
@@ -198,6 +204,9 @@ static void work_truncate(struct job *job)
     if (w == NULL || storage_failed(s) != NULL || c->index < wal_index_first(w)) {
         return;
     }
+    if (c->log == STORAGE_LOCAL) {
+        (void)wal_term_at(w, c->index, &c->term); /* the archive may hold it below the checkpoint */
+    }
     enum err_code code = wal_cut(w, c->index, c->term, &e);
     c->no_space = code == ERR_NO_SPACE;
     if (code != ERR_OK && !c->no_space) {
@@ -229,6 +238,7 @@ void member_truncate_logs(struct member *m)
 {
     uint64_t index = member_control(m)->checkpoint_index;
     if (storage_has(m->storage, STORAGE_LOCAL)) {
+        (void)lower(&index, archiver_truncation_max(m, true));
         submit_truncate(m, STORAGE_LOCAL, index, member_control(m)->checkpoint_term);
     }
     if (m->replica == NULL) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Truncates the prefix of both logs after a checkpoint. The Raft log keeps what
  * a majority of voters, a slow replica or wal_keep_segments still needs
- * (safety-rules.md E3). */
+ * (safety-rules.md E3). Both logs keep what the archive needs. */
 #ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_TRUNCATE_H
 #define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_TRUNCATE_H
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/archive/archiver.h"
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
 
@@ -143,6 +144,7 @@ static bool choose_copy(struct member *m, struct apply_batch *b)
 
 static void take_command(struct member *m, const struct command *command, uint64_t index)
 {
+    archiver_applied(m, command->kind);
     if (command->kind == COMMAND_SET_SETTING) {
         member_apply_setting(m, command, index);
     } else if (command->kind == COMMAND_CLUSTER_FORMED && !m->formed) {

@@ -25,6 +25,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/archive/archiver.h"
 #include "node/cluster/level.h"
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
@@ -283,6 +284,11 @@ static bool tick_prepare(struct member *m)
 {
     struct level_switch *l = m->level;
     if (!is_quiet(m)) {
+        return false;
+    }
+    struct err why;
+    if (is_alone(m) && archiver_allows_level(m, l->to, &why) != ERR_OK) {
+        fail(m, why.code, why.text);
         return false;
     }
     if (l->plan.step == LEVEL_RAFT && !is_prepared(m)) {

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "node/archive/archiver.h"
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
@@ -324,7 +325,8 @@ static void propose_here(struct member *m, const struct command *command, struct
     if (room && command_adds_rows(command->kind) && member_memory_holds(m)) {
         member_memory_hold(m, command, r);
     } else if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
-               is_refused(m, command, &load, &e)) {
+               is_refused(m, command, &load, &e) ||
+               archiver_allows_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);

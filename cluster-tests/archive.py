@@ -1,0 +1,259 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The archive and point-in-time restore with real processes: archive.py PROGRAMS [unittest options]
+
+TIDEMARK_ROUNDS=full kills the leader five times instead of once.
+"""
+
+import json
+import os
+import pathlib
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+import urllib.request
+
+from sql_nodes import SqlCluster
+
+PROGRAMS = sys.argv.pop(1)
+KILLS = 5 if os.environ.get("TIDEMARK_ROUNDS") == "full" else 1
+BATCH = 20
+SMALL_LOGS = ["--wal-segment-size=4MiB"]
+
+
+def write(cluster, first, count, size=100):
+    """Writes the rows with the times 'first' and up, which do not compress."""
+    noise = random.Random(first)
+    lines = "".join(f'm,host=h{i % 7} text="{noise.randbytes(size // 2).hex()}" {i}\n'
+                    for i in range(first, first + count))
+    subprocess.run(cluster.command("--timeout=60s", "import", "--lines", "d", "-"), input=lines,
+                   text=True, check=True, capture_output=True, timeout=120)
+
+
+def rows_of(cluster):
+    """The rows of d.m by their time."""
+    lines = cluster.run("scan", "d.m", "--format=csv").stdout.splitlines()
+    place = lines[0].split(",").index("time")
+    return sorted(lines[1:], key=lambda line: line.split(",")[place])
+
+
+def archive_of(cluster, node):
+    return cluster.nodes().get(f"n{node + 1}", {}).get("archive") or {}
+
+
+def await_archive(cluster, node=0):
+    """Completes the open file, and waits until it is stored."""
+    lsn = cluster.psql("SELECT pg_switch_wal()", node)
+    stored = f"SELECT last_archived_lsn >= '{lsn}' FROM pg_stat_archiver"
+    cluster.wait("the archive", lambda: cluster.psql(stored, node) == "t")
+
+
+def metric(cluster, name, node=0):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://{cluster.https[node]}/metrics", timeout=60) as response:
+        values = dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines())
+    return float(values[name])
+
+
+def restore(backup, target, *flags):
+    return subprocess.run(
+        [f"{PROGRAMS}/tidemarkd", "restore", backup, target, "--name=n1", *SMALL_LOGS, *flags],
+        capture_output=True, text=True, timeout=120)
+
+
+class Load(threading.Thread):
+    """Writes batches one after the other, so the committed rows are always a prefix."""
+
+    def __init__(self, cluster):
+        super().__init__()
+        self.cluster = cluster
+        self.acknowledged = 0
+        self.stopping = False
+
+    def run(self):
+        while not self.stopping:
+            write(self.cluster, self.acknowledged, BATCH, size=1000)
+            self.acknowledged += BATCH
+
+    def await_more(self):
+        goal = self.acknowledged + 2 * BATCH
+        self.cluster.wait("more writes", lambda: self.acknowledged >= goal)
+
+    def stop(self):
+        self.stopping = True
+        self.join()
+
+
+class Archive(unittest.TestCase):
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-archive-"))
+        self.folder = pathlib.Path(folder)
+        self.backup = str(self.folder / "backup")
+
+    def restored(self, *flags, count=1):
+        """A cluster whose first node is restored, and not started yet."""
+        cluster = SqlCluster(PROGRAMS, count)
+        done = restore(self.backup, cluster.data(0), *flags)
+        if done.returncode != 0:
+            cluster.__exit__()
+            self.fail(done.stderr)
+        return cluster
+
+    def refusal(self, *flags):
+        with tempfile.TemporaryDirectory(dir=self.folder) as target:
+            done = restore(self.backup, target, *flags)
+            self.assertEqual(done.returncode, 1, done.stdout)
+            self.assertTrue(pathlib.Path(target, "incomplete").exists())
+        return done.stderr
+
+    def own_archives(self, cluster):
+        """Gives each node a directory of its own. Returns the flags of a restore."""
+        start = cluster.start
+
+        def start_with_archive(i):
+            cluster.flags = [*SMALL_LOGS, f"--archive-dir={self.folder}/a{i}"]
+            start(i)
+
+        cluster.start = start_with_archive
+        for i in range(cluster.count):
+            (self.folder / f"a{i}").mkdir()
+        return [f"--archive={self.folder}/a{i}" for i in range(cluster.count)]
+
+    def wipe(self, cluster, node):
+        cluster.stop(node, signal.SIGKILL)
+        shutil.rmtree(cluster.data(node))
+        cluster.start(node)
+        cluster.wait("three voters", lambda: cluster.healthy() and [
+            n["kind"] for n in cluster.status()["nodes"]] == ["voter"] * 3)
+
+    def start_first(self, cluster):
+        """Starts the first node standalone, and leaves it to grow() to start the others."""
+        self.addCleanup(cluster.__exit__)
+        count, cluster.count = cluster.count, 1
+        cluster.start_all()
+        cluster.count = count
+
+    def grow(self, cluster):
+        cluster.run("settings", "set", "ts.wal.wal_level", "3")
+        for i in range(1, cluster.count):
+            cluster.start(i)
+            cluster.wait("a spare", lambda: f"n{i + 1}" in cluster.nodes())
+            cluster.run("--timeout=60s", "node", "promote", f"n{i + 1}")
+        cluster.wait("a healthy cluster", cluster.healthy)
+
+    def test_a_restore_is_exact_after_lost_leaders_and_a_wiped_node(self):
+        cluster = SqlCluster(PROGRAMS, count=3)
+        archives = self.own_archives(cluster)
+        with cluster:
+            cluster.run("settings", "set", "archive_file_size", "64KiB")
+            cluster.run("settings", "set", "archive_mode", "on")
+            load = Load(cluster)
+            load.start()
+            try:
+                load.await_more()
+                cluster.run("--timeout=60s", "backup", self.backup)
+                for _ in range(KILLS):
+                    load.await_more()
+                    leader = ({0, 1, 2} - set(cluster.followers())).pop()
+                    cluster.stop(leader, signal.SIGKILL)
+                    load.await_more()
+                    cluster.start(leader)
+                    cluster.wait("a healthy cluster", cluster.healthy)
+                    cluster.run("checkpoint")
+                self.wipe(cluster, cluster.followers()[0])
+                load.await_more()
+            finally:
+                load.stop()
+            follower = cluster.followers()[0]
+            at_point = rows_of(cluster)
+            self.assertEqual(len(at_point), load.acknowledged)
+            cluster.psql("SELECT pg_create_restore_point('before ''it''')", follower)
+            write(cluster, load.acknowledged, BATCH)
+            at_time = rows_of(cluster)
+            time = cluster.psql("SET TIME ZONE '+05:30'; SELECT clock_timestamp()", follower)
+            write(cluster, load.acknowledged + BATCH, BATCH)
+            cluster.run("table", "drop", "d.m", "--yes")
+            await_archive(cluster, follower)
+            self.assertEqual(archive_of(cluster, follower)["gaps"], 0)
+
+        dirs = [flag.split("=")[1] for flag in archives]
+        cluster.run("archive", "list", *dirs)
+        drops = cluster.run("archive", "dump", *dirs, "--type=drop_table", "--format=json").stdout
+        self.assertEqual([drop["tables"] for drop in json.loads(drops)["records"]], ["d.m"])
+        with self.restored(*archives, "--target-time", time) as node:
+            self.assertEqual(rows_of(node), at_time)
+        grown = self.restored(*archives, "--target-name", "before 'it'", count=3)
+        self.start_first(grown)
+        self.assertEqual(grown.psql("SHOW archive_mode"), "off")
+        self.grow(grown)
+        grown.stop(0, signal.SIGKILL)
+        self.assertEqual(rows_of(grown), at_point)
+
+    def test_a_leader_from_a_snapshot_stores_the_same_bytes_as_the_others(self):
+        (self.folder / "a").mkdir()
+        copy = f"cp %p {self.folder}/a/%f.$$ && test -e {self.folder}/ok"
+        cluster = SqlCluster(PROGRAMS, 2, [*SMALL_LOGS, "--allow-archive-command"])
+        self.start_first(cluster)
+        cluster.run("settings", "set", "archive_command", copy)
+        cluster.run("settings", "set", "archive_mode", "on")
+        write(cluster, 0, 3000, size=1000)
+        self.grow(cluster)
+        cluster.wait("a failure", lambda: archive_of(cluster, 1).get("failure", "") != "")
+        self.assertIn("failed with exit code 1", cluster.nodes()["n2"]["message"])
+        self.assertTrue(cluster.log_lines(1, 0, r" installed "))
+        cluster.run("node", "transfer", "n2")
+        (self.folder / "ok").touch()
+        await_archive(cluster, 1)
+        self.assertTrue(cluster.log_lines(1, 0, "archived file=000000010000000000000001 "))
+        copies = [path.read_bytes() for path in self.folder.glob("a/000000010000000000000001.*")]
+        self.assertGreater(len(copies), 1)
+        self.assertEqual(len(set(copies)), 1)
+
+    def test_commands_transactions_and_a_gap_on_a_standalone_node(self):
+        archive = self.folder / "an archive"
+        fetch = f"--restore-command=cp '{archive}'/%f %p"
+        archive.mkdir()
+        with SqlCluster(PROGRAMS, flags=[*SMALL_LOGS, "--allow-archive-command"]) as node:
+            node.run("settings", "set", "archive_mode", "on")
+            node.run("settings", "set", "archive_command", f"cp %p '{archive}/%f'")
+            node.psql("CREATE TABLE t (ts timestamptz NOT NULL, v int) TAGS (k int NOT NULL) "
+                      "PRIMARY TAGS (k); INSERT INTO t VALUES ('2026-01-01', 1, 1)")
+            node.run("backup", self.backup)
+            xid = node.psql("INSERT INTO t VALUES ('2026-01-01', 2, 1); "
+                            "SELECT pg_current_wal_lsn() - '0/0'")
+            node.psql("INSERT INTO t VALUES ('2026-01-01', 3, 1)")
+            await_archive(node)
+            with self.restored(fetch, "--target-xid", xid) as restored:
+                self.assertEqual(restored.psql("SELECT v FROM t"), "2")
+            self.assertIn("--target-name 'x' is not in", self.refusal(fetch, "--target-name=x"))
+
+            archive.rename(self.folder / "away")
+            node.run("settings", "set", "archive_keep_size", "4MiB")
+            write(node, 0, 1500, size=1000)
+            node.wait("a failure", lambda: metric(node, "tidemark_archive_failing") == 1)
+            self.assertIn("No such file", node.nodes()["n1"]["message"])
+            self.assertEqual(node.psql("SELECT failed_count > 0, last_failed_wal, gap_count "
+                                       "FROM sys_stat_archiver"), "t|000000010000000000000002|0")
+            write(node, 1500, 6000, size=1000)
+            self.assertEqual(metric(node, "tidemark_archive_gaps_total"), 1)
+            (self.folder / "away").rename(archive)
+            await_archive(node)
+            self.assertTrue(node.log_lines(0, 0, "archive-gap"))
+            for source in (fetch, f"--archive={archive}"):
+                self.assertIn("gap: file 000000010000000000000002", self.refusal(source))
+            listed = node.run("archive", "list", str(archive), check=False)
+            self.assertEqual(listed.returncode, 1)
+            self.assertIn("000000010000000000000002,missing", listed.stdout)
+            node.run("backup", self.backup)
+            write(node, 7500, 1)
+            await_archive(node)
+            with self.restored(fetch) as restored:
+                self.assertEqual(rows_of(restored), rows_of(node))
+
+
+if __name__ == "__main__":
+    unittest.main()

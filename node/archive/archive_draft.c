@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/archive/archive_draft.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mem.h"
+#include "io/shell_command.h"
+
+enum { WRITE_SIZE = 256 * LIMIT_KIB, COMMAND_LIMIT_MS = 10 * 60 * 1000 };
+
+struct archive_draft {
+    struct archive_target target;
+    struct archive_header header;
+    struct archive_range made;
+    char name[ARCHIVE_NAME_SIZE];
+    char dir[IO_PATH_MAX];
+    char draft_path[IO_PATH_MAX];
+    char path[IO_PATH_MAX];
+    struct file *file;
+    uint64_t written;
+    struct buf unwritten;
+};
+
+static bool has_dir(const struct archive_draft *d)
+{
+    return d->target.dir[0] != '\0';
+}
+
+/* A crash during a command leaves its file behind. */
+static void empty_own_dir(const struct archive_draft *d)
+{
+    struct io_name *names = NULL;
+    size_t count = 0;
+    if (io_list(d->target.io, d->dir, &names, &count, NULL) != ERR_OK) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        char path[IO_PATH_MAX];
+        if (io_join(path, d->dir, names[i].name, NULL) == ERR_OK &&
+            io_unlink(d->target.io, path, NULL) != ERR_OK) {
+            break;
+        }
+    }
+    mem_free(names);
+}
+
+static enum err_code choose_paths(struct archive_draft *d, struct err *e)
+{
+    char draft_name[ARCHIVE_NAME_SIZE];
+    (void)snprintf(draft_name, sizeof draft_name, ".partial-%016" PRIx64, d->target.node_id);
+    (void)archive_name(d->header.timeline, d->header.range.number, d->header.is_gap, d->name);
+    (void)snprintf(d->dir, sizeof d->dir, "%s", d->target.dir);
+    enum err_code code =
+        has_dir(d) ? ERR_OK : io_join(d->dir, d->target.data_dir, "archive-outgoing", e);
+    if (code == ERR_OK) {
+        code = io_join(d->draft_path, d->dir, draft_name, e);
+    }
+    return code == ERR_OK ? io_join(d->path, d->dir, d->name, e) : code;
+}
+
+/* Network file systems may not sync directories. */
+static enum err_code unless_unsupported(enum err_code code)
+{
+    return code == ERR_UNSUPPORTED ? ERR_OK : code;
+}
+
+static enum err_code create(struct archive_draft *d, struct err *e)
+{
+    struct io *io = d->target.io;
+    enum err_code code = io_mkdir(io, d->dir, e);
+    if (code == ERR_OK) {
+        code = unless_unsupported(io_sync_parent(io, d->dir, e));
+    }
+    if (code != ERR_OK && code != ERR_EXISTS) {
+        return code;
+    }
+    if (!has_dir(d)) {
+        empty_own_dir(d);
+    }
+    code = io_open(io, d->draft_path, IO_WRITE | IO_CREATE, &d->file, e);
+    return code == ERR_OK ? file_resize(d->file, 0, e) : code;
+}
+
+enum err_code archive_draft_open(const struct archive_target *target,
+                                 const struct archive_header *header, struct archive_draft **out,
+                                 struct err *e)
+{
+    struct archive_draft *d = mem_zalloc(sizeof *d);
+    d->target = *target;
+    d->header = *header;
+    d->made = (struct archive_range){.index_last = header->range.index_first - 1,
+                                     .chain = header->range.chain_before};
+    archive_header_encode(header, &d->unwritten);
+    enum err_code code = choose_paths(d, e);
+    if (code == ERR_OK) {
+        code = create(d, e);
+    }
+    if (code != ERR_OK) {
+        archive_draft_close(d);
+        return code;
+    }
+    *out = d;
+    return ERR_OK;
+}
+
+struct archive_range archive_draft_range(const struct archive_draft *d)
+{
+    return d->made;
+}
+
+static enum err_code write_out(struct archive_draft *d, struct err *e)
+{
+    struct bytes bytes = buf_bytes(&d->unwritten);
+    enum err_code code =
+        bytes.size == 0 ? ERR_OK : file_write_at(d->file, d->written, &bytes, 1, e);
+    d->written += bytes.size;
+    buf_reset(&d->unwritten);
+    return code;
+}
+
+enum err_code archive_draft_add(struct archive_draft *d, const struct archive_record *record,
+                                struct err *e)
+{
+    archive_range_add(&d->made, record, &d->unwritten);
+    return d->unwritten.size < WRITE_SIZE ? ERR_OK : write_out(d, e);
+}
+
+/* A former leader may have stored the file, or have begun to copy it. The header identifies the
+ * whole content. */
+static enum err_code check_replaceable(const struct archive_draft *d, struct err *e)
+{
+    struct file *file = NULL;
+    enum err_code code = io_open(d->target.io, d->path, IO_READ, &file, e);
+    if (code != ERR_OK) {
+        return code == ERR_NOT_FOUND ? ERR_OK : code;
+    }
+    uint8_t found[ARCHIVE_HEADER_SIZE];
+    size_t size = 0;
+    code = file_read_at(file, 0, found, sizeof found, &size, e);
+    file_close(file);
+    struct buf own = {0};
+    archive_header_encode(&d->header, &own);
+    if (code == ERR_OK && memcmp(found, own.data, size) != 0) {
+        code =
+            err_set(e, ERR_EXISTS,
+                    "%s exists with other content; give each cluster its own directory", d->path);
+    }
+    buf_deinit(&own);
+    return code;
+}
+
+static enum err_code publish(struct archive_draft *d, struct err *e)
+{
+    enum err_code code = file_sync(d->file, e);
+    if (code == ERR_OK) {
+        code = check_replaceable(d, e);
+    }
+    if (code == ERR_OK) {
+        code = io_rename(d->target.io, d->draft_path, d->path, e);
+    }
+    return code == ERR_OK ? unless_unsupported(io_sync_dir(d->target.io, d->dir, e)) : code;
+}
+
+enum err_code archive_draft_store(struct archive_draft *d, struct err *e)
+{
+    CHECK(d->header.is_gap || archive_range_is_complete(&d->made, &d->header.range));
+    enum err_code code = write_out(d, e);
+    if (code == ERR_OK) {
+        code = has_dir(d) ? publish(d, e) : io_rename(d->target.io, d->draft_path, d->path, e);
+    }
+    if (code != ERR_OK || d->target.command[0] == '\0') {
+        return code;
+    }
+    const struct shell_command command = {.text = d->target.command,
+                                          .path = d->path,
+                                          .name = d->name,
+                                          .limit_ms = COMMAND_LIMIT_MS,
+                                          .stop = d->target.stop};
+    struct err why;
+    code = shell_command_run(&command, &why);
+    return code == ERR_OK ? ERR_OK : err_set(e, code, "archive_command %s", why.text);
+}
+
+void archive_draft_close(struct archive_draft *d)
+{
+    if (d == NULL) {
+        return;
+    }
+    if (d->file != NULL) {
+        file_forget(d->file, 0, d->written); /* nobody will read it soon */
+        file_close(d->file);
+        enum err_code code = io_unlink(d->target.io, d->draft_path, NULL);
+        if (code == ERR_NOT_FOUND && !has_dir(d)) {
+            empty_own_dir(d);
+        }
+    }
+    buf_deinit(&d->unwritten);
+    mem_free(d);
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes one archive file (proto/archive_file.h) and stores it: in a directory, through a shell
+ * command, or both. A file appears in the directory only when it is complete and synced.
+ *
+ * Without a directory, the file for the command is in DATA_DIR/archive/ while the command runs.
+ * Every call may wait for a slow disk. One thread at a time. */
+#ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVE_DRAFT_H
+#define TIDEMARK_NODE_ARCHIVE_ARCHIVE_DRAFT_H
+
+#include "io/io.h"
+#include "proto/archive_file.h"
+
+/* Borrowed until the draft is closed. */
+struct archive_target {
+    struct io *io;
+    const char *data_dir;
+    const char *dir;         /* "": none; made if it is missing */
+    const char *command;     /* "": none */
+    uint64_t node_id;        /* names the unfinished file, since nodes may share the directory */
+    const atomic_bool *stop; /* kills the command; may be NULL */
+};
+
+struct archive_draft;
+
+/* On success the caller owns *out. */
+MUST_CHECK enum err_code archive_draft_open(const struct archive_target *target,
+                                            const struct archive_header *header,
+                                            struct archive_draft **out, struct err *e);
+/* The records so far. */
+struct archive_range archive_draft_range(const struct archive_draft *d);
+MUST_CHECK enum err_code archive_draft_add(struct archive_draft *d,
+                                           const struct archive_record *record, struct err *e);
+/* The draft must have the records that its header describes. An earlier copy of the same file is
+ * replaced. ERR_EXISTS: the directory has another file of that name. */
+MUST_CHECK enum err_code archive_draft_store(struct archive_draft *d, struct err *e);
+/* Removes what was not stored. NULL is fine. */
+void archive_draft_close(struct archive_draft *d);
+
+#endif

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/archive/archive_replay.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/calendar.h"
+#include "base/lsn.h"
+#include "proto/cluster_version.h"
+#include "tsdb/archive_state.h"
+#include "wal/wal.h"
+
+struct replay {
+    const struct archive_replay_options *options;
+    struct salvage *salvage;
+    struct tsdb *db;
+    struct archive_reader reader;
+    struct archive_header wanted; /* cluster, timeline and number of the next file */
+    char name[ARCHIVE_NAME_SIZE];
+    uint64_t number_first;
+    uint64_t index;   /* the history is known up to this entry ... */
+    uint32_t chain;   /* ... where it has this chain */
+    uint64_t time_us; /* ... and this commit time */
+    bool reached;
+    bool state_failed; /* the error is not the file's */
+    struct archive_replay_progress progress;
+};
+
+static const char *const target_flags[] = {
+    [RESTORE_TO_TIME] = "--target-time",
+    [RESTORE_TO_NAME] = "--target-name",
+    [RESTORE_TO_XID] = "--target-xid",
+    [RESTORE_TO_LSN] = "--target-lsn",
+};
+
+static const char *print_time(uint64_t time_us, char dst[ARCHIVE_REPLAY_TIME_SIZE])
+{
+    uint64_t seconds = time_us / 1000000;
+    unsigned of_day = (unsigned)(seconds % CALENDAR_DAY_S);
+    struct calendar_date date = calendar_date_of((int64_t)(seconds / CALENDAR_DAY_S));
+    (void)snprintf(dst, ARCHIVE_REPLAY_TIME_SIZE, "%04u-%02u-%02u %02u:%02u:%02u.%06u+00",
+                   (unsigned)date.year % 1000000, date.month % 100, date.day % 100, of_day / 3600,
+                   of_day / 60 % 60, of_day % 60, (unsigned)(time_us % 1000000));
+    return dst;
+}
+
+/* --- records --- */
+
+static bool is_past_target(const struct restore_target *t, const struct archive_record *record)
+{
+    return (t->kind == RESTORE_TO_LSN && record->index > t->number) ||
+           (t->kind == RESTORE_TO_TIME && commit_time_of_entry(record->payload) > t->number);
+}
+
+static bool is_target(const struct restore_target *t, const struct archive_record *record,
+                      const struct tsdb_results *results)
+{
+    if (t->kind == RESTORE_TO_NAME) {
+        return bytes_equal(archive_point_of_entry(record->payload), bytes_str(t->text)) &&
+               results->count == 1 && results->items[0].code == ERR_OK;
+    }
+    for (size_t i = 0; t->kind == RESTORE_TO_XID && i < results->count; i++) {
+        if (results->items[i].transaction_id == t->number) {
+            return true;
+        }
+    }
+    return t->kind == RESTORE_TO_LSN && record->index == t->number;
+}
+
+static enum err_code take_record(struct replay *r, const struct archive_record *record,
+                                 uint32_t chain_before, struct err *e)
+{
+    if (r->reached || record->index <= r->index) {
+        return ERR_OK;
+    }
+    if (chain_before != r->chain) {
+        return err_set(e, ERR_INVALID,
+                       "its entry %" PRIu64 " continues another history than the backup's",
+                       record->index);
+    }
+    r->reached = is_past_target(&r->options->target, record);
+    if (r->reached) {
+        return ERR_OK;
+    }
+    const struct wal_entry entry = {
+        .index = record->index, .term = record->term, .payload = record->payload};
+    const struct tsdb_results *results = NULL;
+    enum err_code code = salvage_apply(r->salvage, &entry, &results, e);
+    r->state_failed = code != ERR_OK;
+    r->index = record->index;
+    r->chain = r->reader.seen.chain;
+    r->time_us = commit_time_of_entry(record->payload);
+    r->reached = code == ERR_OK && is_target(&r->options->target, record, results);
+    return code;
+}
+
+/* --- files --- */
+
+static enum err_code check_header(const struct replay *r, struct err *e)
+{
+    const struct archive_header *h = &r->reader.header;
+    char name[ARCHIVE_NAME_SIZE];
+    if (h->cluster_id != r->wanted.cluster_id) {
+        return err_set(e, ERR_INVALID,
+                       "it is of cluster %016" PRIx64 ", and the backup of cluster %016" PRIx64,
+                       h->cluster_id, r->wanted.cluster_id);
+    }
+    if (strcmp(archive_name(h->timeline, h->range.number, h->is_gap, name), r->name) != 0) {
+        return err_set(e, ERR_INVALID, "it is a copy of %s", name);
+    }
+    if (h->range.index_first > r->index + 1) {
+        return err_set(e, ERR_INVALID,
+                       "it begins at entry %" PRIu64 ", which leaves a gap after entry %" PRIu64
+                       "; use a backup that was made while archive_mode was on",
+                       h->range.index_first, r->index);
+    }
+    return ERR_OK;
+}
+
+static enum err_code read_file(void *context, uint64_t offset, void *dst, size_t size, size_t *got,
+                               struct err *e)
+{
+    return file_read_at(context, offset, dst, size, got, e);
+}
+
+static enum err_code replay_copy(struct replay *r, struct file *file, struct err *e)
+{
+    r->reader.read = read_file;
+    r->reader.context = file;
+    enum err_code code = archive_reader_start(&r->reader, e);
+    if (code == ERR_OK) {
+        code = check_header(r, e);
+    }
+    for (bool more = true; code == ERR_OK && more;) {
+        struct archive_record record;
+        uint32_t chain_before = r->reader.seen.chain;
+        code = archive_reader_next(&r->reader, &record, &more, e);
+        if (code == ERR_OK && more) {
+            code = take_record(r, &record, chain_before, e);
+        }
+    }
+    return code;
+}
+
+/* ERR_NOT_FOUND: no place has the file. */
+static enum err_code replay_file(struct replay *r, struct err *e)
+{
+    const struct archive_shelf *shelf = &r->options->shelf;
+    enum err_code worst = ERR_NOT_FOUND;
+    for (size_t place = 0; place < archive_shelf_places(shelf); place++) {
+        struct archive_shelf_file copy;
+        struct err why;
+        enum err_code code = archive_shelf_open(shelf, place, r->name, &copy, &why);
+        bool found = code == ERR_OK;
+        code = found ? replay_copy(r, copy.file, &why) : code;
+        file_close(copy.file);
+        if (code == ERR_OK) {
+            return ERR_OK;
+        }
+        if (r->state_failed) {
+            return err_set(e, ERR_IO, "applying %s: %s", copy.label, why.text);
+        }
+        if (worst == ERR_NOT_FOUND && found) {
+            worst = err_set(e, ERR_INVALID, "archive file %s %s: %s", copy.label,
+                            code == ERR_CORRUPT ? "is corrupt" : "cannot be used", why.text);
+        } else if (worst == ERR_NOT_FOUND) {
+            worst = err_set(e, code, "%s", why.text);
+        }
+    }
+    return worst;
+}
+
+/* The next file is missing, as 'e' describes. */
+static enum err_code judge_end(struct replay *r, struct err *e)
+{
+    const struct restore_target *t = &r->options->target;
+    const struct err missing = *e;
+    char later[ARCHIVE_NAME_SIZE];
+    char lsn[LSN_TEXT_SIZE];
+    char time[ARCHIVE_REPLAY_TIME_SIZE];
+    (void)lsn_print(r->index, lsn);
+    (void)print_time(r->time_us, time);
+    enum err_code code =
+        archive_shelf_find_later(&r->options->shelf, &r->wanted, r->number_first, later, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (later[0] != '\0') {
+        return err_set(e, ERR_NOT_FOUND,
+                       "the archive has a gap: file %s is missing, although %s exists; add the "
+                       "--archive that has it, use a later backup, or stop before the gap with "
+                       "--target-lsn %s (%s)",
+                       r->name, later, lsn, time);
+    }
+    if (t->kind != RESTORE_TO_END) {
+        return err_set(e, ERR_RANGE,
+                       "%s '%s' is not in the archive after the backup: the archive ends at LSN %s "
+                       "(%s), before file %s; if the cluster still runs, call pg_switch_wal() and "
+                       "retry",
+                       target_flags[t->kind], t->text, lsn, time, r->name);
+    }
+    return r->progress.files > 0
+               ? ERR_OK
+               : err_set(e, ERR_NOT_FOUND,
+                         "the archive does not have %s, the first file after the backup (%s); to "
+                         "restore only the backup, name no archive",
+                         r->name, missing.text);
+}
+
+static void note_progress(struct replay *r)
+{
+    r->progress.index = r->index;
+    (void)print_time(r->time_us, r->progress.time);
+}
+
+static enum err_code replay_files(struct replay *r, struct err *e)
+{
+    for (; !r->reached; r->wanted.range.number++) {
+        (void)archive_name(r->wanted.timeline, r->wanted.range.number, false, r->name);
+        enum err_code code = replay_file(r, e);
+        if (code != ERR_OK) {
+            return code == ERR_NOT_FOUND ? judge_end(r, e) : code;
+        }
+        r->progress.files++;
+        r->progress.size += ARCHIVE_HEADER_SIZE + r->reader.header.range.size;
+        note_progress(r);
+        if (r->options->progress != NULL) {
+            r->options->progress(r->options->context, &r->progress);
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err_code check_start(const struct replay *r, struct err *e)
+{
+    const struct restore_target *t = &r->options->target;
+    if (tsdb_cluster_version(r->db) < CLUSTER_VERSION_2) {
+        return err_set(e, ERR_RANGE,
+                       "the backup has cluster version 1, which has no archive; use a backup that "
+                       "was made while archive_mode was on");
+    }
+    if ((t->kind == RESTORE_TO_TIME && t->number < r->time_us) ||
+        (t->kind == RESTORE_TO_LSN && t->number < r->index)) {
+        char lsn[LSN_TEXT_SIZE];
+        char time[ARCHIVE_REPLAY_TIME_SIZE];
+        return err_set(e, ERR_RANGE,
+                       "%s '%s' is before the backup, which is at LSN %s (%s); use an older backup",
+                       target_flags[t->kind], t->text, lsn_print(r->index, lsn),
+                       print_time(r->time_us, time));
+    }
+    return ERR_OK;
+}
+
+enum err_code archive_replay(const struct archive_replay_options *options, struct salvage *s,
+                             struct archive_replay_progress *out, struct err *e)
+{
+    struct tsdb *db = salvage_state(s);
+    const struct archive_status start = archive_state_status(db);
+    uint64_t number = start.open.number != 0 ? start.open.number : 1;
+    struct replay r = {
+        .options = options,
+        .salvage = s,
+        .db = db,
+        .wanted = {.cluster_id = options->cluster_id,
+                   .timeline = start.timeline,
+                   .range.number = number},
+        .number_first = number,
+        .index = tsdb_applied_index(db),
+        .chain = start.open.chain,
+        .time_us = tsdb_commit_time_us(db),
+    };
+    r.reached = options->target.kind == RESTORE_TO_LSN && options->target.number == r.index;
+    note_progress(&r);
+    struct err why;
+    enum err_code code = check_start(&r, &why);
+    if (code == ERR_OK) {
+        code = replay_files(&r, &why);
+    }
+    archive_reader_deinit(&r.reader);
+    *out = r.progress;
+    return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why.text);
+}

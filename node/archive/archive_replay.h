@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies archive files to the state of a backup, one record at a time, up to a target.
+ *
+ * The backup's own archive state names the first file and the chain that it must continue, so the
+ * files of another history are refused. If one place has a corrupt copy of a file, the replay goes
+ * on with the copy of the next place. Every file that it uses is checked to its end. */
+#ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVE_REPLAY_H
+#define TIDEMARK_NODE_ARCHIVE_ARCHIVE_REPLAY_H
+
+#include "node/archive/archive_shelf.h"
+#include "node/disk/salvage.h"
+
+enum restore_target_kind {
+    RESTORE_TO_END,
+    RESTORE_TO_TIME, /* all entries with a commit time up to 'number', in microseconds */
+    RESTORE_TO_NAME, /* up to the first restore point of that name after the backup */
+    RESTORE_TO_XID,  /* up to the entry that committed the transaction 'number' */
+    RESTORE_TO_LSN,  /* up to the entry 'number' */
+};
+
+struct restore_target {
+    enum restore_target_kind kind;
+    uint64_t number;
+    const char *text; /* as it was given; borrowed */
+};
+
+enum { ARCHIVE_REPLAY_TIME_SIZE = 48 };
+
+struct archive_replay_progress {
+    uint64_t files;
+    uint64_t size;                       /* of those files */
+    uint64_t index;                      /* the last entry that was applied */
+    char time[ARCHIVE_REPLAY_TIME_SIZE]; /* its commit time */
+};
+
+struct archive_replay_options {
+    struct archive_shelf shelf;
+    struct restore_target target;
+    uint64_t cluster_id; /* of the backup */
+    /* Called after each file. May be NULL. */
+    void (*progress)(void *context, const struct archive_replay_progress *progress);
+    void *context;
+};
+
+/* *out is set on success. ERR_RANGE: the target is before the backup or beyond the archive.
+ * ERR_NOT_FOUND: the archive has a gap. ERR_INVALID names a file that is corrupt or foreign. */
+MUST_CHECK enum err_code archive_replay(const struct archive_replay_options *options,
+                                        struct salvage *s, struct archive_replay_progress *out,
+                                        struct err *e);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The places where a restore looks for archive files: directories, and then a command that
+ * fetches one file at a time. The archive is never written to. */
+#ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVE_SHELF_H
+#define TIDEMARK_NODE_ARCHIVE_ARCHIVE_SHELF_H
+
+#include "io/io.h"
+#include "proto/archive_file.h"
+
+enum { ARCHIVE_SHELF_DIRS_MAX = 32 };
+
+/* All texts are borrowed. */
+struct archive_shelf {
+    const char *dirs[ARCHIVE_SHELF_DIRS_MAX];
+    size_t dir_count;
+    const char *command; /* copies the file %f to the path %p; NULL: none */
+
+    /* Set before the first file is looked for. */
+    struct io *io;
+    const char *scratch_dir; /* for the fetched file */
+};
+
+struct archive_shelf_file {
+    struct file *file;
+    char label[IO_PATH_MAX]; /* for messages */
+};
+
+/* The number of places; 0: there is no archive. */
+size_t archive_shelf_places(const struct archive_shelf *s);
+/* ERR_NOT_FOUND: a directory does not exist. */
+MUST_CHECK enum err_code archive_shelf_check(const struct archive_shelf *s, struct err *e);
+/* The caller closes out->file. ERR_NOT_FOUND: that place does not have it. */
+MUST_CHECK enum err_code archive_shelf_open(const struct archive_shelf *s, size_t place,
+                                            const char *name, struct archive_shelf_file *out,
+                                            struct err *e);
+/* The file 'number' is missing. Sets 'name' to a gap marker or a later file, which shows that the
+ * archive does not end there, or to "". 'number_first' is the first file of the restore. */
+MUST_CHECK enum err_code archive_shelf_find_later(const struct archive_shelf *s,
+                                                  const struct archive_header *missing,
+                                                  uint64_t number_first,
+                                                  char name[ARCHIVE_NAME_SIZE], struct err *e);
+/* Raises *timeline to one that is above all timelines with files here. */
+MUST_CHECK enum err_code archive_shelf_free_timeline(const struct archive_shelf *s,
+                                                     uint32_t *timeline, struct err *e);
+
+#endif

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/archive/archiver.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/utf8.h"
+#include "node/archive/archive_copy.h"
+#include "node/member/member_internal.h"
+#include "tsdb/settings/settings.h"
+
+enum {
+    PAUSE_MS_MIN = 1000, /* before the same file is tried again; doubles with each failure */
+    PAUSE_MS_MAX = 30000,
+    BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
+};
+
+struct archiver {
+    char dir[IO_PATH_MAX];
+    bool commands_allowed;
+    bool woken;
+
+    struct archive_copy *copy;    /* NULL: none is running */
+    struct archive_header header; /* of the file that is copied, or was tried last */
+    char command[SETTING_VALUE_SIZE];
+    uint64_t pause_ms;
+    uint64_t retry_ms;
+    uint64_t proposed_index; /* of the last own command */
+
+    uint64_t changed_number; /* the open file that was seen with changes ... */
+    uint64_t changed_ms;     /* ... first at this time */
+    uint64_t gaps_logged;
+};
+
+struct archiver *archiver_open(const struct member_options *options)
+{
+    struct archiver *a = mem_zalloc(sizeof *a);
+    (void)snprintf(a->dir, sizeof a->dir, "%s",
+                   options->archive_dir != NULL ? options->archive_dir : "");
+    a->commands_allowed = options->archive_command_allowed;
+    a->gaps_logged = UINT64_MAX;
+    return a;
+}
+
+void archiver_close(struct archiver *a)
+{
+    archive_copy_close(a->copy);
+    mem_free(a);
+}
+
+struct archive_status archiver_status(const struct member *m)
+{
+    return m->db != NULL ? archive_state_status(m->db) : (struct archive_status){0};
+}
+
+/* --- reporting --- */
+
+/* The start of the text that an event can hold. */
+static struct bytes fit_text(const char *text)
+{
+    struct bytes all = bytes_str(text);
+    size_t size = 0;
+    for (;;) {
+        size_t more = utf8_size(bytes_of(all.data + size, all.size - size));
+        if (more == 0 || size + more >= ARCHIVE_TEXT_SIZE) {
+            return bytes_of(text, size);
+        }
+        size += more;
+    }
+}
+
+static void propose(struct member *m, enum archive_event_kind kind, uint64_t number,
+                    const char *text)
+{
+    if (!member_may_propose(m)) {
+        return;
+    }
+    struct buf body = {0};
+    archive_event_put(&body, &(struct archive_event){kind, number, fit_text(text)});
+    member_propose_own(m, COMMAND_ARCHIVE, buf_bytes(&body));
+    m->archiver->proposed_index = member_last_proposed(m);
+    buf_deinit(&body);
+}
+
+static uint64_t next_pause_ms(const struct archiver *a, enum archive_outcome outcome)
+{
+    if (outcome != ARCHIVE_COPY_FAILED || a->pause_ms == 0) {
+        return PAUSE_MS_MIN;
+    }
+    return 2 * a->pause_ms < PAUSE_MS_MAX ? 2 * a->pause_ms : PAUSE_MS_MAX;
+}
+
+static void end_attempt(struct member *m, enum archive_outcome outcome, const char *why)
+{
+    struct archiver *a = m->archiver;
+    const struct archive_header *h = &a->header;
+    char name[ARCHIVE_NAME_SIZE];
+    (void)archive_name(h->timeline, h->range.number, h->is_gap, name);
+    uint64_t pause_ms = next_pause_ms(a, outcome);
+    a->retry_ms = m->now_ms + pause_ms;
+    a->pause_ms = outcome == ARCHIVE_COPY_FAILED ? pause_ms : 0;
+    if (outcome == ARCHIVE_COPY_STORED) {
+        log_info(m->log, "node", "archived", "file=%s first=%" PRIu64 " last=%" PRIu64, name,
+                 h->range.index_first, h->range.index_last);
+        propose(m, h->is_gap ? ARCHIVE_GAP_STORED : ARCHIVE_STORED, h->range.number, "");
+    } else if (outcome != ARCHIVE_COPY_ABANDONED) {
+        log_warn(m->log, "node", "archive-failed", "file=%s reason=\"%s\"", name, why);
+        propose(m, outcome == ARCHIVE_COPY_LOST ? ARCHIVE_LOST : ARCHIVE_FAILED, h->range.number,
+                why);
+    }
+    archive_copy_close(a->copy);
+    a->copy = NULL;
+}
+
+/* --- starting a copy --- */
+
+static enum err_code check_target(const struct member *m, struct err *e)
+{
+    const struct archiver *a = m->archiver;
+    const char *node = member_hard(m)->name;
+    if (a->command[0] != '\0' && !a->commands_allowed) {
+        return err_set(e, ERR_PERMISSION,
+                       "node %s may not run archive_command; start it with --allow-archive-command",
+                       node);
+    }
+    if (a->command[0] == '\0' && a->dir[0] == '\0') {
+        return err_set(e, ERR_STATE,
+                       "node %s has no destination; start it with --archive-dir, or set "
+                       "archive_command",
+                       node);
+    }
+    return ERR_OK;
+}
+
+static void store_next(struct member *m, const struct archive_status *s)
+{
+    struct archiver *a = m->archiver;
+    struct archive_header h = {
+        .cluster_id = member_hard(m)->cluster_id, .timeline = s->timeline, .range = s->next};
+    if (s->marker_number != 0) {
+        h.is_gap = true;
+        h.range =
+            (struct archive_range){.number = s->marker_number, .index_first = s->marker_index};
+    }
+    bool again = h.range.number == a->header.range.number && h.is_gap == a->header.is_gap;
+    if (h.range.number == 0 || (again && m->now_ms < a->retry_ms)) {
+        return;
+    }
+    a->header = h;
+    (void)snprintf(a->command, sizeof a->command, "%s",
+                   settings_value_text(m->settings.values, "archive_command"));
+    struct err e;
+    if (check_target(m, &e) != ERR_OK) {
+        end_attempt(m, ARCHIVE_COPY_FAILED, e.text);
+        return;
+    }
+    const struct archive_target target = {.io = storage_io(m->storage),
+                                          .data_dir = storage_dir(m->storage),
+                                          .dir = a->dir,
+                                          .command = a->command,
+                                          .node_id = member_hard(m)->directory_id,
+                                          .stop = &m->stop.closed};
+    a->copy = archive_copy_start(m, &target, &h, end_attempt);
+}
+
+/* Every node keeps the time, so that it does not start again with a new leader. While files are
+ * pending, more of them would bring nothing into the archive. */
+static bool is_switch_due(struct member *m, const struct archive_status *s)
+{
+    struct archiver *a = m->archiver;
+    if (s->open_has_changes && a->changed_number != s->open.number) {
+        a->changed_number = s->open.number;
+        a->changed_ms = m->now_ms;
+    }
+    uint64_t timeout_ms = (uint64_t)settings_value(m->settings.values, "archive_timeout");
+    return s->open_has_changes && s->pending_count == 0 && timeout_ms != 0 &&
+           m->now_ms >= a->changed_ms + timeout_ms;
+}
+
+static void log_gap(struct member *m, const struct archive_gaps *gaps)
+{
+    if (gaps->count > m->archiver->gaps_logged) {
+        log_error(m->log, "node", "archive-gap", "first=%" PRIu64 " last=%" PRIu64,
+                  gaps->index_first, gaps->index_last);
+    }
+    m->archiver->gaps_logged = gaps->count;
+}
+
+static bool may_start(const struct member *m)
+{
+    return m->level == NULL && !member_is_draining(m) && member_may_propose(m) &&
+           (m->state == MEMBER_STANDALONE || !member_leadership_is_behind(m)) &&
+           !member_is_open(m, m->archiver->proposed_index);
+}
+
+void archiver_tick(struct member *m)
+{
+    struct archiver *a = m->archiver;
+    a->woken = false;
+    if (a->copy != NULL) {
+        archive_copy_tick(a->copy);
+    }
+    if (m->db == NULL) {
+        return;
+    }
+    struct archive_status s = archiver_status(m);
+    log_gap(m, &s.gaps);
+    bool switch_due = s.on && is_switch_due(m, &s);
+    if (!s.on || a->copy != NULL || !may_start(m)) {
+        return;
+    }
+    if (switch_due) {
+        propose(m, ARCHIVE_SWITCH, 0, "");
+    } else {
+        store_next(m, &s);
+    }
+}
+
+uint64_t archiver_deadline_ms(const struct member *m)
+{
+    return m->archiver->woken ? m->now_ms : UINT64_MAX;
+}
+
+void archiver_applied(struct member *m, enum command_kind kind)
+{
+    struct archiver *a = m->archiver;
+    bool may_be_mended = kind == COMMAND_SET_SETTING && a->pause_ms != 0;
+    if (may_be_mended) {
+        a->pause_ms = 0;
+        a->retry_ms = 0;
+    }
+    a->woken = a->woken || may_be_mended || kind == COMMAND_ARCHIVE;
+}
+
+void archiver_response(struct member *m, uint64_t peer_id,
+                       const Tidemark__Peer__V1__ArchiveResponse *response)
+{
+    if (m->archiver->copy != NULL) {
+        archive_copy_response(m->archiver->copy, peer_id, response);
+    }
+}
+
+void archiver_message(const struct member *m, char *dst, size_t size)
+{
+    struct archive_status s = archiver_status(m);
+    if (!s.on) {
+        return;
+    }
+    uint64_t keep_size = (uint64_t)settings_value(m->settings.values, "archive_keep_size");
+    if (s.failure[0] != '\0' || s.held_size > keep_size / BACKLOG_SHARE) {
+        (void)snprintf(dst, size,
+                       "the archive %s%s; %" PRIu64 " MiB of log are waiting, and beyond %" PRIu64
+                       " MiB (archive_keep_size) the archive gets a gap",
+                       s.failure[0] != '\0' ? "is failing: " : "is too slow", s.failure,
+                       s.held_size / LIMIT_MIB, keep_size / LIMIT_MIB);
+    }
+}
+
+/* --- rules --- */
+
+static const struct control_era *current_era(const struct member *m)
+{
+    const struct control *control = member_control(m);
+    CHECK(control->era_count > 0);
+    return &control->eras[control->era_count - 1];
+}
+
+uint64_t archiver_truncation_max(const struct member *m, bool local)
+{
+    uint64_t held = archiver_status(m).held_index;
+    if (held == 0) {
+        return UINT64_MAX;
+    }
+    const struct control_era *era = current_era(m);
+    bool only_copies = local && era->log == CONTROL_LOG_RAFT && held >= era->index_first;
+    return only_copies ? UINT64_MAX : held - 1;
+}
+
+enum err_code archiver_allows_command(const struct member *m, const struct command *command,
+                                      struct err *e)
+{
+    struct setting_change c;
+    struct settings *next = NULL;
+    if (command->kind != COMMAND_SET_SETTING || m->state != MEMBER_STANDALONE ||
+        m->settings.wal_level != WAL_LEVEL_OFF ||
+        settings_read_change(command->body, &c, NULL) != ERR_OK ||
+        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
+            ERR_OK) {
+        return ERR_OK;
+    }
+    bool on = settings_value(next, "archive_mode") != 0;
+    settings_unref(next);
+    return on ? err_set(e, ERR_STATE,
+                        "archive_mode stays off: a standalone node logs no rows at "
+                        "ts.wal.wal_level 0; set that to 1, 2 or 3 first")
+              : ERR_OK;
+}
+
+enum err_code archiver_allows_level(const struct member *m, unsigned level, struct err *e)
+{
+    struct archive_status s = archiver_status(m);
+    if (s.on && level == WAL_LEVEL_OFF) {
+        return err_set(e, ERR_STATE,
+                       "the archive needs the rows in the log; set archive_mode to off first");
+    }
+    /* Entering Raft begins a new Raft log. */
+    if (s.on && level == WAL_LEVEL_BYRL && s.held_index < current_era(m)->index_first) {
+        return err_set(e, ERR_UNAVAILABLE,
+                       "the archive still needs the earlier Raft log; retry when 'tidemark status' "
+                       "shows no waiting archive file");
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The part of the member that stores the archive.
+ *
+ * The replicated state lists the files that are due (tsdb/archive_state.h). The leader, or a
+ * standalone node, copies them one at a time, the oldest first (archive_copy.h). It reports each
+ * outcome in the log, so a new leader continues where the last one stopped. A file is thus stored
+ * at least once, and always with the same bytes. Every node keeps the entries of unstored files. */
+#ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
+#define TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
+
+#include "node/member/member.h"
+#include "proto/tidemark/peer/v1/peer.pb-c.h"
+#include "tsdb/archive_state.h"
+
+struct archiver;
+
+/* The member owns the result. */
+struct archiver *archiver_open(const struct member_options *options);
+/* No job of the member may be in flight. */
+void archiver_close(struct archiver *a);
+
+void archiver_tick(struct member *m);
+uint64_t archiver_deadline_ms(const struct member *m);
+/* The tsdb has applied a command of this kind. */
+void archiver_applied(struct member *m, enum command_kind kind);
+void archiver_response(struct member *m, uint64_t peer_id,
+                       const Tidemark__Peer__V1__ArchiveResponse *response);
+
+/* As far as this node has applied the log; zeros while it has no state. */
+struct archive_status archiver_status(const struct member *m);
+/* For the status: what is wrong with the archive. Leaves 'dst' as it is if nothing is. */
+void archiver_message(const struct member *m, char *dst, size_t size);
+
+/* --- rules --- */
+
+/* How far the local WAL, or the Raft log, may be truncated for all the archive cares. */
+uint64_t archiver_truncation_max(const struct member *m, bool local);
+/* ERR_STATE: the command turns the archive on, and this node does not log rows. */
+MUST_CHECK enum err_code archiver_allows_command(const struct member *m,
+                                                 const struct command *command, struct err *e);
+/* For a node without other members, once all its entries are applied. ERR_STATE: level 0.
+ * ERR_UNAVAILABLE: the change would discard a log that the archive still needs. */
+MUST_CHECK enum err_code archiver_allows_level(const struct member *m, unsigned level,
+                                               struct err *e);
+
+#endif

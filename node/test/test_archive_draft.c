@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/archive/archive_draft.h"
+
+#include "base/crc32c.h"
+#include "testkit/fake_disk.h"
+#include "testkit/fake_disk_damage.h"
+#include "testkit/test.h"
+
+static const char path[] = "/a/000000010000000000000007";
+enum { FILE_SIZE = ARCHIVE_HEADER_SIZE + ARCHIVE_RECORD_HEADER_SIZE + 3 };
+
+static enum err_code store(struct fake_disk *disk, const char *payload)
+{
+    const struct archive_target target = {
+        .io = fake_disk_io(disk), .dir = "/a", .command = "", .node_id = 1};
+    const struct archive_record record = {1, 1, crc32c_bytes(bytes_str(payload)),
+                                          bytes_str(payload)};
+    struct archive_header header = {.timeline = 1, .range = {.number = 7, .index_first = 1}};
+    archive_range_add(&header.range, &record, NULL);
+    struct archive_draft *d = NULL;
+    enum err_code code = archive_draft_open(&target, &header, &d, NULL);
+    code = code == ERR_OK ? archive_draft_add(d, &record, NULL) : code;
+    code = code == ERR_OK ? archive_draft_store(d, NULL) : code;
+    archive_draft_close(d);
+    return code;
+}
+
+TEST(archive_draft, a_file_is_complete_or_absent_whenever_the_power_fails)
+{
+    enum err_code code = ERR_IO;
+    for (uint64_t calls = 0; code != ERR_OK; calls++) {
+        REQUIRE(calls < 100);
+        struct fake_disk *disk = fake_disk_create(calls);
+        fake_disk_stop_after(disk, calls);
+        code = store(disk, "abc");
+        fake_disk_power_fail_lose_all(disk);
+        EXPECT(code != ERR_OK || fake_disk_has(disk, path));
+        EXPECT(!fake_disk_has(disk, path) || fake_disk_file_size(disk, path) == FILE_SIZE);
+        fake_disk_destroy(disk);
+    }
+}
+
+TEST(archive_draft, only_a_copy_of_the_same_file_is_replaced)
+{
+    struct fake_disk *disk = fake_disk_create(1);
+    EXPECT_OK(store(disk, "abc"));
+    EXPECT_ERR(store(disk, "abd"), ERR_EXISTS);
+    EXPECT(!fake_disk_has(disk, "/a/.partial-0000000000000001"));
+    fake_disk_truncate(disk, path, 50);
+    EXPECT_OK(store(disk, "abc"));
+    EXPECT_UINT(fake_disk_file_size(disk, path), FILE_SIZE);
+    fake_disk_destroy(disk);
+}

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/archive/archive_replay.h"
+
+#include "node/test/solo_archive.h"
+
+#define SECOND_FILE "/archive/000000010000000000000002"
+
+enum { SECOND_US = 1000000 };
+
+/* The row of time N is committed in second N * 1000, at entry indexes[N]. Files 1 to 3 end with the
+ * rows 3, 5 and 7, at the restore points "three", "again" and "again". */
+static void make_history(struct solo *s, uint64_t indexes[8])
+{
+    solo_open_archiving(s, 2);
+    indexes[1] = member_status(s->member).checkpoint_index;
+    for (int64_t time = 2; time <= 7; time++) {
+        fake_disk_set_wall(s->disk, time * 1000 * SECOND_US);
+        EXPECT_OK(solo_write(s, time));
+        indexes[time] = s->reply.index;
+        if (time % 2 == 1) {
+            solo_point(s, time == 3 ? "three" : "again");
+            solo_checkpoint(s);
+        }
+    }
+}
+
+TEST(archive_replay, each_target_has_exactly_the_rows_up_to_it)
+{
+    struct solo s;
+    struct err e;
+    uint64_t indexes[8];
+    make_history(&s, indexes);
+    const struct {
+        struct restore_target target;
+        long rows;
+    } cases[] = {
+        {{RESTORE_TO_END, 0, NULL}, 7},
+        {{RESTORE_TO_NAME, 0, "three"}, 3},
+        {{RESTORE_TO_NAME, 0, "again"}, 5},
+        {{RESTORE_TO_TIME, UINT64_C(4000) * SECOND_US, NULL}, 4},
+        {{RESTORE_TO_TIME, UINT64_C(4000) * SECOND_US - 1, NULL}, 3},
+        {{RESTORE_TO_LSN, indexes[1], NULL}, 1},
+        {{RESTORE_TO_LSN, indexes[6] - 1, NULL}, 5},
+        {{RESTORE_TO_LSN, indexes[6], NULL}, 6},
+        {{RESTORE_TO_XID, indexes[2], NULL}, 2},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        test_context("case %zu", i);
+        REQUIRE(solo_restored_rows(&s, cases[i].target, &e) == cases[i].rows);
+        EXPECT_STR(tsdb_setting(member_tsdb(s.member), "archive_mode"), "off");
+        EXPECT_UINT(archiver_status(s.member).timeline, 2);
+    }
+    solo_close(&s);
+}
+
+TEST(archive_replay, a_target_outside_the_archive_is_refused)
+{
+    struct solo s;
+    struct err e;
+    uint64_t indexes[8];
+    make_history(&s, indexes);
+    const struct restore_target beyond[] = {{RESTORE_TO_NAME, 0, "T"},
+                                            {RESTORE_TO_TIME, UINT64_C(7000) * SECOND_US, NULL},
+                                            {RESTORE_TO_XID, indexes[1] - 1, NULL},
+                                            {RESTORE_TO_LSN, indexes[7] + 2, NULL}};
+    for (size_t i = 0; i < sizeof beyond / sizeof beyond[0]; i++) {
+        EXPECT_INT(solo_restored_rows(&s, beyond[i], &e), -1);
+        EXPECT_CONTAINS(e.text, "'T' is not in the archive");
+        EXPECT_CONTAINS(e.text, "(1970-01-01 01:56:40.000000+00)");
+    }
+    EXPECT_INT(solo_restored_rows(&s, (struct restore_target){RESTORE_TO_LSN, 1, NULL}, &e), -1);
+    EXPECT_CONTAINS(e.text, "before the backup");
+    solo_close(&s);
+}
+
+TEST(archive_replay, a_corrupt_or_missing_file_is_named_unless_another_directory_has_it)
+{
+    struct solo s;
+    struct err e;
+    uint64_t indexes[8];
+    make_history(&s, indexes);
+    solo_copy_dir(&s, "/archive", "/first");
+    const char *copy = "/first/000000010000000000000002";
+    fake_disk_flip_bit(s.disk, copy, fake_disk_file_size(s.disk, copy) - 1, 0);
+    const struct archive_replay_options both = {.shelf = {.dirs = {"/first"}, .dir_count = 1}};
+    REQUIRE_OK(solo_restore(&s, both, &e));
+    EXPECT_INT(solo_count(&s), 7);
+    fake_disk_remove(s.disk, SECOND_FILE);
+    EXPECT_ERR(solo_restore(&s, both, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "/first/000000010000000000000002 is corrupt");
+    EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
+    EXPECT_CONTAINS(e.text, "gap: file 000000010000000000000002 is missing");
+    EXPECT_INT(solo_restored_rows(&s, (struct restore_target){RESTORE_TO_NAME, 0, "three"}, &e), 3);
+    REQUIRE_OK(
+        io_rename(fake_disk_io(s.disk), "/archive/000000010000000000000003", SECOND_FILE, &e));
+    EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "is a copy of 000000010000000000000003");
+    solo_close(&s);
+}
+
+TEST(archive_replay, the_files_of_another_history_are_refused)
+{
+    struct solo s;
+    struct err e;
+    solo_open_archiving(&s, 2);
+    struct io *io = fake_disk_io(s.disk);
+    struct fake_disk_image *image = fake_disk_snapshot(s.disk);
+    struct buf file = {0};
+    for (int64_t history = 0; history < 2; history++) {
+        solo_crash(&s, false);
+        fake_disk_restore(s.disk, image);
+        solo_start(&s);
+        EXPECT_OK(solo_write(&s, 2 + history));
+        solo_point(&s, "p");
+        solo_run(&s, 1000);
+        solo_point(&s, "q");
+        solo_run(&s, 1000);
+        REQUIRE_OK(history == 0 ? io_read_file(io, SECOND_FILE, 1 << 20, &file, &e)
+                                : io_replace_file(io, "/archive", "000000010000000000000002",
+                                                  buf_bytes(&file), &e));
+    }
+    EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "another history");
+    buf_deinit(&file);
+    fake_disk_image_free(image);
+    solo_close(&s);
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The body of an ARCHIVE command (command.h). tsdb/archive_state.h applies it.
+ *
+ *   body:  kind u8 | number varint | text blob */
+#ifndef TIDEMARK_PROTO_ARCHIVE_EVENT_H
+#define TIDEMARK_PROTO_ARCHIVE_EVENT_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+enum archive_event_kind {
+    /* From clients. */
+    ARCHIVE_SWITCH = 1, /* completes the open file */
+    ARCHIVE_POINT = 2,  /* a restore point with the name 'text'; completes the file too */
+    /* From the leader's archiver, about the file 'number'. */
+    ARCHIVE_STORED = 3,
+    ARCHIVE_GAP_STORED = 4, /* the marker of the gap that begins with it is stored */
+    ARCHIVE_FAILED = 5,     /* for the reason 'text' */
+    ARCHIVE_LOST = 6,       /* no node has its entries */
+    ARCHIVE_EVENT_END
+};
+
+enum { ARCHIVE_POINT_NAME_SIZE_MAX = 63, ARCHIVE_TEXT_SIZE = 320 };
+
+struct archive_event {
+    enum archive_event_kind kind;
+    uint64_t number;
+    struct bytes text; /* borrowed; UTF-8, shorter than ARCHIVE_TEXT_SIZE */
+};
+
+void archive_event_put(struct buf *body, const struct archive_event *event);
+/* ERR_INVALID: malformed, or the name of a restore point is empty or too long. */
+MUST_CHECK enum err_code archive_event_read(struct bytes body, struct archive_event *out,
+                                            struct err *e);
+/* The name of the restore point that a log entry sets, borrowed; empty: it sets none. */
+struct bytes archive_point_of_entry(struct bytes entry);
+
+#endif

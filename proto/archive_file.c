@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/archive_file.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/limits.h"
+
+enum {
+    MAGIC = 0x52414d54, /* "TMAR" */
+    FORMAT = 1,
+    CHECKED_FROM = 8,
+    TIMELINE_DIGITS = 8,
+    NAME_DIGITS = 24,
+    CHAINED_SIZE = 24, /* of a record's header */
+    WINDOW_SIZE = 2 * LIMIT_ENTRY_SIZE_MAX,
+};
+
+static const char gap_suffix[] = ".gap";
+
+const char *archive_name(uint32_t timeline, uint64_t number, bool is_gap,
+                         char dst[ARCHIVE_NAME_SIZE])
+{
+    (void)snprintf(dst, ARCHIVE_NAME_SIZE, "%08" PRIX32 "%016" PRIX64 "%s", timeline, number,
+                   is_gap ? gap_suffix : "");
+    return dst;
+}
+
+bool archive_name_parse(const char *name, struct archive_header *out)
+{
+    *out = (struct archive_header){0};
+    if (strspn(name, "0123456789ABCDEF") != NAME_DIGITS) {
+        return false;
+    }
+    for (size_t i = 0; i < NAME_DIGITS; i++) {
+        unsigned digit = (unsigned)bytes_hex_digit((uint8_t)name[i]);
+        if (i < TIMELINE_DIGITS) {
+            out->timeline = out->timeline << 4 | digit;
+        } else {
+            out->range.number = out->range.number << 4 | digit;
+        }
+    }
+    out->is_gap = strcmp(name + NAME_DIGITS, gap_suffix) == 0;
+    return out->is_gap || name[NAME_DIGITS] == '\0';
+}
+
+/* --- the header --- */
+
+void archive_header_encode(const struct archive_header *h, struct buf *out)
+{
+    size_t start = out->size;
+    buf_put_u32(out, MAGIC);
+    buf_put_u32(out, 0);
+    buf_put_u16(out, FORMAT);
+    buf_put_u16(out, h->is_gap ? 1 : 0);
+    buf_put_u32(out, h->timeline);
+    buf_put_u64(out, h->cluster_id);
+    buf_put_u64(out, h->range.number);
+    buf_put_u64(out, h->range.index_first);
+    buf_put_u64(out, h->range.index_last);
+    buf_put_u64(out, h->range.count);
+    buf_put_u64(out, h->range.size);
+    buf_put_u64(out, h->range.time_last_us);
+    buf_put_u32(out, h->range.chain_before);
+    buf_put_u32(out, h->range.chain);
+    CHECK(out->size - start == ARCHIVE_HEADER_SIZE);
+    uint8_t *header = out->data + start;
+    bytes_put_u32(header + 4, crc32c(0, header + CHECKED_FROM, ARCHIVE_HEADER_SIZE - CHECKED_FROM));
+}
+
+enum err_code archive_header_decode(struct bytes bytes, struct archive_header *out, struct err *e)
+{
+    struct cursor in = cursor_of(bytes);
+    if (bytes.size < ARCHIVE_HEADER_SIZE || cursor_u32(&in) != MAGIC) {
+        return err_set(e, ERR_CORRUPT, "it does not begin with the header of an archive file");
+    }
+    uint32_t crc = cursor_u32(&in);
+    if (crc != crc32c(0, in.data, ARCHIVE_HEADER_SIZE - CHECKED_FROM)) {
+        return err_set(e, ERR_CORRUPT, "checksum mismatch in its header");
+    }
+    unsigned format = cursor_u16(&in);
+    if (format != FORMAT) {
+        return err_set(e, ERR_UNSUPPORTED, "it has format %u; run a newer program", format);
+    }
+    out->is_gap = cursor_u16(&in) != 0;
+    out->timeline = cursor_u32(&in);
+    out->cluster_id = cursor_u64(&in);
+    out->range.number = cursor_u64(&in);
+    out->range.index_first = cursor_u64(&in);
+    out->range.index_last = cursor_u64(&in);
+    out->range.count = cursor_u64(&in);
+    out->range.size = cursor_u64(&in);
+    out->range.time_last_us = cursor_u64(&in);
+    out->range.chain_before = cursor_u32(&in);
+    out->range.chain = cursor_u32(&in);
+    return out->range.index_first > 0 ? ERR_OK
+                                      : err_set(e, ERR_CORRUPT, "its header has no first entry");
+}
+
+/* --- records --- */
+
+struct archive_range archive_range_after(const struct archive_range *before)
+{
+    return (struct archive_range){.number = before->number + 1,
+                                  .index_first = before->index_last + 1,
+                                  .index_last = before->index_last,
+                                  .chain_before = before->chain,
+                                  .chain = before->chain};
+}
+
+void archive_range_add(struct archive_range *range, const struct archive_record *record,
+                       struct buf *out)
+{
+    CHECK(record->index > range->index_last);
+    CHECK(record->payload.size <= UINT32_MAX);
+    uint8_t header[ARCHIVE_RECORD_HEADER_SIZE];
+    bytes_put_u64(header, record->index);
+    bytes_put_u64(header + 8, record->term);
+    bytes_put_u32(header + 16, (uint32_t)record->payload.size);
+    bytes_put_u32(header + 20, record->crc);
+    range->chain = crc32c(range->chain, header, CHAINED_SIZE);
+    bytes_put_u32(header + CHAINED_SIZE, range->chain);
+    range->index_last = record->index;
+    range->count++;
+    range->size += sizeof header + record->payload.size;
+    if (out != NULL) {
+        buf_put(out, header, sizeof header);
+        buf_put_bytes(out, record->payload);
+    }
+}
+
+bool archive_range_is_complete(const struct archive_range *made, const struct archive_range *wanted)
+{
+    return made->index_last == wanted->index_last && made->count == wanted->count &&
+           made->size == wanted->size && made->chain == wanted->chain;
+}
+
+enum err_code archive_range_take(struct archive_range *range, struct cursor *in,
+                                 struct archive_record *out, struct err *e)
+{
+    out->index = cursor_u64(in);
+    out->term = cursor_u64(in);
+    uint32_t size = cursor_u32(in);
+    out->crc = cursor_u32(in);
+    uint32_t chain = cursor_u32(in);
+    out->payload = cursor_take(in, size);
+    if (in->bad || size == 0 || size > LIMIT_ENTRY_SIZE_MAX || out->index <= range->index_last) {
+        return err_set(e, ERR_CORRUPT, "the record after entry %" PRIu64 " is truncated or corrupt",
+                       range->index_last);
+    }
+    struct archive_range next = *range;
+    archive_range_add(&next, out, NULL);
+    if (next.chain != chain || crc32c_bytes(out->payload) != out->crc) {
+        return err_set(e, ERR_CORRUPT, "checksum mismatch in the record after entry %" PRIu64,
+                       range->index_last);
+    }
+    *range = next;
+    return ERR_OK;
+}
+
+/* --- reading --- */
+
+static size_t unread_size(const struct archive_reader *r)
+{
+    return r->window.size - r->window_used;
+}
+
+static bool has_record(const struct archive_reader *r)
+{
+    return unread_size(r) >= ARCHIVE_RECORD_HEADER_SIZE &&
+           unread_size(r) - ARCHIVE_RECORD_HEADER_SIZE >=
+               bytes_get_u32(r->window.data + r->window_used + 16);
+}
+
+static enum err_code fill_window(struct archive_reader *r, struct err *e)
+{
+    size_t left = unread_size(r);
+    if (left > 0) {
+        memmove(r->window.data, r->window.data + r->window_used, left);
+    }
+    r->window.size = left;
+    r->window_used = 0;
+    size_t got = 0;
+    size_t size = WINDOW_SIZE - left;
+    enum err_code code =
+        r->read(r->context, r->offset, buf_extend(&r->window, size), size, &got, e);
+    got = code == ERR_OK ? got : 0;
+    r->window.size = left + got;
+    r->offset += got;
+    return code;
+}
+
+enum err_code archive_reader_start(struct archive_reader *r, struct err *e)
+{
+    buf_reset(&r->window);
+    r->window_used = 0;
+    r->offset = 0;
+    enum err_code code = fill_window(r, e);
+    if (code == ERR_OK) {
+        code = archive_header_decode(buf_bytes(&r->window), &r->header, e);
+    }
+    if (code == ERR_OK) {
+        r->window_used = ARCHIVE_HEADER_SIZE;
+        r->seen = (struct archive_range){.index_last = r->header.range.index_first - 1,
+                                         .chain = r->header.range.chain_before};
+    }
+    return code;
+}
+
+enum err_code archive_reader_next(struct archive_reader *r, struct archive_record *out, bool *more,
+                                  struct err *e)
+{
+    CHECK(r->window_used <= r->window.size);
+    *more = r->seen.count < r->header.range.count;
+    enum err_code code = has_record(r) ? ERR_OK : fill_window(r, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (!*more) {
+        bool complete = r->header.is_gap || archive_range_is_complete(&r->seen, &r->header.range);
+        return complete && unread_size(r) == 0
+                   ? ERR_OK
+                   : err_set(e, ERR_CORRUPT, "it does not end as its header says");
+    }
+    struct cursor in = cursor_of(bytes_of(r->window.data + r->window_used, unread_size(r)));
+    code = archive_range_take(&r->seen, &in, out, e);
+    r->window_used = r->window.size - in.size;
+    return code;
+}
+
+void archive_reader_deinit(struct archive_reader *r)
+{
+    buf_deinit(&r->window);
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The replicated state of the archive: which entries form which file (proto/archive_file.h), and
+ * which files are stored. It follows from the log alone, so every node would write the same files.
+ *
+ *   OPEN ── archive_file_size, a switch, a restore point or a new WAL level ──► PENDING
+ *   PENDING ── ARCHIVE_STORED ──► (forgotten)
+ *   PENDING ── archive_keep_size is exceeded, or ARCHIVE_LOST ──► (a gap)
+ *
+ * While archive_mode is on, every command entry joins the open file. Turning it off drops the open
+ * and the pending files. A number is never used again, and the first dropped one gets a gap marker.
+ *
+ * Threads: the apply lane, except where a function says otherwise. */
+#ifndef TIDEMARK_TSDB_ARCHIVE_STATE_H
+#define TIDEMARK_TSDB_ARCHIVE_STATE_H
+
+#include "proto/archive_event.h"
+#include "proto/archive_file.h"
+#include "tsdb/tsdb.h"
+
+/* With so many pending files, the open one goes on growing. */
+enum { ARCHIVE_PENDING_MAX = 4096 };
+
+struct archive_stats {
+    uint64_t stored_count;
+    uint64_t stored_number; /* of the last stored file; 0: none */
+    uint64_t stored_us;     /* all times are commit times */
+    uint64_t failed_count;
+    uint64_t failed_number;
+    uint64_t failed_us;
+};
+
+/* Entries that left the log before they were stored. */
+struct archive_gaps {
+    uint64_t count;
+    uint64_t index_first; /* of the last gap */
+    uint64_t index_last;
+    uint64_t time_us;
+};
+
+struct archive_status {
+    bool on;
+    uint32_t timeline;
+    struct archive_range open; /* number 0: the archive was never on */
+    bool open_has_changes;     /* more than the cluster's own upkeep */
+    uint64_t stored_index;     /* the last entry of the last stored file */
+    uint64_t marker_number;    /* the gap marker that is still to be stored; 0: none */
+    uint64_t marker_index;
+    char failure[ARCHIVE_TEXT_SIZE]; /* why the last attempt failed; "": it did not */
+    struct archive_stats stats;
+    struct archive_gaps gaps;
+
+    struct archive_range next; /* the oldest pending file; number 0: none */
+    uint64_t pending_count;
+    uint64_t held_size;  /* bytes of log that the pending files take */
+    uint64_t held_index; /* the first entry that the logs must keep; 0: none */
+};
+
+struct archive_state *archive_state_open(void);
+void archive_state_close(struct archive_state *a); /* NULL is fine */
+
+/* Any thread. */
+struct archive_status archive_state_status(const struct tsdb *db);
+
+/* An ARCHIVE command, before it is proposed and when it is applied. ERR_INVALID. ERR_STATE: a
+ * restore point at wal_level minimal. */
+MUST_CHECK enum err_code archive_state_check(const struct settings *settings, struct bytes body,
+                                             struct err *e);
+MUST_CHECK enum err_code archive_state_apply(struct tsdb *db, struct bytes body, struct err *e);
+/* After the commands of each entry were applied with these results. */
+void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry,
+                             const struct tsdb_results *results);
+/* For a restore or a salvage, once archive_mode is off: forgets the old cluster's archive. */
+void archive_state_begin_timeline(struct tsdb *db, uint32_t timeline);
+
+/* The codec of its section (sections.h). */
+void archive_state_encode(const struct tsdb *db, struct buf *out);
+void archive_state_decode(struct tsdb *db, struct cursor *in);
+
+#endif
