@@ -22,6 +22,22 @@ static const struct flag_definition global_flags[] = {
      .value_name = "FILE",
      .environment = "TIDEMARK_CA_FILE",
      .help = "use TLS, and verify the nodes and their host names with this CA certificate"},
+    {.name = "user",
+     .type = FLAG_TEXT,
+     .value_name = "NAME",
+     .environment = "TIDEMARK_USER",
+     .help = "log in as this user; the password comes from --password-file, TIDEMARK_PASSWORD or "
+             "the terminal"},
+    {.name = "password-file",
+     .type = FLAG_FILE,
+     .value_name = "FILE",
+     .environment = "TIDEMARK_PASSWORD_FILE",
+     .help = "a file with the password of --user"},
+    {.name = "token-file",
+     .type = FLAG_FILE,
+     .value_name = "FILE",
+     .environment = "TIDEMARK_TOKEN_FILE",
+     .help = "log in with the token in this file; TIDEMARK_TOKEN may hold the token itself"},
     {.name = "timeout",
      .type = FLAG_DURATION,
      .value_name = "TIME",
@@ -195,6 +211,7 @@ static void configure(struct cli *cli, const struct cli_world *world)
 {
     const char *no_color = world->environment == NULL ? NULL : world->environment("NO_COLOR");
     cli->format = format_of(flag_text(cli->flags, "format"), world->out_is_terminal);
+    cli->environment = world->environment;
     cli->quiet = flag_switch(cli->flags, "quiet");
     cli->terminal = world->out_is_terminal;
     cli->color = world->out_is_terminal && (no_color == NULL || no_color[0] == '\0');
@@ -310,14 +327,45 @@ const char *cli_argument(const struct cli *cli, size_t i)
     return i < flag_argument_count(cli->flags) ? flag_argument(cli->flags, i) : NULL;
 }
 
+/* NULL: it is unset or empty. */
+static const char *variable(const struct cli *cli, const char *name)
+{
+    const char *value = cli->environment == NULL ? NULL : cli->environment(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+/* A login on the command line overrides a login of the other kind in the environment. */
+static enum err_code load_credentials(struct cli *cli, struct err *e)
+{
+    struct credentials_source source = {.may_prompt = isatty(STDIN_FILENO) != 0};
+    bool by_token = flag_is_given(cli->flags, "token-file");
+    bool by_password =
+        flag_is_given(cli->flags, "user") || flag_is_given(cli->flags, "password-file");
+    if (by_token || !by_password) {
+        source.token_file = flag_text(cli->flags, "token-file");
+        source.token = variable(cli, "TIDEMARK_TOKEN");
+    }
+    if (flag_is_given(cli->flags, "password-file") || !by_token) {
+        source.user = flag_text(cli->flags, "user");
+        source.password_file = flag_text(cli->flags, "password-file");
+        source.password = variable(cli, "TIDEMARK_PASSWORD");
+    }
+    return credentials_load(&source, &cli->credentials, e);
+}
+
 enum err_code cli_open_cluster(struct cli *cli, struct err *e)
 {
     if (cli->cluster != NULL) {
         return ERR_OK;
     }
+    if (load_credentials(cli, e) != ERR_OK) {
+        cli->bad_endpoints = true;
+        return e->code;
+    }
     struct cluster_options options = {
         .endpoints = flag_text(cli->flags, "endpoints"),
         .timeout_ms = cli->timeout_ms,
+        .authorization = cli->credentials.authorization,
     };
     enum err_code code = cluster_open(&options, &cli->cluster, e);
     cli->bad_endpoints = code == ERR_INVALID;
@@ -458,6 +506,10 @@ static void print_error(struct cli *cli, const char *format, ...)
 enum cli_exit cli_fail(struct cli *cli, const struct err *e)
 {
     print_error(cli, "%s", e->text);
+    if (e->code == ERR_PERMISSION && strstr(e->text, "UNAUTHENTICATED") != NULL &&
+        cli->credentials.authorization[0] == '\0') {
+        cli_note(cli, "log in with --user and --password-file, or with --token-file");
+    }
     if (cli->bad_endpoints) {
         return CLI_USAGE;
     }

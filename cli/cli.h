@@ -18,6 +18,7 @@
 
 #include "base/err.h"
 #include "cli/client/cluster_client.h"
+#include "cli/client/credentials.h"
 #include "cli/flag_set.h"
 #include "cli/text/record_writer.h"
 #include "cli/text/text_sink.h"
@@ -58,8 +59,10 @@ struct cli {
     bool color;    /* on standard output */
     bool progress; /* standard error is a terminal */
     uint64_t timeout_ms;
-    struct cluster *cluster; /* opened by cli_cluster() */
-    bool bad_endpoints;      /* the flag's value can't be used */
+    struct cluster *cluster;        /* opened by cli_cluster() */
+    struct credentials credentials; /* loaded by cli_cluster() */
+    flag_environment *environment;  /* NULL: none */
+    bool bad_endpoints;             /* a flag for the connection can't be used */
 };
 
 /* Where a run gets what is not on its command line. */
@@ -69,7 +72,7 @@ struct cli_world {
     bool out_is_terminal, err_is_terminal;
 };
 
-/* --endpoints, --timeout, --format, --database, --quiet, --help. */
+/* The flags that every command takes, such as --endpoints. */
 const struct flag_definition *cli_global_flags(size_t *count);
 
 /* argv[0] is not looked at. Returns the exit code. */

@@ -24,6 +24,7 @@ struct cli_commands commands_of_scan(void);
 struct cli_commands commands_of_delete(void);
 struct cli_commands commands_of_tags(void);
 struct cli_commands commands_of_nodes(void);
+struct cli_commands commands_of_users(void);
 struct cli_commands commands_of_upgrade(void);
 struct cli_commands commands_of_state(void);
 struct cli_commands commands_of_backup(void);

@@ -15,8 +15,9 @@ struct flag {
     const struct flag_definition *definition;
     const char **values; /* borrowed strings */
     size_t value_count, value_capacity;
-    bool set;      /* on the command line or by the environment */
-    uint64_t uint; /* UINT, DURATION */
+    bool inherited; /* set by the environment */
+    bool set;       /* on the command line or by the environment */
+    uint64_t uint;  /* UINT, DURATION */
 };
 
 struct flag_set {
@@ -239,6 +240,7 @@ static enum err_code fill_in(struct flag_set *f, const struct flag_request *requ
                                : request->environment(d->environment);
         if (text != NULL && text[0] != '\0') {
             flag->set = true;
+            flag->inherited = true;
             enum err_code code = add_value(flag, text, d->environment, e);
             if (code != ERR_OK) {
                 return code;
@@ -308,6 +310,11 @@ const char *flag_argument(const struct flag_set *f, size_t i)
 bool flag_is_set(const struct flag_set *f, const char *name)
 {
     return get(f, name)->set;
+}
+
+bool flag_is_given(const struct flag_set *f, const char *name)
+{
+    return get(f, name)->set && !get(f, name)->inherited;
 }
 
 bool flag_switch(const struct flag_set *f, const char *name)

@@ -60,7 +60,8 @@ void flag_set_close(struct flag_set *f); /* NULL is fine */
 size_t flag_argument_count(const struct flag_set *f);
 const char *flag_argument(const struct flag_set *f, size_t i);
 
-bool flag_is_set(const struct flag_set *f, const char *name); /* not by default */
+bool flag_is_set(const struct flag_set *f, const char *name);   /* not by default */
+bool flag_is_given(const struct flag_set *f, const char *name); /* on the command line */
 bool flag_switch(const struct flag_set *f, const char *name);
 const char *flag_text(const struct flag_set *f, const char *name); /* NULL: no value */
 uint64_t flag_uint(const struct flag_set *f, const char *name);    /* also durations, in ms */

@@ -17,6 +17,7 @@ void call_set_state(struct grpc_call *call, enum call_state next)
 {
     CHECK((allowed[call->state] & 1U << next) != 0);
     call->state = next;
+    call_set_held(call, false);
 }
 
 /* --- life --- */
@@ -350,6 +351,7 @@ void call_due(struct grpc_call *call)
 
 void call_detach(struct grpc_call *call)
 {
+    call_set_held(call, false);
     call_consume(call);
     LIST_REMOVE(call, conn_entry);
     call->conn->idle_ms = net_loop_now_ms(&call->server->loop);
@@ -412,6 +414,11 @@ const char *grpc_call_peer(const struct grpc_call *call)
 const char *grpc_call_path(const struct grpc_call *call)
 {
     return call->method->path;
+}
+
+const struct guard_pass *grpc_call_pass(const struct grpc_call *call)
+{
+    return &call->pass;
 }
 
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name)

@@ -67,6 +67,86 @@ static void set_awaited(struct grpc_call *call, bool awaited)
     }
 }
 
+/* --- the guard --- */
+
+void call_set_held(struct grpc_call *call, bool held)
+{
+    if (call->held == held) {
+        return;
+    }
+    struct grpc_server *s = call->server;
+    struct server_conn *c = call->conn;
+    call->held = held;
+    if (held) {
+        TAILQ_INSERT_TAIL(&s->held, call, held_entry);
+        s->held_count++;
+        c->held_count++;
+    } else {
+        TAILQ_REMOVE(&s->held, call, held_entry);
+        s->held_count--;
+        c->held_count--;
+    }
+    if (c->held_count == (held ? 1U : 0U) && net_conn_is_open(&c->net.conn)) {
+        net_conn_pause(&c->net.conn, held);
+    }
+}
+
+static void limit_probe(struct grpc_call *call)
+{
+    size_t count = 0;
+    const struct grpc_call *other;
+    LIST_FOREACH(other, &call->conn->calls, conn_entry)
+    {
+        count += other->pass.probe && other->state != CALL_ENDED ? 1 : 0;
+    }
+    call->inbox.size_max = GUARD_PROBE_SIZE_MAX;
+    if (call->conn->login == 0 && count > GUARD_PROBES_MAX) {
+        call_refuse(call, GRPC_RESOURCE_EXHAUSTED, "too many calls without a login");
+    }
+}
+
+/* Leaves the call admitted, held or refused. */
+static void ask_guard(struct grpc_call *call)
+{
+    const struct request_guard *guard = call->server->options.guard;
+    struct guard_request request = {
+        .path = call->method->path,
+        .peer = call->peer,
+        .authorization = grpc_call_metadata(call, "authorization"),
+        .login = &call->conn->login,
+        .pass = &call->pass,
+    };
+    struct err why;
+    enum guard_verdict verdict = guard->admit(guard->context, &request, &why);
+    if (verdict == GUARD_WAIT && !call->held && call->server->held_count >= GUARD_WAITING_MAX) {
+        call_refuse(call, GRPC_RESOURCE_EXHAUSTED, "too many calls wait for a login; retry later");
+    } else if (verdict == GUARD_WAIT) {
+        call_set_held(call, true);
+    } else if (verdict != GUARD_ADMIT) {
+        call_refuse(call, guard_grpc_status(verdict), why.text);
+    } else {
+        call_set_held(call, false);
+        if (call->pass.probe) {
+            limit_probe(call);
+        }
+    }
+}
+
+/* False: the call has been ended. */
+static bool is_permitted(struct grpc_call *call, struct bytes message)
+{
+    const struct request_guard *guard = call->server->options.guard;
+    struct err why;
+    enum guard_verdict verdict =
+        guard == NULL ? GUARD_ADMIT : guard->permit(guard->context, &call->pass, message, &why);
+    if (verdict != GUARD_ADMIT) {
+        call_cancel(call, guard_grpc_status(verdict), why.text);
+    }
+    return verdict == GUARD_ADMIT;
+}
+
+/* --- the request --- */
+
 void call_headers_done(struct grpc_call *call)
 {
     if (call->state != CALL_HEADERS) {
@@ -92,6 +172,9 @@ void call_headers_done(struct grpc_call *call)
     }
     call_set_state(call, CALL_REQUEST);
     set_awaited(call, true);
+    if (s->options.guard != NULL) {
+        ask_guard(call);
+    }
 }
 
 static void open_for_handler(struct grpc_call *call)
@@ -130,7 +213,7 @@ static bool refuse_framing(struct grpc_call *call, enum grpc_inbox_result result
 /* BIDI: gives the handler what is there, as long as it can answer. */
 static void pump(struct grpc_call *call)
 {
-    while (call->state == CALL_OPEN || call->state == CALL_REQUEST) {
+    while (call->state == CALL_OPEN || (call->state == CALL_REQUEST && !call->held)) {
         if (call->out_size > CALL_OUT_HIGH_SIZE) {
             call->stalled = true;
             set_awaited(call, true);
@@ -138,7 +221,8 @@ static void pump(struct grpc_call *call)
         }
         struct bytes message = {0};
         enum grpc_inbox_result result = grpc_inbox_next(&call->inbox, &message);
-        if (refuse_framing(call, result)) {
+        if (refuse_framing(call, result) ||
+            (result == GRPC_INBOX_MESSAGE && !is_permitted(call, message))) {
             break;
         }
         if (result == GRPC_INBOX_MESSAGE) {
@@ -218,7 +302,7 @@ void call_input(struct grpc_call *call, struct bytes b)
 void call_request_ended(struct grpc_call *call)
 {
     call->request_ended = true;
-    if (call->state != CALL_REQUEST && call->state != CALL_OPEN) {
+    if ((call->state != CALL_REQUEST && call->state != CALL_OPEN) || call->held) {
         return;
     }
     if (call->method->kind == GRPC_BIDI) {
@@ -236,11 +320,24 @@ void call_request_ended(struct grpc_call *call)
     }
     call_count_input(call); /* decompression has made it larger */
     make_room(call);
-    if (call->state == CALL_ENDED) {
+    if (call->state == CALL_ENDED || !is_permitted(call, message)) {
         return;
     }
     open_for_handler(call);
     call->method->message(call, message, call->method->context);
+}
+
+void call_recheck(struct grpc_call *call)
+{
+    ask_guard(call);
+    if (call->state != CALL_REQUEST || call->held) {
+        return;
+    }
+    if (call->request_ended) {
+        call_request_ended(call);
+    } else if (call->method->kind == GRPC_BIDI) {
+        pump(call);
+    }
 }
 
 void call_drained(struct grpc_call *call)

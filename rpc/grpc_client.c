@@ -231,6 +231,10 @@ static struct grpc_client_call *open_call(struct grpc_channel *c,
     call->streams = request->streams;
     call->deadline_ms = request->deadline_ms;
     call->path = mem_strdup(request->path);
+    const char *authorization = c->options.authorization;
+    if (authorization != NULL && authorization[0] != '\0') {
+        h2_pairs_put(&call->metadata, bytes_str("authorization"), bytes_str(authorization));
+    }
     for (size_t i = 0; i < request->metadata_count; i++) {
         h2_pairs_put(&call->metadata, bytes_str(request->metadata[i].name),
                      bytes_str(request->metadata[i].value));

@@ -39,6 +39,7 @@ struct grpc_channel_options {
     struct uv_loop_s *loop;
     const struct log *log;         /* NULL: silent */
     const char *address;           /* "host:port", copied; names are resolved at each connect */
+    const char *authorization;     /* borrowed; sent with every call. NULL or "": none */
     size_t message_size_max;       /* of one answer. 0: LIMIT_ANSWERS_SIZE */
     struct tls_context *tls;       /* borrowed; NULL: no TLS */
     size_t calls_max;              /* open at once; one more is refused. 0: LIMIT_CLIENT_CALLS */

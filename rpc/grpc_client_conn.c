@@ -271,7 +271,7 @@ static size_t request_fields(const struct grpc_client_call *call, nghttp2_nv *fi
 void client_conn_submit(struct client_conn *c, struct grpc_client_call *call)
 {
     CHECK(call->state == CLIENT_CALL_WAITING);
-    nghttp2_nv fields[8 + CLIENT_METADATA_MAX];
+    nghttp2_nv fields[9 + CLIENT_METADATA_MAX];
     char timeout[GRPC_TIMEOUT_TEXT_SIZE];
     size_t n = request_fields(call, fields, timeout);
     nghttp2_data_provider provider = {.source = {.ptr = call}, .read_callback = on_take};

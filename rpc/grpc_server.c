@@ -43,12 +43,13 @@ static void fill_in(struct grpc_server_options *o)
     o->keepalive_ms = unsigned_or(o->keepalive_ms, 30000);
     o->keepalive_timeout_ms = unsigned_or(o->keepalive_timeout_ms, 20000);
     o->abuse_burst = unsigned_or(o->abuse_burst, 1000);
+    o->login_ms = unsigned_or(o->login_ms, GUARD_LOGIN_MS);
     o->address = NULL;
 }
 
 static unsigned shortest_timeout_ms(const struct grpc_server_options *o)
 {
-    unsigned shortest = o->handshake_ms;
+    unsigned shortest = o->handshake_ms < o->login_ms ? o->handshake_ms : o->login_ms;
     shortest = o->keepalive_ms < shortest ? o->keepalive_ms : shortest;
     return o->keepalive_timeout_ms < shortest ? o->keepalive_timeout_ms : shortest;
 }
@@ -183,6 +184,7 @@ enum err_code grpc_server_open(const struct grpc_server_options *options, struct
     fill_in(&s->options);
     s->due_armed_ms = GRPC_NO_DEADLINE;
     LIST_INIT(&s->calls);
+    TAILQ_INIT(&s->held);
     init_h2(s);
     net_loop_init(&s->loop, options->loop, on_loop_closed, s);
     struct net_server_options net = {
@@ -227,6 +229,39 @@ void grpc_server_add(struct grpc_server *s, const struct grpc_method *methods, s
             mem_grow(s->methods, &s->method_capacity, s->method_count + 1, sizeof s->methods[0]);
         s->methods[s->method_count] = (struct method_slot){&methods[i], strlen(methods[i].path)};
         s->method_count++;
+    }
+}
+
+const struct grpc_method *grpc_server_method(const struct grpc_server *s, size_t i)
+{
+    return i < s->method_count ? s->methods[i].method : NULL;
+}
+
+void grpc_server_recheck(struct grpc_server *s)
+{
+    /* A call that goes on may end others, so the list is rotated instead of walked. */
+    for (size_t left = s->held_count; left > 0 && !TAILQ_EMPTY(&s->held); left--) {
+        struct grpc_call *call = TAILQ_FIRST(&s->held);
+        TAILQ_REMOVE(&s->held, call, held_entry);
+        TAILQ_INSERT_TAIL(&s->held, call, held_entry);
+        call_recheck(call);
+    }
+}
+
+void grpc_server_review(struct grpc_server *s)
+{
+    const struct request_guard *guard = s->options.guard;
+    struct grpc_call *call;
+    /* An open call has its stream, so it stays in the list when its handler finishes it. */
+    LIST_FOREACH(call, &s->calls, server_entry)
+    {
+        struct err why;
+        enum guard_verdict verdict = call->state == CALL_OPEN
+                                         ? guard->review(guard->context, &call->pass, &why)
+                                         : GUARD_ADMIT;
+        if (verdict != GUARD_ADMIT) {
+            call_cancel(call, guard_grpc_status(verdict), why.text);
+        }
     }
 }
 

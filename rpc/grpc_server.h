@@ -36,6 +36,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "rpc/grpc_status.h"
+#include "rpc/request_guard.h"
 
 struct grpc_call;
 struct grpc_server;
@@ -80,6 +81,8 @@ struct grpc_server_options {
     unsigned keepalive_ms;         /* quiet time before we send a ping. 0: 30,000 */
     unsigned keepalive_timeout_ms; /* quiet time after that. 0: 20,000 */
     unsigned abuse_burst;          /* resets, and pings, at once. 0: 1,000; then 100 a second */
+    unsigned login_ms;             /* see request_guard.h. 0: GUARD_LOGIN_MS */
+    const struct request_guard *guard; /* borrowed; NULL: everyone is served */
     /* Takes a socket whose client asks to switch to SQL (pg_switch.h). NULL: it is closed. */
     void (*take_sql)(void *context, int fd);
     void *context;
@@ -105,6 +108,13 @@ uint16_t grpc_server_port(const struct grpc_server *s);
 
 /* Borrows 'methods' until the server is closed. A path twice is a bug. */
 void grpc_server_add(struct grpc_server *s, const struct grpc_method *methods, size_t count);
+
+/* The methods in the order in which they were added. NULL: there are no more. */
+const struct grpc_method *grpc_server_method(const struct grpc_server *s, size_t i);
+/* Asks the guard again about the calls that wait for it. Not from inside a handler. */
+void grpc_server_recheck(struct grpc_server *s);
+/* Cancels the open calls that the guard no longer allows. Not from inside a handler. */
+void grpc_server_review(struct grpc_server *s);
 
 void grpc_server_stats(const struct grpc_server *s, struct grpc_server_stats *out);
 
@@ -135,6 +145,7 @@ bool grpc_call_is_cancelled(const struct grpc_call *call);
 uint64_t grpc_call_deadline_ms(const struct grpc_call *call); /* or GRPC_NO_DEADLINE */
 const char *grpc_call_peer(const struct grpc_call *call);     /* "127.0.0.1:51000" */
 const char *grpc_call_path(const struct grpc_call *call);
+const struct guard_pass *grpc_call_pass(const struct grpc_call *call);
 /* Value of the first metadata entry of that lower-case name, NULL if none. Valid
  * until the call is finished. */
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name);

@@ -329,6 +329,7 @@ static void on_accepted(void *owner, struct net_client *client)
     c->taken_ms = net_loop_now_ms(&s->loop);
     c->heard_ms = c->taken_ms;
     c->idle_ms = c->taken_ms;
+    c->known_ms = c->taken_ms;
     struct h2_allowance allowance = {
         .burst = s->options.abuse_burst, .per_second = ABUSE_PER_SECOND, .last_ms = c->taken_ms};
     c->resets = allowance;
@@ -350,6 +351,9 @@ void server_conn_end(struct server_conn *c)
 static uint64_t idle_since_ms(const struct net_client *client)
 {
     const struct server_conn *c = (const struct server_conn *)client;
+    if (guard_is_stranger(c->server->options.guard, c->login)) {
+        return 0;
+    }
     return LIST_EMPTY(&c->calls) ? c->idle_ms : NET_SERVER_BUSY;
 }
 
@@ -374,6 +378,14 @@ static void sweep(struct net_client *client, uint64_t now_ms)
         c->server->stats.connections_bad++;
         server_conn_end(c);
         return;
+    }
+    if (!guard_is_stranger(o->guard, c->login)) {
+        c->known_ms = now_ms;
+    } else if (now_ms - c->known_ms > 2 * (uint64_t)o->login_ms) {
+        server_conn_end(c);
+        return;
+    } else if (now_ms - c->known_ms > o->login_ms) {
+        server_conn_goaway(c); /* a login that is under way may still finish */
     }
     if (c->pinged_ms != 0) {
         if (now_ms - c->pinged_ms > o->keepalive_timeout_ms) {

@@ -54,7 +54,9 @@ struct grpc_call {
     bool stalled;       /* the handler was told that it is not writable */
     bool drain_queued;  /* in conn->drained */
     bool awaited;       /* the client has request_ms to go on */
+    bool held;          /* REQUEST: waits for the guard, in server->held */
     bool is_post, is_grpc;
+    struct guard_pass pass;
     const struct grpc_method *method;
     const struct grpc_call_events *events; /* borrowed; NULL: none */
     void *user;
@@ -83,6 +85,7 @@ struct grpc_call {
     LIST_ENTRY(grpc_call) server_entry; /* while server != NULL */
     LIST_ENTRY(grpc_call) conn_entry;   /* while conn != NULL */
     TAILQ_ENTRY(grpc_call) drained_entry;
+    TAILQ_ENTRY(grpc_call) held_entry;
 };
 LIST_HEAD(call_list, grpc_call);
 TAILQ_HEAD(drained_list, grpc_call);
@@ -97,6 +100,9 @@ struct server_conn {
     uint64_t heard_ms;
     uint64_t idle_ms;   /* when its last call ended; until then as taken_ms */
     uint64_t pinged_ms; /* 0: no ping of ours is out */
+    uint64_t login;     /* the guard's */
+    uint64_t known_ms;  /* when it last owed no login */
+    size_t held_count;  /* of its calls; it is not read while there are any */
     bool greeted;       /* the client's first SETTINGS came */
     bool said_goaway;   /* the final one */
     bool abusive;
@@ -123,6 +129,8 @@ struct grpc_server {
     size_t method_count, method_capacity;
     struct call_list calls;
     size_t call_count; /* in 'calls' */
+    TAILQ_HEAD(, grpc_call) held;
+    size_t held_count;
     nghttp2_session_callbacks *callbacks;
     nghttp2_option *h2_options;
     struct grpc_server_stats stats;
@@ -177,6 +185,10 @@ void call_orphan(struct grpc_call *call);
 
 void call_header(struct grpc_call *call, struct bytes name, struct bytes value);
 void call_headers_done(struct grpc_call *call);
+/* Starts or ends the wait for the guard. The stream must still be there. */
+void call_set_held(struct grpc_call *call, bool held);
+/* Asks the guard about a held call, and goes on with its request if it is admitted. */
+void call_recheck(struct grpc_call *call);
 void call_input(struct grpc_call *call, struct bytes b);
 void call_request_ended(struct grpc_call *call);
 /* Tells the handler, goes on with held input. */

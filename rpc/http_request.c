@@ -170,6 +170,11 @@ const char *http_request_path(const struct http_request *r)
     return r->head.path;
 }
 
+const struct guard_pass *http_request_pass(const struct http_request *r)
+{
+    return &r->pass;
+}
+
 const char *http_request_header(const struct http_request *r, const char *name)
 {
     return http_pairs_find(&r->head.headers, name);
@@ -233,13 +238,21 @@ void http_error_put(struct buf *out, enum http_status status, const char *text)
     buf_printf(out, "}\n");
 }
 
+void http_request_put_advice(struct http_request *r, enum http_status status)
+{
+    if (status == HTTP_UNAVAILABLE || status == HTTP_TOO_MANY_REQUESTS) {
+        http_request_put_header(r, "Retry-After", "1");
+    } else if (status == HTTP_UNAUTHORIZED) {
+        http_request_put_header(r, "WWW-Authenticate",
+                                "Basic realm=\"tidemark\", charset=\"UTF-8\"");
+    }
+}
+
 void http_request_refuse(struct http_request *r, enum http_status status, const char *text)
 {
     struct buf body = {0};
     http_error_put(&body, status, text);
-    if (status == HTTP_UNAVAILABLE) {
-        http_request_put_header(r, "Retry-After", "1");
-    }
+    http_request_put_advice(r, status);
     http_request_answer(r, status, json_type, buf_bytes(&body));
     buf_deinit(&body);
 }

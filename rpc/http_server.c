@@ -16,12 +16,13 @@ static void fill_in(struct http_server_options *o)
     o->head_ms = unsigned_or(o->head_ms, 10000);
     o->transfer_ms = unsigned_or(o->transfer_ms, 120000);
     o->half_closed_ms = unsigned_or(o->half_closed_ms, 30000);
+    o->login_ms = unsigned_or(o->login_ms, GUARD_LOGIN_MS);
     o->address = NULL;
 }
 
 static unsigned shortest_timeout_ms(const struct http_server_options *o)
 {
-    unsigned times[] = {o->idle_ms, o->head_ms, o->transfer_ms, o->half_closed_ms};
+    unsigned times[] = {o->idle_ms, o->head_ms, o->transfer_ms, o->half_closed_ms, o->login_ms};
     unsigned shortest = times[0];
     for (size_t i = 1; i < sizeof times / sizeof times[0]; i++) {
         shortest = times[i] < shortest ? times[i] : shortest;
@@ -127,6 +128,29 @@ void http_server_add(struct http_server *s, const struct http_route *routes, siz
         s->routes =
             mem_grow(s->routes, &s->route_capacity, s->route_count + 1, sizeof s->routes[0]);
         s->routes[s->route_count++] = &routes[i];
+    }
+}
+
+const struct http_route *http_server_route_at(const struct http_server *s, size_t i)
+{
+    return i < s->route_count ? s->routes[i] : NULL;
+}
+
+void http_server_recheck(struct http_server *s)
+{
+    struct net_client *client;
+    LIST_FOREACH(client, &s->net.clients, entry)
+    {
+        http_conn_recheck((struct http_conn *)client);
+    }
+}
+
+void http_server_review(struct http_server *s)
+{
+    struct net_client *client;
+    LIST_FOREACH(client, &s->net.clients, entry)
+    {
+        http_conn_review((struct http_conn *)client);
     }
 }
 

@@ -41,6 +41,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "rpc/http_status.h"
+#include "rpc/request_guard.h"
 
 enum { HTTP_AHEAD_SIZE_MAX = 64 * 1024 };
 
@@ -73,6 +74,8 @@ struct http_server_options {
     unsigned head_ms;        /* for the head of a request. 0: 10,000 */
     unsigned transfer_ms;    /* for its body, and for its answer. 0: 120,000 */
     unsigned half_closed_ms; /* for its handler, when the client sends no more. 0: 30,000 */
+    unsigned login_ms;       /* see request_guard.h. 0: GUARD_LOGIN_MS */
+    const struct request_guard *guard; /* borrowed; NULL: everyone is served */
 };
 
 struct http_server_stats {
@@ -93,6 +96,12 @@ MUST_CHECK enum err_code http_server_open(const struct http_server_options *opti
 uint16_t http_server_port(const struct http_server *s);
 /* Borrows 'routes' until the server is closed. A method and path twice is a bug. */
 void http_server_add(struct http_server *s, const struct http_route *routes, size_t count);
+/* The routes in the order in which they were added. NULL: there are no more. */
+const struct http_route *http_server_route_at(const struct http_server *s, size_t i);
+/* Asks the guard again about the requests that wait for it. Not from inside a handler. */
+void http_server_recheck(struct http_server *s);
+/* Refuses and cancels the open requests that the guard no longer allows. The same holds. */
+void http_server_review(struct http_server *s);
 void http_server_stats(const struct http_server *s, struct http_server_stats *out);
 /* Sends what is answered, as far as the network takes it at once, cancels every open
  * request, closes everything; memory goes as the loop runs on. NULL is fine. */
@@ -102,6 +111,7 @@ void http_server_close(struct http_server *s);
 
 const char *http_request_method(const struct http_request *r); /* "HEAD" as it came */
 const char *http_request_path(const struct http_request *r);
+const struct guard_pass *http_request_pass(const struct http_request *r);
 /* The first header of that lower-case name, NULL if none. */
 const char *http_request_header(const struct http_request *r, const char *name);
 /* The first parameter of the query, unescaped; "" for one without a value; NULL if none. */

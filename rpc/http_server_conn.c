@@ -13,7 +13,8 @@ enum { KEEP_CAPACITY_MAX = 64 * 1024 };
 #define NEVER UINT64_MAX
 
 static const unsigned allowed[] = {
-    [HTTP_CONN_HEAD] = 1U << HTTP_CONN_BODY | 1U << HTTP_CONN_ANSWER | 1U << HTTP_CONN_LINGER,
+    [HTTP_CONN_HEAD] = 1U << HTTP_CONN_HELD | 1U << HTTP_CONN_ANSWER | 1U << HTTP_CONN_LINGER,
+    [HTTP_CONN_HELD] = 1U << HTTP_CONN_BODY | 1U << HTTP_CONN_ANSWER,
     [HTTP_CONN_BODY] = 1U << HTTP_CONN_OPEN | 1U << HTTP_CONN_ANSWER | 1U << HTTP_CONN_LINGER,
     [HTTP_CONN_OPEN] = 1U << HTTP_CONN_ANSWER,
     [HTTP_CONN_ANSWER] = 1U << HTTP_CONN_HEAD | 1U << HTTP_CONN_LINGER,
@@ -89,8 +90,8 @@ static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
         c->keep_alive = false;
         byte_queue_deinit(&c->in); /* and what is still to come is read and dropped */
     }
-    if (r != NULL && refusal.status == HTTP_UNAVAILABLE) {
-        http_request_put_header(r, "Retry-After", "1");
+    if (r != NULL) {
+        http_request_put_advice(r, refusal.status);
     }
     http_error_put(&body, refusal.status, refusal.reason);
     struct http_answer answer = {
@@ -109,11 +110,50 @@ static void refuse(struct http_conn *c, struct http_refusal refusal, bool whole)
 
 /* --- requests; each step says whether there may be more to do --- */
 
+static enum guard_verdict ask_guard(struct http_conn *c, struct err *why)
+{
+    const struct request_guard *guard = c->server->options.guard;
+    struct http_request *r = c->request;
+    if (guard == NULL) {
+        return GUARD_ADMIT;
+    }
+    struct guard_request request = {
+        .method = r->route->method,
+        .path = r->route->path,
+        .peer = c->net.conn.peer,
+        .authorization = http_request_header(r, "authorization"),
+        .user = http_request_parameter(r, "u"),
+        .password = http_request_parameter(r, "p"),
+        .login = &c->login,
+        .pass = &r->pass,
+    };
+    return guard->admit(guard->context, &request, why);
+}
+
+static void admit_request(struct http_conn *c)
+{
+    const struct http_head *head = &c->request->head;
+    bool whole = head->framing == HTTP_NO_BODY;
+    struct err why;
+    enum guard_verdict verdict = ask_guard(c, &why);
+    if (verdict == GUARD_WAIT) {
+        return;
+    }
+    if (verdict != GUARD_ADMIT) {
+        refuse(c, (struct http_refusal){guard_http_status(verdict), why.text}, whole);
+        return;
+    }
+    set_state(c, HTTP_CONN_BODY, c->server->options.transfer_ms);
+    if (head->wants_go && !whole) {
+        buf_printf(&c->out, "HTTP/1.1 100 Continue\r\n\r\n");
+        net_conn_mark(&c->net.conn);
+    }
+}
+
 /* Takes 'head'. */
 static void begin_request(struct http_conn *c, struct http_head *head)
 {
     bool whole = head->framing == HTTP_NO_BODY;
-    bool wants_go = head->wants_go && !whole;
     c->keep_alive = head->keep_alive;
     c->body = http_body_begin(head);
     c->request = http_request_open(c, head);
@@ -125,11 +165,8 @@ static void begin_request(struct http_conn *c, struct http_head *head)
         refuse(c, refusal, whole);
         return;
     }
-    set_state(c, HTTP_CONN_BODY, c->server->options.transfer_ms);
-    if (wants_go) {
-        buf_printf(&c->out, "HTTP/1.1 100 Continue\r\n\r\n");
-        net_conn_mark(&c->net.conn);
-    }
+    set_state(c, HTTP_CONN_HELD, c->server->options.transfer_ms);
+    admit_request(c);
 }
 
 static bool take_head(struct http_conn *c)
@@ -212,8 +249,19 @@ static struct http_refusal take_pieces(struct http_conn *c)
     return refusal;
 }
 
+static struct http_refusal permit_request(struct http_request *r, struct err *why)
+{
+    const struct request_guard *guard = r->server->options.guard;
+    enum guard_verdict verdict =
+        guard == NULL ? GUARD_ADMIT
+                      : guard->permit(guard->context, &r->pass, buf_bytes(&r->body), why);
+    return verdict == GUARD_ADMIT ? (struct http_refusal){0}
+                                  : (struct http_refusal){guard_http_status(verdict), why->text};
+}
+
 static bool take_body(struct http_conn *c)
 {
+    struct err why;
     struct http_refusal refusal = take_pieces(c);
     bool whole = c->body.state == HTTP_BODY_DONE;
     if (refusal.status == 0 && !whole) {
@@ -221,6 +269,9 @@ static bool take_body(struct http_conn *c)
     }
     if (refusal.status == 0) {
         refusal = http_request_whole(c->request);
+    }
+    if (refusal.status == 0) {
+        refusal = permit_request(c->request, &why);
     }
     if (refusal.status != 0) {
         refuse(c, refusal, whole);
@@ -235,7 +286,8 @@ static bool take_body(struct http_conn *c)
  * up to a limit; then with the client. */
 static void pause_or_go_on(struct http_conn *c)
 {
-    bool busy = c->state == HTTP_CONN_OPEN || c->state == HTTP_CONN_ANSWER;
+    bool busy =
+        c->state == HTTP_CONN_HELD || c->state == HTTP_CONN_OPEN || c->state == HTTP_CONN_ANSWER;
     bool pause = busy && byte_queue_size(&c->in) >= HTTP_AHEAD_SIZE_MAX;
     if (pause != c->paused && net_conn_is_open(&c->net.conn)) {
         c->paused = pause;
@@ -266,6 +318,7 @@ static void advance(struct http_conn *c)
         case HTTP_CONN_BODY:
             more = take_body(c);
             break;
+        case HTTP_CONN_HELD: /* http_conn_recheck() goes on */
         case HTTP_CONN_OPEN:
         case HTTP_CONN_ANSWER: /* on_fill() goes on */
         case HTTP_CONN_LINGER:
@@ -277,6 +330,29 @@ static void advance(struct http_conn *c)
         finish(c);
     }
     pause_or_go_on(c);
+}
+
+void http_conn_recheck(struct http_conn *c)
+{
+    if (c->state == HTTP_CONN_HELD) {
+        admit_request(c);
+        advance(c);
+    }
+}
+
+void http_conn_review(struct http_conn *c)
+{
+    const struct request_guard *guard = c->server->options.guard;
+    struct http_request *r = c->request;
+    struct err why;
+    enum guard_verdict verdict =
+        c->state == HTTP_CONN_OPEN ? guard->review(guard->context, &r->pass, &why) : GUARD_ADMIT;
+    if (verdict != GUARD_ADMIT) {
+        c->request = NULL; /* it is the handler's */
+        refuse(c, (struct http_refusal){guard_http_status(verdict), why.text}, false);
+        pause_or_go_on(c);
+        http_request_lose(r);
+    }
 }
 
 /* --- the network --- */
@@ -375,6 +451,7 @@ static void on_accepted(void *owner, struct net_client *client)
     struct http_server *s = owner;
     struct http_conn *c = (struct http_conn *)client;
     c->server = s;
+    c->known_ms = net_loop_now_ms(&s->loop);
     c->due_ms = net_loop_now_ms(&s->loop) + s->options.idle_ms;
 }
 
@@ -393,6 +470,9 @@ void http_conn_end(struct http_conn *c)
 static uint64_t idle_since_ms(const struct net_client *client)
 {
     const struct http_conn *c = (const struct http_conn *)client;
+    if (guard_is_stranger(c->server->options.guard, c->login)) {
+        return 0;
+    }
     bool idle = c->state == HTTP_CONN_HEAD && !c->begun;
     return idle ? c->due_ms - c->server->options.idle_ms : NET_SERVER_BUSY;
 }
@@ -405,6 +485,15 @@ static void evict(struct net_client *client)
 static void sweep(struct net_client *client, uint64_t now_ms)
 {
     struct http_conn *c = (struct http_conn *)client;
+    const struct http_server_options *o = &c->server->options;
+    /* A login that is under way gets twice the time. */
+    uint64_t login_ms = c->state == HTTP_CONN_HEAD ? o->login_ms : 2 * (uint64_t)o->login_ms;
+    if (!guard_is_stranger(o->guard, c->login)) {
+        c->known_ms = now_ms;
+    } else if (now_ms - c->known_ms > login_ms) {
+        http_conn_end(c);
+        return;
+    }
     if (now_ms < c->due_ms) {
         return;
     }

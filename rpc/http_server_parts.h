@@ -26,6 +26,7 @@ struct http_request {
     struct http_conn *conn;     /* NULL: cancelled */
     const struct http_route *route;
     struct http_head head;
+    struct guard_pass pass;
     struct http_gunzip *gunzip; /* owned, while a packed body comes */
     struct buf body;
     size_t counted; /* bytes of it in the server's input_size */
@@ -37,11 +38,12 @@ struct http_request {
 };
 LIST_HEAD(http_request_list, http_request);
 
-/*   HEAD ─► BODY ─► OPEN ─► ANSWER ─► HEAD … or, after the last one, LINGER
- *     ├───────┴─ refused ────┘
- *     └───────┴─ the client sends no more ─► LINGER */
+/*   HEAD ─► HELD ─► BODY ─► OPEN ─► ANSWER ─► HEAD … or, after the last one, LINGER
+ *     ├───────┴───────┼─ refused ────┘
+ *     └───────────────┴─ the client sends no more ─► LINGER */
 enum http_conn_state {
     HTTP_CONN_HEAD,   /* waits for a head, or for the rest of one */
+    HTTP_CONN_HELD,   /* for the guard */
     HTTP_CONN_BODY,   /* for the rest of a body */
     HTTP_CONN_OPEN,   /* for the handler */
     HTTP_CONN_ANSWER, /* for the network to take the answer */
@@ -55,15 +57,17 @@ struct http_conn {
     struct byte_queue in;
     size_t line;                  /* see http_head_find() */
     bool begun;                   /* a part of the next head is there */
-    struct http_request *request; /* from BODY until it is answered */
+    struct http_request *request; /* from HELD until it is answered */
     struct http_body body;
     bool keep_alive;  /* another request may follow */
     bool unread;      /* refused before all of the request had come */
     bool paused;      /* not reading */
     bool input_ended; /* the client sends no more */
     struct buf out;
-    size_t out_taken; /* bytes of it given to the network */
-    uint64_t due_ms;  /* when patience ends; UINT64_MAX: never */
+    size_t out_taken;  /* bytes of it given to the network */
+    uint64_t due_ms;   /* when patience ends; UINT64_MAX: never */
+    uint64_t login;    /* the guard's */
+    uint64_t known_ms; /* when it last owed no login */
 };
 
 enum { HTTP_SPARES_MAX = 4, HTTP_SPARE_SIZE_MAX = 4 * LIMIT_MIB };
@@ -100,6 +104,10 @@ struct http_refusal http_server_route(const struct http_server *s, struct http_r
 
 extern const struct net_server_protocol http_conn_protocol;
 void http_conn_answer(struct http_conn *c, const struct http_answer *a);
+/* Asks the guard again, if its request waits for it. */
+void http_conn_recheck(struct http_conn *c);
+/* Refuses its open request, if the guard no longer allows it. */
+void http_conn_review(struct http_conn *c);
 /* Cancels its request, then closes. Not from inside a handler. */
 void http_conn_end(struct http_conn *c);
 
@@ -116,6 +124,8 @@ void http_request_hand_over(struct http_request *r);
 /* Its connection is gone: tells the handler, or frees it if none has it. */
 void http_request_lose(struct http_request *r);
 void http_request_free(struct http_request *r);
+/* Adds the headers that go with a refusal of this status. */
+void http_request_put_advice(struct http_request *r, enum http_status status);
 void http_error_put(struct buf *out, enum http_status status, const char *text);
 
 #endif

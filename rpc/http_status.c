@@ -13,6 +13,7 @@ static const struct {
     {HTTP_CREATED, "Created"},
     {HTTP_NO_CONTENT, "No Content"},
     {HTTP_BAD_REQUEST, "Bad Request"},
+    {HTTP_UNAUTHORIZED, "Unauthorized"},
     {HTTP_FORBIDDEN, "Forbidden"},
     {HTTP_NOT_FOUND, "Not Found"},
     {HTTP_METHOD_NOT_ALLOWED, "Method Not Allowed"},
@@ -23,6 +24,7 @@ static const struct {
     {HTTP_UNSUPPORTED_MEDIA_TYPE, "Unsupported Media Type"},
     {HTTP_EXPECTATION_FAILED, "Expectation Failed"},
     {HTTP_UNPROCESSABLE, "Unprocessable Content"},
+    {HTTP_TOO_MANY_REQUESTS, "Too Many Requests"},
     {HTTP_HEADERS_TOO_LARGE, "Request Header Fields Too Large"},
     {HTTP_INTERNAL_ERROR, "Internal Server Error"},
     {HTTP_NOT_IMPLEMENTED, "Not Implemented"},
@@ -47,6 +49,8 @@ const char *http_status_error_code(enum http_status status)
         enum http_status status;
         const char *code;
     } codes[] = {
+        {HTTP_UNAUTHORIZED, "unauthorized"},
+        {HTTP_TOO_MANY_REQUESTS, "too many requests"},
         {HTTP_FORBIDDEN, "forbidden"},
         {HTTP_NOT_FOUND, "not found"},
         {HTTP_METHOD_NOT_ALLOWED, "method not allowed"},

@@ -12,6 +12,7 @@ enum http_status {
     HTTP_CREATED = 201,
     HTTP_NO_CONTENT = 204,
     HTTP_BAD_REQUEST = 400,
+    HTTP_UNAUTHORIZED = 401,
     HTTP_FORBIDDEN = 403,
     HTTP_NOT_FOUND = 404,
     HTTP_METHOD_NOT_ALLOWED = 405,
@@ -22,6 +23,7 @@ enum http_status {
     HTTP_UNSUPPORTED_MEDIA_TYPE = 415,
     HTTP_EXPECTATION_FAILED = 417,
     HTTP_UNPROCESSABLE = 422,
+    HTTP_TOO_MANY_REQUESTS = 429,
     HTTP_HEADERS_TOO_LARGE = 431,
     HTTP_INTERNAL_ERROR = 500,
     HTTP_NOT_IMPLEMENTED = 501,
@@ -33,7 +35,7 @@ enum http_status {
 /* Why a request can't be served, as its client is told. */
 struct http_refusal {
     enum http_status status; /* HTTP_NOT_REFUSED, which is 0: it can */
-    const char *reason;      /* static text */
+    const char *reason;      /* borrowed; most are static */
 };
 
 /* "Not Found". */

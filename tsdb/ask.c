@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Answers to the Admin service's questions about settings and catalog. */
+#include "tsdb/ask.h"
+
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -7,20 +9,24 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "tsdb/access/access.h"
 #include "tsdb/db.h"
 #include "tsdb/settings/parameter.h"
 
 /* A page of tables ends with the table that reaches this size. Most gRPC clients accept 4 MiB. */
 enum { PAGE_FULL_SIZE = 1024 * 1024 };
 
-/* The fields of a tidemark.v1.Setting, without a tag around them. */
-static void put_setting(const struct settings *s, size_t i, struct buf *b)
+/* The fields of a tidemark.v1.Setting, without a tag around them. A free text, such as a shell
+ * command, may hold a secret, so only an admin sees it. */
+static void put_setting(const struct version *v, struct actor actor, size_t i, struct buf *b)
 {
+    const struct settings *s = v->settings;
     const struct setting *x = settings_at(i);
     char range[SETTING_RANGE_SIZE];
     settings_range(x, range);
+    bool hidden = x->type == SETTING_TEXT && !access_is_admin(v->access, actor);
     wire_put_str(b, PB_SETTING_NAME, x->name);
-    wire_put_str(b, PB_SETTING_VALUE, settings_text(s, i));
+    wire_put_str(b, PB_SETTING_VALUE, hidden ? "(hidden)" : settings_text(s, i));
     wire_put_str(b, PB_SETTING_DEFAULT_VALUE, x->initial);
     wire_put_str(b, PB_SETTING_TYPE, settings_type_name(x->type));
     wire_put_str(b, PB_SETTING_UNIT, x->unit);
@@ -36,8 +42,8 @@ static enum err_code malformed(struct err *e)
     return err_set(e, ERR_INVALID, "the request is malformed");
 }
 
-static enum err_code list_settings(const struct version *v, struct bytes request,
-                                   struct buf *answer, struct err *e)
+static enum err_code list_settings(const struct version *v, struct actor actor,
+                                   struct bytes request, struct buf *answer, struct err *e)
 {
     const struct settings *s = v->settings;
     struct bytes pattern = {0};
@@ -62,15 +68,15 @@ static enum err_code list_settings(const struct version *v, struct bytes request
         bool exists = settings_exists_at(settings_at(i), catalog_cluster_version(v->catalog));
         if (exists && named && (changed || !changed_only)) {
             size_t mark = wire_begin(answer, PB_LIST_SETTINGS_RESPONSE_SETTINGS);
-            put_setting(s, i, answer);
+            put_setting(v, actor, i, answer);
             wire_end(answer, mark);
         }
     }
     return ERR_OK;
 }
 
-static enum err_code get_setting(const struct version *v, struct bytes request, struct buf *answer,
-                                 struct err *e)
+static enum err_code get_setting(const struct version *v, struct actor actor, struct bytes request,
+                                 struct buf *answer, struct err *e)
 {
     struct bytes name = {0};
     struct cursor c = cursor_of(request);
@@ -91,7 +97,7 @@ static enum err_code get_setting(const struct version *v, struct bytes request, 
     size_t i = 0;
     enum err_code code = settings_find_at(name, version, &i, e);
     if (code == ERR_OK) {
-        put_setting(v->settings, i, answer);
+        put_setting(v, actor, i, answer);
     }
     return code;
 }
@@ -167,8 +173,24 @@ static uint64_t read_page_size(struct bytes request)
     return count;
 }
 
-static enum err_code list_tables(const struct version *v, struct bytes request, struct buf *answer,
-                                 struct err *e)
+static void list_databases(const struct version *v, struct actor actor, struct buf *answer)
+{
+    struct buf retentions = {0};
+    for (size_t i = 0; i < catalog_database_count(v->catalog); i++) {
+        struct bytes name = bytes_str(catalog_database(v->catalog, i));
+        if (access_may_see(v->access, actor, name, bytes_str(""))) {
+            wire_put_item(answer, PB_LIST_DATABASES_RESPONSE_DATABASES, name);
+            buf_put_varint(&retentions, catalog_find_database(v->catalog, name)->retention_ms);
+        }
+    }
+    if (catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_2) {
+        wire_put_bytes(answer, PB_LIST_DATABASES_RESPONSE_RETENTION_MS, buf_bytes(&retentions));
+    }
+    buf_deinit(&retentions);
+}
+
+static enum err_code list_tables(const struct version *v, struct actor actor, struct bytes request,
+                                 struct buf *answer, struct err *e)
 {
     size_t first = 0;
     size_t end = 0;
@@ -179,13 +201,18 @@ static enum err_code list_tables(const struct version *v, struct bytes request, 
     uint64_t count_max = read_page_size(request);
     size_t size_max = answer->size + PAGE_FULL_SIZE;
     struct table_storage *tables = find_storage(v);
+    uint64_t count = 0;
     for (size_t i = first; i < end; i++) {
-        if (count_max > 0 && (i - first == count_max || answer->size >= size_max)) {
+        const struct table *t = catalog_table(v->catalog, i);
+        if (!access_may_see(v->access, actor, bytes_str(t->database), bytes_str(t->name))) {
+            continue;
+        }
+        if (count_max > 0 && (count++ == count_max || answer->size >= size_max)) {
             catalog_put_page_token(v->catalog, i, answer);
             break;
         }
         const struct tsdb_storage *s = &tables[i].held;
-        table_put_definition(catalog_table(v->catalog, i), answer, 1);
+        table_put_definition(t, answer, 1);
         size_t mark = wire_begin(answer, PB_LIST_TABLES_RESPONSE_STORAGE);
         wire_put_uint(answer, PB_TABLE_STORAGE_PARTS, s->parts);
         wire_put_uint(answer, PB_TABLE_STORAGE_ROWS, s->rows);
@@ -216,32 +243,39 @@ struct tsdb_storage tsdb_storage(struct tsdb *db)
     return s;
 }
 
-static enum err_code answer_in(const struct version *v, enum tsdb_question question,
-                               struct bytes request, struct buf *answer, struct err *e)
+static enum err_code answer_in(const struct version *v, struct actor actor,
+                               enum tsdb_question question, struct bytes request,
+                               struct buf *answer, struct err *e)
 {
     switch (question) {
     case TSDB_LIST_SETTINGS:
-        return list_settings(v, request, answer, e);
+        return list_settings(v, actor, request, answer, e);
     case TSDB_GET_SETTING:
-        return get_setting(v, request, answer, e);
+        return get_setting(v, actor, request, answer, e);
     case TSDB_LIST_DATABASES:
-        catalog_list_databases(v->catalog, answer);
+        list_databases(v, actor, answer);
         return ERR_OK;
     case TSDB_LIST_TABLES:
-        return list_tables(v, request, answer, e);
+        return list_tables(v, actor, request, answer, e);
     }
     PANIC("question %d", (int)question);
 }
 
-enum err_code tsdb_ask(struct tsdb *db, enum tsdb_question question, struct bytes request,
-                       struct buf *answer, struct err *e)
+enum err_code tsdb_ask_as(struct tsdb *db, struct actor actor, enum tsdb_question question,
+                          struct bytes request, struct buf *answer, struct err *e)
 {
     struct version *v = versions_pin(&db->versions);
     size_t before = answer->size;
-    enum err_code code = answer_in(v, question, request, answer, e);
+    enum err_code code = answer_in(v, actor, question, request, answer, e);
     version_unpin(v);
     if (code != ERR_OK) {
         answer->size = before;
     }
     return code;
+}
+
+enum err_code tsdb_ask(struct tsdb *db, enum tsdb_question question, struct bytes request,
+                       struct buf *answer, struct err *e)
+{
+    return tsdb_ask_as(db, (struct actor){.user = ACTOR_NODE}, question, request, answer, e);
 }

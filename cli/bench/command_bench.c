@@ -77,6 +77,7 @@ static struct grpc_channel *channel_of(struct bench *b, const struct worker *w, 
             .loop = grpc_blocking_loop(cluster_loop(b->cli->cluster)),
             .tls = cluster_tls(b->cli->cluster),
             .address = cluster_endpoints(b->cli->cluster)->addresses[w->endpoint],
+            .authorization = b->cli->credentials.authorization,
         };
         if (grpc_channel_open(&options, channel, e) != ERR_OK) {
             return NULL;

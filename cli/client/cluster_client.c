@@ -21,6 +21,7 @@ struct cluster {
     struct grpc_blocking *blocking;
     struct tls_context *tls; /* owned; NULL: no TLS */
     uint64_t timeout_ms;
+    const char *authorization;
 };
 
 /* What all attempts of one call share. */
@@ -39,6 +40,7 @@ enum err_code cluster_open(const struct cluster_options *options, struct cluster
 {
     struct cluster *c = mem_zalloc(sizeof *c);
     c->timeout_ms = options->timeout_ms;
+    c->authorization = options->authorization;
     enum err_code code = endpoint_list_parse(&c->endpoints, options->endpoints, e);
     if (code == ERR_OK) {
         code = grpc_blocking_open(&c->blocking, e);
@@ -101,6 +103,7 @@ struct grpc_channel *cluster_channel(struct cluster *c, size_t endpoint, struct 
         struct grpc_channel_options options = {
             .loop = grpc_blocking_loop(c->blocking),
             .address = c->endpoints.addresses[endpoint],
+            .authorization = c->authorization,
             .connect_ms = CONNECT_MS,
             .tls = c->tls,
         };

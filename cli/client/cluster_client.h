@@ -24,8 +24,9 @@
 struct cluster;
 
 struct cluster_options {
-    const char *endpoints; /* "a:7070,b:7070" */
-    uint64_t timeout_ms;   /* of one call, all its attempts together */
+    const char *endpoints;     /* "a:7070,b:7070" */
+    uint64_t timeout_ms;       /* of one call, all its attempts together */
+    const char *authorization; /* borrowed; as in struct grpc_channel_options */
 };
 
 /* ERR_INVALID: an address is bad. Connects to nobody yet. */

@@ -42,7 +42,8 @@ static const char *role_name(Tidemark__V1__Role role)
 static bool follow_into_tls(struct cli *cli)
 {
     struct grpc_channel *channel = cluster_channel(cli->cluster, 0, NULL);
-    return flag_switch(cli->flags, "check") && channel != NULL && grpc_channel_needs_tls(channel) &&
+    return flag_switch(cli->flags, "check") && cli->credentials.authorization[0] == '\0' &&
+           channel != NULL && grpc_channel_needs_tls(channel) &&
            cluster_use_tls(cli->cluster, NULL, NULL) == ERR_OK;
 }
 
@@ -434,6 +435,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     json_put_bool(j, "reachable", !is_unreachable(n));
     json_put_bool(j, "healthy", n->healthy != 0);
     json_put_str(j, "message", n->message);
+    json_put_str(j, "security_warning", n->security_warning);
     json_put_str(j, "client_address", self == NULL ? "" : self->client_address);
     json_put_str(j, "peer_address", self == NULL ? "" : self->peer_address);
     json_put_str(j, "sql_address", n->sql_address);
@@ -502,6 +504,27 @@ static void put_json(struct cli *cli, const struct answer *a,
 
 /* --- the command --- */
 
+/* Each warning once, with the nodes that have it. */
+static void note_warnings(struct cli *cli, Tidemark__V1__NodeStatusResponse *const *nodes,
+                          size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const char *warning = nodes[i]->security_warning;
+        struct buf names = {0};
+        bool first = warning[0] != '\0';
+        for (size_t k = 0; k < count && first; k++) {
+            if (strcmp(nodes[k]->security_warning, warning) == 0 && nodes[k]->self != NULL) {
+                first = k >= i;
+                buf_printf(&names, "%s%s", names.size > 0 ? ", " : "", nodes[k]->self->name);
+            }
+        }
+        if (first && names.size > 0) {
+            cli_note(cli, "warning for %.*s: %s", (int)names.size, (char *)names.data, warning);
+        }
+        buf_deinit(&names);
+    }
+}
+
 static void print(struct cli *cli, const struct answer *a, bool healthy)
 {
     Tidemark__V1__NodeStatusResponse *const *nodes =
@@ -514,6 +537,27 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
     } else {
         put_table(cli, a, nodes, count);
     }
+    (void)text_sink_flush(&cli->out);
+    note_warnings(cli, nodes, count);
+}
+
+/* For a health check without a login, of a node that demands one. */
+static enum cli_exit show_verdict(struct cli *cli)
+{
+    static const char *const columns[] = {"healthy"};
+    ProtobufCMessage *message = NULL;
+    struct err e = {0};
+    if (cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/CheckNode",
+                       &tidemark__v1__check_node_response__descriptor, &message, &e) != ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    bool healthy = ((Tidemark__V1__CheckNodeResponse *)message)->healthy != 0;
+    protobuf_c_message_free_unpacked(message, NULL);
+    struct record_writer *w = cli_single(cli, columns, 1);
+    record_bool(w, healthy);
+    record_close(w);
+    enum cli_exit exit = cli_done(cli);
+    return exit == CLI_OK && !healthy ? CLI_UNHEALTHY : exit;
 }
 
 /* The status once. */
@@ -522,7 +566,16 @@ static enum cli_exit show(struct cli *cli)
     struct answer a = {0};
     struct err e = {0};
     bool local = flag_switch(cli->flags, "local");
-    if (ask(cli, &a, local, &e) != ERR_OK) {
+    enum err_code code = ask(cli, &a, local, &e);
+    if (local && flag_switch(cli->flags, "check") && cli->credentials.authorization[0] == '\0' &&
+        (code == ERR_PERMISSION || (code == ERR_OK && a.local->has_users))) {
+        release(&a);
+        return show_verdict(cli);
+    }
+    if (code == ERR_PERMISSION) {
+        return cli_fail(cli, &e);
+    }
+    if (code != ERR_OK) {
         print(cli, &a, false);
         return cli_fail(cli, &e);
     }
@@ -574,7 +627,10 @@ static const struct flag_definition flags[] = {
      .type = FLAG_SWITCH,
      .help = "exit with 4 unless there is a leader and every voter is reachable, intact, up to "
              "date and has free disk space; exit with 3 if no endpoint responds"},
-    {.name = "local", .type = FLAG_SWITCH, .help = "only the node at the first endpoint"},
+    {.name = "local",
+     .type = FLAG_SWITCH,
+     .help = "only the node at the first endpoint; with --check it needs no login, and then prints "
+             "only the verdict"},
     {.name = "logs", .type = FLAG_SWITCH, .help = "print one line for each log of each node"},
     {.name = "watch", .type = FLAG_SWITCH, .help = "repeat every second until interrupted"},
 };

@@ -431,15 +431,29 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
     if (code == ERR_OK) {
         code = check_tls(out, e);
     }
+    if (code == ERR_OK && out->reset_admin_password && out->admin_password_file[0] == '\0') {
+        code = err_set(e, ERR_INVALID,
+                       "--reset-admin-password needs the new password in --admin-password-file");
+    }
     return code == ERR_OK ? check_cluster(out, e) : code;
+}
+
+static bool is_beyond_loopback(const char *address)
+{
+    struct net_address a;
+    return net_address_parse(address, &a, NULL) == ERR_OK && strncmp(a.host, "127.", 4) != 0 &&
+           strcmp(a.host, "::1") != 0 && strcmp(a.host, "localhost") != 0;
 }
 
 static bool is_reachable_from_elsewhere(const char *address)
 {
-    struct net_address a;
-    return is_reachable(address) && net_address_parse(address, &a, NULL) == ERR_OK &&
-           strncmp(a.host, "127.", 4) != 0 && strcmp(a.host, "::1") != 0 &&
-           strcmp(a.host, "localhost") != 0;
+    return is_reachable(address) && is_beyond_loopback(address);
+}
+
+bool config_is_exposed(const struct config *c)
+{
+    return is_beyond_loopback(c->listen_client) || is_beyond_loopback(c->listen_peer) ||
+           is_beyond_loopback(c->listen_http) || is_beyond_loopback(c->listen_sql);
 }
 
 bool config_is_hidden_from_clients(const struct config *c)

@@ -61,6 +61,10 @@ struct config {
     char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
     enum config_tls_mode tls_mode;
 
+    char admin_password_file[IO_PATH_MAX]; /* "" for none */
+    bool reset_admin_password;
+    bool metrics_without_login;
+
     uint64_t wal_segment_size;     /* of a new data directory */
     bool wal_segment_size_given;   /* then an older one must have it, too */
     bool test_small_segments;      /* not in --help: lets tests have segments of 64 KiB */
@@ -92,6 +96,8 @@ MUST_CHECK enum err_code config_load(const struct config_input *input, struct co
 /* Other machines reach the node by advertise_peer, and not by advertise_client: to nodes there it
  * names an address that is another's, or nobody's, for their clients. */
 bool config_is_hidden_from_clients(const struct config *c);
+/* Whether any port listens beyond loopback. */
+bool config_is_exposed(const struct config *c);
 /* Each option, its value and where it came from, one a line. */
 void config_print_origin(const struct config *c, struct buf *out);
 void config_print_help(struct buf *out);

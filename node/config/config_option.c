@@ -79,6 +79,16 @@ static const struct config_option options[] = {
     {"tls-mode", OPTION_CHOICE, FIELD(tls_mode), .choices = tls_modes, .fallback = "require",
      .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
              "in which a running cluster moves to TLS"},
+    {"admin-password-file", OPTION_TEXT, FIELD(admin_password_file), .fallback_help = "none",
+     .value_help = "FILE",
+     .help = "if the cluster has no users, create the user admin with the password in this file "
+             "before any client is served"},
+    {"reset-admin-password", OPTION_SWITCH, FIELD(reset_admin_password), .fallback = "false",
+     .help = "give the user admin the password in admin-password-file and all rights, even if "
+             "the cluster has users",
+     .flag_only = true},
+    {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
+     .help = "serve /metrics to anyone, even if the cluster has users"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "

@@ -76,7 +76,7 @@ static const char man_head[] =
     ".B tidemarkd\n"
     "runs one node, either standalone or as a member of a Raft cluster.\n"
     "It stays in the foreground and logs to standard error.\n"
-    "It has no authentication and no encryption, so open its ports only to a private network.\n"
+    "Without users and certificates, anyone who can reach its ports has all rights.\n"
     ".PP\n"
     ".B tidemarkd restore\n"
     "makes \\fINEWDIR\\fR the first node of a new cluster, from the result of\n"

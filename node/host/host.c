@@ -12,7 +12,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/scram.h"
 #include "base/version.h"
+#include "io/secret_file.h"
 #include "node/disk/storage.h"
 #include "node/host/host_lanes.h"
 #include "node/host/host_notify.h"
@@ -170,8 +172,9 @@ static void net_hello(void *context, uint64_t offer, const struct peer_hello *he
 
 static void net_up(void *context, uint64_t id, const struct peer_hello *hello)
 {
-    (void)id;
-    member_peer_up(((struct host *)context)->member, hello);
+    struct host *h = context;
+    member_peer_up(h->member, hello);
+    service_peer_up(h->service, id);
 }
 
 static void net_down(void *context, uint64_t id, const char *reason)
@@ -218,7 +221,9 @@ static void on_finished(void *context)
 {
     struct host *h = context;
     member_time(h->member, now_ms(h));
-    for (struct job *job = host_lanes_take(h->lanes), *next; job != NULL; job = next) {
+    struct job *finished = host_lanes_take(h->lanes);
+    service_review_rights(h->service);
+    for (struct job *job = finished, *next; job != NULL; job = next) {
         next = job->next;
         h->jobs_out--;
         job->done(job);
@@ -583,9 +588,27 @@ static enum err_code fail_to_listen(struct err *e, const char *whom)
             : "check the --listen-* options");
 }
 
+static enum err_code read_admin_password(const struct host *h, struct scram_verifier *out,
+                                         struct err *e)
+{
+    char password[SECRET_FILE_SIZE_MAX + 1];
+    enum err_code code =
+        secret_file_read(h->options->io, h->options->config->admin_password_file, password, e);
+    if (code == ERR_OK) {
+        code = scram_verifier_make(bytes_str(password), out, e);
+    }
+    secret_wipe(password, sizeof password);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "--admin-password-file");
+}
+
 static enum err_code open_service(struct host *h, struct err *e)
 {
     const struct config *c = h->options->config;
+    struct scram_verifier admin;
+    bool has_admin = c->admin_password_file[0] != '\0';
+    if (has_admin && read_admin_password(h, &admin, e) != ERR_OK) {
+        return e->code;
+    }
     struct service_options options = {
         .loop = &h->loop,
         .log = h->options->log,
@@ -600,6 +623,11 @@ static enum err_code open_service(struct host *h, struct err *e)
         .sql_may_be_taken = !c->listen_sql_given,
         .name = c->name,
         .client_address = c->advertise_client,
+        .data_dir = c->data_dir,
+        .exposed = config_is_exposed(c),
+        .metrics_without_login = c->metrics_without_login,
+        .admin_verifier = has_admin ? &admin : NULL,
+        .reset_admin = c->reset_admin_password,
     };
     enum err_code code = service_open(&options, &h->service, e);
     return code == ERR_OK ? ERR_OK : fail_to_listen(e, "clients");

@@ -21,6 +21,38 @@ bool influx_plan_deletes(const struct influx_query *q)
     return q->statement == INFLUX_CREATE_DATABASE ? q->duration_ms > 0 : influx_plan_changes(q);
 }
 
+static bool may_see(const struct access *a, struct actor actor, const char *database)
+{
+    return a == NULL || access_may_see(a, actor, bytes_str(database), bytes_str(""));
+}
+
+enum err_code influx_plan_check(const struct access *a, struct actor actor,
+                                const struct influx_query *q, struct err *e)
+{
+    struct bytes database = bytes_str(q->database);
+    if (a == NULL) {
+        return ERR_OK;
+    }
+    switch (q->statement) {
+    case INFLUX_CREATE_DATABASE:
+        /* Telegraf sends it at every start. A database with a grant exists, so nothing changes. */
+        return may_see(a, actor, q->database) ? ERR_OK
+                                              : access_need_admin(a, actor, "create databases", e);
+    case INFLUX_DROP_DATABASE:
+        return access_need_admin(a, actor, "drop databases", e);
+    case INFLUX_CREATE_POLICY:
+    case INFLUX_ALTER_POLICY:
+        return access_need(a, actor, ACCESS_DEFINE, database, bytes_str(""), e);
+    case INFLUX_SHOW_POLICIES:
+        return database.size == 0 || may_see(a, actor, q->database)
+                   ? ERR_OK
+                   : access_need(a, actor, ACCESS_ALL, database, bytes_str(""), e);
+    case INFLUX_SHOW_DATABASES:
+        break;
+    }
+    return access_need_login(a, actor, e);
+}
+
 /* --- commands --- */
 
 /* Frees 'body'. */
@@ -167,11 +199,16 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
 
 /* --- results --- */
 
-static void show_databases(const struct catalog *c, struct buf *json)
+static void show_databases(const struct catalog *c, struct influx_plan *plan)
 {
+    struct buf *json = &plan->result;
+    size_t count = 0;
     buf_printf(json, ",\"series\":[{\"name\":\"databases\",\"columns\":[\"name\"],\"values\":[");
     for (size_t i = 0; i < catalog_database_count(c); i++) {
-        buf_printf(json, "%s[", i > 0 ? "," : "");
+        if (!may_see(plan->access, plan->actor, catalog_database(c, i))) {
+            continue;
+        }
+        buf_printf(json, "%s[", count++ > 0 ? "," : "");
         json_text_put(json, bytes_str(catalog_database(c, i)));
         buf_printf(json, "]");
     }
@@ -235,8 +272,12 @@ static enum err_code plan_for_existing(const struct catalog *c, const struct dat
 enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
                                struct influx_plan *plan, struct err *e)
 {
+    enum err_code code = influx_plan_check(plan->access, plan->actor, q, e);
+    if (code != ERR_OK) {
+        return code;
+    }
     if (q->statement == INFLUX_SHOW_DATABASES) {
-        show_databases(c, &plan->result);
+        show_databases(c, plan);
         return ERR_OK;
     }
     if (q->database[0] == '\0') {

@@ -15,9 +15,12 @@
 #define TIDEMARK_NODE_SERVICE_INFLUX_PLAN_H
 
 #include "proto/influx_query.h"
+#include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 
 struct influx_plan {
+    const struct access *access; /* set by the caller, as is the actor; NULL: there are no users */
+    struct actor actor;
     struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
     struct buf result;   /* JSON members that follow "statement_id", each after a comma */
 };
@@ -25,6 +28,11 @@ struct influx_plan {
 /* Appends to both buffers. No error is one that a retry could fix. */
 MUST_CHECK enum err_code influx_plan_make(const struct catalog *c, const struct influx_query *q,
                                           struct influx_plan *plan, struct err *e);
+
+/* ERR_PERMISSION: the actor may not run the statement. 'a' may be NULL. influx_plan_make() checks
+ * this too. */
+MUST_CHECK enum err_code influx_plan_check(const struct access *a, struct actor actor,
+                                           const struct influx_query *q, struct err *e);
 
 bool influx_plan_changes(const struct influx_query *q);
 /* Whether the statement can cause rows to be deleted, now or later. */

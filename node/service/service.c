@@ -39,6 +39,7 @@ static void add_methods(struct service *s)
     count += service_backup_add(s, methods + count);
     count += service_upgrade_add(s, methods + count);
     count += service_acknowledge_add(s, methods + count);
+    count += service_users_add(s, methods + count);
     count += service_status_add(s, methods + count);
     CHECK(count <= SERVICE_METHODS_MAX);
     s->methods = methods;
@@ -77,6 +78,7 @@ enum err_code service_open(const struct service_options *options, struct service
     scan_runner_init(&s->scans, s->io, service_limit(s, LIMIT_SCANS_SIZE_MAX));
     (void)snprintf(s->name, sizeof s->name, "%s", options->name);
     (void)snprintf(s->client_address, sizeof s->client_address, "%s", options->client_address);
+    service_access_open(s, options);
     struct grpc_server_options server = {
         .loop = options->loop,
         .log = options->log,
@@ -85,12 +87,13 @@ enum err_code service_open(const struct service_options *options, struct service
         .message_size_max = options->message_size_max,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
         .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),
+        .guard = &s->access.guard,
         .take_sql = options->sql_address != NULL ? take_sql : NULL,
         .context = s,
     };
     enum err_code code = grpc_server_open(&server, &s->server, e);
     if (code != ERR_OK) {
-        mem_free(s);
+        service_close(s);
         return code;
     }
     add_methods(s);
@@ -122,6 +125,7 @@ void service_start(struct service *s, struct member *m)
 {
     CHECK(s->member == NULL);
     s->member = m;
+    service_access_start(s);
     if (s->sql != NULL) {
         sql_server_start(s->sql, m);
     }
@@ -144,7 +148,8 @@ uint16_t service_sql_port(const struct service *s)
 
 void service_tick(struct service *s)
 {
-    struct member_status status = member_status(s->member);
+    service_access_tick(s);
+    struct member_status status = service_member_status(s);
     scan_runner_tick(&s->scans, s->member);
     if (s->server != NULL && !s->draining) {
         set_health(s, status.healthy);
@@ -207,6 +212,7 @@ void service_close(struct service *s)
         return;
     }
     CHECK(s->server == NULL);
+    service_access_close(s);
     mem_free(s->methods);
     mem_free(s->routes);
     mem_free(s);

@@ -19,6 +19,7 @@
 #include "io/io.h"
 #include "node/member/member.h"
 
+struct scram_verifier;
 struct service;
 struct tls_context;
 struct uv_loop_s;
@@ -37,6 +38,11 @@ struct service_options {
     bool sql_may_be_taken;    /* then there is no SQL port, and a warning */
     const char *name;         /* of the node, as these two until service_start() */
     const char *client_address;
+    const char *data_dir; /* borrowed; for node/access/user_report.h */
+    bool exposed;         /* a port of the node listens beyond loopback */
+    bool metrics_without_login;
+    const struct scram_verifier *admin_verifier; /* as in node/access/first_admin.h; NULL: none */
+    bool reset_admin;
 };
 
 /* Binds. ERR_EXISTS: the address is in use. */
@@ -53,6 +59,10 @@ uint16_t service_http_port(const struct service *s); /* 0: off */
 uint16_t service_sql_port(const struct service *s);  /* 0: off */
 
 void service_status_asked(struct service *s, uint64_t peer_id, uint64_t token);
+void service_peer_up(struct service *s, uint64_t peer_id);
+/* Ends the calls whose rights were revoked. The host calls it after it has taken finished jobs and
+ * before their done(), so that nothing that was read after a revocation is sent. */
+void service_review_rights(struct service *s);
 void service_settings_changed(struct service *s);
 void service_tick(struct service *s); /* health; now and then */
 

@@ -13,6 +13,7 @@
 #include "proto/message.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.fields.h"
+#include "tsdb/ask.h"
 #include "tsdb/catalog/database.h"
 #include "tsdb/settings/parameter.h"
 
@@ -55,7 +56,8 @@ static void work_ask(struct job *job)
     struct admin_call *a = (struct admin_call *)call_of_job(job);
     struct tsdb *db = member_tsdb(a->call.service->member);
     a->code = db == NULL ? err_set(&a->err, ERR_UNAVAILABLE, "the node is starting")
-                         : tsdb_ask(db, a->question, buf_bytes(&a->request), &a->answer, &a->err);
+                         : tsdb_ask_as(db, a->call.actor, a->question, buf_bytes(&a->request),
+                                       &a->answer, &a->err);
 }
 
 static void done_ask(struct job *job)
@@ -504,7 +506,8 @@ static void work_watch(struct job *job)
     struct tsdb *db = member_tsdb(w->call.service->member);
     buf_reset(&w->answer);
     w->code = db == NULL ? err_set(&w->err, ERR_UNAVAILABLE, "the node is starting")
-                         : tsdb_ask(db, TSDB_LIST_SETTINGS, (struct bytes){0}, &w->answer, &w->err);
+                         : tsdb_ask_as(db, w->call.actor, TSDB_LIST_SETTINGS, (struct bytes){0},
+                                       &w->answer, &w->err);
 }
 
 static uint64_t changed_index(struct bytes setting)

@@ -79,6 +79,13 @@ bool call_is_over(struct call *c)
     return true;
 }
 
+void call_prepare(struct call *c,
+                  void (*done)(struct member_request *, const struct member_reply *))
+{
+    c->request = (struct member_request){.done = done, .actor = c->actor};
+    c->asked = true;
+}
+
 void call_answered(struct call *c)
 {
     c->asked = false;

@@ -35,6 +35,7 @@ struct call {
     struct service *service;
     struct member *member;
     const struct call_transport *transport;
+    struct actor actor; /* who has logged in */
     atomic_bool open;
     bool drop_pending; /* the client has left, and drop() waits for the job */
 
@@ -70,6 +71,9 @@ void call_abandon(struct call *c);
 
 /* Whether the call has ended. If so, it may be released on return. */
 bool call_is_over(struct call *c);
+/* Makes 'request' ready to be passed to the member, in the name of the call's actor. */
+void call_prepare(struct call *c,
+                  void (*done)(struct member_request *, const struct member_reply *));
 /* The first statement of the member request's done(). */
 void call_answered(struct call *c);
 void call_submit(struct call *c, enum lane lane, void (*work)(struct job *),

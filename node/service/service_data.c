@@ -43,7 +43,7 @@ static void done_change(struct member_request *r, const struct member_reply *rep
         if (reply->result.session_unknown && c->grpc != NULL) {
             grpc_call_trailer(c->grpc, GRPC_TRAILER_SESSION, GRPC_SESSION_UNKNOWN);
         }
-        call_fail(c, reply->code, reply->text, reply->leader);
+        call_fail_write(c, reply->code, reply->text, reply->leader);
         return;
     }
     struct buf answer = {0};
@@ -121,7 +121,7 @@ static void done_open(struct member_request *r, const struct member_reply *reply
     struct call *c = (struct call *)r;
     call_answered(c);
     if (reply->code != ERR_OK) {
-        call_fail(c, reply->code, reply->text, reply->leader);
+        call_fail_write(c, reply->code, reply->text, reply->leader);
         return;
     }
     struct buf answer = {0};

@@ -15,12 +15,12 @@ enum { ROUTES_MAX = 32 };
 
 static const char text_type[] = "text/plain; charset=utf-8";
 
-static struct readiness judge(const struct service *s)
+static struct readiness judge(struct service *s)
 {
     struct readiness r;
     struct member_status status = {.message = "the node is starting"};
     if (s->member != NULL) {
-        status = member_status(s->member);
+        status = service_member_status(s);
     }
     readiness_judge(&status, s->draining, &r);
     return r;
@@ -83,7 +83,7 @@ static void on_ping(struct http_request *r, struct bytes body, void *context)
 /* The readiness probe of InfluxDB 2. */
 static void on_ready(struct http_request *r, struct bytes body, void *context)
 {
-    const struct service *s = context;
+    struct service *s = context;
     struct readiness ready = judge(s);
     (void)body;
     if (!ready.ready) {
@@ -140,6 +140,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
         .io = options->io,
         .address = options->http_address,
         .tls = options->tls,
+        .guard = &s->access.guard,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
     };
     enum err_code code = http_server_open(&server, &s->http, e);

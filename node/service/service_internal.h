@@ -17,6 +17,7 @@
  *   service_metrics.c      GET /metrics
  *   service_lines.c        writes in the line protocol
  *   service_sql.c          starting the SQL server (node/sql/)
+ *   access/                logins, rights and users
  *   service_query.c        the InfluxQL statements that writing clients send */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
@@ -26,6 +27,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/disk/storage.h"
+#include "node/service/access/service_access.h"
 #include "node/service/process_stats.h"
 #include "node/service/scan_runner.h"
 #include "node/service/service.h"
@@ -70,6 +72,7 @@ struct service {
     struct sql_server *sql;                       /* NULL: off */
     char sql_address[LIMIT_ADDRESS_SIZE_MAX + 9]; /* as clients reach it; "": there is no port */
     struct watcher *watchers;
+    struct service_access access;
     struct scan_runner scans;
     bool hashing;         /* a state hash is being computed */
     uint64_t memory_size; /* that this process may use; 0: unknown */
@@ -113,6 +116,9 @@ void call_reply(struct call *c, struct bytes message);
 void call_reply_message(struct call *c, const ProtobufCMessage *message);
 void call_answer(struct call *c, enum http_status status, const char *type, struct bytes body);
 void call_end_stream(struct call *c);
+/* call_fail() for a write. If the write is refused only because its credentials were ignored while
+ * there were no users, the client is told to retry. */
+void call_fail_write(struct call *c, enum err_code code, const char *text, const char *leader);
 
 /* --- shared by the handlers --- */
 
@@ -132,6 +138,7 @@ size_t service_admin_add(struct service *s, struct grpc_method *methods);
 size_t service_backup_add(struct service *s, struct grpc_method *methods);
 size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
 size_t service_acknowledge_add(struct service *s, struct grpc_method *methods);
+size_t service_users_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);
 /* Calls that would never end by themselves. */
 void service_end_watches(struct service *s);
@@ -142,6 +149,9 @@ enum service_role service_role_of(const struct member *m, const struct member_st
 
 /* Status messages, allocated in the arena. */
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a);
+/* No more than who the node is and what it waits for. */
+Tidemark__V1__NodeStatusResponse *
+service_identity_status(const Tidemark__V1__NodeStatusResponse *of, struct arena *a);
 Tidemark__V1__NodeStatusResponse *service_opening_status(const struct service *s, struct arena *a);
 Tidemark__V1__NodeStatusResponse *service_unreachable_status(const struct member *m, uint64_t id,
                                                              struct arena *a);
@@ -168,6 +178,6 @@ size_t service_metrics_add(struct service *s, struct http_route *routes);
 size_t service_status_routes(struct service *s, struct http_route *routes);
 size_t service_admin_routes(struct service *s, struct http_route *routes);
 
-enum { SERVICE_METHODS_MAX = 40 };
+enum { SERVICE_METHODS_MAX = 64 };
 
 #endif

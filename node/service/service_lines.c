@@ -25,6 +25,7 @@
 #include <stdio.h>
 
 #include "base/utf8.h"
+#include "node/access/line_rights.h"
 #include "node/service/service_internal.h"
 #include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -58,6 +59,7 @@ struct lines {
     struct buf refusals;     /* of gRPC: as they stand in the answer */
     size_t refusals_size;    /* of lines in front of the batch */
     struct catalog *catalog; /* that the batch borrows from */
+    struct access *access;   /* checked with the first batch; the leader checks every command */
     size_t change_next;
     struct part parts[PARTS_OUT_MAX]; /* a write each */
     size_t parts_out;
@@ -75,6 +77,7 @@ static void release(struct call *c)
     CHECK(l->parts_out == 0);
     line_batch_close(l->batch);
     catalog_unref(l->catalog);
+    access_unref(l->access);
     buf_deinit(&l->refusals);
     mem_free(l);
 }
@@ -96,7 +99,8 @@ static const char *http_error_text(const struct err *e, char text[HTTP_ERROR_SIZ
 static void fail(struct lines *l, const struct err *e)
 {
     char text[HTTP_ERROR_SIZE];
-    call_fail(&l->call, e->code, l->call.http != NULL ? http_error_text(e, text) : e->text, NULL);
+    call_fail_write(&l->call, e->code, l->call.http != NULL ? http_error_text(e, text) : e->text,
+                    NULL);
 }
 
 static void reply(struct lines *l)
@@ -183,8 +187,7 @@ static void read_anew(struct lines *l)
         return;
     }
     l->state = CATCHING_UP;
-    l->call.request = (struct member_request){.done = done_catch_up};
-    l->call.asked = true;
+    call_prepare(&l->call, done_catch_up);
     member_read(l->call.member, false, 0, &l->call.request);
 }
 
@@ -202,7 +205,8 @@ static void propose(struct lines *l, const struct line_command *c, struct member
                     void (*done)(struct member_request *, const struct member_reply *))
 {
     struct command command = {.kind = c->kind, .body = buf_bytes(&c->body)};
-    *request = (struct member_request){.done = done};
+    *request = (struct member_request){.done = done, .actor = l->call.actor};
+    request->actor.for_lines = true;
     member_propose(l->call.member, &command, request);
 }
 
@@ -337,6 +341,10 @@ static void work_read(struct job *job)
     struct lines *l = job->context;
     l->refusals.size = l->refusals_size;
     l->err = (struct err){.code = ERR_OK};
+    if (l->access != NULL && line_rights_check(l->access, l->call.actor, l->options.database,
+                                               l->text, &l->err) != ERR_OK) {
+        return;
+    }
     enum err_code code = line_batch_read(l->batch, l->catalog, &l->options, l->text, &l->err);
     CHECK(code == l->err.code);
     if (code == ERR_OK) { /* else lines behind it might need one change more each time */
@@ -381,6 +389,8 @@ static void read_text(struct lines *l)
     l->options.series_limits = tsdb_series_limits(db);
     catalog_unref(l->catalog);
     l->catalog = tsdb_catalog(db);
+    access_unref(l->access);
+    l->access = l->options.before.size == 0 ? tsdb_access(db) : NULL;
     l->change_next = 0;
     l->write_next = 0;
     call_submit(&l->call, LANE_POOL, work_read, done_read);

@@ -302,6 +302,7 @@ static void put_logs(struct buf *out, const struct figures *f)
 struct outer_values {
     uint64_t grpc_connections, grpc_open, grpc_started, grpc_refused, grpc_cancelled;
     uint64_t http_connections, http_open, http_taken, http_refused, http_lost;
+    uint64_t login_failures;
     uint64_t cpu_us, resident, virtual_size, files, files_max, start_us;
 };
 
@@ -324,6 +325,8 @@ static const struct metric outer_metrics[] = {
      "Requests refused for their size, form or path.", OF(http_refused), false},
     {"tidemark_http_requests_lost_total", METRICS_COUNTER,
      "Requests whose client disconnected before the response.", OF(http_lost), false},
+    {"tidemark_login_failures_total", METRICS_COUNTER,
+     "Logins with a wrong user, password or token.", OF(login_failures), false},
     {"process_cpu_seconds_total", METRICS_COUNTER, "User and system time of all threads.",
      OF(cpu_us), true},
     {"process_resident_memory_bytes", METRICS_GAUGE, "Resident memory.", OF(resident), false},
@@ -353,6 +356,7 @@ static void put_outer(struct buf *out, const struct service *s, const struct pro
         .http_taken = http.requests_taken,
         .http_refused = http.requests_refused,
         .http_lost = http.requests_lost,
+        .login_failures = login_throttle_failure_count(s->access.throttle),
         .cpu_us = p->cpu_us,
         .resident = p->resident_size,
         .virtual_size = p->virtual_size,
@@ -461,7 +465,7 @@ static void on_figures(struct figures *f)
     struct service *s = f->service;
     struct buf text = {0};
     if (!http_request_is_cancelled(scrape->request)) {
-        struct member_status status = member_status(s->member);
+        struct member_status status = service_member_status(s);
         put_info(&text, &status);
         put_role(&text, service_role_of(s->member, &status));
         put_node(&text, f, &status);

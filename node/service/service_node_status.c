@@ -326,9 +326,9 @@ static void describe_program(struct arena *a, Tidemark__V1__NodeStatusResponse *
 
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a)
 {
-    const struct service *service = f->service;
+    struct service *service = f->service;
     const struct member *m = service->member;
-    struct member_status s = member_status(m);
+    struct member_status s = service_member_status(service);
     char leader[LIMIT_ADDRESS_SIZE_MAX + 1];
     service_leader_name(m, leader);
     struct member_addresses own = {s.peer_address, s.client_address};
@@ -351,6 +351,8 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->message = copy_text(a, s.message);
     r->healthy = readiness_is_healthy(&s, service->draining);
     r->sql_address = copy_text(a, service->sql_address);
+    r->has_users = service->access.gate.users_seen;
+    r->security_warning = copy_text(a, service_access_warning(service));
     r->start_counter = s.start_counter;
     r->writes = s.writes;
     r->rows_written = s.rows_written;
@@ -362,6 +364,19 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->storage = storage_status(a, member_tsdb(m));
     r->archive = archive_status(a, m);
     add_logs(a, f, &s, r);
+    return r;
+}
+
+Tidemark__V1__NodeStatusResponse *
+service_identity_status(const Tidemark__V1__NodeStatusResponse *of, struct arena *a)
+{
+    Tidemark__V1__NodeStatusResponse *r = arena_take(a, sizeof *r);
+    tidemark__v1__node_status_response__init(r);
+    r->self = of->self;
+    r->role = of->role;
+    r->message = of->message;
+    r->has_users = true;
+    describe_program(a, r);
     return r;
 }
 

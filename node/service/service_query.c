@@ -16,6 +16,7 @@
 #include "node/service/influx_plan.h"
 #include "node/service/service_internal.h"
 #include "rpc/http_pairs.h"
+#include "tsdb/access/access.h"
 
 enum { FORM_SIZE_MAX = 64 * LIMIT_KIB, STATEMENTS_MAX = 100 };
 
@@ -110,8 +111,7 @@ static void continue_statement(struct query *q)
     enum err_code code = command_next(&q->commands, &command, NULL);
     CHECK(code == ERR_OK);
     q->kind = command.kind;
-    q->call.request = (struct member_request){.done = done_command};
-    q->call.asked = true;
+    call_prepare(&q->call, done_command);
     member_propose(q->call.member, &command, &q->call.request);
 }
 
@@ -148,7 +148,11 @@ static void plan_statement(struct job *job)
     struct err e;
     buf_reset(&q->plan.commands);
     buf_printf(&q->plan.result, "%s{\"statement_id\":%zu", q->next > 0 ? "," : "", q->next);
+    struct access *a = member_access(q->call.member);
+    q->plan.access = a;
+    q->plan.actor = q->call.actor;
     enum err_code code = influx_plan_make(c, &q->statements[q->next], &q->plan, &e);
+    access_unref(a);
     catalog_unref(c);
     q->commands = cursor_of(buf_bytes(&q->plan.commands));
     if (code != ERR_OK) {
@@ -178,8 +182,7 @@ static void begin_statement(struct query *q)
     } else if (q->stale) {
         call_defer(&q->call, plan_statement);
     } else {
-        q->call.request = (struct member_request){.done = done_read};
-        q->call.asked = true;
+        call_prepare(&q->call, done_read);
         member_read(q->call.member, false, 0, &q->call.request);
     }
 }
@@ -228,10 +231,17 @@ static struct influx_query *add_statement(struct query *q)
 /* No statement runs unless all of them were parsed and are allowed. 'e' is the parser's. */
 static void start(struct query *q, struct err *e)
 {
+    struct access *a = member_access(q->call.member);
     q->stale = true;
     for (size_t i = 0; i < q->count && e->code == ERR_OK; i++) {
         q->stale = q->stale && q->statements[i].statement == INFLUX_SHOW_DATABASES;
-        (void)check_sender(q->call.http, &q->statements[i], e);
+        if (check_sender(q->call.http, &q->statements[i], e) == ERR_OK) {
+            e->code = influx_plan_check(a, q->call.actor, &q->statements[i], e);
+        }
+    }
+    access_unref(a);
+    if (e->code == ERR_OK) {
+        e->code = access_gate_check(&q->call.service->access.gate, q->call.member, q->stale, e);
     }
     if (e->code != ERR_OK) {
         fail(q, e->code, e->text);
@@ -334,11 +344,14 @@ static void on_list_buckets(struct http_request *r, struct bytes body, void *con
     size_t offset = count_of(r, "offset", 0);
     size_t limit = count_of(r, "limit", SIZE_MAX);
     size_t found = 0;
+    struct access *a = member_access(((struct service *)context)->member);
+    struct actor actor = http_request_pass(r)->actor;
     struct buf json = {0};
     buf_printf(&json, "{\"links\":{\"self\":\"/api/v2/buckets\"},\"buckets\":[");
     for (size_t i = 0; i < catalog_database_count(c); i++) {
         const struct database *d = catalog_find_database(c, bytes_str(catalog_database(c, i)));
-        if (!is_listed(r, d->name)) {
+        if (!is_listed(r, d->name) ||
+            !access_may_see(a, actor, bytes_str(d->name), bytes_str(""))) {
             continue;
         }
         if (found >= offset && found - offset < limit) {
@@ -348,6 +361,7 @@ static void on_list_buckets(struct http_request *r, struct bytes body, void *con
         found++;
     }
     buf_printf(&json, "]}\n");
+    access_unref(a);
     catalog_unref(c);
     http_request_answer(r, HTTP_OK, json_type, buf_bytes(&json));
     buf_deinit(&json);

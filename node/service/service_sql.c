@@ -47,6 +47,8 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .cluster_status = cluster_status,
         .owner = s,
+        .throttle = s->access.throttle,
+        .gate = &s->access.gate,
     });
     enum err_code code = sql_server_listen(s->sql, options->sql_address, e);
     if (code == ERR_OK) {

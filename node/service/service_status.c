@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Admin.NodeStatus and Admin.ClusterStatus, and the same as JSON over HTTP.
+/* Admin.NodeStatus, CheckNode and ClusterStatus, and the status as JSON over HTTP.
  *
  * A job reads the statistics of the logs on the log lane. The loop thread then builds
  * the response (service_node_status.c). ClusterStatus also requests the status of every
@@ -46,6 +46,7 @@ struct cluster_part {
 struct node_call {
     struct call call; /* first */
     bool cluster;     /* ClusterStatus */
+    bool verdict;     /* CheckNode */
     size_t parts_out;
     size_t part_count;
     struct cluster_part parts[LIMIT_NODES_MAX];
@@ -146,6 +147,16 @@ static void reply_cluster(struct node_call *n)
     call_end(&n->call);
 }
 
+/* Whether a peer that demands a login would show its status to a client without one. */
+static bool lacks_login(const struct node_call *n)
+{
+    bool demanded = false;
+    for (size_t i = 0; i < n->part_count; i++) {
+        demanded = demanded || (n->parts[i].status != NULL && n->parts[i].status->has_users);
+    }
+    return demanded && n->call.actor.user == 0;
+}
+
 static void try_finish(struct node_call *n)
 {
     if (n->own == NULL || n->parts_out > 0) {
@@ -155,8 +166,19 @@ static void try_finish(struct node_call *n)
     if (call_is_over(&n->call)) {
         return;
     }
-    if (n->cluster) {
+    if (n->cluster && n->done == NULL && lacks_login(n)) {
+        call_fail(&n->call, ERR_UNAVAILABLE,
+                  "the cluster has users, but this node does not know them yet; retry, or use "
+                  "another node",
+                  NULL);
+    } else if (n->cluster) {
         reply_cluster(n);
+    } else if (n->verdict) {
+        Tidemark__V1__CheckNodeResponse response = TIDEMARK__V1__CHECK_NODE_RESPONSE__INIT;
+        response.healthy = is_healthy(n->own);
+        call_reply_message(&n->call, &response.base);
+    } else if (n->call.grpc != NULL && grpc_call_pass(n->call.grpc)->probe) {
+        call_reply_message(&n->call, &service_identity_status(n->own, &n->arena)->base);
     } else {
         call_reply_message(&n->call, &n->own->base);
     }
@@ -271,6 +293,20 @@ static void on_cluster_status(struct grpc_call *grpc, struct bytes message, void
     on_status(grpc, context, true);
 }
 
+static void on_check_node(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    (void)message;
+    struct service *s = context;
+    if (s->opening != NULL) {
+        grpc_call_reply(grpc, (struct bytes){0}); /* not healthy */
+    } else if (service_is_ready(s, grpc)) {
+        struct node_call *n = mem_zalloc(sizeof *n);
+        call_begin(&n->call, s, grpc, release_node_call);
+        n->verdict = true;
+        begin_status(n, false);
+    }
+}
+
 size_t service_status_add(struct service *s, struct grpc_method *methods)
 {
     methods[0] = (struct grpc_method){.path = "/tidemark.v1.Admin/NodeStatus",
@@ -281,7 +317,11 @@ size_t service_status_add(struct service *s, struct grpc_method *methods)
                                       .kind = GRPC_UNARY,
                                       .message = on_cluster_status,
                                       .context = s};
-    return 2;
+    methods[2] = (struct grpc_method){.path = "/tidemark.v1.Admin/CheckNode",
+                                      .kind = GRPC_UNARY,
+                                      .message = on_check_node,
+                                      .context = s};
+    return 3;
 }
 
 /* --- the same as JSON --- */

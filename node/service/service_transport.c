@@ -11,7 +11,7 @@
 static bool has_no_effect(enum err_code code)
 {
     return code == ERR_UNAVAILABLE || code == ERR_NOT_LEADER || code == ERR_FULL ||
-           code == ERR_NO_SPACE;
+           code == ERR_NO_SPACE || code == ERR_PERMISSION;
 }
 
 /* Sending can cancel a call, so the call stops watching before it sends its last bytes. */
@@ -64,6 +64,8 @@ void call_begin(struct call *c, struct service *s, struct grpc_call *grpc,
     call_init(c, s->member, &transport, release);
     c->service = s;
     c->grpc = grpc;
+    c->actor = grpc_call_pass(grpc)->actor;
+    c->request.actor = c->actor;
     grpc_call_watch(grpc, &events, c);
 }
 
@@ -110,6 +112,8 @@ void call_begin_http(struct call *c, struct service *s, struct http_request *htt
     call_init(c, s->member, &transport, release);
     c->service = s;
     c->http = http;
+    c->actor = http_request_pass(http)->actor;
+    c->request.actor = c->actor;
     http_request_watch(http, on_http_cancelled, c);
 }
 
@@ -119,6 +123,16 @@ void call_answer(struct call *c, enum http_status status, const char *type, stru
         http_request_answer(take_http(c), status, type, body);
     }
     call_end(c);
+}
+
+void call_fail_write(struct call *c, enum err_code code, const char *text, const char *leader)
+{
+    if (code == ERR_PERMISSION && call_is_open(c) &&
+        (c->http != NULL ? http_request_pass(c->http) : grpc_call_pass(c->grpc))->unchecked) {
+        call_fail(c, ERR_UNAVAILABLE, SERVICE_FIRST_USER_TEXT, leader);
+    } else {
+        call_fail(c, code, text, leader);
+    }
 }
 
 /* --- protobuf responses, which HTTP sends as JSON --- */

@@ -14,6 +14,8 @@
 #include "io/io.h"
 #include "node/member/member.h"
 
+struct access_gate;
+struct login_throttle;
 struct sql_server;
 struct tls_context;
 struct uv_loop_s;
@@ -29,6 +31,8 @@ struct sql_server_options {
     void (*cluster_status)(void *owner, void (*done)(void *context, struct bytes status),
                            void *context);
     void *owner;
+    struct login_throttle *throttle; /* borrowed, as is the gate */
+    struct access_gate *gate;
 };
 
 struct sql_server_stats {

@@ -599,21 +599,6 @@ struct catalog *catalog_expire(struct catalog *c, uint64_t now_ms)
 
 /* --- answers and files --- */
 
-void catalog_list_databases(const struct catalog *c, struct buf *answer)
-{
-    for (size_t i = 0; i < c->database_count; i++) {
-        wire_put_item(answer, PB_LIST_DATABASES_RESPONSE_DATABASES,
-                      bytes_str(c->databases[i].name));
-    }
-    if (c->cluster_version >= CLUSTER_VERSION_2 && c->database_count > 0) {
-        size_t mark = wire_begin(answer, PB_LIST_DATABASES_RESPONSE_RETENTION_MS);
-        for (size_t i = 0; i < c->database_count; i++) {
-            buf_put_varint(answer, c->databases[i].retention_ms);
-        }
-        wire_end(answer, mark);
-    }
-}
-
 /* A page token holds the names of the next table, so it stays valid when tables are created or
  * dropped: database blob | table blob. */
 void catalog_put_page_token(const struct catalog *c, size_t place, struct buf *answer)

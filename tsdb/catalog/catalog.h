@@ -85,8 +85,6 @@ struct catalog *catalog_expire(struct catalog *c, uint64_t now_ms);
 
 /* --- answers and files --- */
 
-/* The encoded ListDatabasesResponse. */
-void catalog_list_databases(const struct catalog *c, struct buf *answer);
 /* Appends the next_page_token of a ListTablesResponse whose next page starts at 'place'. */
 void catalog_put_page_token(const struct catalog *c, size_t place, struct buf *answer);
 /* The places of the tables that an encoded ListTablesRequest asks for: from *first to before

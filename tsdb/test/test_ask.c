@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/ask.h"
+
 #include "testkit/test.h"
 #include "tsdb/db.h"
 #include "tsdb/settings/settings.h"
-#include "tsdb/test/fixture.h"
+#include "tsdb/test/fixture_access.h"
 
 static Tidemark__V1__ListSettingsResponse *list(struct fixture *f, const char *pattern,
                                                 bool changed_only)
@@ -250,6 +252,26 @@ TEST(ask, malformed_questions_are_refused_without_an_answer)
         EXPECT_ERR(tsdb_ask(f.db, questions[i], bytes_of("\xff", 1), &answer, &f.err), ERR_INVALID);
         EXPECT_UINT(answer.size, size);
     }
+    buf_deinit(&answer);
+    fixture_close(&f);
+}
+
+TEST(ask, a_page_and_its_token_name_no_hidden_table)
+{
+    struct fixture f = fixture_open_access();
+    REQUIRE_OK(change_rights(&f, ACCESS_GRANT, ACCESS_SELECT, "m"));
+    struct buf request = {0};
+    struct buf answer = {0};
+    wire_put_uint(&request, 4, 1);
+    EXPECT_OK(tsdb_ask_as(f.db, ANN, TSDB_LIST_TABLES, buf_bytes(&request), &answer, &f.err));
+    Tidemark__V1__ListTablesResponse *r =
+        tidemark__v1__list_tables_response__unpack(NULL, answer.size, answer.data);
+    REQUIRE(r != NULL);
+    REQUIRE_UINT(r->n_tables, 1);
+    EXPECT_STR(r->tables[0]->table, "m");
+    EXPECT_UINT(r->next_page_token.len, 0);
+    tidemark__v1__list_tables_response__free_unpacked(r, NULL);
+    buf_deinit(&request);
     buf_deinit(&answer);
     fixture_close(&f);
 }

@@ -164,25 +164,6 @@ TEST(catalog, an_older_catalog_stays_as_it_was)
     catalog_unref(c);
 }
 
-TEST(catalog, lists_are_protobuf_answers)
-{
-    struct catalog *c = catalog_new();
-    EXPECT_OK(database(&c, CREATE_DATABASE, "b", false));
-    EXPECT_OK(database(&c, CREATE_DATABASE, "a", false));
-    EXPECT_OK(create(&c, "b", "t", false));
-    EXPECT_OK(create(&c, "a", "u", false));
-    struct buf answer = {0};
-    catalog_list_databases(c, &answer);
-    Tidemark__V1__ListDatabasesResponse *d =
-        tidemark__v1__list_databases_response__unpack(NULL, answer.size, answer.data);
-    REQUIRE(d != NULL);
-    REQUIRE_UINT(d->n_databases, 2);
-    EXPECT_STR(d->databases[0], "a");
-    tidemark__v1__list_databases_response__free_unpacked(d, NULL);
-    buf_deinit(&answer);
-    catalog_unref(c);
-}
-
 TEST(catalog, finds_the_tables_that_a_request_asks_for)
 {
     static const struct {

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "io/secret_file.h"
+
+#include <string.h>
+
+#include "base/utf8.h"
+
+enum { FILE_SIZE_MAX = 4 * SECRET_FILE_SIZE_MAX };
+
+static bool has_byte(struct bytes b, uint8_t byte)
+{
+    return memchr(b.data, byte, b.size) != NULL;
+}
+
+enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_MAX + 1],
+                                struct err *e)
+{
+    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+    struct bytes line = content;
+    if (line.size >= sizeof mark && memcmp(line.data, mark, sizeof mark) == 0) {
+        line = bytes_of(line.data + sizeof mark, line.size - sizeof mark);
+    }
+    while (line.size > 0 &&
+           (line.data[line.size - 1] == '\n' || line.data[line.size - 1] == '\r')) {
+        line.size--;
+    }
+    if (line.size == 0) {
+        return err_set(e, ERR_INVALID, "it is empty");
+    }
+    if (has_byte(line, 0) || !utf8_is_valid(line)) {
+        return err_set(e, ERR_INVALID, "it is not UTF-8 text; save it as UTF-8");
+    }
+    if (has_byte(line, '\n') || has_byte(line, '\r')) {
+        return err_set(e, ERR_INVALID, "it has more than one line; keep only the secret in it");
+    }
+    if (line.size > SECRET_FILE_SIZE_MAX) {
+        return err_set(e, ERR_INVALID, "it is longer than %d bytes", SECRET_FILE_SIZE_MAX);
+    }
+    memcpy(dst, line.data, line.size);
+    dst[line.size] = '\0';
+    return ERR_OK;
+}
+
+enum err_code secret_file_read(struct io *io, const char *path, char dst[SECRET_FILE_SIZE_MAX + 1],
+                               struct err *e)
+{
+    struct buf content = {0};
+    enum err_code code = io_read_file(io, path, FILE_SIZE_MAX, &content, e);
+    if (code == ERR_OK && secret_file_parse(buf_bytes(&content), dst, e) != ERR_OK) {
+        code = ERR_INVALID;
+        (void)err_wrap(e, "%s", path);
+    }
+    buf_deinit(&content);
+    return code;
+}

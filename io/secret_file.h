@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A file that holds one password or token.
+ *
+ * The secret is the file's only line, in UTF-8. A byte order mark before it and line ends after it
+ * are dropped. Blanks belong to the secret. No error message quotes the content. */
+#ifndef TIDEMARK_IO_SECRET_FILE_H
+#define TIDEMARK_IO_SECRET_FILE_H
+
+#include "io/io.h"
+
+enum { SECRET_FILE_SIZE_MAX = 1024 };
+
+/* ERR_INVALID: the content is not such a line. Other errors are those of io_read_file(). The path
+ * may name a pipe. */
+MUST_CHECK enum err_code secret_file_read(struct io *io, const char *path,
+                                          char dst[SECRET_FILE_SIZE_MAX + 1], struct err *e);
+MUST_CHECK enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_MAX + 1],
+                                           struct err *e);
+
+#endif

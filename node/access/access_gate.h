@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether a node knows the cluster's users well enough to serve clients.
+ *
+ * A state without users allows everything, so a node must not serve from a state that is merely
+ * too old to have them. The gate is closed in these cases:
+ *
+ *   - The node has not caught up since it joined.
+ *   - The cluster has users, or the node has reason to think so, and the node has not caught up
+ *     since it started.
+ *   - The node is to create the first admin, and there is no user yet.
+ *   - For stale reads only: the cluster has users, and the node's state is older than
+ *     ACCESS_STALE_MS_MAX. It may have missed a revocation.
+ *
+ * Loop thread only. */
+#ifndef TIDEMARK_NODE_ACCESS_ACCESS_GATE_H
+#define TIDEMARK_NODE_ACCESS_ACCESS_GATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* A leader that is cut off takes up to 2 s to notice, so no node serves for more than 10 s. */
+enum { ACCESS_STALE_MS_MAX = 8000 };
+
+struct member;
+
+/* Starts as zeros. */
+struct access_gate {
+    /* Set by the owner. */
+    bool users_reported; /* by a peer, or by an earlier run of this node */
+    bool awaits_admin;   /* --admin-password-file */
+
+    bool caught_up;     /* since the start */
+    bool users_seen;    /* in the applied state, since the start */
+    bool upgrade_first; /* the cluster version does not allow users yet */
+};
+
+/* What the gate needs to know of a member. */
+struct access_gate_facts {
+    bool has_users;
+    bool caught_up;
+    bool joined_before;
+    bool supports_users; /* by its cluster version */
+    uint64_t age_ms;
+};
+
+/* The one call to make before a client's login or request is served. 'm' may be NULL.
+ * ERR_UNAVAILABLE, with a message for the client. */
+MUST_CHECK enum err_code access_gate_check(struct access_gate *g, const struct member *m,
+                                           bool stale, struct err *e);
+MUST_CHECK enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_facts *f,
+                                           bool stale, struct err *e);
+/* As of the last check: clients need a login, or will as soon as the gate opens. */
+bool access_gate_expects_users(const struct access_gate *g);
+
+#endif

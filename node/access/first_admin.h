@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Creates the user "admin" for --admin-password-file, or resets it for --reset-admin-password.
+ *
+ * The node proposes the change in its own name. Every node of a new cluster may do so, because
+ * the change does nothing once there is a user. Loop thread only. */
+#ifndef TIDEMARK_NODE_ACCESS_FIRST_ADMIN_H
+#define TIDEMARK_NODE_ACCESS_FIRST_ADMIN_H
+
+#include "base/log.h"
+#include "base/scram.h"
+
+struct first_admin;
+struct member;
+
+struct first_admin *first_admin_open(const struct log *log, const struct scram_verifier *verifier,
+                                     bool reset);
+void first_admin_close(struct first_admin *f, struct member *m); /* NULL is fine */
+
+/* Call it now and then, once the member has caught up. It proposes the change unless that is under
+ * way, done or unnecessary. */
+void first_admin_propose(struct first_admin *f, struct member *m);
+
+#endif

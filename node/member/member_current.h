@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How far a member's applied state can be trusted. Loop thread only. */
+#ifndef TIDEMARK_NODE_MEMBER_MEMBER_CURRENT_H
+#define TIDEMARK_NODE_MEMBER_MEMBER_CURRENT_H
+
+#include <stdbool.h>
+
+struct member;
+
+/* At some moment since Raft last started, the member had applied all that was committed. For a
+ * standalone node: it has replayed its log. */
+bool member_has_caught_up(const struct member *m);
+/* The node has no peers, or it was restarted with a state that already lists it as a member. */
+bool member_has_joined_before(const struct member *m);
+
+#endif

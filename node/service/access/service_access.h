@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The part of a service that decides who is served. Only the files of node/service/ and their
+ * tests may include this header.
+ *
+ *   service_access.c  the guard of both servers, and what the status says about logins
+ *   service_guard.c   the verdict on one request
+ *   service_users.c   the Admin methods for users, grants and tokens
+ *
+ * Everything runs on the loop thread. */
+#ifndef TIDEMARK_NODE_SERVICE_ACCESS_SERVICE_ACCESS_H
+#define TIDEMARK_NODE_SERVICE_ACCESS_SERVICE_ACCESS_H
+
+#include "node/access/access_gate.h"
+#include "node/access/login_checker.h"
+#include "node/member/member.h"
+#include "rpc/request_guard.h"
+
+struct first_admin;
+struct service;
+struct service_options;
+struct user_report;
+
+#define SERVICE_FIRST_USER_TEXT "the first user was created during this request; retry"
+
+struct service_access {
+    struct request_guard guard;
+    struct access_gate gate;
+    struct login_throttle *throttle;
+    struct login_checker *checker; /* NULL until the service starts */
+    struct first_admin *admin;     /* NULL: not asked for */
+    struct user_report *report;
+    struct access *reviewed; /* the state that the open calls were last checked against */
+    bool metrics_open;
+    bool exposed;             /* a port listens beyond loopback */
+    bool peers_authenticated; /* the peer port demands certificates */
+    const char *warned;       /* the warning that was logged last */
+};
+
+/* Before the servers are opened, and after they are closed. */
+void service_access_open(struct service *s, const struct service_options *options);
+void service_access_close(struct service *s);
+void service_access_start(struct service *s);
+void service_access_tick(struct service *s);
+
+/* The member's status, but not healthy while the access gate is closed. */
+struct member_status service_member_status(struct service *s);
+/* What an operator should know about the node's protection. "": nothing. */
+const char *service_access_warning(const struct service *s);
+
+/* The callbacks of struct request_guard. Their context is the service. */
+struct request_guard service_guard_of(struct service *s);
+
+#endif

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The verdict on one gRPC or HTTP request (rpc/request_guard.h). It combines the table of rights,
+ * the access gate and the login. */
+#include "node/access/request_rights.h"
+#include "node/member/member_current.h"
+#include "node/service/service_internal.h"
+#include "tsdb/access/access.h"
+
+/* The users, if there are any; one reference, the caller's. */
+static struct access *pin_users(const struct service *s)
+{
+    struct access *a = s->member == NULL ? NULL : member_access(s->member);
+    if (a != NULL && !access_has_users(a)) {
+        access_unref(a);
+        return NULL;
+    }
+    return a;
+}
+
+static bool is_public(const struct service *s, const struct request_rule *rule)
+{
+    return rule->need == NEED_NOTHING || (rule->metrics && s->access.metrics_open);
+}
+
+/* An operator needs the status most when the node has no leader. So a closed gate lets diagnostic
+ * requests through if the node has been a member and can check their login, or expects no users. */
+static bool passes_gate(struct service *s, const struct request_rule *rule, bool has_users,
+                        bool stale, struct err *why)
+{
+    struct access_gate *gate = &s->access.gate;
+    if (access_gate_check(gate, s->member, stale, why) == ERR_OK) {
+        return true;
+    }
+    if (rule->diagnostic &&
+        (has_users ? member_has_joined_before(s->member) : !access_gate_expects_users(gate))) {
+        return true;
+    }
+    if (s->member != NULL && !gate->caught_up) {
+        struct member_status status = member_status(s->member);
+        if (status.message[0] != '\0') {
+            (void)err_wrap(why, "%s", status.message);
+        }
+    }
+    return false;
+}
+
+static enum guard_verdict admit(void *context, const struct guard_request *r, struct err *why)
+{
+    struct service *s = context;
+    const struct request_rule *rule = request_rule_find(r->method, r->path);
+    if (rule == NULL) {
+        (void)err_set(why, ERR_PERMISSION, "%s is not in the table of rights", r->path);
+        return GUARD_FORBIDDEN;
+    }
+    r->pass->rule = rule;
+    if (is_public(s, rule)) {
+        r->pass->probe = access_gate_expects_users(&s->access.gate);
+        return GUARD_ADMIT;
+    }
+    struct access *a = pin_users(s);
+    enum guard_verdict verdict = GUARD_ADMIT;
+    if (!passes_gate(s, rule, a != NULL, false, why)) {
+        r->pass->probe = rule->identifies;
+        verdict = rule->identifies ? GUARD_ADMIT : GUARD_UNAVAILABLE;
+    } else if (a != NULL) {
+        verdict = login_checker_ask(s->access.checker, a, r, why);
+    } else {
+        r->pass->unchecked = r->authorization != NULL || r->password != NULL;
+    }
+    access_unref(a);
+    return verdict;
+}
+
+/* 'a' is NULL without users. */
+static enum guard_verdict judge(struct service *s, const struct access *a,
+                                const struct guard_pass *pass, struct err *why)
+{
+    const struct request_rule *rule = pass->rule;
+    if (a != NULL && pass->unchecked) {
+        (void)err_set(why, ERR_UNAVAILABLE, "%s", SERVICE_FIRST_USER_TEXT);
+        return GUARD_UNAVAILABLE;
+    }
+    if (a != NULL && access_need_login(a, pass->actor, why) != ERR_OK) {
+        return GUARD_UNAUTHENTICATED;
+    }
+    if (a != NULL && request_rule_check(rule, a, pass, why) != ERR_OK) {
+        return GUARD_FORBIDDEN;
+    }
+    return passes_gate(s, rule, a != NULL, rule->stale || pass->stale, why) ? GUARD_ADMIT
+                                                                            : GUARD_UNAVAILABLE;
+}
+
+static enum guard_verdict permit(void *context, struct guard_pass *pass, struct bytes message,
+                                 struct err *why)
+{
+    struct service *s = context;
+    if (pass->probe || is_public(s, pass->rule)) {
+        return GUARD_ADMIT;
+    }
+    struct access *a = pin_users(s);
+    enum guard_verdict verdict = GUARD_INVALID;
+    if (a == NULL || request_rule_read(pass->rule, message, pass, why) == ERR_OK) {
+        verdict = judge(s, a, pass, why);
+    }
+    access_unref(a);
+    return verdict;
+}
+
+static enum guard_verdict review(void *context, const struct guard_pass *pass, struct err *why)
+{
+    struct service *s = context;
+    const struct request_rule *rule = pass->rule;
+    if (pass->probe || is_public(s, rule) || rule->changes) {
+        return GUARD_ADMIT;
+    }
+    return judge(s, s->access.reviewed, pass, why);
+}
+
+static bool demands_login(void *context)
+{
+    return access_gate_expects_users(&((struct service *)context)->access.gate);
+}
+
+struct request_guard service_guard_of(struct service *s)
+{
+    return (struct request_guard){admit, permit, review, demands_login, s};
+}

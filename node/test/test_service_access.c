@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The table of rights against what the servers really serve. cluster-tests/login.py tests what
+ * each row allows. */
+#include "io/io_posix.h"
+#include "node/access/request_rights.h"
+#include "node/service/service_internal.h"
+#include "rpc/test/loop.h"
+#include "testkit/test.h"
+
+static struct service *open_service(struct loop *loop)
+{
+    struct service *s = NULL;
+    struct err e;
+    loop_open(loop);
+    struct service_options options = {
+        .loop = &loop->uv,
+        .io = io_posix(),
+        .address = "127.0.0.1:0",
+        .http_address = "127.0.0.1:0",
+        .name = "n1",
+        .client_address = "127.0.0.1:1",
+    };
+    REQUIRE_OK(service_open(&options, &s, &e));
+    return s;
+}
+
+static void close_service(struct service *s, struct loop *loop)
+{
+    service_close_server(s);
+    service_close(s);
+    loop_close(loop);
+}
+
+static const char *path_of_rule(const char *method, const char *path)
+{
+    const struct request_rule *rule = request_rule_find(method, path);
+    return rule == NULL ? "(no row in node/access/request_rights.c)" : rule->path;
+}
+
+TEST(service_access, every_method_and_route_has_a_row_and_every_row_is_used)
+{
+    struct loop loop;
+    struct service *s = open_service(&loop);
+    size_t served = 0;
+    const struct grpc_method *m = NULL;
+    for (size_t i = 0; (m = grpc_server_method(s->server, i)) != NULL; i++, served++) {
+        EXPECT_STR(path_of_rule(NULL, m->path), m->path);
+    }
+    const struct http_route *r = NULL;
+    for (size_t i = 0; (r = http_server_route_at(s->http, i)) != NULL; i++, served++) {
+        EXPECT_STR(path_of_rule(r->method, r->path), r->path);
+    }
+    size_t count = 0;
+    (void)request_rules(&count);
+    EXPECT_UINT(served, count);
+    close_service(s, &loop);
+}
+
+TEST(service_access, a_method_without_a_row_is_refused)
+{
+    struct loop loop;
+    struct service *s = open_service(&loop);
+    struct guard_pass pass = {0};
+    struct guard_request request = {.path = "/tidemark.v1.Admin/Forgotten", .pass = &pass};
+    struct err why;
+    EXPECT_INT(s->access.guard.admit(s, &request, &why), GUARD_FORBIDDEN);
+    close_service(s, &loop);
+}

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The questions of tsdb_ask(), on behalf of a user. */
+#ifndef TIDEMARK_TSDB_ASK_H
+#define TIDEMARK_TSDB_ASK_H
+
+#include "proto/actor.h"
+#include "tsdb/tsdb.h"
+
+/* As tsdb_ask(), but shows only the databases, tables and values of settings that 'actor' may
+ * see. Any thread. */
+MUST_CHECK enum err_code tsdb_ask_as(struct tsdb *db, struct actor actor,
+                                     enum tsdb_question question, struct bytes request,
+                                     struct buf *answer, struct err *e);
+
+#endif
