@@ -35,6 +35,21 @@ struct hash128 content_hash_end(struct content_hash *h)
     return h->state;
 }
 
+enum err_code content_hash_append(struct content_hash *h, struct file *file, uint64_t size,
+                                  struct bytes data, struct err *e)
+{
+    enum { WRITE_BACK_SIZE = 4 * 1024 * 1024 };
+    enum err_code code = file_write_at(file, size, &data, 1, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    content_hash_add(h, data);
+    if ((size + data.size) / WRITE_BACK_SIZE > size / WRITE_BACK_SIZE) {
+        file_forget(file, 0, size + data.size);
+    }
+    return ERR_OK;
+}
+
 enum err_code content_hash_file(struct file *file, uint64_t size, const atomic_bool *stop,
                                 struct hash128 *out, struct err *e)
 {

@@ -22,6 +22,11 @@ void content_hash_add(struct content_hash *h, struct bytes b);
 /* Of all that was added; nothing may be added after. */
 struct hash128 content_hash_end(struct content_hash *h);
 
+/* Appends to a file that has 'size' bytes, and adds the data to the hash. It starts the write-back as
+ * the file grows, so that the disk works meanwhile and the final sync is short. */
+MUST_CHECK enum err_code content_hash_append(struct content_hash *h, struct file *file,
+                                             uint64_t size, struct bytes data, struct err *e);
+
 /* Of a whole file, which may take minutes: ERR_CANCELLED soon after another thread has set *stop.
  * NULL: nobody will. */
 MUST_CHECK enum err_code content_hash_file(struct file *file, uint64_t size,

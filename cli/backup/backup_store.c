@@ -249,11 +249,10 @@ enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t o
         return err_set(e, ERR_CORRUPT, "the node sent a piece that was not expected");
     }
     enum err_code code = s->partial == NULL ? open_partial(s, f->name, offset, e) : ERR_OK;
-    code = code == ERR_OK ? file_write_at(s->partial, offset, &data, 1, e) : code;
+    code = code == ERR_OK ? content_hash_append(&s->hash, s->partial, offset, data, e) : code;
     if (code != ERR_OK) {
         return code;
     }
-    content_hash_add(&s->hash, data);
     s->position = file;
     s->size = offset + data.size;
     return s->size == f->size ? end_partial(s, f, e) : ERR_OK;

@@ -6,7 +6,8 @@
 #include "csv/export_reader.h"
 #include "csv/value_text.h"
 
-enum { ROUND_SIZE = 2 * LIMIT_MIB, ROWS_COLUMN = 3, REJECTS_COLUMN = 5 };
+/* A round stays below 1 MiB, so that the node reuses its memory. */
+enum { ROUND_SIZE = 3 * EXPORT_PIECE_SIZE, ROWS_COLUMN = 3, REJECTS_COLUMN = 5 };
 
 struct importing {
     struct transfer transfer;

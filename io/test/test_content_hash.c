@@ -72,3 +72,26 @@ TEST(content_hash, a_changed_byte_changes_it)
     }
     mem_free(data);
 }
+
+TEST(content_hash, appending_hashes_what_it_writes)
+{
+    enum { PIECE_COUNT = 17 }; /* past the first write-back */
+    uint8_t *data = mem_alloc(CONTENT_PIECE_SIZE);
+    struct fake_disk *disk = fake_disk_create(1);
+    struct content_hash h = {0};
+    struct file *file = NULL;
+    struct hash128 from_file = {0};
+    uint64_t size = 0;
+    REQUIRE_OK(io_open(fake_disk_io(disk), "f", IO_WRITE | IO_CREATE, &file, NULL));
+    for (int i = 0; i < PIECE_COUNT; i++) {
+        struct bytes piece = bytes_of(memset(data, i, CONTENT_PIECE_SIZE), CONTENT_PIECE_SIZE - 1);
+        EXPECT_OK(content_hash_append(&h, file, size, piece, NULL));
+        size += piece.size;
+    }
+    EXPECT_OK(content_hash_file(file, size, NULL, &from_file, NULL));
+    EXPECT(hash128_equal(content_hash_end(&h), from_file));
+    content_hash_deinit(&h);
+    file_close(file);
+    fake_disk_destroy(disk);
+    mem_free(data);
+}

@@ -15,7 +15,8 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "tsdb/checkpoint/manifest.h"
 
-enum { PIECE_SIZE = 4 * CONTENT_PIECE_SIZE };
+/* A buffer of MEM_LARGE_SIZE would come from the system for each piece, with all its page faults. */
+enum { PIECE_SIZE = 2 * CONTENT_PIECE_SIZE };
 
 struct backup_call {
     struct call call; /* first */

@@ -11,7 +11,8 @@
 #include "tsdb/store/memtable.h"
 
 enum {
-    REQUEST_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4, /* a request ends after the row that reaches it */
+    /* A request ends after the row that reaches it. Its copies then stay below MEM_LARGE_SIZE. */
+    REQUEST_SIZE = 768 * LIMIT_KIB,
     FIELD_OVERHEAD_SIZE = 32,
     SLOT_COUNT_MIN = 4,
     MEMORY_CHECK_ROWS = 16,

@@ -8,12 +8,13 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/content_hash.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_rescue.h"
 
-enum { COPY_SIZE = 256 * 1024 };
+enum { COPY_SIZE = CONTENT_PIECE_SIZE };
 
 struct rescue {
     const struct tsdb_rescue_options *options;
@@ -83,20 +84,30 @@ uint64_t tsdb_rescue_oldest(struct io *io, const char *dir)
 
 /* --- parts --- */
 
-/* Bytes of 'from' that can't be read are an error of 'why', of 'to' one of 'e'. */
-static enum err_code copy_bytes(struct file *from, struct file *to, uint64_t size, bool *read,
-                                struct err *why, struct err *e)
+/* Bytes of 'from' that are unreadable or wrong are an error of 'why', of 'to' one of 'e'. */
+static enum err_code copy_bytes(struct file *from, struct file *to, const struct part_info *info,
+                                bool *read, struct err *why, struct err *e)
 {
+    const uint64_t size = info->size;
+    struct content_hash hash = {0};
     enum err_code code = ERR_OK;
     uint8_t *chunk = mem_alloc(COPY_SIZE);
     for (uint64_t at = 0; at < size && *read && code == ERR_OK; at += COPY_SIZE) {
         size_t part = size - at < COPY_SIZE ? (size_t)(size - at) : COPY_SIZE;
         *read = file_read_exact(from, at, chunk, part, why) == ERR_OK;
         if (*read) {
-            struct bytes bytes = bytes_of(chunk, part);
-            code = file_write_at(to, at, &bytes, 1, e);
+            code = content_hash_append(&hash, to, at, bytes_of(chunk, part), e);
         }
     }
+    if (code == ERR_OK && *read && !hash128_equal(content_hash_end(&hash), info->hash)) {
+        char name[PART_NAME_SIZE];
+        part_name(info->hash, name);
+        (void)err_set(why, ERR_CORRUPT,
+                      "part %s: checksum mismatch: the content hash differs from the file name",
+                      name);
+        *read = false;
+    }
+    content_hash_deinit(&hash);
     mem_free(chunk);
     return code == ERR_OK && *read ? file_sync(to, e) : code;
 }
@@ -117,7 +128,7 @@ static enum err_code copy_part(struct rescue *r, const struct part_info *info, c
         code = io_open(r->io, path, IO_WRITE | IO_CREATE, &to, e);
     }
     if (*read && code == ERR_OK) {
-        code = copy_bytes(from, to, info->size, read, &why, e);
+        code = copy_bytes(from, to, info, read, &why, e);
     }
     file_close(from);
     file_close(to);
@@ -127,13 +138,14 @@ static enum err_code copy_part(struct rescue *r, const struct part_info *info, c
     return code;
 }
 
-/* Whether the copy is the part that the manifest means. */
+/* Whether the copy is the part that the manifest means. A restore trusts the hash that the copying
+ * has checked. A salvage doubts its disks, and reads the copy again. */
 static bool is_good(struct rescue *r, const struct part_info *info)
 {
     struct part *part = NULL;
     struct err why;
-    bool good =
-        part_open(r->io, r->to, info, &part, &why) == ERR_OK && part_verify(part, &why) == ERR_OK;
+    bool good = part_open(r->io, r->to, info, &part, &why) == ERR_OK &&
+                (r->options->strict || part_verify(part, &why) == ERR_OK);
     part_close(part);
     if (!good) {
         note_reason(r, &why);
