@@ -30,6 +30,7 @@ struct cli_commands commands_of_state(void);
 struct cli_commands commands_of_backup(void);
 struct cli_commands commands_of_archive(void);
 struct cli_commands commands_of_certificates(void);
+struct cli_commands commands_of_changes(void);
 struct cli_commands commands_of_wal(void);
 struct cli_commands commands_of_bench(void);
 struct cli_commands commands_of_program(void);

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/utc_text.h"
 #include "csv/value_text.h"
 
 enum {
@@ -362,25 +363,5 @@ enum err_code time_text_format(const char *text, struct time_format *out, struct
 
 const char *time_text_print(int64_t time, unsigned precision, char dst[TIME_TEXT_SIZE])
 {
-    CHECK(precision <= PRECISION_MAX);
-    int64_t per_second = scales[precision];
-    int64_t seconds = calendar_floor_div(time, per_second);
-    int64_t fraction = calendar_floor_rest(time, per_second);
-    int64_t days = calendar_floor_div(seconds, 86400);
-    int64_t of_day = calendar_floor_rest(seconds, 86400);
-    struct calendar_date m = calendar_date_of(days);
-
-    char year[24];
-    if (m.year >= 0 && m.year <= 9999) {
-        (void)snprintf(year, sizeof year, "%04" PRId64, m.year);
-    } else {
-        (void)snprintf(year, sizeof year, "%+06" PRId64, m.year);
-    }
-    char digits[24] = "";
-    if (precision > 0) {
-        (void)snprintf(digits, sizeof digits, ".%0*" PRId64, (int)precision, fraction);
-    }
-    (void)snprintf(dst, TIME_TEXT_SIZE, "%s-%02u-%02uT%02" PRId64 ":%02" PRId64 ":%02" PRId64 "%sZ",
-                   year, m.month, m.day, of_day / 3600, of_day / 60 % 60, of_day % 60, digits);
-    return dst;
+    return utc_text_print(time, precision, dst);
 }

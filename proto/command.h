@@ -52,6 +52,7 @@ enum command_kind {
     COMMAND_TRANSACTION = 20,    /* log.v1.Transaction (transaction.h) */
     COMMAND_ACCESS = 21,         /* tsdb/access/access_change.h */
     COMMAND_ARCHIVE = 22,        /* archive_event.h */
+    COMMAND_SLOT = 23,           /* log.v1.SlotChange */
     COMMAND_KIND_COUNT
 };
 

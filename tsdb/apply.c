@@ -13,6 +13,8 @@
 #include "proto/wire.h"
 #include "tsdb/access/access_change.h"
 #include "tsdb/archive_state.h"
+#include "tsdb/changes/change_capture.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/db.h"
 #include "tsdb/row_insert.h"
@@ -90,6 +92,7 @@ static enum err_code apply_write(struct run *r, struct err *e)
     }
     row_insert_make_series(db, w, r->result->index);
     row_insert_store(db, w, r->result->index, 0, w->row_count);
+    change_capture_insert(db, w, 0, w->row_count);
     r->result->rows = w->row_count;
     return ERR_OK;
 }
@@ -105,6 +108,7 @@ static enum err_code apply_delete(struct run *r, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
+    change_capture_delete_request(r->db, r->command->body, deletion.after_gaps);
     r->result->rows = deletion.series;
     struct version v = versions_copy(versions);
     tombstones_unref(v.tombstones);
@@ -156,7 +160,11 @@ static enum err_code apply_set_setting(struct run *r, struct err *e)
     struct settings *changed = NULL;
     enum err_code code =
         change_setting(r->db->versions.current, r->command->body, r->result->index, &changed, e);
+    if (code == ERR_OK) {
+        code = change_log_check_settings(r->db, changed, e);
+    }
     if (code != ERR_OK) {
+        settings_unref(changed);
         return code;
     }
     struct version v = versions_copy(&r->db->versions);
@@ -323,6 +331,9 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
         return apply_access(r, e);
     case COMMAND_EXPIRE:
         return apply_expire(r, e);
+    case COMMAND_SLOT:
+        return change_log_change_slot(r->db, r->command->body, r->result->index, &r->result->rows,
+                                      e);
     case COMMAND_CLUSTER_VERSION:
         return apply_cluster_version(r, e);
     case COMMAND_ARCHIVE:
@@ -355,7 +366,9 @@ static void apply_command(struct tsdb *db, const struct command *command,
     }
     struct err e;
     struct run r = {db, command, result};
+    change_log_begin(db, command, result->index);
     result->code = apply_by_kind(&r, &e);
+    change_log_end(db);
     if (result->code != ERR_OK) {
         (void)snprintf(result->text, sizeof result->text, "%s", e.text);
     } else {
@@ -565,6 +578,7 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     archive_state_add_entry(db, &record, results);
     if (checkpoint) {
         struct checkpoint_order order = read_order(first.body);
+        change_log_trim(db);
         sections_update(db); /* for those that change with every entry */
         checkpoint_freeze(db, &order);
     }
@@ -658,6 +672,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
         return code;
     case COMMAND_ARCHIVE:
         return archive_state_check(v->settings, command->body, e);
+    case COMMAND_SLOT:
     case COMMAND_OPEN_SESSION:
     case COMMAND_CHECKPOINT:
     case COMMAND_NODE_START:

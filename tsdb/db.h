@@ -13,6 +13,7 @@
 #include "tsdb/version.h"
 
 struct archive_state;
+struct change_log;
 struct freeze;
 struct last_rows;
 struct merge;
@@ -26,6 +27,7 @@ struct tsdb {
     struct versions versions;
     struct last_rows *last_rows; /* readers' alone */
     struct sessions *sessions;
+    struct change_log *changes;
     struct nodes nodes;
     struct hash128 nodes_hash; /* of its encoding */
     struct buf configuration;

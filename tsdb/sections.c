@@ -7,6 +7,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/access/access_state.h"
 #include "tsdb/archive_state.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
 
 struct codec {
@@ -53,6 +54,7 @@ static void decode_access(struct tsdb *db, struct cursor *in)
 
 static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
+    [SECTION_SLOTS] = {"slots", change_log_encode, change_log_decode},
     [SECTION_COMMIT_TIME] = {"commit time", encode_commit_time, decode_commit_time},
     [SECTION_ACCESS] = {"access", encode_access, decode_access},
     [SECTION_ARCHIVE] = {"archive", archive_state_encode, archive_state_decode},

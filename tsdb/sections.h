@@ -26,6 +26,7 @@ enum section {
     SECTION_COMMIT_TIME, /* time_us varint; current only in a checkpoint, and not hashed */
     SECTION_ACCESS,      /* tsdb/access/access_state.h */
     SECTION_ARCHIVE,     /* archive_state.h; treated like the commit time */
+    SECTION_SLOTS,       /* changes/slots.h; between checkpoints its end and marks may lag */
     SECTION_END
 };
 

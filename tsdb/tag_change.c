@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/changes/change_capture.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/row_insert.h"
@@ -73,6 +74,8 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
         if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
             *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             if (visitor != NULL) {
+                change_capture_tags(db, c->request.table, series_tags(s, UINT64_MAX),
+                                    buf_bytes(&tags));
                 visitor(db, set, s, index, buf_bytes(&tags));
             }
         }
@@ -102,6 +105,7 @@ void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const
         struct series *s = series_set_find(set, series_key_hash(keys[i]), keys[i]);
         if (s != NULL && tag_values_change(values, series_tags(s, UINT64_MAX), &tags)) {
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            change_capture_tags(db, values->table, series_tags(s, UINT64_MAX), buf_bytes(&tags));
             set_tags(db, set, s, index, buf_bytes(&tags));
         }
     }

@@ -9,6 +9,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/access/access.h"
 #include "tsdb/archive_state.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
@@ -181,6 +182,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     versions_init(&db->versions);
     db->last_rows = last_rows_new();
     db->archive = archive_state_open();
+    db->changes = change_log_open();
     if (options->checkpoint_index == 0) {
         open_empty(db);
     } else {
@@ -211,6 +213,7 @@ void tsdb_close(struct tsdb *db)
     versions_deinit(&db->versions);
     last_rows_close(db->last_rows);
     archive_state_close(db->archive);
+    change_log_close(db->changes);
     sessions_close(db->sessions);
     nodes_deinit(&db->nodes);
     buf_deinit(&db->configuration);

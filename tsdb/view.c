@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
 
 struct tsdb_view *tsdb_view_pin(struct tsdb *db)
@@ -11,6 +12,7 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     struct tsdb_view *v = mem_zalloc(sizeof *v);
     v->version = versions_pin_reader(&db->versions);
     v->last_rows = db->last_rows;
+    v->slots = change_log_slots(db);
     v->index = tsdb_applied_index(db);
     v->series_id_next = db->series_id_next;
     v->sessions_hash = sessions_hash(db->sessions);
@@ -28,6 +30,7 @@ uint64_t tsdb_view_index(const struct tsdb_view *v)
 void tsdb_view_unpin(struct tsdb_view *v)
 {
     version_unpin_reader(v->version);
+    mem_free(v->slots);
     mem_free(v);
 }
 
@@ -182,8 +185,8 @@ enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *hash, struct e
     buf_put_u64(&h.piece, v->series_id_next);
     end_piece(&h);
     enum err_code code = ERR_OK;
-    for (size_t i = 0; i < catalog_table_count(v->version->catalog) && code == ERR_OK; i++) {
-        code = add_table(&h, v, catalog_table(v->version->catalog, i), e);
+    for (size_t i = 0; i < catalog_stored_count(v->version->catalog) && code == ERR_OK; i++) {
+        code = add_table(&h, v, catalog_stored_table(v->version->catalog, i), e);
     }
     *hash = h.state;
     buf_deinit(&h.piece);

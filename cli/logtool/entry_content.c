@@ -35,6 +35,7 @@ static const char *const kind_names[COMMAND_KIND_COUNT] = {
     [COMMAND_EXPIRE] = "expire",
     [COMMAND_CLUSTER_VERSION] = "cluster_version",
     [COMMAND_TRANSACTION] = "transaction",
+    [COMMAND_SLOT] = "slot",
     [COMMAND_ACCESS] = "access",
     [COMMAND_ARCHIVE] = "archive",
 };

@@ -8,6 +8,7 @@
 
 #define DATA(name) .path = "/tidemark.v1.Data/" name
 #define ADMIN(name) .path = "/tidemark.v1.Admin/" name
+#define CHANGES(name) .path = "/tidemark.v1.Changes/" name
 #define ROUTE(verb, route) .method = (verb), .path = (route)
 #define ON_TABLE(bits, message)                                                                    \
     .need = NEED_RIGHTS, .rights = (bits), .database = PB_##message##_DATABASE,                    \
@@ -66,6 +67,12 @@ static const struct request_rule rules[] = {
     {ADMIN("CreateToken"), .need = NEED_HANDLER, .changes = true},
     {ADMIN("RevokeToken"), .need = NEED_HANDLER, .changes = true},
     {ADMIN("ListUsers"), .need = NEED_HANDLER},
+
+    {CHANGES("CreateSlot"), ADMIN_CHANGE("use replication slots")},
+    {CHANGES("AdvanceSlot"), ADMIN_CHANGE("use replication slots")},
+    {CHANGES("DropSlot"), ADMIN_CHANGE("use replication slots")},
+    {CHANGES("ReadChanges"), .need = NEED_ADMIN, .action = "use replication slots"},
+    {CHANGES("ListSlots"), .need = NEED_LOGIN},
 
     {.path = "/grpc.health.v1.Health/Check", .need = NEED_NOTHING},
     {.path = "/grpc.health.v1.Health/Watch", .need = NEED_NOTHING},

@@ -16,6 +16,7 @@
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/archive_state.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/settings/settings.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/tsdb_checkpoint.h"
@@ -534,6 +535,20 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
 
 /* --- the new node --- */
 
+/* The consumers of the old cluster may have seen changes that the new one lacks. */
+static enum err_code drop_slots(struct salvage *s, struct err *e)
+{
+    if (!change_log_has_slots(s->db)) {
+        return ERR_OK;
+    }
+    struct buf body = {0};
+    slot_change_put(&body, &(struct slot_change){.action = SLOT_DROP_ALL});
+    enum err_code code = apply_own(s, COMMAND_SLOT, buf_bytes(&body), e);
+    CHECK(code != ERR_OK || s->results.items[0].code == ERR_OK);
+    buf_deinit(&body);
+    return code;
+}
+
 static enum err_code apply_setting(struct salvage *s, const char *name, const char *value,
                                    struct err *e)
 {
@@ -579,6 +594,9 @@ static enum err_code finish_state(struct salvage *s, struct err *e)
     enum err_code code = apply_setting(s, "ts.wal.wal_level", "2", e);
     if (code == ERR_OK) {
         code = leave_archive(s, e);
+    }
+    if (code == ERR_OK) {
+        code = drop_slots(s, e);
     }
     if (code == ERR_OK) {
         code = apply_own(s, COMMAND_CHECKPOINT, (struct bytes){0}, e);

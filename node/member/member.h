@@ -193,6 +193,9 @@ void member_propose_encoded(struct member *m, struct buf *encoded, struct member
 /* Replies when a read may run on this node: reply->index is applied here.
  * 'stale': at once. 'index_min': also waits for that index. */
 void member_read(struct member *m, bool stale, uint64_t index_min, struct member_request *r);
+/* Replies when all entries that this node has applied would survive a power failure. Only a
+ * standalone node may have to sync for that. */
+void member_sync(struct member *m, struct member_request *r);
 /* How old the state is that a stale read finds, at most; see replica_age_ms(). */
 uint64_t member_age_ms(const struct member *m);
 /* The requester no longer cares: done is never called (an open command may still take effect). */

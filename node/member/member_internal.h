@@ -34,6 +34,7 @@
 #include "node/member/commit/member_raft_load.h"
 #include "node/member/commit/member_read.h"
 #include "node/member/commit/member_standalone.h"
+#include "node/member/commit/member_streams.h"
 #include "node/member/member.h"
 #include "node/member/member_durable.h"
 #include "node/member/member_jobs.h"
@@ -113,6 +114,7 @@ struct member {
     struct member_forwarder forwarder;
     struct member_apply apply;
     struct member_reads reads;
+    struct member_stream_list streams;
     struct member_logs logs;
     struct member_disk_space disk_space;
 

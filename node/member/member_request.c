@@ -218,6 +218,7 @@ static const struct {
     {offsetof(struct member, reads.confirming), false},
     {offsetof(struct member, reads.forwarded), false},
     {offsetof(struct member, reads.waiting), false},
+    {offsetof(struct member, reads.syncing), false},
     {offsetof(struct member, schedule.requests), false},
     {offsetof(struct member, proposer.memory.waiting), false},
     {offsetof(struct member, proposer.splitter.waiting), false},

@@ -26,6 +26,7 @@ static void set_health(struct service *s, bool healthy)
     grpc_health_set(s->health, "", healthy);
     grpc_health_set(s->health, "tidemark.v1.Data", healthy);
     grpc_health_set(s->health, "tidemark.v1.Admin", healthy);
+    grpc_health_set(s->health, "tidemark.v1.Changes", healthy);
 }
 
 static void add_methods(struct service *s)
@@ -37,6 +38,8 @@ static void add_methods(struct service *s)
     count += service_scan_add(s, methods + count);
     count += service_admin_add(s, methods + count);
     count += service_backup_add(s, methods + count);
+    count += service_slots_add(s, methods + count);
+    count += service_stream_add(s, methods + count);
     count += service_upgrade_add(s, methods + count);
     count += service_acknowledge_add(s, methods + count);
     count += service_users_add(s, methods + count);
@@ -164,6 +167,7 @@ void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *cont
     grpc_health_shut_down(s->health);
     grpc_reflection_shut_down(s->reflection);
     service_end_watches(s);
+    service_end_streams(s);
     scan_runner_interrupt(&s->scans);
     if (s->sql != NULL) {
         sql_server_drain(s->sql);

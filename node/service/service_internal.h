@@ -8,6 +8,7 @@
  *   service_scan.c         Scan, StateHash
  *   service_admin.c        settings, catalog, members, checkpoints
  *   service_backup.c       sending a checkpoint to a backup
+ *   changes/               replication slots and the change stream
  *   service_upgrade.c      the cluster version
  *   service_acknowledge.c  acknowledging a contradicted history
  *   service_status.c       NodeStatus, ClusterStatus
@@ -136,6 +137,10 @@ size_t service_data_add(struct service *s, struct grpc_method *methods);
 size_t service_scan_add(struct service *s, struct grpc_method *methods);
 size_t service_admin_add(struct service *s, struct grpc_method *methods);
 size_t service_backup_add(struct service *s, struct grpc_method *methods);
+size_t service_slots_add(struct service *s, struct grpc_method *methods);
+size_t service_stream_add(struct service *s, struct grpc_method *methods);
+void service_end_streams(struct service *s);
+void service_slots_metrics(const struct service *s, struct buf *out);
 size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
 size_t service_acknowledge_add(struct service *s, struct grpc_method *methods);
 size_t service_users_add(struct service *s, struct grpc_method *methods);

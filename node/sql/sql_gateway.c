@@ -200,6 +200,9 @@ static void ask(struct sql_channel *c)
     case SQL_REQUEST_STATUS:
         c->gateway->cluster_status(c->gateway->owner, done_status, c);
         break;
+    case SQL_REQUEST_SYNC:
+        member_sync(m, &c->member_request);
+        break;
     case SQL_REQUEST_FIGURES:
         read_figures(c);
         break;

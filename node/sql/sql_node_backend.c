@@ -130,6 +130,13 @@ static void catch_up(struct sql_node_backend *b, uint64_t index)
     (void)repeat(b, &r, NULL);
 }
 
+static enum err_code sync_log(void *self, struct err *e)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_SYNC};
+    start_deadline(self);
+    return repeat(self, &r, e);
+}
+
 /* --- changes --- */
 
 static enum setting_commit commit_mode(struct sql_node_backend *b)
@@ -395,6 +402,7 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .unpin = unpin,
         .propose = propose,
         .set_setting = set_setting,
+        .sync = sync_log,
         .checkpoint = checkpoint,
         .cluster_status = cluster_status,
         .set_commit_mode = set_commit_mode,

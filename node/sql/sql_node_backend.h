@@ -26,6 +26,7 @@ enum sql_request_kind {
     SQL_REQUEST_CHECKPOINT,   /* answered when the leader has one */
     SQL_REQUEST_CHECKPOINTED, /* ERR_UNAVAILABLE unless this node has one of 'index_min' */
     SQL_REQUEST_STATUS,
+    SQL_REQUEST_SYNC,
     SQL_REQUEST_FIGURES, /* sql_node_figures.h */
 };
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "node/archive/archiver.h"
 #include "node/member/commit/member_log.h"
+#include "node/member/commit/member_streams.h"
 #include "node/member/member_durable.h"
 #include "node/member/member_recover.h"
 #include "sql/session/sql_figures.h"
@@ -98,7 +99,14 @@ static void read_archive(struct member *m, void *figures)
     *(struct archive_status *)figures = archiver_status(m);
 }
 
+static void read_slot(struct member *m, void *figures)
+{
+    struct sql_slot_figures *f = figures;
+    f->active = member_streams_count(m, f->slot) > 0;
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
+    [SQL_FIGURES_SLOT] = {.on_loop = read_slot},
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
     [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
     [SQL_FIGURES_ARCHIVE] = {.on_loop = read_archive},

@@ -93,11 +93,6 @@ static const struct sql_virtual_table tables[] = {
      "rngtypid:oid rngsubtype:oid rngmultitypid:oid rngcollation:oid rngsubopc:oid "
      "rngcanonical:regproc rngsubdiff:regproc",
      NULL},
-    {"pg_replication_slots", 12257, 'v',
-     "slot_name:name plugin:name slot_type:text datoid:oid database:name temporary:bool "
-     "active:bool active_pid:int4 xmin:oid catalog_xmin:oid restart_lsn:text "
-     "confirmed_flush_lsn:text wal_status:text safe_wal_size:int8 two_phase:bool",
-     NULL},
     {"pg_rewrite", 2618, 'r',
      "oid:oid rulename:name ev_class:oid ev_type:char ev_enabled:char is_instead:bool "
      "ev_qual:text ev_action:text",

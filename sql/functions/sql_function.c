@@ -31,6 +31,8 @@ static const struct sql_function_set *const sets[] = {
     &sql_session_functions,
     &sql_object_functions,
     &sql_size_functions,
+    &sql_slot_functions,
+    &sql_change_functions,
     &sql_activity_functions,
     &sql_settings_functions,
     &sql_lsn_functions,

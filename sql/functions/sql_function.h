@@ -102,6 +102,10 @@ struct sql_function_set {
     size_t count;
 };
 
+/* In slots/. */
+extern const struct sql_function_set sql_slot_functions;
+extern const struct sql_function_set sql_change_functions;
+
 /* In catalog/. */
 extern const struct sql_function_set sql_session_functions;
 extern const struct sql_function_set sql_object_functions;

@@ -44,6 +44,8 @@ struct sql_backend {
      * Appends to 'note' what else the user should know, if anything. */
     enum err_code (*set_setting)(void *self, const char *name, const char *value, struct buf *note,
                                  struct err *e);
+    /* Waits until what this node has applied would survive a power failure. May be NULL. */
+    enum err_code (*sync)(void *self, struct err *e);
     /* Takes a checkpoint and waits until it is durable. */
     enum err_code (*checkpoint)(void *self, struct err *e);
     /* Appends an encoded tidemark.v1.ClusterStatusResponse. */

@@ -16,6 +16,7 @@ enum sql_figures_kind {
     SQL_FIGURES_NODE,    /* struct sql_progress_figures */
     SQL_FIGURES_LOG,     /* struct sql_log_figures */
     SQL_FIGURES_ARCHIVE, /* struct archive_status of tsdb/archive_state.h */
+    SQL_FIGURES_SLOT,    /* struct sql_slot_figures */
     SQL_FIGURES_END
 };
 
@@ -59,6 +60,11 @@ struct sql_log_figures {
     uint64_t durable_index;
     uint64_t records, size, buffers_full;
     struct sql_log_calls writes, syncs;
+};
+
+struct sql_slot_figures {
+    const char *slot; /* the question */
+    bool active;      /* a stream of this node reads it */
 };
 
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */

@@ -20,7 +20,8 @@ struct catalog {
     size_t database_count;
     struct database *databases; /* sorted */
     size_t table_count;
-    struct table **tables; /* one reference each; sorted by database, then name */
+    struct table **tables;  /* one reference each; sorted by database, then name */
+    struct table *internal; /* one reference, or NULL */
 };
 
 /* The fields that requests about databases and tables share. */
@@ -80,6 +81,7 @@ void catalog_unref(struct catalog *c)
     for (size_t i = 0; i < c->table_count; i++) {
         table_unref(c->tables[i]);
     }
+    table_unref(c->internal);
     mem_free(c->databases);
     mem_free(c->tables);
     mem_free(c);
@@ -110,6 +112,22 @@ struct table *catalog_table(const struct catalog *c, size_t i)
 {
     CHECK(i < c->table_count);
     return c->tables[i];
+}
+
+struct table *catalog_internal_table(const struct catalog *c)
+{
+    return c->internal;
+}
+
+size_t catalog_stored_count(const struct catalog *c)
+{
+    return c->table_count + (c->internal != NULL ? 1 : 0);
+}
+
+struct table *catalog_stored_table(const struct catalog *c, size_t i)
+{
+    CHECK(i < catalog_stored_count(c));
+    return i < c->table_count ? c->tables[i] : c->internal;
 }
 
 /* The place of a name, or where it would stand. */
@@ -200,6 +218,9 @@ uint64_t catalog_table_id_next(const struct catalog *c)
 
 struct table *catalog_version(const struct catalog *c, const struct table *t)
 {
+    if (t->internal) {
+        return c->internal != NULL && c->internal->id == t->id ? c->internal : NULL;
+    }
     size_t place = 0;
     bool found = find_table(c, bytes_str(t->database), bytes_str(t->name), &place);
     return found && c->tables[place]->id == t->id ? c->tables[place] : NULL;
@@ -237,6 +258,18 @@ static struct catalog *copy(const struct catalog *c)
     n->table_count = c->table_count;
     for (size_t i = 0; i < c->table_count; i++) {
         n->tables[i] = table_ref(c->tables[i]);
+    }
+    n->internal = c->internal != NULL ? table_ref(c->internal) : NULL;
+    return n;
+}
+
+struct catalog *catalog_with_internal_table(const struct catalog *c, struct table *t)
+{
+    struct catalog *n = copy(c);
+    table_unref(n->internal);
+    n->internal = t;
+    if (t != NULL && t->id == 0) {
+        t->id = n->table_id_next++;
     }
     return n;
 }
@@ -572,17 +605,18 @@ enum err_code catalog_change(struct catalog *c, const struct command *command, u
 struct catalog *catalog_with_floors(struct catalog *c, catalog_floor *floor_of, const void *context)
 {
     struct catalog *n = catalog_ref(c);
-    for (size_t i = 0; i < c->table_count; i++) {
-        int64_t floor = floor_of(context, c->tables[i]);
-        if (floor == c->tables[i]->time_floor) {
+    for (size_t i = 0; i < catalog_stored_count(c); i++) {
+        struct table *t = catalog_stored_table(c, i);
+        int64_t floor = floor_of(context, t);
+        if (floor == t->time_floor) {
             continue;
         }
         if (n == c) {
             catalog_unref(n);
             n = copy(c);
         }
-        n->tables[i] = table_with_floor(c->tables[i], floor);
-        table_unref(c->tables[i]);
+        *(t->internal ? &n->internal : &n->tables[i]) = table_with_floor(t, floor);
+        table_unref(t);
     }
     return n;
 }
@@ -669,9 +703,9 @@ void catalog_encode(const struct catalog *c, struct buf *out)
     for (size_t i = 0; i < c->database_count; i++) {
         database_encode(&c->databases[i], c->cluster_version, out);
     }
-    buf_put_varint(out, c->table_count);
-    for (size_t i = 0; i < c->table_count; i++) {
-        table_encode(c->tables[i], out);
+    buf_put_varint(out, catalog_stored_count(c));
+    for (size_t i = 0; i < catalog_stored_count(c); i++) {
+        table_encode(catalog_stored_table(c, i), out);
     }
 }
 
@@ -699,10 +733,15 @@ static enum err_code decode_tables(struct cursor *in, struct catalog *c, uint64_
         if (code != ERR_OK) {
             return code;
         }
+        if (t->internal && i + 1 == count && t->id < c->table_id_next &&
+            c->cluster_version >= CLUSTER_VERSION_2) {
+            c->internal = t;
+            return ERR_OK;
+        }
         size_t place = 0;
         bool exists = false;
         code = check_new_table(c, t, &place, &exists, e);
-        if (code != ERR_OK || place != i || t->id >= c->table_id_next) {
+        if (code != ERR_OK || t->internal || place != i || t->id >= c->table_id_next) {
             table_unref(t);
             return err_set(e, ERR_CORRUPT, "a table of the catalog stands where it can't");
         }
@@ -733,7 +772,7 @@ enum err_code catalog_decode(struct cursor *in, struct catalog **out, struct err
     in->bad = in->bad || databases > LIMIT_DATABASES_MAX;
     decode_databases(in, c, databases);
     uint64_t tables = cursor_varint(in);
-    in->bad = in->bad || tables > LIMIT_TABLES_MAX;
+    in->bad = in->bad || tables > LIMIT_TABLES_MAX + 1;
     enum err_code code = ERR_OK;
     if (in->bad) {
         code = err_set(e, ERR_CORRUPT, "the catalog is cut short or malformed");

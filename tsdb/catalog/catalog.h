@@ -49,6 +49,17 @@ struct table *catalog_table(const struct catalog *c, size_t i); /* by database a
 MUST_CHECK enum err_code catalog_find(const struct catalog *c, struct bytes database,
                                       struct bytes table, struct table **out, struct err *e);
 
+/* --- The internal table, which holds the change log (tsdb/changes/change_log.h). It has no
+ * database, and is encoded after the other tables. Only storage sees it. --- */
+
+struct table *catalog_internal_table(const struct catalog *c); /* NULL: there is none */
+/* The tables of catalog_table(), and then the internal one. */
+size_t catalog_stored_count(const struct catalog *c);
+struct table *catalog_stored_table(const struct catalog *c, size_t i);
+/* With 't' as the internal table, or without one if it is NULL; the caller's. Takes the reference
+ * to 't', and gives it an id if it has none. */
+struct catalog *catalog_with_internal_table(const struct catalog *c, struct table *t);
+
 /* --- changes. 'request' is the encoded tidemark.v1 message of that name. On
  * success *out is the new catalog, the caller's; with if_not_exists it may be
  * one more reference to c. --- */

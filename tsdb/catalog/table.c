@@ -357,6 +357,7 @@ static struct table *copy(const struct table *t)
     n->tag_id_next = t->tag_id_next;
     n->precision = t->precision;
     n->joins_rows = t->joins_rows;
+    n->internal = t->internal;
     n->retention_ms = t->retention_ms;
     n->time_floor = t->time_floor;
     memcpy(n->database, t->database, sizeof n->database);

@@ -8,7 +8,7 @@
  *             | columns varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *             | tags varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *   flags:    1 not null, 2 primary, 4 a position varint follows size_max (cluster version 2);
- *             of the table, above the precision: 16 joins rows
+ *             of the table, above the precision: 16 joins rows, 32 internal
  *
  * Column ids and tag ids are never reused within a table.
  *
@@ -59,6 +59,7 @@ struct table {
     uint32_t tag_id_next;
     uint32_t precision;    /* digits of a second: 3, 6, 9 */
     bool joins_rows;       /* DEDUP_OVERRIDE acts as DEDUP_MERGE: a row may come in parts */
+    bool internal;         /* it holds the change log, and its "times" are positions there */
     uint64_t retention_ms; /* 0: rows are kept for ever */
     int64_t time_floor;    /* INT64_MIN: nothing has expired */
     size_t column_count;

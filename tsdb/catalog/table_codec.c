@@ -13,6 +13,7 @@ enum {
     FLAG_PRIMARY = 2,
     FLAG_POSITION = 4,
     FLAG_JOINS_ROWS = 16,
+    FLAG_INTERNAL = 32,
     PRECISION_DEFAULT = 3
 };
 
@@ -331,7 +332,8 @@ void table_encode(const struct table *t, struct buf *out)
     buf_put_varint(out, t->tag_id_next);
     buf_put_str(out, t->database);
     buf_put_str(out, t->name);
-    buf_put_u8(out, (uint8_t)(t->precision | (t->joins_rows ? FLAG_JOINS_ROWS : 0)));
+    buf_put_u8(out, (uint8_t)(t->precision | (t->joins_rows ? FLAG_JOINS_ROWS : 0) |
+                              (t->internal ? FLAG_INTERNAL : 0)));
     buf_put_varint(out, t->retention_ms);
     buf_put_u64(out, (uint64_t)t->time_floor);
     buf_put_varint(out, t->column_count);
@@ -433,7 +435,8 @@ enum err_code table_decode(struct cursor *in, struct table **out, struct err *e)
     cursor_str(in, t->database, sizeof t->database);
     cursor_str(in, t->name, sizeof t->name);
     uint8_t precision = cursor_u8(in);
-    t->precision = precision & ~(unsigned)FLAG_JOINS_ROWS;
+    t->precision = precision & ~(unsigned)(FLAG_JOINS_ROWS | FLAG_INTERNAL);
+    t->internal = (precision & FLAG_INTERNAL) != 0;
     t->joins_rows = (precision & FLAG_JOINS_ROWS) != 0;
     t->retention_ms = cursor_varint(in);
     t->time_floor = (int64_t)cursor_u64(in);

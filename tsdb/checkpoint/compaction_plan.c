@@ -21,10 +21,10 @@ void compaction_rules_init(struct compaction_rules *r, const struct catalog *cat
 {
     CHECK(partition_ms > 0);
     r->partition_ms = partition_ms;
-    r->table_count = catalog_table_count(catalog);
+    r->table_count = catalog_stored_count(catalog);
     r->tables = mem_array(r->table_count + 1, sizeof(struct table *));
     for (size_t i = 0; i < r->table_count; i++) {
-        r->tables[i] = catalog_table(catalog, i);
+        r->tables[i] = catalog_stored_table(catalog, i);
     }
     qsort(r->tables, r->table_count, sizeof(struct table *), compare_ids);
 }
@@ -62,7 +62,7 @@ static int64_t partition_of(const struct compaction_rules *r, const struct table
  * none over the future, which a few rows of a clock that is ahead make long. */
 static uint64_t size_expired(const struct table *t, const struct extent *e)
 {
-    int64_t said = table_time_said(t);
+    int64_t said = t->internal ? INT64_MAX : table_time_said(t);
     int64_t last = e->time_last < said ? e->time_last : said;
     uint64_t width = (uint64_t)last - (uint64_t)e->time_first;
     uint64_t before = (uint64_t)t->time_floor - (uint64_t)e->time_first;
@@ -86,7 +86,11 @@ static void look_at_extent(const struct compaction_rules *r, const struct extent
     }
     int64_t first = partition_of(r, t, e->time_first);
     int64_t last = partition_of(r, t, e->time_last);
-    if (e->time_first < t->time_floor) {
+    if (t->internal) { /* its rows have no time, so they are in no partition */
+        out->size_gone += e->time_first < t->time_floor ? size_expired(t, e) : 0;
+        first = INT64_MAX;
+        last = INT64_MIN;
+    } else if (e->time_first < t->time_floor) {
         /* What lies within one partition is soon gone as a whole. */
         out->size_gone += last > first ? size_expired(t, e) : 0;
         first = partition_of(r, t, t->time_floor);

@@ -149,9 +149,9 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
     t.vgroup = c.vgroup;
     t.index_until = part_info(l->items[c.first])->index_until;
     t.index_from = part_info(l->items[c.first + c.count - 1])->index_from;
-    t.tables = mem_array(catalog_table_count(s->catalog) + 1, sizeof *t.tables);
-    for (size_t i = 0; i < catalog_table_count(s->catalog); i++) {
-        const struct table *table = catalog_table(s->catalog, i);
+    t.tables = mem_array(catalog_stored_count(s->catalog) + 1, sizeof *t.tables);
+    for (size_t i = 0; i < catalog_stored_count(s->catalog); i++) {
+        const struct table *table = catalog_stored_table(s->catalog, i);
         if (has_rows_of(l, &c, table->id)) {
             t.tables[t.table_count++] =
                 (struct merge_table){table->id, table->version, table->time_floor};
@@ -186,8 +186,8 @@ bool compaction_task_has(const struct compaction_task *t, const struct part_info
 bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now)
 {
     size_t found = 0;
-    for (size_t i = 0; i < catalog_table_count(now); i++) {
-        const struct table *table = catalog_table(now, i);
+    for (size_t i = 0; i < catalog_stored_count(now); i++) {
+        const struct table *table = catalog_stored_table(now, i);
         const struct merge_table key = {.id = table->id};
         const struct merge_table *then =
             t->table_count == 0
@@ -239,7 +239,7 @@ void compaction_task_decode(struct cursor *in, struct compaction_task *out)
     out->index_until = cursor_varint(in);
     uint64_t count = cursor_varint(in);
     in->bad = in->bad || out->vgroup >= VGROUP_COUNT || out->index_from > out->index_until ||
-              out->index_until > out->index || count > LIMIT_TABLES_MAX;
+              out->index_until > out->index || count > LIMIT_TABLES_MAX + 1;
     out->tables = in->bad ? NULL : mem_array((size_t)count + 1, sizeof *out->tables);
     uint64_t before = 0;
     for (uint64_t i = 0; i < count && !in->bad; i++) {

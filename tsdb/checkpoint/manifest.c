@@ -98,8 +98,8 @@ void manifest_put_sessions(struct buf *out, const struct sessions *s, uint64_t s
 void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t index,
                          uint64_t id_filed)
 {
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        const struct series_set *set = catalog_table(c, i)->series;
+    for (size_t i = 0; i < catalog_stored_count(c); i++) {
+        const struct series_set *set = catalog_stored_table(c, i)->series;
         size_t count = series_set_count_at(set, index);
         size_t first = series_set_position(set, id_filed + 1);
         buf_put_varint(out, count - first);
@@ -209,8 +209,8 @@ static enum err_code read_series(struct cursor *in, const struct manifest *m, bo
 {
     struct buf key = {0};
     uint64_t filed = id_filed(m);
-    for (size_t i = 0; i < catalog_table_count(m->catalog) && !in->bad; i++) {
-        const struct table *t = catalog_table(m->catalog, i);
+    for (size_t i = 0; i < catalog_stored_count(m->catalog) && !in->bad; i++) {
+        const struct table *t = catalog_stored_table(m->catalog, i);
         uint64_t count = cursor_varint(in);
         for (uint64_t j = 0; j < count && !in->bad; j++) {
             struct stored_series s = {.id = cursor_varint(in)};

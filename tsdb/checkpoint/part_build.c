@@ -68,8 +68,8 @@ static void list_memory(struct part_build *x)
 static void list_all(struct part_build *x)
 {
     const struct catalog *catalog = x->content.catalog;
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        const struct table *t = catalog_table(catalog, i);
+    for (size_t i = 0; i < catalog_stored_count(catalog); i++) {
+        const struct table *t = catalog_stored_table(catalog, i);
         size_t count = series_set_count(t->series);
         for (size_t j = 0; j < count; j++) {
             const struct series *s = series_set_at(t->series, j);

@@ -145,7 +145,7 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
 {
     for (size_t i = 0; i < tables->table_count; i++) {
         const struct table *t = tables->tables[i];
-        if (t->id < s->table_id) {
+        if (t->id < s->table_id || t->internal) {
             continue;
         }
         if (t->id > s->table_id) {

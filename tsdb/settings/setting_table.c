@@ -98,7 +98,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "The most Raft log that is retained for slow or absent replicas, in complete "
                     "segments and in addition to the last 1,024 entries. A replica that needs more "
-                    "installs a snapshot. 0 retains nothing for replicas."},
+                    "installs a snapshot. 0 retains nothing for replicas. It also bounds the "
+                    "changes that a replication slot holds back. A slot that exceeds it is lost."},
     {.name = "max_wal_senders",
      .type = SETTING_INT,
      .min = 0,

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/changes/change_capture.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/row_insert.h"
 #include "tsdb/tag_change.h"
@@ -218,16 +219,19 @@ static void apply_write(struct progress *p, struct bytes request)
     for (size_t row = 0; p->covering_count > 0 && row < w->row_count; row++) {
         if (is_deleted_later(p, w, row)) {
             row_insert_store(db, w, p->index, from, row);
+            change_capture_insert(db, w, from, row);
             from = row + 1;
         }
     }
     row_insert_store(db, w, p->index, from, w->row_count);
+    change_capture_insert(db, w, from, w->row_count);
 }
 
 static void apply_delete(struct progress *p)
 {
     CHECK(p->delete_next < p->survey->delete_count);
     const struct series_step *d = &p->survey->deletes[p->delete_next++];
+    change_capture_delete_step(p->db, d);
     struct version v = versions_copy(&p->db->versions);
     struct tombstones *before = v.tombstones;
     v.tombstones = series_step_hide(d, before, p->index, p->index - 1);

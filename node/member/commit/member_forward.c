@@ -185,6 +185,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_ALTER_TABLE:
     case COMMAND_DELETE:
     case COMMAND_SET_TAGS:
+    case COMMAND_SLOT:
     case COMMAND_TRANSACTION:
     case COMMAND_ACCESS:
     case COMMAND_ARCHIVE:

@@ -28,6 +28,7 @@
 #include "node/archive/archiver.h"
 #include "node/cluster/level.h"
 #include "node/member/member_internal.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/settings/settings.h"
 
 enum { SWITCH_LIMIT_MS = 60000 };
@@ -289,6 +290,10 @@ static bool tick_prepare(struct member *m)
     struct err why;
     if (is_alone(m) && archiver_allows_level(m, l->to, &why) != ERR_OK) {
         fail(m, why.code, why.text);
+        return false;
+    }
+    if (l->to == WAL_LEVEL_OFF && is_alone(m) && change_log_has_slots(m->db)) {
+        fail(m, ERR_STATE, "replication slots need a log of the rows: drop them first");
         return false;
     }
     if (l->plan.step == LEVEL_RAFT && !is_prepared(m)) {

@@ -248,6 +248,21 @@ static bool is_stamped(const struct command *command)
     return command->kind == COMMAND_TRANSACTION && transaction_find_stamp(command->body, &stamp);
 }
 
+/* A tombstone hides no row of its own entry. The change stream shows the commands of an entry in
+ * their order, so no write may precede a range delete there. */
+static bool deletes_ranges(const struct command *command)
+{
+    struct cursor c = cursor_of(command->body);
+    struct step step;
+    while (command->kind == COMMAND_TRANSACTION && c.size > 0 &&
+           transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        if (step.kind == STEP_DELETE) {
+            return true;
+        }
+    }
+    return command->kind == COMMAND_DELETE;
+}
+
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
                          struct member_request *r)
 {
@@ -256,7 +271,7 @@ static void add_to_batch(struct member *m, const struct command *command, struct
                  is_large(m, command) || is_stamped(command);
     bool full = m->proposer.batch_count == MEMBER_BATCH_COMMANDS_MAX ||
                 m->proposer.batch.size + command->body.size > COMMANDS_SIZE_MAX;
-    if (m->proposer.batch_count > 0 && (alone || full)) {
+    if (m->proposer.batch_count > 0 && (alone || full || deletes_ranges(command))) {
         member_flush(m, m->now_ms);
     }
     command_put(&m->proposer.batch, command);
@@ -290,7 +305,7 @@ static bool is_refused(struct member *m, const struct command *command, struct t
 static bool frees_space(enum command_kind kind)
 {
     return kind == COMMAND_DROP_TABLE || kind == COMMAND_DROP_DATABASE ||
-           kind == COMMAND_ALTER_TABLE || kind == COMMAND_SET_SETTING;
+           kind == COMMAND_ALTER_TABLE || kind == COMMAND_SET_SETTING || kind == COMMAND_SLOT;
 }
 
 /* A checkpoint lists all that there is but rows in one file. With a longer one than may be read,
@@ -327,6 +342,8 @@ static void propose_here(struct member *m, const struct command *command, struct
     } else if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
                is_refused(m, command, &load, &e) ||
                archiver_allows_command(m, command, &e) != ERR_OK) {
+        member_reply_error(r, e.code, "%s", e.text);
+    } else if (member_streams_check_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);

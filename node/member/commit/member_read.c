@@ -142,3 +142,58 @@ void member_reads_fail_above(struct member *m, uint64_t index, const char *why)
         r = next;
     }
 }
+
+/* --- readers that must not see what a power failure would undo --- */
+
+struct sync_job {
+    struct job job;
+    struct member *member;
+    uint64_t token;
+};
+
+static void work_sync(struct job *job)
+{
+    struct storage *s = ((struct sync_job *)job)->member->storage;
+    if (storage_failed(s) == NULL && storage_has(s, STORAGE_LOCAL)) {
+        storage_want_sync(s, STORAGE_LOCAL);
+    }
+}
+
+static void done_sync(struct job *job)
+{
+    struct sync_job *s = (struct sync_job *)job;
+    struct member *m = s->member;
+    bool synced = member_job_ended(m, job);
+    struct member_request *r = request_list_find(&m->reads.syncing, s->token);
+    mem_free(s);
+    if (r == NULL) {
+        return;
+    }
+    request_list_remove(&m->reads.syncing, r);
+    if (synced) {
+        member_reply_ok(r, r->index);
+    } else {
+        member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
+    }
+}
+
+/* An entry is appended before it is applied, and the log lane keeps the order of its jobs. */
+void member_sync(struct member *m, struct member_request *r)
+{
+    member_start_request(m, r);
+    r->index = m->applied_index;
+    if (member_is_ending(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
+        return;
+    }
+    if (m->state != MEMBER_STANDALONE) {
+        member_reply_ok(r, r->index);
+        return;
+    }
+    r->token = member_next_token(m);
+    request_list_push(&m->reads.syncing, r);
+    struct sync_job *s = mem_zalloc(sizeof *s);
+    s->member = m;
+    s->token = r->token;
+    member_submit(m, &s->job, LANE_LOG, work_sync, done_sync);
+}

@@ -14,6 +14,7 @@ struct member_reads {
     struct request_list confirming; /* the replica confirms its leadership for them */
     struct request_list forwarded;  /* the leader was asked for its read index */
     struct request_list waiting;    /* for their index to be applied */
+    struct request_list syncing;    /* member_sync(), by rising token */
     uint64_t index_min;             /* no read in 'waiting' has a lower index */
     uint64_t served;                /* since the start */
 };

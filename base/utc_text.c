@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/utc_text.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/calendar.h"
+#include "base/check.h"
+
+/* Writes 'separator' and then exactly 'count' digits. Returns the end. */
+static char *put_field(char *at, char separator, int64_t value, unsigned count)
+{
+    *at++ = separator;
+    for (unsigned i = count; i > 0; i--) {
+        at[i - 1] = (char)('0' + (value % 10));
+        value /= 10;
+    }
+    return at + count;
+}
+
+const char *utc_text_print(int64_t time, unsigned precision, char dst[UTC_TEXT_SIZE])
+{
+    CHECK(precision <= 9);
+    int64_t per_second = 1;
+    for (unsigned i = 0; i < precision; i++) {
+        per_second *= 10;
+    }
+    int64_t seconds = calendar_floor_div(time, per_second);
+    int64_t of_day = calendar_floor_rest(seconds, CALENDAR_DAY_S);
+    struct calendar_date date = calendar_date_of(calendar_floor_div(seconds, CALENDAR_DAY_S));
+    int size = date.year >= 0 && date.year <= 9999
+                   ? snprintf(dst, UTC_TEXT_SIZE, "%04" PRId64, date.year)
+                   : snprintf(dst, UTC_TEXT_SIZE, "%+06" PRId64, date.year);
+    char *at = put_field(dst + size, '-', date.month, 2);
+    at = put_field(at, '-', date.day, 2);
+    at = put_field(at, 'T', of_day / 3600, 2);
+    at = put_field(at, ':', of_day / 60 % 60, 2);
+    at = put_field(at, ':', of_day % 60, 2);
+    if (precision > 0) {
+        at = put_field(at, '.', calendar_floor_rest(time, per_second), precision);
+    }
+    at[0] = 'Z';
+    at[1] = '\0';
+    return dst;
+}

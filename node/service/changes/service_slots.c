@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The methods of tidemark.v1.Changes that manage replication slots, and the slots' metrics. */
+#include "node/member/commit/member_streams.h"
+#include "node/service/metrics_text.h"
+#include "node/service/service_internal.h"
+#include "proto/tidemark/v1/changes.fields.h"
+#include "tsdb/changes/change_log.h"
+
+static void release(struct call *c)
+{
+    mem_free(c);
+}
+
+static struct call *begin(struct service *s, struct grpc_call *grpc,
+                          void (*done)(struct member_request *, const struct member_reply *))
+{
+    struct call *c = mem_zalloc(sizeof *c);
+    call_begin(c, s, grpc, release);
+    call_prepare(c, done);
+    return c;
+}
+
+/* Never NULL; the caller frees it. */
+static struct slots *copy_slots(const struct member *m)
+{
+    struct slots *slots = member_tsdb(m) != NULL ? change_log_slots(member_tsdb(m)) : NULL;
+    return slots != NULL ? slots : mem_zalloc(sizeof *slots);
+}
+
+/* --- CreateSlot, AdvanceSlot, DropSlot --- */
+
+static void done_change(struct member_request *r, const struct member_reply *reply)
+{
+    struct call *c = (struct call *)r;
+    call_answered(c);
+    if (reply->code != ERR_OK) {
+        call_fail(c, reply->code, reply->text, reply->leader);
+        return;
+    }
+    struct buf response = {0};
+    wire_put_uint(&response, PB_SLOT_RESPONSE_CONFIRMED_LSN, reply->result.rows);
+    call_reply(c, buf_bytes(&response));
+    buf_deinit(&response);
+}
+
+/* The three requests use different numbers for different fields. */
+static bool read_request(struct bytes message, struct slot_change *change)
+{
+    struct cursor c = cursor_of(message);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_CREATE_SLOT_REQUEST_SLOT) {
+            change->name = wire_bytes(&c, &f);
+        } else if (f.number == PB_CREATE_SLOT_REQUEST_PLUGIN && change->action == SLOT_CREATE) {
+            change->plugin = wire_bytes(&c, &f);
+        } else if (f.number == PB_ADVANCE_SLOT_REQUEST_LSN && change->action == SLOT_ADVANCE) {
+            change->lsn = wire_uint(&c, &f);
+        }
+    }
+    return !c.bad;
+}
+
+static void change_slot(struct service *s, struct grpc_call *grpc, struct bytes message,
+                        enum slot_action action)
+{
+    struct slot_change change = {.action = action};
+    if (!service_is_ready(s, grpc)) {
+        return;
+    }
+    if (!read_request(message, &change)) {
+        grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
+        return;
+    }
+    struct buf body = {0};
+    struct err e;
+    slot_change_put(&body, &change);
+    if (slot_change_read(buf_bytes(&body), &change, &e) != ERR_OK) {
+        grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, e.text);
+    } else {
+        struct command command = {.kind = COMMAND_SLOT, .body = buf_bytes(&body)};
+        member_propose(s->member, &command, &begin(s, grpc, done_change)->request);
+    }
+    buf_deinit(&body);
+}
+
+static void on_create(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_slot(context, grpc, message, SLOT_CREATE);
+}
+
+static void on_advance(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_slot(context, grpc, message, SLOT_ADVANCE);
+}
+
+static void on_drop(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    change_slot(context, grpc, message, SLOT_DROP);
+}
+
+/* --- ListSlots --- */
+
+static void done_list(struct member_request *r, const struct member_reply *reply)
+{
+    struct call *c = (struct call *)r;
+    call_answered(c);
+    if (reply->code != ERR_OK) {
+        call_fail(c, reply->code, reply->text, reply->leader);
+        return;
+    }
+    if (member_tsdb(c->member) == NULL) {
+        call_fail(c, ERR_UNAVAILABLE, "this node is installing a snapshot from a peer", NULL);
+        return;
+    }
+    struct slots *slots = copy_slots(c->member);
+    struct buf response = {0};
+    for (size_t i = 0; i < slots->count; i++) {
+        const struct replication_slot *slot = &slots->items[i];
+        size_t mark = wire_begin(&response, PB_LIST_SLOTS_RESPONSE_SLOTS);
+        wire_put_str(&response, PB_SLOT_NAME, slot->name);
+        wire_put_str(&response, PB_SLOT_PLUGIN, slot_plugin_name(slot->plugin));
+        wire_put_uint(&response, PB_SLOT_CONFIRMED_LSN, slot->confirmed_lsn);
+        wire_put_uint(&response, PB_SLOT_RETAINED_BYTES, slots_retained_size(slots, slot));
+        wire_put_uint(&response, PB_SLOT_LOST, slot->lost_lsn != 0);
+        wire_put_uint(&response, PB_SLOT_ACTIVE, member_streams_count(c->member, slot->name) > 0);
+        wire_end(&response, mark);
+    }
+    call_reply(c, buf_bytes(&response));
+    buf_deinit(&response);
+    mem_free(slots);
+}
+
+static void on_list(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    struct service *s = context;
+    (void)message;
+    if (service_is_ready(s, grpc)) {
+        member_read(s->member, false, 0, &begin(s, grpc, done_list)->request);
+    }
+}
+
+size_t service_slots_add(struct service *s, struct grpc_method *methods)
+{
+    static const struct {
+        const char *path;
+        void (*message)(struct grpc_call *grpc, struct bytes message, void *context);
+    } table[] = {
+        {"/tidemark.v1.Changes/CreateSlot", on_create},
+        {"/tidemark.v1.Changes/AdvanceSlot", on_advance},
+        {"/tidemark.v1.Changes/DropSlot", on_drop},
+        {"/tidemark.v1.Changes/ListSlots", on_list},
+    };
+    size_t count = sizeof table / sizeof table[0];
+    for (size_t i = 0; i < count; i++) {
+        methods[i] = (struct grpc_method){
+            .path = table[i].path, .kind = GRPC_UNARY, .message = table[i].message, .context = s};
+    }
+    return count;
+}
+
+/* --- metrics --- */
+
+void service_slots_metrics(const struct service *s, struct buf *out)
+{
+    static const struct {
+        const char *name;
+        const char *help;
+    } families[] = {
+        {"tidemark_slot_retained_bytes", "Changes that a replication slot holds back."},
+        {"tidemark_slot_confirmed_index", "The log index up to which a slot is confirmed."},
+        {"tidemark_slot_lost", "1: the slot has lost changes."},
+    };
+    metrics_text_family(out, "tidemark_change_streams", METRICS_GAUGE,
+                        "Change streams that this node serves.");
+    metrics_text_uint(out, "tidemark_change_streams", (struct metrics_label){0},
+                      member_streams_count(s->member, NULL));
+    struct slots *slots = copy_slots(s->member);
+    for (size_t f = 0; slots->count > 0 && f < sizeof families / sizeof families[0]; f++) {
+        metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
+        for (size_t i = 0; i < slots->count; i++) {
+            const struct replication_slot *slot = &slots->items[i];
+            const uint64_t values[] = {slots_retained_size(slots, slot), slot->confirmed_lsn,
+                                       slot->lost_lsn != 0};
+            metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", slot->name},
+                              values[f]);
+        }
+    }
+    mem_free(slots);
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pg_logical_slot_get_changes() and pg_logical_slot_peek_changes().
+ *
+ * Both stream their rows from one view, so memory stays flat. To get changes, a first pass finds
+ * the last LSN and proves that the changes can be read. The slot is then advanced, unless another
+ * consumer has moved it. Only after that does the second pass return rows. */
+#include "base/mem.h"
+#include "sql/slots/slot_calls.h"
+#include "tsdb/changes/change_reader.h"
+#include "tsdb/changes/change_text.h"
+
+enum { PEEK, GET };
+enum { FIRST_OPTION = 3 };
+
+/* One call. It ends with its last row, or else with the statement. */
+struct reading {
+    const struct sql_backend *backend;
+    struct tsdb_view *view; /* NULL: it has ended */
+    struct change_reader *reader;
+    uint64_t until_lsn;
+    uint64_t count_max; /* reached at the end of an LSN at the earliest */
+    uint64_t count;
+    uint64_t last_lsn;
+    bool without_xids;
+    struct buf text;
+};
+
+static void end_reading(void *object)
+{
+    struct reading *r = object;
+    change_reader_close(r->reader);
+    if (r->view != NULL) {
+        r->backend->unpin(r->backend->self, r->view);
+    }
+    buf_deinit(&r->text);
+    *r = (struct reading){0};
+}
+
+static void free_reading(void *object)
+{
+    end_reading(object);
+    mem_free(object);
+}
+
+static bool is_any_of(struct bytes text, const char *a, const char *b, const char *c)
+{
+    return bytes_equal(text, bytes_str(a)) || bytes_equal(text, bytes_str(b)) ||
+           bytes_equal(text, bytes_str(c));
+}
+
+static bool read_options(struct sql_call *call, struct reading *r)
+{
+    for (size_t i = FIRST_OPTION; i < call->count; i += 2) {
+        if (i + 1 == call->count || call->nulls[i] != 0 || call->nulls[i + 1] != 0) {
+            return sql_fail(call->context, "22023", "options must be pairs of a name and a value");
+        }
+        struct bytes value = sql_text_arg(call, i + 1);
+        bool off = is_any_of(value, "0", "off", "false");
+        bool xids = bytes_equal(sql_text_arg(call, i), bytes_str("include-xids"));
+        bool empty = bytes_equal(sql_text_arg(call, i), bytes_str("skip-empty-xacts"));
+        if ((!xids && !empty) || (!(xids && off) && !is_any_of(value, "1", "on", "true"))) {
+            sql_fail(call->context, "22023", "option %zu is not supported", (i - 1) / 2);
+            sql_hint(call->context, "The options are 'include-xids' with 'on' or 'off', and "
+                                    "'skip-empty-xacts' with 'on'.");
+            return false;
+        }
+        r->without_xids = xids ? off : r->without_xids;
+    }
+    return true;
+}
+
+static bool start_pass(struct sql_call *call, struct reading *r)
+{
+    struct err e;
+    change_reader_close(r->reader);
+    r->count = 0;
+    r->last_lsn = 0;
+    return change_reader_open(r->view, sql_text_arg(call, 0), 0, &r->reader, &e) == ERR_OK ||
+           sql_fail_with(call->context, &e);
+}
+
+/* NULL at the end, and after an error. */
+static const struct change *next_change(struct sql_call *call, struct reading *r)
+{
+    const struct change *c = NULL;
+    struct err e;
+    if (change_reader_next(r->reader, r->view, &c, &e) != ERR_OK) {
+        sql_fail_with(call->context, &e);
+        return NULL;
+    }
+    if (c == NULL || c->lsn > r->until_lsn || (r->count >= r->count_max && c->lsn > r->last_lsn) ||
+        !sql_keep_going(call, r->count)) {
+        return NULL;
+    }
+    r->count++;
+    r->last_lsn = c->lsn;
+    return c;
+}
+
+static bool consume(struct sql_call *call, struct reading *r)
+{
+    while (next_change(call, r) != NULL) {
+    }
+    uint64_t lsn = 0;
+    const struct slot_change change = {.action = SLOT_ADVANCE,
+                                       .name = sql_text_arg(call, 0),
+                                       .lsn = r->last_lsn,
+                                       .from_lsn = change_reader_slot(r->reader)->confirmed_lsn};
+    return !sql_failed(call->context) &&
+           (r->count == 0 || sql_slots_change(call->context, &change, &lsn)) && start_pass(call, r);
+}
+
+static bool begin_reading(struct sql_call *call, struct reading *r)
+{
+    struct sql_context *c = call->context;
+    struct err e;
+    end_reading(r);
+    r->backend = sql_slots_backend(c);
+    if (r->backend == NULL || !read_options(call, r)) {
+        return false;
+    }
+    if (call->nulls[0] != 0) {
+        return sql_fail(c, "22004", "slot name must not be null");
+    }
+    r->until_lsn = call->nulls[1] != 0 ? UINT64_MAX : (uint64_t)call->args[1].integer;
+    r->count_max = call->nulls[2] != 0 || call->args[2].integer <= 0
+                       ? UINT64_MAX
+                       : (uint64_t)call->args[2].integer;
+    const struct sql_backend *b = r->backend;
+    if (b->pin(b->self, false, &r->view, &e) != ERR_OK ||
+        (b->sync != NULL && b->sync(b->self, &e) != ERR_OK)) {
+        return sql_fail_with(c, &e);
+    }
+    return start_pass(call, r) && (call->function->variant == PEEK || consume(call, r));
+}
+
+static bool read_changes(struct sql_call *call)
+{
+    if (call->site->cache == NULL) {
+        call->site->cache = mem_zalloc(sizeof(struct reading));
+        sql_defer(call->context, free_reading, call->site->cache);
+    }
+    struct reading *r = call->site->cache;
+    const struct change *c =
+        call->index > 0 || begin_reading(call, r) ? next_change(call, r) : NULL;
+    call->done = c == NULL;
+    if (call->done) {
+        end_reading(r);
+        return !sql_failed(call->context);
+    }
+    enum slot_plugin plugin = change_reader_slot(r->reader)->plugin;
+    buf_reset(&r->text);
+    if (r->without_xids && plugin == SLOT_PLUGIN_TEST_DECODING && c->kind <= CHANGE_COMMIT) {
+        buf_put_bytes(&r->text, bytes_str(c->kind == CHANGE_BEGIN ? "BEGIN" : "COMMIT"));
+    } else {
+        change_text_put(&r->text, c, plugin);
+    }
+    call->row[0] = (struct sql_datum){.value = sql_integer((int64_t)c->lsn)};
+    call->row[1] = (struct sql_datum){.value = sql_integer((int64_t)c->xid)};
+    call->row[2] = (struct sql_datum){.value = sql_text(call->arena, buf_bytes(&r->text))};
+    return true;
+}
+
+static const struct sql_column columns[] = {
+    {"lsn", SQL_LSN, -1}, {"xid", SQL_INT8, -1}, {"data", SQL_TEXT, -1}, {NULL, SQL_NONE, -1}};
+
+enum { FLAGS = SQL_RETURNS_SET | SQL_VOLATILE | SQL_CALLED_ON_NULL };
+
+#define READER(name, manner)                                                                       \
+    {name,                                                                                         \
+     SQL_RECORD,                                                                                   \
+     {SQL_NAME, SQL_LSN, SQL_INT4},                                                                \
+     read_changes,                                                                                 \
+     FLAGS,                                                                                        \
+     .variant = (manner),                                                                          \
+     .columns = columns,                                                                           \
+     .parameters = "slot_name,upto_lsn=FFFFFFFF/FFFFFFFF,upto_nchanges=0"},                        \
+    {                                                                                              \
+        name, SQL_RECORD, {SQL_NAME, SQL_LSN, SQL_INT4, SQL_TEXT}, read_changes,                   \
+            FLAGS | SQL_VARIADIC, .variant = (manner), .columns = columns                          \
+    }
+
+static const struct sql_function functions[] = {
+    READER("pg_logical_slot_get_changes", GET),
+    READER("pg_logical_slot_peek_changes", PEEK),
+};
+
+const struct sql_function_set sql_change_functions = {functions, SQL_COUNT(functions)};

@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/changes/change_capture.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "tsdb/changes/change_log.h"
+#include "tsdb/query/scan_protobuf.h"
+#include "tsdb/query/series_search.h"
+#include "tsdb/transaction/series_step.h"
+
+/* --- shapes and series --- */
+
+/* The records about one table that share a SHAPE. */
+struct section {
+    struct tsdb *db;
+    const struct table *table;
+    const struct write_batch *batch; /* gives the columns; NULL: only the timestamp */
+    uint64_t series_count;
+};
+
+static void put_column(struct buf *b, const struct column *c)
+{
+    buf_put_u8(b, (uint8_t)c->type);
+    buf_put_str(b, c->name);
+}
+
+static void add_shape(const struct section *s)
+{
+    const struct table *t = s->table;
+    enum dedup_rule rule = memtable_rule(s->db->versions.current->active->tables[0]);
+    struct buf *b = change_log_draft(s->db);
+    buf_put_str(b, t->database);
+    buf_put_str(b, t->name);
+    buf_put_u8(b, (uint8_t)t->precision);
+    buf_put_u8(b, (uint8_t)(rule == DEDUP_OVERRIDE && t->joins_rows ? DEDUP_MERGE : rule));
+    buf_put_varint(b, t->tag_count);
+    for (size_t i = 0; i < t->tag_count; i++) {
+        buf_put_varint(b, t->tags[i].id);
+        buf_put_u8(b, (uint8_t)t->tags[i].type);
+        buf_put_u8(b, t->tags[i].primary ? 1 : 0);
+        buf_put_str(b, t->tags[i].name);
+    }
+    size_t count = s->batch != NULL ? s->batch->column_count : 1;
+    buf_put_varint(b, count);
+    for (size_t i = 0; i < count; i++) {
+        put_column(b, &t->columns[s->batch != NULL ? s->batch->columns[i].place : 0]);
+    }
+    change_log_add(s->db, CHANGE_SHAPE);
+}
+
+/* Returns the number of the series. The first one brings the shape with it. */
+static uint64_t add_series(struct section *s, struct bytes tags)
+{
+    if (s->series_count == 0) {
+        add_shape(s);
+    }
+    buf_put_bytes(change_log_draft(s->db), tags);
+    change_log_add(s->db, CHANGE_SERIES);
+    return ++s->series_count;
+}
+
+/* --- rows --- */
+
+static void put_values(struct buf *b, const struct write_batch *w, size_t row)
+{
+    for (size_t i = 1; i < w->column_count; i++) {
+        const struct write_column *c = &w->columns[i];
+        bool null = write_column_is_null(c, row);
+        buf_put_u8(b, null ? 0 : 1);
+        if (null) {
+            continue;
+        }
+        if (value_is_long(c->type)) {
+            buf_put_blob(b, c->strings[row]);
+        } else if (c->type == VALUE_BOOL) {
+            buf_put_u8(b, c->values.data[row]);
+        } else {
+            buf_put(b, c->values.data + (row * 8), 8);
+        }
+    }
+}
+
+void change_capture_insert(struct tsdb *db, const struct write_batch *w, size_t from, size_t end)
+{
+    if (!change_log_is_recording(db) || from == end) {
+        return;
+    }
+    struct section s = {db, w->table, w, 0};
+    uint64_t *numbers = mem_zalloc(w->series_count * sizeof *numbers);
+    for (size_t row = from; row < end; row++) {
+        uint64_t time = bytes_get_u64(w->columns[0].values.data + (row * 8));
+        if ((int64_t)time < w->table->time_floor) {
+            continue;
+        }
+        const struct write_series *series = write_batch_series(w, row);
+        uint64_t *number = &numbers[series - w->series];
+        if (*number == 0) {
+            *number = add_series(&s, series_tags(series->series, UINT64_MAX));
+        }
+        struct buf *b = change_log_draft(db);
+        buf_put_varint(b, *number);
+        buf_put_u64(b, time);
+        put_values(b, w, row);
+        change_log_add(db, CHANGE_INSERT);
+    }
+    mem_free(numbers);
+}
+
+/* --- range deletes and tags --- */
+
+/* 'series' NULL: all of the table. */
+static void add_range(struct section *s, const struct series *series, int64_t first, int64_t last)
+{
+    if (series == NULL) {
+        add_shape(s);
+    }
+    uint64_t number = series != NULL ? add_series(s, series->key) : 0;
+    struct buf *b = change_log_draft(s->db);
+    buf_put_varint(b, number);
+    buf_put_u64(b, (uint64_t)first);
+    buf_put_u64(b, (uint64_t)last);
+    change_log_add(s->db, CHANGE_DELETE_RANGE);
+}
+
+static void add_matching(struct section *s, const struct scan_request *r)
+{
+    struct series_search search;
+    series_search_init_current(&search, r);
+    for (const struct series *found; (found = series_search_next(&search)) != NULL;) {
+        add_range(s, found, r->from, r->until);
+    }
+    series_search_deinit(&search);
+}
+
+void change_capture_delete_request(struct tsdb *db, struct bytes request, bool after_gaps)
+{
+    if (!change_log_is_recording(db)) {
+        return;
+    }
+    struct scan_request r;
+    enum err_code code =
+        scan_protobuf_read_delete(&r, db->versions.current->catalog, request, after_gaps, NULL);
+    CHECK(code == ERR_OK);
+    struct section s = {.db = db, .table = r.table};
+    if (!r.empty && r.filter_count == 0) {
+        add_range(&s, NULL, r.from, r.until);
+    } else if (!r.empty) {
+        add_matching(&s, &r);
+    }
+    scan_request_deinit(&r);
+}
+
+void change_capture_delete_step(struct tsdb *db, const struct series_step *step)
+{
+    if (!change_log_is_recording(db) || step->first > step->last) {
+        return;
+    }
+    struct section s = {.db = db, .table = step->table};
+    if (step->all_series) {
+        add_range(&s, NULL, step->first, step->last);
+        return;
+    }
+    for (size_t i = 0; i < step->key_count; i++) {
+        const struct series *series =
+            series_set_find(step->table->series, series_key_hash(step->keys[i]), step->keys[i]);
+        if (series != NULL) {
+            add_range(&s, series, step->first, step->last);
+        }
+    }
+}
+
+void change_capture_tags(struct tsdb *db, const struct table *t, struct bytes before,
+                         struct bytes after)
+{
+    if (!change_log_is_recording(db)) {
+        return;
+    }
+    struct section s = {.db = db, .table = t};
+    uint64_t number = add_series(&s, before);
+    struct buf *b = change_log_draft(db);
+    buf_put_varint(b, number);
+    buf_put_bytes(b, after);
+    change_log_add(db, CHANGE_SET_TAGS);
+}
+
+/* --- the catalog --- */
+
+static const struct database *database_at(const struct catalog *c, size_t i)
+{
+    return catalog_find_database(c, bytes_str(catalog_database(c, i)));
+}
+
+static void add_database(struct tsdb *db, enum change_kind kind, const struct database *d)
+{
+    database_encode(d, CLUSTER_VERSION_2, change_log_draft(db));
+    change_log_add(db, kind);
+}
+
+/* 'old' is NULL except for ALTER_TABLE. */
+static void add_table(struct tsdb *db, enum change_kind kind, const struct table *old,
+                      const struct table *t)
+{
+    struct buf *b = change_log_draft(db);
+    if (old != NULL) {
+        table_encode(old, b);
+    }
+    table_encode(t, b);
+    change_log_add(db, kind);
+}
+
+static void compare_table(struct tsdb *db, const struct table *old, const struct table *t)
+{
+    if (old == NULL) {
+        add_table(db, CHANGE_CREATE_TABLE, NULL, t);
+        return;
+    }
+    if (t->version != old->version) {
+        add_table(db, CHANGE_ALTER_TABLE, old, t);
+    }
+    if (t->time_floor > old->time_floor) {
+        add_shape(&(struct section){.db = db, .table = t});
+        buf_put_u64(change_log_draft(db), (uint64_t)t->time_floor);
+        change_log_add(db, CHANGE_EXPIRE);
+    }
+}
+
+void change_capture_catalog(struct tsdb *db, const struct catalog *before,
+                            const struct catalog *after)
+{
+    if (before == after) {
+        return;
+    }
+    for (size_t i = 0; i < catalog_table_count(before); i++) {
+        if (catalog_version(after, catalog_table(before, i)) == NULL) {
+            add_table(db, CHANGE_DROP_TABLE, NULL, catalog_table(before, i));
+        }
+    }
+    for (size_t i = 0; i < catalog_database_count(before); i++) {
+        if (!catalog_has_database(after, bytes_str(catalog_database(before, i)))) {
+            add_database(db, CHANGE_DROP_DATABASE, database_at(before, i));
+        }
+    }
+    for (size_t i = 0; i < catalog_database_count(after); i++) {
+        const struct database *d = database_at(after, i);
+        const struct database *old = catalog_find_database(before, bytes_str(d->name));
+        if (old == NULL) {
+            add_database(db, CHANGE_CREATE_DATABASE, d);
+        } else if (old->retention_ms != d->retention_ms || strcmp(old->policy, d->policy) != 0) {
+            add_database(db, CHANGE_ALTER_DATABASE, d);
+        }
+    }
+    for (size_t i = 0; i < catalog_table_count(after); i++) {
+        const struct table *t = catalog_table(after, i);
+        compare_table(db, catalog_version(before, t), t);
+    }
+}

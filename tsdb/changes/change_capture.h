@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns the effects of a command into records of the change log (change_record.h).
+ *
+ * The apply lane calls these functions where a change can no longer fail. They return at once
+ * while nothing is recorded. */
+#ifndef TIDEMARK_TSDB_CHANGES_CHANGE_CAPTURE_H
+#define TIDEMARK_TSDB_CHANGES_CHANGE_CAPTURE_H
+
+#include "tsdb/db.h"
+
+struct series_step;
+
+/* The rows [from, end) of a batch whose series are set. Rows that have already expired are left
+ * out, because no reader ever sees them. */
+void change_capture_insert(struct tsdb *db, const struct write_batch *w, size_t from, size_t end);
+/* A tidemark.v1.DeleteRequest that has been accepted. */
+void change_capture_delete_request(struct tsdb *db, struct bytes request, bool after_gaps);
+/* A range delete of a transaction. */
+void change_capture_delete_step(struct tsdb *db, const struct series_step *step);
+/* One series whose encoded tags change. */
+void change_capture_tags(struct tsdb *db, const struct table *t, struct bytes before,
+                         struct bytes after);
+/* The definitions and retention cutoffs that differ between two catalogs. */
+void change_capture_catalog(struct tsdb *db, const struct catalog *before,
+                            const struct catalog *after);
+
+#endif

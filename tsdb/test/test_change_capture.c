@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/test/changes_fixture.h"
+
+#define OF_M "'database':'d','table':'m',"
+#define AT(ms) "'1970-01-01T00:00:00." ms "Z'"
+
+TEST(change_capture, an_insert_has_its_row_and_the_tags_that_the_series_has)
+{
+    struct fixture f = changes_open();
+    EXPECT_OK(put(&f, "a 1 true", "5 7 0.25 true x\n"));
+    EXPECT_OK(put(&f, "a 1 false", "6 - - - -\n"));
+    EXPECT_STR(
+        consume(&f),
+        "[\n'insert'," OF_M "'series':{'host':'a','rack':1},'time':" AT(
+            "005") ","
+                   "'tags':{'up':true},'new':{'i':7,'x':0.25,'b':true,'s':'x'},"
+                   "'on_duplicate':'override'\n]\n"
+                   "[\n'insert'," OF_M "'series':{'host':'a','rack':1},'time':" AT(
+                       "006") ","
+                              "'tags':{'up':true},'new':{'i':null,'x':null,'b':null,'s':null},"
+                              "'on_duplicate':'override'\n]\n");
+    EXPECT_STR(consume(&f), "");
+    fixture_close(&f);
+}
+
+TEST(change_capture, an_insert_names_the_rule_that_is_in_force)
+{
+    struct fixture f = changes_open();
+    EXPECT_OK(set_setting(&f, "ts.dedup.rule", "discard"));
+    EXPECT_OK(put(&f, "a 1 true", "5 7 0.25 true x\n"));
+    EXPECT(strstr(consume(&f), "'override'") != NULL);
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_OK(put(&f, "a 1 true", "5 7 0.25 true x\n"));
+    EXPECT(strstr(consume(&f), "'discard'") != NULL);
+    fixture_close(&f);
+}
+
+TEST(change_capture, refused_and_repeated_requests_do_not_appear)
+{
+    struct fixture f = changes_open();
+    struct buf body = {0};
+    make_write_request(&body, "m", "a 1 true", "5 7 0.25 true x\n");
+    struct command c = {COMMAND_WRITE, open_session(&f, 0), 1, 1, buf_bytes(&body)};
+    EXPECT_OK(apply_command_of(&f, c));
+    EXPECT_OK(apply_command_of(&f, c));
+    EXPECT(f.result.repeated);
+    EXPECT_ERR(put_in(&f, "none", "a 1 true", "5 7 0.25 true x\n"), ERR_NOT_FOUND);
+    EXPECT_ERR(create_table(&f, "m"), ERR_EXISTS);
+    EXPECT_UINT(count_lines(consume(&f)), 3);
+    buf_deinit(&body);
+    fixture_close(&f);
+}
+
+TEST(change_capture, deletes_and_tag_changes_name_the_series_that_matched)
+{
+    struct fixture f = changes_open();
+    EXPECT_OK(put(&f, "a 1 true", "5 7 0.25 true x\n"));
+    EXPECT_OK(put(&f, "b - false", "5 7 0.25 true x\n"));
+    (void)consume(&f);
+    EXPECT_OK(delete_rows(&f, "up", "false", 1, 10));
+    EXPECT_OK(delete_rows(&f, "host", "nobody", 1, 10));
+    EXPECT_OK(delete_rows(&f, NULL, NULL, INT64_MIN, 3));
+    EXPECT_OK(set_tag(&f, "host", "a", "up", "-"));
+    EXPECT_OK(set_tag(&f, "host", "a", "up", "-"));
+    EXPECT_STR(consume(&f),
+               "[\n'delete_range'," OF_M "'series':{'host':'b'},'first':" AT("001") ",'last':" AT(
+                   "009") "\n]\n"
+                          "[\n'delete_range'," OF_M "'series':null,'first':null,'last':" AT(
+                              "002") "\n]\n"
+                                     "[\n'set_tags'," OF_M
+                                     "'series':{'host':'a','rack':1},'old':{'up':true},"
+                                     "'new':{'up':null}\n]\n");
+    fixture_close(&f);
+}
+
+TEST(change_capture, expiry_appears_and_rows_that_arrive_expired_do_not)
+{
+    struct fixture f = changes_open();
+    EXPECT_OK(retain(&f, 100));
+    const char *text = consume(&f);
+    EXPECT(strstr(text, "'old':{'version':1,'precision':3,'retention_ms':0,") != NULL);
+    EXPECT(strstr(text, "'new':{'version':2,'precision':3,'retention_ms':100,") != NULL);
+    expire(&f, 150);
+    EXPECT_OK(put(&f, "a 1 true", "49 7 0.25 true x\n"));
+    EXPECT_STR(consume(&f), "[\n'expire'," OF_M "'before':" AT("050") "\n]\n");
+    fixture_close(&f);
+}
+
+TEST(change_capture, dropping_a_database_drops_its_tables_first)
+{
+    struct fixture f = changes_open();
+    struct buf body = {0};
+    wire_put_str(&body, 1, "d");
+    wire_put_uint(&body, 2, 1);
+    EXPECT_OK(apply_body(&f, COMMAND_DROP_DATABASE, buf_bytes(&body)));
+    EXPECT_OK(create_database(&f, "e"));
+    const char *text = consume(&f);
+    EXPECT(strstr(text, "[\n'drop_table'," OF_M "'old':{") == text);
+    EXPECT_STR(strstr(text, "\n'drop_database'"),
+               "\n'drop_database','database':'d','retention_ms':0\n]\n"
+               "[\n'create_database','database':'e','retention_ms':0\n]\n");
+    buf_deinit(&body);
+    fixture_close(&f);
+}
