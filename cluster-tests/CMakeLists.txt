@@ -106,3 +106,7 @@ set_tests_properties(cluster.sql.transactions PROPERTIES
 tidemark_add_ctest(cluster.export_import cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/export_import.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.export_import PROPERTIES SKIP_RETURN_CODE 77)
+# Logins and rights in SQL.
+tidemark_add_ctest(cluster.sql_users cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_users.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)

@@ -26,6 +26,7 @@ enum pg_frontend_type {
     PG_FUNCTION_CALL = 'F',
     PG_FLUSH = 'H',
     PG_PARSE = 'P',
+    PG_PASSWORD = 'p', /* also the messages of SASL */
     PG_QUERY = 'Q',
     PG_SYNC = 'S',
     PG_TERMINATE = 'X',
@@ -33,6 +34,18 @@ enum pg_frontend_type {
     PG_COPY_DATA = 'd', /* both directions */
     PG_COPY_FAIL = 'f',
 };
+
+/* What an Authentication message begins with. */
+enum pg_authentication {
+    PG_AUTHENTICATION_OK = 0,
+    PG_AUTHENTICATION_PLAIN = 3,
+    PG_AUTHENTICATION_SASL = 10,
+    PG_AUTHENTICATION_SASL_CONTINUE = 11,
+    PG_AUTHENTICATION_SASL_FINAL = 12,
+};
+
+/* A startup parameter of Tidemark: the client will send a token as a plain password. */
+#define PG_PARAMETER_TOKEN "tidemark.login_with_token"
 
 enum pg_backend_type {
     PG_PARSE_COMPLETE = '1',

@@ -38,6 +38,69 @@ bool sql_connection_take_report(struct sql_connection *c, struct pg_message m)
     return true;
 }
 
+/* --- logging in --- */
+
+static enum err_code put_scram_first(struct sql_connection *c, struct buf *out)
+{
+    if (c->cli->credentials.user[0] == 0) {
+        return err_set(&c->failure, ERR_INVALID,
+                       "this cluster has users: log in with --user and --password-file, or with "
+                       "--token-file");
+    }
+    struct buf first = {0};
+    scram_client_first(&c->scram, &first);
+    pg_put_string(out, SCRAM_MECHANISM);
+    pg_put_u32(out, (uint32_t)first.size);
+    buf_put_bytes(out, buf_bytes(&first));
+    buf_deinit(&first);
+    return ERR_OK;
+}
+
+/* Appends the response, if the request needs one. The password itself is never sent, and a server
+ * that has begun SCRAM must prove that it knows the password. */
+static enum err_code respond(struct sql_connection *c, uint32_t request, struct bytes data,
+                             struct buf *out)
+{
+    const struct credentials *credentials = &c->cli->credentials;
+    uint32_t step = c->login_step;
+    bool at_start = step == PG_AUTHENTICATION_OK && c->scram.transcript.size == 0;
+    if (request == PG_AUTHENTICATION_OK && step != PG_AUTHENTICATION_SASL &&
+        step != PG_AUTHENTICATION_SASL_CONTINUE) {
+        return ERR_OK;
+    }
+    if (request == PG_AUTHENTICATION_PLAIN && at_start && credentials->token[0] != 0) {
+        pg_put_string(out, credentials->token);
+        return ERR_OK;
+    }
+    if (request == PG_AUTHENTICATION_SASL && at_start) {
+        return put_scram_first(c, out);
+    }
+    if (request == PG_AUTHENTICATION_SASL_CONTINUE && step == PG_AUTHENTICATION_SASL) {
+        return scram_client_final(&c->scram, bytes_str(credentials->password), data, out,
+                                  &c->failure);
+    }
+    if (request == PG_AUTHENTICATION_SASL_FINAL && step == PG_AUTHENTICATION_SASL_CONTINUE) {
+        return scram_client_verify(&c->scram, data, &c->failure);
+    }
+    return err_set(&c->failure, ERR_INVALID, "the server does not follow the steps of the login");
+}
+
+static bool take_authentication(struct sql_connection *c, struct cursor in)
+{
+    uint32_t request = pg_take_u32(&in);
+    struct buf response = {0};
+    bool ok = !in.bad && respond(c, request, bytes_of(in.data, in.size), &response) == ERR_OK;
+    if (ok && response.size > 0) {
+        pg_put_message(&c->stream.out, PG_PASSWORD, buf_bytes(&response));
+        (void)pg_stream_flush(&c->stream);
+    }
+    c->login_step = request;
+    buf_deinit(&response);
+    return ok;
+}
+
+/* --- statements --- */
+
 static bool take_message(struct sql_connection *c, struct pg_message m)
 {
     switch (m.type) {
@@ -45,10 +108,10 @@ static bool take_message(struct sql_connection *c, struct pg_message m)
     case PG_NOTICE:
         return sql_connection_take_report(c, m);
     case PG_AUTHENTICATION:
-        return m.body.size == 4 && bytes_is_zero(m.body);
+        return take_authentication(c, cursor_of(m.body));
     case PG_READY:
         c->status = (char)(m.body.size == 1 ? m.body.data[0] : 0);
-        return m.body.size == 1;
+        return m.body.size == 1 && c->login_step == PG_AUTHENTICATION_OK;
     default:
         return c->take(c->owner, m);
     }
@@ -116,16 +179,28 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
         return code;
     }
     *answered = true;
-    const char *const parameters[] = {
-        "user", "root", "database", c->database, "application_name", c->application, ""};
+    const struct credentials *credentials = &c->cli->credentials;
+    const char *const parameters[] = {"user",
+                                      credentials->user[0] != 0 ? credentials->user : "root",
+                                      "database",
+                                      c->database,
+                                      "application_name",
+                                      c->application};
     struct buf *out = &c->stream.out;
     pg_put_u32(out, 0);
     pg_put_u32(out, PG_VERSION_3);
     for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++) {
         pg_put_string(out, parameters[i]);
     }
+    if (credentials->token[0] != 0) {
+        pg_put_string(out, PG_PARAMETER_TOKEN);
+        pg_put_string(out, "on");
+    }
+    pg_put_string(out, "");
     pg_end(out, 0);
+    c->login_step = PG_AUTHENTICATION_OK;
     code = exchange(c, e);
+    scram_deinit(&c->scram);
     if (code == ERR_OK) {
         pg_switch_wait_forever(fd);
     } else {

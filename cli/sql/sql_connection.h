@@ -7,6 +7,7 @@
 #ifndef TIDEMARK_CLI_SQL_SQL_CONNECTION_H
 #define TIDEMARK_CLI_SQL_SQL_CONNECTION_H
 
+#include "base/scram.h"
 #include "cli/cli.h"
 #include "rpc/pg_stream.h"
 
@@ -20,6 +21,8 @@ struct sql_connection {
 
     struct pg_stream stream;
     bool connected;
+    struct scram scram;
+    uint32_t login_step;       /* the last enum pg_authentication of the server */
     char status;               /* of the transaction, as in ReadyForQuery */
     struct err failure;        /* the first of the statement; the owner may set it too */
     uint32_t failure_position; /* set by an error of the server: as in struct pg_report */

@@ -4,7 +4,9 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "node/access/access_gate.h"
 #include "node/sql/sql_node_figures.h"
+#include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
 
@@ -34,7 +36,9 @@ static void publish(struct sql_gateway *g)
     }
     struct catalog *catalog = tsdb_catalog(db);
     struct settings *settings = tsdb_settings(db);
+    struct access *access = tsdb_access(db);
     pthread_mutex_lock(&g->mutex);
+    struct access *old_access = atomic_exchange(&g->access, access);
     struct catalog *old_catalog = g->catalog;
     struct settings *old_settings = g->settings;
     g->catalog = catalog;
@@ -42,6 +46,7 @@ static void publish(struct sql_gateway *g)
     pthread_mutex_unlock(&g->mutex);
     catalog_unref(old_catalog);
     settings_unref(old_settings);
+    access_unref(old_access);
     g->published_index = member_applied_index(g->member);
 }
 
@@ -65,6 +70,34 @@ static void answer(struct sql_channel *c, enum err_code code, const char *text)
     net_event_set(&c->answered);
 }
 
+bool sql_gateway_has_users(const struct sql_gateway *g)
+{
+    const struct access *access = g->access;
+    return access != NULL && access_has_users(access);
+}
+
+/* False: the request was refused. */
+static bool pass_gate(struct sql_channel *c, bool stale)
+{
+    struct sql_gateway *g = c->gateway;
+    struct err e;
+    if (g->gate == NULL || access_gate_check(g->gate, g->member, stale, &e) == ERR_OK) {
+        return true;
+    }
+    c->request->gate_closed = true;
+    answer(c, e.code, e.text);
+    return false;
+}
+
+static void confirm(struct sql_channel *c)
+{
+    enum sql_confirmation what = c->request->confirmation;
+    if (what == SQL_CONFIRM_RIGHTS || pass_gate(c, what == SQL_CONFIRM_READ)) {
+        publish(c->gateway); /* last, so that it has all that the gate has seen */
+        answer(c, ERR_OK, "");
+    }
+}
+
 static void work_pin(struct job *job)
 {
     struct sql_channel *c = job->context;
@@ -86,6 +119,9 @@ static void pin(struct sql_channel *c)
     struct member *m = c->gateway->member;
     if (!member_may_view(m)) {
         answer(c, ERR_UNAVAILABLE, "this node is installing a snapshot from a peer");
+        return;
+    }
+    if (c->request->stale && sql_gateway_has_users(c->gateway) && !pass_gate(c, true)) {
         return;
     }
     member_view_opened(m);
@@ -171,7 +207,7 @@ static void ask(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
     struct sql_request *r = c->request;
-    c->member_request = (struct member_request){.done = done_member};
+    c->member_request = (struct member_request){.done = done_member, .actor = r->actor};
     set_state(c, r->kind == SQL_REQUEST_STATUS ? CHANNEL_WORKING : CHANNEL_ASKED);
     switch (r->kind) {
     case SQL_REQUEST_PIN:
@@ -203,6 +239,9 @@ static void ask(struct sql_channel *c)
     case SQL_REQUEST_SYNC:
         member_sync(m, &c->member_request);
         break;
+    case SQL_REQUEST_CONFIRM:
+        confirm(c);
+        break;
     case SQL_REQUEST_FIGURES:
         read_figures(c);
         break;
@@ -232,6 +271,7 @@ void sql_gateway_deinit(struct sql_gateway *g)
     CHECK(g->first == NULL);
     catalog_unref(g->catalog);
     settings_unref(g->settings);
+    access_unref(g->access);
     pthread_mutex_destroy(&g->mutex);
 }
 
@@ -361,6 +401,19 @@ static struct settings *published_settings(void *node)
     return settings;
 }
 
+/* The caller's reference to 'known' keeps its address from being used again. */
+static struct access *published_access(void *node, const struct access *known)
+{
+    struct sql_gateway *g = ((struct sql_channel *)node)->gateway;
+    if (g->access == known) {
+        return NULL;
+    }
+    pthread_mutex_lock(&g->mutex);
+    struct access *access = access_ref(g->access);
+    pthread_mutex_unlock(&g->mutex);
+    return access;
+}
+
 static bool is_standalone(void *node)
 {
     return ((struct sql_channel *)node)->gateway->standalone;
@@ -373,4 +426,5 @@ const struct sql_node_ops sql_channel_ops = {
     .catalog = published_catalog,
     .settings = published_settings,
     .is_standalone = is_standalone,
+    .access = published_access,
 };

@@ -8,8 +8,8 @@
  * ASKED: the member has the request, and the caller may abandon it. WORKING: a job or the status
  * service has it, and the caller waits. Each connection has a channel for one request at a time.
  *
- * The gateway also publishes the catalog and the settings, because a snapshot may replace the
- * tsdb at any time. Functions run on the loop unless they say otherwise. */
+ * The gateway also publishes the catalog, the settings and the users, because a snapshot may
+ * replace the tsdb at any time. Functions run on the loop unless they say otherwise. */
 #ifndef TIDEMARK_NODE_SQL_SQL_GATEWAY_H
 #define TIDEMARK_NODE_SQL_SQL_GATEWAY_H
 
@@ -19,6 +19,7 @@
 #include "node/sql/sql_node_backend.h"
 #include "rpc/net_wake.h"
 
+struct access_gate;
 struct sql_gateway;
 
 enum sql_channel_state { CHANNEL_IDLE, CHANNEL_QUEUED, CHANNEL_ASKED, CHANNEL_WORKING };
@@ -43,8 +44,9 @@ typedef void sql_status_source(void *owner, void (*done)(void *context, struct b
                                void *context);
 
 struct sql_gateway {
-    struct member *member; /* NULL: not started yet */
-    struct net_wake *wake; /* must lead to sql_gateway_serve() */
+    struct member *member;    /* NULL: not started yet */
+    struct net_wake *wake;    /* must lead to sql_gateway_serve() */
+    struct access_gate *gate; /* set by the owner; NULL: always open */
     sql_status_source *cluster_status;
     void *owner;
     uint64_t published_index;
@@ -56,6 +58,7 @@ struct sql_gateway {
     struct sql_channel *first, *last;
     struct catalog *catalog;
     struct settings *settings;
+    _Atomic(struct access *) access; /* may be compared without the mutex */
 };
 
 void sql_gateway_init(struct sql_gateway *g, struct net_wake *wake,
@@ -68,6 +71,7 @@ void sql_gateway_serve(struct sql_gateway *g);
 void sql_gateway_close(struct sql_gateway *g);
 /* Any thread. Whether a catalog has been published. It then stays so. */
 bool sql_gateway_is_ready(struct sql_gateway *g);
+bool sql_gateway_has_users(const struct sql_gateway *g); /* as published */
 
 void sql_channel_init(struct sql_channel *c, struct sql_gateway *g);
 void sql_channel_deinit(struct sql_channel *c);

@@ -2,8 +2,10 @@
 #include "node/sql/sql_node_backend.h"
 
 #include "proto/cluster_status.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/catalog.h"
 
 enum {
     PAUSE_MS_FIRST = 2, /* a new leader is there within tens of milliseconds */
@@ -46,6 +48,7 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
 {
     r->gives_up = gives_up;
     r->caller = b;
+    r->actor = b->actor;
     r->index = 0;
     r->result.session_unknown = false;
     if (r->command.body.size > LIMIT_MESSAGE_SIZE_MAX) {
@@ -70,7 +73,7 @@ static bool may_retry(struct sql_node_backend *b, struct attempts *a, const stru
         a->full_since_ms = a->full_since_ms != 0 ? a->full_since_ms : monotonic_ms(b);
         transient = a->in_doubt || monotonic_ms(b) < a->full_since_ms + FULL_MS_MAX;
     }
-    if (!transient || r->index != 0 || gives_up(b)) {
+    if (!transient || r->index != 0 || r->gate_closed || gives_up(b)) {
         return false;
     }
     back_off(b, a);
@@ -84,7 +87,7 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     if (r->reply.code == ERR_OK) {
         return ERR_OK;
     }
-    if (!is_failover(r->reply.code)) {
+    if (!is_failover(r->reply.code) || r->gate_closed) {
         return err_set(e, r->reply.code, "%s", r->reply.text);
     }
     const char *interruption = b->interruption(b->owner);
@@ -135,6 +138,29 @@ static enum err_code sync_log(void *self, struct err *e)
     struct sql_request r = {.kind = SQL_REQUEST_SYNC};
     start_deadline(self);
     return repeat(self, &r, e);
+}
+
+/* A user or password that another node has just acknowledged must work here. But an operator must
+ * also be able to log in while there is no leader, so the read barrier may fail. */
+static void catch_up_for_login(struct sql_node_backend *b)
+{
+    struct catalog *catalog = b->ops->catalog(b->node);
+    if (catalog_cluster_version(catalog) >= CLUSTER_VERSION_2) {
+        b->deadline_ms = monotonic_ms(b) + SQL_LIMIT_LOGIN_BARRIER_MS;
+        attempt(b, &(struct sql_request){.kind = SQL_REQUEST_CATCH_UP});
+    }
+    catalog_unref(catalog);
+}
+
+static enum err_code confirm(void *self, enum sql_confirmation what, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct sql_request r = {.kind = SQL_REQUEST_CONFIRM, .confirmation = what};
+    if (what == SQL_CONFIRM_LOGIN) {
+        catch_up_for_login(b);
+    }
+    attempt(b, &r);
+    return conclude(b, &r, e);
 }
 
 /* --- changes --- */
@@ -388,6 +414,12 @@ static struct settings *current_settings(void *self)
     return b->ops->settings(b->node);
 }
 
+static struct access *current_access(void *self, const struct access *known)
+{
+    struct sql_node_backend *b = self;
+    return b->ops->access != NULL ? b->ops->access(b->node, known) : NULL;
+}
+
 struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql_memory_pool *pool)
 {
     return (struct sql_backend){
@@ -398,6 +430,8 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .monotonic_ms = monotonic_ms,
         .catalog = current_catalog,
         .settings = current_settings,
+        .access = current_access,
+        .confirm = confirm,
         .pin = pin,
         .unpin = unpin,
         .propose = propose,

@@ -27,6 +27,7 @@ enum sql_request_kind {
     SQL_REQUEST_CHECKPOINTED, /* ERR_UNAVAILABLE unless this node has one of 'index_min' */
     SQL_REQUEST_STATUS,
     SQL_REQUEST_SYNC,
+    SQL_REQUEST_CONFIRM, /* publishes the users, and may ask the access gate */
     SQL_REQUEST_FIGURES, /* sql_node_figures.h */
 };
 
@@ -36,6 +37,8 @@ struct sql_request {
     bool stale;
     uint64_t index_min;
     struct command command;
+    struct actor actor;
+    enum sql_confirmation confirmation;
     enum setting_commit commit;
     struct buf encoded; /* of a large command; the node may take it in place of a copy */
     struct buf *status;
@@ -46,6 +49,7 @@ struct sql_request {
 
     struct err reply; /* as struct member_reply; ERR_DEADLINE: the caller has given up */
     uint64_t index;   /* 0: the command was not applied */
+    bool gate_closed; /* the access gate has refused it */
     struct tsdb_result result;
     struct tsdb_view *view;
 };
@@ -57,6 +61,7 @@ struct sql_node_ops {
     struct catalog *(*catalog)(void *node);
     struct settings *(*settings)(void *node);
     bool (*is_standalone)(void *node);
+    struct access *(*access)(void *node, const struct access *known); /* may be NULL */
 };
 
 struct sql_request_id {
@@ -79,6 +84,7 @@ struct sql_node_backend {
     struct sql_id_pool *ids;
     const char *(*interruption)(void *owner); /* why the statement must stop, or NULL */
     void *owner;
+    struct actor actor; /* after the login */
 
     uint64_t deadline_ms;       /* of the running call */
     uint64_t index_written;     /* even a stale read sees the connection's own changes */

@@ -9,7 +9,10 @@
 #include "node/sql/sql_protocol_state.h"
 
 static const struct sql_ending slow_startup = {
-    "08P01", "terminating connection because its startup message did not come within 10 s", NULL};
+    "08P01", "terminating connection because its startup message or login did not come within 10 s",
+    NULL};
+static const struct sql_ending crowded_startup = {
+    "53300", "terminating connection because it has not logged in and no connection is free", NULL};
 static const struct sql_ending idle_in_transaction = {
     "25P03", "terminating connection due to idle-in-transaction timeout",
     "Commit sooner, or raise idle_in_transaction_session_timeout."};
@@ -447,6 +450,16 @@ void sql_protocol_end(struct sql_protocol *p, const struct sql_ending *why, bool
 void sql_protocol_yield(struct sql_protocol *p)
 {
     p->yield = true;
+}
+
+void sql_protocol_hurry(struct sql_protocol *p, uint64_t now_ms)
+{
+    /* The startup's deadline is cleared before another reason is set. */
+    uint64_t deadline_ms = p->deadline_ms;
+    if (deadline_ms != 0 && p->when_late == &slow_startup &&
+        now_ms + SQL_LIMIT_STARTUP_MS >= deadline_ms + SQL_LIMIT_CROWDED_STARTUP_MS) {
+        sql_protocol_end(p, &crowded_startup, false);
+    }
 }
 
 uint64_t sql_protocol_watch(struct sql_protocol *p, uint64_t now_ms)

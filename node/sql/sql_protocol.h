@@ -13,6 +13,7 @@
 
 #include "sql/session/sql_backend.h"
 
+struct login_throttle;
 struct sql_protocol;
 struct tls_context;
 
@@ -35,10 +36,15 @@ struct sql_protocol_options {
     struct tls_context *tls; /* borrowed; NULL: no TLS */
     struct sql_backend backend;
     struct sql_protocol_counters *counters;
-    uint32_t process_id, secret; /* with which the client can cancel */
+    struct login_throttle *throttle; /* may be NULL */
+    struct actor *actor;             /* set by the login; may be NULL */
+    uint32_t process_id, secret;     /* with which the client can cancel */
 
     void *owner;
-    /* A client wants a session. Returns why it gets none, or NULL. */
+    /* Waits until the backend can be called. Returns why it cannot, or NULL. May be NULL. */
+    const struct sql_ending *(*await_node)(void *owner);
+    void (*pause)(void *owner, uint64_t ms); /* needed with 'throttle' */
+    /* A client that has logged in wants a session. Returns why it gets none, or NULL. */
     const struct sql_ending *(*admit)(void *owner);
     /* A client asks to cancel the statement of another connection. */
     void (*cancel)(void *owner, uint32_t process_id, uint32_t secret);
@@ -61,6 +67,8 @@ void sql_protocol_cancel(struct sql_protocol *p);
 void sql_protocol_end(struct sql_protocol *p, const struct sql_ending *why, bool interrupt);
 /* Makes sql_protocol_run() return before it next waits for a request. */
 void sql_protocol_yield(struct sql_protocol *p);
+/* Ends the connection if it has not logged in within SQL_LIMIT_CROWDED_STARTUP_MS. */
+void sql_protocol_hurry(struct sql_protocol *p, uint64_t now_ms);
 /* Ends the connection if the client has been silent for too long. Returns for how long the
  * present request has been running; 0: none is. */
 uint64_t sql_protocol_watch(struct sql_protocol *p, uint64_t now_ms);

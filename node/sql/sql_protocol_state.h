@@ -3,6 +3,7 @@
  *
  *   sql_protocol.c   the life of a connection, and the requests
  *   sql_startup.c    the first messages
+ *   sql_login.c      the password or token
  *   sql_responses.c  what a session sends, and COPY */
 #ifndef TIDEMARK_NODE_SQL_SQL_PROTOCOL_STATE_H
 #define TIDEMARK_NODE_SQL_SQL_PROTOCOL_STATE_H
@@ -48,6 +49,12 @@ void sql_protocol_refuse(struct sql_protocol *p, const struct sql_ending *why);
 
 /* Reads up to the startup message. Returns the session, or NULL if the connection must end. */
 struct sql_session *sql_startup_run(struct sql_protocol *p);
+
+/* Asks for a login if the cluster has users, and sets the actor of the backend. The login replaces
+ * the user among the parameters, which need room for one more. That user is kept in 'name'.
+ * False: the connection must end. */
+bool sql_login_run(struct sql_protocol *p, struct sql_startup_parameter *parameters, size_t *count,
+                   char name[LIMIT_NAME_SIZE_MAX + 1]);
 
 struct sql_client sql_responses_client(struct sql_protocol *p);
 /* RowDescription or NoData. */

@@ -96,7 +96,12 @@ static uint64_t now_ms(const struct sql_server *s)
 
 /* --- on the thread of a connection --- */
 
-static const struct sql_ending *admit(void *owner)
+static void pause_ms(void *owner, uint64_t ms)
+{
+    sql_channel_ops.pause(&((struct connection *)owner)->channel, ms);
+}
+
+static const struct sql_ending *await_node(void *owner)
 {
     struct connection *c = owner;
     struct sql_server *s = c->server;
@@ -104,8 +109,15 @@ static const struct sql_ending *admit(void *owner)
         if (now_ms(s) >= end_ms || sql_protocol_interruption(c->protocol) != NULL) {
             return &starting_up;
         }
-        sql_channel_ops.pause(&c->channel, SWEEP_MS);
+        pause_ms(c, SWEEP_MS);
     }
+    return NULL;
+}
+
+static const struct sql_ending *admit(void *owner)
+{
+    struct connection *c = owner;
+    struct sql_server *s = c->server;
     if (atomic_fetch_add(&s->admitted_count, 1) >= s->options.connections_max) {
         s->admitted_count--;
         s->refused_count++;
@@ -268,6 +280,10 @@ static void open_protocol(struct connection *c)
         .process_id = c->process_id,
         .secret = c->secret,
         .owner = c,
+        .throttle = s->options.throttle,
+        .actor = &c->backend.actor,
+        .await_node = await_node,
+        .pause = pause_ms,
         .admit = admit,
         .cancel = cancel,
     };
@@ -388,10 +404,16 @@ static void on_sweep(void *owner)
     sql_gateway_serve(&s->gateway);
     uint64_t now = now_ms(s);
     bool overdue = is_install_overdue(s, now);
+    /* Clients without a login must not keep the users out. */
+    bool crowded =
+        s->connection_count >= s->options.connections_max && sql_gateway_has_users(&s->gateway);
     struct connection *c;
     LIST_FOREACH(c, &s->connections, entry)
     {
         sql_channel_sweep(&c->channel);
+        if (crowded) {
+            sql_protocol_hurry(c->protocol, now);
+        }
         if (!running || (s->drain_ms != 0 && now >= s->drain_ms + SQL_LIMIT_DRAIN_MS)) {
             sql_protocol_end(c->protocol, &shutting_down, true);
         } else if (overdue && c->channel.view_count > 0) {
@@ -432,6 +454,7 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     net_wake_init(&s->wake, &s->loop, on_wake, s);
     net_timer_init(&s->sweep_timer, &s->loop, on_sweep, s);
     sql_gateway_init(&s->gateway, &s->wake, options->cluster_status, options->owner);
+    s->gateway.gate = options->gate;
     return s;
 }
 

@@ -50,7 +50,7 @@ open_session(struct sql_protocol *p, const struct sql_startup_parameter *paramet
 {
     struct buf *out = &p->stream.out;
     size_t mark = pg_begin(out, PG_AUTHENTICATION);
-    pg_put_u32(out, 0); /* no password is needed */
+    pg_put_u32(out, PG_AUTHENTICATION_OK);
     pg_end(out, mark);
     struct sql_client client = sql_responses_client(p);
     struct sql_session *session = sql_session_open(&p->options.backend, &client, parameters, count);
@@ -63,25 +63,43 @@ open_session(struct sql_protocol *p, const struct sql_startup_parameter *paramet
     return session;
 }
 
-static struct sql_session *start(struct sql_protocol *p, uint32_t version, struct cursor body)
+/* False: the connection must end. */
+static bool accept_unless(struct sql_protocol *p, const struct sql_ending *refusal)
 {
-    struct sql_startup_parameter *parameters = mem_array((body.size / 3) + 1, sizeof *parameters);
+    if (refusal != NULL) {
+        sql_protocol_refuse(p, refusal);
+    }
+    return refusal == NULL;
+}
+
+static struct sql_session *start(struct sql_protocol *p, uint32_t version, struct cursor message)
+{
+    /* The login reads further messages into the buffer that holds this one. */
+    struct buf copy = {0};
+    buf_put(&copy, message.data, message.size);
+    struct cursor body = cursor_of(buf_bytes(&copy));
+    struct sql_startup_parameter *parameters = mem_array((body.size / 3) + 2, sizeof *parameters);
     size_t count = 0;
     struct cursor in = body;
     for (const char *name; (name = pg_take_string(&in))[0] != 0;) {
         parameters[count] = (struct sql_startup_parameter){name, pg_take_string(&in)};
         count += is_extension(name) ? 0 : 1;
     }
+    const struct sql_protocol_options *o = &p->options;
     bool valid = cursor_done(&in) && utf8_is_valid(bytes_of(body.data, body.size));
-    const struct sql_ending *refusal = valid ? p->options.admit(p->options.owner) : &malformed;
     struct sql_session *session = NULL;
-    if (refusal != NULL) {
-        sql_protocol_refuse(p, refusal);
-    } else {
+    char user[LIMIT_NAME_SIZE_MAX + 1];
+    if (accept_unless(p, valid ? NULL : &malformed) &&
+        accept_unless(p, o->await_node != NULL ? o->await_node(o->owner) : NULL)) {
         negotiate(&p->stream.out, version, body);
-        session = open_session(p, parameters, count);
+        bool logged_in = sql_login_run(p, parameters, &count, user);
+        p->deadline_ms = 0;
+        if (logged_in && accept_unless(p, o->admit(o->owner))) {
+            session = open_session(p, parameters, count);
+        }
     }
     mem_free(parameters);
+    buf_deinit(&copy);
     return session;
 }
 
@@ -136,7 +154,6 @@ struct sql_session *sql_startup_run(struct sql_protocol *p)
                 sql_protocol_refuse(p, &lacks_tls);
                 return NULL;
             }
-            p->deadline_ms = 0;
             return start(p, version, body);
         }
         if (version != PG_CODE_SSL && version != PG_CODE_GSS) {

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Binds the FROM clause. */
+#include "sql/access/rights_table.h"
+#include "sql/access/sql_rights.h"
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
 
@@ -37,6 +39,12 @@ static struct sql_source source_of(struct sql_binder *b, struct sql_result resul
     return source;
 }
 
+static bool may_read(struct sql_context *c, struct sql_relation r, uint32_t position)
+{
+    return r.stored != NULL ? sql_need_scan(c, r.stored->database, r.stored->name, position)
+                            : sql_rule_check(c, sql_rule_of_view(r.virtual));
+}
+
 static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scope,
                                     struct sql_table_name name)
 {
@@ -49,7 +57,8 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     /* A stored table of that name may be on its way to this node. Statistics must not need a leader. */
     b->program->reads_catalog |=
         spelled.name != name.name && strncmp(name.name, "sys_stat_", strlen("sys_stat_")) != 0;
-    if (!sql_relation_find(b->context, spelled, &relation)) {
+    if (!sql_relation_find(b->context, spelled, &relation) ||
+        !may_read(b->context, relation, name.position)) {
         return (struct sql_result){.plan = sql_one_row(b)};
     }
     const struct table *t = relation.stored;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/suggestion.h"
+#include "sql/access/rights_table.h"
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
 
@@ -278,6 +279,7 @@ struct sql_expr *sql_resolve(struct sql_binder *b, const char *name, struct sql_
         }
     }
     if (best.function != NULL) {
+        sql_rule_check(b->context, sql_rule_of_function(best.function));
         return build_call(b, &best, position);
     }
     if (!sql_failed(b->context)) {

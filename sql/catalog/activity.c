@@ -1,14 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables and functions that show and interrupt the connections of this node. */
+#include "sql/access/sql_role.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_activity.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
 
+/* The connections that the user may see and interrupt. */
 static struct sql_list read_records(struct sql_arena *a)
 {
-    struct sql_activities *all = a->context->settings->activities;
-    return all != NULL ? sql_activities_read(all, a) : (struct sql_list){0};
+    const struct sql_settings *s = a->context->settings;
+    struct sql_list all =
+        s->activities != NULL ? sql_activities_read(s->activities, a) : (struct sql_list){0};
+    struct sql_list visible = {0};
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct sql_activity_record *record = all.items[i];
+        if (sql_may_see_user(s, record->user)) {
+            sql_list_add(a, &visible, record);
+        }
+    }
+    return visible;
 }
 
 static const char *state_name(char state)
@@ -60,6 +71,7 @@ static void add_backends(struct sql_row *r, bool keeps_start)
         sql_row_integer(r, "datid", sql_database_oid(a->database));
         sql_row_text(r, "datname", a->database);
         sql_row_integer(r, "pid", a->process_id);
+        sql_row_integer(r, "usesysid", sql_role_oid(r->context->settings, a->user));
         sql_row_text(r, "usename", a->user);
         sql_row_text(r, "application_name", a->application);
         if (a->client.address[0] != 0) {
@@ -155,8 +167,23 @@ static bool start_time(struct sql_call *call)
     return true;
 }
 
+static bool may_signal(struct sql_call *call)
+{
+    struct sql_list records = read_records(call->arena);
+    for (uint32_t i = 0; i < records.count; i++) {
+        const struct sql_activity_record *a = records.items[i];
+        if (a->process_id == call->args[0].integer) {
+            return true;
+        }
+    }
+    return sql_need_admin(call->context, "interrupt the connections of other users");
+}
+
 static bool signal_backend(struct sql_call *call)
 {
+    if (!may_signal(call)) {
+        return false;
+    }
     const struct sql_activities *all = call->context->settings->activities;
     call->result.integer = all != NULL && sql_activities_signal(all, (int32_t)call->args[0].integer,
                                                                 call->function->variant != 0);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The views of information_schema that have rows. */
+#include "sql/access/sql_role.h"
 #include "sql/catalog/sql_class.h"
 
 static void set_table(struct sql_row *r, const struct sql_class *k)
@@ -161,17 +162,38 @@ static void fill_constraint_columns(struct sql_row *r)
     add_key_columns(r, false);
 }
 
+static void add_privileges(struct sql_row *r, const struct sql_class *k,
+                           const struct sql_role *role)
+{
+    static const struct {
+        const char *name;
+        unsigned right;
+    } privileges[] = {{"INSERT", ACCESS_INSERT},
+                      {"SELECT", ACCESS_SELECT},
+                      {"UPDATE", ACCESS_UPDATE},
+                      {"DELETE", ACCESS_DELETE},
+                      {"TRUNCATE", ACCESS_DELETE}};
+    const struct sql_settings *s = r->context->settings;
+    unsigned rights = sql_role_rights(s, role, k->stored->database, k->stored->name);
+    for (size_t i = 0; i < SQL_COUNT(privileges); i++) {
+        if ((rights & privileges[i].right) != 0) {
+            sql_row_text(r, "grantor", s->user);
+            sql_row_text(r, "grantee", role->name);
+            set_table(r, k);
+            sql_row_text(r, "privilege_type", privileges[i].name);
+            sql_row_text(r, "is_grantable", role->admin ? "YES" : "NO");
+            sql_row_add(r);
+        }
+    }
+}
+
 static void fill_privileges(struct sql_row *r)
 {
-    static const char *const privileges[] = {"INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE"};
     struct sql_class k;
+    struct sql_role role;
     for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
-        for (size_t i = 0; i < SQL_COUNT(privileges); i++) {
-            sql_row_text(r, "grantor", r->context->settings->user);
-            sql_row_text(r, "grantee", r->context->settings->user);
-            set_table(r, &k);
-            sql_row_text(r, "privilege_type", privileges[i]);
-            sql_row_add(r);
+        for (size_t i = 0; sql_role_next(r->context->settings, &i, &role);) {
+            add_privileges(r, &k, &role);
         }
     }
 }

@@ -35,7 +35,7 @@ static bool table_is_visible(struct sql_call *call)
     return true;
 }
 
-/* Types, functions and the like are all in pg_catalog, and the one role has all privileges. */
+/* Types, functions and the like are all in pg_catalog. */
 static bool return_true(struct sql_call *call)
 {
     call->result.integer = true;
@@ -46,21 +46,6 @@ static bool return_false(struct sql_call *call)
 {
     call->result.integer = false;
     return true;
-}
-
-/* 'variant' arguments follow that of the table. */
-static bool has_table_privilege(struct sql_call *call)
-{
-    size_t index = call->count - 1 - (size_t)call->function->variant;
-    int64_t oid = 0;
-    struct sql_class k;
-    if (sql_type_storage(call->types[index]) == SQL_AS_INTEGER) {
-        oid = call->args[index].integer;
-    } else if (sql_type_storage(call->types[index]) == SQL_AS_TEXT &&
-               !sql_object_find(call->arena, SQL_REGCLASS, *call->args[index].text, &oid)) {
-        return false;
-    }
-    return sql_class_of_oid(call->context, oid, &k) ? return_true(call) : sql_return_null(call);
 }
 
 static bool column_description(struct sql_call *call)
@@ -163,11 +148,6 @@ static bool expand_array(struct sql_call *call)
         }                                                                                          \
     }
 
-/* With and without the name of a role as the first argument. */
-#define PRIVILEGE(name, function)                                                                  \
-    {name, SQL_BOOL, {SQL_ANY, SQL_TEXT}, function, .variant = 1},                                 \
-        {name, SQL_BOOL, {SQL_ANY, SQL_ANY, SQL_TEXT}, function, .variant = 1}
-
 static const struct sql_function functions[] = {
     {"format_type", SQL_TEXT, {SQL_OID, SQL_INT4}, format_type, .flags = SQL_CALLED_ON_NULL},
     {"to_regclass", SQL_REGCLASS, {SQL_TEXT}, to_object, .flags = SQL_READS_CATALOG},
@@ -202,26 +182,6 @@ static const struct sql_function functions[] = {
     EXPAND_ARRAY(SQL_ARRAY_OF(SQL_INT4), SQL_INT4),
     EXPAND_ARRAY(SQL_ARRAY_OF(SQL_OID), SQL_OID),
     EXPAND_ARRAY(SQL_ARRAY_OF(SQL_TEXT), SQL_TEXT),
-
-    PRIVILEGE("has_table_privilege", has_table_privilege),
-    PRIVILEGE("has_any_column_privilege", has_table_privilege),
-    {"has_column_privilege",
-     SQL_BOOL,
-     {SQL_ANY, SQL_ANY, SQL_TEXT},
-     has_table_privilege,
-     .variant = 2},
-    {"has_column_privilege",
-     SQL_BOOL,
-     {SQL_ANY, SQL_ANY, SQL_ANY, SQL_TEXT},
-     has_table_privilege,
-     .variant = 2},
-    PRIVILEGE("has_database_privilege", return_true),
-    PRIVILEGE("has_schema_privilege", return_true),
-    PRIVILEGE("has_function_privilege", return_true),
-    PRIVILEGE("has_sequence_privilege", return_true),
-    PRIVILEGE("has_tablespace_privilege", return_true),
-    PRIVILEGE("has_type_privilege", return_true),
-    PRIVILEGE("pg_has_role", return_true),
 
     /* No object has what these describe. */
     {"obj_description", SQL_TEXT, {SQL_OID}, .call = sql_return_null},

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The tables of pg_catalog that describe schemas, roles and time zones. */
+/* The tables of pg_catalog that describe schemas and time zones. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/types/sql_time.h"
 
@@ -10,19 +10,6 @@ static void fill_namespace(struct sql_row *r)
         sql_row_text(r, "nspname", sql_schema_at(i));
         sql_row_add(r);
     }
-}
-
-/* There is one role, which owns everything and has the name of the session's user. */
-static void fill_role(struct sql_row *r)
-{
-    sql_row_text(r, "rolname", r->context->settings->user);
-    sql_row_add(r);
-}
-
-static void fill_user(struct sql_row *r)
-{
-    sql_row_text(r, "usename", r->context->settings->user);
-    sql_row_add(r);
 }
 
 static bool add_zone(void *row, const struct time_zone *zone)
@@ -50,28 +37,12 @@ static void fill_zones(struct sql_row *r)
     }
 }
 
-static const char user_columns[] =
-    "usename:name usesysid:oid=10 usecreatedb:bool=t usesuper:bool=t userepl:bool=f "
-    "usebypassrls:bool=f passwd:text valuntil:timestamptz useconfig:_text";
-
 static const struct sql_virtual_table tables[] = {
     {"pg_namespace", 2615, 'r', "oid:oid nspname:name nspowner:oid=10 nspacl:_text",
      fill_namespace},
     {"pg_tablespace", 1213, 'r',
      "oid:oid=1663 spcname:name=pg_default spcowner:oid=10 spcacl:_text spcoptions:_text",
      sql_row_add},
-    {"pg_authid", 1260, 'r',
-     "oid:oid=10 rolname:name rolsuper:bool=t rolinherit:bool=t rolcreaterole:bool=f "
-     "rolcreatedb:bool=t rolcanlogin:bool=t rolreplication:bool=f rolbypassrls:bool=f "
-     "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz",
-     fill_role},
-    {"pg_roles", 12000, 'v',
-     "rolname:name rolsuper:bool=t rolinherit:bool=t rolcreaterole:bool=f rolcreatedb:bool=t "
-     "rolcanlogin:bool=t rolreplication:bool=f rolconnlimit:int4=-1 rolpassword:text "
-     "rolvaliduntil:timestamptz rolbypassrls:bool=f rolconfig:_text oid:oid=10",
-     fill_role},
-    {"pg_shadow", 12005, 'v', user_columns, fill_user},
-    {"pg_user", 12014, 'v', user_columns, fill_user},
     {"pg_timezone_names", 12126, 'v', "name:text abbrev:text utc_offset:interval is_dst:bool",
      fill_zones},
     /* Grafana groups with time_bucket() if it finds this row. */

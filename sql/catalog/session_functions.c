@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/version.h"
+#include "sql/access/sql_role.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/functions/sql_function.h"
 #include "sql/parser/sql_lexer.h"
@@ -80,8 +81,9 @@ static bool set_config(struct sql_call *call)
 
 static bool user_by_id(struct sql_call *call)
 {
-    if (call->args[0].integer == SQL_OID_OWNER) {
-        return sql_return_text(call, bytes_str(call->context->settings->user));
+    struct sql_role role;
+    if (sql_role_of_oid(call->context->settings, call->args[0].integer, &role)) {
+        return sql_return_text(call, bytes_str(role.name));
     }
     struct buf text = {0};
     buf_printf(&text, "unknown (OID=%u)", (unsigned)call->args[0].integer);

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <strings.h>
 
+#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/functions/sql_function.h"
@@ -54,7 +55,8 @@ static bool sum_sizes(struct sql_call *call, const char *database)
     call->result.integer = 0;
     for (size_t i = 0; catalog != NULL && i < catalog_table_count(catalog); i++) {
         const struct table *t = catalog_table(catalog, i);
-        if (database == NULL || strcmp(t->database, database) == 0) {
+        if ((database == NULL || strcmp(t->database, database) == 0) &&
+            sql_may_see(call->context->settings, t->database, t->name)) {
             call->result.integer += size_of(call->context, t, OF_ROWS | OF_INDEX);
         }
     }

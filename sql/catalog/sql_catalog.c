@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "base/suggestion.h"
+#include "sql/access/sql_role.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_procedure.h"
 #include "sql/parser/sql_parser.h"
@@ -36,10 +37,14 @@ const char *sql_database_next(const struct sql_context *c, size_t *position)
 {
     static const char always[] = "defaultdb";
     size_t count = c->catalog != NULL ? catalog_database_count(c->catalog) : 0;
-    size_t index = (*position)++;
-    if (index < count) {
-        return catalog_database(c->catalog, index);
+    while (*position < count) {
+        const char *name = catalog_database(c->catalog, (*position)++);
+        if (sql_may_see(c->settings, name, "") || strcmp(name, always) == 0 ||
+            strcmp(name, c->settings->database) == 0) {
+            return name;
+        }
     }
+    size_t index = (*position)++;
     bool listed = count > 0 && catalog_has_database(c->catalog, bytes_str(always));
     return index == count && !listed ? always : NULL;
 }
@@ -56,6 +61,9 @@ static void suggest_table(struct sql_context *c, const char *name)
     for (size_t i = 0; c->catalog != NULL && i < catalog_table_count(c->catalog); i++) {
         const struct table *t = catalog_table(c->catalog, i);
         const char *pair[] = {t->name, best};
+        if (!sql_may_see(c->settings, t->database, t->name)) {
+            continue;
+        }
         if (strcmp(t->database, c->settings->database) == 0) {
             best = suggestion_find(name, pair, best != NULL ? 2 : 1);
         } else if (strcmp(t->name, name) == 0) {
@@ -82,12 +90,27 @@ static bool fail_no_relation(struct sql_context *c, struct sql_table_name name)
     return false;
 }
 
+/* A user without any right on a name gets the same error whether or not the table exists. */
+static bool may_know_of(struct sql_context *c, struct sql_table_name name)
+{
+    bool in_public = name.schema == NULL || strcmp(name.schema, "public") == 0;
+    if (!in_public && sql_schema_oid(name.schema) != 0) {
+        return true;
+    }
+    const char *database = name.database != NULL ? name.database : c->settings->database;
+    database = in_public ? database : name.schema;
+    return sql_may_see(c->settings, database, name.name) ||
+           sql_fail_at(c, name.position, "42501",
+                       "permission denied for table %s.%s: user \"%s\" has no right on it",
+                       database, name.name, c->settings->user);
+}
+
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out)
 {
     struct sql_class k;
     *out = (struct sql_relation){0};
     if (!sql_class_of_name(c, name, &k) || k.kind == 'i') {
-        return fail_no_relation(c, name);
+        return may_know_of(c, name) && fail_no_relation(c, name);
     }
     *out = (struct sql_relation){k.stored, k.virtual};
     return true;
@@ -170,8 +193,9 @@ static int64_t find_named(struct sql_parser *p, enum sql_type type, bool require
 {
     struct sql_context *c = p->arena->context;
     const char *name = sql_parse_label(p);
-    if (type == SQL_REGROLE && strcmp(name, c->settings->user) == 0) {
-        return SQL_OID_OWNER;
+    struct sql_role role;
+    if (type == SQL_REGROLE && sql_role_of_name(c->settings, name, &role)) {
+        return role.oid;
     }
     int64_t oid = type == SQL_REGROLE ? 0 : sql_schema_oid(name);
     if (oid == 0 && required) {
@@ -276,8 +300,9 @@ bool sql_object_print(const struct sql_context *c, enum sql_type type, int64_t o
     }
     struct sql_procedure f;
     const char *name = type == SQL_REGPROC && sql_procedure_of_oid(oid, &f) ? f.name : NULL;
-    if (type == SQL_REGROLE && oid == SQL_OID_OWNER) {
-        name = c->settings->user;
+    struct sql_role role;
+    if (type == SQL_REGROLE && sql_role_of_oid(c->settings, oid, &role)) {
+        name = role.name;
     }
     for (size_t i = 0; type == SQL_REGNAMESPACE && i < SQL_COUNT(schemas); i++) {
         name = schemas[i].oid == oid ? schemas[i].name : name;

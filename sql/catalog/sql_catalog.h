@@ -23,6 +23,7 @@ enum {
     SQL_OID_FIRST_FUNCTION = 7000,
     SQL_OID_INFORMATION_SCHEMA = 13000,
     SQL_OID_FIRST_TABLE = 16384,        /* plus the id of a stored table */
+    SQL_OID_FIRST_ROLE = 1 << 28,       /* plus the id of a user */
     SQL_OID_FIRST_INDEX = 1 << 29,      /* likewise */
     SQL_OID_FIRST_CONSTRAINT = 2 << 29, /* likewise */
     SQL_OID_FIRST_DATABASE = 3 << 29,   /* plus a hash of the name */
@@ -31,7 +32,8 @@ enum {
 /* The schema with that index; NULL after the last. */
 const char *sql_schema_at(size_t index);
 uint32_t sql_schema_oid(const char *name); /* 0: there is none */
-/* Steps through the databases, which include defaultdb. *position starts at 0. */
+/* Steps through defaultdb, the current database and those that the user may see.
+ * *position starts at 0. */
 const char *sql_database_next(const struct sql_context *c, size_t *position);
 uint32_t sql_database_oid(const char *name);
 
@@ -41,7 +43,7 @@ struct sql_relation {
     const struct sql_virtual_table *virtual;
 };
 
-/* Fails with 42P01. */
+/* Fails with 42P01, or with 42501 if the user would have no right on a table of that name. */
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out);
 
 enum sql_type sql_type_of_stored(enum value_type type);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "sql/access/sql_rights.h"
 #include "tsdb/view.h"
 
 static const char key_suffix[] = "_pkey";
@@ -16,6 +17,11 @@ static size_t stored_count(const struct sql_context *c)
 static bool is_local(const struct sql_context *c, const struct table *t)
 {
     return strcmp(t->database, c->settings->database) == 0;
+}
+
+static bool may_see(const struct sql_context *c, const struct table *t)
+{
+    return sql_may_see(c->settings, t->database, t->name);
 }
 
 static struct sql_class of_table(const struct sql_context *c, const struct table *t)
@@ -58,7 +64,7 @@ bool sql_class_next_stored(struct sql_context *c, size_t *position, struct sql_c
 {
     while (*position < stored_count(c) && sql_continue(c)) {
         const struct table *t = catalog_table(c->catalog, (*position)++);
-        if (is_local(c, t)) {
+        if (is_local(c, t) && may_see(c, t)) {
             *out = of_table(c, t);
             return true;
         }
@@ -77,7 +83,7 @@ bool sql_class_next(struct sql_context *c, size_t *position, struct sql_class *o
     }
     while (*position < 2 * count) {
         const struct table *t = catalog_table(c->catalog, (*position)++ - count);
-        if (is_local(c, t)) {
+        if (is_local(c, t) && may_see(c, t)) {
             *out = sql_class_of_key(c, t);
             return true;
         }
@@ -105,7 +111,7 @@ bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class
     int64_t id = oid - (is_key ? SQL_OID_FIRST_INDEX : SQL_OID_FIRST_TABLE);
     for (size_t i = 0, count = stored_count(c); i < count; i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if (t->id == (uint64_t)id) {
+        if (t->id == (uint64_t)id && may_see(c, t)) {
             *out = is_key ? sql_class_of_key(c, t) : of_table(c, t);
             return true;
         }
@@ -119,7 +125,7 @@ static bool find_key(const struct sql_context *c, const char *database, const ch
     for (size_t i = 0; strstr(name, key_suffix) != NULL && i < stored_count(c); i++) {
         const struct table *t = catalog_table(c->catalog, i);
         *out = sql_class_of_key(c, t);
-        if (strcmp(out->name, name) == 0 && strcmp(t->database, database) == 0) {
+        if (strcmp(out->name, name) == 0 && strcmp(t->database, database) == 0 && may_see(c, t)) {
             return true;
         }
     }
@@ -164,7 +170,8 @@ bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
     const char *database = name.database != NULL ? name.database : c->settings->database;
     database = in_public ? database : name.schema;
     struct table *t = NULL;
-    if (catalog_find(c->catalog, bytes_str(database), bytes_str(name.name), &t, NULL) != ERR_OK) {
+    if (!sql_may_see(c->settings, database, name.name) ||
+        catalog_find(c->catalog, bytes_str(database), bytes_str(name.name), &t, NULL) != ERR_OK) {
         return find_key(c, database, name.name, out);
     }
     CHECK(t != NULL);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The relations that pg_class lists: the stored tables of the session's database, the primary key
- * of each as an index, and the virtual tables.
+ * of each as an index, and the virtual tables. No function here finds a table on which the user has
+ * no right.
  *
  * The primary key of a table is its time column and its primary tags. Its name ends in _pkey. No
  * such index is stored: it tells clients which columns identify a row. */

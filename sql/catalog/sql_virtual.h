@@ -52,6 +52,7 @@ extern const struct sql_virtual_set sql_archive_tables;
 extern const struct sql_virtual_set sql_relation_tables;
 extern const struct sql_virtual_set sql_type_tables;
 extern const struct sql_virtual_set sql_server_tables;
+extern const struct sql_virtual_set sql_role_tables;
 extern const struct sql_virtual_set sql_information_tables;
 extern const struct sql_virtual_set sql_slot_tables; /* in slots/ */
 extern const struct sql_virtual_set sql_empty_tables;

@@ -26,6 +26,8 @@ static bool reads_only(const struct sql_changed_table *t, struct sql_node *value
     const struct sql_context *outer = t->binding->arena->context;
     struct sql_context c;
     sql_context_init(&c, outer->settings, outer->catalog);
+    c.target_rights = outer->target_rights;
+    c.own_scan_position = outer->own_scan_position;
     struct sql_arena a = {.context = &c};
     struct sql_list one = {0};
     sql_list_add(&a, &one, sql_make_node(&a, SQL_NODE_NUMBER, "1", NULL, NULL));

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "sql/access/sql_rights.h"
 #include "sql/changes/row_changes.h"
 
 struct sql_conflict_clause {
@@ -187,6 +188,12 @@ static void bind_update(struct sql_binding *b, const struct sql_conflict_clause 
     plan->parameter_count = own;
 }
 
+static bool may_update(struct sql_context *c, const struct table *t)
+{
+    return sql_need_rights(c, ACCESS_UPDATE, t->database, t->name) &&
+           sql_need_rights(c, ACCESS_SELECT, t->database, t->name);
+}
+
 const struct sql_conflict_plan *sql_bind_conflict(struct sql_binding *b,
                                                   const struct sql_conflict_clause *clause,
                                                   struct sql_table_name table, const char *alias)
@@ -196,6 +203,7 @@ const struct sql_conflict_plan *sql_bind_conflict(struct sql_binding *b,
     b->needs_view = true;
     if (sql_targets_bind(b->arena, table, (struct sql_list){0}, &plan->all) &&
         check_target(b, clause, table, plan->all.table) && clause->updates &&
+        may_update(b->arena->context, plan->all.table) &&
         sql_targets_bind(b->arena, table, clause->assignments.names, &plan->assigned)) {
         bind_update(b, clause, alias != NULL ? alias : table.name, plan);
     }

@@ -126,6 +126,12 @@ bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
     if (definition->kind == COMMAND_DELETE) {
         return truncate_table(t, c, definition->body, refusal);
     }
+    if (definition->kind == COMMAND_ACCESS && t->now.deferred_count > 0) {
+        sql_fail(c, "25001", "%s cannot follow %s in a transaction", definition->statement,
+                 t->deferred[0].statement);
+        sql_hint(c, "Commit the transaction first.");
+        return false;
+    }
     if (definition->destructive || t->now.deferred_count > 0 || breaks_steps(t, definition)) {
         return defer(t, c, definition, refusal);
     }

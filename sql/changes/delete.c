@@ -5,6 +5,7 @@
  * number of rows, and their first and last time. Conditions such as ts IN (...) leave gaps in that
  * range, and a second query finds them. Each range becomes one delete step. A step never reaches
  * beyond the rows that the statement has seen, so it spares rows that others append meanwhile. */
+#include "sql/access/sql_rights.h"
 #include "sql/changes/row_changes.h"
 
 struct deletion_tree {
@@ -76,6 +77,7 @@ static void bind_delete(struct sql_binding *b)
     if (!sql_targets_bind(b->arena, d->from->table, (struct sql_list){0}, &targets)) {
         return;
     }
+    sql_allow_own_scan(c, d->from->table, d->where, (struct sql_list){0});
     struct sql_changed_table t = {b, targets.table, d->from};
     struct delete_plan *plan = sql_new(b->arena, 1, sizeof *plan);
     *plan = (struct delete_plan){t.table, true, bind_series(&t, d->where, true), NULL};

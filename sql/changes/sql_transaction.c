@@ -168,7 +168,8 @@ void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress
     size_t defined_count = t->now.defined_count;
     if (defined_count > to->defined_count) {
         sql_session_notice(t->session, "WARNING", "01000",
-                           "the rollback does not undo CREATE or ALTER: %zu %s in effect",
+                           "the rollback does not undo CREATE, ALTER or changes of users and "
+                           "rights: %zu %s in effect",
                            defined_count - to->defined_count,
                            defined_count - to->defined_count == 1 ? "definition stays"
                                                                   : "definitions stay");

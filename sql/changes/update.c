@@ -4,6 +4,7 @@
  * A tag belongs to a series, so the conditions and the new values may read only tags. One query
  * finds the series, their numbers of rows and their new values. Neighbouring series with equal new
  * values share one step. */
+#include "sql/access/sql_rights.h"
 #include "sql/changes/row_changes.h"
 
 struct update {
@@ -66,6 +67,7 @@ static void bind_update(struct sql_binding *b)
     struct update_plan *plan = sql_new(a, 1, sizeof *plan);
     struct sql_targets *targets = &plan->targets;
     b->plan = plan;
+    sql_allow_own_scan(a->context, u->from->table, u->where, u->assignments.values);
     if (!sql_targets_bind(a, u->from->table, u->assignments.names, targets) ||
         !check_targets(a->context, u, targets)) {
         return;

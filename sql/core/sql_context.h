@@ -19,11 +19,13 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "proto/actor.h"
 #include "sql/limits.h"
 #include "tsdb/core/arena.h"
 
 #define SQL_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
+struct access;
 struct catalog;
 struct io;
 struct sql_activities;
@@ -67,6 +69,8 @@ struct sql_setting_info {
 struct sql_settings {
     const char *database;
     const char *user;
+    const struct access *access; /* the users and their rights; NULL: there are none */
+    struct actor actor;
     const struct sql_backend
         *backend; /* the node (session/sql_backend.h); NULL outside a session */
     struct sql_activities *activities; /* of all sessions of the node; may be NULL */
@@ -100,8 +104,10 @@ struct sql_context {
     struct sql_error error;
     size_t memory_used;
     size_t memory_peak;
-    uint64_t random_count; /* random numbers drawn */
-    bool all_digits;       /* sql_format() prints times with nanoseconds, not microseconds */
+    uint64_t random_count;      /* random numbers drawn */
+    bool all_digits;            /* sql_format() prints times with nanoseconds, not microseconds */
+    unsigned target_rights;     /* of the statement's kind (sql/access/rights_table.h) */
+    uint32_t own_scan_position; /* see sql_allow_own_scan() */
     struct sql_cleanup *cleanups;
 };
 

@@ -30,6 +30,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_percentile_functions,
     &sql_session_functions,
     &sql_object_functions,
+    &sql_privilege_functions,
     &sql_size_functions,
     &sql_slot_functions,
     &sql_change_functions,

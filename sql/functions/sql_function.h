@@ -109,6 +109,7 @@ extern const struct sql_function_set sql_change_functions;
 /* In catalog/. */
 extern const struct sql_function_set sql_session_functions;
 extern const struct sql_function_set sql_object_functions;
+extern const struct sql_function_set sql_privilege_functions;
 extern const struct sql_function_set sql_size_functions;
 extern const struct sql_function_set sql_activity_functions;
 /* In monitoring/. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pg_settings, with the settings of the session and of the cluster, and pg_reload_conf(). */
+#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_virtual.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
@@ -88,7 +89,8 @@ static void describe_cluster_setting(struct sql_row *r, const struct parameter *
                                      const struct settings *values)
 {
     const struct setting *s = p->setting;
-    const char *value = settings_text(values, p->index);
+    const char *value =
+        sql_visible_setting(r->context->settings, s, settings_text(values, p->index));
     const char *own_unit = s->unit[0] != 0 ? s->unit : NULL;
     set_value(r, "setting", p, value);
     sql_row_text(r, "unit", p->unit != NULL ? p->unit : own_unit);

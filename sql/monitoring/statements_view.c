@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "sql/access/sql_role.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_statement_stats.h"
 #include "sql/functions/sql_function.h"
@@ -32,7 +33,7 @@ static void add_statement(struct sql_row *r, const struct sql_statement_record *
     }
     buf_printf(&name, "_%016" PRIx64, s->id);
     sql_row_buf(r, "name", &name);
-    sql_row_integer(r, "userid", SQL_OID_OWNER);
+    sql_row_integer(r, "userid", sql_role_oid(r->context->settings, s->user));
     sql_row_text(r, "usename", s->user);
     sql_row_integer(r, "dbid", sql_database_oid(s->database));
     sql_row_integer(r, "toplevel", true);
@@ -65,7 +66,10 @@ static void fill_statements(struct sql_row *r)
         records = sql_statement_stats_read(sql_activities_statements(s->activities), r->arena);
     }
     for (uint32_t i = 0; i < records.count; i++) {
-        add_statement(r, records.items[i]);
+        const struct sql_statement_record *record = records.items[i];
+        if (sql_may_see_user(s, record->user)) {
+            add_statement(r, record);
+        }
     }
     struct sql_log_figures log = {0};
     if (sql_figures_read(r->context, SQL_FIGURES_LOG, &log)) {

@@ -151,7 +151,7 @@ static void run_fetch(struct sql_execution *x)
     const struct cursor_statement *t = x->tree;
     struct sql_portal *portal = sql_portal_of(x);
     struct sql_portal *cursor = need_query_cursor(x->session, x->context, t->name);
-    if (cursor == NULL) {
+    if (cursor == NULL || !sql_session_confirm_rights(x->session, x->context, true)) {
         return;
     }
     if (cursor->state == SQL_PORTAL_READY) {

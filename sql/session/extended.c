@@ -196,6 +196,8 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
     portal->execution.row_count = 0;
     if (portal->state == SQL_PORTAL_READY) {
         sql_portal_start(portal);
+    } else if (portal->state == SQL_PORTAL_RUNNING) {
+        sql_session_confirm_rights(s, &portal->context, true);
     }
     if (!sql_request_adopt(r, portal) || !sql_request_send_rows(r, portal, row_limit)) {
         return;

@@ -121,7 +121,12 @@ static bool prepare(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
     struct sql_session *s = x->session;
-    if (!sql_prepared_bind(s, x->context, portal->prepared, NULL)) {
+    if (!sql_prepared_bind(s, x->context, portal->prepared, NULL) ||
+        !sql_portal_authorize(portal)) {
+        return false;
+    }
+    if (portal->prepared->bound->epoch != s->epoch &&
+        !sql_prepared_bind(s, x->context, portal->prepared, NULL)) {
         return false;
     }
     if (portal->prepared->bound->binding.needs_view) {
@@ -132,6 +137,7 @@ static bool prepare(struct sql_portal *portal)
         }
     }
     adopt_plan(portal);
+    portal->checked_epoch = portal->bound->epoch;
     return true;
 }
 
@@ -250,7 +256,7 @@ bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch 
     size_t count = 0;
     wanted = wanted < SQL_LIMIT_BATCH_ROWS ? wanted : SQL_LIMIT_BATCH_ROWS;
     if (portal->state == SQL_PORTAL_RUNNING && portal->shape.returns_rows &&
-        sql_continue(x->context)) {
+        sql_continue(x->context) && sql_execution_check_rights(x)) {
         count = (x->next != NULL ? take_streamed : take_added)(portal, wanted);
     }
     if (count == 0 || sql_failed(x->context)) {

@@ -2,6 +2,7 @@
 /* Parsed texts, prepared statements, and the binding that keeps their plans current. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/access/rights_table.h"
 #include "sql/session/session_state.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -136,6 +137,7 @@ static struct sql_bound *bind_to(struct sql_session *s, const struct sql_prepare
                               .parameter_types = p->parameter_types,
                               .parameter_count = p->parameter_count};
     if (p->parsed != NULL && p->parsed->kind->bind != NULL) {
+        bound->context.target_rights = sql_rule_of_statement(p->parsed->kind->words)->target_rights;
         b->tree = p->parsed->tree;
         p->parsed->kind->bind(b);
     }
@@ -180,7 +182,7 @@ static bool install(struct sql_context *c, struct sql_prepared *p, struct sql_bo
     return true;
 }
 
-/* Whether the error may come from a catalog that lacks a change made through another node. */
+/* Whether the error may come from a catalog or rights that lack a change made through another node. */
 static bool may_be_outdated(const struct sql_error *error)
 {
     return strncmp(error->state, "42", 2) == 0;
@@ -189,6 +191,7 @@ static bool may_be_outdated(const struct sql_error *error)
 bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_prepared *p,
                        const struct tsdb_view *view)
 {
+    sql_session_follow_rights(s);
     struct catalog *catalog = view != NULL
                                   ? catalog_ref((struct catalog *)(uintptr_t)sql_view_catalog(view))
                                   : sql_transaction_catalog(s->transaction);
@@ -205,7 +208,7 @@ bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_
             return false;
         }
         struct catalog *newer = sql_transaction_catalog(s->transaction);
-        if (newer == catalog) {
+        if (newer == catalog && bound->epoch == s->epoch) {
             catalog_unref(newer);
         } else {
             sql_bound_unref(bound);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "sql/access/sql_rights.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_figures.h"
 #include "tsdb/settings/parameter.h"
@@ -136,7 +137,9 @@ static const char *show_cluster_setting(struct sql_session *s, const struct para
     if (p->unit != NULL) {
         (void)parameter_print(p, settings_number(values, p->index), s->shown);
     } else {
-        (void)snprintf(s->shown, sizeof s->shown, "%s", settings_text(values, p->index));
+        (void)snprintf(
+            s->shown, sizeof s->shown, "%s",
+            sql_visible_setting(&s->settings, p->setting, settings_text(values, p->index)));
     }
     settings_unref(values);
     return s->shown;

@@ -179,6 +179,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
 {
     s->settings = (struct sql_settings){.database = s->database,
                                         .user = s->user,
+                                        .actor = s->backend.actor,
                                         .backend = &s->backend,
                                         .activities = s->backend.activities,
                                         .process_id = s->backend.process_id,
@@ -201,6 +202,7 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
     sql_variables_set(s->variables, c, "server_version", "15.0 (Tidemark " TIDEMARK_VERSION ")",
                       SQL_VARIABLE_SERVER);
     sql_session_apply_variables(s);
+    sql_session_check_login(s, c);
     for (size_t i = 0; i < count && !sql_failed(c); i++) {
         apply_parameter(s, c, parameters[i]);
     }

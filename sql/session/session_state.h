@@ -61,6 +61,7 @@ struct sql_portal {
     struct sql_portal *next;        /* in the session's list */
     const char *name;
     uint64_t serial;
+    uint64_t checked_epoch; /* of the session, when the rights were last checked */
     enum sql_portal_state state;
     bool counts; /* its tag ends with the number of rows */
     bool held;   /* a cursor that outlives the commit of its transaction */
@@ -85,6 +86,7 @@ struct sql_session {
     struct sql_backend backend;
     struct sql_client client;
     struct sql_activity *activity;
+    struct access *access; /* one reference; NULL: the backend has none */
     struct sql_transaction *transaction;
     bool transaction_has_time; /* settings.now is fixed until the transaction ends */
 
@@ -191,6 +193,17 @@ void sql_session_show_query(const struct sql_session *s, struct bytes text, int6
 /* Counts a run that has succeeded in pg_stat_statements. */
 void sql_session_count_run(const struct sql_session *s, struct sql_prepared *p, int64_t ns,
                            uint64_t rows);
+
+/* --- session_rights.c --- */
+
+/* Takes over the users and rights that the node has now. */
+void sql_session_follow_rights(struct sql_session *s);
+/* The same, and fails if the session has no login or its login has ended. */
+bool sql_session_check_login(struct sql_session *s, struct sql_context *c);
+/* The same after sql_backend.confirm(). 'reads': the session is about to read stored data. */
+bool sql_session_confirm_rights(struct sql_session *s, struct sql_context *c, bool reads);
+/* Checks the rule of a bound statement that is about to run. */
+bool sql_portal_authorize(struct sql_portal *portal);
 
 /* --- sql_session.c --- */
 

@@ -11,6 +11,12 @@
 #include "sql/core/sql_activity.h"
 #include "tsdb/tsdb.h"
 
+enum sql_confirmation {
+    SQL_CONFIRM_RIGHTS,
+    SQL_CONFIRM_READ,  /* also fails if the node is cut off and may have missed a revocation */
+    SQL_CONFIRM_LOGIN, /* also fails if the node serves no clients yet */
+};
+
 struct sql_backend {
     void *self;                        /* the first argument of each call */
     struct io *io;                     /* reads time zones; may be NULL */
@@ -21,6 +27,7 @@ struct sql_backend {
 
     struct sql_activities *activities;  /* where the session shows what it does; may be NULL */
     struct sql_endpoint client, server; /* of the connection */
+    struct actor actor;                 /* who has logged in */
 
     int64_t (*now_ns)(void *self);        /* since 1970 UTC */
     uint64_t (*monotonic_ms)(void *self); /* for timeouts */
@@ -29,6 +36,10 @@ struct sql_backend {
      * gives the cluster version: see catalog_cluster_version(). */
     struct catalog *(*catalog)(void *self);
     struct settings *(*settings)(void *self);
+    /* The same, or NULL if it is still 'known'. The call may be NULL, and so may the next. */
+    struct access *(*access)(void *self, const struct access *known);
+    /* Afterwards access() has all that this node had applied at the call. It needs no leader. */
+    enum err_code (*confirm)(void *self, enum sql_confirmation what, struct err *e);
 
     /* Pins a view that has every change acknowledged before the call, or with 'stale' a view of
      * what this node has applied. Afterwards catalog() and settings() are at least as new. */

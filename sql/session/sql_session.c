@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "sql/session/session_state.h"
+#include "tsdb/access/access.h"
 
 static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
                    struct bytes text, const char *where)
@@ -77,8 +78,14 @@ void sql_session_rewind(struct sql_session *s, struct sql_session_mark mark)
 bool sql_session_admit(struct sql_session *s, struct sql_context *c,
                        const struct sql_parsed *parsed)
 {
-    return parsed == NULL || (parsed->kind->flags & SQL_STATEMENT_RECOVERS) != 0 ||
-           sql_transaction_status(s->transaction) != 'E' ||
+    /* The COMMIT after the creation of the first user must not fail. The leader checks its rows. */
+    if (parsed == NULL || (parsed->kind->flags & SQL_STATEMENT_RECOVERS) != 0) {
+        return true;
+    }
+    if (!sql_session_check_login(s, c)) {
+        return false;
+    }
+    return sql_transaction_status(s->transaction) != 'E' ||
            sql_fail(c, "25P02",
                     "current transaction is aborted, commands ignored until end of transaction "
                     "block");
@@ -89,13 +96,13 @@ bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool sta
     struct tsdb_view *view = NULL;
     struct err e;
     if (stale) {
-        return true;
+        return sql_session_confirm_rights(s, c, true);
     }
     if (s->backend.pin(s->backend.self, false, &view, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }
     s->backend.unpin(s->backend.self, view);
-    return true;
+    return sql_session_check_login(s, c);
 }
 
 static void start_timer(struct sql_session *s)
@@ -242,6 +249,7 @@ void sql_session_close(struct sql_session *s)
     sql_variables_close(s->variables);
     sql_context_deinit(&s->zones);
     sql_activity_close(s->activity);
+    access_unref(s->access);
     mem_free(s);
 }
 

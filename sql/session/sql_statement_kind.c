@@ -9,8 +9,19 @@ static const struct sql_statement_set *const sets[] = {
     &sql_copy_statements,     &sql_cluster_statements,     &sql_alter_system_statements,
     &sql_prepare_statements,  &sql_cursor_statements,      &sql_transaction_statements,
     &sql_delete_statements,   &sql_update_statements,      &sql_show_statements,
+    &sql_user_statements,     &sql_grant_statements,       &sql_show_access_statements,
     &sql_export_statements,   &sql_import_statements,
 };
+
+const struct sql_statement_kind *sql_statement_kind_at(size_t index)
+{
+    for (size_t i = 0; i < SQL_COUNT(sets); index -= sets[i++]->count) {
+        if (index < sets[i]->count) {
+            return &sets[i]->kinds[index];
+        }
+    }
+    return NULL;
+}
 
 /* How PostgreSQL's and KWDB's other statements begin. They are refused as unsupported, and not as
  * syntax errors. The first match gives the hint. */
@@ -28,8 +39,6 @@ static const struct {
     {"alter", NULL},
     {"drop", NULL},
     {"comment", NULL},
-    {"grant", NULL},
-    {"revoke", NULL},
     {"reassign", NULL},
     {"security", NULL},
     {"vacuum", NULL},

@@ -72,6 +72,9 @@ void sql_execution_add_texts(struct sql_execution *x, const char *const *texts);
 const struct catalog *sql_execution_newest_catalog(struct sql_execution *x, bool may_be_stale);
 /* Fails with 25006 in a read-only transaction. */
 bool sql_execution_may_write(struct sql_execution *x);
+/* Fails if a right that the statement has used was revoked. The session calls this before each
+ * batch of a result. A statement that sends rows in another way calls it itself. */
+bool sql_execution_check_rights(struct sql_execution *x);
 /* Proposes the change, and reports its error or its note. 'value' NULL restores the default. */
 void sql_execution_set_cluster_setting(struct sql_execution *x, const char *name,
                                        const char *value);
@@ -113,6 +116,12 @@ extern const struct sql_statement_set sql_cluster_statements;
 extern const struct sql_statement_set sql_alter_system_statements;
 extern const struct sql_statement_set sql_prepare_statements;
 extern const struct sql_statement_set sql_cursor_statements;
+extern const struct sql_statement_set sql_user_statements;
+extern const struct sql_statement_set sql_grant_statements;
+extern const struct sql_statement_set sql_show_access_statements;
+
+/* Steps through the kinds of all sets; NULL after the last. */
+const struct sql_statement_kind *sql_statement_kind_at(size_t index);
 
 struct sql_parsed {
     const struct sql_statement_kind *kind;

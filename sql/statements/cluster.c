@@ -2,6 +2,7 @@
 /* The statements on the cluster: its settings, SHOW NODES and CHECKPOINT. */
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "sql/access/sql_rights.h"
 #include "sql/changes/sql_transaction.h"
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/settings/parameter.h"
@@ -94,9 +95,12 @@ static void run_show(struct sql_execution *x)
         const struct setting *s = settings_at(i);
         char range[SETTING_RANGE_SIZE];
         settings_range(s, range);
-        const char *row[] = {
-            s->name,       settings_text(values, i), settings_type_name(s->type), s->initial, range,
-            s->description};
+        const char *row[] = {s->name,
+                             sql_visible_setting(x->context->settings, s, settings_text(values, i)),
+                             settings_type_name(s->type),
+                             s->initial,
+                             range,
+                             s->description};
         if (one == NULL || one->parameter.index == i) {
             sql_execution_add_texts(x, one == NULL ? row : row + 1);
         }

@@ -151,7 +151,8 @@ void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan)
     begin(&out);
     struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, x->parameters);
     struct sql_batch batch;
-    while (!sql_failed(x->context) && sql_cursor_next(cursor, &batch)) {
+    while (!sql_failed(x->context) && sql_cursor_next(cursor, &batch) &&
+           sql_execution_check_rights(x)) {
         for (size_t row = 0; row < batch.row_count && !sql_failed(x->context); row++) {
             (binary ? put_binary_row : put_text_row)(&out, batch.columns, row);
             send_row(&out);

@@ -2,6 +2,7 @@
 /* Runs definitions as commands, and translates what the state answers. */
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "sql/access/sql_rights.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -76,6 +77,9 @@ bool sql_define(struct sql_execution *x, enum command_kind kind, struct buf *bod
 
 bool sql_need_database(struct sql_execution *x, const char *name)
 {
+    if (!sql_need_rights(x->context, x->context->target_rights, name, "")) {
+        return false;
+    }
     if (catalog_has_database(x->context->catalog, bytes_str(name))) {
         return true;
     }
@@ -100,7 +104,12 @@ const struct table *sql_need_table(struct sql_execution *x, struct sql_table_nam
         if (relation.stored == NULL) {
             sql_fail_at(x->context, name.position, "42501",
                         "permission denied: \"%s\" is a system catalog", name.name);
+        } else if (!sql_need_rights(x->context, x->context->target_rights,
+                                    relation.stored->database, relation.stored->name)) {
+            relation.stored = NULL;
         }
+    } else if (strcmp(lookup.error.state, "42501") == 0) {
+        sql_fail(x->context, "42501", "%s", lookup.error.message);
     } else if (if_exists) {
         sql_session_notice(x->session, "NOTICE", "00000", "table \"%s\" does not exist, skipping",
                            name.name);

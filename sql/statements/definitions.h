@@ -45,7 +45,8 @@ bool sql_define(struct sql_execution *x, enum command_kind kind, struct buf *bod
                 enum err_code tolerated);
 /* Fails with the SQLSTATE that a refused definition has. */
 bool sql_fail_definition(struct sql_context *c, const struct err *e);
-/* Makes sure that a database exists, and creates the default database on first use. */
+/* Makes sure that a database exists, and creates the default database on first use. This function
+ * and the next also check the statement's right on the object (sql/access/rights_table.h). */
 bool sql_need_database(struct sql_execution *x, const char *name);
 /* The stored table in the context's catalog. If there is none, returns NULL after an error or, with
  * 'if_exists', after a notice. */

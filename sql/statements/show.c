@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The SHOW statements on databases and tables. */
+#include "sql/access/sql_rights.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -50,7 +51,8 @@ static void run_databases(struct sql_execution *x)
             add_retention(x, SQL_DEFAULT_DATABASE, 0);
             default_listed = true;
         }
-        if (name != NULL) {
+        if (name != NULL && (sql_may_see(x->context->settings, name, "") ||
+                             strcmp(name, SQL_DEFAULT_DATABASE) == 0)) {
             add_retention(x, name, catalog_find_database(catalog, bytes_str(name))->retention_ms);
         }
     }
@@ -100,7 +102,7 @@ void sql_print_database(const struct database *d, struct buf *out)
 static void run_create_database(struct sql_execution *x)
 {
     const struct database *d = need_database(x);
-    if (d == NULL) {
+    if (d == NULL || !sql_need_rights(x->context, x->context->target_rights, d->name, "")) {
         return;
     }
     struct buf text = {0};
@@ -125,7 +127,8 @@ static void run_tables(struct sql_execution *x)
     const struct database *d = need_database(x);
     for (size_t i = 0; d != NULL && i < catalog_table_count(x->context->catalog); i++) {
         const struct table *t = catalog_table(x->context->catalog, i);
-        if (strcmp(t->database, d->name) == 0) {
+        if (strcmp(t->database, d->name) == 0 &&
+            sql_may_see(x->context->settings, t->database, t->name)) {
             add_retention(x, t->name, t->retention_ms);
         }
     }

@@ -6,6 +6,7 @@
 #include "base/suggestion.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "sql/access/sql_rights.h"
 #include "sql/changes/sql_transaction.h"
 #include "sql/statements/row_writer_state.h"
 #include "tsdb/store/memtable.h"
@@ -60,6 +61,9 @@ bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sq
     if (t == NULL) {
         return sql_fail_at(a->context, name.position, "42501",
                            "permission denied: \"%s\" is a system catalog", name.name);
+    }
+    if (!sql_need_rights(a->context, a->context->target_rights, t->database, t->name)) {
+        return false;
     }
     size_t total = t->column_count + t->tag_count;
     size_t count = names.count > 0 ? names.count : total;

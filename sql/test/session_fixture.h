@@ -17,6 +17,7 @@
 #include "io/io_posix.h"
 #include "sql/session/sql_session.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/test/fixture.h"
 
@@ -74,6 +75,30 @@ static struct catalog *session_node_catalog(void *self)
 static struct settings *session_node_settings(void *self)
 {
     return tsdb_settings(((struct session_node *)self)->store.db);
+}
+
+static struct access *session_node_access(void *self, const struct access *known)
+{
+    struct access *a = tsdb_access(((struct session_node *)self)->store.db);
+    if (a == known) {
+        access_unref(a);
+        return NULL;
+    }
+    return a;
+}
+
+/* The session logs in as the user of its parameters, if there is such a user. */
+static struct actor session_node_actor(struct session_node *n,
+                                       const struct sql_startup_parameter *parameters, size_t count)
+{
+    struct actor actor = {0};
+    struct access *a = tsdb_access(n->store.db);
+    for (size_t i = 0; i < count; i++) {
+        const struct access_user *u = access_find_user(a, bytes_str(parameters[i].value));
+        actor.user = u != NULL && strcmp(parameters[i].name, "user") == 0 ? u->id : actor.user;
+    }
+    access_unref(a);
+    return actor;
 }
 
 static enum err_code session_node_pin(void *self, bool stale, struct tsdb_view **out, struct err *e)
@@ -267,6 +292,8 @@ UNUSED_OK static void session_connect_with(struct session_client *c, struct sess
                                         .monotonic_ms = session_node_monotonic,
                                         .catalog = session_node_catalog,
                                         .settings = session_node_settings,
+                                        .access = session_node_access,
+                                        .actor = session_node_actor(n, parameters, count),
                                         .pin = session_node_pin,
                                         .unpin = session_node_unpin,
                                         .propose = session_node_propose,

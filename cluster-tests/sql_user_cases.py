@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The matrix of sql_users.py: who may run each kind of statement, as docs/sql-users.md says."""
+
+from dataclasses import dataclass
+
+TABLE = "(ts timestamptz NOT NULL, v int8) TAGS (k text NOT NULL, g text) PRIMARY TAGS (k)"
+
+# Each user's grant. All sessions are in the database plant.
+USERS = {
+    "reader": "SELECT ON DATABASE plant",
+    "writer": "INSERT, UPDATE, DELETE ON DATABASE plant",
+    "owner": "ALL ON DATABASE plant",
+    "stranger": "ALL ON DATABASE other",
+    "admin": "",
+}
+ADMIN = {"admin"}
+OWNERS = ADMIN | {"owner"}
+READERS = OWNERS | {"reader"}
+WRITERS = OWNERS | {"writer"}
+MEMBERS = READERS | WRITERS
+ALL = set(USERS)
+
+
+@dataclass
+class Case:
+    words: str  # of its row in sql/access/rights_table.c
+    text: str  # statements, separated by "; "
+    allowed: set[str]
+    before: str = ""  # the admin runs these two
+    after: str = ""
+    result: str = "ok"  # for those who are allowed
+    without_login: str = "28000"
+
+
+def for_all(*texts: str) -> list[Case]:
+    """Each text is 'words: statements', or a statement that consists of its words."""
+    return [Case(text.split(": ")[0].lower(), text.split(": ")[-1], ALL) for text in texts]
+
+
+def both(words: str, other: str, allowed: set[str], text: str, **more: str) -> list[Case]:
+    """A statement that has two spellings."""
+    return [Case(w, f"{w} {text}", allowed, **more) for w in (words, other)]
+
+
+CURSOR = "DECLARE c CURSOR WITH HOLD FOR SELECT * FROM t"
+ROW = "INSERT INTO t VALUES (1, 1, 'a')"
+NEW_TABLE = f"CREATE TABLE n {TABLE}"
+DROP_TABLE = "DROP TABLE IF EXISTS n"
+NEW_USER = "CREATE USER n PASSWORD 'n'"
+DROP_USER = "DROP USER IF EXISTS n"
+DROP_DATABASE = "DROP DATABASE IF EXISTS n CASCADE"
+RULE = "CLUSTER SETTING ts.dedup.rule"
+
+CASES = [
+    Case("", "SELECT 1", ALL),
+    Case("", "SELECT * FROM t", READERS),
+    Case("", "EXPLAIN SELECT * FROM t", READERS),
+    Case("", "SELECT * FROM other.t", ADMIN | {"stranger"}),
+    Case("", "SELECT pg_reload_conf()", ADMIN),
+    Case("", "SELECT sys_stat_statements_reset()", ADMIN),
+    Case("", "SELECT * FROM pg_logical_slot_peek_changes('none', NULL, NULL)", ADMIN,
+         result="42704"),
+    Case("insert", ROW, WRITERS),
+    Case("insert", "INSERT INTO t SELECT * FROM t", OWNERS),
+    Case("insert", f"{ROW} ON CONFLICT DO NOTHING", WRITERS),
+    Case("insert", f"{ROW} ON CONFLICT (ts, k) DO UPDATE SET v = 2", OWNERS),
+    Case("copy", "COPY t FROM STDIN", WRITERS),
+    Case("copy", "COPY t TO STDOUT", READERS),
+    Case("update", "UPDATE t SET g = 'x' WHERE k = 'a'", WRITERS, ROW),
+    Case("update", "UPDATE t SET g = k", OWNERS),
+    Case("delete", "DELETE FROM t WHERE k = 'a'", WRITERS, ROW),
+    Case("delete", "DELETE FROM t WHERE length(k) = 9", OWNERS),
+    Case("truncate", "TRUNCATE t", WRITERS),
+
+    *for_all("BEGIN", "START TRANSACTION", "savepoint: BEGIN; SAVEPOINT s",
+             "release: BEGIN; SAVEPOINT s; RELEASE s",
+             "set transaction: BEGIN; SET TRANSACTION READ ONLY",
+             "set local transaction: BEGIN; SET LOCAL TRANSACTION READ ONLY",
+             "set session transaction: BEGIN; SET SESSION TRANSACTION READ ONLY",
+             "set session characteristics as transaction: "
+             "SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY"),
+    *[Case(w, w, ALL, without_login="ok") for w in ("commit", "end", "rollback", "abort")],
+    Case("prepare transaction", "PREPARE TRANSACTION 'x'", ALL, result="0A000",
+         without_login="0A000"),
+
+    Case("prepare", "PREPARE p AS SELECT * FROM t", READERS),
+    Case("execute", f"PREPARE p AS {ROW}; EXECUTE p", WRITERS),
+    Case("declare", CURSOR, READERS),
+    Case("fetch", f"{CURSOR}; FETCH c", READERS),
+    Case("move", f"{CURSOR}; MOVE c", READERS),
+    *for_all("deallocate: DEALLOCATE ALL", "close: CLOSE ALL", "set: SET TimeZone = 'UTC'",
+             "reset: RESET ALL", "use: USE other", "show: SHOW wal_level", "DISCARD ALL",
+             "DISCARD PLANS", "DISCARD SEQUENCES", "DISCARD TEMP", "DISCARD TEMPORARY",
+             "UNLISTEN *", "SHOW DATABASES", "SHOW TABLES", "SHOW NODES", "SHOW CLUSTER SETTINGS",
+             "SHOW ALL CLUSTER SETTINGS", f"show cluster setting: SHOW {RULE}", "SHOW USERS",
+             "SHOW GRANTS", "SHOW TOKENS"),
+
+    *both("create database", "create ts database", ADMIN, "n", after=DROP_DATABASE),
+    *both("drop database", "drop ts database", ADMIN, "n", before="CREATE DATABASE n",
+          after=DROP_DATABASE),
+    *both("alter database", "alter ts database", OWNERS, "plant SET RETENTIONS = 0d"),
+    Case("create table", NEW_TABLE, OWNERS, after=DROP_TABLE),
+    Case("alter table", "ALTER TABLE n ADD COLUMN w int8", OWNERS, NEW_TABLE, DROP_TABLE),
+    Case("drop table", "DROP TABLE n", OWNERS, NEW_TABLE, DROP_TABLE),
+    Case("show create database", "SHOW CREATE DATABASE plant", MEMBERS),
+    *[Case(w, f"{w} t", MEMBERS) for w in (
+        "show retentions on table", "show columns from", "show tags from", "show create",
+        "show create table")],
+
+    Case("set cluster setting", f"SET {RULE} = 'override'", ADMIN),
+    Case("reset cluster setting", f"RESET {RULE}", ADMIN),
+    Case("alter system set", "ALTER SYSTEM SET max_wal_senders = 9", ADMIN),
+    Case("alter system reset", "ALTER SYSTEM RESET max_wal_senders", ADMIN),
+    Case("checkpoint", "CHECKPOINT", ADMIN),
+
+    Case("export into csv", 'EXPORT INTO CSV "nodelocal://1/{unique}" FROM TABLE t', ADMIN),
+    # The admin gets as far as the missing file or the empty input.
+    Case("import database", 'IMPORT DATABASE CSV DATA ("nodelocal://1/none")', ADMIN,
+         result="58P01"),
+    Case("import table", 'IMPORT TABLE CREATE USING "nodelocal://1/none/meta.sql"', ADMIN,
+         result="58P01"),
+    Case("import into", 'IMPORT INTO t CSV DATA ("nodelocal://1/none")', ADMIN, result="58P01"),
+    Case("export into csv stdout", "EXPORT INTO CSV STDOUT FROM TABLE t", ADMIN),
+    Case("import from stdin", "IMPORT FROM STDIN", ADMIN, result="22P04"),
+
+    *both("create user", "create role", ADMIN, "n PASSWORD 'n'", after=DROP_USER),
+    *both("drop user", "drop role", ADMIN, "n", before=NEW_USER, after=DROP_USER),
+    *both("alter user", "alter role", ALL, "{user} PASSWORD 's3cret-of-{user}'"),
+    Case("alter user", "ALTER USER admin PASSWORD 's3cret-of-admin'", ADMIN),
+    Case("alter user", "ALTER USER {user} SUPERUSER", ADMIN),
+    Case("grant", "GRANT SELECT ON DATABASE plant TO reader", ADMIN),
+    Case("grant", "GRANT admin TO {user}", ADMIN),
+    Case("revoke", "REVOKE DELETE ON DATABASE plant FROM reader", ADMIN),
+    Case("create token", "CREATE TOKEN n", ALL, after="DROP TOKEN IF EXISTS n FOR {user}"),
+    Case("drop token", "DROP TOKEN IF EXISTS n FOR admin", ADMIN),
+]

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The login of a SQL connection: SCRAM-SHA-256, or a token. It runs on the connection's thread.
+ *
+ * An unknown user goes through the same exchange as a known one, and gets the same error. */
+#include <stdio.h>
+
+#include "node/access/login_throttle.h"
+#include "node/sql/sql_protocol_state.h"
+#include "tsdb/access/access.h"
+
+enum {
+    MESSAGE_SIZE_MAX = 2 * SCRAM_MESSAGE_SIZE_MAX,
+    GATE_WAIT_MS = 1000, /* for a client that comes together with the node */
+    PAUSE_MS = 50,
+};
+
+static const struct sql_ending malformed = {
+    "08P01", "invalid message during the login",
+    "This cluster has users. The client must log in with SCRAM-SHA-256."};
+static const struct sql_ending throttled = {"53300", LOGIN_THROTTLED_TEXT, NULL};
+
+struct login {
+    struct sql_protocol *protocol;
+    struct access *access;
+    const char *user; /* as the client names it */
+    struct actor actor;
+    char peer[SQL_ACTIVITY_ADDRESS_SIZE + sizeof "[]:65535"];
+};
+
+static bool refuse(struct sql_protocol *p, const struct sql_ending *why)
+{
+    sql_protocol_refuse(p, why);
+    return false;
+}
+
+static bool await_gate(struct sql_protocol *p)
+{
+    const struct sql_backend *b = &p->options.backend;
+    uint64_t end_ms = b->monotonic_ms(b->self) + GATE_WAIT_MS;
+    struct err e;
+    while (b->confirm != NULL && b->confirm(b->self, SQL_CONFIRM_LOGIN, &e) != ERR_OK) {
+        if (b->monotonic_ms(b->self) >= end_ms || p->ending != NULL || p->options.pause == NULL) {
+            return refuse(p, &(struct sql_ending){"57P03", e.text, NULL});
+        }
+        p->options.pause(p->options.owner, PAUSE_MS);
+    }
+    return true;
+}
+
+/* Comes before each check of a secret. */
+static bool await_turn(struct login *l)
+{
+    struct sql_protocol *p = l->protocol;
+    struct login_throttle *t = p->options.throttle;
+    for (uint64_t waited_ms = 0; t != NULL && login_throttle_wait_ms(t, l->peer) > 0;
+         waited_ms += PAUSE_MS) {
+        if (waited_ms >= LOGIN_WAIT_MS_MAX || p->ending != NULL) {
+            return refuse(p, &throttled);
+        }
+        p->options.pause(p->options.owner, PAUSE_MS);
+    }
+    return true;
+}
+
+static bool fail(struct login *l, const char *message)
+{
+    struct sql_protocol *p = l->protocol;
+    if (p->options.throttle != NULL) {
+        login_throttle_failed(p->options.throttle, l->peer, "sql",
+                              l->actor.user != 0 ? l->user : NULL);
+    }
+    return refuse(p, &(struct sql_ending){"28P01", message, NULL});
+}
+
+static void put_request(struct login *l, enum pg_authentication kind, struct bytes data)
+{
+    struct buf *out = &l->protocol->stream.out;
+    size_t mark = pg_begin(out, PG_AUTHENTICATION);
+    pg_put_u32(out, kind);
+    buf_put_bytes(out, data);
+    pg_end(out, mark);
+}
+
+/* A client that has no password closes the connection here, which is no failed login. */
+static bool ask(struct login *l, enum pg_authentication kind, struct bytes data,
+                struct cursor *response)
+{
+    struct sql_protocol *p = l->protocol;
+    struct pg_message m;
+    put_request(l, kind, data);
+    enum err_code code =
+        sql_protocol_flush(p) ? pg_stream_read(&p->stream, false, MESSAGE_SIZE_MAX, &m) : ERR_IO;
+    if (code == ERR_IO || (code == ERR_OK && m.type == PG_TERMINATE)) {
+        return false;
+    }
+    if (code != ERR_OK || m.type != PG_PASSWORD) {
+        return refuse(p, &malformed);
+    }
+    *response = cursor_of(m.body);
+    return true;
+}
+
+static bool exchange(struct login *l, struct scram *scram, struct buf *out)
+{
+    static const char mechanisms[] = SCRAM_MECHANISM "\0"; /* and the zero that ends the list */
+    struct scram_verifier verifier = access_verifier(l->access, bytes_str(l->user), &l->actor);
+    struct cursor in;
+    if (!ask(l, PG_AUTHENTICATION_SASL, bytes_of(mechanisms, sizeof mechanisms), &in)) {
+        return false;
+    }
+    bool offered = strcmp(pg_take_string(&in), SCRAM_MECHANISM) == 0;
+    struct bytes first = pg_take_value(&in);
+    if (!offered || !cursor_done(&in) ||
+        scram_server_first(scram, &verifier, first, out, NULL) != ERR_OK) {
+        return refuse(l->protocol, &malformed);
+    }
+    if (!ask(l, PG_AUTHENTICATION_SASL_CONTINUE, buf_bytes(out), &in) || !await_turn(l)) {
+        return false;
+    }
+    buf_reset(out);
+    enum err_code code = scram_server_final(scram, bytes_of(in.data, in.size), out, NULL);
+    if (code == ERR_INVALID) {
+        return refuse(l->protocol, &malformed);
+    }
+    if (code != ERR_OK) {
+        char message[LIMIT_NAME_SIZE_MAX + 64];
+        (void)snprintf(message, sizeof message, "password authentication failed for user \"%s\"",
+                       strlen(l->user) <= LIMIT_NAME_SIZE_MAX ? l->user : "...");
+        return fail(l, message);
+    }
+    put_request(l, PG_AUTHENTICATION_SASL_FINAL, buf_bytes(out));
+    return true;
+}
+
+static bool check_password(struct login *l)
+{
+    struct scram scram = {0};
+    struct buf out = {0};
+    bool ok = exchange(l, &scram, &out);
+    buf_deinit(&out);
+    scram_deinit(&scram);
+    return ok;
+}
+
+static bool check_token(struct login *l)
+{
+    struct cursor in;
+    if (!ask(l, PG_AUTHENTICATION_PLAIN, bytes_str(""), &in) || !await_turn(l)) {
+        return false;
+    }
+    return access_login_token(l->access, bytes_str(pg_take_string(&in)), &l->actor) ||
+           fail(l, "token authentication failed");
+}
+
+/* Removes all parameters of that name. Returns the value of the first, or NULL. */
+static const char *take_parameter(struct sql_startup_parameter *parameters, size_t *count,
+                                  const char *name)
+{
+    const char *value = NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < *count; i++) {
+        if (strcmp(parameters[i].name, name) != 0) {
+            parameters[kept++] = parameters[i];
+        } else if (value == NULL) {
+            value = parameters[i].value;
+        }
+    }
+    *count = kept;
+    return value;
+}
+
+bool sql_login_run(struct sql_protocol *p, struct sql_startup_parameter *parameters, size_t *count,
+                   char name[LIMIT_NAME_SIZE_MAX + 1])
+{
+    struct sql_backend *b = &p->options.backend;
+    bool has_token = take_parameter(parameters, count, PG_PARAMETER_TOKEN) != NULL;
+    if (!await_gate(p)) {
+        return false;
+    }
+    struct login l = {.protocol = p, .access = b->access != NULL ? b->access(b->self, NULL) : NULL};
+    bool ok = true;
+    if (l.access != NULL && access_has_users(l.access)) {
+        const char *user = take_parameter(parameters, count, "user");
+        l.user = user != NULL ? user : "";
+        bool is_ipv6 = strchr(b->client.address, ':') != NULL;
+        (void)snprintf(l.peer, sizeof l.peer, "%s%s%s:%u", is_ipv6 ? "[" : "", b->client.address,
+                       is_ipv6 ? "]" : "", b->client.port);
+        ok = has_token ? check_token(&l) : check_password(&l);
+        (void)snprintf(name, LIMIT_NAME_SIZE_MAX + 1, "%s", access_actor_name(l.access, l.actor));
+        parameters[(*count)++] = (struct sql_startup_parameter){"user", name};
+    }
+    access_unref(l.access);
+    b->actor = ok ? l.actor : (struct actor){0};
+    if (p->options.actor != NULL) {
+        *p->options.actor = b->actor;
+    }
+    return ok;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the statements on users, grants and tokens share. user_statements.c has the functions. */
+#ifndef TIDEMARK_SQL_ACCESS_ACCESS_STATEMENTS_H
+#define TIDEMARK_SQL_ACCESS_ACCESS_STATEMENTS_H
+
+#include "sql/access/sql_rights.h"
+#include "sql/session/sql_statement_kind.h"
+#include "tsdb/access/access_change.h"
+
+/* A user's name. CURRENT_USER and its synonyms give the session's. */
+const char *sql_parse_user(struct sql_parser *p);
+struct sql_list sql_parse_users(struct sql_parser *p); /* a, b: strings */
+
+/* Appends the change of that user to a body, with the session's actor. */
+void sql_put_access_change(const struct sql_execution *x, struct access_change change,
+                           const char *user, struct buf *body);
+/* Runs the changes at once, also inside a transaction, and releases the body. */
+bool sql_change_access(struct sql_execution *x, struct buf *body);
+
+#endif

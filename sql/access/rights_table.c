@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/access/rights_table.h"
+
+#include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_virtual.h"
+#include "sql/functions/sql_function.h"
+
+#define LOGIN NULL, 0
+#define ADMIN(action) action, 0
+#define TARGET(rights) NULL, rights
+#define ANY_RIGHT NULL, ACCESS_ALL
+/* A user may do it for itself. access_change_check() or the statement decides. */
+#define SELF_OR_ADMIN NULL, 0
+
+const struct sql_rule sql_missing_rule = {"", ADMIN("use this feature")};
+static const struct sql_rule ordinary = {"", LOGIN};
+
+static const struct sql_rule statements[] = {
+    {"", LOGIN},
+    {"insert", TARGET(ACCESS_INSERT)},
+    {"copy", TARGET(ACCESS_INSERT)},
+    {"update", TARGET(ACCESS_UPDATE)},
+    {"delete", TARGET(ACCESS_DELETE)},
+    {"truncate", TARGET(ACCESS_DELETE)},
+
+    {"begin", LOGIN},
+    {"start transaction", LOGIN},
+    {"commit", LOGIN},
+    {"end", LOGIN},
+    {"rollback", LOGIN},
+    {"abort", LOGIN},
+    {"savepoint", LOGIN},
+    {"release", LOGIN},
+    {"set transaction", LOGIN},
+    {"set local transaction", LOGIN},
+    {"set session transaction", LOGIN},
+    {"set session characteristics as transaction", LOGIN},
+    {"prepare transaction", LOGIN},
+
+    /* The statements that these hold have their own rules. */
+    {"prepare", LOGIN},
+    {"execute", LOGIN},
+    {"deallocate", LOGIN},
+    {"declare", LOGIN},
+    {"fetch", LOGIN},
+    {"move", LOGIN},
+    {"close", LOGIN},
+
+    {"set", LOGIN},
+    {"reset", LOGIN},
+    {"use", LOGIN},
+    {"show", LOGIN},
+    {"discard all", LOGIN},
+    {"discard plans", LOGIN},
+    {"discard sequences", LOGIN},
+    {"discard temp", LOGIN},
+    {"discard temporary", LOGIN},
+    {"unlisten *", LOGIN},
+
+    {"create database", ADMIN("create databases")},
+    {"create ts database", ADMIN("create databases")},
+    {"drop database", ADMIN("drop databases")},
+    {"drop ts database", ADMIN("drop databases")},
+    {"alter database", TARGET(ACCESS_DEFINE)},
+    {"alter ts database", TARGET(ACCESS_DEFINE)},
+    {"create table", TARGET(ACCESS_DEFINE)},
+    {"alter table", TARGET(ACCESS_DEFINE)},
+    {"drop table", TARGET(ACCESS_DEFINE)},
+
+    {"show databases", LOGIN},
+    {"show tables", LOGIN},
+    {"show create database", ANY_RIGHT},
+    {"show retentions on table", ANY_RIGHT},
+    {"show columns from", ANY_RIGHT},
+    {"show tags from", ANY_RIGHT},
+    {"show create", ANY_RIGHT},
+    {"show create table", ANY_RIGHT},
+
+    {"show nodes", LOGIN},
+    {"show cluster setting", LOGIN},
+    {"show cluster settings", LOGIN},
+    {"show all cluster settings", LOGIN},
+    {"set cluster setting", ADMIN("change settings")},
+    {"reset cluster setting", ADMIN("change settings")},
+    {"alter system set", ADMIN("change settings")},
+    {"alter system reset", ADMIN("change settings")},
+    {"checkpoint", ADMIN("start a checkpoint")},
+
+    {"export into csv", ADMIN("write files on the server")},
+    {"import database", ADMIN("read files on the server")},
+    {"import table", ADMIN("read files on the server")},
+    {"import into", ADMIN("read files on the server")},
+    {"export into csv stdout", ADMIN("export")},
+    {"import from stdin", ADMIN("import")},
+
+    {"create user", ADMIN("create users")},
+    {"create role", ADMIN("create users")},
+    {"drop user", ADMIN("drop users")},
+    {"drop role", ADMIN("drop users")},
+    {"grant", ADMIN("grant rights")},
+    {"revoke", ADMIN("revoke rights")},
+    {"alter user", SELF_OR_ADMIN},
+    {"alter role", SELF_OR_ADMIN},
+    {"create token", SELF_OR_ADMIN},
+    {"drop token", SELF_OR_ADMIN},
+    {"show users", SELF_OR_ADMIN},
+    {"show grants", SELF_OR_ADMIN},
+    {"show tokens", SELF_OR_ADMIN},
+};
+
+static const struct sql_rule functions[] = {
+    {"pg_sleep", LOGIN},
+    {"pg_advisory_lock", LOGIN},
+    {"pg_advisory_xact_lock", LOGIN},
+    {"pg_try_advisory_lock", LOGIN},
+    {"pg_cancel_backend", SELF_OR_ADMIN},
+    {"pg_terminate_backend", SELF_OR_ADMIN},
+    {"pg_current_wal_lsn", LOGIN},
+    {"pg_current_wal_insert_lsn", LOGIN},
+    {"pg_current_wal_flush_lsn", LOGIN},
+    {"pg_last_wal_receive_lsn", LOGIN},
+    {"pg_last_wal_replay_lsn", LOGIN},
+    {"pg_last_xact_replay_timestamp", LOGIN},
+    {"pg_walfile_name", LOGIN},
+    {"pg_walfile_name_offset", LOGIN},
+    {"pg_control_checkpoint", LOGIN},
+    {"pg_reload_conf", ADMIN("change settings")},
+    {"pg_stat_statements_reset", ADMIN("reset statistics")},
+    {"pg_switch_wal", ADMIN("start a new archive file")},
+    {"pg_create_restore_point", ADMIN("create restore points")},
+    {"pg_create_logical_replication_slot", ADMIN("create slots")},
+    {"pg_drop_replication_slot", ADMIN("drop slots")},
+    {"pg_replication_slot_advance", ADMIN("advance slots")},
+    {"pg_logical_slot_get_changes", ADMIN("read the change stream")},
+    {"pg_logical_slot_peek_changes", ADMIN("read the change stream")},
+};
+
+static const struct sql_rule views[] = {
+    {"pg_stat_activity", SELF_OR_ADMIN},
+    {"sys_stat_activity", SELF_OR_ADMIN},
+    {"pg_stat_ssl", SELF_OR_ADMIN},
+    {"pg_stat_statements", SELF_OR_ADMIN},
+    {"pg_stat_all_tables", LOGIN},
+    {"pg_stat_user_tables", LOGIN},
+    {"pg_stat_wal", LOGIN},
+    {"pg_stat_wal_receiver", LOGIN},
+    {"pg_stat_replication", LOGIN},
+    {"pg_stat_archiver", LOGIN},
+    {"pg_replication_slots", LOGIN},
+};
+
+static const struct sql_rule *find(const struct sql_rule *rules, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(rules[i].name, name) == 0) {
+            return &rules[i];
+        }
+    }
+    return &sql_missing_rule;
+}
+
+static bool starts_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+const struct sql_rule *sql_rule_of_statement(const char *words)
+{
+    return find(statements, SQL_COUNT(statements), words);
+}
+
+const struct sql_rule *sql_rule_of_function(const struct sql_function *f)
+{
+    if (!starts_with(f->name, "pg_")) {
+        return &ordinary;
+    }
+    const struct sql_rule *rule = find(functions, SQL_COUNT(functions), f->name);
+    return rule != &sql_missing_rule || (f->flags & SQL_VOLATILE) != 0 ? rule : &ordinary;
+}
+
+const struct sql_rule *sql_rule_of_view(const struct sql_virtual_table *v)
+{
+    bool listed = starts_with(v->name, "pg_stat") || starts_with(v->name, "sys_stat") ||
+                  starts_with(v->name, "pg_replication");
+    return listed && v->fill != NULL ? find(views, SQL_COUNT(views), v->name) : &ordinary;
+}
+
+bool sql_rule_check(struct sql_context *c, const struct sql_rule *rule)
+{
+    return rule->admin_action == NULL || sql_need_admin(c, rule->admin_action);
+}

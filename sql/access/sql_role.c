@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/access/sql_role.h"
+
+#include "sql/catalog/sql_catalog.h"
+
+bool sql_role_next(const struct sql_settings *s, size_t *position, struct sql_role *out)
+{
+    if (*position == 0) {
+        *position = 1;
+        *out = (struct sql_role){s->user, SQL_OID_OWNER, sql_is_admin(s), s->actor};
+        return true;
+    }
+    size_t count = 0;
+    const struct access_user *users =
+        sql_has_users(s) && sql_is_admin(s) ? access_users(s->access, &count) : NULL;
+    while (*position <= count) {
+        const struct access_user *u = &users[(*position)++ - 1];
+        if (u->id != s->actor.user) {
+            *out = (struct sql_role){
+                u->name, (uint32_t)(SQL_OID_FIRST_ROLE + u->id), u->admin, {.user = u->id}};
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_role_of_name(const struct sql_settings *s, const char *name, struct sql_role *out)
+{
+    for (size_t position = 0; sql_role_next(s, &position, out);) {
+        if (strcmp(out->name, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sql_role_of_oid(const struct sql_settings *s, int64_t oid, struct sql_role *out)
+{
+    for (size_t position = 0; sql_role_next(s, &position, out);) {
+        if (out->oid == oid) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t sql_role_oid(const struct sql_settings *s, const char *name)
+{
+    struct sql_role role;
+    return sql_role_of_name(s, name, &role) ? role.oid : SQL_OID_OWNER;
+}
+
+unsigned sql_role_rights(const struct sql_settings *s, const struct sql_role *role,
+                         const char *database, const char *table)
+{
+    return sql_has_users(s)
+               ? access_rights(s->access, role->actor, bytes_str(database), bytes_str(table))
+               : ACCESS_ALL;
+}
+
+/* --- tables. None of them shows a verifier --- */
+
+/* 'columns' names those of the name, the OID, and two that are true of an admin. */
+static void add_roles(struct sql_row *r, const char *const columns[4])
+{
+    struct sql_role role;
+    for (size_t position = 0; sql_role_next(r->context->settings, &position, &role);) {
+        sql_row_text(r, columns[0], role.name);
+        sql_row_integer(r, columns[1], role.oid);
+        sql_row_integer(r, columns[2], role.admin);
+        sql_row_integer(r, columns[3], role.admin);
+        sql_row_add(r);
+    }
+}
+
+static void fill_roles(struct sql_row *r)
+{
+    add_roles(r, (const char *const[]){"rolname", "oid", "rolsuper", "rolcreatedb"});
+}
+
+static void fill_users(struct sql_row *r)
+{
+    add_roles(r, (const char *const[]){"usename", "usesysid", "usesuper", "usecreatedb"});
+}
+
+static const char user_columns[] =
+    "usename:name usesysid:oid usecreatedb:bool usesuper:bool userepl:bool=f "
+    "usebypassrls:bool=f passwd:text valuntil:timestamptz useconfig:_text";
+
+static const struct sql_virtual_table tables[] = {
+    {"pg_authid", 1260, 'r',
+     "oid:oid rolname:name rolsuper:bool rolinherit:bool=t rolcreaterole:bool=f "
+     "rolcreatedb:bool rolcanlogin:bool=t rolreplication:bool=f rolbypassrls:bool=f "
+     "rolconnlimit:int4=-1 rolpassword:text rolvaliduntil:timestamptz",
+     fill_roles},
+    {"pg_roles", 12000, 'v',
+     "rolname:name rolsuper:bool rolinherit:bool=t rolcreaterole:bool=f rolcreatedb:bool "
+     "rolcanlogin:bool=t rolreplication:bool=f rolconnlimit:int4=-1 rolpassword:text "
+     "rolvaliduntil:timestamptz rolbypassrls:bool=f rolconfig:_text oid:oid",
+     fill_roles},
+    {"pg_shadow", 12005, 'v', user_columns, fill_users},
+    {"pg_user", 12014, 'v', user_columns, fill_users},
+};
+
+const struct sql_virtual_set sql_role_tables = {tables, SQL_COUNT(tables), false};

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Users as the roles of pg_catalog, and the tables that list them.
+ *
+ * Tables have no owner, but clients expect one. The session's own user therefore has the OID of the
+ * owner. In a cluster without users it is the only role. Only an admin sees the other users. */
+#ifndef TIDEMARK_SQL_ACCESS_SQL_ROLE_H
+#define TIDEMARK_SQL_ACCESS_SQL_ROLE_H
+
+#include "sql/access/sql_rights.h"
+
+/* 'name' is valid until the session next looks at the node's users. */
+struct sql_role {
+    const char *name;
+    uint32_t oid;
+    bool admin;
+    struct actor actor;
+};
+
+/* Steps through the visible roles, the session's own first. *position starts at 0. */
+bool sql_role_next(const struct sql_settings *s, size_t *position, struct sql_role *out);
+/* False: there is none, or it is not visible. */
+bool sql_role_of_name(const struct sql_settings *s, const char *name, struct sql_role *out);
+bool sql_role_of_oid(const struct sql_settings *s, int64_t oid, struct sql_role *out);
+/* The OID of the user of a connection or statement. That of the owner if there is no such role. */
+uint32_t sql_role_oid(const struct sql_settings *s, const char *name);
+/* As sql_rights_on(). */
+unsigned sql_role_rights(const struct sql_settings *s, const struct sql_role *role,
+                         const char *database, const char *table);
+
+#endif

@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* CREATE, ALTER and DROP USER, and CREATE and DROP TOKEN. */
+#include <stdio.h>
+
+#include "sql/access/access_statements.h"
+#include "sql/statements/definitions.h"
+
+const char *sql_parse_user(struct sql_parser *p)
+{
+    if (sql_accept(p, "current_user") || sql_accept(p, "session_user") ||
+        sql_accept(p, "current_role")) {
+        return sql_string(p->arena, bytes_str(p->arena->context->settings->user));
+    }
+    return sql_parse_name(p);
+}
+
+struct sql_list sql_parse_users(struct sql_parser *p)
+{
+    struct sql_list names = {0};
+    do {
+        sql_list_add(p->arena, &names, (void *)(uintptr_t)sql_parse_user(p));
+    } while (sql_accept(p, ","));
+    return names;
+}
+
+void sql_put_access_change(const struct sql_execution *x, struct access_change change,
+                           const char *user, struct buf *body)
+{
+    change.actor = x->context->settings->actor;
+    change.user = bytes_str(user);
+    access_change_put(body, &change);
+}
+
+bool sql_change_access(struct sql_execution *x, struct buf *body)
+{
+    struct sql_definition definition = {COMMAND_ACCESS, buf_bytes(body), x->tag, false};
+    struct err refusal = {0};
+    bool done = !sql_failed(x->context) &&
+                sql_transaction_define(x->transaction, x->context, &definition, &refusal);
+    buf_deinit(body);
+    if (done || sql_failed(x->context)) {
+        return done;
+    }
+    return refusal.code == ERR_RANGE ? sql_fail(x->context, "54000", "%s", refusal.text)
+                                     : sql_fail_with(x->context, &refusal);
+}
+
+/* --- users --- */
+
+enum admin_option { ADMIN_UNCHANGED, ADMIN_ON, ADMIN_OFF };
+
+struct user_statement {
+    struct sql_list names;
+    const char *password; /* NULL: none is given */
+    enum admin_option admin;
+    bool lenient;
+};
+
+/* These say what every user is anyway. */
+static bool accept_default_option(struct sql_parser *p)
+{
+    static const char *const options[] = {"login",       "inherit",      "nocreatedb",
+                                          "nobypassrls", "nocreaterole", "noreplication"};
+    for (size_t i = 0; i < SQL_COUNT(options); i++) {
+        if (sql_accept(p, options[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void parse_options(struct sql_parser *p, struct user_statement *u)
+{
+    sql_accept(p, "with");
+    while (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
+        if (sql_accept(p, "password") || sql_accept(p, "encrypted password")) {
+            u->password = sql_parse_string(p);
+        } else if (sql_accept(p, "superuser")) {
+            u->admin = ADMIN_ON;
+        } else if (sql_accept(p, "nosuperuser")) {
+            u->admin = ADMIN_OFF;
+        } else if (!accept_default_option(p)) {
+            sql_syntax_error(p);
+        }
+    }
+}
+
+/* A syntax error quotes its token, which may be the password. */
+static void *hide_token(struct sql_parser *p, struct user_statement *u)
+{
+    struct sql_error *error = &p->arena->context->error;
+    if (sql_failed(p->arena->context) && strstr(error->message, "at or near") != NULL) {
+        (void)snprintf(error->message, sizeof error->message, "syntax error");
+        (void)snprintf(error->hint, sizeof error->hint,
+                       "The name of the user is followed by PASSWORD 'text', and optionally by "
+                       "SUPERUSER or NOSUPERUSER.");
+    }
+    return u;
+}
+
+static struct user_statement *parse_user(struct sql_parser *p, bool lenient)
+{
+    struct user_statement *u = sql_new(p->arena, 1, sizeof *u);
+    u->lenient = lenient;
+    sql_list_add(p->arena, &u->names, (void *)(uintptr_t)sql_parse_user(p));
+    parse_options(p, u);
+    return hide_token(p, u);
+}
+
+static void *parse_create(struct sql_parser *p)
+{
+    struct user_statement *u = parse_user(p, sql_accept(p, "if not exists"));
+    if (u->password == NULL) {
+        sql_fail_at(p->arena->context, p->token.position, "42601", "a user needs a password");
+        sql_hint(p->arena->context, "Write CREATE USER name PASSWORD 'text'.");
+    }
+    return u;
+}
+
+static void *parse_alter(struct sql_parser *p)
+{
+    struct user_statement *u = parse_user(p, sql_accept(p, "if exists"));
+    if (u->password == NULL && u->admin == ADMIN_UNCHANGED) {
+        sql_fail_at(p->arena->context, p->token.position, "42601",
+                    "ALTER USER needs PASSWORD, SUPERUSER or NOSUPERUSER");
+    }
+    return u;
+}
+
+static void *parse_drop(struct sql_parser *p)
+{
+    struct user_statement *u = sql_new(p->arena, 1, sizeof *u);
+    u->lenient = sql_accept(p, "if exists");
+    u->names = sql_parse_users(p);
+    return u;
+}
+
+static bool hash_password(struct sql_context *c, const char *password, struct scram_verifier *out)
+{
+    struct err e;
+    size_t size = strlen(password);
+    /* Otherwise the hash that an old client computes would become the password. */
+    if (size == 35 && strncmp(password, "md5", 3) == 0 &&
+        strspn(password + 3, "0123456789abcdef") == 32) {
+        return sql_fail(c, "0A000", "MD5 hashes of passwords are not supported: use SCRAM-SHA-256");
+    }
+    return scram_verifier_make(bytes_of(password, size), out, &e) == ERR_OK ||
+           sql_fail(c, "22023", "%s", e.text);
+}
+
+static bool has_user(const struct sql_execution *x, const char *name)
+{
+    const struct sql_settings *s = x->context->settings;
+    return sql_has_users(s) && access_find_user(s->access, bytes_str(name)) != NULL;
+}
+
+static void run_create(struct sql_execution *x)
+{
+    const struct user_statement *u = x->tree;
+    const char *name = u->names.items[0];
+    struct access_change change = {
+        .operation = ACCESS_CREATE_USER, .admin = u->admin == ADMIN_ON, .lenient = u->lenient};
+    if (sql_execution_newest_catalog(x, false) == NULL ||
+        !hash_password(x->context, u->password, &change.verifier)) {
+        return;
+    }
+    bool first = !sql_has_users(x->context->settings);
+    bool existed = has_user(x, name);
+    struct buf body = {0};
+    sql_put_access_change(x, change, name, &body);
+    if (!sql_change_access(x, &body)) {
+        return;
+    }
+    if (first) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "\"%s\" is the first user and an admin; every connection now needs a "
+                           "login, including this one",
+                           name);
+    } else if (existed) {
+        sql_session_notice(x->session, "NOTICE", "42710", "user \"%s\" already exists, skipping",
+                           name);
+    }
+}
+
+static void run_alter(struct sql_execution *x)
+{
+    const struct user_statement *u = x->tree;
+    struct access_change change = {.operation = ACCESS_SET_PASSWORD, .lenient = u->lenient};
+    struct buf body = {0};
+    if (u->password != NULL && hash_password(x->context, u->password, &change.verifier)) {
+        sql_put_access_change(x, change, u->names.items[0], &body);
+    }
+    if (u->admin != ADMIN_UNCHANGED) {
+        change.operation = u->admin == ADMIN_ON ? ACCESS_GRANT_ADMIN : ACCESS_REVOKE_ADMIN;
+        sql_put_access_change(x, change, u->names.items[0], &body);
+    }
+    sql_change_access(x, &body);
+}
+
+static void run_drop(struct sql_execution *x)
+{
+    const struct user_statement *u = x->tree;
+    struct access_change change = {.operation = ACCESS_DROP_USER, .lenient = u->lenient};
+    struct buf body = {0};
+    sql_execution_newest_catalog(x, false);
+    for (uint32_t i = 0; i < u->names.count && !sql_failed(x->context); i++) {
+        const char *name = u->names.items[i];
+        if (u->lenient && !has_user(x, name)) {
+            sql_session_notice(x->session, "NOTICE", "00000",
+                               "user \"%s\" does not exist, skipping", name);
+        }
+        sql_put_access_change(x, change, name, &body);
+    }
+    sql_change_access(x, &body);
+}
+
+/* --- tokens --- */
+
+struct token_statement {
+    const char *name;
+    const char *user;
+    bool lenient;
+};
+
+static struct token_statement *parse_token(struct sql_parser *p, bool lenient)
+{
+    struct token_statement *t = sql_new(p->arena, 1, sizeof *t);
+    t->lenient = lenient;
+    t->name = sql_parse_name(p);
+    t->user = sql_accept(p, "for") ? sql_parse_user(p) : p->arena->context->settings->user;
+    return t;
+}
+
+static void *parse_create_token(struct sql_parser *p)
+{
+    return parse_token(p, false);
+}
+
+static void *parse_drop_token(struct sql_parser *p)
+{
+    return parse_token(p, sql_accept(p, "if exists"));
+}
+
+static void bind_create_token(struct sql_binding *b)
+{
+    static const struct sql_column column = {"token", SQL_TEXT, -1};
+    b->columns = &column;
+    b->column_count = 1;
+}
+
+static void run_create_token(struct sql_execution *x)
+{
+    const struct token_statement *t = x->tree;
+    char token[SECRET_TOKEN_SIZE];
+    struct access_change change = {
+        .operation = ACCESS_CREATE_TOKEN,
+        .token = bytes_str(t->name),
+        .hash = secret_new_token(token),
+        .time_ms = (uint64_t)(x->backend->now_ns(x->backend->self) / 1000000),
+    };
+    struct buf body = {0};
+    sql_put_access_change(x, change, t->user, &body);
+    if (sql_change_access(x, &body)) {
+        sql_execution_add_texts(x, (const char *[]){token});
+    }
+    secret_wipe(token, sizeof token);
+}
+
+static void run_drop_token(struct sql_execution *x)
+{
+    const struct token_statement *t = x->tree;
+    struct access_change change = {
+        .operation = ACCESS_DROP_TOKEN, .token = bytes_str(t->name), .lenient = t->lenient};
+    struct buf body = {0};
+    sql_put_access_change(x, change, t->user, &body);
+    sql_change_access(x, &body);
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"create user", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create, NULL, run_create},
+    {"create role", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create, NULL, run_create},
+    {"alter user", "ALTER ROLE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"alter role", "ALTER ROLE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"drop user", "DROP ROLE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
+    {"drop role", "DROP ROLE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
+    {"create token", "CREATE TOKEN", SQL_STATEMENT_WRITES, parse_create_token, bind_create_token,
+     run_create_token},
+    {"drop token", "DROP TOKEN", SQL_STATEMENT_WRITES, parse_drop_token, NULL, run_drop_token},
+};
+const struct sql_statement_set sql_user_statements = {kinds, SQL_COUNT(kinds)};
