@@ -318,6 +318,12 @@ static enum err_code open_state(struct salvage *s, struct err *e)
 
 /* --- entries --- */
 
+static bool is_of_members(enum command_kind kind)
+{
+    return kind == COMMAND_NODE_START || kind == COMMAND_NODE_REMOVED ||
+           kind == COMMAND_CLUSTER_FORMED;
+}
+
 /* Members, and the level of a log that is no longer there, are the old cluster's. */
 static bool is_wanted(const struct command *c)
 {
@@ -326,8 +332,7 @@ static bool is_wanted(const struct command *c)
         return settings_read_change(c->body, &change, NULL) != ERR_OK ||
                !bytes_equal(change.name, bytes_str("ts.wal.wal_level"));
     }
-    return c->kind != COMMAND_NODE_START && c->kind != COMMAND_NODE_REMOVED &&
-           c->kind != COMMAND_CLUSTER_FORMED && c->kind != COMMAND_CHECKPOINT;
+    return !is_of_members(c->kind) && c->kind != COMMAND_CHECKPOINT;
 }
 
 /* The entry without what the new cluster has no use for. False: it is no list of
@@ -384,9 +389,8 @@ static bool is_checkpoint(struct bytes payload)
     return payload.size > 0 && payload.data[0] == COMMAND_CHECKPOINT;
 }
 
-/* As often as the node did it: what it had in memory fits into ours. */
-static enum err_code apply_checkpoint(struct salvage *s, const struct wal_entry *entry,
-                                      struct err *e)
+/* Checkpoints are written as often as the node did it: what it had in memory fits into ours. */
+static enum err_code apply_as_it_is(struct salvage *s, const struct wal_entry *entry, struct err *e)
 {
     enum err_code code =
         tsdb_apply(s->db, entry->index, entry->term, entry->payload, &s->results, e);
@@ -424,7 +428,7 @@ static enum err_code apply_entry(struct salvage *s, struct source *source, struc
         tsdb_expect_gaps(s->db, UINT64_MAX); /* what is missing may have opened a session */
     }
     if (command && is_checkpoint(entry->payload)) {
-        code = apply_checkpoint(s, entry, e);
+        code = apply_as_it_is(s, entry, e);
     } else if (command && s->entry.size > 0) {
         code = tsdb_apply(s->db, entry->index, entry->term, buf_bytes(&s->entry), &s->results, e);
         count_refused(s);
@@ -444,20 +448,19 @@ enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
                             const struct tsdb_results **results, struct err *e)
 {
     CHECK(entry->index > tsdb_applied_index(s->db));
-    if (entry->term < s->term || !filter_entry(s, entry->payload)) {
-        return err_set(e, ERR_CORRUPT, "entry %" PRIu64 " is malformed", entry->index);
+    CHECK(entry->payload.size > 0);
+    if (entry->term < s->term) {
+        return err_set(e, ERR_CORRUPT, "the term falls at entry %" PRIu64, entry->index);
     }
     s->term = entry->term;
     s->results.count = 0;
     *results = &s->results;
-    if (is_checkpoint(entry->payload)) {
-        return apply_checkpoint(s, entry, e);
-    }
-    if (s->entry.size == 0) {
+    /* Every other command is applied as it was, since later results may depend on it. */
+    if (is_of_members((enum command_kind)entry->payload.data[0])) {
         tsdb_apply_barrier(s->db, entry->index, entry->term);
         return ERR_OK;
     }
-    return tsdb_apply(s->db, entry->index, entry->term, buf_bytes(&s->entry), &s->results, e);
+    return apply_as_it_is(s, entry, e);
 }
 
 /* Entries before this one were there, and no log says what became of them. What is missing
@@ -595,12 +598,15 @@ static enum err_code finish_state(struct salvage *s, struct err *e)
     if (code == ERR_OK) {
         code = leave_archive(s, e);
     }
+    struct buf body = {0};
+    wire_put_uint(&body, PB_CHECKPOINT_MERGE_GOES_ON, s->options->strict ? 1 : 0); /* in the node */
     if (code == ERR_OK) {
         code = drop_slots(s, e);
     }
     if (code == ERR_OK) {
-        code = apply_own(s, COMMAND_CHECKPOINT, (struct bytes){0}, e);
+        code = apply_own(s, COMMAND_CHECKPOINT, buf_bytes(&body), e);
     }
+    buf_deinit(&body);
     return code == ERR_OK ? write_checkpoint(s, e) : code;
 }
 

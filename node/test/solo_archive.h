@@ -13,8 +13,11 @@
 
 static inline void solo_checkpoint(struct solo *s)
 {
-    EXPECT_OK(solo_propose(s, COMMAND_CHECKPOINT, (struct bytes){0}));
+    struct solo_ask ask;
+    member_checkpoint(s->member, solo_request(&ask));
     solo_run(s, 3000);
+    REQUIRE(ask.answered);
+    EXPECT_OK(ask.reply.code);
     EXPECT(!tsdb_frozen(member_tsdb(s->member)));
 }
 

@@ -125,3 +125,31 @@ TEST(archive_replay, the_files_of_another_history_are_refused)
     fake_disk_image_free(image);
     solo_close(&s);
 }
+
+/* Whether a delete is accepted depends on how far compaction has come. */
+TEST(archive_replay, parts_are_compacted_as_they_were_whenever_the_backup_was_made)
+{
+    enum { CHECKPOINTS = 24 };
+    for (int64_t backup = 1; backup <= 8; backup++) {
+        struct solo s;
+        struct err e;
+        test_context("backup %d", (int)backup);
+        solo_open_archiving(&s, 2);
+        for (int64_t i = 1; i <= CHECKPOINTS; i++) {
+            EXPECT_OK(solo_write(&s, 1 + i));
+            if (i == backup) {
+                REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/backup", "/older", &e));
+                solo_back_up(&s);
+            } else {
+                solo_checkpoint(&s);
+            }
+        }
+        solo_point(&s, "p");
+        solo_run(&s, 1000);
+        uint64_t parts = tsdb_storage(member_tsdb(s.member)).parts;
+        EXPECT(parts < CHECKPOINTS);
+        EXPECT_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 1 + CHECKPOINTS);
+        EXPECT_UINT(tsdb_storage(member_tsdb(s.member)).parts, parts);
+        solo_close(&s);
+    }
+}

@@ -238,7 +238,8 @@ static enum err_code write_manifest(struct rescue *r, struct err *e)
         manifest_put_part(&b, &m->parts[i], &m->extents[i]);
     }
     tombstones_encode(m->tombstones, &b);
-    compaction_task_encode(&(struct compaction_task){0}, &b); /* its parts may not all be there */
+    /* Its parts may not all be there. A restore has them, and the log after it refers to the task. */
+    compaction_task_encode(r->options->strict ? &m->merge : &(struct compaction_task){0}, &b);
     manifest_put_catalog(&b, m->catalog, m->settings);
     manifest_put_members(&b, &nobody, (struct bytes){0}, 0);
     manifest_put_sessions(&b, m->sessions, m->series_id_next);
