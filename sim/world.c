@@ -160,6 +160,7 @@ struct world *world_create(const struct world_options *options)
     clients_open(w);
     leveler_open(w);
     aging_open(w, options->aging);
+    archivist_open(w, options->archive);
     ledger_open(w, options->transactions);
     w->chaos_us = w->calm ? UINT64_MAX : w->now_us + 2 * WORLD_SECOND;
     return w;
@@ -174,6 +175,7 @@ void world_destroy(struct world *w)
     leveler_close(w);
     upgrader_close(w);
     aging_close(w);
+    archivist_close(w);
     ledger_close(w);
     fake_net_destroy(w->net);
     mem_free(w->leader_of_term);
@@ -224,6 +226,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, leveler_next_us(w));
     at = earliest(at, upgrader_next_us(w));
     at = earliest(at, aging_next_us(w));
+    at = earliest(at, archivist_next_us(w));
     at = earliest(at, ledger_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
@@ -334,6 +337,7 @@ void world_run(struct world *w)
             at = w->fault_end_us;
         }
         w->now_us = earliest(at, limit_us);
+        archivist_run(w);
         if (!healed) {
             chaos_run(w);
             leveler_run(w);

@@ -50,7 +50,7 @@ struct world_counts {
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
         aging_writes, tag_changes, expiries, removed_series, lost_tails, finalizations,
-        crossing_snapshots, transactions, transaction_reads;
+        crossing_snapshots, transactions, transaction_reads, archive_files, archive_gaps;
 };
 
 /* What one side of a link knows. */
@@ -142,6 +142,7 @@ struct world_options {
     size_t cache_size; /* of members: applied entries in memory; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
     bool transactions; /* two more tables are changed in transactions */
+    bool archive;      /* archive_mode is turned on; needs WORLD_VERSION_2 */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
 };
@@ -177,6 +178,7 @@ struct world {
     struct upgrader *upgrader;
     struct aging *aging;
     struct ledger *ledger;
+    struct archivist *archivist; /* NULL: there is no archive */
     struct world_counts counts;
     uint64_t leader_of_term_count;
     uint64_t cut_max;         /* highest checkpoint that a majority has held durably */
@@ -248,6 +250,16 @@ void upgrader_choose_program(struct node *n);
 void upgrader_heal(struct world *w);
 void upgrader_check_step(struct node *n);
 void upgrader_check_end(struct world *w);
+
+/* --- archivist.c --- */
+
+#define WORLD_ARCHIVE_DIR "/archive"
+
+void archivist_open(struct world *w, bool on);
+void archivist_close(struct world *w);
+void archivist_run(struct world *w);
+uint64_t archivist_next_us(const struct world *w);
+void archivist_check_step(struct node *n);
 
 /* --- aging.c --- */
 
