@@ -4,6 +4,7 @@
 TIDEMARK_ROUNDS=full kills the leader five times instead of once.
 """
 
+import csv
 import json
 import os
 import pathlib
@@ -25,20 +26,19 @@ BATCH = 20
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
 
 
-def write(cluster, first, count, size=100):
+def write(cluster, first, count, size=100, database="d"):
     """Writes the rows with the times 'first' and up, which do not compress."""
     noise = random.Random(first)
     lines = "".join(f'm,host=h{i % 7} text="{noise.randbytes(size // 2).hex()}" {i}\n'
                     for i in range(first, first + count))
-    subprocess.run(cluster.command("--timeout=60s", "import", "--lines", "d", "-"), input=lines,
-                   text=True, check=True, capture_output=True, timeout=120)
+    subprocess.run(cluster.command("--timeout=60s", "import", "--lines", database, "-"),
+                   input=lines, text=True, check=True, capture_output=True, timeout=120)
 
 
-def rows_of(cluster):
-    """The rows of d.m by their time."""
-    lines = cluster.run("scan", "d.m", "--format=csv").stdout.splitlines()
-    place = lines[0].split(",").index("time")
-    return sorted(lines[1:], key=lambda line: line.split(",")[place])
+def rows_of(cluster, table="d.m"):
+    """In the order of their times."""
+    rows = csv.DictReader(cluster.run("scan", table, "--format=csv").stdout.splitlines())
+    return sorted(rows, key=lambda row: row["time"])
 
 
 def archive_of(cluster, node):
@@ -68,22 +68,27 @@ def restore(backup, target, *flags):
 class Load(threading.Thread):
     """Writes batches one after the other, so the committed rows are always a prefix."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, database):
         super().__init__()
         self.cluster = cluster
+        self.database = database
         self.acknowledged = 0
         self.stopping = False
 
     def run(self):
         while not self.stopping:
-            write(self.cluster, self.acknowledged, BATCH, size=1000)
+            write(self.cluster, self.acknowledged, BATCH, 1000, self.database)
             self.acknowledged += BATCH
 
     def await_more(self):
         goal = self.acknowledged + 2 * BATCH
         self.cluster.wait("more writes", lambda: self.acknowledged >= goal)
 
-    def stop(self):
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
         self.stopping = True
         self.join()
 
@@ -151,9 +156,7 @@ class Archive(unittest.TestCase):
         with cluster:
             cluster.run("settings", "set", "archive_file_size", "64KiB")
             cluster.run("settings", "set", "archive_mode", "on")
-            load = Load(cluster)
-            load.start()
-            try:
+            with Load(cluster, "d") as load:
                 load.await_more()
                 cluster.run("--timeout=60s", "backup", self.backup)
                 for _ in range(KILLS):
@@ -166,17 +169,22 @@ class Archive(unittest.TestCase):
                     cluster.run("checkpoint")
                 self.wipe(cluster, cluster.followers()[0])
                 load.await_more()
-            finally:
-                load.stop()
             follower = cluster.followers()[0]
             at_point = rows_of(cluster)
             self.assertEqual(len(at_point), load.acknowledged)
-            cluster.psql("SELECT pg_create_restore_point('before ''it''')", follower)
-            write(cluster, load.acknowledged, BATCH)
-            at_time = rows_of(cluster)
-            time = cluster.psql("SET TIME ZONE '+05:30'; SELECT clock_timestamp()", follower)
-            write(cluster, load.acknowledged + BATCH, BATCH)
-            cluster.run("table", "drop", "d.m", "--yes")
+            # The rows of d.m are known exactly at each target. Those of e.m go on meanwhile.
+            with Load(cluster, "e") as other:
+                other.await_more()
+                least = other.acknowledged
+                cluster.psql("SELECT pg_create_restore_point('before ''it''')", follower)
+                most = other.acknowledged + BATCH
+                write(cluster, load.acknowledged, BATCH)
+                at_time = rows_of(cluster)
+                time = cluster.psql("SET TIME ZONE '+05:30'; SELECT clock_timestamp()", follower)
+                write(cluster, load.acknowledged + BATCH, BATCH)
+                cluster.run("table", "drop", "d.m", "--yes")
+                other.await_more()
+            all_others = rows_of(cluster, "e.m")
             await_archive(cluster, follower)
             self.assertEqual(archive_of(cluster, follower)["gaps"], 0)
 
@@ -192,6 +200,9 @@ class Archive(unittest.TestCase):
         self.grow(grown)
         grown.stop(0, signal.SIGKILL)
         self.assertEqual(rows_of(grown), at_point)
+        others = rows_of(grown, "e.m")
+        self.assertIn(len(others), range(least, most + 1, BATCH))
+        self.assertEqual(others, all_others[:len(others)])
 
     def test_a_leader_from_a_snapshot_stores_the_same_bytes_as_the_others(self):
         (self.folder / "a").mkdir()

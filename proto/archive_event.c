@@ -39,7 +39,7 @@ struct bytes archive_point_of_entry(struct bytes entry)
 {
     struct cursor in = cursor_of(entry);
     struct command command;
-    struct archive_event event;
+    struct archive_event event = {.kind = ARCHIVE_SWITCH};
     bool is_point =
         command_next(&in, &command, NULL) == ERR_OK && command.kind == COMMAND_ARCHIVE &&
         archive_event_read(command.body, &event, NULL) == ERR_OK && event.kind == ARCHIVE_POINT;
