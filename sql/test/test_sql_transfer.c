@@ -122,13 +122,13 @@ TEST(sql_transfer, bad_rows_go_to_a_file_and_leave_no_trace_in_others)
     struct transfer_fixture f;
     struct session_client *c = open_with_rows(&f);
     scratch_dir_write(&f.dir, "in/a.csv",
-                      bytes_str("\xef\xbb\xbfHost,S,v,ts\r\n"
+                      bytes_str("\xef\xbb\xbfHost, S ,v,ts\r\n"
                                 "b,,,yesterday evening\r\n"
                                 "b,5\" x,1," TIME_1 "\r\n"
                                 "c,\"too\nlong\",2," TIME_1 "\r\n"
                                 "c,\xff,2," TIME_1 "\r\n"
                                 "c,ab,x," TIME_1 "\r\n"
-                                "\r\n"
+                                " ,,,\r\n"
                                 ",,2," TIME_1 "\r\n"
                                 "c,1\r\n"
                                 "b,z,2," TIME_2));
@@ -156,6 +156,7 @@ TEST(sql_transfer, a_wrong_dialect_stops_early)
                "succeed");
     EXPECT_RUN(c, "IMPORT INTO t CSV DATA (" URL("x") ")", "WARNING 01000\nERROR 22P04");
     EXPECT_CONTAINS(c->hint, "Check the delimiter");
+    EXPECT_CONTAINS(c->message, "delimiter = '\\t'");
     EXPECT_RUN(c, "IMPORT INTO t CSV DATA (" URL("x") ") WITH delimiter = E'\\t', skip = '5'",
                IMPORTED(1995));
     transfer_fixture_close(&f);

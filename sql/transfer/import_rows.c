@@ -196,15 +196,28 @@ static void reject(struct import_file *f, size_t put_count, const char *column)
     }
     sql_fail(&f->context, cause.state, "%s%s%s%s", column != NULL ? "column " : "",
              column != NULL ? column : "", column != NULL ? ": " : "", cause.message);
-    sql_hint(&f->context,
-             limited ? "The limit of %" PRIu64 " rejected rows is reached. Correct the file, or "
-                       "raise rejected_rows (--max-rejects)."
-                     : "The first %" PRIu64 " rows were all rejected. Check the delimiter and the "
-                       "order of the columns.",
-             limit);
+    sql_hint(
+        &f->context,
+        limited
+            ? "The limit of %" PRIu64 " rejected rows is reached. Correct the file, or "
+              "raise rejected_rows (--max-rejects). 'tidemark import FILE' detects other formats."
+            : "The first %" PRIu64 " rows were all rejected. Check the delimiter and the "
+              "order of the columns.",
+        limit);
 }
 
 /* --- rows --- */
+
+static struct bytes trim(struct bytes text)
+{
+    while (text.size > 0 && text.data[0] == ' ') {
+        text = bytes_of(text.data + 1, text.size - 1);
+    }
+    while (text.size > 0 && text.data[text.size - 1] == ' ') {
+        text.size--;
+    }
+    return text;
+}
 
 static const char *find_column(const struct sql_targets *targets, struct bytes name)
 {
@@ -213,7 +226,7 @@ static const char *find_column(const struct sql_targets *targets, struct bytes n
         if (bytes_equal(name, bytes_str(targets->columns[i].name))) {
             return targets->columns[i].name;
         }
-        bool matches = csv_name_equal(name, bytes_str(targets->columns[i].name));
+        bool matches = csv_name_equal(trim(name), bytes_str(targets->columns[i].name));
         similar = matches ? targets->columns[i].name : similar;
     }
     return similar;
@@ -235,8 +248,21 @@ static bool take_header(struct import_file *f)
     return true;
 }
 
+/* Spreadsheets end their files with rows that have only delimiters. */
+static bool is_blank(const struct sql_copy_reader *r)
+{
+    size_t i = 0;
+    while (i < r->raw.size && (r->raw.data[i] == ' ' || r->raw.data[i] == r->format.delimiter)) {
+        i++;
+    }
+    return i == r->raw.size;
+}
+
 static bool is_data(struct import_file *f)
 {
+    if (is_blank(&f->reader)) {
+        return false;
+    }
     bool is_header = f->awaits_header && take_header(f);
     bool skipped = f->skip_count > 0;
     f->skip_count -= skipped ? 1 : 0;
@@ -262,13 +288,25 @@ static inline bool put_field(struct import_file *f, size_t i)
     return sql_row_writer_put_text(f->writer, i, field->text);
 }
 
+static void fail_field_count(struct import_file *f)
+{
+    const struct sql_copy_reader *r = &f->reader;
+    const char *advice = "";
+    if (r->field_count == 1 && memchr(r->raw.data, '\t', r->raw.size) != NULL) {
+        advice = "; it may need the option delimiter = '\\t'";
+    } else if (r->field_count == 1 && memchr(r->raw.data, ';', r->raw.size) != NULL) {
+        advice = "; it may need the option delimiter = ';'";
+    }
+    sql_fail(&f->context, "22P04", "the row has %zu field%s for %zu columns%s", r->field_count,
+             r->field_count == 1 ? "" : "s", f->targets.count, advice);
+}
+
 static void store_row(struct import_file *f)
 {
     size_t count = f->targets.count;
     f->table->rows_read++;
     if (f->reader.field_count != count) {
-        sql_fail(&f->context, "22P04", "the row has %zu field%s for %zu columns",
-                 f->reader.field_count, f->reader.field_count == 1 ? "" : "s", count);
+        fail_field_count(f);
         reject(f, 0, NULL);
         return;
     }
