@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "io/io_posix_parts.h"
 
 enum { FILE_MODE = 0666, DIR_MODE = 0777, DIR_FLAGS = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
@@ -57,6 +58,7 @@ static enum err_code sync_descriptor(int fd, const char *shown, struct err *e)
 /* Moves into the directory of the place's name. */
 static enum err_code descend(struct place *p, bool makes, struct err *e)
 {
+    CHECK(p->parent >= 0);
     int fd = -1;
     enum err_code code = ERR_OK;
     struct stat status;
