@@ -206,6 +206,46 @@ class Follower(Case):
 
 del Case
 
+
+class Users(unittest.TestCase):
+    def test_the_commands_need_only_rights_on_tables_and_use_tls(self):
+        nodes = self.enterContext(SqlCluster(PROGRAMS, tls=True))
+        table = "(ts timestamptz PRIMARY KEY)"
+        nodes.run("sql", "-e", f"""
+            CREATE DATABASE a; CREATE DATABASE b; CREATE TABLE a.t {table};
+            CREATE TABLE a.hidden {table}; INSERT INTO a.t VALUES (1)""")
+        folder = pathlib.Path(nodes.folder)
+        (folder / "password").write_text("a long secret")
+        (folder / "password").chmod(0o600)
+
+        def run(user, *arguments):
+            return nodes.run("--user", user, "--password-file", str(folder / "password"),
+                             *map(str, arguments), check=False)
+
+        def expect(user, *arguments, refusal=None):
+            done = run(user, *arguments)
+            self.assertEqual(done.returncode, 0 if refusal is None else 1, done.stderr)
+            self.assertIn(refusal or "", done.stderr)
+            self.assertNotIn("hidden", done.stderr)
+            return done.stdout
+
+        nodes.run("sql", "-e", "CREATE USER boss PASSWORD 'a long secret' SUPERUSER")
+        expect("boss", "sql", "-e", "CREATE USER ann PASSWORD 'a long secret'; "
+               "GRANT SELECT ON a.t TO ann; GRANT INSERT ON DATABASE b TO ann")
+        expect("ann", "export", "a", folder / "x", refusal="42501")
+        expect("ann", "export", "a.t", folder / "x")
+        expect("ann", "import", folder / "x", "--data-only", refusal="42501")
+        expect("ann", "import", folder / "x", "--database=b", refusal="42501")
+        expect("ann", "import", folder / "x", "--database=c", refusal="42501")
+        expect("boss", "import", folder / "x", "--database=b", "--meta-only")
+        expect("ann", "import", folder / "x", "--database=b", "--data-only")
+        expect("boss", "sql", "-e", "DROP TABLE b.t; GRANT ALL ON DATABASE b TO ann; "
+               "GRANT SELECT ON a.hidden TO ann")
+        expect("ann", "export", "a", folder / "y")
+        expect("ann", "import", folder / "y", "--database=b")
+        self.assertEqual(expect("ann", "sql", "-e", "SELECT count(*) FROM b.t"), "count\n1\n")
+
+
 if __name__ == "__main__":
     if psycopg is None:
         print("skipped: python3-psycopg is missing; scripts/setup installs it")

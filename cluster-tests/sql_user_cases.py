@@ -120,8 +120,9 @@ CASES = [
     Case("import table", 'IMPORT TABLE CREATE USING "nodelocal://1/none/meta.sql"', ADMIN,
          result="58P01"),
     Case("import into", 'IMPORT INTO t CSV DATA ("nodelocal://1/none")', ADMIN, result="58P01"),
-    Case("export into csv stdout", "EXPORT INTO CSV STDOUT FROM TABLE t", ADMIN),
-    Case("import from stdin", "IMPORT FROM STDIN", ADMIN, result="22P04"),
+    Case("export into csv stdout", "EXPORT INTO CSV STDOUT FROM TABLE t", READERS),
+    Case("export into csv stdout", "EXPORT INTO CSV STDOUT FROM DATABASE plant", READERS),
+    Case("import from stdin", "IMPORT FROM STDIN INTO t", WRITERS, result="22P04"),
 
     *both("create user", "create role", ADMIN, "n PASSWORD 'n'", after=DROP_USER),
     *both("drop user", "drop role", ADMIN, "n", before=NEW_USER, after=DROP_USER),

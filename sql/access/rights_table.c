@@ -90,8 +90,8 @@ static const struct sql_rule statements[] = {
     {"import database", ADMIN("read files on the server")},
     {"import table", ADMIN("read files on the server")},
     {"import into", ADMIN("read files on the server")},
-    {"export into csv stdout", ADMIN("export")},
-    {"import from stdin", ADMIN("import")},
+    {"export into csv stdout", LOGIN},
+    {"import from stdin", TARGET(ACCESS_INSERT)},
 
     {"create user", ADMIN("create users")},
     {"create role", ADMIN("create users")},

@@ -2,6 +2,7 @@
 /* EXPORT INTO CSV. All tables come from the statement's one view, and so do their definitions. */
 #include <inttypes.h>
 
+#include "sql/access/sql_rights.h"
 #include "sql/session/sql_session.h"
 #include "sql/statements/definitions.h"
 #include "sql/transfer/export_state.h"
@@ -55,16 +56,28 @@ static void *parse_to_client(struct sql_parser *p)
     return parse_source(p, NULL);
 }
 
+/* An export has all tables or none. A refusal names no table that the user may not see. */
 static void bind_database(struct sql_arena *a, const char *name, struct sql_list *tables)
 {
-    const struct catalog *catalog = a->context->catalog;
-    if (!catalog_has_database(catalog, bytes_str(name)) &&
-        strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
-        sql_fail(a->context, "3D000", "database \"%s\" does not exist", name);
+    struct sql_context *c = a->context;
+    bool as_whole = !sql_may_see(c->settings, name, "") ||
+                    (sql_rights_on(c->settings, name, "") & ACCESS_SELECT) != 0;
+    if (as_whole && !sql_need_rights(c, ACCESS_SELECT, name, "")) {
+        return;
     }
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        if (strcmp(catalog_table(catalog, i)->database, name) == 0) {
-            sql_list_add(a, tables, catalog_table(catalog, i));
+    if (!catalog_has_database(c->catalog, bytes_str(name)) &&
+        strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
+        sql_fail(c, "3D000", "database \"%s\" does not exist", name);
+    }
+    for (size_t i = 0; i < catalog_table_count(c->catalog) && !sql_failed(c); i++) {
+        struct table *t = catalog_table(c->catalog, i);
+        if (strcmp(t->database, name) != 0) {
+            continue;
+        }
+        sql_list_add(a, tables, t);
+        if (!as_whole) {
+            sql_need_rights(c, ACCESS_SELECT, name,
+                            sql_may_see(c->settings, name, t->name) ? t->name : "");
         }
     }
 }
@@ -75,6 +88,9 @@ static void bind_table(struct sql_arena *a, struct sql_table_name name, struct s
     if (sql_relation_find(a->context, name, &relation) && relation.stored == NULL) {
         sql_fail_at(a->context, name.position, "42809", "\"%s\" is a system catalog", name.name);
         sql_hint(a->context, "Export its rows with FROM SELECT.");
+    } else if (relation.stored != NULL) {
+        sql_need_rights(a->context, ACCESS_SELECT, relation.stored->database,
+                        relation.stored->name);
     }
     sql_list_add(a, tables, (void *)(uintptr_t)relation.stored);
 }

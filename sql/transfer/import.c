@@ -169,7 +169,7 @@ static bool take_piece(struct importer *im, struct export_piece piece)
         sql_account(c, im->meta.size, im->meta.size + piece.bytes.size);
         buf_put_bytes(&im->meta, piece.bytes);
     }
-    return sql_continue(c);
+    return sql_continue(c) && sql_execution_check_rights(im->x);
 }
 
 /* --- sources --- */

@@ -2,6 +2,7 @@
 /* Reads meta.sql, and creates its database and tables. No other statement of the file is run. */
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
+#include "sql/access/sql_rights.h"
 #include "sql/statements/definitions.h"
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/catalog.h"
@@ -210,12 +211,15 @@ static void list_tables(struct meta *m, const char *database, bool creates)
             sql_hint(c, "Import into another database (into_db, --database), or add the rows to "
                         "the existing tables (data_only, --data-only).");
         }
+        if (!creates) {
+            sql_need_rights(c, ACCESS_INSERT, database, name);
+        }
         add_table(m, database, name, columns);
     }
     bool undefined = m->create_tables.count == 0 && !creates;
     for (size_t i = 0; undefined && i < catalog_table_count(c->catalog); i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, database) == 0) {
+        if (strcmp(t->database, database) == 0 && sql_may_see(c->settings, database, t->name)) {
             add_table(m, database, t->name, (struct sql_list){0});
         }
     }
@@ -224,13 +228,20 @@ static void list_tables(struct meta *m, const char *database, bool creates)
 /* Each definition gets a context of its own, which releases the catalog that it has seen. */
 static void create(const struct meta *m, const void *tree, const char *database, bool is_table)
 {
-    struct sql_execution x = *m->importer->x;
+    struct sql_execution *x = m->importer->x;
+    struct sql_context *outer = x->context;
     struct sql_context c;
-    sql_context_init(&c, x.context->settings, NULL);
-    x.context = &c;
-    (is_table ? sql_create_table_in : sql_create_database_as)(&x, tree, database);
-    (void)(sql_failed(&c) || sql_transaction_finish(x.transaction, &c));
-    m->arena->context->error = c.error;
+    sql_context_init(&c, outer->settings, NULL);
+    c.target_rights = ACCESS_DEFINE;
+    x->context = &c;
+    if (is_table) {
+        sql_create_table_in(x, tree, database);
+    } else if (sql_need_admin(&c, "create databases")) {
+        sql_create_database_as(x, tree, database);
+    }
+    (void)(sql_failed(&c) || sql_transaction_finish(x->transaction, &c));
+    x->context = outer;
+    outer->error = c.error;
     sql_context_deinit(&c);
 }
 
@@ -248,17 +259,24 @@ static void define_tables(struct meta *m)
     if (!settle_scope(m) || sql_execution_newest_catalog(im->x, false) == NULL) {
         return;
     }
+    /* The rights come first, so that a refusal does not show what exists. */
+    if ((creates || !sql_may_see(c->settings, database, "")) &&
+        !sql_need_rights(c, creates ? ACCESS_DEFINE : ACCESS_INSERT, database, "")) {
+        return;
+    }
+    bool is_missing = !catalog_has_database(c->catalog, bytes_str(database)) &&
+                      strcmp(database, SQL_DEFAULT_DATABASE) != 0;
+    if (is_missing && !creates) {
+        sql_fail(c, "3D000", "database \"%s\" does not exist", database);
+    }
     list_tables(m, database, creates);
-    if (creates && !sql_failed(c) && !catalog_has_database(c->catalog, bytes_str(database)) &&
-        strcmp(database, SQL_DEFAULT_DATABASE) != 0) {
+    if (is_missing && !sql_failed(c)) {
         create(m, m->create_database, database, false);
     }
     for (uint32_t i = 0; creates && i < m->create_tables.count && sql_continue(c); i++) {
         create(m, m->create_tables.items[i], database, true);
     }
-    if (!sql_failed(c) && sql_execution_newest_catalog(im->x, false) != NULL && !creates) {
-        sql_need_database(im->x, database);
-    }
+    (void)(sql_failed(c) || sql_execution_newest_catalog(im->x, false));
 }
 
 bool import_define(struct importer *im, struct bytes text)

@@ -95,6 +95,7 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
     f->table = table;
     (void)snprintf(f->name, sizeof f->name, "%.*s", (int)name.size, (const char *)name.data);
     sql_context_init(&f->context, im->x->context->settings, im->x->context->catalog);
+    f->context.target_rights = im->x->context->target_rights;
     f->arena.context = &f->context;
     f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
     f->awaits_header = true;

@@ -88,6 +88,9 @@ bool transfer_output_put(struct transfer_output *o, enum export_piece_kind kind,
     struct export_piece piece = {kind, bytes};
     struct sql_context *c = o->x->context;
     struct err e;
+    if (!sql_execution_check_rights(o->x)) {
+        return false;
+    }
     if (o->writer != NULL) {
         return export_writer_put(o->writer, piece, &e) == ERR_OK || transfer_fail_file(c, &e);
     }
