@@ -53,6 +53,7 @@ enum command_kind {
     COMMAND_ACCESS = 21,         /* tsdb/access/access_change.h */
     COMMAND_ARCHIVE = 22,        /* archive_event.h */
     COMMAND_SLOT = 23,           /* log.v1.SlotChange */
+    COMMAND_VACUUM = 24,         /* log.v1.Vacuum */
     COMMAND_KIND_COUNT
 };
 
@@ -87,7 +88,8 @@ enum {
     /* The limits of one transaction. They decide its result, so every node must have the same. */
     TRANSACTION_SIZE_MAX = 80 * LIMIT_MIB,
     TRANSACTION_MEMORY_SIZE_MAX = 1024 * LIMIT_MIB, /* that its rows may take */
-    TRANSACTION_DELETES_MAX = LIMIT_TOMBSTONES / 2, /* compaction always frees that many */
+    /* Deletes of all series of a table. Compaction always frees that many tombstones. */
+    TRANSACTION_DELETES_MAX = LIMIT_TOMBSTONES / 2,
 
     COMMAND_PARTS_MAX =
         (TRANSACTION_SIZE_MAX + LIMIT_ENTRY_OVERHEAD_SIZE_MAX) / COMMAND_PART_SIZE_MAX + 1

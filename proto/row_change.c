@@ -66,6 +66,18 @@ enum err_code row_change_read(const struct step *step, struct row_change *out, s
                                                                                    : ERR_OK;
 }
 
+static uint64_t plain_size(struct bytes rows)
+{
+    struct cursor c = cursor_of(rows);
+    uint64_t size = cursor_u8(&c) == PACKED_OFF ? c.size : cursor_varint(&c);
+    return size < PACKED_SIZE_MAX ? size : PACKED_SIZE_MAX;
+}
+
+uint64_t row_change_plain_size(const struct row_change *change)
+{
+    return plain_size(change->old_rows) + plain_size(change->new_rows);
+}
+
 enum err_code row_change_unpack(struct bytes rows, struct buf *scratch, struct bytes *request,
                                 struct err *e)
 {

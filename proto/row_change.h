@@ -27,6 +27,8 @@ void row_change_put(struct buf *body, const struct row_change *change);
  * borrows from the step. ERR_INVALID. */
 MUST_CHECK enum err_code row_change_read(const struct step *step, struct row_change *out,
                                          struct err *e);
+/* The bytes of the requests in a change that was read, without unpacking them. */
+uint64_t row_change_plain_size(const struct row_change *change);
 /* The request in stored rows. It borrows from them or from 'scratch'. ERR_INVALID. */
 MUST_CHECK enum err_code row_change_unpack(struct bytes rows, struct buf *scratch,
                                            struct bytes *request, struct err *e);

@@ -56,6 +56,7 @@ void transaction_put_change(struct buf *body, const struct series_change *change
     wire_put_fixed64(body, PB_SERIES_CHANGE_FIRST, (uint64_t)change->first);
     wire_put_fixed64(body, PB_SERIES_CHANGE_LAST, (uint64_t)change->last);
     wire_put_bytes(body, PB_SERIES_CHANGE_LASTS, change->lasts);
+    wire_put_uint(body, PB_SERIES_CHANGE_ROW_COUNT, change->row_count);
 }
 
 void transaction_put_key(struct buf *body, struct bytes key)
@@ -102,6 +103,9 @@ static void read_field(struct cursor *c, const struct wire_field *f, struct seri
         break;
     case PB_SERIES_CHANGE_VALUES:
         (void)wire_bytes(c, f);
+        break;
+    case PB_SERIES_CHANGE_ROW_COUNT:
+        out->row_count = wire_uint(c, f);
         break;
     case PB_SERIES_CHANGE_LASTS:
         out->lasts = wire_bytes(c, f);

@@ -42,6 +42,7 @@ struct series_change {
     int64_t first; /* both included */
     int64_t last;
     struct bytes lasts; /* see transaction_last_of() */
+    uint64_t row_count; /* that a delete saw; 0: unknown */
     size_t key_count;   /* set by the reader */
 };
 

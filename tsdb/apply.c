@@ -23,6 +23,7 @@
 #include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
+#include "tsdb/vacuum/vacuum.h"
 
 enum { PREFETCH_DISTANCE = 8 };
 
@@ -113,6 +114,14 @@ static enum err_code apply_delete(struct run *r, struct err *e)
     struct version v = versions_copy(versions);
     tombstones_unref(v.tombstones);
     v.tombstones = deletion.after;
+    if (deletion.series > 0 && tsdb_cluster_version(r->db) >= CLUSTER_VERSION_2) {
+        vacuum_note_change(&v, &(struct undo_entry){.transaction_id = deletion.index,
+                                                    .index = deletion.index,
+                                                    .table_id = deletion.table_id,
+                                                    .series_count = deletion.series,
+                                                    .first = deletion.from,
+                                                    .last = deletion.until});
+    }
     versions_put(versions, v);
     return ERR_OK;
 }
@@ -329,6 +338,8 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
         return apply_nodes(r, e);
     case COMMAND_ACCESS:
         return apply_access(r, e);
+    case COMMAND_VACUUM:
+        return vacuum_apply(r->db, r->command->body, r->result->index, e);
     case COMMAND_EXPIRE:
         return apply_expire(r, e);
     case COMMAND_SLOT:
@@ -579,7 +590,6 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     if (checkpoint) {
         struct checkpoint_order order = read_order(first.body);
         change_log_trim(db);
-        sections_update(db); /* for those that change with every entry */
         checkpoint_freeze(db, &order);
     }
     versions_reap(&db->versions);
@@ -678,6 +688,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
     case COMMAND_NODE_START:
     case COMMAND_CLUSTER_FORMED:
     case COMMAND_NODE_REMOVED:
+    case COMMAND_VACUUM:
     case COMMAND_EXPIRE:
     case COMMAND_CLUSTER_VERSION:
     case COMMAND_KIND_COUNT:

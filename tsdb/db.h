@@ -58,6 +58,7 @@ struct tsdb {
     atomic_size_t retained_size;
     _Atomic uint64_t written; /* bytes of parts, since it was opened */
     _Atomic uint64_t written_first;
+    _Atomic uint64_t held_size; /* see tsdb_held_size() */
 
     struct freeze *freeze; /* FROZEN; NULL: LIVE */
     atomic_bool frozen;

@@ -9,6 +9,7 @@
 #include "tsdb/archive_state.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
+#include "tsdb/vacuum/vacuum.h"
 
 struct codec {
     const char *name;
@@ -52,12 +53,38 @@ static void decode_access(struct tsdb *db, struct cursor *in)
     db_put_access(db, access_decode(in));
 }
 
+static void encode_undo(const struct tsdb *db, struct buf *out)
+{
+    undo_list_encode(db->versions.current->undo, out);
+}
+
+static void decode_undo(struct tsdb *db, struct cursor *in)
+{
+    struct version v = versions_copy(&db->versions);
+    v.undo = undo_list_decode(in);
+    versions_put(&db->versions, v);
+}
+
+static void encode_vacuum(const struct tsdb *db, struct buf *out)
+{
+    vacuum_state_encode(db->versions.current->vacuum, out);
+}
+
+static void decode_vacuum(struct tsdb *db, struct cursor *in)
+{
+    struct version v = versions_copy(&db->versions);
+    v.vacuum = vacuum_state_decode(in);
+    versions_put(&db->versions, v);
+}
+
 static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
     [SECTION_SLOTS] = {"slots", change_log_encode, change_log_decode},
     [SECTION_COMMIT_TIME] = {"commit time", encode_commit_time, decode_commit_time},
     [SECTION_ACCESS] = {"access", encode_access, decode_access},
     [SECTION_ARCHIVE] = {"archive", archive_state_encode, archive_state_decode},
+    [SECTION_UNDO] = {"undo", encode_undo, decode_undo},
+    [SECTION_VACUUM] = {"vacuum", encode_vacuum, decode_vacuum},
 };
 
 void sections_update(struct tsdb *db)

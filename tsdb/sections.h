@@ -27,6 +27,8 @@ enum section {
     SECTION_ACCESS,      /* tsdb/access/access_state.h */
     SECTION_ARCHIVE,     /* archive_state.h; treated like the commit time */
     SECTION_SLOTS,       /* changes/slots.h; between checkpoints its end and marks may lag */
+    SECTION_UNDO,        /* tsdb/vacuum/undo_list.h; current only in a checkpoint */
+    SECTION_VACUUM,      /* tsdb/vacuum/vacuum_state.h; the same */
     SECTION_END
 };
 

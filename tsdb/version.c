@@ -4,6 +4,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/access/access.h"
+#include "tsdb/core/index_map.h"
+#include "tsdb/vacuum/undo_list.h"
+#include "tsdb/vacuum/vacuum_state.h"
 
 struct memory *memory_new(uint64_t generation, enum dedup_rule rule)
 {
@@ -173,6 +176,8 @@ static void free_version(struct version *x)
     access_unref(x->access);
     part_set_unref(x->parts);
     tombstones_unref(x->tombstones);
+    undo_list_unref(x->undo);
+    vacuum_state_unref(x->vacuum);
     memory_unref(x->frozen);
     memory_unref(x->active);
     mem_free(x);
@@ -197,6 +202,8 @@ void versions_put(struct versions *v, struct version pieces)
     x->access = pieces.access;
     x->parts = pieces.parts;
     x->tombstones = pieces.tombstones;
+    x->undo = pieces.undo;
+    x->vacuum = pieces.vacuum;
     x->frozen = pieces.frozen;
     x->active = pieces.active;
     x->number = ++v->number_last;
@@ -223,6 +230,8 @@ struct version versions_copy(const struct versions *v)
         .access = access_ref(x->access),
         .parts = part_set_ref(x->parts),
         .tombstones = tombstones_ref(x->tombstones),
+        .undo = undo_list_ref(x->undo),
+        .vacuum = vacuum_state_ref(x->vacuum),
         .frozen = x->frozen == NULL ? NULL : memory_ref(x->frozen),
         .active = memory_ref(x->active),
     };
@@ -312,4 +321,37 @@ size_t versions_retained(const struct versions *v)
     }
     /* All that is discarded waits for the oldest version. */
     return size + (is_kept_by_readers_alone(last) ? v->discarded_size : 0);
+}
+
+static bool is_same_part(const void *item, const void *part)
+{
+    return item == part;
+}
+
+/* Adds the parts to those seen. Returns the bytes of those that are new. */
+static uint64_t add_parts(struct index_map *seen, const struct part_set *parts)
+{
+    uint64_t size = 0;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            struct part *p = parts->items[i][j];
+            if (index_map_find(seen, part_info(p)->hash.low, is_same_part, p) == NULL) {
+                index_map_put(seen, part_info(p)->hash.low, p);
+                size += part_info(p)->size;
+            }
+        }
+    }
+    return size;
+}
+
+uint64_t versions_held_part_size(const struct versions *v)
+{
+    struct index_map seen = {0};
+    uint64_t size = 0;
+    (void)add_parts(&seen, v->current->parts);
+    for (const struct version *x = v->all; x != NULL; x = x->next) {
+        size += x->parts != v->current->parts ? add_parts(&seen, x->parts) : 0;
+    }
+    index_map_deinit(&seen);
+    return size;
 }

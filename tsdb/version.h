@@ -38,6 +38,8 @@ struct part_set {
 };
 
 struct access;
+struct undo_list;
+struct vacuum_state;
 
 struct version {
     atomic_uint pins;
@@ -49,7 +51,9 @@ struct version {
     struct access *access;
     struct part_set *parts;
     struct tombstones *tombstones; /* deletes that hide rows of what follows, and of parts */
-    struct memory *frozen;         /* being written by a checkpoint, or NULL */
+    struct undo_list *undo;
+    struct vacuum_state *vacuum;
+    struct memory *frozen; /* being written by a checkpoint, or NULL */
     struct memory *active;
 };
 
@@ -104,5 +108,7 @@ void versions_reap(struct versions *v);
 /* Owner. Bytes of memory tables that only versions before the current one keep, and of what was
  * discarded, if readers of rows alone keep that. */
 size_t versions_retained(const struct versions *v);
+/* Owner. Bytes of the parts that only versions before the current one keep. */
+uint64_t versions_held_part_size(const struct versions *v);
 
 #endif

@@ -15,6 +15,7 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     v->slots = change_log_slots(db);
     v->index = tsdb_applied_index(db);
     v->series_id_next = db->series_id_next;
+    v->held_size = atomic_load_explicit(&db->held_size, memory_order_relaxed);
     v->sessions_hash = sessions_hash(db->sessions);
     v->nodes_hash = db->nodes_hash;
     v->sections_hash = db->sections_hash;

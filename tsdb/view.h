@@ -18,6 +18,7 @@ struct tsdb_view {
     const struct memory *own;
     uint64_t own_index;
     uint64_t series_id_next;
+    uint64_t held_size; /* as of tsdb_held_size() */
     struct hash128 sessions_hash;
     struct hash128 nodes_hash;
     struct hash128 configuration_hash;

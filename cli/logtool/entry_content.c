@@ -36,6 +36,7 @@ static const char *const kind_names[COMMAND_KIND_COUNT] = {
     [COMMAND_CLUSTER_VERSION] = "cluster_version",
     [COMMAND_TRANSACTION] = "transaction",
     [COMMAND_SLOT] = "slot",
+    [COMMAND_VACUUM] = "vacuum",
     [COMMAND_ACCESS] = "access",
     [COMMAND_ARCHIVE] = "archive",
 };

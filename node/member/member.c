@@ -298,6 +298,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_retention_tick(m);
         member_series_tick(m);
         archiver_tick(m);
+        member_autovacuum_tick(m);
         member_manage_tick(m);
         member_level_tick(m);
         member_mark(m);

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "node/disk/storage.h"
+#include "node/member/checkpoint/member_autovacuum.h"
 #include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/checkpoint/member_checkpoint_schedule.h"
 #include "node/member/checkpoint/member_compaction.h"
@@ -130,6 +131,7 @@ struct member {
     struct member_compaction compaction;
     struct member_retention retention;
     struct member_series series;
+    struct member_autovacuum autovacuum;
     struct member_snapshots snapshot;
     struct archiver *archiver;
 

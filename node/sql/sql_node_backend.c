@@ -402,6 +402,12 @@ static int64_t now_ns(void *self)
     return io_wall_us(((struct sql_node_backend *)self)->io) * 1000;
 }
 
+static void pause_for(void *self, uint64_t ms)
+{
+    struct sql_node_backend *b = self;
+    b->ops->pause(b->node, ms);
+}
+
 static struct catalog *current_catalog(void *self)
 {
     struct sql_node_backend *b = self;
@@ -428,6 +434,7 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .pool = pool,
         .now_ns = now_ns,
         .monotonic_ms = monotonic_ms,
+        .pause = pause_for,
         .catalog = current_catalog,
         .settings = current_settings,
         .access = current_access,

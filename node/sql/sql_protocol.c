@@ -303,6 +303,9 @@ static void handle(struct sql_protocol *p, struct pg_message message, bool skipp
     if (r->handle == NULL || (p->state == PROTOCOL_SKIPPING && r->type != PG_SYNC)) {
         return;
     }
+    if (r->type != PG_SYNC) {
+        sql_session_flush(p->session);
+    }
     if (skipped) {
         sql_session_fail(p->session, p->failure.state, p->failure.message);
     }

@@ -2,6 +2,7 @@
 #include "proto/row_change.h"
 
 #include "base/hash.h"
+#include "proto/packed.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
 
@@ -26,6 +27,7 @@ TEST(row_change, large_rows_are_compressed_and_small_ones_are_not)
     EXPECT_OK(row_change_read(&(struct step){STEP_UPDATE_ROWS, buf_bytes(&body)}, &read, NULL));
     EXPECT(bytes_equal(read.table, bytes_str("t")));
     EXPECT(read.row_count == 3);
+    EXPECT_UINT(row_change_plain_size(&read), large.size + 3);
     expect_rows(read.old_rows, buf_bytes(&large));
     expect_rows(read.new_rows, bytes_str("new"));
     buf_deinit(&large);
@@ -106,5 +108,20 @@ TEST(row_change, compressed_rows_that_are_cut_are_refused)
     }
     buf_deinit(&large);
     buf_deinit(&body);
+    buf_deinit(&scratch);
+}
+
+TEST(row_change, a_stated_size_counts_only_up_to_what_may_be_unpacked)
+{
+    struct buf rows = {0};
+    struct buf scratch = {0};
+    struct bytes request;
+    buf_put_u8(&rows, PACKED_ZSTD);
+    buf_put_varint(&rows, UINT64_MAX);
+    buf_put_zeros(&rows, 8);
+    const struct row_change change = {.old_rows = buf_bytes(&rows)};
+    EXPECT_UINT(row_change_plain_size(&change), PACKED_SIZE_MAX);
+    EXPECT_ERR(row_change_unpack(change.old_rows, &scratch, &request, NULL), ERR_INVALID);
+    buf_deinit(&rows);
     buf_deinit(&scratch);
 }

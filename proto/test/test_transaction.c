@@ -270,3 +270,13 @@ TEST(transaction, a_stamp_with_an_unknown_condition_is_refused)
     EXPECT_UINT(stamp.snapshot, 0);
     buf_deinit(&body);
 }
+
+TEST(transaction, a_delete_carries_the_number_of_its_rows)
+{
+    struct buf body = {0};
+    struct series_change change;
+    transaction_put_change(&body, &(struct series_change){.all_series = true, .row_count = 12});
+    EXPECT_OK(transaction_read_change(buf_bytes(&body), &change, NULL));
+    EXPECT_UINT(change.row_count, 12);
+    buf_deinit(&body);
+}

@@ -85,6 +85,9 @@ static const struct sql_rule statements[] = {
     {"alter system set", ADMIN("change settings")},
     {"alter system reset", ADMIN("change settings")},
     {"checkpoint", ADMIN("start a checkpoint")},
+    {"vacuum", ADMIN("vacuum")},
+    {"analyze", ADMIN("analyze")},
+    {"analyse", ADMIN("analyze")},
 
     {"export into csv", ADMIN("write files on the server")},
     {"import database", ADMIN("read files on the server")},
@@ -124,6 +127,9 @@ static const struct sql_rule functions[] = {
     {"pg_walfile_name", LOGIN},
     {"pg_walfile_name_offset", LOGIN},
     {"pg_control_checkpoint", LOGIN},
+    {"pg_current_xact_id", LOGIN},
+    {"pg_current_xact_id_if_assigned", LOGIN},
+    {"pg_current_snapshot", LOGIN},
     {"pg_reload_conf", ADMIN("change settings")},
     {"pg_stat_statements_reset", ADMIN("reset statistics")},
     {"pg_switch_wal", ADMIN("start a new archive file")},
@@ -136,17 +142,12 @@ static const struct sql_rule functions[] = {
 };
 
 static const struct sql_rule views[] = {
-    {"pg_stat_activity", SELF_OR_ADMIN},
-    {"sys_stat_activity", SELF_OR_ADMIN},
-    {"pg_stat_ssl", SELF_OR_ADMIN},
-    {"pg_stat_statements", SELF_OR_ADMIN},
-    {"pg_stat_all_tables", LOGIN},
-    {"pg_stat_user_tables", LOGIN},
-    {"pg_stat_wal", LOGIN},
-    {"pg_stat_wal_receiver", LOGIN},
-    {"pg_stat_replication", LOGIN},
-    {"pg_stat_archiver", LOGIN},
-    {"pg_replication_slots", LOGIN},
+    {"pg_stat_activity", SELF_OR_ADMIN}, {"sys_stat_activity", SELF_OR_ADMIN},
+    {"pg_stat_ssl", SELF_OR_ADMIN},      {"pg_stat_statements", SELF_OR_ADMIN},
+    {"pg_stat_all_tables", LOGIN},       {"pg_stat_user_tables", LOGIN},
+    {"pg_stat_undo", SELF_OR_ADMIN},     {"pg_stat_wal", LOGIN},
+    {"pg_stat_wal_receiver", LOGIN},     {"pg_stat_replication", LOGIN},
+    {"pg_stat_archiver", LOGIN},         {"pg_replication_slots", LOGIN},
 };
 
 static const struct sql_rule *find(const struct sql_rule *rules, size_t count, const char *name)

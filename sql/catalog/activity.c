@@ -36,10 +36,10 @@ static const char *state_name(char state)
     }
 }
 
-static void set_time(struct sql_row *r, const char *column, int64_t time)
+static void set_unless_zero(struct sql_row *r, const char *column, int64_t value)
 {
-    if (time != 0) {
-        sql_row_integer(r, column, time);
+    if (value != 0) {
+        sql_row_integer(r, column, value);
     }
 }
 
@@ -78,16 +78,18 @@ static void add_backends(struct sql_row *r, bool keeps_start)
             sql_row_text(r, "client_addr", a->client.address);
             sql_row_integer(r, "client_port", a->client.port);
         }
-        set_time(r, "backend_start", a->session_start);
-        set_time(r, "xact_start",
-                 keeps_start && a->state == 'I' ? a->commit_start : a->transaction_start);
-        set_time(r, "state_change", a->state_change);
-        set_time(r, "commit_timestamp", a->commit_end);
+        set_unless_zero(r, "backend_start", a->session_start);
+        set_unless_zero(r, "xact_start",
+                        keeps_start && a->state == 'I' ? a->commit_start : a->transaction_start);
+        set_unless_zero(r, "backend_xid", (int64_t)a->transaction.id);
+        set_unless_zero(r, "backend_xmin", (int64_t)a->transaction.xmin);
+        set_unless_zero(r, "state_change", a->state_change);
+        set_unless_zero(r, "commit_timestamp", a->commit_end);
         if (a->state != 'A') {
             sql_row_text(r, "wait_event_type", "Client");
             sql_row_text(r, "wait_event", "ClientRead");
         }
-        set_time(r, "query_start", a->query_start);
+        set_unless_zero(r, "query_start", a->query_start);
         sql_row_text(r, "state", state_name(a->state));
         sql_row_text(r, "query", a->query);
         sql_row_text(r, "backend_type", "client backend");
@@ -128,8 +130,8 @@ static const char activity_columns[] =
     "datid:oid datname:name pid:int4 leader_pid:int4 usesysid:oid=10 usename:name "
     "application_name:text client_addr:text client_hostname:text client_port:int4 "
     "backend_start:timestamptz xact_start:timestamptz query_start:timestamptz "
-    "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:oid "
-    "backend_xmin:oid query_id:int8 query:text backend_type:text commit_timestamp:timestamptz";
+    "state_change:timestamptz wait_event_type:text wait_event:text state:text backend_xid:int8 "
+    "backend_xmin:int8 query_id:int8 query:text backend_type:text commit_timestamp:timestamptz";
 
 static const struct sql_virtual_table tables[] = {
     {"pg_stat_activity", 12222, 'v', activity_columns, fill_activity},

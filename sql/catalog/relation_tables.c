@@ -3,6 +3,7 @@
 #include "base/duration.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_procedure.h"
+#include "sql/vacuum/sql_vacuum_figures.h"
 
 enum { BLOCK_SIZE = 8192 }; /* the unit of relpages */
 
@@ -12,6 +13,7 @@ static void fill_database(struct sql_row *r)
     for (size_t position = 0; (name = sql_database_next(r->context, &position)) != NULL;) {
         sql_row_integer(r, "oid", sql_database_oid(name));
         sql_row_text(r, "datname", name);
+        sql_vacuum_fill_database(r, name);
         sql_row_add(r);
     }
 }
@@ -26,6 +28,7 @@ static void set_storage(struct sql_row *r, const struct table *t)
     if (stored.row_count > 0) {
         sql_row_value(r, "reltuples", sql_real((double)(float)stored.row_count));
     }
+    sql_vacuum_fill_class(r, t);
     sql_row_integer(r, "relhasindex", true);
     sql_row_char(r, "relreplident", 'd');
     if (t->retention_ms > 0) {
@@ -211,7 +214,7 @@ static void fill_statistics(struct sql_row *r)
                          sql_table_size_in_memory(r->context, k.stored).row_count;
         sql_row_integer(r, "relid", k.oid);
         sql_row_text(r, "relname", k.name);
-        sql_row_integer(r, "n_live_tup", (int64_t)count);
+        sql_vacuum_fill_statistics(r, k.stored, count);
         sql_row_add(r);
     }
 }
@@ -227,9 +230,10 @@ static const char statistics_columns[] =
 static const struct sql_virtual_table tables[] = {
     {"pg_database", 1262, 'r',
      "oid:oid datname:name datdba:oid=10 encoding:int4=6 datlocprovider:char=c "
-     "datistemplate:bool=f datallowconn:bool=t datconnlimit:int4=-1 datfrozenxid:oid=0 "
+     "datistemplate:bool=f datallowconn:bool=t datconnlimit:int4=-1 datfrozenxid:int8 "
      "datminmxid:oid=0 dattablespace:oid=1663 datcollate:text=C.UTF-8 datctype:text=C.UTF-8 "
-     "daticulocale:text datcollversion:text datacl:_text",
+     "daticulocale:text datcollversion:text datacl:_text datalastvacuum:timestamptz "
+     "datalastanalyze:timestamptz",
      fill_database},
     {"pg_class", 1259, 'r',
      "oid:oid relname:name relnamespace:oid reltype:oid=0 reloftype:oid=0 relowner:oid=10 "
@@ -238,7 +242,7 @@ static const struct sql_virtual_table tables[] = {
      "relpersistence:char=p relkind:char relnatts:int2 relchecks:int2=0 relhasrules:bool=f "
      "relhastriggers:bool=f relhassubclass:bool=f relrowsecurity:bool=f "
      "relforcerowsecurity:bool=f relispopulated:bool=t relreplident:char=n relispartition:bool=f "
-     "relrewrite:oid=0 relfrozenxid:oid=0 relminmxid:oid=0 relacl:_text reloptions:_text "
+     "relrewrite:oid=0 relfrozenxid:int8=0 relminmxid:oid=0 relacl:_text reloptions:_text "
      "relpartbound:text",
      fill_class},
     {"pg_attribute", 1249, 'r',

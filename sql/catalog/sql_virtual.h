@@ -60,6 +60,7 @@ extern const struct sql_virtual_set sql_empty_tables;
 extern const struct sql_virtual_set sql_settings_tables;
 extern const struct sql_virtual_set sql_log_tables;
 extern const struct sql_virtual_set sql_statement_tables;
+extern const struct sql_virtual_set sql_undo_tables;
 
 /* NULL after the last. */
 const struct sql_virtual_table *sql_virtual_table_at(size_t index);

@@ -1,11 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Turns a transaction into log commands: one for all its rows, and one for each deferred
  * definition. Cluster version 1 has no TRANSACTION command, so there the rows must fit in one WRITE
- * or one DELETE. */
+ * or one DELETE, and conflicts are not detected.
+ *
+ * The state refuses a transaction whose snapshot is older than the last checkpoint. The commit then
+ * looks for conflicts itself, and proposes the steps again with a new snapshot (conflicts.h). */
 #include "proto/cluster_version.h"
 #include "sql/changes/transaction_state.h"
+#include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/single_command.h"
 #include "tsdb/transaction/transaction_apply.h"
+
+enum {
+    ATTEMPTS_MAX = 16,                 /* each but the last has met a checkpoint */
+    PRECHECKED_SIZE = 256 * LIMIT_KIB, /* a larger transaction is not logged in vain, as a rule */
+};
 
 static bool fail_commit(struct sql_context *c, const struct err *e)
 {
@@ -37,35 +46,124 @@ static bool refuse_version_1(struct sql_context *c)
     return false;
 }
 
+static bool propose_version_1(struct sql_transaction *t, struct sql_context *c)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    enum command_kind kind = COMMAND_TRANSACTION;
+    struct buf single = {0};
+    struct err e;
+    enum err_code code = single_command_make(catalog, buf_bytes(&t->steps), &kind, &single, &e);
+    catalog_unref(catalog);
+    bool ok = code != ERR_UNSUPPORTED || refuse_version_1(c);
+    if (ok) {
+        code = code == ERR_OK ? propose(t, kind, buf_bytes(&single), &e) : code;
+        ok = code == ERR_OK || fail_commit(c, &e);
+    }
+    buf_deinit(&single);
+    return ok;
+}
+
+static bool fail_conflict(struct sql_transaction *t, struct sql_context *c, const struct err *e)
+{
+    t->conflicted = true;
+    sql_fail(c, "40001", "could not serialize access due to concurrent update: %s", e->text);
+    sql_hint(c, "Run the transaction again.");
+    return false;
+}
+
+/* Moves the snapshot to the present, if the steps have no conflict up to there. */
+static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c)
+{
+    struct tsdb_view *now = NULL;
+    bool conflicts = false;
+    struct err e;
+    if (t->backend->pin(t->backend->self, false, &now, &e) != ERR_OK) {
+        return sql_fail_with(c, &e);
+    }
+    enum err_code code =
+        conflicts_check_between(t->snapshot->view, now, buf_bytes(&t->steps), &conflicts, &e);
+    sql_transaction_move_snapshot(t, now);
+    return code == ERR_OK || (conflicts ? fail_conflict(t, c, &e) : fail_commit(c, &e));
+}
+
+static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e)
+{
+    size_t size = t->steps.size;
+    uint64_t snapshot = sql_transaction_may_conflict(t) ? tsdb_view_index(t->snapshot->view) : 0;
+    transaction_put_stamp(&t->steps, &(struct stamp){.id = t->id, .snapshot = snapshot});
+    enum err_code code = propose(t, COMMAND_TRANSACTION, buf_bytes(&t->steps), e);
+    t->steps.size = size;
+    return code;
+}
+
+static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
+{
+    struct err e;
+    enum err_code code = ERR_STATE;
+    for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && code == ERR_STATE; attempt++) {
+        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE) && !renew_snapshot(t, c)) {
+            return false;
+        }
+        code = propose_with_stamp(t, &e);
+    }
+    return code == ERR_OK || (code == ERR_STATE ? fail_conflict(t, c, &e) : fail_commit(c, &e));
+}
+
+static bool is_version_1(const struct sql_transaction *t)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    bool is = catalog_cluster_version(catalog) < CLUSTER_VERSION_2;
+    catalog_unref(catalog);
+    return is;
+}
+
 static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
 {
     struct bytes steps = buf_bytes(&t->steps);
     struct cursor cursor = cursor_of(steps);
     struct step first;
     struct err e;
-    if (steps.size == 0) {
+    if (steps.size == 0 && t->id == 0) {
         return true;
     }
+    bool needs_stamp = t->id != 0 || t->now.has_changes || sql_transaction_may_conflict(t);
+    if (needs_stamp && !is_version_1(t)) {
+        return sql_transaction_may_conflict(t)
+                   ? propose_checked(t, c)
+                   : propose_with_stamp(t, &e) == ERR_OK || fail_commit(c, &e);
+    }
+    sql_transaction_drop_snapshot(t);
     if (transaction_next_step(&cursor, &first, &e) == ERR_OK && cursor.size == 0 &&
         first.kind == STEP_WRITE && first.body.size <= LIMIT_MESSAGE_SIZE_MAX) {
         return propose(t, COMMAND_WRITE, first.body, &e) == ERR_OK || fail_commit(c, &e);
     }
-    struct catalog *catalog = t->backend->catalog(t->backend->self);
-    enum command_kind kind = COMMAND_TRANSACTION;
-    struct buf single = {0};
-    enum err_code code = ERR_OK;
-    if (catalog_cluster_version(catalog) < CLUSTER_VERSION_2) {
-        code = single_command_make(catalog, steps, &kind, &single, &e);
-        steps = buf_bytes(&single);
+    return is_version_1(t)
+               ? propose_version_1(t, c)
+               : propose(t, COMMAND_TRANSACTION, steps, &e) == ERR_OK || fail_commit(c, &e);
+}
+
+uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bool reserves)
+{
+    if (t->id != 0 || !reserves) {
+        return t->id;
     }
-    catalog_unref(catalog);
-    bool ok = code != ERR_UNSUPPORTED || refuse_version_1(c);
-    if (ok) {
-        code = code == ERR_OK ? propose(t, kind, steps, &e) : code;
-        ok = code == ERR_OK || fail_commit(c, &e);
+    struct buf body = {0};
+    struct tsdb_result result;
+    struct err e;
+    transaction_put_stamp(&body, &(struct stamp){.begins = true});
+    enum err_code code =
+        is_version_1(t)
+            ? cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "a transaction id")
+            : t->backend->propose(t->backend->self, COMMAND_TRANSACTION, buf_bytes(&body), &result,
+                                  &e);
+    buf_deinit(&body);
+    if (code == ERR_OK) {
+        t->id = result.index;
+        sql_transaction_show(t);
+    } else {
+        sql_fail_with(c, &e);
     }
-    buf_deinit(&single);
-    return ok;
+    return t->id;
 }
 
 static bool propose_definition(struct sql_transaction *t, struct sql_context *c,
@@ -106,7 +204,7 @@ static bool fail_in_part(struct sql_context *c, bool has_rows, size_t definition
     return false;
 }
 
-bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c)
+static bool propose_all(struct sql_transaction *t, struct sql_context *c)
 {
     size_t count = t->now.deferred_count;
     bool rows_first = count == 0 || t->now.rows_first;
@@ -119,4 +217,12 @@ bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c)
         }
     }
     return rows_first || propose_rows(t, c) || fail_in_part(c, false, count);
+}
+
+bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c)
+{
+    sql_transaction_drop_overlay(t);
+    bool committed = propose_all(t, c);
+    sql_transaction_drop_snapshot(t);
+    return committed;
 }

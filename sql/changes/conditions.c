@@ -79,17 +79,14 @@ static bool is_range(const struct sql_changed_table *t, const struct sql_node *n
 static void classify(const struct sql_changed_table *t, struct sql_node *node,
                      struct sql_conditions *out)
 {
-    struct sql_arena *a = t->binding->arena;
     if (node->kind == SQL_NODE_AND) {
-        for (uint32_t i = 0; i < node->args.count && out->other == NULL; i++) {
+        for (uint32_t i = 0; i < node->args.count && !out->has_others; i++) {
             classify(t, node->args.items[i], out);
         }
     } else if (reads_only(t, node, THE_TAGS)) {
-        sql_list_add(a, &out->on_tags, node);
-    } else if (reads_only(t, node, THE_TIME)) {
-        sql_list_add(a, is_range(t, node) ? &out->ranges : &out->on_time, node);
+        out->reads_tags = true;
     } else {
-        out->other = node;
+        out->has_others = !reads_only(t, node, THE_TIME) || !is_range(t, node);
     }
 }
 

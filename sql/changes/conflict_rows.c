@@ -3,11 +3,10 @@
  *
  * The proposed rows arrive as encoded write requests, so their keys and times are exactly those that
  * would be stored. Each request is sorted by series and time, and looked up in the view in one pass.
- * New rows and updated rows go to a second writer, with all their columns. */
-#include <stdlib.h>
-
+ * New rows go to a second writer and updated rows to a row editor, with all their columns. */
 #include "base/hash.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "sql/changes/row_changes.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/core/index_map.h"
@@ -18,18 +17,12 @@ struct row_key {
     int64_t time;
 };
 
-/* A row of the current request. */
-struct proposed_row {
-    uint32_t series;
-    uint32_t row;
-    int64_t time;
-};
-
 struct sql_upsert {
     struct sql_execution *execution;
     const struct sql_conflict_plan *plan;
     const struct table *table;
     struct sql_row_writer *writer;
+    struct sql_row_editor *editor;
     struct sql_tag_encoder tags;
     struct row_lookup *lookup;
     struct write_batch batch;
@@ -87,17 +80,17 @@ static void read_stored(struct sql_upsert *u, const struct found_row *found)
 }
 
 /* 'types' NULL: those of the table. */
-static bool write_row(struct sql_upsert *u, const struct sql_datum *row, const enum sql_type *types)
+static bool write_row(struct sql_upsert *u, struct sql_row_writer *w, const struct sql_datum *row,
+                      const enum sql_type *types)
 {
     const struct sql_targets *all = &u->plan->all;
     bool ok = true;
     for (size_t i = 0; ok && i < all->count; i++) {
-        ok = row[i].null
-                 ? sql_row_writer_put_null(u->writer, i)
-                 : sql_row_writer_put(u->writer, i, types != NULL ? types[i] : all->columns[i].type,
-                                      row[i].value);
+        ok = row[i].null ? sql_row_writer_put_null(w, i)
+                         : sql_row_writer_put(w, i, types != NULL ? types[i] : all->columns[i].type,
+                                              row[i].value);
     }
-    return ok && sql_row_writer_end_row(u->writer);
+    return ok && sql_row_writer_end_row(w);
 }
 
 /* --- DO UPDATE --- */
@@ -143,13 +136,11 @@ static bool refuse_key(struct sql_upsert *u, const char *name)
     return false;
 }
 
-static bool add_step(struct sql_upsert *u, enum step_kind kind, struct row_key key,
-                     struct buf *body)
+static bool add_tag_step(struct sql_upsert *u, struct row_key key, struct buf *body)
 {
     transaction_put_key(body, key.series);
-    struct series_change change = {.first = key.time, .last = key.time};
-    return sql_transaction_change(u->execution->transaction, u->execution->context, u->table, kind,
-                                  change, body);
+    return sql_transaction_change(u->execution->transaction, u->execution->context, u->table,
+                                  STEP_SET_TAGS, (struct series_change){0}, body);
 }
 
 /* After one change of tags, even the value in the view may be a change. */
@@ -170,13 +161,13 @@ static bool update_tags(struct sql_upsert *u, struct row_key key)
                                      u->updated[index], &body);
         }
     }
-    ok = ok && (body.size == 0 || add_step(u, STEP_SET_TAGS, key, &body));
+    ok = ok && (body.size == 0 || add_tag_step(u, key, &body));
     buf_deinit(&body);
     return ok;
 }
 
 /* Whether the dedup rule would let the stored row show through the updated one. */
-static bool needs_delete(const struct sql_upsert *u)
+static bool shows_through(const struct sql_upsert *u)
 {
     bool changes = false;
     bool clears = false;
@@ -195,9 +186,12 @@ static bool update_row(struct sql_upsert *u, struct row_key key, const struct fo
     if (!evaluate(u)) {
         return !sql_failed(u->execution->context);
     }
+    /* Cluster version 1 can commit only plain writes. */
+    bool writes = catalog_cluster_version(u->execution->context->catalog) < CLUSTER_VERSION_2 &&
+                  !shows_through(u);
     return update_tags(u, key) &&
-           (!needs_delete(u) || add_step(u, STEP_DELETE, key, &(struct buf){0})) &&
-           write_row(u, u->updated, u->types);
+           write_row(u, writes ? u->writer : sql_row_editor_writer(u->editor), u->updated,
+                     u->types);
 }
 
 /* --- requests --- */
@@ -209,16 +203,6 @@ static bool is_same_key(const void *item, const void *key)
     return a->time == b->time && bytes_equal(a->series, b->series);
 }
 
-static int compare_rows(const void *a, const void *b)
-{
-    const struct proposed_row *x = a;
-    const struct proposed_row *y = b;
-    if (x->series != y->series) {
-        return x->series < y->series ? -1 : 1;
-    }
-    return x->time < y->time ? -1 : x->time > y->time;
-}
-
 static void refuse_repeat(struct sql_context *c)
 {
     sql_fail(c, "21000", "ON CONFLICT DO UPDATE command cannot affect row a second time");
@@ -226,7 +210,7 @@ static void refuse_repeat(struct sql_context *c)
 }
 
 /* Lists the rows whose keys the statement has not had yet. Returns their number. */
-static size_t list_rows(struct sql_upsert *u, struct proposed_row *out)
+static size_t list_rows(struct sql_upsert *u, struct sql_sorted_row *out)
 {
     struct sql_execution *x = u->execution;
     struct write_batch *w = &u->batch;
@@ -244,7 +228,7 @@ static size_t list_rows(struct sql_upsert *u, struct proposed_row *out)
             *added = key;
             index_map_put(&u->seen, hash, added);
             out[count++] =
-                (struct proposed_row){(uint32_t)(s - w->series), (uint32_t)row, key.time};
+                (struct sql_sorted_row){(uint32_t)(s - w->series), (uint32_t)row, key.time, 0};
         } else if (u->plan->query != NULL) {
             refuse_repeat(x->context);
             break;
@@ -252,16 +236,16 @@ static size_t list_rows(struct sql_upsert *u, struct proposed_row *out)
     }
     sql_account(x->context, u->seen_accounted, u->seen.size);
     u->seen_accounted = u->seen.size;
-    qsort(out, count, sizeof *out, compare_rows);
+    sql_sort_batch_rows(out, count);
     return count;
 }
 
-static bool take_row(struct sql_upsert *u, const struct proposed_row *row, int64_t last_time)
+static bool take_row(struct sql_upsert *u, const struct sql_sorted_row *row)
 {
     struct row_key key = {u->batch.series[row->series].key, row->time};
     struct found_row found;
     struct err e;
-    if (row_lookup_find(u->lookup, key.series, key.time, last_time, &found, &e) != ERR_OK) {
+    if (row_lookup_find(u->lookup, key.series, key.time, row->last_time, &found, &e) != ERR_OK) {
         return sql_fail_with(u->execution->context, &e);
     }
     if (found.rows != NULL && u->plan->query == NULL) {
@@ -269,7 +253,8 @@ static bool take_row(struct sql_upsert *u, const struct proposed_row *row, int64
     }
     sql_arena_reset(&u->scratch);
     read_proposed(u, row->row);
-    return found.rows != NULL ? update_row(u, key, &found) : write_row(u, u->proposed, NULL);
+    return found.rows != NULL ? update_row(u, key, &found)
+                              : write_row(u, u->writer, u->proposed, NULL);
 }
 
 static bool take_request(void *upsert, struct bytes request)
@@ -280,14 +265,10 @@ static bool take_request(void *upsert, struct bytes request)
     if (write_batch_read(&u->batch, c->catalog, request, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }
-    struct proposed_row *rows = mem_array(u->batch.row_count, sizeof *rows);
+    struct sql_sorted_row *rows = mem_array(u->batch.row_count, sizeof *rows);
     size_t count = list_rows(u, rows);
-    size_t last = 0; /* row of the current series */
     for (size_t i = 0; i < count && sql_continue(c); i++) {
-        while (last + 1 < count && rows[last + 1].series <= rows[i].series) {
-            last++;
-        }
-        (void)take_row(u, &rows[i], rows[last].time);
+        (void)take_row(u, &rows[i]);
     }
     mem_free(rows);
     return !sql_failed(c);
@@ -302,6 +283,7 @@ struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_con
     u->plan = plan;
     u->table = plan->all.table;
     u->writer = sql_row_writer_open(x->context, x->transaction, &plan->all);
+    u->editor = sql_row_editor_open(x, &plan->all, &plan->assigned);
     sql_tag_encoder_init(&u->tags, x->arena, u->table);
     u->lookup = row_lookup_open(x->view, u->table, plan->query != NULL);
     u->scratch.context = x->context;
@@ -326,7 +308,7 @@ struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_con
 uint64_t sql_upsert_close(struct sql_upsert *u)
 {
     (void)sql_row_writer_finish(u->writer);
-    uint64_t count = sql_row_writer_row_count(u->writer);
+    uint64_t count = sql_row_writer_row_count(u->writer) + sql_row_editor_close(u->editor);
     sql_row_writer_close(u->writer);
     sql_tag_encoder_deinit(&u->tags);
     row_lookup_close(u->lookup);

@@ -188,7 +188,7 @@ static void end_block(struct sql_execution *x, bool commits)
     if (!commits || t->state == SQL_FAILED) {
         x->tag = "ROLLBACK";
         sql_transaction_roll_back(t);
-    } else if (!sql_transaction_commit(t, x->context)) {
+    } else if (!sql_transaction_commit(t, x->context, NULL)) {
         return;
     }
     if (k->chain) {

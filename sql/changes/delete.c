@@ -1,12 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* DELETE by time and tags.
+/* DELETE.
  *
- * The selected rows are those of a set of series in a set of times. One query finds the series, the
- * number of rows, and their first and last time. Conditions such as ts IN (...) leave gaps in that
- * range, and a second query finds them. Each range becomes one delete step. A step never reaches
- * beyond the rows that the statement has seen, so it spares rows that others append meanwhile. */
+ * In general the selected rows are removed one by one, and the log gets their old values. If the
+ * conditions select a set of series in one range of times, a first query counts the rows of each
+ * series. Many rows then become one delete step, which names only the series and the range. The
+ * range of a series ends at the last row that the statement has seen, so it spares rows that others
+ * append meanwhile. */
+#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/changes/row_changes.h"
+#include "sql/types/sql_time.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/series.h"
+
+/* A delete of all series of a larger table does not list them. */
+enum { LISTED_SERIES_MAX = 128 * 1024 };
 
 struct deletion_tree {
     struct sql_from *from;
@@ -17,9 +25,9 @@ enum { COUNT_COLUMN, FIRST_COLUMN, LAST_COLUMN, KEY_COLUMNS };
 
 struct delete_plan {
     const struct table *table;
-    bool all_series;
-    const struct sql_query *series; /* the columns above, for each series or for all */
-    const struct sql_query *times;  /* time, whether it is selected; NULL: there are no gaps */
+    const struct sql_edit_plan *rows;
+    const struct sql_query *by_series; /* the columns above; NULL: the rows are no range */
+    const struct sql_query *in_total;  /* the same without keys; NULL: not of all series */
 };
 
 static void *parse_delete(struct sql_parser *p)
@@ -31,8 +39,8 @@ static void *parse_delete(struct sql_parser *p)
     return d;
 }
 
-static const struct sql_query *bind_series(const struct sql_changed_table *t,
-                                           struct sql_node *where, bool all_series)
+static const struct sql_query *bind_range(const struct sql_changed_table *t, struct sql_node *where,
+                                          bool all_series)
 {
     struct sql_arena *a = t->binding->arena;
     struct sql_node *time = sql_make_name(a, t->table->columns[0].name);
@@ -52,81 +60,68 @@ static const struct sql_query *bind_series(const struct sql_changed_table *t,
     return sql_binding_query(t->binding, select, NULL, 0);
 }
 
-static const struct sql_query *bind_times(const struct sql_changed_table *t,
-                                          struct sql_conditions conditions)
-{
-    struct sql_arena *a = t->binding->arena;
-    struct sql_list values = {0};
-    sql_list_add(a, &values, sql_make_name(a, t->table->columns[0].name));
-    sql_list_add(a, &values, sql_make_and(a, conditions.on_time));
-    struct sql_select *select = sql_select_of(a, values);
-    struct sql_order *order = sql_new(a, 1, sizeof *order);
-    order->value = sql_make_node(a, SQL_NODE_NUMBER, "1", NULL, NULL);
-    sql_list_add(a, &select->order, order);
-    sql_list_extend(a, &conditions.on_tags, conditions.ranges);
-    select->from = t->from;
-    select->where = sql_make_and(a, conditions.on_tags);
-    return sql_binding_query(t->binding, select, NULL, 0);
-}
-
 static void bind_delete(struct sql_binding *b)
 {
     const struct deletion_tree *d = b->tree;
-    struct sql_context *c = b->arena->context;
     struct sql_targets targets;
     if (!sql_targets_bind(b->arena, d->from->table, (struct sql_list){0}, &targets)) {
         return;
     }
-    sql_allow_own_scan(c, d->from->table, d->where, (struct sql_list){0});
+    sql_allow_own_scan(b->arena->context, d->from->table, d->where, (struct sql_list){0});
     struct sql_changed_table t = {b, targets.table, d->from};
     struct delete_plan *plan = sql_new(b->arena, 1, sizeof *plan);
-    *plan = (struct delete_plan){t.table, true, bind_series(&t, d->where, true), NULL};
+    *plan = (struct delete_plan){.table = t.table, .rows = sql_bind_edit(&t, d->where, NULL)};
     b->plan = plan;
-    if (plan->series == NULL) {
+    if (plan->rows->query == NULL) {
         return;
     }
     struct sql_conditions conditions = sql_split_conditions(&t, d->where);
-    if (conditions.other != NULL) {
-        sql_fail_at(c, conditions.other->position, "0A000",
-                    "DELETE supports only conditions on the time and on tags, joined by AND");
-        sql_hint(c, "Each condition must read either the time or tags, and no other column or "
-                    "volatile function. Use one DELETE for each alternative.");
-        return;
-    }
-    if (conditions.on_tags.count > 0) {
-        plan->all_series = false;
-        plan->series = bind_series(&t, d->where, false);
-    }
-    if (conditions.on_time.count > 0) {
-        plan->times = bind_times(&t, conditions);
+    if (!conditions.has_others) {
+        plan->by_series = bind_range(&t, d->where, false);
+        plan->in_total = conditions.reads_tags ? NULL : bind_range(&t, d->where, true);
     }
 }
 
-/* The rows that were found. Times are those of SQL. */
+/* The range that was found. */
 struct selection {
+    struct series_change change;
     struct buf keys;
-    int64_t first;
-    int64_t last;
+    struct buf lasts;
+    bool has_inexact_time; /* SQL shows several stored times as one */
 };
 
-static void find_series(struct sql_execution *x, struct selection *s)
+static void add_series(const struct table *t, struct selection *s, const struct sql_vector *columns,
+                       size_t row)
+{
+    int64_t first_shown = columns[FIRST_COLUMN].values[row].integer;
+    int64_t last_shown = columns[LAST_COLUMN].values[row].integer;
+    int64_t first = sql_first_stored_time(t, first_shown);
+    int64_t last = sql_last_stored_time(t, last_shown);
+    s->has_inexact_time |= first_shown < -SQL_TIME_EXACT || last_shown > SQL_TIME_EXACT;
+    s->change.row_count += (uint64_t)columns[COUNT_COLUMN].values[row].integer;
+    s->change.first = first < s->change.first ? first : s->change.first;
+    s->change.last = last > s->change.last ? last : s->change.last;
+    if (!s->change.all_series) {
+        buf_put_u64(&s->lasts, (uint64_t)last);
+    }
+}
+
+static void find_range(struct sql_execution *x, struct selection *s)
 {
     const struct delete_plan *plan = x->plan;
     struct sql_tag_encoder tags;
     sql_tag_encoder_init(&tags, x->arena, plan->table);
-    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->series, x->view, x->parameters);
+    struct sql_cursor *cursor =
+        sql_cursor_open(x->context, s->change.all_series ? plan->in_total : plan->by_series,
+                        x->view, x->parameters);
     struct sql_batch batch;
     while (sql_cursor_next(cursor, &batch)) {
         for (size_t row = 0; row < batch.row_count; row++) {
             if (batch.columns[COUNT_COLUMN].values[row].integer == 0) {
                 continue;
             }
-            int64_t first = batch.columns[FIRST_COLUMN].values[row].integer;
-            int64_t last = batch.columns[LAST_COLUMN].values[row].integer;
-            x->row_count += (uint64_t)batch.columns[COUNT_COLUMN].values[row].integer;
-            s->first = first < s->first ? first : s->first;
-            s->last = last > s->last ? last : s->last;
-            if (!plan->all_series) {
+            add_series(plan->table, s, batch.columns, row);
+            if (!s->change.all_series) {
                 transaction_put_key(&s->keys,
                                     sql_tag_encoder_key(&tags, batch.columns + KEY_COLUMNS, row));
             }
@@ -136,60 +131,33 @@ static void find_series(struct sql_execution *x, struct selection *s)
     sql_tag_encoder_deinit(&tags);
 }
 
-static void delete_range(struct sql_execution *x, const struct selection *s)
-{
-    const struct delete_plan *plan = x->plan;
-    struct series_change change = {.all_series = plan->all_series,
-                                   .first = sql_first_stored_time(plan->table, s->first),
-                                   .last = sql_last_stored_time(plan->table, s->last)};
-    struct buf body = {0};
-    buf_put_bytes(&body, buf_bytes(&s->keys));
-    (void)sql_transaction_change(x->transaction, x->context, plan->table, STEP_DELETE, change,
-                                 &body);
-}
-
-/* A range ends before each row that the conditions reject. */
-static void delete_ranges(struct sql_execution *x, struct selection *s)
-{
-    const struct delete_plan *plan = x->plan;
-    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->times, x->view, x->parameters);
-    struct sql_batch batch;
-    int64_t end = s->last;
-    int64_t time = INT64_MIN;
-    bool open = false;
-    while (time <= end && sql_cursor_next(cursor, &batch)) {
-        for (size_t row = 0; row < batch.row_count; row++) {
-            struct sql_datum holds = sql_datum_at(batch.columns[1], row);
-            bool selected = !holds.null && holds.value.integer != 0;
-            time = batch.columns[0].values[row].integer;
-            if (selected) {
-                s->first = open ? s->first : time;
-                s->last = time;
-            } else if (open) {
-                delete_range(x, s);
-            }
-            open = selected;
-        }
-    }
-    sql_cursor_close(cursor);
-    if (open) {
-        delete_range(x, s);
-    }
-}
-
 static void run_delete(struct sql_execution *x)
 {
     const struct delete_plan *plan = x->plan;
-    struct selection s = {.first = INT64_MAX, .last = INT64_MIN};
-    find_series(x, &s);
-    if (x->row_count > 0 && !sql_failed(x->context)) {
-        if (plan->times != NULL) {
-            delete_ranges(x, &s);
-        } else {
-            delete_range(x, &s);
-        }
+    if (plan->by_series == NULL) {
+        x->row_count = sql_run_edit(x, plan->rows);
+        return;
+    }
+    /* The only delete that cluster version 1 can commit is a range of all series. */
+    bool is_version_1 = catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2;
+    struct selection s = {.change = {.first = INT64_MAX, .last = INT64_MIN}};
+    s.change.all_series =
+        plan->in_total != NULL &&
+        (is_version_1 || series_set_count(plan->table->series) > LISTED_SERIES_MAX);
+    find_range(x, &s);
+    x->row_count = sql_failed(x->context) ? 0 : s.change.row_count;
+    bool is_range =
+        is_version_1 || s.has_inexact_time ||
+        x->row_count > (uint64_t)sql_transaction_setting(x->transaction, "xact_logged_delete_rows");
+    if (x->row_count > 0 && is_range) {
+        s.change.lasts = buf_bytes(&s.lasts);
+        (void)sql_transaction_change(x->transaction, x->context, plan->table, STEP_DELETE, s.change,
+                                     &s.keys);
+    } else if (x->row_count > 0) {
+        x->row_count = sql_run_edit(x, plan->rows);
     }
     buf_deinit(&s.keys);
+    buf_deinit(&s.lasts);
 }
 
 static const struct sql_statement_kind kinds[] = {

@@ -2,7 +2,7 @@
 /* What DELETE, UPDATE and ON CONFLICT share.
  *
  * Each of them reads the rows that it concerns from the transaction's view, and so knows their
- * number. It then adds steps that name the series by key. */
+ * number. It then adds steps that name the series by key, and single rows by key and time. */
 #ifndef TIDEMARK_SQL_CHANGES_ROW_CHANGES_H
 #define TIDEMARK_SQL_CHANGES_ROW_CHANGES_H
 
@@ -43,12 +43,10 @@ struct sql_changed_table {
     struct sql_from *from;
 };
 
-/* A WHERE clause, split at AND. */
+/* What the conditions of a WHERE clause read, split at AND. */
 struct sql_conditions {
-    struct sql_list on_tags; /* struct sql_node; also those without any column */
-    struct sql_list ranges;  /* the time is compared with a value */
-    struct sql_list on_time; /* any other condition on the time alone */
-    struct sql_node *other;  /* the first that is none of these, or NULL */
+    bool reads_tags; /* one reads only tags, or no column */
+    bool has_others; /* one neither does that, nor compares the time with a value */
 };
 
 /* For both, the statement must have been bound once, so that all parameters have types. */
@@ -86,6 +84,43 @@ int64_t sql_last_stored_time(const struct table *t, int64_t time);
 /* One datum for each tag of the table. Texts are borrowed from 'tags'. */
 void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags,
                    struct sql_datum *out);
+
+/* --- row_editor.c: updating and removing single rows --- */
+
+/* A row of a write batch. */
+struct sql_sorted_row {
+    uint32_t series;
+    uint32_t row;
+    int64_t time;
+    int64_t last_time; /* of its series */
+};
+
+/* Sorts by series and time, for lookups, and sets 'last_time'. */
+void sql_sort_batch_rows(struct sql_sorted_row *rows, size_t count);
+
+struct sql_row_editor;
+
+/* The caller gives rows of the view to the editor's writer, with the targets 'given'. Their
+ * columns in 'assigned' get the given values. 'assigned' NULL: the rows are removed. */
+struct sql_row_editor *sql_row_editor_open(struct sql_execution *x, const struct sql_targets *given,
+                                           const struct sql_targets *assigned);
+struct sql_row_writer *sql_row_editor_writer(struct sql_row_editor *r);
+uint64_t sql_row_editor_close(struct sql_row_editor *r); /* returns the number of rows */
+
+struct sql_edit_plan {
+    struct sql_targets assigned; /* none: the rows are removed */
+    struct sql_targets given;
+    const struct sql_query *query; /* yields the given targets; NULL after an error */
+};
+
+/* 'assignments' are of columns, or NULL. 'where' may be NULL. */
+const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, struct sql_node *where,
+                                          const struct sql_assignments *assignments);
+uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan);
+
+/* sql/statements/insert.c: gives all rows of the query to the writer. */
+void sql_write_query(struct sql_execution *x, const struct sql_query *query,
+                     struct sql_row_writer *w);
 
 /* --- conflict_clause.c: the syntax and the plan of ON CONFLICT --- */
 

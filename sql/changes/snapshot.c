@@ -54,6 +54,7 @@ void sql_transaction_drop_snapshot(struct sql_transaction *t)
     sql_transaction_use_catalog(t, NULL);
     unref_reading(t, t->snapshot);
     t->snapshot = NULL;
+    sql_transaction_show(t);
 }
 
 bool sql_transaction_pin(struct sql_transaction *t, struct sql_context *c, bool stale)
@@ -67,7 +68,20 @@ bool sql_transaction_pin(struct sql_transaction *t, struct sql_context *c, bool 
         return sql_fail_with(c, &e);
     }
     t->snapshot = add_reading(t, view);
+    sql_transaction_show(t);
     return true;
+}
+
+void sql_transaction_move_snapshot(struct sql_transaction *t, struct tsdb_view *view)
+{
+    sql_transaction_drop_snapshot(t);
+    t->snapshot = add_reading(t, view);
+    sql_transaction_show(t);
+}
+
+uint64_t sql_transaction_snapshot_index(struct sql_transaction *t, struct sql_context *c)
+{
+    return sql_transaction_pin(t, c, false) ? tsdb_view_index(t->snapshot->view) : 0;
 }
 
 static struct catalog *catalog_of(const struct sql_reading *r)

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/row_change.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "sql/changes/transaction_state.h"
 #include "sql/session/sql_variables.h"
+#include "tsdb/settings/settings.h"
 
 enum {
-    STEP_OVERHEAD_SIZE = 16,
+    STEP_OVERHEAD_SIZE = 64, /* with the stamp */
+    RETRY_PAUSE_MS_MAX = 16,
     KEPT_SIZE_MAX = 16 * LIMIT_KIB, /* of the buffer of an idle session */
 };
 
@@ -39,6 +42,20 @@ bool sql_transaction_account(struct sql_transaction *t, struct sql_context *c, s
     return false;
 }
 
+void sql_transaction_show(struct sql_transaction *t)
+{
+    struct sql_activity_transaction shown = {
+        .id = t->id,
+        .xmin = t->snapshot != NULL ? tsdb_view_index(t->snapshot->view) + 1 : 0,
+        .undo_rows = t->now.undo_rows,
+        .undo_size = t->now.undo_size};
+    bool has_any = shown.id != 0 || shown.xmin != 0 || shown.undo_rows != 0;
+    if (has_any || t->shown) {
+        sql_session_show_transaction(t->session, &shown);
+    }
+    t->shown = has_any;
+}
+
 void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count)
 {
     while (t->savepoint_count > count) {
@@ -61,6 +78,8 @@ static void discard(struct sql_transaction *t)
     (void)sql_transaction_account(t, NULL, &t->steps_accounted, 0);
     t->now = (struct sql_progress){0};
     t->state = SQL_IMPLICIT;
+    t->id = 0;
+    sql_transaction_show(t);
 }
 
 void sql_transaction_close(struct sql_transaction *t)
@@ -88,6 +107,25 @@ bool sql_transaction_is_read_only(const struct sql_transaction *t)
     return strcmp(sql_session_setting(t->session, "default_transaction_read_only"), "on") == 0;
 }
 
+bool sql_transaction_is_fresh(const struct sql_transaction *t)
+{
+    return t->state == SQL_IMPLICIT && t->snapshot == NULL && t->steps.size == 0 &&
+           t->now.deferred_count == 0;
+}
+
+bool sql_transaction_may_conflict(const struct sql_transaction *t)
+{
+    return t->snapshot != NULL && t->steps.size > 0;
+}
+
+int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name)
+{
+    struct settings *settings = t->backend->settings(t->backend->self);
+    int64_t value = settings_value(settings, name);
+    settings_unref(settings);
+    return value;
+}
+
 /* --- steps --- */
 
 static bool check_step(struct sql_transaction *t, struct sql_context *c, const struct step *step)
@@ -104,12 +142,6 @@ static bool check_step(struct sql_transaction *t, struct sql_context *c, const s
         sql_hint(c, "Commit the changes in several transactions.");
         return false;
     }
-    if (step->kind == STEP_DELETE && t->now.delete_count == TRANSACTION_DELETES_MAX) {
-        sql_fail(c, "54000", "one transaction may delete at most %d ranges of rows",
-                 TRANSACTION_DELETES_MAX);
-        sql_hint(c, "Delete longer time ranges, or commit in several transactions.");
-        return false;
-    }
     return true;
 }
 
@@ -121,7 +153,7 @@ static bool add_step(struct sql_transaction *t, struct sql_context *c, enum step
     if (ok) {
         transaction_put_step(&t->steps, &step);
         t->now.steps_size = t->steps.size;
-        t->now.delete_count += kind == STEP_DELETE ? 1 : 0;
+        t->now.has_changes |= kind != STEP_WRITE;
         ok = sql_transaction_account(t, c, &t->steps_accounted, t->steps.size);
     }
     buf_deinit(body);
@@ -134,13 +166,26 @@ static bool has_final_id(const struct sql_transaction *t, const struct table *ta
     return t->now.deferred_count == 0 || table->id <= t->table_id_seen;
 }
 
-bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
-                           const struct table *table, struct buf *request)
+static void correct_id(const struct sql_transaction *t, const struct table *table,
+                       struct buf *request)
 {
-    if (!has_final_id(t, table)) {
+    if (request->size > 0 && !has_final_id(t, table)) {
         wire_put_tag(request, PB_WRITE_REQUEST_TABLE_ID, WIRE_FIXED64); /* the last one counts */
         buf_put_u64(request, 0);
     }
+}
+
+static void add_undo(struct sql_transaction *t, uint64_t row_count, uint64_t size)
+{
+    t->now.undo_rows += row_count;
+    t->now.undo_size += size;
+    sql_transaction_show(t);
+}
+
+bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
+                           const struct table *table, struct buf *request)
+{
+    correct_id(t, table, request);
     /* In a block, an error must belong to its statement, so that a savepoint can undo it. */
     struct err e;
     if (t->state == SQL_BLOCK && c->catalog != NULL &&
@@ -158,7 +203,27 @@ bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
     change.table = bytes_str(table->name);
     change.table_id = has_final_id(t, table) ? table->id : 0;
     transaction_put_change(body, &change);
+    if (change.all_series && t->now.delete_count++ == TRANSACTION_DELETES_MAX) {
+        sql_fail(c, "54000", "one transaction may delete from all series at most %d times",
+                 TRANSACTION_DELETES_MAX);
+        sql_hint(c, "Delete longer time ranges, or commit in several transactions.");
+    }
+    add_undo(t, change.row_count, change.row_count * table->row_size);
     return add_step(t, c, kind, body);
+}
+
+bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *c,
+                                 const struct table *table, size_t row_count, struct buf *old_rows,
+                                 struct buf *new_rows)
+{
+    struct buf body = {0};
+    correct_id(t, table, old_rows);
+    correct_id(t, table, new_rows);
+    row_change_put(&body,
+                   &(struct row_change){bytes_str(table->database), bytes_str(table->name),
+                                        row_count, buf_bytes(old_rows), buf_bytes(new_rows)});
+    add_undo(t, row_count, old_rows->size);
+    return add_step(t, c, new_rows->size > 0 ? STEP_UPDATE_ROWS : STEP_REMOVE_ROWS, &body);
 }
 
 /* --- ending --- */
@@ -184,6 +249,7 @@ void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress
     t->now = *to;
     t->steps.size = to->steps_size;
     (void)sql_transaction_account(t, NULL, &t->steps_accounted, t->steps.size);
+    sql_transaction_show(t);
 }
 
 void sql_transaction_roll_back(struct sql_transaction *t)
@@ -193,11 +259,40 @@ void sql_transaction_roll_back(struct sql_transaction *t)
     sql_session_transaction_ended(t->session, false);
 }
 
-bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c)
+/* Rivals that wait for different times do not meet again. */
+static void pause_before_retry(const struct sql_transaction *t, uint64_t retry_count)
+{
+    const struct sql_backend *b = t->backend;
+    uint64_t limit_ms = retry_count < RETRY_PAUSE_MS_MAX ? retry_count : RETRY_PAUSE_MS_MAX;
+    uint64_t pause_ms = (uint64_t)b->now_ns(b->self) / 1000 % (limit_ms + 1);
+    if (pause_ms > 0 && b->pause != NULL) {
+        b->pause(b->self, pause_ms);
+    }
+}
+
+static bool retry(struct sql_transaction *t, struct sql_context *c, const struct sql_rerun *rerun)
+{
+    const struct sql_backend *b = t->backend;
+    uint64_t end_ms =
+        b->monotonic_ms(b->self) + (uint64_t)sql_transaction_setting(t, "xact_retry_timeout");
+    bool committed = false;
+    for (uint64_t count = 0; t->conflicted && b->monotonic_ms(b->self) < end_ms; count++) {
+        t->conflicted = false;
+        c->error = (struct sql_error){0};
+        sql_transaction_rewind(t, &(struct sql_progress){.defined_count = t->now.defined_count,
+                                                         .access = t->now.access});
+        pause_before_retry(t, count);
+        committed = rerun->run(rerun->self, c) && sql_transaction_propose(t, c);
+    }
+    return committed;
+}
+
+bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c,
+                            const struct sql_rerun *rerun)
 {
     CHECK(t->state != SQL_FAILED);
-    sql_transaction_drop_snapshot(t); /* the commit may wait for the memory that it keeps */
-    bool committed = sql_transaction_propose(t, c);
+    t->conflicted = false;
+    bool committed = sql_transaction_propose(t, c) || (rerun != NULL && retry(t, c, rerun));
     discard(t);
     sql_session_transaction_ended(t->session, committed);
     return committed;
@@ -205,7 +300,13 @@ bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c)
 
 bool sql_transaction_finish(struct sql_transaction *t, struct sql_context *c)
 {
-    return t->state != SQL_IMPLICIT || sql_transaction_commit(t, c);
+    return sql_transaction_finish_or_rerun(t, c, NULL);
+}
+
+bool sql_transaction_finish_or_rerun(struct sql_transaction *t, struct sql_context *c,
+                                     const struct sql_rerun *rerun)
+{
+    return t->state != SQL_IMPLICIT || sql_transaction_commit(t, c, rerun);
 }
 
 void sql_transaction_fail(struct sql_transaction *t)

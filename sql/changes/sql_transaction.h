@@ -51,6 +51,23 @@ bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
                             const struct table *table, enum step_kind kind,
                             struct series_change change, struct buf *body);
 
+/* Adds an update of single rows, or their removal if 'new_rows' is empty. Both are encoded
+ * WriteRequests as in proto/row_change.h, which it may change but does not take. */
+bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *c,
+                                 const struct table *table, size_t row_count, struct buf *old_rows,
+                                 struct buf *new_rows);
+
+/* A cluster setting as the node has it now. */
+int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name);
+/* The id of the transaction (proto/transaction.h); 0: it has none. With 'reserves' it gets one. */
+uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bool reserves);
+/* The index of its snapshot, which it takes if it has none. 0 after an error. */
+uint64_t sql_transaction_snapshot_index(struct sql_transaction *t, struct sql_context *c);
+/* Whether it is outside a block, and has neither read nor changed anything. */
+bool sql_transaction_is_fresh(const struct sql_transaction *t);
+/* Whether it has read, and has changes whose commit can therefore fail with a write conflict. */
+bool sql_transaction_may_conflict(const struct sql_transaction *t);
+
 /* A change of a database or table. */
 struct sql_definition {
     enum command_kind kind;
@@ -70,8 +87,18 @@ bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
  * the commit. One reference, the caller's. */
 struct catalog *sql_transaction_definitions(struct sql_transaction *t);
 
+/* The only statement of a transaction, which can be run again. */
+struct sql_rerun {
+    bool (*run)(void *self, struct sql_context *c);
+    void *self;
+};
+
 /* The end of a simple query, or a Sync: commits, unless a transaction block is open. */
 bool sql_transaction_finish(struct sql_transaction *t, struct sql_context *c);
+/* The same. After a write conflict it takes a new snapshot and runs the statement again, for up to
+ * xact_retry_timeout. */
+bool sql_transaction_finish_or_rerun(struct sql_transaction *t, struct sql_context *c,
+                                     const struct sql_rerun *rerun);
 /* After any error: a transaction block becomes failed, and any other transaction is rolled back. */
 void sql_transaction_fail(struct sql_transaction *t);
 

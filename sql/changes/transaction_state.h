@@ -27,7 +27,10 @@ struct sql_deferred {
 /* How far a transaction has got. A savepoint is a copy of this. */
 struct sql_progress {
     size_t steps_size;
-    size_t delete_count;
+    size_t delete_count; /* of all series of a table */
+    bool has_changes;    /* a step is no write */
+    uint64_t undo_rows;  /* updated and deleted */
+    uint64_t undo_size;  /* of their old values */
     size_t deferred_count;
     size_t defined_count; /* definitions that have taken effect */
     bool rows_first;      /* the steps come before the deferred definitions */
@@ -57,6 +60,9 @@ struct sql_transaction {
     enum sql_transaction_state state;
     struct sql_progress now;
     struct buf steps; /* proto/transaction.h */
+    uint64_t id;      /* 0: it has reserved none */
+    bool conflicted;  /* the last commit has failed with a write conflict */
+    bool shown;       /* in pg_stat_activity */
     struct sql_deferred *deferred;
     size_t deferred_capacity;
     struct sql_savepoint *savepoints;
@@ -80,16 +86,21 @@ struct sql_transaction {
 /* Records a change of size. False: a memory limit is passed, and 'c' has the error. */
 bool sql_transaction_account(struct sql_transaction *t, struct sql_context *c, size_t *accounted,
                              size_t size);
+/* Tells pg_stat_activity and pg_stat_undo its id, its snapshot and its undo. */
+void sql_transaction_show(struct sql_transaction *t);
 /* Undoes all after 'to', and warns of the definitions that stay. */
 void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress *to);
 void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count);
 /* Both end the transaction, also if the commit fails. */
-bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c);
+bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c,
+                            const struct sql_rerun *rerun);
 void sql_transaction_roll_back(struct sql_transaction *t);
 
 /* --- snapshot.c --- */
 
 bool sql_transaction_pin(struct sql_transaction *t, struct sql_context *c, bool stale);
+/* Takes a pinned view as the snapshot, during the commit. */
+void sql_transaction_move_snapshot(struct sql_transaction *t, struct tsdb_view *view);
 /* Later views and plans use this catalog. Takes the reference. */
 void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *catalog);
 void sql_transaction_drop_overlay(struct sql_transaction *t);
@@ -102,7 +113,7 @@ void sql_transaction_keep_deferred(struct sql_transaction *t, size_t count);
 
 /* --- commit.c --- */
 
-/* Proposes the steps and the deferred definitions. */
+/* Proposes the steps and the deferred definitions, and drops the snapshot. */
 bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c);
 
 #endif

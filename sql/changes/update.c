@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UPDATE of tags that are not primary.
+/* UPDATE of columns, and of tags that are not primary.
  *
- * A tag belongs to a series, so the conditions and the new values may read only tags. One query
- * finds the series, their numbers of rows and their new values. Neighbouring series with equal new
- * values share one step. */
+ * The row editor changes the columns. A tag belongs to a series, so the conditions and the new
+ * values of tags may read only tags. One query finds the series, their numbers of rows and their new
+ * values. Neighbouring series with equal new values share one step. */
 #include "sql/access/sql_rights.h"
 #include "sql/changes/row_changes.h"
 
@@ -14,8 +14,10 @@ struct update {
 };
 
 struct update_plan {
-    struct sql_targets targets;
-    const struct sql_query *query; /* the new values, the number of rows, the primary tags */
+    const struct sql_edit_plan *rows; /* NULL: it assigns no column */
+    struct sql_targets targets;       /* the tags */
+    /* Their new values, the number of rows, the primary tags. NULL: it assigns no tag. */
+    const struct sql_query *query;
 };
 
 static void *parse_update(struct sql_parser *p)
@@ -38,10 +40,6 @@ static bool check_targets(struct sql_context *c, const struct update *u,
             sql_fail_at(c, u->assignments.position, "0A000",
                         "UPDATE of \"%s\" is not supported, because it is part of the key", name);
             sql_hint(c, "Insert the rows with the new key, and delete the old ones.");
-        } else if (index < t->column_count) {
-            sql_fail_at(c, u->assignments.position, "0A000",
-                        "UPDATE of column \"%s\" is not supported, because it is not a tag", name);
-            sql_hint(c, "Use INSERT with ON CONFLICT DO UPDATE to change the values of a row.");
         }
     }
     return !sql_failed(c);
@@ -54,10 +52,37 @@ static bool check_reads_tags(const struct sql_changed_table *t, struct sql_node 
         return true;
     }
     sql_fail_at(c, value->position, "0A000",
-                "UPDATE supports only conditions and values that depend on tags alone");
+                "UPDATE of a tag supports only conditions and values that depend on tags alone");
     sql_hint(c, "A tag has one value for all rows of its series. Do not read the time, another "
                 "column or a volatile function.");
     return false;
+}
+
+static void bind_tags(const struct sql_changed_table *t, struct sql_node *where,
+                      const struct sql_assignments *tags, struct update_plan *plan)
+{
+    struct sql_binding *b = t->binding;
+    struct sql_arena *a = b->arena;
+    struct sql_targets *targets = &plan->targets;
+    /* Without groups first, so that a mistake gets its usual error. */
+    struct sql_select *select = sql_select_of(a, tags->values);
+    select->from = t->from;
+    select->where = where;
+    bool ok = sql_targets_bind(a, t->from->table, tags->names, targets) &&
+              sql_binding_query(b, select, targets->columns, targets->count) != NULL &&
+              check_reads_tags(t, where);
+    for (size_t i = 0; ok && i < targets->count; i++) {
+        ok = check_reads_tags(t, tags->values.items[i]);
+    }
+    struct sql_list values = {0};
+    sql_list_extend(a, &values, tags->values);
+    sql_list_add(a, &values, sql_make_count(a));
+    sql_add_tag_names(a, t->table, true, &values);
+    select = sql_select_of(a, values);
+    select->from = t->from;
+    select->where = where;
+    sql_add_tag_names(a, t->table, false, &select->group);
+    plan->query = sql_binding_query(b, select, targets->columns, targets->count);
 }
 
 static void bind_update(struct sql_binding *b)
@@ -65,32 +90,27 @@ static void bind_update(struct sql_binding *b)
     const struct update *u = b->tree;
     struct sql_arena *a = b->arena;
     struct update_plan *plan = sql_new(a, 1, sizeof *plan);
-    struct sql_targets *targets = &plan->targets;
+    struct sql_targets all;
     b->plan = plan;
     sql_allow_own_scan(a->context, u->from->table, u->where, u->assignments.values);
-    if (!sql_targets_bind(a, u->from->table, u->assignments.names, targets) ||
-        !check_targets(a->context, u, targets)) {
+    if (!sql_targets_bind(a, u->from->table, u->assignments.names, &all) ||
+        !check_targets(a->context, u, &all)) {
         return;
     }
-    /* Without groups first, so that a mistake gets its usual error. */
-    struct sql_select *select = sql_select_of(a, u->assignments.values);
-    select->from = u->from;
-    select->where = u->where;
-    struct sql_changed_table t = {b, targets->table, u->from};
-    bool ok = sql_binding_query(b, select, targets->columns, targets->count) != NULL &&
-              check_reads_tags(&t, u->where);
-    for (size_t i = 0; ok && i < targets->count; i++) {
-        ok = check_reads_tags(&t, u->assignments.values.items[i]);
+    struct sql_changed_table t = {b, all.table, u->from};
+    struct sql_assignments columns = {0};
+    struct sql_assignments tags = {0};
+    for (size_t i = 0; i < all.count; i++) {
+        struct sql_assignments *to = all.indexes[i] < t.table->column_count ? &columns : &tags;
+        sql_list_add(a, &to->names, u->assignments.names.items[i]);
+        sql_list_add(a, &to->values, u->assignments.values.items[i]);
     }
-    struct sql_list values = {0};
-    sql_list_extend(a, &values, u->assignments.values);
-    sql_list_add(a, &values, sql_make_count(a));
-    sql_add_tag_names(a, t.table, true, &values);
-    select = sql_select_of(a, values);
-    select->from = u->from;
-    select->where = u->where;
-    sql_add_tag_names(a, t.table, false, &select->group);
-    plan->query = sql_binding_query(b, select, targets->columns, targets->count);
+    if (columns.names.count > 0) {
+        plan->rows = sql_bind_edit(&t, u->where, &columns);
+    }
+    if (tags.names.count > 0) {
+        bind_tags(&t, u->where, &tags, plan);
+    }
 }
 
 /* The step that is being put together. */
@@ -133,7 +153,7 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
     return !sql_failed(x->context);
 }
 
-static void run_update(struct sql_execution *x)
+static void update_tags(struct sql_execution *x)
 {
     const struct update_plan *plan = x->plan;
     struct tag_step s = {0};
@@ -151,6 +171,17 @@ static void run_update(struct sql_execution *x)
     sql_tag_encoder_deinit(&s.tags);
     buf_deinit(&s.values);
     buf_deinit(&s.next_values);
+}
+
+static void run_update(struct sql_execution *x)
+{
+    const struct update_plan *plan = x->plan;
+    if (plan->query != NULL) {
+        update_tags(x);
+    }
+    if (plan->rows != NULL && !sql_failed(x->context)) {
+        x->row_count = sql_run_edit(x, plan->rows);
+    }
 }
 
 static const struct sql_statement_kind kinds[] = {

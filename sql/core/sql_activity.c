@@ -147,6 +147,16 @@ void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now)
     pthread_mutex_unlock(&a->mutex);
 }
 
+void sql_activity_set_transaction(struct sql_activity *a, const struct sql_activity_transaction *t)
+{
+    if (a == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&a->mutex);
+    a->record.transaction = *t;
+    pthread_mutex_unlock(&a->mutex);
+}
+
 void sql_activity_commit(struct sql_activity *a, int64_t start, int64_t now)
 {
     if (a == NULL) {

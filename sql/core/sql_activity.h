@@ -18,6 +18,14 @@ struct sql_endpoint {
     int tls_bits;
 };
 
+/* The open transaction of a session. 0: none. */
+struct sql_activity_transaction {
+    uint64_t id;
+    uint64_t xmin; /* the first transaction id that its snapshot does not show */
+    uint64_t undo_rows;
+    uint64_t undo_size;
+};
+
 /* Times are timestamps as in sql_time.h; 0: none. */
 struct sql_activity_record {
     int32_t process_id;
@@ -29,6 +37,7 @@ struct sql_activity_record {
     char state;                          /* 'A' active, or idle as in sql_session_status() */
     int64_t session_start, transaction_start, query_start, state_change;
     int64_t commit_start, commit_end; /* of the last transaction that has committed changes */
+    struct sql_activity_transaction transaction;
 };
 
 struct sql_activities;
@@ -56,6 +65,7 @@ void sql_activity_set_names(struct sql_activity *a, const char *user, const char
                             const char *application);
 /* 'query' is UTF-8. */
 void sql_activity_begin(struct sql_activity *a, struct bytes query, int64_t now);
+void sql_activity_set_transaction(struct sql_activity *a, const struct sql_activity_transaction *t);
 /* A transaction that began at 'start' has committed changes. */
 void sql_activity_commit(struct sql_activity *a, int64_t start, int64_t now);
 void sql_activity_end(struct sql_activity *a, char state, int64_t now);

@@ -37,6 +37,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_activity_functions,
     &sql_settings_functions,
     &sql_lsn_functions,
+    &sql_transaction_id_functions,
     &sql_statement_functions,
     &sql_archive_functions,
 };

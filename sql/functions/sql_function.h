@@ -115,6 +115,7 @@ extern const struct sql_function_set sql_activity_functions;
 /* In monitoring/. */
 extern const struct sql_function_set sql_settings_functions;
 extern const struct sql_function_set sql_lsn_functions;
+extern const struct sql_function_set sql_transaction_id_functions;
 extern const struct sql_function_set sql_statement_functions;
 
 extern const struct sql_function_set sql_archive_functions;

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions and operators of pg_lsn, and pg_control_checkpoint(). base/lsn.h defines an LSN. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "base/check.h"
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/types/sql_time.h"
+#include "sql/vacuum/sql_vacuum_figures.h"
 
 enum position { CURRENT, INSERTED, FLUSHED, RECEIVED, REPLAYED, REPLAY_TIME };
 
@@ -166,6 +170,12 @@ static bool control_checkpoint(struct sql_call *call)
     if (f.checkpoint_time_ms != 0) {
         put(call, "checkpoint_time", integer_datum(f.checkpoint_time_ms * 1000000));
     }
+    struct sql_transaction_ids ids = sql_transaction_ids(call->arena, f.applied_index);
+    char next[32];
+    (void)snprintf(next, sizeof next, "0:%" PRIu64, ids.next);
+    put(call, "next_xid", (struct sql_datum){sql_text(call->arena, bytes_str(next)), false});
+    put(call, "oldest_active_xid", integer_datum(ids.oldest_active));
+    put(call, "oldest_xmin", integer_datum(ids.oldest_xmin));
     put(call, "wal_segment_size", integer_datum(f.segment_size));
     return true;
 }

@@ -193,6 +193,7 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
         return;
     }
     bool was_done = portal->state == SQL_PORTAL_DONE;
+    bool was_fresh = sql_transaction_is_fresh(s->transaction);
     portal->execution.row_count = 0;
     if (portal->state == SQL_PORTAL_READY) {
         sql_portal_start(portal);
@@ -213,7 +214,9 @@ static void execute(struct sql_request *r, struct sql_portal *portal, uint64_t r
     } else if (!*suspended) {
         char tag[SQL_TAG_SIZE];
         sql_portal_tag(portal, tag);
-        s->client.complete(s->client.self, tag);
+        if (!was_fresh || !sql_session_keep_lone(s, portal->prepared, portal, tag)) {
+            s->client.complete(s->client.self, tag);
+        }
     }
 }
 
@@ -221,6 +224,7 @@ bool sql_session_execute(struct sql_session *s, const char *portal, uint64_t row
                          bool *suspended)
 {
     struct sql_request r;
+    sql_session_release_lone(s);
     sql_request_begin(&r, s);
     *suspended = false;
     struct sql_portal *found = need_portal(&r, portal);
@@ -248,6 +252,9 @@ bool sql_session_sync(struct sql_session *s)
 {
     struct sql_request r;
     sql_request_begin(&r, s);
-    sql_request_commit(&r);
+    bool owes_tag = s->lone.prepared != NULL && !s->lone.tag_is_sent;
+    if (sql_request_commit(&r) && owes_tag) {
+        s->client.complete(s->client.self, s->lone.tag);
+    }
     return sql_request_end(&r);
 }

@@ -58,6 +58,9 @@ static void stop(struct sql_portal *portal)
 
 void sql_portal_free(struct sql_portal *portal)
 {
+    if (portal->execution.session->lone.portal == portal) {
+        sql_session_release_lone(portal->execution.session);
+    }
     stop(portal);
     sql_rows_deinit(&portal->rows);
     sql_arena_deinit(&portal->arena);

@@ -82,12 +82,21 @@ struct sql_portal {
     struct sql_vector *vectors; /* the rest of the batch */
 };
 
+/* The only statement of the open transaction, if a write conflict makes it run again. */
+struct sql_lone_statement {
+    struct sql_prepared *prepared;   /* borrowed; NULL: there is none */
+    const struct sql_portal *portal; /* has its parameters; NULL: it has none */
+    char tag[SQL_TAG_SIZE];
+    bool tag_is_sent; /* another run must then have the same tag */
+};
+
 struct sql_session {
     struct sql_backend backend;
     struct sql_client client;
     struct sql_activity *activity;
     struct access *access; /* one reference; NULL: the backend has none */
     struct sql_transaction *transaction;
+    struct sql_lone_statement lone;
     bool transaction_has_time; /* settings.now is fixed until the transaction ends */
 
     struct sql_variables *variables;
@@ -185,6 +194,17 @@ bool sql_session_check_commit_mode(struct sql_session *s, struct sql_context *c,
 void sql_session_follow_commit_mode(struct sql_session *s);
 /* The wait of remote_apply. If it is interrupted, the client gets a warning. */
 void sql_session_await_commit(struct sql_session *s);
+
+/* --- lone_statement.c --- */
+
+/* After a statement has run in a transaction that was fresh before. If a conflict can make it run
+ * again, the session keeps it with its tag and returns true. 'portal' may be NULL. */
+bool sql_session_keep_lone(struct sql_session *s, struct sql_prepared *prepared,
+                           const struct sql_portal *portal, const char *tag);
+/* Sends its tag if that is due. It does not run again afterwards. */
+void sql_session_release_lone(struct sql_session *s);
+/* As sql_transaction_finish(), with the lone statement. s->lone.tag is then its final tag. */
+bool sql_session_finish(struct sql_session *s, struct sql_context *c);
 
 /* --- session_statistics.c --- */
 

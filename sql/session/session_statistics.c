@@ -47,3 +47,15 @@ void sql_session_count_run(const struct sql_session *s, struct sql_prepared *p, 
                                     ns > 0 ? (double)ns / 1e6 : 0};
     sql_statement_stats_add(sql_activities_statements(s->backend.activities), &run);
 }
+
+void sql_session_show_transaction(const struct sql_session *s,
+                                  const struct sql_activity_transaction *t)
+{
+    sql_activity_set_transaction(s->activity, t);
+}
+
+struct sql_transaction *sql_context_transaction(const struct sql_context *c)
+{
+    const struct sql_session *s = c->settings->backend != NULL ? c->settings->session : NULL;
+    return s != NULL ? s->transaction : NULL;
+}

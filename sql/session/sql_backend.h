@@ -29,8 +29,9 @@ struct sql_backend {
     struct sql_endpoint client, server; /* of the connection */
     struct actor actor;                 /* who has logged in */
 
-    int64_t (*now_ns)(void *self);        /* since 1970 UTC */
-    uint64_t (*monotonic_ms)(void *self); /* for timeouts */
+    int64_t (*now_ns)(void *self);          /* since 1970 UTC */
+    uint64_t (*monotonic_ms)(void *self);   /* for timeouts */
+    void (*pause)(void *self, uint64_t ms); /* may be NULL */
 
     /* What this node has applied, without waiting. One reference, the caller's. The catalog also
      * gives the cluster version: see catalog_cluster_version(). */

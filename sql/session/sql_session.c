@@ -140,6 +140,7 @@ bool sql_request_end(struct sql_request *r)
     struct sql_session *s = r->session;
     bool ok = !sql_failed(&r->context);
     if (!ok) {
+        sql_session_release_lone(s);
         report(s, "ERROR", &r->context.error, r->text, r->where);
         sql_transaction_fail(s->transaction);
         if (sql_transaction_status(s->transaction) == 'I') {
@@ -160,7 +161,7 @@ bool sql_request_end(struct sql_request *r)
 bool sql_request_commit(struct sql_request *r)
 {
     struct sql_session *s = r->session;
-    if (!sql_transaction_finish(s->transaction, &r->context)) {
+    if (!sql_session_finish(s, &r->context)) {
         return false;
     }
     if (sql_transaction_status(s->transaction) == 'I') {
@@ -242,6 +243,7 @@ void sql_session_close(struct sql_session *s)
     if (s == NULL) {
         return;
     }
+    s->lone.prepared = NULL;
     sql_portal_close_all(s);
     sql_portal_sweep(s);
     sql_prepared_remove(s, NULL);
@@ -279,6 +281,8 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
     const struct sql_parsed *parsed = script->statements.items[index];
     struct sql_prepared *prepared = sql_prepared_new(script, parsed, NULL, 0);
     char tag[SQL_TAG_SIZE] = "";
+    bool is_last = index + 1 == script->statements.count;
+    bool was_fresh = sql_transaction_is_fresh(s->transaction);
     uint64_t rows = 0;
     bool ok = sql_session_admit(s, &r->context, parsed) &&
               sql_prepared_bind(s, &r->context, prepared, NULL);
@@ -292,11 +296,12 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
         sql_portal_free(portal);
     }
     sql_portal_sweep(s);
-    ok = ok && (index + 1 < script->statements.count || sql_request_commit(r));
+    bool is_lone = ok && is_last && was_fresh && sql_session_keep_lone(s, prepared, NULL, tag);
+    ok = ok && (!is_last || sql_request_commit(r));
     if (ok) {
         sql_session_count_run(
             s, prepared, s->backend.now_ns(s->backend.self) - s->settings.statement_start, rows);
-        s->client.complete(s->client.self, tag);
+        s->client.complete(s->client.self, is_lone ? s->lone.tag : tag);
     }
     sql_prepared_unref(prepared);
     return ok;
@@ -305,6 +310,7 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
 bool sql_session_query(struct sql_session *s, struct bytes text)
 {
     struct sql_request r;
+    sql_session_release_lone(s);
     sql_session_close_portal(s, "");
     sql_session_close_statement(s, "");
     sql_request_begin(&r, s);

@@ -126,6 +126,9 @@ void sql_session_close_statement(struct sql_session *s, const char *name);
 void sql_session_close_portal(struct sql_session *s, const char *name);
 /* Outside a transaction block, commits what was executed since the last Sync. */
 bool sql_session_sync(struct sql_session *s);
+/* Call it before any message but Sync. The tag of a statement that may have to run again after a
+ * write conflict waits for the Sync that follows it, and is sent now. */
+void sql_session_flush(struct sql_session *s);
 /* Reports an error of the caller, such as a malformed message, and fails the transaction. */
 void sql_session_fail(struct sql_session *s, const char *state, const char *message);
 

@@ -10,7 +10,7 @@ static const struct sql_statement_set *const sets[] = {
     &sql_prepare_statements,  &sql_cursor_statements,      &sql_transaction_statements,
     &sql_delete_statements,   &sql_update_statements,      &sql_show_statements,
     &sql_user_statements,     &sql_grant_statements,       &sql_show_access_statements,
-    &sql_export_statements,   &sql_import_statements,
+    &sql_export_statements,   &sql_import_statements,      &sql_vacuum_statements,
 };
 
 const struct sql_statement_kind *sql_statement_kind_at(size_t index)
@@ -41,9 +41,6 @@ static const struct {
     {"comment", NULL},
     {"reassign", NULL},
     {"security", NULL},
-    {"vacuum", NULL},
-    {"analyze", "Plans need no statistics."},
-    {"analyse", "Plans need no statistics."},
     {"reindex", NULL},
     {"cluster", NULL},
     {"refresh", NULL},

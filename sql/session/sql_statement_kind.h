@@ -119,6 +119,7 @@ extern const struct sql_statement_set sql_cursor_statements;
 extern const struct sql_statement_set sql_user_statements;
 extern const struct sql_statement_set sql_grant_statements;
 extern const struct sql_statement_set sql_show_access_statements;
+extern const struct sql_statement_set sql_vacuum_statements;
 
 /* Steps through the kinds of all sets; NULL after the last. */
 const struct sql_statement_kind *sql_statement_kind_at(size_t index);
@@ -157,6 +158,11 @@ void sql_session_refresh(struct sql_session *s);
 /* The transaction calls this each time that it ends, also an implicit one. The session then keeps
  * or undoes its SET statements, and closes its portals after the running statement. */
 void sql_session_transaction_ended(struct sql_session *s, bool committed);
+
+void sql_session_show_transaction(const struct sql_session *s,
+                                  const struct sql_activity_transaction *t);
+/* Of the session that runs a function; NULL: it runs outside a session. */
+struct sql_transaction *sql_context_transaction(const struct sql_context *c);
 
 /* The state of a session at a savepoint. Free 'variables' with sql_variables_free_mark(). */
 struct sql_session_mark {

@@ -103,8 +103,8 @@ static bool write_batch(struct sql_row_writer *w, const struct sql_query *query,
     return ok;
 }
 
-static void write_query(struct sql_execution *x, const struct sql_query *query,
-                        struct sql_row_writer *w)
+void sql_write_query(struct sql_execution *x, const struct sql_query *query,
+                     struct sql_row_writer *w)
 {
     struct sql_cursor *cursor = sql_cursor_open(x->context, query, x->view, x->parameters);
     struct sql_batch batch;
@@ -125,7 +125,7 @@ static void run_insert(struct sql_execution *x)
     if (insert->literals != NULL) {
         sql_literal_rows_write(insert->literals, &plan->targets, plan->parameter_types, x, w);
     } else {
-        write_query(x, plan->query, w);
+        sql_write_query(x, plan->query, w);
     }
     sql_row_writer_finish(w);
     x->row_count = upsert != NULL ? sql_upsert_close(upsert) : sql_row_writer_row_count(w);

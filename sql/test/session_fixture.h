@@ -20,6 +20,7 @@
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/vacuum/vacuum.h"
 
 struct session_node {
     struct fixture store;
@@ -29,11 +30,14 @@ struct session_node {
     uint64_t tick_ms;     /* added to monotonic_ms by each reading */
     size_t barrier_count; /* pins that were not stale */
     size_t proposal_count;
-    size_t pinned_count;      /* views that are pinned now */
-    enum err_code failure;    /* of the next proposal, which then has no effect */
-    struct catalog *lagging;  /* owned; what catalog() returns until the next barrier */
-    const char *external_dir; /* of sessions that connect later; may be NULL */
-    struct buf status;        /* the answer of cluster_status() */
+    size_t pinned_count;               /* views that are pinned now */
+    enum err_code failure;             /* of the next proposal, which then has no effect */
+    struct catalog *lagging;           /* owned; what catalog() returns until the next barrier */
+    const char *external_dir;          /* of sessions that connect later; may be NULL */
+    struct buf status;                 /* the answer of cluster_status() */
+    struct sql_activities *activities; /* borrowed, for later connections; may be NULL */
+    void (*before_proposal)(void *context); /* called once; may be NULL */
+    void *context;
 };
 
 struct session_client {
@@ -64,6 +68,16 @@ static uint64_t session_node_monotonic(void *self)
 {
     struct session_node *n = self;
     return n->monotonic_ms += n->tick_ms;
+}
+
+/* Meanwhile a node takes the checkpoints of a vacuum. */
+static void session_node_pause(void *self, uint64_t ms)
+{
+    struct session_node *n = self;
+    n->monotonic_ms += ms;
+    if (tsdb_vacuum_is_running(n->store.db)) {
+        EXPECT_OK(checkpoint(&n->store, NULL));
+    }
 }
 
 static struct catalog *session_node_catalog(void *self)
@@ -128,6 +142,11 @@ static enum err_code session_node_propose(void *self, enum command_kind kind, st
                                           struct tsdb_result *out, struct err *e)
 {
     struct session_node *n = self;
+    void (*before)(void *context) = n->before_proposal;
+    n->before_proposal = NULL;
+    if (before != NULL) {
+        before(n->context);
+    }
     enum err_code code = n->failure;
     n->failure = ERR_OK;
     n->proposal_count++;
@@ -288,8 +307,10 @@ UNUSED_OK static void session_connect_with(struct session_client *c, struct sess
                                         .io = io_posix(),
                                         .pool = &n->pool,
                                         .external_dir = n->external_dir,
+                                        .activities = n->activities,
                                         .now_ns = session_node_now,
                                         .monotonic_ms = session_node_monotonic,
+                                        .pause = session_node_pause,
                                         .catalog = session_node_catalog,
                                         .settings = session_node_settings,
                                         .access = session_node_access,

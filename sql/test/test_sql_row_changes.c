@@ -58,15 +58,20 @@ TEST(sql_row_changes, delete_removes_and_counts_what_its_condition_selects)
         {"host IN (SELECT host FROM b WHERE v = 0) AND ts >= (SELECT max(ts) FROM b)", 3},
         {"EXISTS (SELECT 1 FROM b WHERE b.ts = a.ts)", 3},
         {"ts = ts", 12},
+        {"host = 'x' AND v > 1", 3},
+        {"host = 'x' OR v % 2 = 0", 8},
+        {"random() < 2", 12},
+        {"EXISTS (SELECT 1 FROM b WHERE b.v + 1 = a.v)", 3},
     };
-    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+    for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
         struct changes f;
         struct session_client *c = open_filled(&f);
-        if (i % 2 == 0) {
+        EXPECT_OK(set_setting(&f.node.store, "xact_logged_delete_rows", i % 2 == 0 ? "0" : "99"));
+        if (i / 2 % 2 == 0) {
             EXPECT_OK(checkpoint(&f.node.store, NULL));
         }
         RUN(c, "BEGIN");
-        expect_delete(c, cases[i].condition, cases[i].count);
+        expect_delete(c, cases[i / 2].condition, cases[i / 2].count);
         char *inside = mem_strdup(session_run(c, ROWS));
         RUN(c, "COMMIT");
         EXPECT_RUN(c, ROWS, inside);
@@ -78,13 +83,9 @@ TEST(sql_row_changes, delete_removes_and_counts_what_its_condition_selects)
 TEST(sql_row_changes, what_is_not_supported_is_refused_with_a_position_and_a_hint)
 {
     static const char *const statements[] = {
-        "DELETE FROM a WHERE host = 'x' AND v > 1",
-        "DELETE FROM a WHERE host = 'x' OR ts < now()",
-        "DELETE FROM a WHERE random() < 0.5",
-        "DELETE FROM a t WHERE EXISTS (SELECT 1 FROM b WHERE b.v = t.v)",
         "DELETE FROM a USING b",
         "DELETE FROM a RETURNING *",
-        "UPDATE a SET v = 1",
+        "UPDATE a SET ts = now()",
         "UPDATE a SET host = 'q'",
         "UPDATE a SET site = v::text",
         "UPDATE a SET site = 'q' WHERE ts < now()",
@@ -109,7 +110,9 @@ TEST(sql_row_changes, a_delete_spares_what_others_append_before_its_commit)
 {
     struct changes f;
     struct session_client *c = open_filled(&f);
-    EXPECT_RUN(c, "BEGIN; DELETE FROM a", "BEGIN\nDELETE 12");
+    EXPECT_OK(set_setting(&f.node.store, "xact_logged_delete_rows", "0"));
+    RUN(c, "INSERT INTO a VALUES (9, 9, 'y')");
+    EXPECT_RUN(c, "BEGIN; DELETE FROM a", "BEGIN\nDELETE 13");
     RUN(&f.other, "INSERT INTO a VALUES (5, 5, 'x')");
     EXPECT_RUN(c, "COMMIT; " ROWS, "COMMIT\n5|5|x|p");
     changes_close(&f);
@@ -132,6 +135,39 @@ TEST(sql_row_changes, update_changes_the_tags_of_whole_series_and_counts_their_r
     changes_close(&f);
 }
 
+TEST(sql_row_changes, update_changes_values_under_every_dedup_rule)
+{
+    for (size_t i = 0; i < 2 * SQL_COUNT(rules); i++) {
+        struct changes f;
+        struct session_client *c = changes_open(&f);
+        test_context("%s", rules[i / 2]);
+        use_rule(&f, rules[i / 2]);
+        RUN(c, "INSERT INTO a VALUES (1, 1, 'x'), (2, 2, 'x'), (1, 3, 'y')");
+        EXPECT_OK(i % 2 == 0 ? checkpoint(&f.node.store, NULL) : ERR_OK);
+        EXPECT_RUN(c, "UPDATE a SET v = nullif(v * 10, 20) WHERE v < 3", "UPDATE 2");
+        EXPECT_RUN(c, "UPDATE a SET v = v + (SELECT max(v) FROM a), site = 's' WHERE host = 'y'",
+                   "UPDATE 1");
+        EXPECT_RUN(c, "UPDATE a SET v = 2000000000 / (v - 13)", "ERROR 22012");
+        EXPECT_RUN(c, ROWS, "1|10|x|NULL\n2|NULL|x|NULL\n1|13|y|s");
+        EXPECT_OK(checkpoint(&f.node.store, NULL));
+        EXPECT_RUN(c, ROWS, "1|10|x|NULL\n2|NULL|x|NULL\n1|13|y|s");
+        changes_close(&f);
+    }
+}
+
+TEST(sql_row_changes, a_change_of_many_rows_takes_several_steps)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    RUN(c, "CREATE TABLE t (ts timestamptz NOT NULL, v int NOT NULL, s text) "
+           "TAGS (h int NOT NULL) PRIMARY TAGS (h)");
+    RUN(c, "INSERT INTO t SELECT i, i, repeat('x', 500), i % 3 FROM generate_series(1, 9000) i");
+    EXPECT_RUN(c, "UPDATE t SET v = NULL", "ERROR 23502");
+    EXPECT_RUN(c, "UPDATE t SET v = -v; DELETE FROM t WHERE v % 2 = 0", "UPDATE 9000\nDELETE 4500");
+    EXPECT_RUN(c, "SELECT count(*), sum(v), min(length(s)) FROM t", "4500|-20250000|500");
+    changes_close(&f);
+}
+
 TEST(sql_row_changes, every_type_of_tag_and_column_survives)
 {
     struct changes f;
@@ -148,7 +184,8 @@ TEST(sql_row_changes, every_type_of_tag_and_column_survives)
     EXPECT_RUN(c, "UPDATE t SET note = 'abc'", "ERROR 22001");
     EXPECT_RUN(c, "UPDATE t SET note = NULL", "ERROR 23502");
     EXPECT_RUN(c, "UPDATE t SET note = 'b' WHERE b", "UPDATE 1");
-    EXPECT_RUN(c, "SELECT f, s, y, ok, n, note FROM t", "0.1||\\x00|t|2|b");
+    EXPECT_RUN(c, "UPDATE t SET n = n + 1", "UPDATE 1");
+    EXPECT_RUN(c, "SELECT f, s, y, ok, n, note FROM t", "0.1||\\x00|t|3|b");
     EXPECT_RUN(c, "DELETE FROM t WHERE i = -3", "DELETE 1");
     EXPECT_RUN(c, "SELECT count(*) FROM t", "0");
     changes_close(&f);
@@ -201,6 +238,7 @@ static const char *run_prepared(struct session_client *c, const char *text, cons
     (void)(sql_session_parse(c->session, "", bytes_str(text), NULL, 0) &&
            sql_session_bind(c->session, &bind) &&
            sql_session_execute(c->session, "", 0, &suspended));
+    sql_session_flush(c->session);
     return session_output(c);
 }
 
@@ -229,12 +267,16 @@ static void make_statement(struct random *r, char *text, size_t size)
     char host = (char)('u' + random_below(r, 4));
     static const char *const endings[] = {"", "", " ON CONFLICT DO NOTHING",
                                           UPSERT "v = nullif(a.v + excluded.v, 3)"};
-    uint64_t choice = random_below(r, SQL_COUNT(endings) + 2);
+    uint64_t choice = random_below(r, SQL_COUNT(endings) + 4);
     if (choice < SQL_COUNT(endings)) {
         (void)snprintf(text, size, "INSERT INTO a VALUES (%d, nullif(%d, 0), '%c', 's%d')%s", time,
                        value, host, value, endings[choice]);
     } else if (choice == SQL_COUNT(endings)) {
         (void)snprintf(text, size, "UPDATE a SET site = 's%d' WHERE host >= '%c'", value, host);
+    } else if (choice == SQL_COUNT(endings) + 1) {
+        (void)snprintf(text, size, "UPDATE a SET v = nullif(v + 1, 3) WHERE v >= %d", value);
+    } else if (choice == SQL_COUNT(endings) + 2) {
+        (void)snprintf(text, size, "DELETE FROM a WHERE v = %d AND host = '%c'", value, host);
     } else {
         (void)snprintf(text, size, "DELETE FROM a WHERE site <> 's%d' AND " MS " %% %d = 0", value,
                        time);

@@ -20,7 +20,9 @@ TEST(sql_virtual, every_table_can_be_read_and_only_the_empty_ones_have_no_rows)
         /* The fixture has no session. */
         bool is_empty =
             v->fill == NULL ||
-            strstr("pg_settings pg_stat_activity sys_stat_activity pg_stat_ssl", v->name) != NULL;
+            strstr("pg_settings pg_stat_activity sys_stat_activity pg_stat_ssl pg_stat_undo "
+                   "pg_replication_slots",
+                   v->name) != NULL;
         EXPECT_STR(rows[0] == 0 ? v->name : "", is_empty ? v->name : "");
     }
     sql_fixture_close(&f);

@@ -54,6 +54,7 @@ static const struct rule rules[COMMAND_KIND_COUNT] = {
     [COMMAND_DROP_TABLE] = {NEED_RIGHT, ACCESS_DEFINE, PB_DROP_TABLE_REQUEST_DATABASE,
                             PB_DROP_TABLE_REQUEST_TABLE, "drop table"},
     [COMMAND_SLOT] = {.need = NEED_ADMIN},
+    [COMMAND_VACUUM] = {.need = NEED_ADMIN, .action = "vacuum or analyze"},
     [COMMAND_CLUSTER_VERSION] = {.need = NEED_ADMIN, .action = "raise the cluster version"},
 };
 

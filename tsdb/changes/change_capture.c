@@ -165,7 +165,7 @@ void change_capture_delete_step(struct tsdb *db, const struct series_step *step)
         const struct series *series =
             series_set_find(step->table->series, series_key_hash(step->keys[i]), step->keys[i]);
         if (series != NULL) {
-            add_range(&s, series, step->first, step->last);
+            add_range(&s, series, step->first, step->lasts[i]);
         }
     }
 }

@@ -11,9 +11,11 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/checkpoint/part_build.h"
+#include "tsdb/sections.h"
 #include "tsdb/series/series_removal.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
+#include "tsdb/vacuum/vacuum.h"
 
 /* Newer than a merge. One that has room is waited for after 32 checkpoints (node/member/checkpoint/member_compaction.c). */
 enum { PARTS_BESIDE_MAX = 256 };
@@ -226,7 +228,9 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
         tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, v.parts);
     tombstones_unref(v.tombstones);
     v.tombstones = left;
+    vacuum_at_checkpoint(db, &v, &order->lost);
     versions_put(&db->versions, v);
+    sections_update(db); /* for those that change with every entry */
 
     struct freeze *f = mem_zalloc(sizeof *f);
     f->index = tsdb_applied_index(db);
@@ -402,6 +406,7 @@ static const struct compaction_task *choose_next(const struct tsdb *db, struct f
         .catalog = f->version->catalog,
         .settings = f->version->settings,
         .tombstones = f->version->tombstones,
+        .vacuum = f->version->vacuum,
         .lost = &f->lost,
         .spared = f->spared,
     };
@@ -555,6 +560,8 @@ enum err_code tsdb_checkpoint_finish(struct tsdb *db, struct err *e)
     atomic_store_explicit(&db->manifest_size, f->manifest_size + since, memory_order_relaxed);
     checkpoint_drop(db);
     versions_put(&db->versions, v);
+    atomic_store_explicit(&db->held_size, versions_held_part_size(&db->versions),
+                          memory_order_relaxed);
     db_update_memory_size(db);
     return ERR_OK;
 }

@@ -8,6 +8,14 @@
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/vacuum/vacuum_plan.h"
+
+struct marked_place part_place(const struct part *p, const struct extent *x)
+{
+    const struct part_info *info = part_info(p);
+    return (struct marked_place){
+        x->table_id, info->vgroup, {info->index_deletes, x->time_first, x->time_last}};
+}
 
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h)
 {
@@ -23,34 +31,35 @@ bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidde
  * is usual: under full load each of the four VGroups gets two new ones meanwhile. */
 enum { PARTS_GATHERED = 256, GATHERED_ONCE = 2 * LIMIT_PARTS_PER_VGROUP };
 
-struct choice {
-    unsigned vgroup;
-    size_t first;
-    size_t count; /* 0: nothing */
-};
-
-static bool concerns(const void *part, uint64_t table_id, const struct hidden *h)
+static bool has_hidden(const struct tombstones *t, const struct part *p)
 {
-    return part_has_hidden(part, table_id, h);
+    const struct extents *all = part_extents(p);
+    for (size_t i = 0; i < all->count; i++) {
+        struct marked_place place = part_place(p, &all->items[i]);
+        if (tombstones_concern(t, &place, UINT64_MAX)) {
+            return true;
+        }
+    }
+    return false;
 }
 
-static bool can_be_merged(const struct merge_state *s, const struct part *p)
+bool merge_state_allows(const struct merge_state *s, const struct part *p)
 {
     return !(s->spared && part_is_damaged(p)) && !lost_parts_have(s->lost, p);
 }
 
 /* The part that has waited longest for deletes to be carried out: only writing it anew
  * lets their tombstones go. */
-static struct choice find_undeleted(const struct merge_state *s)
+static struct part_choice find_undeleted(const struct merge_state *s)
 {
-    struct choice c = {0};
+    struct part_choice c = {0};
     uint64_t oldest = UINT64_MAX;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         for (size_t j = 0; j < s->parts[i].count; j++) {
             const struct part *p = s->parts[i].items[j];
-            if (part_info(p)->index_deletes < oldest && can_be_merged(s, p) &&
-                tombstones_any(s->tombstones, concerns, p)) {
-                c = (struct choice){.vgroup = i, .first = j, .count = 1};
+            if (part_info(p)->index_deletes < oldest && merge_state_allows(s, p) &&
+                has_hidden(s->tombstones, p)) {
+                c = (struct part_choice){.vgroup = i, .first = j, .count = 1};
                 oldest = part_info(p)->index_deletes;
             }
         }
@@ -63,17 +72,17 @@ static size_t count_usable(const struct merge_state *s, unsigned vgroup)
 {
     const struct part_list *l = &s->parts[vgroup];
     size_t count = 0;
-    while (count < l->count && can_be_merged(s, l->items[count])) {
+    while (count < l->count && merge_state_allows(s, l->items[count])) {
         count++;
     }
     return count;
 }
 
 /* The VGroup with the most new parts to join, or else a part that is worn. */
-static struct choice find_merge(const struct merge_state *s)
+static struct part_choice find_merge(const struct merge_state *s)
 {
-    struct choice newest = {0};
-    struct choice worn = {0};
+    struct part_choice newest = {0};
+    struct part_choice worn = {0};
     struct compaction_rules rules;
     compaction_rules_init(&rules, s->catalog, settings_value(s->settings, "ts.partition_interval"));
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
@@ -85,11 +94,11 @@ static struct choice find_merge(const struct merge_state *s)
         }
         size_t joined = compaction_count_newest(parts, count);
         if (joined > newest.count) {
-            newest = (struct choice){.vgroup = i, .count = joined};
+            newest = (struct part_choice){.vgroup = i, .count = joined};
         }
         size_t found = compaction_find_worn(parts, count);
         if (found < count && worn.count == 0) {
-            worn = (struct choice){.vgroup = i, .first = found, .count = 1};
+            worn = (struct part_choice){.vgroup = i, .first = found, .count = 1};
         }
         mem_free(parts);
     }
@@ -98,9 +107,9 @@ static struct choice find_merge(const struct merge_state *s)
 }
 
 /* Of those that may become one, the neighbours that need the least room for it. */
-static struct choice find_smallest(const struct part_list *l, struct choice c)
+static struct part_choice find_smallest(const struct part_list *l, struct part_choice c)
 {
-    struct choice smallest = c;
+    struct part_choice smallest = c;
     uint64_t least = UINT64_MAX;
     for (size_t i = c.first; i + GATHERED_ONCE <= c.first + c.count; i++) {
         uint64_t size = 0;
@@ -108,14 +117,14 @@ static struct choice find_smallest(const struct part_list *l, struct choice c)
             size += part_info(l->items[j])->size;
         }
         if (size <= least) {
-            smallest = (struct choice){c.vgroup, i, GATHERED_ONCE};
+            smallest = (struct part_choice){c.vgroup, i, GATHERED_ONCE};
             least = size;
         }
     }
     return smallest;
 }
 
-static bool has_rows_of(const struct part_list *l, const struct choice *c, uint64_t table_id)
+static bool has_rows_of(const struct part_list *l, const struct part_choice *c, uint64_t table_id)
 {
     for (size_t i = c->first; i < c->first + c->count; i++) {
         if (extents_find(part_extents(l->items[i]), table_id) != NULL) {
@@ -134,11 +143,14 @@ static int compare_tables(const void *a, const void *b)
 
 struct compaction_task compaction_task_choose(const struct merge_state *s)
 {
-    struct choice c = find_merge(s);
+    struct part_choice c = find_merge(s);
     struct compaction_task t = {0};
-    if (tombstones_are_many(s->tombstones) && c.count < 2 * LIMIT_PARTS_PER_VGROUP) {
-        struct choice undeleted = find_undeleted(s); /* else no more deletes are taken soon */
-        c = undeleted.count > 0 ? undeleted : c;
+    if (c.count < 2 * LIMIT_PARTS_PER_VGROUP) {
+        struct part_choice urgent = vacuum_plan_choose(s);
+        if (urgent.count == 0 && tombstones_are_many(s->tombstones)) {
+            urgent = find_undeleted(s); /* else no more deletes are taken soon */
+        }
+        c = urgent.count > 0 ? urgent : c;
     }
     if (c.count == 0) {
         return t;

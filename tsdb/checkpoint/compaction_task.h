@@ -60,10 +60,19 @@ struct merge_state {
     const struct catalog *catalog;
     const struct settings *settings;
     const struct tombstones *tombstones;
+    const struct vacuum_state *vacuum;
     const struct lost_parts *lost; /* can't be merged */
     bool spared; /* nor can parts that are damaged here: only where no other node is */
 };
 
+/* Neighbours in the list of one VGroup. */
+struct part_choice {
+    unsigned vgroup;
+    size_t first;
+    size_t count; /* 0: nothing */
+};
+
+bool merge_state_allows(const struct merge_state *s, const struct part *p); /* to be merged */
 /* What is most worth merging, if anything; the caller's. */
 struct compaction_task compaction_task_choose(const struct merge_state *s);
 void compaction_task_deinit(struct compaction_task *t);
@@ -79,6 +88,8 @@ void compaction_task_encode(const struct compaction_task *t, struct buf *out);
 /* Sets in->bad if it is malformed. */
 void compaction_task_decode(struct cursor *in, struct compaction_task *out);
 
+/* Of one of its extents. */
+struct marked_place part_place(const struct part *p, const struct extent *x);
 /* Whether a part still has rows that the delete hides. */
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h);
 

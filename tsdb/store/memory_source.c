@@ -111,7 +111,7 @@ static bool is_hidden(const struct memory_range *r, int64_t time, uint64_t index
             return true;
         }
     }
-    return false;
+    return r->marks != NULL && series_marks_touch(r->marks, index, time, time);
 }
 
 static void list_unordered(struct memory_source *s, const struct memory_series *series,
@@ -147,7 +147,14 @@ static bool may_hide(const struct memory_series *series, const struct memory_ran
             return true;
         }
     }
-    return false;
+    if (first == NULL || r->marks == NULL) {
+        return false;
+    }
+    /* Marks before rows that came in order are those of older rows, and may be very many. */
+    bool ordered = memory_series_is_ordered(series, r->index) &&
+                   memory_chunk_rows(first, r->index) > 0 && memory_chunk_times(first)[0] > r->from;
+    return series_marks_touch(r->marks, first->index_base,
+                              ordered ? memory_chunk_times(first)[0] : r->from, r->until);
 }
 
 void memory_source_init(struct memory_source *s, const struct memory_series *series,

@@ -43,6 +43,7 @@ struct memory_range {
     int64_t until;
     const struct hidden *hidden;
     size_t hidden_count;
+    const struct series_marks *marks; /* NULL: none */
 };
 
 void memory_source_init(struct memory_source *s, const struct memory_series *series,

@@ -29,6 +29,8 @@ struct row_merge {
     struct hidden *hidden; /* rows of this series that are deleted */
     size_t hidden_count;
     size_t hidden_capacity;
+    struct series_marks marks; /* more of them */
+    struct buf kept_rows;      /* a byte for each row of a block */
     uint64_t rows_read;
     struct last_rows *last_rows; /* NULL: none */
     struct buf scratch;          /* to read a block into; lent to: */
@@ -94,11 +96,13 @@ void row_merge_begin(struct row_merge *m)
     }
     m->count = 0;
     m->hidden_count = 0;
+    m->marks.count = 0;
 }
 
 void row_merge_hide(struct row_merge *m, const struct tombstones *t, uint64_t series_id)
 {
     CHECK(m->count == 0);
+    row_marks_find(tombstones_marks(t), series_id, &m->marks);
     size_t count = tombstones_count(t);
     if (count > 0) {
         m->hidden = mem_grow(m->hidden, &m->hidden_capacity, count, sizeof *m->hidden);
@@ -117,6 +121,7 @@ void row_merge_close(struct row_merge *m)
         mem_free(m->sources[i]);
     }
     buf_deinit(&m->scratch);
+    buf_deinit(&m->kept_rows);
     mem_free(m->sources);
     mem_free(m->hidden);
     mem_free(m);
@@ -149,6 +154,7 @@ void row_merge_add_memory(struct row_merge *m, const struct memory_series *serie
         .until = m->range.until,
         .hidden = m->hidden,
         .hidden_count = m->hidden_count,
+        .marks = m->marks.count > 0 ? &m->marks : NULL,
     };
     s->rule = series->rule;
     memory_source_init(&s->memory, series, &range);
@@ -181,7 +187,7 @@ void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t seri
 }
 
 /* Rows that earlier deletes hide were left out when the part was written. */
-static void remove_hidden(const struct row_merge *m, struct source *s)
+static void remove_hidden(struct row_merge *m, struct source *s)
 {
     struct rows *rows = &s->head;
     for (size_t i = 0; i < m->hidden_count; i++) {
@@ -192,6 +198,15 @@ static void remove_hidden(const struct row_merge *m, struct source *s)
         size_t from = rows_find(rows, 0, h->from);
         size_t to = h->until == INT64_MAX ? rows->count : rows_find(rows, from, h->until + 1);
         rows_remove(rows, from, to);
+    }
+    if (m->marks.count > 0 && rows->count > 0) {
+        buf_reset(&m->kept_rows);
+        uint8_t *keep = memset(buf_extend(&m->kept_rows, rows->count), 1, rows->count);
+        series_marks_strike(&m->marks, part_info(s->part.part)->index_deletes, rows->times,
+                            rows->count, keep);
+        if (memchr(keep, 0, rows->count) != NULL) {
+            rows_select(rows, 0, keep);
+        }
     }
 }
 
@@ -268,7 +283,7 @@ static bool hides_all(const struct row_merge *m, const struct part *p, const str
             return true;
         }
     }
-    return false;
+    return series_marks_cover(&m->marks, part_info(p)->index_deletes, b->time_first, b->time_last);
 }
 
 /* Finds out when the next block begins. Those that are deleted are passed over unread: there may
@@ -490,7 +505,7 @@ static bool hides_some(const struct row_merge *m, const struct part *p, const st
             return true;
         }
     }
-    return false;
+    return series_marks_touch(&m->marks, part_info(p)->index_deletes, b->time_first, b->time_last);
 }
 
 struct part_source *row_merge_whole_block(struct row_merge *m)

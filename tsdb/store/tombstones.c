@@ -4,9 +4,15 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+
+enum {
+    HAS_MARKS = 65536,      /* in the encoded count */
+    MARKED_SERIES_MAX = 16, /* a delete of more series prefers one tombstone to row marks */
+};
 
 struct tombstone {
     unsigned references;
@@ -19,7 +25,8 @@ struct tombstone {
 
 struct tombstones {
     unsigned references;
-    size_t run_count; /* of all */
+    struct row_marks *marks; /* one reference */
+    size_t run_count;        /* of all */
     size_t count;
     struct tombstone *items[]; /* by index; one reference each */
 };
@@ -44,11 +51,12 @@ static struct tombstone *new_item(uint64_t table_id, struct hidden hidden)
     return x;
 }
 
-/* Empty, with room for 'count'. */
-static struct tombstones *make_set(size_t count)
+/* Only the row marks of 'from', with room for 'count' tombstones. */
+static struct tombstones *make_set(const struct tombstones *from, size_t count)
 {
     struct tombstones *t = mem_zalloc(sizeof *t + count * sizeof(struct tombstone *));
     t->references = 1;
+    t->marks = row_marks_ref(tombstones_marks(from));
     return t;
 }
 
@@ -84,11 +92,28 @@ void tombstones_unref(struct tombstones *t)
         for (size_t i = 0; i < t->count; i++) {
             unref_item(t->items[i]);
         }
+        row_marks_unref(t->marks);
         mem_free(t);
     }
 }
 
+void tombstones_set_marks(struct tombstones **t, struct row_marks *marks)
+{
+    struct tombstones *with = make_set(NULL, tombstones_count(*t));
+    for (size_t i = 0; i < tombstones_count(*t); i++) {
+        put_shared(with, (*t)->items[i]);
+    }
+    with->marks = marks;
+    tombstones_unref(*t);
+    *t = with;
+}
+
 /* --- looking --- */
+
+struct row_marks *tombstones_marks(const struct tombstones *t)
+{
+    return t == NULL ? NULL : t->marks;
+}
 
 size_t tombstones_count(const struct tombstones *t)
 {
@@ -102,7 +127,8 @@ static size_t runs_of(const struct tombstones *t)
 
 bool tombstones_are_many(const struct tombstones *t)
 {
-    return tombstones_count(t) > LIMIT_TOMBSTONES / 2 || runs_of(t) > LIMIT_TOMBSTONE_RUNS / 2;
+    return tombstones_count(t) > LIMIT_TOMBSTONES / 2 || runs_of(t) > LIMIT_TOMBSTONE_RUNS / 2 ||
+           row_marks_count(tombstones_marks(t)) > ROW_MARKS_MANY;
 }
 
 static bool concerns(const struct tombstone *x, uint64_t series_id)
@@ -143,10 +169,89 @@ bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t 
             return true;
         }
     }
+    struct series_marks marks;
+    row_marks_find(tombstones_marks(t), series_id, &marks);
+    return series_marks_touch(&marks, 0, from, until);
+}
+
+bool tombstones_concern(const struct tombstones *t, const struct marked_place *place,
+                        uint64_t index_max)
+{
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        const struct hidden *h = &t->items[i]->hidden;
+        if (t->items[i]->table_id == place->table_id && h->index > place->rows.index &&
+            h->index <= index_max && h->from <= place->rows.until && h->until >= place->rows.from) {
+            return true;
+        }
+    }
+    return row_marks_concern(tombstones_marks(t), place, index_max);
+}
+
+uint64_t tombstones_oldest(const struct tombstones *t, uint64_t table_id)
+{
+    uint64_t oldest = row_marks_oldest(tombstones_marks(t), table_id);
+    for (size_t i = 0; i < tombstones_count(t); i++) {
+        const struct tombstone *x = t->items[i];
+        oldest = x->table_id == table_id && x->hidden.index < oldest ? x->hidden.index : oldest;
+    }
+    return oldest;
+}
+
+static bool has_recent(struct hidden_list deletes, const struct recent_deletes *wanted)
+{
+    for (size_t i = 0; i < wanted->times.count; i++) {
+        const struct hidden *time = &wanted->times.items[i];
+        for (size_t at = hidden_list_find(deletes, time->from);
+             at < deletes.count && deletes.items[at].from <= time->until; at++) {
+            const struct hidden *h = &deletes.items[at];
+            if (h->index > wanted->index && (!wanted->with_end || h->until < INT64_MAX - 1)) {
+                return true;
+            }
+        }
+    }
     return false;
 }
 
+bool tombstones_have_recent(const struct tombstones *t, const struct recent_deletes *wanted)
+{
+    bool found = false;
+    for (size_t i = tombstones_count(t);
+         !found && i > 0 && t->items[i - 1]->hidden.index > wanted->index; i--) {
+        const struct tombstone *x = t->items[i - 1];
+        found = x->table_id == wanted->table_id && concerns(x, wanted->series_id) &&
+                has_recent((struct hidden_list){&x->hidden, 1}, wanted);
+    }
+    struct series_marks marks;
+    row_marks_find(tombstones_marks(t), wanted->series_id, &marks);
+    for (size_t i = 0; !found && i < marks.count; i++) {
+        found = has_recent(marks.lists[i], wanted);
+    }
+    return found;
+}
+
 /* --- a delete --- */
+
+enum err_code tombstones_check_marks(const struct tombstones *t, uint64_t count, struct err *e)
+{
+    size_t stored = row_marks_count(tombstones_marks(t));
+    if (count == 0 || stored + count <= ROW_MARKS_MAX) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_FULL,
+                   "%zu deleted rows and ranges wait to be removed from the disk, at most %d may: "
+                   "run VACUUM, then try again",
+                   stored, ROW_MARKS_MAX);
+}
+
+/* From cluster version 2 on, row marks take the deletes that no tombstone has room for. */
+static enum err_code check_delete_room(const struct tombstones *t, const struct catalog *catalog,
+                                       struct err *e)
+{
+    enum err_code code = tombstones_check_room(t, 1, e);
+    return code != ERR_OK && catalog_cluster_version(catalog) >= CLUSTER_VERSION_2
+               ? tombstones_check_marks(t, 1, e)
+               : code;
+}
 
 enum err_code tombstones_check_room(const struct tombstones *t, size_t count, struct err *e)
 {
@@ -192,7 +297,7 @@ enum err_code tombstones_check(const struct tombstones *t, const struct catalog 
     enum err_code code = scan_protobuf_read_delete(&r, catalog, request, false, e);
     if (code == ERR_OK) {
         scan_request_deinit(&r);
-        code = tombstones_check_room(t, 1, e);
+        code = check_delete_room(t, catalog, e);
     }
     return code;
 }
@@ -200,7 +305,7 @@ enum err_code tombstones_check(const struct tombstones *t, const struct catalog 
 /* The set with one more; takes the reference. */
 static struct tombstones *set_with(struct tombstones *t, struct tombstone *x)
 {
-    struct tombstones *with = make_set(tombstones_count(t) + 1);
+    struct tombstones *with = make_set(t, tombstones_count(t) + 1);
     for (size_t i = 0; i < tombstones_count(t); i++) {
         put_shared(with, t->items[i]);
     }
@@ -229,12 +334,29 @@ struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
 
 struct tombstones *tombstones_copy(const struct tombstones *t)
 {
-    struct tombstones *copy = make_set(tombstones_count(t));
+    struct tombstones *copy = make_set(t, tombstones_count(t));
     for (size_t i = 0; i < tombstones_count(t); i++) {
         const struct tombstone *x = t->items[i];
         put_item(copy, item_of(x->table_id, &x->hidden, x->runs, x->run_count));
     }
     return copy;
+}
+
+static struct tombstones *set_with_marks(struct tombstones *t, const struct scan_request *r,
+                                         uint64_t index)
+{
+    struct series_search search;
+    struct row_marks_draft draft = {0};
+    series_search_init_current(&search, r);
+    for (const struct series *s = series_search_next(&search); s != NULL;
+         s = series_search_next(&search)) {
+        row_marks_draft_add(&draft, (struct marked_series){s->id, r->table->id, s->vgroup}, r->from,
+                            r->until);
+    }
+    series_search_deinit(&search);
+    struct tombstones *with = tombstones_ref(t);
+    tombstones_set_marks(&with, row_marks_with(tombstones_marks(t), &draft, index));
+    return with;
 }
 
 enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
@@ -245,20 +367,27 @@ enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog
     if (code != ERR_OK) {
         return code;
     }
-    code = tombstones_check_room(t, 1, e);
+    code = check_delete_room(t, catalog, e);
     if (code != ERR_OK) {
         scan_request_deinit(&r);
         return code;
     }
     struct tombstone *x = new_item(r.table->id, (struct hidden){d->index, r.from, r.until});
     d->series = r.empty ? 0 : find_series(x, &r);
-    scan_request_deinit(&r);
-    if (d->series > 0) {
+    d->table_id = r.table->id;
+    d->from = r.from;
+    d->until = r.until;
+    bool marks =
+        catalog_cluster_version(catalog) >= CLUSTER_VERSION_2 &&
+        (tombstones_check_room(t, 1, NULL) != ERR_OK ||
+         (d->series <= MARKED_SERIES_MAX && tombstones_check_marks(t, d->series, NULL) == ERR_OK));
+    if (d->series > 0 && !marks) {
         d->after = set_with(t, x);
     } else {
         unref_item(x);
-        d->after = tombstones_ref(t);
+        d->after = d->series > 0 ? set_with_marks(t, &r, d->index) : tombstones_ref(t);
     }
+    scan_request_deinit(&r);
     return ERR_OK;
 }
 
@@ -287,20 +416,10 @@ enum err_code tombstones_add_expired(struct tombstones *t, const struct table *t
     return ERR_OK;
 }
 
-bool tombstones_any(const struct tombstones *t, tombstone_judge *judge, const void *context)
-{
-    for (size_t i = 0; i < tombstones_count(t); i++) {
-        if (judge(context, t->items[i]->table_id, &t->items[i]->hidden)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombstone_judge *judge,
                                    const void *context)
 {
-    struct tombstones *kept = make_set(tombstones_count(t));
+    struct tombstones *kept = make_set(t, tombstones_count(t));
     for (size_t i = 0; i < tombstones_count(t); i++) {
         struct tombstone *x = t->items[i];
         if (x->hidden.index > index || judge(context, x->table_id, &x->hidden)) {
@@ -327,9 +446,12 @@ static void encode_item(const struct tombstone *x, struct buf *out)
 
 void tombstones_encode(const struct tombstones *t, struct buf *out)
 {
-    buf_put_varint(out, tombstones_count(t));
+    buf_put_varint(out, tombstones_count(t) + (tombstones_marks(t) != NULL ? HAS_MARKS : 0));
     for (size_t i = 0; i < tombstones_count(t); i++) {
         encode_item(t->items[i], out);
+    }
+    if (tombstones_marks(t) != NULL) {
+        row_marks_encode(t->marks, out);
     }
 }
 
@@ -366,17 +488,20 @@ enum err_code tombstones_decode(struct cursor *in, uint64_t index, struct tombst
 {
     *out = NULL;
     uint64_t count = cursor_varint(in);
+    bool has_marks = count >= HAS_MARKS;
+    count -= has_marks ? HAS_MARKS : 0;
     in->bad = in->bad || count > LIMIT_TOMBSTONES;
-    if (in->bad || count == 0) {
+    if (in->bad || (count == 0 && !has_marks)) {
         return in->bad ? err_set(e, ERR_CORRUPT, "its deletes are malformed") : ERR_OK;
     }
-    struct tombstones *t = make_set((size_t)count);
+    struct tombstones *t = make_set(NULL, (size_t)count);
     uint64_t index_min = 1;
     for (uint64_t i = 0; i < count && !in->bad; i++) {
         struct tombstone *x = decode_item(in, index_min, index);
         index_min = x->hidden.index;
         put_item(t, x);
     }
+    t->marks = has_marks ? row_marks_decode(in, index) : NULL;
     if (in->bad) {
         tombstones_unref(t);
         return err_set(e, ERR_CORRUPT, "its deletes are malformed");

@@ -9,7 +9,11 @@
  *
  * A tombstone also hides the expired rows of a table whose retention cutoff has been cleared.
  *
- *   encoded:    count varint | tombstone ...                        by index
+ * Every read looks at every tombstone, so their number is small. From cluster version 2 on, a set
+ * also has row marks (row_marks.h), which take the deletes of single rows and of few series.
+ *
+ *   encoded:    count varint | tombstone ... | row marks            by index
+ *               65536 is added to the count if there are row marks
  *   tombstone:  index varint | table id varint | from i64 | until i64
  *               | runs varint | (first series id varint, last varint) ...   by ascending id
  *
@@ -24,14 +28,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "tsdb/catalog/catalog.h"
-
-/* Rows of one series that are not to be seen: of entries before 'index', with a
- * time in [from, until]. */
-struct hidden {
-    uint64_t index;
-    int64_t from;
-    int64_t until;
-};
+#include "tsdb/store/row_marks.h"
 
 /* All series of a table with ids in [first, last]. */
 struct series_run {
@@ -43,18 +40,37 @@ struct tombstones; /* NULL: an empty set */
 
 struct tombstones *tombstones_ref(struct tombstones *t);
 void tombstones_unref(struct tombstones *t);
-/* Any thread. An equal set that shares nothing with 't'; the caller's. */
+/* Any thread. An equal set that shares only the row marks with 't'; the caller's. */
 struct tombstones *tombstones_copy(const struct tombstones *t);
-size_t tombstones_count(const struct tombstones *t);
+size_t tombstones_count(const struct tombstones *t);            /* without the row marks */
+struct row_marks *tombstones_marks(const struct tombstones *t); /* borrowed */
+/* Replaces *t by a set with other row marks. Takes both references. */
+void tombstones_set_marks(struct tombstones **t, struct row_marks *marks);
 /* Whether so many are kept that the parts they concern should be written anew. */
 bool tombstones_are_many(const struct tombstones *t);
 
 /* What the tombstones hide of one series, into out[tombstones_count(t)]: how many. */
 size_t tombstones_find(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
                        struct hidden *out);
-/* Whether a tombstone covers some time in [from, until] of one series. */
+/* Whether a tombstone or a row mark covers some time in [from, until] of one series. */
 bool tombstones_overlap(const struct tombstones *t, uint64_t table_id, uint64_t series_id,
                         int64_t from, int64_t until);
+
+/* Whether a tombstone or a row mark up to 'index_max' may hide rows of the place. */
+bool tombstones_concern(const struct tombstones *t, const struct marked_place *place,
+                        uint64_t index_max);
+/* The lowest index of the tombstones and row marks of a table; UINT64_MAX: it has none. */
+uint64_t tombstones_oldest(const struct tombstones *t, uint64_t table_id);
+
+struct recent_deletes {
+    uint64_t table_id;
+    uint64_t series_id;
+    uint64_t index; /* only deletes above it count */
+    struct hidden_list times;
+    bool with_end; /* those up to the highest time, included or not, do not count */
+};
+
+bool tombstones_have_recent(const struct tombstones *t, const struct recent_deletes *wanted);
 
 /* --- changes. 'request' is an encoded tidemark.v1.DeleteRequest. --- */
 
@@ -66,9 +82,12 @@ struct deletion {
     bool after_gaps;          /* as of table_need_id() */
     struct tombstones *after; /* the set with this delete, the caller's */
     uint64_t series;          /* that it concerns */
+    uint64_t table_id;
+    int64_t from;
+    int64_t until;
 };
 
-/* Sets 'after' and 'series'. ERR_FULL: too many deletes wait for a checkpoint. */
+/* Sets 'after' and the fields behind it. ERR_FULL: too many deletes wait for a checkpoint. */
 MUST_CHECK enum err_code tombstones_add(struct tombstones *t, const struct catalog *catalog,
                                         struct bytes request, struct deletion *d, struct err *e);
 /* The set with one more tombstone; the caller's. The runs ascend, and there is at least one. */
@@ -78,6 +97,9 @@ struct tombstones *tombstones_with(struct tombstones *t, uint64_t table_id,
 /* Whether there is room for 'count' more deletes. ERR_FULL, as above. Any thread. */
 MUST_CHECK enum err_code tombstones_check_room(const struct tombstones *t, size_t count,
                                                struct err *e);
+/* The same for row marks. */
+MUST_CHECK enum err_code tombstones_check_marks(const struct tombstones *t, uint64_t count,
+                                                struct err *e);
 /* ERR_FULL, as above. Any thread. */
 MUST_CHECK enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e);
 /* For a table that has series, and loses its floor with entry 'index': *after hides the rows
@@ -88,8 +110,8 @@ MUST_CHECK enum err_code tombstones_add_expired(struct tombstones *t, const stru
 /* Whether some part still has rows that a tombstone hides. */
 typedef bool tombstone_judge(const void *context, uint64_t table_id, const struct hidden *h);
 
-bool tombstones_any(const struct tombstones *t, tombstone_judge *judge, const void *context);
-/* The set of those that are above 'index', or that the judge says yes to; the caller's. */
+/* The set of those that are above 'index', or that the judge says yes to, with all row marks;
+ * the caller's. */
 struct tombstones *tombstones_keep(struct tombstones *t, uint64_t index, tombstone_judge *judge,
                                    const void *context);
 

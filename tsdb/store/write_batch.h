@@ -64,6 +64,11 @@ static inline struct write_series *write_batch_series(const struct write_batch *
     return &w->series[w->series_of_row == NULL ? 0 : w->series_of_row[row]];
 }
 
+static inline int64_t write_batch_time(const struct write_batch *w, size_t row)
+{
+    return (int64_t)bytes_get_u64(w->columns[0].values.data + row * 8);
+}
+
 /* The first row after 'from' that is of another series, or 'end'. */
 static inline size_t write_batch_run_end(const struct write_batch *w, size_t from, size_t end)
 {

@@ -4,7 +4,7 @@
 #define TIDEMARK_TSDB_TEST_FIXTURE_STEPS_H
 
 #include "base/random.h"
-#include "proto/transaction.h"
+#include "proto/row_change.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/test/fixture.h"
 
@@ -68,12 +68,49 @@ UNUSED_OK static void step_tag(struct buf *steps, const char *host, const char *
     end_step(steps, STEP_SET_TAGS, &body);
 }
 
+/* Of d.m. 'new_rows' NULL: removes the rows. Every row ends with a newline. */
+UNUSED_OK static void step_rows(struct buf *steps, const char *tags, const char *old_rows,
+                                const char *new_rows)
+{
+    struct buf requests[2] = {{0}, {0}};
+    struct buf body = {0};
+    uint64_t count = 0;
+    for (const char *at = old_rows; *at != '\0'; at++) {
+        count += *at == '\n' ? 1 : 0;
+    }
+    make_write_request(&requests[0], "m", tags, old_rows);
+    if (new_rows != NULL) {
+        make_write_request(&requests[1], "m", tags, new_rows);
+    }
+    row_change_put(&body, &(struct row_change){bytes_str("d"), bytes_str("m"), count,
+                                               buf_bytes(&requests[0]), buf_bytes(&requests[1])});
+    end_step(steps, new_rows != NULL ? STEP_UPDATE_ROWS : STEP_REMOVE_ROWS, &body);
+    buf_deinit(&requests[0]);
+    buf_deinit(&requests[1]);
+}
+
 /* Applies the steps as a transaction, and frees them. */
 UNUSED_OK static enum err_code commit_steps(struct fixture *f, struct buf *steps)
 {
     enum err_code code = apply_body(f, COMMAND_TRANSACTION, buf_bytes(steps));
     buf_deinit(steps);
     return code;
+}
+
+/* Commits one step of step_rows(). */
+UNUSED_OK static enum err_code change_rows(struct fixture *f, const char *tags,
+                                           const char *old_rows, const char *new_rows)
+{
+    struct buf steps = {0};
+    step_rows(&steps, tags, old_rows, new_rows);
+    return commit_steps(f, &steps);
+}
+
+/* Closes the state, and opens it at its last checkpoint, which must be the last entry. */
+UNUSED_OK static void restart(struct fixture *f)
+{
+    tsdb_close(f->db);
+    REQUIRE_OK(open_at(f, f->index));
 }
 
 /* Appends a random step on d.m, and applies the equivalent single command to 'model'. */
@@ -83,7 +120,7 @@ UNUSED_OK static void add_random_step(struct random *r, struct buf *steps, struc
     const char host[] = {(char)('a' + random_below(r, 6)), '\0'};
     const char *up = ups[random_below(r, 3)];
     int64_t time = (int64_t)random_below(r, 8);
-    uint64_t choice = random_below(r, 6);
+    uint64_t choice = random_below(r, 8);
     if (choice == 0) {
         bool all = random_chance(r, 1, 3);
         int64_t last = time + (int64_t)random_below(r, 4);
@@ -92,6 +129,14 @@ UNUSED_OK static void add_random_step(struct random *r, struct buf *steps, struc
     } else if (choice == 1) {
         step_tag(steps, host, "up", up);
         EXPECT_OK(set_tag(model, "host", host, "up", up));
+    } else if (choice >= 6) { /* the model deletes the row, and for an update writes it again */
+        char tags[32];
+        char row[48];
+        (void)snprintf(tags, sizeof tags, "%s 1 %s", host, up);
+        (void)snprintf(row, sizeof row, "%d - 0.25 - -\n", (int)time);
+        step_rows(steps, tags, row, choice == 6 ? row : NULL);
+        EXPECT_OK(delete_rows(model, "host", host, time, time + 1));
+        EXPECT_OK(choice == 6 ? put(model, tags, row) : ERR_OK);
     } else {
         char tags[32];
         char rows[96];

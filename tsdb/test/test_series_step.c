@@ -2,32 +2,26 @@
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/transaction/series_step.h"
 
-TEST(series_step, a_tombstone_covers_the_named_series_that_are_old_enough)
+TEST(series_step, each_series_keeps_the_latest_end_that_is_given_for_it)
 {
     struct fixture f = fixture_open_two();
-    EXPECT_OK(put(&f, "a 1 -", "1 10 - - -\n"));
-    EXPECT_OK(put(&f, "b 1 -", "1 10 - - -\n"));
-    EXPECT_OK(put(&f, "c 1 -", "1 10 - - -\n"));
-    EXPECT_OK(put(&f, "d 1 -", "1 10 - - -\n"));
+    EXPECT_OK(put(&f, "a 1 -", "1 1\n2 2\n3 3\n"));
+    EXPECT_OK(put(&f, "b 1 -", "1 1\n2 2\n3 3\n"));
+    EXPECT_OK(put(&f, "c 1 -", "1 1\n"));
     struct buf body = {0};
-    for (const char *host = "dcaaz"; *host != '\0'; host++) {
-        put_series_change(&body, (const char[]){*host, '\0'}, 1, 2);
+    struct buf lasts = {0};
+    struct buf steps = {0};
+    for (const char *at = "b1a1z3a2"; *at != '\0'; at += 2) {
+        put_series_change(&body, (const char[]){at[0], '\0'}, 1, 3);
+        buf_put_u64(&lasts, (uint64_t)(at[1] - '0'));
     }
-    struct catalog *catalog = tsdb_catalog(f.db);
-    struct series_step s;
-    REQUIRE_OK(
-        series_step_init(&s, catalog, &(struct step){STEP_DELETE, buf_bytes(&body)}, false, NULL));
-    EXPECT_UINT(s.key_count, 4);
-    struct tombstones *t = series_step_hide(&s, NULL, f.index + 1, f.index - 1);
-    for (size_t i = 0; i < 4; i++) {
-        uint64_t id = series_set_at(s.table->series, i)->id;
-        EXPECT(tombstones_overlap(t, s.table->id, id, 2, 9) == (i % 2 == 0));
-    }
-    EXPECT(series_step_hide(&s, NULL, f.index + 1, 1) == NULL);
-    tombstones_unref(t);
-    series_step_deinit(&s);
-    catalog_unref(catalog);
-    buf_deinit(&body);
+    transaction_put_change(
+        &body, &(struct series_change){.first = 1, .last = 3, .lasts = buf_bytes(&lasts)});
+    end_step(&steps, STEP_DELETE, &body);
+    EXPECT_OK(commit_steps(&f, &steps));
+    EXPECT_STR(scan_all(&f),
+               "a,1,- 3 3 - - -\nb,1,- 2 2 - - -\nb,1,- 3 3 - - -\nc,1,- 1 1 - - -\n");
+    buf_deinit(&lasts);
     fixture_close(&f);
 }
 

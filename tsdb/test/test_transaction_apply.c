@@ -83,16 +83,15 @@ static enum err_code commit_deletes(struct fixture *f, size_t count)
     struct buf steps = {0};
     step_write(&steps, "m", "a 1 -", "1 10 - - -\n");
     for (size_t i = 0; i < count; i++) {
-        step_delete(&steps, "a", 5, 6);
+        step_delete(&steps, NULL, 5, 6);
     }
     return commit_steps(f, &steps);
 }
 
-TEST(transaction_apply, all_deletes_must_find_room)
+TEST(transaction_apply, all_deletes_of_a_whole_table_must_find_room)
 {
     struct fixture f = fixture_open_two();
     EXPECT_ERR(commit_deletes(&f, TRANSACTION_DELETES_MAX + 1), ERR_RANGE);
-    EXPECT_OK(commit_deletes(&f, 1)); /* of a new series, so it needs no tombstone */
     EXPECT_OK(commit_deletes(&f, TRANSACTION_DELETES_MAX));
     EXPECT_OK(commit_deletes(&f, TRANSACTION_DELETES_MAX - 1));
     EXPECT_ERR(commit_deletes(&f, 2), ERR_FULL);
@@ -115,10 +114,26 @@ TEST(transaction_apply, random_steps_equal_single_commands_also_after_a_restart)
         EXPECT_OK(commit_steps(&f, &steps));
         EXPECT_STR(scan_all(&f), scan_all(&model));
         EXPECT_OK(checkpoint(&f, NULL));
-        tsdb_close(f.db);
-        REQUIRE_OK(open_at(&f, f.index));
+        restart(&f);
         EXPECT_STR(scan_all(&f), scan_all(&model));
         fixture_close(&f);
         fixture_close(&model);
     }
+}
+
+TEST(transaction_apply, deletes_of_single_series_pass_the_limit_of_tombstones)
+{
+    struct fixture f = fixture_open_two();
+    EXPECT_OK(put(&f, "a 1 -", "0 1\n1 2\n4400 3\n4401 4\n"));
+    EXPECT_OK(checkpoint(&f, NULL));
+    for (int64_t time = 0; time <= 4400; time += 4) {
+        struct buf steps = {0};
+        step_delete(&steps, "a", time, time);
+        EXPECT_OK(commit_steps(&f, &steps));
+        EXPECT_OK(delete_rows(&f, "host", "a", time + 2, time + 3));
+    }
+    EXPECT_OK(checkpoint(&f, NULL));
+    restart(&f);
+    EXPECT_STR(scan_all(&f), "a,1,- 1 2 - - -\na,1,- 4401 4 - - -\n");
+    fixture_close(&f);
 }

@@ -21,6 +21,8 @@ struct overlay {
     struct index_map stand_ins;
     struct arena arena;
     struct write_batch batch;
+    struct row_step changed;
+    size_t mark_count; /* of its own */
     uint64_t id_next;
     size_t copied_size;
 };
@@ -42,6 +44,8 @@ struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog
     o->version.tombstones = tombstones_copy(base->tombstones);
     o->version.settings = base->settings;
     o->version.parts = base->parts;
+    o->version.undo = base->undo;
+    o->version.vacuum = base->vacuum;
     o->version.frozen = base->frozen;
     o->version.active = base->active;
     o->rows = memory_new(1, memtable_rule(base->active->tables[0]));
@@ -66,6 +70,7 @@ void overlay_close(struct overlay *o)
     index_map_deinit(&o->stand_ins);
     arena_deinit(&o->arena);
     write_batch_deinit(&o->batch);
+    row_step_deinit(&o->changed);
     mem_free(o);
 }
 
@@ -76,7 +81,8 @@ struct tsdb_view *overlay_view(struct overlay *o)
 
 size_t overlay_size(const struct overlay *o)
 {
-    return memory_size(o->rows) + o->arena.size + o->stand_ins.size + o->copied_size;
+    return memory_size(o->rows) + o->arena.size + o->stand_ins.size + o->copied_size +
+           o->mark_count * sizeof(struct hidden);
 }
 
 /* --- series --- */
@@ -128,13 +134,8 @@ static struct series *stand_in_for(struct overlay *o, const struct series *s)
 
 /* --- steps --- */
 
-static enum err_code add_write(struct overlay *o, struct bytes request, struct err *e)
+static void add_rows(struct overlay *o, struct write_batch *w)
 {
-    struct write_batch *w = &o->batch;
-    enum err_code code = write_batch_read(w, o->version.catalog, request, e);
-    if (code != ERR_OK) {
-        return code;
-    }
     for (size_t i = 0; i < w->series_count; i++) {
         struct write_series *wanted = &w->series[i];
         if (!wanted->used) {
@@ -153,6 +154,43 @@ static enum err_code add_write(struct overlay *o, struct bytes request, struct e
         struct series *s = write_batch_series(w, from)->series;
         memtable_append(o->rows->tables[s->vgroup], s, o->view.own_index, w, from, to);
         from = to;
+    }
+}
+
+static enum err_code add_write(struct overlay *o, struct bytes request, struct err *e)
+{
+    enum err_code code = write_batch_read(&o->batch, o->version.catalog, request, e);
+    if (code == ERR_OK) {
+        add_rows(o, &o->batch);
+    }
+    return code;
+}
+
+static uint64_t find_id(void *overlay, const struct table *t, uint64_t hash, struct bytes key)
+{
+    const struct overlay *o = overlay;
+    const struct series *s = series_set_find(t->series, hash, key);
+    return s != NULL && s->index_created <= o->view.index ? s->id : 0;
+}
+
+static void add_marks(struct overlay *o, struct row_marks_draft *draft)
+{
+    struct tombstones **t = &o->version.tombstones;
+    o->mark_count += draft->count;
+    tombstones_set_marks(t, row_marks_with(tombstones_marks(*t), draft, o->view.own_index));
+}
+
+static enum err_code add_row_change(struct overlay *o, const struct step *step, struct err *e)
+{
+    enum err_code code = row_step_read(&o->changed, o->version.catalog, step, false, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct row_marks_draft draft = {0};
+    row_step_draft(&o->changed, find_id, o, &draft);
+    add_marks(o, &draft);
+    if (o->changed.updates) {
+        add_rows(o, &o->changed.new);
     }
     return ERR_OK;
 }
@@ -180,12 +218,33 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     }
     if (step->kind == STEP_SET_TAGS) {
         change_tags(o, &change);
-    } else {
+    } else if (change.all_series) {
         struct tombstones *before = o->version.tombstones;
-        o->version.tombstones = series_step_hide(&change, before, o->view.own_index, o->view.index);
+        o->version.tombstones = series_step_hide_all(&change, before, o->view.own_index);
         tombstones_unref(before);
+    } else {
+        struct row_marks_draft draft = {0};
+        series_step_draft(&change, find_id, o, &draft);
+        add_marks(o, &draft);
     }
     series_step_deinit(&change);
+    return ERR_OK;
+}
+
+static enum err_code add_step(struct overlay *o, const struct step *step, struct err *e)
+{
+    switch (step->kind) {
+    case STEP_WRITE:
+        return add_write(o, step->body, e);
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+        return add_row_change(o, step, e);
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+        return add_change(o, step, e);
+    case STEP_STAMP:
+        break;
+    }
     return ERR_OK;
 }
 
@@ -198,7 +257,7 @@ enum err_code overlay_add(struct overlay *o, struct bytes steps, struct err *e)
         code = transaction_next_step(&c, &step, e);
         if (code == ERR_OK) {
             o->view.own_index++;
-            code = step.kind == STEP_WRITE ? add_write(o, step.body, e) : add_change(o, &step, e);
+            code = add_step(o, &step, e);
         }
     }
     return code;

@@ -8,40 +8,46 @@
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "tsdb/catalog/series.h"
 
-static int compare_keys(const void *a, const void *b)
+struct named_series {
+    struct bytes key;
+    int64_t last;
+};
+
+static int compare_named(const void *a, const void *b)
 {
-    const struct bytes *x = a;
-    const struct bytes *y = b;
-    if (x->size != y->size) {
-        return x->size < y->size ? -1 : 1;
-    }
-    return x->size == 0 ? 0 : memcmp(x->data, y->data, x->size);
+    const struct named_series *x = a;
+    const struct named_series *y = b;
+    int order = bytes_compare(x->key, y->key);
+    return order != 0 ? order : (x->last > y->last ? -1 : x->last < y->last);
 }
 
-static void read_keys(struct series_step *s, struct bytes body, size_t count)
+static void read_keys(struct series_step *s, struct bytes body, const struct series_change *change)
 {
-    s->keys = mem_array(count + 1, sizeof *s->keys);
+    size_t count = change->key_count;
+    struct named_series *named = mem_array(count + 1, sizeof *named);
     struct cursor c = cursor_of(body);
     for (size_t i = 0; i < count; i++) {
-        bool found = transaction_next_key(&c, &s->keys[i]);
+        bool found = transaction_next_key(&c, &named[i].key);
         CHECK(found);
+        named[i].last = transaction_last_of(change, i);
     }
-    qsort(s->keys, count, sizeof *s->keys, compare_keys);
+    qsort(named, count, sizeof *named, compare_named);
+    s->keys = mem_array(count + 1, sizeof *s->keys);
+    s->lasts = mem_array(count + 1, sizeof *s->lasts);
     for (size_t i = 0; i < count; i++) {
-        if (s->key_count == 0 || !bytes_equal(s->keys[s->key_count - 1], s->keys[i])) {
-            s->keys[s->key_count++] = s->keys[i];
+        if (i == 0 || !bytes_equal(named[i - 1].key, named[i].key)) {
+            s->keys[s->key_count] = named[i].key;
+            s->lasts[s->key_count++] = named[i].last;
         }
     }
+    mem_free(named);
 }
 
 enum err_code series_step_init(struct series_step *s, const struct catalog *catalog,
                                const struct step *step, bool after_gaps, struct err *e)
 {
-    CHECK(step->kind != STEP_WRITE);
+    CHECK(step->kind == STEP_DELETE || step->kind == STEP_SET_TAGS);
     *s = (struct series_step){0};
-    if (step->kind > STEP_SET_TAGS) {
-        return err_set(e, ERR_INVALID, "a step of the transaction is not supported");
-    }
     struct series_change change;
     enum err_code code = transaction_read_change(step->body, &change, e);
     if (code == ERR_OK) {
@@ -62,7 +68,8 @@ enum err_code series_step_init(struct series_step *s, const struct catalog *cata
         s->all_series = change.all_series;
         s->first = change.first;
         s->last = change.last;
-        read_keys(s, step->body, change.key_count);
+        s->row_count = change.row_count;
+        read_keys(s, step->body, &change);
     }
     return code;
 }
@@ -71,58 +78,30 @@ void series_step_deinit(struct series_step *s)
 {
     tag_values_deinit(&s->values);
     mem_free(s->keys);
+    mem_free(s->lasts);
     *s = (struct series_step){0};
 }
 
-bool series_step_names(const struct series_step *s, struct bytes key)
+void series_step_draft(const struct series_step *s, series_resolver *resolve, void *context,
+                       struct row_marks_draft *out)
 {
-    return s->all_series ||
-           bsearch(&key, s->keys, s->key_count, sizeof *s->keys, compare_keys) != NULL;
-}
-
-static int compare_runs(const void *a, const void *b)
-{
-    const struct series_run *x = a;
-    const struct series_run *y = b;
-    return x->first < y->first ? -1 : x->first > y->first;
-}
-
-/* The ids of the named series, with neighbours joined. Returns the number of runs. */
-static size_t find_runs(const struct series_step *s, uint64_t created_max, struct series_run *runs)
-{
-    size_t count = 0;
     for (size_t i = 0; i < s->key_count; i++) {
-        const struct series *x =
-            series_set_find(s->table->series, series_key_hash(s->keys[i]), s->keys[i]);
-        if (x != NULL && x->index_created <= created_max) {
-            runs[count++] = (struct series_run){x->id, x->id};
+        uint64_t hash = series_key_hash(s->keys[i]);
+        struct marked_series series = {resolve(context, s->table, hash, s->keys[i]), s->table->id,
+                                       series_vgroup(hash)};
+        if (series.id != 0) {
+            row_marks_draft_add(out, series, s->first, s->lasts[i]);
         }
     }
-    qsort(runs, count, sizeof *runs, compare_runs);
-    size_t kept = 0;
-    for (size_t i = 0; i < count; i++) {
-        if (kept > 0 && runs[kept - 1].last + 1 == runs[i].first) {
-            runs[kept - 1].last = runs[i].last;
-        } else {
-            runs[kept++] = runs[i];
-        }
-    }
-    return kept;
 }
 
-struct tombstones *series_step_hide(const struct series_step *s, struct tombstones *t,
-                                    uint64_t index, uint64_t created_max)
+struct tombstones *series_step_hide_all(const struct series_step *s, struct tombstones *t,
+                                        uint64_t index)
 {
-    const struct series_set *set = s->table->series;
-    struct series_run *runs = mem_array(s->key_count + 1, sizeof *runs);
-    size_t count = find_runs(s, created_max, runs);
-    if (s->all_series && series_set_count(set) > 0 &&
-        series_set_at(set, 0)->index_created <= created_max) {
-        runs[count++] = (struct series_run){1, UINT64_MAX};
-    }
-    struct hidden hidden = {index, s->first, s->last};
-    struct tombstones *after =
-        count == 0 ? tombstones_ref(t) : tombstones_with(t, s->table->id, &hidden, runs, count);
-    mem_free(runs);
-    return after;
+    CHECK(s->all_series);
+    const struct hidden hidden = {index, s->first, s->last};
+    const struct series_run all = {1, UINT64_MAX};
+    return series_set_count(s->table->series) == 0
+               ? tombstones_ref(t)
+               : tombstones_with(t, s->table->id, &hidden, &all, 1);
 }

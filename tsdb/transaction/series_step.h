@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A delete or a tag change of a transaction (proto/transaction.h), resolved against a catalog.
+/* A range delete or a tag change of a transaction (proto/transaction.h), resolved against a
+ * catalog.
  *
  * It borrows from the step and from the catalog. One thread. */
 #ifndef TIDEMARK_TSDB_TRANSACTION_SERIES_STEP_H
@@ -8,14 +9,17 @@
 #include "proto/transaction.h"
 #include "tsdb/catalog/tag_values.h"
 #include "tsdb/store/tombstones.h"
+#include "tsdb/transaction/row_step.h"
 
 struct series_step {
     struct table *table;
     bool all_series;
     struct bytes *keys; /* sorted, each once */
+    int64_t *lasts;     /* of a delete: where it ends for each key */
     size_t key_count;
     int64_t first; /* of a delete: its times, both included */
     int64_t last;
+    uint64_t row_count;       /* of a delete: the rows that it saw; 0: unknown */
     struct tag_values values; /* of a tag change */
 };
 
@@ -25,10 +29,11 @@ MUST_CHECK enum err_code series_step_init(struct series_step *s, const struct ca
                                           const struct step *step, bool after_gaps, struct err *e);
 void series_step_deinit(struct series_step *s);
 
-bool series_step_names(const struct series_step *s, struct bytes key);
-/* The set with a tombstone of 'index' for a delete; the caller's. Only the series that were created
- * up to index 'created_max' count. If the delete names none of them, it adds no tombstone. */
-struct tombstones *series_step_hide(const struct series_step *s, struct tombstones *t,
-                                    uint64_t index, uint64_t created_max);
+/* Of a delete: drafts a mark for each series that it names by key. */
+void series_step_draft(const struct series_step *s, series_resolver *resolve, void *context,
+                       struct row_marks_draft *out);
+/* Of a delete of all series: the set with its tombstone of 'index'; the caller's. */
+struct tombstones *series_step_hide_all(const struct series_step *s, struct tombstones *t,
+                                        uint64_t index);
 
 #endif

@@ -1,157 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/transaction/transaction_apply.h"
 
-#include <inttypes.h>
-
 #include "base/check.h"
-#include "base/mem.h"
 #include "tsdb/changes/change_capture.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/row_insert.h"
 #include "tsdb/tag_change.h"
-#include "tsdb/transaction/series_step.h"
+#include "tsdb/transaction/conflicts.h"
+#include "tsdb/transaction/transaction_survey.h"
+#include "tsdb/vacuum/vacuum.h"
 
-/* What the first pass finds. */
-struct survey {
-    const struct catalog *catalog;
-    const struct tombstones *tombstones;
-    bool after_gaps;
-    struct write_batch *batch;
-    struct arena arena;
-    struct index_map new_series; /* of struct new_series */
-    uint64_t series_size;        /* that the keys and tags of all series grow by, at most */
-    struct tsdb_load load;
-    uint64_t rows;
-    struct series_step *deletes; /* in order */
-    size_t delete_count;
-    size_t delete_capacity;
-};
-
-struct new_series {
-    uint64_t table_id;
-    struct bytes key;
-};
-
-static void close_survey(struct survey *s)
-{
-    for (size_t i = 0; i < s->delete_count; i++) {
-        series_step_deinit(&s->deletes[i]);
-    }
-    mem_free(s->deletes);
-    index_map_deinit(&s->new_series);
-    arena_deinit(&s->arena);
-}
-
-/* --- the first pass --- */
-
-static bool is_same_series(const void *item, const void *key)
-{
-    const struct new_series *a = item;
-    const struct new_series *b = key;
-    return a->table_id == b->table_id && bytes_equal(a->key, b->key);
-}
-
-static void survey_series(struct survey *s, const struct table *t, const struct write_series *w)
-{
-    struct new_series wanted = {t->id, w->key};
-    s->load.vgroups |= UINT64_C(1) << series_vgroup(w->hash);
-    if (series_set_find(t->series, w->hash, w->key) != NULL ||
-        index_map_find(&s->new_series, w->hash, is_same_series, &wanted) != NULL) {
-        return;
-    }
-    struct new_series *added = arena_take(&s->arena, sizeof *added);
-    *added = (struct new_series){t->id, arena_copy(&s->arena, w->key)};
-    index_map_put(&s->new_series, w->hash, added);
-    s->series_size += w->key.size + w->tags.size;
-}
-
-static enum err_code survey_write(struct survey *s, struct bytes request, struct err *e)
-{
-    struct write_batch *w = s->batch;
-    w->after_gaps = s->after_gaps;
-    enum err_code code = write_batch_read(w, s->catalog, request, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    for (size_t i = 0; i < w->series_count; i++) {
-        if (w->series[i].used) {
-            survey_series(s, w->table, &w->series[i]);
-        }
-    }
-    s->rows += w->row_count;
-    s->load.memory_size += write_batch_memory(w);
-    if (s->load.memory_size > TRANSACTION_MEMORY_SIZE_MAX) {
-        return err_set(e, ERR_RANGE,
-                       "the rows of the transaction take more than %d MiB of memory: commit "
-                       "them in several transactions",
-                       TRANSACTION_MEMORY_SIZE_MAX / LIMIT_MIB);
-    }
-    return ERR_OK;
-}
-
-static enum err_code survey_change(struct survey *s, const struct step *step, struct err *e)
-{
-    struct series_step change;
-    enum err_code code = series_step_init(&change, s->catalog, step, s->after_gaps, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (step->kind == STEP_SET_TAGS) {
-        s->series_size += change.key_count * tag_values_size(&change.values);
-        series_step_deinit(&change);
-        return ERR_OK;
-    }
-    s->deletes = mem_grow(s->deletes, &s->delete_capacity, s->delete_count + 1, sizeof change);
-    s->deletes[s->delete_count++] = change;
-    if (s->delete_count > TRANSACTION_DELETES_MAX) {
-        return err_set(e, ERR_RANGE, "a transaction may have at most %d deletes",
-                       TRANSACTION_DELETES_MAX);
-    }
-    return ERR_OK;
-}
-
-static enum err_code survey_all(struct survey *s, struct bytes body, struct err *e)
-{
-    struct cursor c = cursor_of(body);
-    enum err_code code = ERR_OK;
-    while (code == ERR_OK && c.size > 0) {
-        struct step step;
-        code = transaction_next_step(&c, &step, e);
-        if (code == ERR_OK) {
-            code = step.kind == STEP_WRITE ? survey_write(s, step.body, e)
-                                           : survey_change(s, &step, e);
-        }
-    }
-    if (code == ERR_OK && s->delete_count > 0) {
-        code = tombstones_check_room(s->tombstones, s->delete_count, e);
-    }
-    return code;
-}
+enum { MANIFEST_MARK_SIZE = 8 }; /* about */
 
 enum err_code transaction_check(const struct catalog *catalog, struct bytes body, struct err *e)
 {
     struct write_batch batch = {0};
-    struct survey s = {.catalog = catalog, .batch = &batch};
-    enum err_code code = survey_all(&s, body, e);
-    close_survey(&s);
+    struct transaction_survey s = {.catalog = catalog, .batch = &batch};
+    enum err_code code = transaction_survey_run(&s, body, e);
+    transaction_survey_deinit(&s);
     write_batch_deinit(&batch);
     return code;
+}
+
+/* With its rows uncompressed. */
+static uint64_t plain_size(struct bytes body)
+{
+    struct cursor c = cursor_of(body);
+    struct step step;
+    uint64_t size = 0;
+    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        struct row_change change;
+        bool has_rows = (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) &&
+                        row_change_read(&step, &change, NULL) == ERR_OK;
+        size += has_rows ? row_change_plain_size(&change) : step.body.size;
+    }
+    return size;
 }
 
 enum err_code transaction_validate(const struct version *v, struct bytes body,
                                    struct tsdb_load *load, struct err *e)
 {
-    if (body.size > LIMIT_MESSAGE_SIZE_MAX) {
-        *load = (struct tsdb_load){(UINT64_C(1) << VGROUP_COUNT) - 1, 2 * (uint64_t)body.size};
+    uint64_t size = body.size > LIMIT_MESSAGE_SIZE_MAX ? body.size : plain_size(body);
+    if (size > LIMIT_MESSAGE_SIZE_MAX) {
+        size = size < TRANSACTION_SIZE_MAX ? size : TRANSACTION_SIZE_MAX;
+        *load = (struct tsdb_load){(UINT64_C(1) << VGROUP_COUNT) - 1, 2 * size};
         return ERR_OK;
     }
     struct write_batch batch = {0};
-    struct survey s = {.catalog = v->catalog, .tombstones = v->tombstones, .batch = &batch};
-    enum err_code code = survey_all(&s, body, e);
+    struct transaction_survey s = {
+        .catalog = v->catalog, .tombstones = v->tombstones, .batch = &batch};
+    enum err_code code = transaction_survey_run(&s, body, e);
     if (code == ERR_OK) {
         *load = (struct tsdb_load){s.load.vgroups, s.load.memory_size + body.size};
     }
-    close_survey(&s);
+    transaction_survey_deinit(&s);
     write_batch_deinit(&batch);
     return code;
 }
@@ -161,99 +62,119 @@ enum err_code transaction_validate(const struct version *v, struct bytes body,
 struct progress {
     struct tsdb *db;
     uint64_t index;
-    const struct survey *survey;
-    size_t delete_next; /* this delete and those after it are still to come */
-    const struct series_step *covering[TRANSACTION_DELETES_MAX]; /* of the current write */
-    size_t covering_count;
+    struct transaction_survey *survey;
+    uint64_t step; /* its number, from 1 */
 };
 
-static int64_t row_time(const struct write_batch *w, size_t row)
+/* 'inserts': the rows are not those of an update. */
+static void store_rows(struct progress *p, struct write_batch *w, bool inserts)
 {
-    return (int64_t)bytes_get_u64(w->columns[0].values.data + row * 8);
-}
-
-/* Lists the later deletes that may take rows of the write. */
-static void find_covering(struct progress *p, const struct write_batch *w)
-{
-    p->covering_count = 0;
-    if (p->delete_next == p->survey->delete_count) {
-        return;
-    }
-    int64_t first = INT64_MAX;
-    int64_t last = INT64_MIN;
-    for (size_t row = 0; row < w->row_count; row++) {
-        int64_t time = row_time(w, row);
-        first = time < first ? time : first;
-        last = time > last ? time : last;
-    }
-    for (size_t i = p->delete_next; i < p->survey->delete_count; i++) {
-        const struct series_step *d = &p->survey->deletes[i];
-        if (d->table->id == w->table->id && d->first <= last && d->last >= first) {
-            p->covering[p->covering_count++] = d;
+    row_insert_make_series(p->db, w, p->index);
+    for (size_t from = 0; from < w->row_count;) {
+        bool deleted = false;
+        size_t end = transaction_survey_run_end(p->survey, w, p->step, from, &deleted);
+        if (!deleted) {
+            row_insert_store(p->db, w, p->index, from, end);
         }
-    }
-}
-
-static bool is_deleted_later(const struct progress *p, const struct write_batch *w, size_t row)
-{
-    int64_t time = row_time(w, row);
-    struct bytes key = write_batch_series(w, row)->key;
-    for (size_t i = 0; i < p->covering_count; i++) {
-        const struct series_step *d = p->covering[i];
-        if (time >= d->first && time <= d->last && series_step_names(d, key)) {
-            return true;
+        if (!deleted && inserts) {
+            change_capture_insert(p->db, w, from, end);
         }
+        from = end;
     }
-    return false;
 }
 
 static void apply_write(struct progress *p, struct bytes request)
 {
-    struct tsdb *db = p->db;
-    struct write_batch *w = &db->batch;
-    enum err_code code = write_batch_read(w, db->versions.current->catalog, request, NULL);
+    struct write_batch *w = &p->db->batch;
+    enum err_code code = write_batch_read(w, p->db->versions.current->catalog, request, NULL);
     CHECK(code == ERR_OK);
-    row_insert_make_series(db, w, p->index);
-    find_covering(p, w);
-    size_t from = 0;
-    for (size_t row = 0; p->covering_count > 0 && row < w->row_count; row++) {
-        if (is_deleted_later(p, w, row)) {
-            row_insert_store(db, w, p->index, from, row);
-            change_capture_insert(db, w, from, row);
-            from = row + 1;
-        }
-    }
-    row_insert_store(db, w, p->index, from, w->row_count);
-    change_capture_insert(db, w, from, w->row_count);
+    store_rows(p, w, true);
 }
 
-static void apply_delete(struct progress *p)
+/* A series that this entry has created has no rows that a mark could hide. */
+static uint64_t find_id(void *progress, const struct table *t, uint64_t hash, struct bytes key)
 {
-    CHECK(p->delete_next < p->survey->delete_count);
-    const struct series_step *d = &p->survey->deletes[p->delete_next++];
-    change_capture_delete_step(p->db, d);
-    struct version v = versions_copy(&p->db->versions);
-    struct tombstones *before = v.tombstones;
-    v.tombstones = series_step_hide(d, before, p->index, p->index - 1);
-    tombstones_unref(before);
-    versions_put(&p->db->versions, v);
+    const struct progress *p = progress;
+    const struct series *s = series_set_find(t->series, hash, key);
+    return s != NULL && s->index_created < p->index ? s->id : 0;
 }
 
-static void apply_tags(struct progress *p, const struct step *step)
+/* Makes a version current that has the marks and the entry of the undo list. Takes 'next'. */
+static void put_deletion(struct progress *p, struct version next, struct row_marks_draft *draft,
+                         struct undo_entry change)
+{
+    db_grow_manifest(p->db, draft->count * MANIFEST_MARK_SIZE);
+    tombstones_set_marks(&next.tombstones,
+                         row_marks_with(tombstones_marks(next.tombstones), draft, p->index));
+    change.transaction_id = p->survey->stamp.id != 0 ? p->survey->stamp.id : p->index;
+    change.index = p->index;
+    vacuum_note_change(&next, &change);
+    versions_put(&p->db->versions, next);
+}
+
+static void apply_rows(struct progress *p, const struct step *step)
+{
+    struct row_step *change = &p->survey->changed;
+    const struct version *now = p->db->versions.current;
+    enum err_code code = row_step_read(change, now->catalog, step, p->survey->after_gaps, NULL);
+    CHECK(code == ERR_OK);
+    /* Where the new row overrides the old one, a mark only helps the vacuum to find that. */
+    struct row_marks_draft draft = {0};
+    if (!change->updates || transaction_survey_needs_marks(p->survey, change->old.table) ||
+        row_marks_count(tombstones_marks(now->tombstones)) < ROW_MARKS_MANY / 2) {
+        row_step_draft(change, find_id, p, &draft);
+    }
+    put_deletion(p, versions_copy(&p->db->versions), &draft,
+                 (struct undo_entry){.table_id = change->old.table->id,
+                                     .row_count = change->old.row_count,
+                                     .size = change->old_size});
+    if (change->updates) {
+        store_rows(p, &change->new, false);
+    }
+}
+
+static void apply_delete(struct progress *p, const struct series_step *change)
+{
+    struct version next = versions_copy(&p->db->versions);
+    struct row_marks_draft draft = {0};
+    struct undo_entry entry = {.table_id = change->table->id,
+                               .row_count = change->row_count,
+                               .size = change->row_count * change->table->row_size};
+    if (change->all_series) {
+        struct tombstones *before = next.tombstones;
+        next.tombstones = series_step_hide_all(change, before, p->index);
+        tombstones_unref(before);
+    }
+    if (change->row_count == 0) {
+        entry.series_count =
+            change->all_series ? series_set_count(change->table->series) : change->key_count;
+        entry.first = change->first;
+        entry.last = change->last;
+    }
+    series_step_draft(change, find_id, p, &draft);
+    put_deletion(p, next, &draft, entry);
+}
+
+static void apply_series(struct progress *p, const struct step *step)
 {
     struct tsdb *db = p->db;
     struct series_step change;
     enum err_code code =
         series_step_init(&change, db->versions.current->catalog, step, p->survey->after_gaps, NULL);
     CHECK(code == ERR_OK);
-    tag_change_apply_to(db, &change.values, change.keys, change.key_count, p->index);
+    if (step->kind == STEP_DELETE) {
+        change_capture_delete_step(db, &change);
+        apply_delete(p, &change);
+    } else {
+        tag_change_apply_to(db, &change.values, change.keys, change.key_count, p->index);
+    }
     series_step_deinit(&change);
 }
 
 static void apply_all(struct progress *p, struct bytes body)
 {
     struct cursor c = cursor_of(body);
-    while (c.size > 0) {
+    for (p->step = 1; c.size > 0; p->step++) {
         struct step step;
         enum err_code code = transaction_next_step(&c, &step, NULL);
         CHECK(code == ERR_OK);
@@ -261,16 +182,16 @@ static void apply_all(struct progress *p, struct bytes body)
         case STEP_WRITE:
             apply_write(p, step.body);
             break;
-        case STEP_DELETE:
-            apply_delete(p);
-            break;
-        case STEP_SET_TAGS:
-            apply_tags(p, &step);
-            break;
         case STEP_UPDATE_ROWS:
         case STEP_REMOVE_ROWS:
+            apply_rows(p, &step);
+            break;
+        case STEP_DELETE:
+        case STEP_SET_TAGS:
+            apply_series(p, &step);
+            break;
         case STEP_STAMP:
-            PANIC("step kind %d", (int)step.kind);
+            break;
         }
     }
 }
@@ -278,14 +199,18 @@ static void apply_all(struct progress *p, struct bytes body)
 enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t index, uint64_t *rows,
                                 struct err *e)
 {
-    struct survey s = {
+    struct transaction_survey s = {
         .catalog = db->versions.current->catalog,
         .tombstones = db->versions.current->tombstones,
         .after_gaps = index <= db->gaps_until,
+        .rule = memtable_rule(db->versions.current->active->tables[0]),
         .batch = &db->batch,
     };
-    enum err_code code = survey_all(&s, body, e);
+    enum err_code code = transaction_survey_run(&s, body, e);
     s.tombstones = NULL; /* the second pass replaces them */
+    if (code == ERR_OK && s.stamp.snapshot != 0) {
+        code = conflicts_check(db, body, s.stamp.snapshot, index, e);
+    }
     if (code == ERR_OK && (s.new_series.count > 0 || s.series_size > 0)) {
         code = row_insert_check_room(db, s.new_series.count, s.series_size, e);
     }
@@ -294,6 +219,6 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t ind
         apply_all(&p, body);
         *rows = s.rows;
     }
-    close_survey(&s);
+    transaction_survey_deinit(&s);
     return code;
 }

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Applies a TRANSACTION command (proto/transaction.h): all its steps in order, or none.
  *
- * The state has no undo. A first pass therefore checks every step and every limit, and a second
- * pass, which cannot fail, makes the changes. No step depends on what an earlier step did to tags,
- * so the first pass needs no copy of the state.
+ * The state cannot be rolled back. A first pass therefore checks every step and every limit
+ * (transaction_survey.h) and looks for conflicts (conflicts.h). A second pass, which cannot fail,
+ * makes the changes. No step depends on what an earlier step did to tags, so the first pass needs
+ * no copy of the state.
+ *
+ * An update hides the old row with a row mark and stores the new one, so it takes effect under every
+ * dedup rule.
  *
  * A tombstone hides only the rows of earlier log entries. A row that a later step of the same
  * transaction deletes is therefore not stored at all. */
@@ -20,7 +24,8 @@ MUST_CHECK enum err_code transaction_check(const struct catalog *catalog, struct
  * miss heartbeats. */
 MUST_CHECK enum err_code transaction_validate(const struct version *v, struct bytes body,
                                               struct tsdb_load *load, struct err *e);
-/* Apply lane. *rows: how many its writes have. The errors are those of the single commands.
+/* Apply lane. *rows: how many it writes or updates. The errors are those of the single commands, and
+ * ERR_STATE of conflicts_check().
  * After an error nothing has changed. */
 MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t index,
                                            uint64_t *rows, struct err *e);

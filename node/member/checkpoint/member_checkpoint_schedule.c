@@ -7,6 +7,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/vacuum/vacuum.h"
 
 enum {
     RETRY_MS = 1000,
@@ -51,9 +52,14 @@ static bool is_due(struct member *m)
         m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* only memory has it: a start would miss it */
     }
+    bool vacuums = tsdb_vacuum_is_running(m->db);
+    if (vacuums && (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0)) {
+        return true; /* each checkpoint takes one step of the vacuum */
+    }
     bool merged = member_compaction_is_complete(m) && member_compaction_that_joins(m) != 0;
     bool changed = m->schedule.index_changed > member_control(m)->checkpoint_index || merged ||
-                   member_checkpoint_left_files(m) || member_series_can_remove(m);
+                   member_checkpoint_left_files(m) || member_series_can_remove(m) || vacuums ||
+                   tsdb_held_size(m->db) > 0;
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
     grown = grown || (m->series.near_limit && member_series_can_remove(m));
@@ -175,5 +181,6 @@ void member_schedule_interval_changed(struct member *m, uint64_t old_ms)
 bool member_schedule_is_urgent(const struct member *m)
 {
     return m->now_ms >= m->schedule.next_ms || m->schedule.requests.first != NULL ||
-           m->schedule.index_needed > member_control(m)->checkpoint_index;
+           m->schedule.index_needed > member_control(m)->checkpoint_index ||
+           tsdb_vacuum_is_running(m->db);
 }

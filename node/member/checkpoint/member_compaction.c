@@ -9,13 +9,14 @@
  *
  * A compaction is spread over checkpoint_completion_target of the time between
  * two checkpoints, which under load is shorter than the configured interval. It
- * stops pausing once another checkpoint has completed. */
+ * stops pausing once another checkpoint has completed, and during a vacuum. */
 #include "node/member/checkpoint/member_compaction.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "node/member/member_internal.h"
+#include "tsdb/vacuum/vacuum.h"
 
 enum {
     RETRY_MS = 1000,
@@ -110,7 +111,7 @@ static bool is_due(const struct member *m)
     }
     uint64_t time_ms = between_ms * m->settings.completion_target / ALL;
     uint64_t passed_ms = m->now_ms - m->compaction.started_ms;
-    return m->compaction.passed > 0 || passed_ms >= time_ms ||
+    return m->compaction.passed > 0 || passed_ms >= time_ms || tsdb_vacuum_is_running(m->db) ||
            share_done(&m->compaction.progress) <= passed_ms * ALL / time_ms;
 }
 

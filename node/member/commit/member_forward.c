@@ -187,6 +187,7 @@ static bool is_of_client(enum command_kind kind)
     case COMMAND_SET_TAGS:
     case COMMAND_SLOT:
     case COMMAND_TRANSACTION:
+    case COMMAND_VACUUM:
     case COMMAND_ACCESS:
     case COMMAND_ARCHIVE:
         return true;

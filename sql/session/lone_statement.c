@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the only statement of a transaction again after a write conflict.
+ *
+ * Another run may find another number of rows, so the statement's tag waits for the commit. In the
+ * extended protocol the commit comes with the Sync. A client that asks for the tag before that gets
+ * it, and another run must then have the same tag. */
+#include <stdio.h>
+
+#include "sql/session/session_state.h"
+
+static bool changes_rows(const char *tag)
+{
+    return strncmp(tag, "INSERT ", 7) == 0 || strncmp(tag, "UPDATE ", 7) == 0 ||
+           strncmp(tag, "DELETE ", 7) == 0;
+}
+
+bool sql_session_keep_lone(struct sql_session *s, struct sql_prepared *prepared,
+                           const struct sql_portal *portal, const char *tag)
+{
+    if (sql_transaction_status(s->transaction) != 'I' ||
+        !sql_transaction_may_conflict(s->transaction) || !changes_rows(tag)) {
+        return false;
+    }
+    s->lone = (struct sql_lone_statement){.prepared = prepared, .portal = portal};
+    (void)snprintf(s->lone.tag, sizeof s->lone.tag, "%s", tag);
+    return true;
+}
+
+void sql_session_flush(struct sql_session *s)
+{
+    if (s->lone.prepared != NULL && !s->lone.tag_is_sent) {
+        s->lone.tag_is_sent = true;
+        s->client.complete(s->client.self, s->lone.tag);
+    }
+}
+
+static void forget(struct sql_session *s)
+{
+    s->lone.prepared = NULL;
+    s->lone.portal = NULL;
+}
+
+void sql_session_release_lone(struct sql_session *s)
+{
+    sql_session_flush(s);
+    forget(s);
+}
+
+static bool run_again(void *session, struct sql_context *c)
+{
+    struct sql_session *s = session;
+    struct sql_lone_statement *lone = &s->lone;
+    struct sql_portal *portal = sql_portal_new(s, lone->prepared);
+    for (size_t i = 0; lone->portal != NULL && i < lone->prepared->parameter_count; i++) {
+        portal->parameters[i] = lone->portal->parameters[i];
+    }
+    char tag[SQL_TAG_SIZE];
+    bool ok = sql_portal_start(portal);
+    if (ok) {
+        sql_portal_tag(portal, tag);
+    } else {
+        (void)sql_portal_pass_error(portal, c);
+    }
+    sql_portal_free(portal);
+    if (ok && lone->tag_is_sent && strcmp(tag, lone->tag) != 0) {
+        sql_fail(c, "40001", "could not serialize access due to concurrent update");
+        sql_hint(c, "Run the statement again.");
+        return false;
+    }
+    if (ok) {
+        memcpy(lone->tag, tag, sizeof tag);
+    }
+    return ok;
+}
+
+bool sql_session_finish(struct sql_session *s, struct sql_context *c)
+{
+    const struct sql_rerun rerun = {run_again, s};
+    bool ok = sql_transaction_finish_or_rerun(s->transaction, c,
+                                              s->lone.prepared != NULL ? &rerun : NULL);
+    forget(s);
+    return ok;
+}

@@ -1,0 +1,379 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* VACUUM and ANALYZE.
+ *
+ * Each proposes one VACUUM command (tsdb/vacuum/vacuum.h). ANALYZE first counts the rows. VACUUM
+ * then waits until this node has carried the command out. It holds no view meanwhile, because that
+ * would keep the old files. */
+#include <inttypes.h>
+
+#include "base/mem.h"
+#include "proto/cluster_version.h"
+#include "sql/catalog/sql_class.h"
+#include "sql/changes/transaction_state.h"
+#include "sql/statements/sql_row_writer.h"
+#include "sql/vacuum/sql_vacuum_figures.h"
+#include "tsdb/vacuum/vacuum.h"
+#include "tsdb/view.h"
+
+enum { POLL_MS = 10, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
+
+struct vacuum_tree {
+    struct vacuum_order order;
+    bool verbose;
+    struct sql_list tables; /* struct sql_table_name; none: all of the database */
+};
+
+/* --- parsing --- */
+
+static bool parse_switch(struct sql_parser *p)
+{
+    if (sql_accept(p, "false") || sql_accept(p, "off")) {
+        return false;
+    }
+    if (p->token.kind != SQL_TOKEN_WORD && !sql_at(p, ",") && !sql_at(p, ")")) {
+        return sql_parse_integer(p) != 0;
+    }
+    (void)(sql_accept(p, "true") || sql_accept(p, "on"));
+    return true;
+}
+
+/* The flag of the next word. 'ignored' stands in for the options that have nothing to do here. */
+static bool *accept_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
+{
+    if (sql_accept(p, "verbose")) {
+        return &v->verbose;
+    }
+    if (!v->order.vacuums) {
+        return NULL;
+    }
+    if (sql_accept(p, "analyze") || sql_accept(p, "analyse")) {
+        return &v->order.analyzes;
+    }
+    if (sql_accept(p, "full")) {
+        return &v->order.full;
+    }
+    return sql_accept(p, "freeze") ? ignored : NULL;
+}
+
+static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
+{
+    bool ignored = false;
+    bool *flag = NULL;
+    if (!sql_accept(p, "(")) {
+        while ((flag = accept_option(p, v, &ignored)) != NULL) {
+            *flag = true;
+        }
+        return;
+    }
+    do {
+        flag = sql_accept(p, "skip_locked") ? &ignored : accept_option(p, v, &ignored);
+        if (flag == NULL) {
+            sql_syntax_error(p);
+            sql_hint(p->arena->context, "The options are %s.",
+                     v->order.vacuums ? "VERBOSE, ANALYZE, FULL, FREEZE and SKIP_LOCKED"
+                                      : "VERBOSE and SKIP_LOCKED");
+            return;
+        }
+        *flag = parse_switch(p);
+    } while (sql_accept(p, ","));
+    sql_expect(p, ")");
+}
+
+static void *parse_tables(struct sql_parser *p, struct vacuum_order order)
+{
+    struct vacuum_tree *v = sql_new(p->arena, 1, sizeof *v);
+    v->order = order;
+    parse_options(p, v);
+    for (bool more = sql_at_name(p); more; more = sql_accept(p, ",")) {
+        struct sql_table_name *name = sql_new(p->arena, 1, sizeof *name);
+        *name = sql_parse_table_name(p);
+        sql_list_add(p->arena, &v->tables, name);
+        if (sql_at(p, "(")) {
+            (void)sql_parse_names(p); /* there are no statistics of columns */
+        }
+    }
+    return v;
+}
+
+static void *parse_vacuum(struct sql_parser *p)
+{
+    return parse_tables(p, (struct vacuum_order){.vacuums = true});
+}
+
+static void *parse_analyze(struct sql_parser *p)
+{
+    return parse_tables(p, (struct vacuum_order){.analyzes = true});
+}
+
+/* --- the command --- */
+
+/* A table of the statement. */
+struct visit {
+    uint64_t table_id;
+    const char *name; /* with its database */
+    uint64_t live_rows;
+    uint64_t dead_rows;
+    uint64_t undo_size;
+};
+
+static struct tsdb_view *pin(struct sql_execution *x, bool stale)
+{
+    struct tsdb_view *view = NULL;
+    struct err e;
+    if (x->backend->pin(x->backend->self, stale, &view, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+        return NULL;
+    }
+    return view;
+}
+
+/* Blocks that nothing overlaps or hides are counted without being read. */
+static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
+                           const struct table *t)
+{
+    struct row_merge *merge = row_merge_new(&(struct row_range){t, NULL, 0, INT64_MIN, INT64_MAX});
+    struct rows rows;
+    uint64_t count = 0;
+    rows_init(&rows, t, NULL, 0);
+    for (size_t i = 0, end = view_series_count(view, t); i < end && !sql_failed(c); i++) {
+        row_merge_begin(merge);
+        view_add_sources(view, series_set_at(t->series, i), merge);
+        for (bool done = false; !done && sql_continue(c);) {
+            struct part_source *block = row_merge_whole_block(merge);
+            struct err e;
+            rows_clear(&rows);
+            if (block != NULL) {
+                count += part_source_peek(block)->row_count;
+                part_source_skip(block);
+            } else if (row_merge_next(merge, &rows, rows_batch_max(1), &done, &e) != ERR_OK) {
+                sql_fail_with(c, &e);
+            }
+            count += rows.count;
+        }
+    }
+    rows_deinit(&rows);
+    row_merge_close(merge);
+    return count;
+}
+
+static void add_visit(struct sql_execution *x, const struct tsdb_view *view, const struct table *t,
+                      struct sql_list *visits)
+{
+    const struct vacuum_tree *v = x->tree;
+    struct visit *visit = sql_new(x->arena, 1, sizeof *visit);
+    char *name = mem_format("%s.%s", t->database, t->name);
+    *visit = (struct visit){.table_id = t->id,
+                            .name = sql_string(x->arena, bytes_str(name)),
+                            .live_rows = v->order.analyzes ? count_rows(x->context, view, t) : 0,
+                            .dead_rows = vacuum_dead_rows(view->version, t),
+                            .undo_size = undo_list_total(view->version->undo, t->id).size};
+    mem_free(name);
+    sql_list_add(x->arena, visits, visit);
+}
+
+static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_view *view)
+{
+    const struct vacuum_tree *v = x->tree;
+    const struct catalog *bound = x->context->catalog;
+    struct sql_list visits = {0};
+    struct sql_class k;
+    x->context->catalog = view->version->catalog;
+    if (catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "%s", x->tag);
+        sql_fail_with(x->context, &e);
+    }
+    for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
+        add_visit(x, view, k.stored, &visits);
+    }
+    for (uint32_t i = 0; i < v->tables.count; i++) {
+        struct sql_targets all;
+        if (sql_targets_bind(x->arena, *(const struct sql_table_name *)v->tables.items[i],
+                             (struct sql_list){0}, &all)) {
+            add_visit(x, view, all.table, &visits);
+        }
+    }
+    x->context->catalog = bound;
+    return visits;
+}
+
+/* Returns the index of the command; 0 after an error. */
+static uint64_t propose(struct sql_execution *x, struct sql_list visits)
+{
+    struct vacuum_order order = ((const struct vacuum_tree *)x->tree)->order;
+    struct buf body = {0};
+    struct tsdb_result result;
+    struct err e;
+    order.time_ms = (uint64_t)(x->backend->now_ns(x->backend->self) / 1000000);
+    vacuum_put_order(&body, &order);
+    for (uint32_t i = 0; i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        vacuum_put_table(&body, visit->table_id, visit->live_rows);
+    }
+    bool ok = x->backend->propose(x->backend->self, COMMAND_VACUUM, buf_bytes(&body), &result,
+                                  &e) == ERR_OK ||
+              sql_fail_with(x->context, &e);
+    buf_deinit(&body);
+    return ok ? result.index : 0;
+}
+
+/* --- waiting --- */
+
+struct watch {
+    uint64_t generation; /* of the memory tables, which changes with each checkpoint */
+    uint64_t stalled_ms; /* when to warn */
+    uint64_t progress_ms;
+};
+
+static struct stored_amount freed_of(const struct tsdb_view *view, const struct visit *visit)
+{
+    const struct vacuum_table *record = vacuum_state_find(view->version->vacuum, visit->table_id);
+    return record != NULL ? record->freed : (struct stored_amount){0};
+}
+
+static void tell_progress(struct sql_execution *x, const struct tsdb_view *view,
+                          struct sql_list visits, struct watch *w)
+{
+    uint64_t now_ms = x->backend->monotonic_ms(x->backend->self);
+    if (view->version->active->generation != w->generation) {
+        w->generation = view->version->active->generation;
+        w->stalled_ms = now_ms + STALLED_MS;
+    } else if (now_ms >= w->stalled_ms) {
+        w->stalled_ms = UINT64_MAX;
+        sql_session_notice(x->session, "WARNING", "01000",
+                           "the vacuum has finished no part for %d s: the part is large, or it "
+                           "waits for disk space or a repair (see `tidemark status`)",
+                           STALLED_MS / 1000);
+    }
+    if (((const struct vacuum_tree *)x->tree)->verbose && now_ms >= w->progress_ms) {
+        uint64_t size = 0;
+        for (uint32_t i = 0; i < visits.count; i++) {
+            size += freed_of(view, visits.items[i]).size;
+        }
+        w->progress_ms = now_ms + PROGRESS_MS;
+        sql_session_notice(x->session, "INFO", "00000", "vacuuming: %" PRIu64 " bytes freed so far",
+                           size);
+    }
+}
+
+static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list visits)
+{
+    const struct sql_backend *b = x->backend;
+    struct watch w = {.progress_ms = b->monotonic_ms(b->self) + PROGRESS_MS};
+    bool ended = false;
+    while (!ended && sql_continue(x->context)) {
+        b->pause(b->self, POLL_MS);
+        struct tsdb_view *view = pin(x, true);
+        if (view != NULL) {
+            ended = view->version->vacuum != NULL && view->version->vacuum->index_done >= index;
+            tell_progress(x, view, visits, &w);
+            b->unpin(b->self, view);
+        }
+    }
+    struct err e; /* The run ends when its last checkpoint begins. Files go when that one ends. */
+    if (ended && b->checkpoint(b->self, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
+    if (sql_failed(x->context)) {
+        sql_hint(x->context, "The vacuum goes on in the background.");
+    }
+    return !sql_failed(x->context);
+}
+
+/* --- reports --- */
+
+static void report_table(struct sql_execution *x, const struct tsdb_view *view,
+                         const struct visit *visit)
+{
+    struct stored_amount freed = freed_of(view, visit);
+    struct stored_amount left = vacuum_stored_amount(view->version->parts, visit->table_id);
+    sql_session_notice(x->session, "INFO", "00000",
+                       "finished vacuuming \"%s\": removed %" PRIu64 " rows and %" PRIu64
+                       " bytes from disk, %" PRIu64 " rows and %" PRIu64
+                       " bytes remain; undo released: %" PRIu64 " rows, %" PRIu64 " bytes",
+                       visit->name, freed.row_count, freed.size, left.row_count, left.size,
+                       visit->dead_rows, visit->undo_size);
+}
+
+static void report_holders(struct sql_execution *x, const struct tsdb_view *view, uint64_t index)
+{
+    struct sql_list sessions = sql_vacuum_sessions(x->arena);
+    const struct sql_activity_record *oldest = NULL;
+    for (uint32_t i = 0; i < sessions.count; i++) {
+        const struct sql_activity_record *s = sessions.items[i];
+        if (s->transaction.xmin != 0 &&
+            (oldest == NULL || s->transaction.xmin < oldest->transaction.xmin)) {
+            oldest = s;
+        }
+    }
+    if (view->held_size > 0 && oldest != NULL) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "%" PRIu64 " bytes of old files stay on this node while older snapshots "
+                           "read them: oldest xmin %" PRIu64 ", of process %" PRId32,
+                           view->held_size, oldest->transaction.xmin, oldest->process_id);
+    } else if (view->held_size > 0) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "%" PRIu64 " bytes of old files stay on this node while scans read them",
+                           view->held_size);
+    } else if (((const struct vacuum_tree *)x->tree)->verbose) {
+        sql_session_notice(
+            x->session, "INFO", "00000",
+            "removable cutoff: %" PRIu64 "; no snapshot on this node holds files back", index);
+    }
+}
+
+static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visits)
+{
+    bool verbose = ((const struct vacuum_tree *)x->tree)->verbose;
+    for (uint32_t i = 0; verbose && i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        sql_session_notice(x->session, "INFO", "00000", "vacuuming \"%s\"", visit->name);
+    }
+    struct tsdb_view *view = await_end(x, index, visits) ? pin(x, true) : NULL;
+    if (view == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; verbose && i < visits.count; i++) {
+        report_table(x, view, visits.items[i]);
+    }
+    report_holders(x, view, index);
+    x->backend->unpin(x->backend->self, view);
+}
+
+static void run(struct sql_execution *x)
+{
+    const struct vacuum_tree *v = x->tree;
+    struct sql_transaction *t = x->transaction;
+    if (v->order.vacuums &&
+        (t->state != SQL_IMPLICIT || t->steps.size > 0 || t->now.deferred_count > 0)) {
+        sql_fail(x->context, "25001", "VACUUM cannot run inside a transaction block");
+        sql_hint(x->context, "Commit first, and send VACUUM as a query of its own.");
+        return;
+    }
+    if (v->order.vacuums) {
+        sql_transaction_drop_snapshot(t); /* of earlier queries in the same text */
+    }
+    struct tsdb_view *view = pin(x, false);
+    if (view == NULL) {
+        return;
+    }
+    struct sql_list visits = list_visits(x, view);
+    x->backend->unpin(x->backend->self, view);
+    uint64_t index = sql_failed(x->context) ? 0 : propose(x, visits);
+    for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
+        const struct visit *visit = visits.items[i];
+        sql_session_notice(x->session, "INFO", "00000",
+                           "analyzed \"%s\": %" PRIu64 " live rows, about %" PRIu64 " dead rows",
+                           visit->name, visit->live_rows, visit->dead_rows);
+    }
+    if (index != 0 && v->order.vacuums) {
+        vacuum(x, index, visits);
+    }
+}
+
+static const struct sql_statement_kind kinds[] = {
+    {"vacuum", "VACUUM", 0, parse_vacuum, NULL, run},
+    {"analyze", "ANALYZE", 0, parse_analyze, NULL, run},
+    {"analyse", "ANALYZE", 0, parse_analyze, NULL, run},
+};
+const struct sql_statement_set sql_vacuum_statements = {kinds, SQL_COUNT(kinds)};

@@ -1,0 +1,589 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/row_marks.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/catalog/series.h"
+
+struct layer_series {
+    struct marked_series series;
+    size_t first; /* position of its marks */
+    size_t count;
+    uint64_t index_min;
+};
+
+struct layer {
+    atomic_uint references;
+    uint64_t index_max;
+    struct layer_series *series; /* by id */
+    size_t series_count;
+    size_t series_capacity;
+    struct hidden *marks;
+    size_t count;
+    size_t capacity;
+};
+
+struct row_marks {
+    atomic_uint references;
+    size_t count;
+    size_t sealed_count;
+    struct layer *layers[ROW_MARKS_LAYERS_MAX]; /* none is empty; one reference each */
+};
+
+struct drafted_mark {
+    struct marked_series series;
+    int64_t from;
+    int64_t until;
+};
+
+size_t hidden_list_find(struct hidden_list l, int64_t time)
+{
+    size_t low = 0;
+    size_t high = l.count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (l.items[middle].until < time) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* --- layers --- */
+
+static struct layer *new_layer(size_t capacity)
+{
+    struct layer *l = mem_zalloc(sizeof *l);
+    atomic_init(&l->references, 1);
+    l->capacity = capacity + 1;
+    l->marks = mem_alloc(l->capacity * sizeof *l->marks);
+    return l;
+}
+
+static struct layer *ref_layer(struct layer *l)
+{
+    (void)atomic_fetch_add_explicit(&l->references, 1, memory_order_relaxed);
+    return l;
+}
+
+static void unref_layer(struct layer *l)
+{
+    if (atomic_fetch_sub_explicit(&l->references, 1, memory_order_acq_rel) == 1) {
+        mem_free(l->series);
+        mem_free(l->marks);
+        mem_free(l);
+    }
+}
+
+static bool ends_with(const struct layer *l, uint64_t series_id)
+{
+    return l->series_count > 0 && l->series[l->series_count - 1].series.id == series_id;
+}
+
+static void put_mark(struct layer *l, const struct marked_series *series, struct hidden h)
+{
+    if (!ends_with(l, series->id)) {
+        l->series =
+            mem_grow(l->series, &l->series_capacity, l->series_count + 1, sizeof *l->series);
+        l->series[l->series_count++] = (struct layer_series){*series, l->count, 0, h.index};
+    }
+    if (l->count == l->capacity) {
+        l->marks = mem_grow(l->marks, &l->capacity, l->count + 1, sizeof *l->marks);
+    }
+    l->marks[l->count++] = h;
+    struct layer_series *last = &l->series[l->series_count - 1];
+    last->count++;
+    last->index_min = h.index < last->index_min ? h.index : last->index_min;
+    l->index_max = h.index > l->index_max ? h.index : l->index_max;
+}
+
+static struct hidden_list list_at(const struct layer *l, size_t position)
+{
+    return (struct hidden_list){l->marks + l->series[position].first, l->series[position].count};
+}
+
+/* Puts what is left of the older marks in [from, until]. *at passes those that end in it. */
+static void put_between(struct layer *out, const struct marked_series *series,
+                        struct hidden_list older, size_t *at, int64_t from, int64_t until)
+{
+    for (; *at < older.count && older.items[*at].from <= until; (*at)++) {
+        struct hidden h = older.items[*at];
+        bool goes_on = h.until > until;
+        h.from = h.from > from ? h.from : from;
+        h.until = goes_on ? until : h.until;
+        if (h.from <= h.until) {
+            put_mark(out, series, h);
+        }
+        if (goes_on) {
+            return;
+        }
+    }
+}
+
+static void merge_lists(struct layer *out, const struct marked_series *series,
+                        struct hidden_list older, struct hidden_list newer)
+{
+    size_t at = 0;
+    int64_t from = INT64_MIN;
+    for (size_t i = 0; i < newer.count; i++) {
+        const struct hidden *h = &newer.items[i];
+        if (h->from > from) {
+            put_between(out, series, older, &at, from, h->from - 1);
+        }
+        put_mark(out, series, *h);
+        if (h->until == INT64_MAX) {
+            return;
+        }
+        from = h->until + 1;
+    }
+    put_between(out, series, older, &at, from, INT64_MAX);
+}
+
+/* Takes both references. */
+static struct layer *merge_layers(struct layer *older, struct layer *newer)
+{
+    struct layer *out = new_layer(older->count + newer->count);
+    const struct hidden_list none = {0};
+    size_t i = 0;
+    size_t j = 0;
+    while (i < older->series_count || j < newer->series_count) {
+        bool in_older = i < older->series_count;
+        bool in_newer = j < newer->series_count;
+        if (in_older && in_newer) {
+            in_older = older->series[i].series.id <= newer->series[j].series.id;
+            in_newer = newer->series[j].series.id <= older->series[i].series.id;
+        }
+        merge_lists(out, in_older ? &older->series[i].series : &newer->series[j].series,
+                    in_older ? list_at(older, i) : none, in_newer ? list_at(newer, j) : none);
+        i += in_older ? 1 : 0;
+        j += in_newer ? 1 : 0;
+    }
+    unref_layer(older);
+    unref_layer(newer);
+    return out;
+}
+
+/* --- sets --- */
+
+static size_t layer_count(const struct row_marks *m)
+{
+    return m == NULL ? 0 : m->count;
+}
+
+static struct row_marks *new_set(void)
+{
+    struct row_marks *m = mem_zalloc(sizeof *m);
+    atomic_init(&m->references, 1);
+    return m;
+}
+
+/* Takes the reference. */
+static struct row_marks *sealed_or_null(struct row_marks *m)
+{
+    m->sealed_count = m->count;
+    if (m->count > 0) {
+        return m;
+    }
+    mem_free(m);
+    return NULL;
+}
+
+struct row_marks *row_marks_ref(struct row_marks *m)
+{
+    if (m != NULL) {
+        (void)atomic_fetch_add_explicit(&m->references, 1, memory_order_relaxed);
+    }
+    return m;
+}
+
+void row_marks_unref(struct row_marks *m)
+{
+    if (m != NULL && atomic_fetch_sub_explicit(&m->references, 1, memory_order_acq_rel) == 1) {
+        for (size_t i = 0; i < m->count; i++) {
+            unref_layer(m->layers[i]);
+        }
+        mem_free(m);
+    }
+}
+
+size_t row_marks_count(const struct row_marks *m)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < layer_count(m); i++) {
+        count += m->layers[i]->count;
+    }
+    return count;
+}
+
+/* --- adding --- */
+
+void row_marks_draft_add(struct row_marks_draft *d, struct marked_series series, int64_t from,
+                         int64_t until)
+{
+    CHECK(from <= until);
+    d->items = mem_grow(d->items, &d->capacity, d->count + 1, sizeof *d->items);
+    d->items[d->count++] = (struct drafted_mark){series, from, until};
+}
+
+static int compare_drafted(const void *a, const void *b)
+{
+    const struct drafted_mark *x = a;
+    const struct drafted_mark *y = b;
+    if (x->series.id != y->series.id) {
+        return x->series.id < y->series.id ? -1 : 1;
+    }
+    return x->from < y->from ? -1 : x->from > y->from;
+}
+
+static struct layer *layer_of_draft(struct row_marks_draft *d, uint64_t index)
+{
+    struct layer *l = new_layer(d->count);
+    qsort(d->items, d->count, sizeof *d->items, compare_drafted);
+    for (size_t i = 0; i < d->count; i++) {
+        const struct drafted_mark *x = &d->items[i];
+        struct hidden *last = ends_with(l, x->series.id) ? &l->marks[l->count - 1] : NULL;
+        if (last != NULL && (x->from <= last->until || x->from - 1 == last->until)) {
+            last->until = x->until > last->until ? x->until : last->until;
+        } else {
+            put_mark(l, &x->series, (struct hidden){index, x->from, x->until});
+        }
+    }
+    mem_free(d->items);
+    *d = (struct row_marks_draft){0};
+    return l;
+}
+
+struct row_marks *row_marks_with(struct row_marks *m, struct row_marks_draft *d, uint64_t index)
+{
+    if (d->count == 0) {
+        return row_marks_ref(m);
+    }
+    struct row_marks *with = new_set();
+    for (size_t i = 0; i < layer_count(m); i++) {
+        CHECK(m->layers[i]->index_max <= index);
+        with->layers[with->count++] = ref_layer(m->layers[i]);
+    }
+    with->sealed_count = m == NULL ? 0 : m->sealed_count;
+    struct layer *l = layer_of_draft(d, index);
+    while (with->count > with->sealed_count &&
+           (with->count == ROW_MARKS_LAYERS_MAX ||
+            with->layers[with->count - 1]->count <= 2 * l->count)) {
+        l = merge_layers(with->layers[--with->count], l);
+    }
+    with->layers[with->count++] = l;
+    return with;
+}
+
+/* --- reading --- */
+
+void row_marks_find(const struct row_marks *m, uint64_t series_id, struct series_marks *out)
+{
+    out->count = 0;
+    for (size_t i = 0; i < layer_count(m); i++) {
+        const struct layer *l = m->layers[i];
+        size_t low = 0;
+        size_t high = l->series_count;
+        while (low < high) {
+            size_t middle = low + (high - low) / 2;
+            if (l->series[middle].series.id < series_id) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        if (low < l->series_count && l->series[low].series.id == series_id) {
+            out->lists[out->count++] = list_at(l, low);
+        }
+    }
+}
+
+static bool list_touches(struct hidden_list l, const struct hidden *rows, uint64_t index_max)
+{
+    for (size_t i = hidden_list_find(l, rows->from); i < l.count && l.items[i].from <= rows->until;
+         i++) {
+        if (l.items[i].index > rows->index && l.items[i].index <= index_max) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool series_marks_touch(const struct series_marks *s, uint64_t after, int64_t from, int64_t until)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (list_touches(s->lists[i], &(struct hidden){after, from, until}, UINT64_MAX)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool series_marks_cover(const struct series_marks *s, uint64_t after, int64_t from, int64_t until)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        struct hidden_list l = s->lists[i];
+        size_t at = hidden_list_find(l, until);
+        if (at < l.count && l.items[at].from <= from && l.items[at].index > after) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void series_marks_strike(const struct series_marks *s, uint64_t after, const int64_t *times,
+                         size_t count, uint8_t *keep)
+{
+    for (size_t i = 0; i < s->count && count > 0; i++) {
+        struct hidden_list l = s->lists[i];
+        size_t at = hidden_list_find(l, times[0]);
+        for (size_t row = 0; row < count && at < l.count;) {
+            const struct hidden *h = &l.items[at];
+            if (h->until < times[row]) {
+                at++;
+                continue;
+            }
+            keep[row] = h->from <= times[row] && h->index > after ? 0 : keep[row];
+            row++;
+        }
+    }
+}
+
+uint64_t row_marks_oldest(const struct row_marks *m, uint64_t table_id)
+{
+    uint64_t oldest = UINT64_MAX;
+    for (size_t i = 0; i < layer_count(m); i++) {
+        for (size_t j = 0; j < m->layers[i]->series_count; j++) {
+            const struct layer_series *s = &m->layers[i]->series[j];
+            oldest =
+                s->series.table_id == table_id && s->index_min < oldest ? s->index_min : oldest;
+        }
+    }
+    return oldest;
+}
+
+bool row_marks_concern(const struct row_marks *m, const struct marked_place *place,
+                       uint64_t index_max)
+{
+    for (size_t i = 0; i < layer_count(m); i++) {
+        const struct layer *l = m->layers[i];
+        for (size_t j = 0; j < l->series_count && l->index_max > place->rows.index; j++) {
+            const struct marked_series *s = &l->series[j].series;
+            if (s->table_id == place->table_id && s->vgroup == place->vgroup &&
+                list_touches(list_at(l, j), &place->rows, index_max)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* --- checkpoints --- */
+
+/* The places that the marks of one series may concern, into 'out'. Returns their number. */
+static size_t find_places(const struct row_marks_sealing *s, const struct marked_series *series,
+                          struct hidden_list l, struct hidden *out)
+{
+    size_t low = 0;
+    size_t high = s->place_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->places[middle].table_id < series->table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    size_t count = 0;
+    for (; low < s->place_count && s->places[low].table_id == series->table_id; low++) {
+        const struct marked_place *p = &s->places[low];
+        if (p->vgroup == series->vgroup && list_touches(l, &p->rows, UINT64_MAX)) {
+            out[count++] = p->rows;
+        }
+    }
+    return count;
+}
+
+static bool concerns_any(const struct hidden *h, const struct hidden *places, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (h->index > places[i].index && h->from <= places[i].until &&
+            h->until >= places[i].from) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Takes the reference. */
+static struct layer *prune_layer(struct layer *l, const struct row_marks_sealing *s)
+{
+    struct hidden *places = mem_array(s->place_count + 1, sizeof *places);
+    uint8_t *keep = mem_array(l->count, 1);
+    size_t kept_count = 0;
+    for (size_t i = 0; i < l->series_count; i++) {
+        const struct layer_series *x = &l->series[i];
+        size_t count = find_places(s, &x->series, list_at(l, i), places);
+        for (size_t at = x->first; at < x->first + x->count; at++) {
+            const struct hidden *h = &l->marks[at];
+            keep[at] = h->index > s->index_stored || concerns_any(h, places, count) ? 1 : 0;
+            kept_count += keep[at];
+        }
+    }
+    struct layer *kept = kept_count == l->count ? ref_layer(l) : new_layer(kept_count);
+    for (size_t i = 0; i < l->series_count && kept != l; i++) {
+        const struct layer_series *x = &l->series[i];
+        for (size_t at = x->first; at < x->first + x->count; at++) {
+            if (keep[at] != 0) {
+                put_mark(kept, &x->series, l->marks[at]);
+            }
+        }
+    }
+    mem_free(keep);
+    mem_free(places);
+    unref_layer(l);
+    return kept;
+}
+
+/* Adds the layers [first, end) as one. The small ones are merged first. */
+static void add_sealed(struct row_marks *to, const struct row_marks *from, size_t first, size_t end,
+                       const struct row_marks_sealing *s)
+{
+    if (first == end) {
+        return;
+    }
+    struct layer *l = ref_layer(from->layers[--end]);
+    while (end > first) {
+        l = merge_layers(ref_layer(from->layers[--end]), l);
+    }
+    l = prune_layer(l, s);
+    if (l->count > 0) {
+        to->layers[to->count++] = l;
+    } else {
+        unref_layer(l);
+    }
+}
+
+static size_t count_until(const struct row_marks *m, uint64_t index)
+{
+    size_t count = 0;
+    while (count < layer_count(m) && m->layers[count]->index_max <= index) {
+        count++;
+    }
+    return count;
+}
+
+struct row_marks *row_marks_seal(struct row_marks *m, const struct row_marks_sealing *s)
+{
+    struct row_marks *sealed = new_set();
+    size_t older_count = count_until(m, s->index_compaction);
+    add_sealed(sealed, m, 0, older_count, s);
+    add_sealed(sealed, m, older_count, layer_count(m), s);
+    return sealed_or_null(sealed);
+}
+
+struct row_marks *row_marks_until(struct row_marks *m, uint64_t index)
+{
+    struct row_marks *older = new_set();
+    for (size_t count = count_until(m, index); older->count < count; older->count++) {
+        older->layers[older->count] = ref_layer(m->layers[older->count]);
+    }
+    return sealed_or_null(older);
+}
+
+/* --- as bytes --- */
+
+/* Keeps the order of times, and makes their differences unsigned. */
+#define TIME_BIAS (UINT64_C(1) << 63)
+
+static void encode_list(struct hidden_list l, struct buf *out)
+{
+    uint64_t time = 0;
+    uint64_t index = 0;
+    buf_put_varint(out, l.count);
+    for (size_t i = 0; i < l.count; i++) {
+        const struct hidden *h = &l.items[i];
+        uint64_t step = h->index >= index ? 2 * (h->index - index) : 2 * (index - h->index) - 1;
+        buf_put_varint(out, ((uint64_t)h->from ^ TIME_BIAS) - time);
+        buf_put_varint(out, 2 * step + (h->from < h->until ? 1 : 0));
+        if (h->from < h->until) {
+            buf_put_varint(out, (uint64_t)h->until - (uint64_t)h->from);
+        }
+        time = (uint64_t)h->until ^ TIME_BIAS;
+        index = h->index;
+    }
+}
+
+void row_marks_encode(const struct row_marks *m, struct buf *out)
+{
+    buf_put_varint(out, layer_count(m));
+    for (size_t i = 0; i < layer_count(m); i++) {
+        const struct layer *l = m->layers[i];
+        uint64_t id = 0;
+        buf_put_varint(out, l->series_count);
+        for (size_t j = 0; j < l->series_count; j++) {
+            const struct marked_series *s = &l->series[j].series;
+            buf_put_varint(out, s->id - id);
+            buf_put_varint(out, s->table_id);
+            buf_put_u8(out, (uint8_t)s->vgroup);
+            encode_list(list_at(l, j), out);
+            id = s->id;
+        }
+    }
+}
+
+static void decode_list(struct cursor *in, struct layer *l, const struct marked_series *series,
+                        uint64_t index_max)
+{
+    uint64_t count = cursor_varint(in);
+    uint64_t time = 0;
+    uint64_t index = 0;
+    in->bad = in->bad || count == 0;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        uint64_t from = time + cursor_varint(in);
+        uint64_t word = cursor_varint(in);
+        uint64_t until = from + (word % 2 != 0 ? cursor_varint(in) : 0);
+        index = word / 2 % 2 == 0 ? index + word / 4 : index - word / 4 - 1;
+        in->bad =
+            in->bad || (i > 0 && from <= time) || until < from || index == 0 || index > index_max;
+        put_mark(l, series,
+                 (struct hidden){index, (int64_t)(from ^ TIME_BIAS), (int64_t)(until ^ TIME_BIAS)});
+        time = until;
+    }
+}
+
+static struct layer *decode_layer(struct cursor *in, uint64_t index_max)
+{
+    struct layer *l = new_layer(0);
+    uint64_t count = cursor_varint(in);
+    struct marked_series s = {0};
+    in->bad = in->bad || count == 0;
+    for (uint64_t i = 0; i < count && !in->bad; i++) {
+        uint64_t before = s.id;
+        s.id += cursor_varint(in);
+        s.table_id = cursor_varint(in);
+        s.vgroup = cursor_u8(in);
+        in->bad = in->bad || s.id <= before || s.table_id == 0 || s.vgroup >= VGROUP_COUNT;
+        decode_list(in, l, &s, index_max);
+    }
+    return l;
+}
+
+struct row_marks *row_marks_decode(struct cursor *in, uint64_t index)
+{
+    struct row_marks *m = new_set();
+    uint64_t count = cursor_varint(in);
+    in->bad = in->bad || count == 0 || count >= ROW_MARKS_LAYERS_MAX;
+    while (m->count < count && !in->bad) {
+        m->layers[m->count++] = decode_layer(in, index);
+    }
+    if (in->bad) {
+        row_marks_unref(m);
+        return NULL;
+    }
+    return sealed_or_null(m);
+}

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/row_marks.h"
+
+#include <inttypes.h>
+
+#include "base/random.h"
+#include "testkit/test.h"
+
+enum { SERIES = 3, TIMES = 24 };
+
+/* The first and the last stand for the ends of time. */
+static int64_t time_of(size_t position)
+{
+    return position == 0 ? INT64_MIN : position == TIMES - 1 ? INT64_MAX : (int64_t)position - 10;
+}
+
+static struct marked_series series_of(uint64_t id)
+{
+    return (struct marked_series){id, 7, (unsigned)id};
+}
+
+static void add(struct row_marks **m, struct row_marks_draft *d, uint64_t index)
+{
+    struct row_marks *before = *m;
+    *m = row_marks_with(before, d, index);
+    row_marks_unref(before);
+}
+
+static void add_one(struct row_marks **m, int64_t from, int64_t until, uint64_t index)
+{
+    struct row_marks_draft d = {0};
+    row_marks_draft_add(&d, series_of(1), from, until);
+    add(m, &d, index);
+}
+
+static void seal(struct row_marks **m, const struct row_marks_sealing *s)
+{
+    struct row_marks *sealed = row_marks_seal(*m, s);
+    struct buf encoded = {0};
+    row_marks_unref(*m);
+    row_marks_encode(sealed, &encoded);
+    struct cursor in = cursor_of(buf_bytes(&encoded));
+    *m = sealed != NULL ? row_marks_decode(&in, UINT64_MAX) : NULL;
+    EXPECT(sealed == NULL || cursor_done(&in));
+    row_marks_unref(sealed);
+    buf_deinit(&encoded);
+}
+
+/* 'model' has the highest index that hides each time. */
+static void expect_model(const struct row_marks *m, uint64_t id, const uint64_t *model,
+                         uint64_t after)
+{
+    struct series_marks s;
+    int64_t times[TIMES];
+    uint8_t keep[TIMES];
+    bool equal = true;
+    row_marks_find(m, id, &s);
+    for (size_t i = 0; i < TIMES; i++) {
+        times[i] = time_of(i);
+        keep[i] = 1;
+    }
+    series_marks_strike(&s, after, times, TIMES, keep);
+    for (size_t i = 0; i < TIMES; i++) {
+        bool hidden = model[i] > after;
+        equal = equal && hidden == (keep[i] == 0) &&
+                hidden == series_marks_touch(&s, after, times[i], times[i]) &&
+                hidden == series_marks_cover(&s, after, times[i], times[i]);
+    }
+    EXPECT(equal);
+}
+
+TEST(row_marks, random_marks_hide_what_a_table_of_all_times_hides)
+{
+    for (uint64_t seed = 1; seed <= 40; seed++) {
+        struct random r = random_seeded(seed);
+        uint64_t model[SERIES][TIMES] = {{0}};
+        struct row_marks *m = NULL;
+        test_context("seed %" PRIu64, seed);
+        for (uint64_t index = 1; index <= 40; index++) {
+            struct row_marks_draft d = {0};
+            for (uint64_t n = random_below(&r, 4); n > 0; n--) {
+                size_t series = random_below(&r, SERIES);
+                size_t first = random_below(&r, TIMES);
+                size_t last = first + random_below(&r, random_chance(&r, 1, 3) ? TIMES - first : 1);
+                row_marks_draft_add(&d, series_of(series + 1), time_of(first), time_of(last));
+                for (size_t i = first; i <= last; i++) {
+                    model[series][i] = index;
+                }
+            }
+            add(&m, &d, index);
+            if (random_chance(&r, 1, 8)) {
+                seal(&m, &(struct row_marks_sealing){0});
+            }
+            for (size_t i = 0; i < SERIES; i++) {
+                expect_model(m, i + 1, model[i], random_below(&r, index));
+            }
+        }
+        row_marks_unref(m);
+    }
+}
+
+TEST(row_marks, many_single_marks_stay_in_few_layers)
+{
+    struct row_marks *m = NULL;
+    struct series_marks s;
+    for (int64_t i = 1; i <= 20000; i++) {
+        add_one(&m, 2 * i, 2 * i, (uint64_t)i);
+    }
+    row_marks_find(m, 1, &s);
+    EXPECT_UINT(row_marks_count(m), 20000);
+    EXPECT(s.count <= 15);
+    row_marks_unref(m);
+}
+
+TEST(row_marks, sealing_drops_the_marks_that_no_part_and_no_memory_needs)
+{
+    struct row_marks *m = NULL;
+    add_one(&m, 10, 10, 4); /* the part has carried it out */
+    add_one(&m, 12, 12, 6);
+    add_one(&m, 30, 30, 7); /* beside the part */
+    add_one(&m, 40, 40, 9);
+    const struct marked_place places[] = {
+        {7, 1, {5, 0, 20}}, {7, 2, {1, 0, 99}}, {8, 1, {1, 0, 99}}};
+    seal(&m, &(struct row_marks_sealing){.index_stored = 8, .places = places, .place_count = 3});
+    EXPECT_UINT(row_marks_count(m), 2);
+    EXPECT_UINT(row_marks_oldest(m, 7), 6);
+    EXPECT(row_marks_concern(m, &places[0], 6));
+    EXPECT(!row_marks_concern(m, &places[0], 5));
+    EXPECT(!row_marks_concern(m, &places[1], 9));
+    seal(&m, &(struct row_marks_sealing){.index_stored = 9});
+    EXPECT(m == NULL);
+}
+
+TEST(row_marks, a_newer_mark_does_not_replace_one_that_a_compaction_needs)
+{
+    struct row_marks *m = NULL;
+    struct series_marks s;
+    add_one(&m, 10, 10, 4);
+    seal(&m, &(struct row_marks_sealing){0});
+    add_one(&m, 0, 20, 6);
+    seal(&m, &(struct row_marks_sealing){.index_compaction = 5});
+    struct row_marks *older = row_marks_until(m, 5);
+    row_marks_find(older, 1, &s);
+    EXPECT(series_marks_touch(&s, 3, 10, 10));
+    EXPECT(!series_marks_touch(&s, 3, 11, 20));
+    row_marks_unref(older);
+    row_marks_unref(m);
+}
+
+TEST(row_marks, cut_bytes_and_marks_of_the_future_are_refused)
+{
+    struct row_marks *m = NULL;
+    struct buf encoded = {0};
+    add_one(&m, -5, 3, 4);
+    add_one(&m, 9, 9, 6);
+    row_marks_encode(m, &encoded);
+    for (size_t size = 0; size <= encoded.size; size++) {
+        struct cursor in = cursor_of(bytes_of(encoded.data, size));
+        EXPECT(row_marks_decode(&in, size < encoded.size ? 6 : 5) == NULL);
+        EXPECT(in.bad);
+    }
+    buf_deinit(&encoded);
+    row_marks_unref(m);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/test/fixture_vacuum.h"
+
+static struct fixture with_dead_rows(void)
+{
+    struct fixture f = fixture_open_two();
+    EXPECT_OK(put(&f, "a 1 -", "1 1\n2 2\n3 3\n4 4\n"));
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_OK(change_rows(&f, "a 1 -", "1 1\n3 3\n", NULL));
+    EXPECT_OK(change_rows(&f, "a 1 -", "4 4\n", "4 40\n"));
+    return f;
+}
+
+TEST(vacuum, a_run_frees_rows_marks_and_undo_while_a_view_keeps_its_files)
+{
+    struct fixture f = with_dead_rows();
+    struct tsdb_view *old = tsdb_view_pin(f.db);
+    struct hash128 before = state_hash(&f);
+    struct hash128 after = {0};
+    EXPECT_UINT(undo_list_total(f.db->versions.current->undo, id_of_m(&f)).row_count, 3);
+    (void)run_vacuum(&f, false);
+    const struct version *v = f.db->versions.current;
+    EXPECT_UINT(stored_rows(&f), 2);
+    EXPECT_UINT(vacuum_state_find(v->vacuum, id_of_m(&f))->freed.row_count, 3);
+    EXPECT_UINT(row_marks_count(tombstones_marks(v->tombstones)), 0);
+    EXPECT_UINT(undo_list_count(v->undo), 0);
+    EXPECT(tsdb_held_size(f.db) > 0);
+    EXPECT_OK(tsdb_view_hash(old, &after, NULL));
+    EXPECT_SAME_HASH(after, before);
+    tsdb_view_unpin(old);
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_UINT(tsdb_held_size(f.db), 0);
+    fixture_close(&f);
+}
+
+static void take_random_step(struct fixture *f, uint64_t seed)
+{
+    struct random r = random_seeded(seed);
+    char tags[16];
+    char row[32];
+    int64_t time = (int64_t)random_below(&r, 12);
+    (void)snprintf(tags, sizeof tags, "%c 1 -", (char)('a' + random_below(&r, 3)));
+    (void)snprintf(row, sizeof row, "%d %d\n", (int)time, (int)random_below(&r, 99));
+    uint64_t choice = random_below(&r, 16);
+    if (choice < 7) {
+        EXPECT_OK(put(f, tags, row));
+    } else if (choice < 11) {
+        EXPECT_OK(change_rows(f, tags, row, choice < 9 ? row : NULL));
+    } else if (choice < 13) {
+        EXPECT_OK(delete_rows(f, NULL, NULL, time, time + 2));
+    } else if (choice == 13) {
+        start_vacuum(f, false);
+    }
+}
+
+TEST(vacuum, a_node_that_restarts_at_every_checkpoint_writes_the_same_files)
+{
+    for (uint64_t seed = 1; seed <= 6; seed++) {
+        struct fixture nodes[] = {fixture_open_two(), fixture_open_two()};
+        struct random r = random_seeded(seed);
+        for (uint64_t step = 0; step < 240; step++) {
+            test_context("seed %d, step %d", (int)seed, (int)step);
+            bool postpones = random_chance(&r, 1, 2);
+            for (size_t i = 0; i < 2; i++) {
+                take_random_step(&nodes[i], seed * 1000 + step);
+                if (step % 6 == 5) {
+                    EXPECT_OK(postpones ? freeze_beside(&nodes[i]) : freeze(&nodes[i]));
+                    EXPECT_OK(finish_frozen(&nodes[i], NULL));
+                }
+            }
+            if (step % 6 == 5) {
+                expect_same_manifest(&nodes[0], &nodes[1]);
+                restart(&nodes[1]);
+            }
+        }
+        char *rows = mem_strdup(scan_all(&nodes[0]));
+        (void)run_vacuum(&nodes[1], false);
+        EXPECT_STR(scan_all(&nodes[1]), rows);
+        mem_free(rows);
+        fixture_close(&nodes[0]);
+        fixture_close(&nodes[1]);
+    }
+}
+
+TEST(vacuum, autovacuum_is_due_above_the_threshold_and_not_during_a_run)
+{
+    struct fixture f = with_dead_rows();
+    struct buf body = {0};
+    EXPECT(!tsdb_autovacuum_body(f.db, 5, &body));
+    EXPECT_OK(set_setting(&f, "autovacuum_vacuum_threshold", "2"));
+    EXPECT(tsdb_autovacuum_body(f.db, 5, &body));
+    EXPECT_OK(apply_body(&f, COMMAND_VACUUM, buf_bytes(&body)));
+    EXPECT(!tsdb_autovacuum_body(f.db, 6, &body));
+    EXPECT_ERR(apply_body(&f, COMMAND_VACUUM, bytes_str("\x78\x01")), ERR_INVALID);
+    buf_deinit(&body);
+    fixture_close(&f);
+}

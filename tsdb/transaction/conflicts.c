@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/transaction/conflicts.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/transaction/row_compare.h"
+#include "tsdb/transaction/series_step.h"
+#include "tsdb/view.h"
+
+struct search {
+    const struct version *version; /* of the later state */
+    uint64_t snapshot;
+    uint64_t index; /* of the later state */
+    bool after_gaps;
+    const struct tsdb_view *before; /* NULL: on the apply lane */
+    const struct tsdb_view *now;
+    struct row_step rows;
+    bool conflicts;
+};
+
+/* What a step changes of one series. */
+struct target {
+    const struct table *table;
+    const struct series *series; /* in the later state; NULL: there is none */
+    const struct series *former; /* in the view 'before'; NULL: there is none */
+    struct hidden_list times;
+    bool inserts;
+};
+
+static enum err_code conflict(struct search *s, const struct table *t, const char *what,
+                              struct err *e)
+{
+    s->conflicts = true;
+    return err_set(e, ERR_STATE, "a concurrent transaction has changed %s of table \"%s\"", what,
+                   t->name);
+}
+
+static struct target find_target(const struct search *s, const struct table *t, uint64_t hash,
+                                 struct bytes key)
+{
+    const struct table *former =
+        s->before != NULL ? catalog_version(s->before->version->catalog, t) : NULL;
+    return (struct target){
+        .table = t,
+        .series = series_set_find(t->series, hash, key),
+        .former = former != NULL ? series_set_find(former->series, hash, key) : NULL,
+    };
+}
+
+/* --- one series --- */
+
+static bool is_written(const struct search *s, const struct memory *m, const struct series *series,
+                       struct hidden_list times)
+{
+    const struct memory_series *rows =
+        m == NULL || series == NULL ? NULL : memtable_find(m->tables[series->vgroup], series);
+    for (const struct memory_chunk *c = rows == NULL ? NULL : memory_series_first(rows); c != NULL;
+         c = memory_chunk_next(c)) {
+        size_t end = memory_chunk_rows(c, s->index);
+        for (size_t row = memory_chunk_rows(c, s->snapshot); row < end; row++) {
+            int64_t time = memory_chunk_times(c)[row];
+            size_t at = hidden_list_find(times, time);
+            if (at < times.count && times.items[at].from <= time) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool is_deleted(const struct search *s, const struct target *x, const struct series *series)
+{
+    const struct recent_deletes wanted = {x->table->id, series == NULL ? 0 : series->id,
+                                          s->snapshot, x->times, x->inserts};
+    return series != NULL && tombstones_have_recent(s->version->tombstones, &wanted);
+}
+
+/* A checkpoint drops only memory tables and tombstones that are older than the one before it. */
+static bool remembers_all(const struct search *s)
+{
+    return s->version->active->generation <= s->before->version->active->generation + 1;
+}
+
+static enum err_code check_rows(struct search *s, const struct target *x, struct err *e)
+{
+    bool changed =
+        is_written(s, s->version->active, x->series, x->times) || is_deleted(s, x, x->series);
+    enum err_code code = ERR_OK;
+    if (!changed && s->before != NULL) {
+        changed = is_written(s, s->before->version->active, x->former, x->times) ||
+                  is_written(s, s->version->frozen, x->series, x->times) ||
+                  (x->former != x->series && is_deleted(s, x, x->former));
+    }
+    if (!changed && s->before != NULL && !remembers_all(s)) {
+        const struct compared_rows rows = {
+            x->table, x->times, {s->before, x->former}, {s->now, x->series}};
+        code = row_compare(&rows, &changed, e);
+    }
+    return code == ERR_OK && changed ? conflict(s, x->table, "the same rows", e) : code;
+}
+
+static bool has_new_tags(const struct search *s, const struct target *x)
+{
+    if (x->series == NULL) {
+        return false;
+    }
+    const struct changed_tags *changed =
+        atomic_load_explicit(&x->series->changed, memory_order_acquire);
+    return (changed != NULL && changed->index > s->snapshot) ||
+           (x->former != NULL &&
+            !bytes_equal(series_tags(x->former, s->snapshot), series_tags(x->series, s->index)));
+}
+
+/* --- steps --- */
+
+static int compare_places(const void *a, const void *b)
+{
+    const struct hidden *x = a;
+    const struct hidden *y = b;
+    if (x->index != y->index) {
+        return x->index < y->index ? -1 : 1;
+    }
+    return x->from < y->from ? -1 : x->from > y->from;
+}
+
+static enum err_code check_batch(struct search *s, const struct write_batch *w, bool inserts,
+                                 struct err *e)
+{
+    struct hidden *places = mem_array(w->row_count + 1, sizeof *places); /* index: the series */
+    for (size_t row = 0; row < w->row_count; row++) {
+        int64_t time = write_batch_time(w, row);
+        places[row] =
+            (struct hidden){(uint64_t)(write_batch_series(w, row) - w->series), time, time};
+    }
+    qsort(places, w->row_count, sizeof *places, compare_places);
+    enum err_code code = ERR_OK;
+    for (size_t first = 0, end = 0; first < w->row_count && code == ERR_OK; first = end) {
+        while (end < w->row_count && places[end].index == places[first].index) {
+            end++;
+        }
+        const struct write_series *series = &w->series[places[first].index];
+        struct target x = find_target(s, w->table, series->hash, series->key);
+        x.times = (struct hidden_list){places + first, end - first};
+        x.inserts = inserts;
+        code = check_rows(s, &x, e);
+    }
+    mem_free(places);
+    return code;
+}
+
+static enum err_code check_series(struct search *s, const struct step *step, struct err *e)
+{
+    struct series_step change;
+    enum err_code code = series_step_init(&change, s->version->catalog, step, s->after_gaps, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    const struct series_set *set = change.table->series;
+    bool truncates = change.first == INT64_MIN && change.last == INT64_MAX;
+    size_t count = change.all_series && !truncates ? series_set_count(set) : change.key_count;
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        struct bytes key = change.all_series ? series_set_at(set, i)->key : change.keys[i];
+        struct hidden range = {0, change.first, change.all_series ? change.last : change.lasts[i]};
+        struct target x = find_target(s, change.table, series_key_hash(key), key);
+        x.times = (struct hidden_list){&range, 1};
+        if (step->kind == STEP_DELETE) {
+            code = check_rows(s, &x, e);
+        } else if (has_new_tags(s, &x)) {
+            code = conflict(s, change.table, "the tags of the same series", e);
+        }
+    }
+    series_step_deinit(&change);
+    return code;
+}
+
+static enum err_code check_step(struct search *s, const struct step *step, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    switch (step->kind) {
+    case STEP_WRITE:
+        s->rows.old.after_gaps = s->after_gaps;
+        code = write_batch_read(&s->rows.old, s->version->catalog, step->body, e);
+        return code == ERR_OK ? check_batch(s, &s->rows.old, true, e) : code;
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+        code = row_step_read(&s->rows, s->version->catalog, step, s->after_gaps, e);
+        return code == ERR_OK ? check_batch(s, &s->rows.old, false, e) : code;
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+        return check_series(s, step, e);
+    case STEP_STAMP:
+        break;
+    }
+    return code;
+}
+
+static enum err_code check_steps(struct search *s, struct bytes steps, struct err *e)
+{
+    struct cursor c = cursor_of(steps);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && c.size > 0) {
+        struct step step;
+        code = transaction_next_step(&c, &step, e);
+        code = code == ERR_OK ? check_step(s, &step, e) : code;
+    }
+    row_step_deinit(&s->rows);
+    return code;
+}
+
+enum err_code conflicts_check(const struct tsdb *db, struct bytes steps, uint64_t snapshot,
+                              uint64_t index, struct err *e)
+{
+    uint64_t checkpoint = db->freeze != NULL ? db->freeze->index : tsdb_checkpoint_index(db);
+    if (snapshot < checkpoint || snapshot >= index) {
+        return err_set(e, ERR_STATE,
+                       "snapshot %" PRIu64 " does not lie between checkpoint %" PRIu64
+                       " and the commit",
+                       snapshot, checkpoint);
+    }
+    struct search s = {.version = db->versions.current,
+                       .snapshot = snapshot,
+                       .index = index,
+                       .after_gaps = index <= db->gaps_until};
+    return check_steps(&s, steps, e);
+}
+
+enum err_code conflicts_check_between(const struct tsdb_view *before, const struct tsdb_view *now,
+                                      struct bytes steps, bool *conflicts, struct err *e)
+{
+    struct search s = {.version = now->version,
+                       .snapshot = before->index,
+                       .index = now->index,
+                       .before = before,
+                       .now = now};
+    enum err_code code = check_steps(&s, steps, e);
+    *conflicts = s.conflicts;
+    return code;
+}

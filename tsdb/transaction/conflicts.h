@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds write conflicts: whether a row that a transaction changes was written or deleted after the
+ * transaction's snapshot, or whether the tags that it changes were changed.
+ *
+ * Memory tables and tombstones know the log index of each change, and parts do not. Applying a
+ * transaction therefore looks only at the entries since the last CHECKPOINT entry, which every node
+ * has in memory, also after a restart. It refuses a transaction whose snapshot is older.
+ *
+ * The node that holds such a snapshot compares it with a new view. If nothing conflicts up to that
+ * view, it proposes the same steps again with the view as their snapshot.
+ *
+ * These do not conflict: a delete of all rows of a table (TRUNCATE) with any earlier change, and
+ * an inserted row with an earlier delete that has no end. */
+#ifndef TIDEMARK_TSDB_TRANSACTION_CONFLICTS_H
+#define TIDEMARK_TSDB_TRANSACTION_CONFLICTS_H
+
+#include "tsdb/tsdb.h"
+
+/* Apply lane, for valid steps that are applied at 'index'. ERR_STATE: there is a conflict, or the
+ * snapshot is older than the last checkpoint. */
+MUST_CHECK enum err_code conflicts_check(const struct tsdb *db, struct bytes steps,
+                                         uint64_t snapshot, uint64_t index, struct err *e);
+/* Any thread. Checks the entries between two views of one node. If several checkpoints lie between
+ * them, it compares rows that compaction has merged by their values. *conflicts: the error is a
+ * conflict, with ERR_STATE. Otherwise a step is invalid in 'now', or a part cannot be read. */
+MUST_CHECK enum err_code conflicts_check_between(const struct tsdb_view *before,
+                                                 const struct tsdb_view *now, struct bytes steps,
+                                                 bool *conflicts, struct err *e);
+
+#endif

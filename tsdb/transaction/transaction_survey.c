@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/transaction/transaction_survey.h"
+
+#include "base/mem.h"
+
+/* The ids of series that the transaction creates, in later_marks. The state never reaches them. */
+#define NEW_ID_FIRST (UINT64_C(1) << 62)
+
+struct new_series {
+    uint64_t table_id;
+    struct bytes key;
+    uint64_t id;
+};
+
+void transaction_survey_deinit(struct transaction_survey *s)
+{
+    row_step_deinit(&s->changed);
+    row_marks_unref(s->later_marks);
+    mem_free(s->table_deletes);
+    index_map_deinit(&s->new_series);
+    arena_deinit(&s->arena);
+}
+
+/* --- series --- */
+
+static bool is_same_series(const void *item, const void *key)
+{
+    const struct new_series *a = item;
+    const struct new_series *b = key;
+    return a->table_id == b->table_id && bytes_equal(a->key, b->key);
+}
+
+/* The same also after the second pass has created the series. */
+static uint64_t id_of(const struct transaction_survey *s, const struct table *t, uint64_t hash,
+                      struct bytes key)
+{
+    const struct new_series wanted = {t->id, key, 0};
+    const struct new_series *added = index_map_find(&s->new_series, hash, is_same_series, &wanted);
+    if (added != NULL) {
+        return added->id;
+    }
+    const struct series *found = series_set_find(t->series, hash, key);
+    return found != NULL ? found->id : 0;
+}
+
+static uint64_t resolve(void *survey, const struct table *t, uint64_t hash, struct bytes key)
+{
+    return id_of(survey, t, hash, key);
+}
+
+static void survey_series(struct transaction_survey *s, const struct table *t,
+                          const struct write_series *w)
+{
+    s->load.vgroups |= UINT64_C(1) << series_vgroup(w->hash);
+    if (id_of(s, t, w->hash, w->key) != 0) {
+        return;
+    }
+    struct new_series *added = arena_take(&s->arena, sizeof *added);
+    *added = (struct new_series){t->id, arena_copy(&s->arena, w->key),
+                                 NEW_ID_FIRST + s->new_series.count};
+    index_map_put(&s->new_series, w->hash, added);
+    s->series_size += w->key.size + w->tags.size;
+}
+
+/* --- steps --- */
+
+static enum err_code survey_rows(struct transaction_survey *s, const struct write_batch *w,
+                                 struct err *e)
+{
+    for (size_t i = 0; i < w->series_count; i++) {
+        if (w->series[i].used) {
+            survey_series(s, w->table, &w->series[i]);
+        }
+    }
+    s->rows += w->row_count;
+    s->load.memory_size += write_batch_memory(w);
+    if (s->load.memory_size > TRANSACTION_MEMORY_SIZE_MAX) {
+        return err_set(e, ERR_RANGE,
+                       "the rows of the transaction take more than %d MiB of memory: commit "
+                       "them in several transactions",
+                       TRANSACTION_MEMORY_SIZE_MAX / LIMIT_MIB);
+    }
+    return ERR_OK;
+}
+
+static void add_later_marks(struct transaction_survey *s, struct row_marks_draft *draft,
+                            uint64_t number)
+{
+    struct row_marks *before = s->later_marks;
+    s->later_marks = row_marks_with(before, draft, number);
+    row_marks_unref(before);
+}
+
+bool transaction_survey_needs_marks(const struct transaction_survey *s, const struct table *t)
+{
+    return s->rule != DEDUP_OVERRIDE || t->joins_rows;
+}
+
+static enum err_code survey_row_change(struct transaction_survey *s, const struct step *step,
+                                       uint64_t number, struct err *e)
+{
+    struct row_step *change = &s->changed;
+    enum err_code code = row_step_read(change, s->catalog, step, s->after_gaps, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (!change->updates || transaction_survey_needs_marks(s, change->old.table)) {
+        s->mark_count += change->old.row_count;
+    }
+    if (s->rows > 0) {
+        struct row_marks_draft draft = {0};
+        row_step_draft(change, resolve, s, &draft);
+        add_later_marks(s, &draft, number);
+    }
+    return change->updates ? survey_rows(s, &change->new, e) : ERR_OK;
+}
+
+static enum err_code add_table_delete(struct transaction_survey *s,
+                                      const struct series_step *change, uint64_t number,
+                                      struct err *e)
+{
+    if (s->table_delete_count == TRANSACTION_DELETES_MAX) {
+        return err_set(e, ERR_RANGE, "a transaction may have at most %d deletes of all series",
+                       TRANSACTION_DELETES_MAX);
+    }
+    s->table_deletes = mem_grow(s->table_deletes, &s->table_delete_capacity,
+                                s->table_delete_count + 1, sizeof *s->table_deletes);
+    s->table_deletes[s->table_delete_count++] =
+        (struct table_delete){change->table->id, {number, change->first, change->last}};
+    return ERR_OK;
+}
+
+static enum err_code survey_series_change(struct transaction_survey *s, const struct step *step,
+                                          uint64_t number, struct err *e)
+{
+    struct series_step change;
+    enum err_code code = series_step_init(&change, s->catalog, step, s->after_gaps, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (step->kind == STEP_SET_TAGS) {
+        s->series_size += change.key_count * tag_values_size(&change.values);
+    } else if (change.all_series) {
+        code = add_table_delete(s, &change, number, e);
+    } else {
+        s->mark_count += change.key_count;
+    }
+    if (step->kind == STEP_DELETE && s->rows > 0) {
+        struct row_marks_draft draft = {0};
+        series_step_draft(&change, resolve, s, &draft);
+        add_later_marks(s, &draft, number);
+    }
+    series_step_deinit(&change);
+    return code;
+}
+
+static enum err_code survey_step(struct transaction_survey *s, const struct step *step,
+                                 uint64_t number, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    switch (step->kind) {
+    case STEP_WRITE:
+        s->batch->after_gaps = s->after_gaps;
+        code = write_batch_read(s->batch, s->catalog, step->body, e);
+        return code == ERR_OK ? survey_rows(s, s->batch, e) : code;
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+        return survey_row_change(s, step, number, e);
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+        return survey_series_change(s, step, number, e);
+    case STEP_STAMP:
+        return transaction_read_stamp(step->body, &s->stamp, e);
+    }
+    return code;
+}
+
+enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes body, struct err *e)
+{
+    struct cursor c = cursor_of(body);
+    enum err_code code = ERR_OK;
+    for (uint64_t number = 1; code == ERR_OK && c.size > 0; number++) {
+        struct step step;
+        code = transaction_next_step(&c, &step, e);
+        code = code == ERR_OK ? survey_step(s, &step, number, e) : code;
+        if (code == ERR_OK && s->stamp.begins && number > 1) {
+            code = err_set(e, ERR_INVALID, "a transaction that only reserves an id has steps");
+        }
+        if (code == ERR_OK && s->mark_count > ROW_MARKS_MAX) {
+            code = err_set(e, ERR_RANGE,
+                           "a transaction may delete at most %d single rows: commit the changes "
+                           "in several transactions",
+                           ROW_MARKS_MAX);
+        }
+    }
+    if (code == ERR_OK && s->table_delete_count > 0) {
+        code = tombstones_check_room(s->tombstones, s->table_delete_count, e);
+    }
+    return code == ERR_OK ? tombstones_check_marks(s->tombstones, s->mark_count, e) : code;
+}
+
+/* --- rows that later steps delete --- */
+
+static bool is_in_table_delete(const struct transaction_survey *s, uint64_t table_id, uint64_t step,
+                               int64_t time)
+{
+    for (size_t i = s->table_delete_count; i > 0 && s->table_deletes[i - 1].rows.index > step;
+         i--) {
+        const struct table_delete *d = &s->table_deletes[i - 1];
+        if (d->table_id == table_id && time >= d->rows.from && time <= d->rows.until) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t transaction_survey_run_end(const struct transaction_survey *s, const struct write_batch *w,
+                                  uint64_t step, size_t from, bool *deleted)
+{
+    const struct write_series *marked = NULL;
+    struct series_marks marks = {.count = 0};
+    *deleted = false;
+    if (s->later_marks == NULL && s->table_delete_count == 0) {
+        return w->row_count;
+    }
+    size_t row = from;
+    for (; row < w->row_count; row++) {
+        const struct write_series *series = write_batch_series(w, row);
+        int64_t time = write_batch_time(w, row);
+        if (series != marked && s->later_marks != NULL) {
+            marked = series;
+            row_marks_find(s->later_marks, id_of(s, w->table, series->hash, series->key), &marks);
+        }
+        bool is_deleted = series_marks_touch(&marks, step, time, time) ||
+                          is_in_table_delete(s, w->table->id, step, time);
+        if (row > from && is_deleted != *deleted) {
+            break;
+        }
+        *deleted = is_deleted;
+    }
+    return row;
+}

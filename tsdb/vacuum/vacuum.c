@@ -1,0 +1,380 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/vacuum/vacuum.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/checkpoint/compaction.h"
+#include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/db.h"
+#include "tsdb/vacuum/vacuum_plan.h"
+
+enum { ALL = 1000 }; /* thousandths */
+
+/* --- the command --- */
+
+void vacuum_put_order(struct buf *body, const struct vacuum_order *order)
+{
+    wire_put_uint(body, PB_VACUUM_VACUUMS, order->vacuums ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_ANALYZES, order->analyzes ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_FULL, order->full ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_AUTOMATIC, order->automatic ? 1 : 0);
+    wire_put_uint(body, PB_VACUUM_TIME_MS, order->time_ms);
+}
+
+void vacuum_put_table(struct buf *body, uint64_t table_id, uint64_t live_rows)
+{
+    size_t mark = wire_begin(body, PB_VACUUM_TABLES);
+    wire_put_uint(body, PB_VACUUM_TABLE_ID, table_id);
+    wire_put_uint(body, PB_VACUUM_TABLE_LIVE_ROWS, live_rows);
+    wire_end(body, mark);
+}
+
+bool vacuum_next_table(struct cursor *body, uint64_t *table_id, uint64_t *live_rows)
+{
+    struct wire_field f;
+    bool found = false;
+    while (!found && wire_next(body, &f)) {
+        found = f.number == PB_VACUUM_TABLES;
+    }
+    struct cursor c = cursor_of(found ? wire_bytes(body, &f) : (struct bytes){0});
+    *table_id = 0;
+    *live_rows = 0;
+    while (wire_next(&c, &f)) {
+        c.bad = c.bad || f.number > PB_VACUUM_TABLE_LIVE_ROWS;
+        *(f.number == PB_VACUUM_TABLE_ID ? table_id : live_rows) = wire_uint(&c, &f);
+    }
+    body->bad = body->bad || c.bad;
+    return found && !body->bad;
+}
+
+static bool read_order(struct bytes body, struct vacuum_order *out)
+{
+    *out = (struct vacuum_order){0};
+    struct cursor c = cursor_of(body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_VACUUM_VACUUMS) {
+            out->vacuums = wire_bool(&c, &f);
+        } else if (f.number == PB_VACUUM_ANALYZES) {
+            out->analyzes = wire_bool(&c, &f);
+        } else if (f.number == PB_VACUUM_FULL) {
+            out->full = wire_bool(&c, &f);
+        } else if (f.number == PB_VACUUM_AUTOMATIC) {
+            out->automatic = wire_bool(&c, &f);
+        } else if (f.number == PB_VACUUM_TIME_MS) {
+            out->time_ms = wire_uint(&c, &f);
+        } else {
+            c.bad = c.bad || f.number != PB_VACUUM_TABLES;
+        }
+    }
+    return !c.bad;
+}
+
+static void note_visit(struct vacuum_table *t, enum vacuum_visit visit, uint64_t time_ms)
+{
+    t->times_ms[visit] = time_ms;
+    t->counts[visit]++;
+}
+
+static void visit_table(struct vacuum_table *t, const struct vacuum_order *order, uint64_t index,
+                        uint64_t live_rows)
+{
+    if (order->analyzes) {
+        note_visit(t, VISIT_ANALYZE, order->time_ms);
+        t->live_rows = live_rows;
+    }
+    if (order->vacuums) {
+        note_visit(t, order->automatic ? VISIT_AUTOVACUUM : VISIT_VACUUM, order->time_ms);
+        if (t->index_wanted == t->index_clean) {
+            t->freed = (struct stored_amount){0};
+            t->seen = (struct stored_amount){0};
+        }
+        t->index_wanted = index;
+    }
+}
+
+static bool mark_vacuumed(void *state, struct undo_entry *x)
+{
+    x->vacuumed = vacuum_state_covers(state, x->table_id);
+    return true;
+}
+
+static void edit_undo(struct version *next, undo_editor *editor, void *context)
+{
+    struct undo_list *before = next->undo;
+    next->undo = before == NULL ? NULL : undo_list_edit(before, editor, context);
+    undo_list_unref(before);
+}
+
+enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, struct err *e)
+{
+    const struct version *now = db->versions.current;
+    struct vacuum_state *s = vacuum_state_copy(now->vacuum);
+    struct vacuum_order order;
+    struct compaction_rules tables;
+    struct cursor c = cursor_of(body);
+    uint64_t id = 0;
+    uint64_t live_rows = 0;
+    c.bad = !read_order(body, &order);
+    compaction_rules_init(&tables, now->catalog, 1);
+    while (vacuum_next_table(&c, &id, &live_rows)) {
+        if (compaction_rules_table(&tables, id) != NULL) {
+            visit_table(vacuum_state_record(s, id), &order, index, live_rows);
+        }
+    }
+    compaction_rules_deinit(&tables);
+    if (c.bad) {
+        vacuum_state_unref(s);
+        return err_set(e, ERR_INVALID, "the vacuum command is malformed");
+    }
+    struct version next = versions_copy(&db->versions);
+    vacuum_state_unref(next.vacuum);
+    next.vacuum = s;
+    if (order.vacuums) {
+        s->phase = VACUUM_REWRITING;
+        s->index = index;
+        s->full = s->full || order.full;
+        edit_undo(&next, mark_vacuumed, s);
+    }
+    versions_put(&db->versions, next);
+    return ERR_OK;
+}
+
+void vacuum_note_change(struct version *next, const struct undo_entry *change)
+{
+    struct undo_list *before = next->undo;
+    next->undo = undo_list_with(before, change,
+                                (size_t)settings_value(next->settings, "xact_undo_list_size"));
+    undo_list_unref(before);
+}
+
+/* --- checkpoints --- */
+
+/* Without the parts that the checkpoint 'index_excluded' has made of new rows. */
+static struct stored_amount count_stored(const struct part_set *parts, uint64_t table_id,
+                                         uint64_t index_excluded)
+{
+    struct stored_amount sum = {0};
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            const struct part *p = parts->items[i][j];
+            const struct extent *x = extents_find(part_extents(p), table_id);
+            if (x != NULL && part_info(p)->index_until != index_excluded) {
+                sum.row_count += x->row_count;
+                sum.size += x->size;
+            }
+        }
+    }
+    return sum;
+}
+
+struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t table_id)
+{
+    return count_stored(parts, table_id, 0);
+}
+
+static uint64_t decrease(uint64_t before, uint64_t after)
+{
+    return before > after ? before - after : 0;
+}
+
+/* Adds what the last checkpoint has removed. */
+static void count_freed(struct vacuum_table *t, const struct part_set *parts, uint64_t checkpoint)
+{
+    struct stored_amount left = count_stored(parts, t->id, checkpoint);
+    t->freed.row_count += decrease(t->seen.row_count, left.row_count);
+    t->freed.size += decrease(t->seen.size, left.size);
+    t->seen = vacuum_stored_amount(parts, t->id);
+}
+
+/* A checkpoint plans no compaction at all only if the vacuum has none that can be done. */
+static bool has_work_left(const struct tsdb *db, const struct version *v,
+                          const struct lost_parts *lost)
+{
+    struct part_list lists[VGROUP_COUNT];
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        lists[i] = (struct part_list){v->parts->items[i], v->parts->counts[i]};
+    }
+    const struct merge_state s = {.parts = lists,
+                                  .catalog = v->catalog,
+                                  .settings = v->settings,
+                                  .tombstones = v->tombstones,
+                                  .vacuum = v->vacuum,
+                                  .lost = lost};
+    return tsdb_checkpoint_index(db) < v->vacuum->index ||
+           (db->merge != NULL && vacuum_plan_choose(&s).count > 0);
+}
+
+static void move_run(const struct tsdb *db, struct version *next,
+                     const struct compaction_rules *tables, const struct lost_parts *lost)
+{
+    struct vacuum_state *s = vacuum_state_copy(next->vacuum);
+    bool ends = s->phase == VACUUM_SETTLING;
+    size_t kept = 0;
+    for (size_t i = 0; i < s->count; i++) {
+        struct vacuum_table t = s->tables[i];
+        if (t.index_wanted > t.index_clean) {
+            count_freed(&t, next->parts, tsdb_checkpoint_index(db));
+            t.index_clean = ends ? t.index_wanted : t.index_clean;
+        }
+        s->tables[kept] = t;
+        kept += compaction_rules_table(tables, t.id) != NULL ? 1 : 0;
+    }
+    s->count = kept;
+    if (ends) {
+        s->phase = VACUUM_IDLE;
+        s->full = false;
+        s->index_done = s->index;
+    } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, lost)) {
+        s->phase = VACUUM_SETTLING;
+    }
+    vacuum_state_unref(next->vacuum);
+    next->vacuum = s;
+}
+
+static int compare_places(const void *a, const void *b)
+{
+    const struct marked_place *x = a;
+    const struct marked_place *y = b;
+    return x->table_id < y->table_id ? -1 : x->table_id > y->table_id;
+}
+
+static void seal_marks(const struct tsdb *db, struct version *next)
+{
+    struct marked_place *places = NULL;
+    size_t capacity = 0;
+    struct row_marks_sealing s = {
+        .index_stored = tsdb_checkpoint_index(db),
+        .index_compaction = db->merge != NULL ? compaction_task(db->merge)->index : 0,
+    };
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < next->parts->counts[i]; j++) {
+            const struct part *p = next->parts->items[i][j];
+            const struct extents *all = part_extents(p);
+            places = mem_grow(places, &capacity, s.place_count + all->count + 1, sizeof *places);
+            for (size_t k = 0; k < all->count; k++) {
+                places[s.place_count++] = part_place(p, &all->items[k]);
+            }
+        }
+    }
+    if (places != NULL) {
+        qsort(places, s.place_count, sizeof *places, compare_places);
+    }
+    s.places = places;
+    tombstones_set_marks(&next->tombstones, row_marks_seal(tombstones_marks(next->tombstones), &s));
+    mem_free(places);
+}
+
+struct undo_pruning {
+    const struct version *version;
+    const struct compaction_rules *tables;
+    uint64_t checkpoint;
+    uint64_t table_id; /* of the entry before */
+    uint64_t index_oldest;
+};
+
+static bool has_stored_rows(void *pruning, struct undo_entry *x)
+{
+    struct undo_pruning *p = pruning;
+    if (x->table_id != p->table_id) {
+        p->table_id = x->table_id;
+        p->index_oldest = tombstones_oldest(p->version->tombstones, x->table_id);
+    }
+    return compaction_rules_table(p->tables, x->table_id) != NULL &&
+           !(x->vacuumed && !vacuum_state_is_running(p->version->vacuum)) &&
+           (x->index > p->checkpoint || x->index >= p->index_oldest);
+}
+
+void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
+                          const struct lost_parts *lost)
+{
+    struct compaction_rules tables;
+    compaction_rules_init(&tables, next->catalog, 1);
+    if (tombstones_marks(next->tombstones) != NULL) {
+        seal_marks(db, next);
+    }
+    if (next->vacuum != NULL) {
+        move_run(db, next, &tables, lost);
+    }
+    edit_undo(next, has_stored_rows,
+              &(struct undo_pruning){next, &tables, tsdb_checkpoint_index(db), 0, 0});
+    compaction_rules_deinit(&tables);
+}
+
+/* --- autovacuum --- */
+
+/* As if the rows of each part were spread evenly over its time, and over all series. */
+static double estimate_uncounted(const struct version *v, const struct table *t,
+                                 const struct undo_entry *deletes)
+{
+    double rows = 0;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < v->parts->counts[i]; j++) {
+            const struct part *p = v->parts->items[i][j];
+            const struct extent *x = extents_find(part_extents(p), t->id);
+            if (x == NULL || part_info(p)->index_deletes >= deletes->index) {
+                continue;
+            }
+            int64_t first = deletes->first > x->time_first ? deletes->first : x->time_first;
+            int64_t last = deletes->last < x->time_last ? deletes->last : x->time_last;
+            if (first <= last) {
+                rows += (double)x->row_count * ((double)((uint64_t)last - (uint64_t)first) + 1) /
+                        ((double)((uint64_t)x->time_last - (uint64_t)x->time_first) + 1);
+            }
+        }
+    }
+    size_t all = series_set_count(t->series);
+    return deletes->series_count >= all ? rows : rows * (double)deletes->series_count / (double)all;
+}
+
+uint64_t vacuum_dead_rows(const struct version *v, const struct table *t)
+{
+    struct undo_entry total = undo_list_total(v->undo, t->id);
+    return total.row_count +
+           (total.series_count > 0 ? (uint64_t)estimate_uncounted(v, t, &total) : 0);
+}
+
+bool tsdb_vacuum_is_running(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    bool running = vacuum_state_is_running(v->vacuum);
+    version_unpin(v);
+    return running;
+}
+
+uint64_t tsdb_held_size(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->held_size, memory_order_relaxed);
+}
+
+static bool is_due(const struct version *v, const struct table *t)
+{
+    uint64_t dead = vacuum_dead_rows(v, t);
+    uint64_t threshold = (uint64_t)settings_value(v->settings, "autovacuum_vacuum_threshold");
+    uint64_t scale = (uint64_t)settings_value(v->settings, "autovacuum_vacuum_scale_factor");
+    return dead > threshold &&
+           (row_marks_count(tombstones_marks(v->tombstones)) > ROW_MARKS_MANY ||
+            dead - threshold > vacuum_stored_amount(v->parts, t->id).row_count * scale / ALL);
+}
+
+bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
+{
+    struct version *v = versions_pin(&db->versions);
+    size_t size = body->size;
+    bool may_start = undo_list_count(v->undo) > 0 && !vacuum_state_is_running(v->vacuum);
+    for (size_t i = 0; may_start && i < catalog_table_count(v->catalog); i++) {
+        const struct table *t = catalog_table(v->catalog, i);
+        if (is_due(v, t)) {
+            vacuum_put_table(body, t->id, 0);
+        }
+    }
+    version_unpin(v);
+    if (body->size > size) {
+        vacuum_put_order(
+            body, &(struct vacuum_order){.vacuums = true, .automatic = true, .time_ms = now_ms});
+    }
+    return body->size > size;
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* VACUUM and ANALYZE in the replicated state.
+ *
+ * A VACUUM command (log.v1.Vacuum) starts a run (vacuum_state.h). While it lasts, each checkpoint
+ * plans the compaction that vacuum_plan.h chooses. Every node therefore rewrites the same parts. A
+ * snapshot has no influence on that. It only keeps the old files on its own node.
+ *
+ * When no part is left, the run lasts one more checkpoint. The files of the checkpoint before the
+ * newest are kept, and by then those have neither the old parts nor their tombstones. */
+#ifndef TIDEMARK_TSDB_VACUUM_VACUUM_H
+#define TIDEMARK_TSDB_VACUUM_VACUUM_H
+
+#include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/vacuum/undo_list.h"
+#include "tsdb/vacuum/vacuum_state.h"
+#include "tsdb/version.h"
+
+/* A log.v1.Vacuum without its tables. */
+struct vacuum_order {
+    bool vacuums;
+    bool analyzes;
+    bool full;
+    bool automatic;
+    uint64_t time_ms;
+};
+
+/* These two append to the body of the command, in any order. */
+void vacuum_put_order(struct buf *body, const struct vacuum_order *order);
+void vacuum_put_table(struct buf *body, uint64_t table_id, uint64_t live_rows);
+/* The next table of a body; false at its end. Sets body->bad if it is malformed. */
+bool vacuum_next_table(struct cursor *body, uint64_t *table_id, uint64_t *live_rows);
+
+/* Apply lane. Tables that do not exist are ignored. ERR_INVALID. */
+MUST_CHECK enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index,
+                                      struct err *e);
+/* Apply lane. Adds a change to the undo list of a version that is not yet current. */
+void vacuum_note_change(struct version *next, const struct undo_entry *change);
+/* Apply lane, for the version that a CHECKPOINT entry is about to freeze. Drops the tombstones and
+ * the undo entries whose rows are gone, and moves the run on. */
+void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
+                          const struct lost_parts *lost);
+
+/* --- any thread --- */
+
+/* What the parts hold of a table. */
+struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t table_id);
+/* The deleted and replaced rows of a table that may still be stored, estimated. */
+uint64_t vacuum_dead_rows(const struct version *v, const struct table *t);
+bool tsdb_vacuum_is_running(struct tsdb *db);
+/* Bytes of replaced parts that views kept when the last checkpoint ended. */
+uint64_t tsdb_held_size(const struct tsdb *db);
+/* Appends the command for the tables that have enough dead rows. False: none is due. */
+bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body);
+
+#endif

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/vacuum/vacuum_state.h"
+
+#include "base/mem.h"
+
+enum { FIELD_COUNT = 8 + 2 * VISIT_KINDS };
+
+struct vacuum_state *vacuum_state_ref(struct vacuum_state *s)
+{
+    if (s != NULL) {
+        s->references++;
+    }
+    return s;
+}
+
+void vacuum_state_unref(struct vacuum_state *s)
+{
+    if (s != NULL && --s->references == 0) {
+        mem_free(s->tables);
+        mem_free(s);
+    }
+}
+
+bool vacuum_state_is_running(const struct vacuum_state *s)
+{
+    return s != NULL && s->phase != VACUUM_IDLE;
+}
+
+static size_t position_of(const struct vacuum_state *s, uint64_t table_id)
+{
+    size_t low = 0;
+    size_t high = s->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->tables[middle].id < table_id) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+const struct vacuum_table *vacuum_state_find(const struct vacuum_state *s, uint64_t table_id)
+{
+    size_t at = s == NULL ? 0 : position_of(s, table_id);
+    return s != NULL && at < s->count && s->tables[at].id == table_id ? &s->tables[at] : NULL;
+}
+
+bool vacuum_state_covers(const struct vacuum_state *s, uint64_t table_id)
+{
+    const struct vacuum_table *t = vacuum_state_find(s, table_id);
+    return t != NULL && t->index_wanted > t->index_clean;
+}
+
+struct vacuum_state *vacuum_state_copy(const struct vacuum_state *s)
+{
+    struct vacuum_state *copy = mem_zalloc(sizeof *copy);
+    if (s != NULL) {
+        *copy = *s;
+        copy->tables = s->count == 0 ? NULL : mem_dup(s->tables, s->count * sizeof *s->tables);
+        copy->capacity = s->count;
+    }
+    copy->references = 1;
+    return copy;
+}
+
+struct vacuum_table *vacuum_state_record(struct vacuum_state *s, uint64_t table_id)
+{
+    size_t at = position_of(s, table_id);
+    if (at == s->count || s->tables[at].id != table_id) {
+        s->tables = mem_grow(s->tables, &s->capacity, s->count + 1, sizeof *s->tables);
+        memmove(s->tables + at + 1, s->tables + at, (s->count++ - at) * sizeof *s->tables);
+        s->tables[at] = (struct vacuum_table){.id = table_id};
+    }
+    return &s->tables[at];
+}
+
+static void list_fields(struct vacuum_table *t, uint64_t *out[FIELD_COUNT])
+{
+    *out++ = &t->id;
+    for (size_t i = 0; i < VISIT_KINDS; i++) {
+        *out++ = &t->times_ms[i];
+    }
+    for (size_t i = 0; i < VISIT_KINDS; i++) {
+        *out++ = &t->counts[i];
+    }
+    *out++ = &t->live_rows;
+    *out++ = &t->index_clean;
+    *out++ = &t->index_wanted;
+    *out++ = &t->freed.row_count;
+    *out++ = &t->freed.size;
+    *out++ = &t->seen.row_count;
+    *out = &t->seen.size;
+}
+
+void vacuum_state_encode(const struct vacuum_state *s, struct buf *out)
+{
+    if (s == NULL) {
+        return;
+    }
+    buf_put_u8(out, (uint8_t)s->phase);
+    buf_put_u8(out, s->full ? 1 : 0);
+    buf_put_varint(out, s->index);
+    buf_put_varint(out, s->index_done);
+    for (size_t i = 0; i < s->count; i++) {
+        struct vacuum_table t = s->tables[i];
+        uint64_t *fields[FIELD_COUNT];
+        list_fields(&t, fields);
+        for (size_t j = 0; j < FIELD_COUNT; j++) {
+            buf_put_varint(out, *fields[j]);
+        }
+    }
+}
+
+struct vacuum_state *vacuum_state_decode(struct cursor *in)
+{
+    struct vacuum_state *s = vacuum_state_copy(NULL);
+    uint8_t phase = cursor_u8(in);
+    in->bad = in->bad || phase > VACUUM_SETTLING;
+    s->phase = in->bad ? VACUUM_IDLE : (enum vacuum_phase)phase;
+    s->full = cursor_u8(in) != 0;
+    s->index = cursor_varint(in);
+    s->index_done = cursor_varint(in);
+    for (uint64_t before = 0; in->size > 0 && !in->bad;) {
+        struct vacuum_table t;
+        uint64_t *fields[FIELD_COUNT];
+        list_fields(&t, fields);
+        for (size_t j = 0; j < FIELD_COUNT; j++) {
+            *fields[j] = cursor_varint(in);
+        }
+        in->bad = in->bad || t.id <= before;
+        *vacuum_state_record(s, t.id) = t;
+        before = t.id;
+    }
+    return s;
+}
