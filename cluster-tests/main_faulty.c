@@ -3,6 +3,7 @@
  * that kill -9 loses them as a power failure would. For tests alone. */
 #include "io/io_posix.h"
 #include "node/host/host_program.h"
+#include "rpc/tls_context.h"
 #include "testkit/lossy_io.h"
 
 extern char **environ;
@@ -20,6 +21,7 @@ static enum err_code open_io(void *context, const struct config *config, struct 
 
 int main(int argc, char **argv)
 {
+    tls_share_allocator();
     struct lossy_io *lossy = NULL;
     struct host_program program = {
         .argc = argc,

@@ -24,6 +24,32 @@ struct tls_context {
     struct tls_node_facts facts;
 };
 
+static void *allocate(size_t size, const char *file, int line)
+{
+    (void)file;
+    (void)line;
+    return mem_alloc(size);
+}
+
+static void *resize(void *p, size_t size, const char *file, int line)
+{
+    (void)file;
+    (void)line;
+    return mem_resize(p, size);
+}
+
+static void release(void *p, const char *file, int line)
+{
+    (void)file;
+    (void)line;
+    mem_free(p);
+}
+
+void tls_share_allocator(void)
+{
+    (void)CRYPTO_set_mem_functions(allocate, resize, release); /* fails only when it is too late */
+}
+
 const char *tls_take_error(void)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_error());

@@ -34,6 +34,10 @@ struct tls_node_facts {
     bool key_is_exposed;    /* every user of the machine may read the key */
 };
 
+/* Makes OpenSSL allocate through base/mem.h, so that a node without memory stops instead of
+ * failing every connection. A program calls it before any other use of OpenSSL. */
+void tls_share_allocator(void);
+
 /* 'required': connections without TLS are refused. ERR_INVALID: a file cannot be used, or other
  * nodes with the same CA would reject the certificate. The caller owns *out. */
 MUST_CHECK enum err_code tls_context_open_node(const char *dir, bool required,
