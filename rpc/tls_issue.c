@@ -23,7 +23,8 @@ static void free_identity(struct identity *id)
 
 /* --- host names --- */
 
-/* A name whose last label is a number is a mistyped IP address. */
+/* A name whose last label is a number is a mistyped IP address. Clients ignore a wildcard that is
+ * followed by only one label. */
 static bool is_host_name(const char *text)
 {
     const char *name = strncmp(text, "*.", 2) == 0 ? text + 2 : text;
@@ -37,7 +38,7 @@ static bool is_host_name(const char *text)
         label_size = dot ? 0 : label_size + 1;
         numeric = dot || (numeric && isdigit((uint8_t)*p) != 0);
     }
-    return label_size > 0 && !numeric;
+    return label_size > 0 && !numeric && (name == text || strchr(name, '.') != NULL);
 }
 
 static enum err_code add_host(GENERAL_NAMES *names, struct bytes text, struct err *e)

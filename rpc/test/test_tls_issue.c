@@ -30,6 +30,7 @@ TEST(tls_issue, bad_hosts_are_refused)
         {"10.0.0.256", "not a host name"},
         {"a..b", "not a host name"},
         {"a;b", "not a host name"},
+        {"*.nodes", "not a host name"},
         {"*", "not a host name"},
     };
     struct tls_pair ca = {0};
