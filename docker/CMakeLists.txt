@@ -10,12 +10,6 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     set_tests_properties(cluster.docker.compose PROPERTIES
         SKIP_RETURN_CODE 77 RUN_SERIAL ON)
 
-    # One release of Debian, without optimisation. scripts/nightly builds for both as a user does.
-    math(EXPR install_limit "1760 * ${TIDEMARK_TIMEOUT_FACTOR}")
-    tidemark_add_ctest(cluster.docker.install cluster 1800
-        "${CMAKE_CURRENT_SOURCE_DIR}/test/test_install.py" --limit ${install_limit})
-    set_tests_properties(cluster.docker.install PROPERTIES SKIP_RETURN_CODE 77 COST 1000)
-
     tidemark_add_ctest(cluster.docker.manifests cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manifests.py" "${CMAKE_BINARY_DIR}/bin")
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# A cluster of three nodes. docs/kubernetes.md explains how to use and change it.
+# A cluster of three nodes with TLS and the user admin. The pods start only when the secrets
+# tidemark-tls and tidemark-admin exist. docs/kubernetes.md explains how to create them.
 
 # Gives each pod a stable name. The nodes must find each other before any of them is ready.
 apiVersion: v1
@@ -42,7 +43,7 @@ spec:
   selector:
     matchLabels: *labels
 ---
-# Whoever reaches the peer port can join the cluster, so only the nodes may.
+# Only the nodes may reach the peer port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -124,18 +125,24 @@ spec:
             # Not the root of the volume, which may hold lost+found.
             - {name: TIDEMARK_DATA_DIR, value: /var/lib/tidemark/data}
             - {name: TIDEMARK_LOG_FORMAT, value: json}
+            - {name: TIDEMARK_CERTS_DIR, value: /etc/tidemark/tls}
+            - {name: TIDEMARK_ADMIN_PASSWORD_FILE, value: /etc/tidemark/admin/password}
+            # For the client, as in "kubectl exec tidemark-0 -- tidemark status".
+            - {name: TIDEMARK_CA_FILE, value: /etc/tidemark/tls/ca.crt}
+            - {name: TIDEMARK_USER, value: admin}
+            - {name: TIDEMARK_PASSWORD_FILE, value: /etc/tidemark/admin/password}
           ports:
             - {name: grpc, containerPort: 7070}
             - {name: peer, containerPort: 7071}
             - {name: sql, containerPort: 26257}
             - {name: http, containerPort: 8080}
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /readyz, port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 3
           # Succeeds without a leader and while the node reads its logs.
           livenessProbe:
-            httpGet: {path: /livez, port: http}
+            httpGet: {path: /livez, port: http, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -149,6 +156,14 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /var/lib/tidemark}
+            - {name: tls, mountPath: /etc/tidemark/tls, readOnly: true}
+            - {name: admin, mountPath: /etc/tidemark/admin, readOnly: true}
+      # The files belong to root and to the fsGroup. 288 is the mode 0440.
+      volumes:
+        - name: tls
+          secret: {secretName: tidemark-tls, defaultMode: 288}
+        - name: admin
+          secret: {secretName: tidemark-admin, defaultMode: 288}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -3,6 +3,7 @@
 """Three containers from docker/compose.yaml, under a load of rows: the leader is
 killed, paused, cut off, stopped; then all are made anew on the old volumes.
 Every row that was acknowledged must be there, and rows must go on meanwhile.
+Then docker/secure/compose.yaml starts with the same image.
 
     docker/test/test_compose.py --programs build/dev/bin [--full] [--limit SECONDS]
 
@@ -149,6 +150,8 @@ class Cluster:
         self.project = f"tidemarktest{os.getpid()}"
         self.image = f"tidemark-test:{self.project}"
         self.compose_words = compose
+        self.file = COMPOSE_FILE
+        self.client_flags = []
         self.programs = pathlib.Path(programs).resolve()
         ports = free_ports(3 * len(NODES))
         self.ports = dict(zip(NODES, ports))
@@ -163,8 +166,8 @@ class Cluster:
         }
 
     def compose(self, *arguments, check=True, seconds=PROGRAM_SECONDS):
-        return run([*self.compose_words, "-p", self.project, "-f", COMPOSE_FILE, *arguments],
-                   check=check, seconds=seconds, env=self.environment, cwd=COMPOSE_FILE.parent)
+        return run([*self.compose_words, "-p", self.project, "-f", self.file, *arguments],
+                   check=check, seconds=seconds, env=self.environment, cwd=self.file.parent)
 
     def build(self, full):
         base = fitting_base()
@@ -247,7 +250,7 @@ class Cluster:
 
     def client_command(self, *arguments):
         endpoints = ",".join(f"127.0.0.1:{port}" for port in self.ports.values())
-        return [self.programs / "tidemark", "--endpoints", endpoints, *arguments]
+        return [self.programs / "tidemark", "--endpoints", endpoints, *self.client_flags, *arguments]
 
     def client(self, *arguments, check=True):
         return run(self.client_command(*arguments), check=check, env=self.environment)
@@ -492,6 +495,41 @@ def play(cluster, folder, full):
     say(f"{load.sent} rows found, none lost, states equal")
 
 
+def play_secure(cluster, folder):
+    """The commands of "A secure cluster" in README.md."""
+    docker("rm", "-f", *cluster.made("container"))
+    docker("volume", "rm", *cluster.made("volume"))
+    cluster.file = ROOT / "docker" / "secure" / "compose.yaml"
+    cluster.compose("up", "-d", "--no-build")
+    n1 = cluster.container("n1")
+
+    def inside(*command, check=True):
+        return docker("exec", n1, *command, check=check)
+
+    wait("the admin's login inside a container", UP_SECONDS,
+         lambda: inside("tidemark", "status", "--check", check=False).returncode == 0)
+    inside(*cluster.inspect("n1")["Config"]["Healthcheck"]["Test"][1:])
+    files = inside("ls", "/etc/tidemark/secrets").stdout.split()
+    if files != ["admin-password", "ca.crt", "node.crt", "node.key"]:
+        raise Failure(f"a node sees the files {files}")
+    for name in ("ca.crt", "admin-password"):
+        (folder / name).write_text(inside("cat", f"/etc/tidemark/secrets/{name}").stdout)
+    for flags, refusal in (([f"--ca-file={folder}/ca.crt"], "requires TLS"),
+                           (["--user=admin", f"--password-file={folder}/admin-password"], "log in")):
+        said = cluster.client("db", "list", check=False).stderr
+        if refusal not in said:
+            raise Failure(f"with {cluster.client_flags} the client said: {said}")
+        cluster.client_flags += flags
+    cluster.client("db", "create", "secure")
+
+    cluster.compose("run", "--rm", "-T", "-e", "RENEW=yes", "-e", "HOSTS=n1,n2,n3", "secrets")
+    inside("sh", "-c", "kill -HUP 1")
+    wait("the renewed certificate", FAULT_SECONDS, lambda: "not valid for the host" in inside(
+        "tidemark", "status", "--local", check=False).stderr)
+    say("the secure cluster requires TLS and a login, and reloads a renewed certificate")
+    docker("rm", "-f", *cluster.made("container"))
+
+
 def interrupted(number, _frame):
     for each in (signal.SIGALRM, signal.SIGTERM, signal.SIGINT):
         signal.signal(each, signal.SIG_IGN)  # while it cleans up
@@ -514,6 +552,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix=cluster.project) as folder:
         try:
             play(cluster, pathlib.Path(folder), full)
+            play_secure(cluster, pathlib.Path(folder))
         except Failure as failure:
             signal.alarm(0)
             say(f"FAILED: {failure}")

@@ -7,6 +7,7 @@ Neither Grafana nor Kubernetes takes part.
 """
 
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -95,6 +96,7 @@ class AgainstNode(unittest.TestCase):
     def test_the_probes_of_the_pod_succeed(self):
         for probe in ("readinessProbe", "livenessProbe"):
             self.assertEqual(CONTAINER[probe]["httpGet"]["port"], "http")
+            self.assertEqual(CONTAINER[probe]["httpGet"]["scheme"], "HTTPS")
             self.get(CONTAINER[probe]["httpGet"]["path"])
 
 
@@ -131,7 +133,8 @@ def options_of(pod):
         environment[variable["name"]] = value
     printed = run(PROGRAMS / "tidemarkd", "--print-config", env=environment)
     used = set(re.findall(r"# variable (\w+)", printed))
-    assert used == set(environment) - {"POD_NAMESPACE"}, f"only {used} are options"
+    others = {"POD_NAMESPACE", "TIDEMARK_CA_FILE", "TIDEMARK_USER", "TIDEMARK_PASSWORD_FILE"}
+    assert used == set(environment) - others, f"only {used} are options"
     return dict(re.findall(r"^(\S+) = (\S*) +#", printed, re.MULTILINE))
 
 
@@ -152,6 +155,27 @@ class Kubernetes(unittest.TestCase):
         for service in (each for each in OBJECTS if each["kind"] == "Service"):
             for port in service["spec"]["ports"]:
                 self.assertEqual(port["port"], PORTS[port["targetPort"]])
+
+    @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
+    def test_the_secrets_of_the_manual_fit_the_pods(self):
+        page = (DOCKER.parent / "docs/kubernetes.md").read_text()
+        commands = re.search(r"ns=default\n(.*?)```", page, re.DOTALL)[1]
+        root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        # Stands in for "kubectl create secret generic NAME --from-file=FILE ...".
+        kubectl = 'kubectl() { mkdir $4; to=$4; shift 4; for f; do cp "${f#*=}" $to; done; }'
+        run("sh", "-ec", f"{kubectl}\nns=space\n{commands}", cwd=root,
+            env={"PATH": f"{PROGRAMS}:{os.environ['PATH']}"})
+        secrets = {each["name"]: root / each["secret"]["secretName"]
+                   for each in STATEFUL_SET["spec"]["template"]["spec"]["volumes"]}
+        files = {f'{mount["mountPath"]}/{file.name}' for mount in CONTAINER["volumeMounts"]
+                 if mount["name"] in secrets for file in secrets[mount["name"]].iterdir()}
+        options = options_of("tidemark-2")
+        self.assertEqual(options["tls-mode"], "require")
+        self.assertEqual(files, {options["admin-password-file"]} | {
+            f'{options["certs-dir"]}/{name}' for name in ("ca.crt", "node.crt", "node.key")})
+        for address in ("tidemark", options["advertise-client"], *options["peers"].split(",")):
+            self.assertIn("does match", run("openssl", "x509", "-in", secrets["tls"] / "node.crt",
+                                            "-noout", "-checkhost", address.split(":")[0]))
 
     def test_the_image_has_the_version_of_the_programs(self):
         version = run(PROGRAMS / "tidemarkd", "--version").split()[1]
