@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import shutil
+import ssl
 import statistics
 import subprocess
 import sys
@@ -41,11 +42,11 @@ def fleet_flags(values):
     return [f"--hosts={HOSTS}", f"--duration={values // FIGURES // HOSTS * STEP}s"]
 
 
-def post(connection, path, body):
+def post(connection, path, body, headers={}):
     """Again while the server says "not now", as clients of line protocol do."""
     end = time.monotonic() + LOAD_SECONDS
     while True:
-        connection.request("POST", path, body)
+        connection.request("POST", path, body, headers)
         answer = connection.getresponse()
         text = answer.read()
         if answer.status != 503 or time.monotonic() > end:
@@ -72,18 +73,20 @@ class Lines:
         if self.offsets[-1] != at:
             self.offsets.append(at)
 
-    def post(self, address, path):
+    def post(self, address, path, ca_file=None, headers={}):
         """All of it over some connections. Returns values a second."""
         numbers = iter(range(len(self.offsets) - 1))
         failures = []
+        tls = ssl.create_default_context(cafile=ca_file) if ca_file else None
 
         def send():
-            connection = http.client.HTTPConnection(address, timeout=LOAD_SECONDS)
+            connection = (http.client.HTTPSConnection(address, timeout=LOAD_SECONDS, context=tls) if tls
+                          else http.client.HTTPConnection(address, timeout=LOAD_SECONDS))
             with open(self.path, "rb") as file:
                 for i in numbers:
                     begin, end = self.offsets[i : i + 2]
                     body = os.pread(file.fileno(), end - begin, begin)
-                    status, text = post(connection, path, body)
+                    status, text = post(connection, path, body, headers)
                     if status != 204:
                         failures.append(f"{address}{path}: {status} {text[:200]}")
                     if failures:

@@ -175,9 +175,11 @@ GRPC = ["-H", "content-type: application/grpc",
 FORM = ["--h1", "-H", "content-type: application/x-www-form-urlencoded"]
 
 
-def h2load(folder, address, path, message, requests, in_flight):
+def h2load(folder, address, path, message, requests, in_flight, tls=False, headers=None):
     """One fixed gRPC request, as post_again() sends it."""
-    return post_again(folder, f"http://{address}{path}", frame(message), GRPC, requests, in_flight)
+    flags = GRPC + [f"--header={name}: {value}" for name, value in (headers or {}).items()]
+    url = f"{'https' if tls else 'http'}://{address}{path}"
+    return post_again(folder, url, frame(message), flags, requests, in_flight)
 
 
 def post_again(folder, url, body, flags, requests, in_flight):

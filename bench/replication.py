@@ -71,7 +71,8 @@ def ours(cluster, folder, path, message, requests, in_flight, counter):
     return checked(
         count_of,
         requests,
-        lambda: h2load(folder, cluster.clients[leader], path, message, requests, in_flight),
+        lambda: h2load(folder, cluster.clients[leader], path, message, requests, in_flight,
+                       cluster.ca_file is not None, cluster.login_headers()),
     )
 
 

@@ -23,10 +23,12 @@ Trial = Callable[[str, str], Figures]  # takes the folder of the programs, and a
 
 
 @contextlib.contextmanager
-def started(programs: str, folder: str, count: int, *flags: str) -> Iterator[Cluster]:
+def started(programs: str, folder: str, count: int, *flags: str,
+            secure: bool = False) -> Iterator[Cluster]:
+    """'secure': with TLS, and with a user whose password every request carries."""
     place = os.path.join(folder, f"nodes-{len(os.listdir(folder))}")
     os.mkdir(place)
-    cluster = Cluster(programs, place, count, flags)
+    cluster = Cluster(programs, place, count, flags, secure, "benchmark" if secure else None)
     try:
         cluster.start_all()
         yield cluster
@@ -41,7 +43,7 @@ def output_of(command: list[str]) -> str:
     return done.stdout
 
 
-def replication_trial(quick: bool) -> Trial:
+def replication_trial(quick: bool, secure: bool) -> Trial:
     write = (replication.WRITE, replication.single_write(), "writes")
     batch = (replication.WRITE, replication.batch_write(), "writes")
     read = (replication.SCAN, replication.scan_request("one", "web-17"), "reads")
@@ -54,7 +56,7 @@ def replication_trial(quick: bool) -> Trial:
 
     def trial(programs: str, folder: str) -> Figures:
         figures = {}
-        with started(programs, folder, 3) as cluster:
+        with started(programs, folder, 3, secure=secure) as cluster:
             replication.prepare(cluster)
             rate(cluster, write, 64, 1)  # warms up, and stores the row that is read
             for name, load, in_flight, count in (
@@ -64,7 +66,7 @@ def replication_trial(quick: bool) -> Trial:
                 figures[f"{name}, {in_flight} in flight", "1/s"] = rate(
                     cluster, load, count, in_flight)
         for level in ("sync", "flush"):
-            with started(programs, folder, 1, f"--wal-level={level}") as node:
+            with started(programs, folder, 1, f"--wal-level={level}", secure=secure) as node:
                 replication.prepare(node)
                 figures[f"one node at level {level}, 64 in flight", "1/s"] = rate(
                     node, write, 30000, 64)
@@ -89,16 +91,17 @@ def wal_trial(quick: bool) -> Trial:
     return trial
 
 
-def fleet_trial(programs: str, inputs: str, quick: bool) -> Trial:
+def fleet_trial(programs: str, inputs: str, quick: bool, secure: bool) -> Trial:
     values = 1_000_000 if quick else 8_000_000
     lines = fleet.Lines(programs, inputs, values)
 
     def post_lines(cluster: Cluster) -> float:
-        return float(lines.post(cluster.https[cluster.leader()], fleet.Tidemark.write_path))
+        return float(lines.post(cluster.https[cluster.leader()], fleet.Tidemark.write_path,
+                                cluster.ca_file, cluster.login_headers()))
 
     def trial(programs: str, folder: str) -> Figures:
         figures = {}
-        with started(programs, folder, 1) as node:
+        with started(programs, folder, 1, secure=secure) as node:
             figures[f"line protocol, {fleet.ALONE}", "values/s"] = post_lines(node)
             pid = node.processes[0].pid
             figures["processor time", "ns/value"] = processor_seconds(pid) / values * 1e9
@@ -106,10 +109,10 @@ def fleet_trial(programs: str, inputs: str, quick: bool) -> Trial:
             node.run("--timeout=60s", "checkpoint")
             stored = size_of(os.path.join(node.data(0), "tsdb"))
             figures["on disk, before compaction", "bytes/value"] = stored / values
-        with started(programs, folder, 3) as cluster:
+        with started(programs, folder, 3, secure=secure) as cluster:
             figures[f"line protocol, {fleet.THREE}", "values/s"] = post_lines(cluster)
         for name, count, queries in ((fleet.THREE, 3, 0), (fleet.ALONE, 1, 40)):
-            with started(programs, folder, count) as cluster:
+            with started(programs, folder, count, secure=secure) as cluster:
                 report = json.loads(output_of(cluster.command(
                     "--format=json", "--timeout=60s", "bench", "--keep", f"--queries={queries}",
                     "--in-flight=4", f"--connections={fleet.CONNECTIONS}", f"--rows={fleet.ROWS}",
@@ -134,14 +137,14 @@ def complete_trial(name: str, quick: bool) -> Trial:
     return trial
 
 
-def prepare(name: str, programs: str, inputs: str, quick: bool) -> Trial:
-    """'inputs' is a folder that lasts for all rounds."""
+def prepare(name: str, programs: str, inputs: str, quick: bool, secure: bool = False) -> Trial:
+    """'inputs' is a folder that lasts for all rounds. Only replication and fleet use 'secure'."""
     if name == "replication":
-        return replication_trial(quick)
+        return replication_trial(quick, secure)
     if name == "wal":
         return wal_trial(quick)
     if name == "fleet":
-        return fleet_trial(programs, inputs, quick)
+        return fleet_trial(programs, inputs, quick, secure)
     if name == "import":  # a keyword, so no import statement can name the module
         return importlib.import_module(name).prepare(inputs, quick)
     return complete_trial(name, quick)

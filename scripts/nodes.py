@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Nodes on loopback for scripts/demo and bench/: started, asked, stopped by pid."""
 
+import base64
 import json
 import os
 import re
@@ -28,9 +29,10 @@ def free_ports(count):
 class Cluster:
     """'count' nodes of one cluster, or one node alone with its own flags.
 
-    With 'tls', the nodes require TLS, and command() verifies them with 'ca_file'."""
+    With 'tls', the nodes require TLS, and command() verifies them with 'ca_file'.
+    With 'password', the cluster has the user admin, and command() logs in as that user."""
 
-    def __init__(self, programs, folder, count=3, flags=(), tls=False):
+    def __init__(self, programs, folder, count=3, flags=(), tls=False, password=None):
         self.programs = programs
         self.folder = folder
         self.count = count
@@ -50,6 +52,18 @@ class Cluster:
             self.create_certificates()
             self.flags.append(f"--certs-dir={self.certs}")
             self.use_tls_in_clients()
+        self.password = password
+        if password is not None:
+            path = os.path.join(folder, "admin-password")
+            with open(path, "w") as file:
+                file.write(password)
+            self.flags.append(f"--admin-password-file={path}")
+            self.client_flags += ["--user=admin", f"--password-file={path}"]
+
+    def login_headers(self):
+        """For HTTP and gRPC."""
+        pair = base64.b64encode(f"admin:{self.password}".encode()).decode()
+        return {} if self.password is None else {"authorization": f"Basic {pair}"}
 
     def create_certificates(self, *more):
         self.run("cert", "create", self.certs, "--hosts=127.0.0.1", *more)

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Sequence
+from urllib.parse import quote
 
 from nodes import WAIT_SECONDS, Cluster, Failure
 
@@ -21,8 +22,9 @@ class SqlCluster(Cluster):
     """One standalone node, or a cluster of 'count'. The nodes are numbered from 0."""
 
     def __init__(self, programs: str, count: int = 1, flags: Sequence[str] = (),
-                 tls: bool = False) -> None:
-        super().__init__(programs, tempfile.mkdtemp(prefix="tidemark-sql-"), count, flags, tls)
+                 tls: bool = False, password: str | None = None) -> None:
+        folder = tempfile.mkdtemp(prefix="tidemark-sql-")
+        super().__init__(programs, folder, count, flags, tls, password)
 
     def __enter__(self) -> "SqlCluster":
         try:
@@ -42,7 +44,8 @@ class SqlCluster(Cluster):
 
     def dsn(self, node: int = 0, database: str = "defaultdb") -> str:
         tls = f"?sslmode=verify-full&sslrootcert={self.ca_file}" if self.ca_file else ""
-        return f"postgresql://root@127.0.0.1:{self.sql_ports[node]}/{database}{tls}"
+        user = "root" if self.password is None else f"admin:{quote(self.password, safe='')}"
+        return f"postgresql://{user}@127.0.0.1:{self.sql_ports[node]}/{database}{tls}"
 
     def psql(self, text: str, node: int = 0, database: str = "defaultdb") -> str:
         """Runs a psql script, and returns its rows as 'a|b' lines. An error raises Failure."""
