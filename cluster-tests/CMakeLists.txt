@@ -34,7 +34,7 @@ set_tests_properties(cluster.cluster-tests.address_space PROPERTIES SKIP_REGULAR
 tidemark_test_executable(cluster_life CUNIT scenarios/life.c cluster-tests)
 tidemark_add_ctest(cluster.life cluster ${SECONDS_MAX} cluster_life)
 set_tests_properties(cluster.life PROPERTIES RESOURCE_LOCK cluster COST 1000)
-add_dependencies(cluster_life tidemarkd)
+add_dependencies(cluster_life tidemarkd tidemark)
 # Upgrades from release 0.1.0, which it builds from the git history at its first run.
 tidemark_test_executable(cluster_upgrade CUNIT scenarios/upgrade.c cluster-tests)
 target_compile_definitions(cluster_upgrade PRIVATE "TEST_SOURCE_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}\"")
@@ -69,6 +69,13 @@ foreach(name sql_parameters)
         /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.${name} PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 endforeach()
+tidemark_add_ctest(cluster.tls.clients cluster ${SECONDS_MAX}
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tls_clients.py" "${CMAKE_BINARY_DIR}/bin")
+# "scripts/nightly tls" runs all failover tests this way.
+tidemark_add_ctest(cluster.tls.failover cluster ${SECONDS_MAX}
+    ${CMAKE_COMMAND} -E env TIDEMARK_WITH_TLS=1 $<TARGET_FILE:cluster_cluster-tests_failover>
+    failover.a_killed_leader_is_replaced_and_nothing_acknowledged_is_lost)
+set_tests_properties(cluster.tls.failover PROPERTIES RESOURCE_LOCK cluster)
 # The answers to SQL queries, compared with PostgreSQL's.
 foreach(part Corpus Listed Random)
     string(TOLOWER cluster.sql-comparison.${part} name)

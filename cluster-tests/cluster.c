@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_posix.h"
+#include "rpc/tls_context.h"
 #include "testkit/lossy_io.h"
 #include "testkit/test.h"
 
@@ -53,6 +54,8 @@ struct cluster {
     struct random random;
     uint64_t seed;
     struct grpc_blocking *blocking;
+    struct tls_context *tls; /* of the clients; NULL: no TLS */
+    char certs_dir[IO_PATH_MAX];
     size_t count;
     struct node nodes[CLUSTER_NODES_MAX];
     cluster_work *work; /* NULL: none */
@@ -97,6 +100,7 @@ static void open_node(struct cluster *c, size_t i)
     struct grpc_channel_options options = {
         .loop = grpc_blocking_loop(c->blocking),
         .address = n->client_port.address,
+        .tls = c->tls,
         .connect_ms = CONNECT_LIMIT_MS,
         .backoff_max_ms = BACKOFF_MAX_MS,
     };
@@ -106,6 +110,22 @@ static void open_node(struct cluster *c, size_t i)
     n->patient = n->client;
     n->patient.timeout_ms = CLUSTER_WAIT_MS;
     n->patient.patience_ms = CLUSTER_WAIT_MS;
+}
+
+static void open_tls(struct cluster *c)
+{
+    static const char program[] = TEST_PROGRAM_DIR "/tidemark";
+    char ca_file[IO_PATH_MAX];
+    struct buf output = {0};
+    struct err e;
+    workdir_path(c->workdir, "certs", c->certs_dir);
+    const char *const create[] = {program, "cert", "create", c->certs_dir, "--hosts=127.0.0.1",
+                                  NULL};
+    REQUIRE_INT(cluster_run(c, create, &output), 0);
+    buf_deinit(&output);
+    REQUIRE_OK(io_join(ca_file, c->certs_dir, TLS_CA_FILE, &e));
+    REQUIRE_OK(tls_context_open_client(ca_file, &c->tls, &e));
+    (void)printf("%s: with TLS\n", c->options.name);
 }
 
 struct cluster *cluster_open(const struct cluster_options *options)
@@ -121,6 +141,9 @@ struct cluster *cluster_open(const struct cluster_options *options)
     c->workdir = workdir_open(options->name);
     (void)printf("%s: TIDEMARK_SEED=%" PRIu64 "\n", options->name, c->seed);
     REQUIRE_OK(grpc_blocking_open(&c->blocking, &e));
+    if (getenv("TIDEMARK_WITH_TLS") != NULL) {
+        open_tls(c);
+    }
     for (size_t i = 0; i < c->count; i++) {
         open_node(c, i);
     }
@@ -138,6 +161,7 @@ void cluster_close(struct cluster *c)
         (void)close(n->http_port.reserved);
     }
     grpc_blocking_close(c->blocking);
+    tls_context_close(c->tls);
     workdir_close(c->workdir);
     mem_free(c);
 }
@@ -278,6 +302,9 @@ static struct arguments *arguments_of(const struct cluster *c, const struct node
     }
     put(a, "--wal-segment-size=", "4MiB");
     put(a, "--drain-limit=", "10s");
+    if (c->tls != NULL) {
+        put(a, "--certs-dir=", c->certs_dir);
+    }
     put_peers(a, c, n);
     put_all(a, c->options.flags);
     return a;

@@ -31,7 +31,8 @@ struct cluster_options {
     const char *flags[CLUSTER_FLAGS_MAX]; /* for every node, besides the usual; NULL at the end */
 };
 
-/* Prints the seed of its random choices: TIDEMARK_SEED=N repeats them. */
+/* Prints the seed of its random choices: TIDEMARK_SEED=N repeats them. With the variable
+ * TIDEMARK_WITH_TLS, the nodes require TLS, and the clients of cluster_client() use it. */
 struct cluster *cluster_open(const struct cluster_options *options);
 /* Kills what runs. */
 void cluster_close(struct cluster *c);
