@@ -7,7 +7,6 @@
 #include "node/archive/archiver.h"
 #include "node/member/commit/member_log.h"
 #include "node/member/commit/member_streams.h"
-#include "node/member/member_durable.h"
 #include "node/member/member_recover.h"
 #include "sql/session/sql_figures.h"
 #include "wal/wal_segment.h"
@@ -31,7 +30,7 @@ static void read_progress(struct member *m, void *figures)
         .recovery_end_us = recovery.end_us,
         .node_id = s.directory_id,
         .segment_size = storage_segment_size(member_storage(m)),
-        .timeline = member_control(m)->timeline,
+        .timeline = archiver_status(m).timeline,
         .standalone = standalone,
         .has_leader = standalone || s.replica.leader != 0,
         .leads = !standalone && s.replica.role == REPLICA_LEADER,
