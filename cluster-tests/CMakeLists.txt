@@ -63,8 +63,8 @@ endforeach()
 # TLS on every port.
 tidemark_add_ctest(cluster.tls cluster ${SECONDS_MAX}
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tls.py" "${CMAKE_BINARY_DIR}/bin")
-# PostgreSQL's parameters and statistics.
-foreach(name sql_parameters)
+# PostgreSQL's parameters and statistics, and the SQL of the manuals that the design began with.
+foreach(name sql_parameters seeds)
     tidemark_add_ctest(cluster.${name} cluster ${SECONDS_MAX}
         /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/${name}.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.${name} PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
