@@ -231,15 +231,18 @@ class Archive(unittest.TestCase):
         with SqlCluster(PROGRAMS, flags=[*SMALL_LOGS, "--allow-archive-command"]) as node:
             node.run("settings", "set", "archive_mode", "on")
             node.run("settings", "set", "archive_command", f"cp %p '{archive}/%f'")
+            node.psql("ALTER SYSTEM SET wal_level = logical")
+            node.psql("SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
             node.psql("CREATE TABLE t (ts timestamptz NOT NULL, v int) TAGS (k int NOT NULL) "
                       "PRIMARY TAGS (k); INSERT INTO t VALUES ('2026-01-01', 1, 1)")
             node.run("backup", self.backup)
-            xid = node.psql("INSERT INTO t VALUES ('2026-01-01', 2, 1); "
-                            "SELECT pg_current_wal_lsn() - '0/0'")
-            node.psql("INSERT INTO t VALUES ('2026-01-01', 3, 1)")
+            xid = node.psql("BEGIN; SELECT txid_current(); UPDATE t SET v = 2; COMMIT")
+            node.psql("UPDATE t SET v = 3; VACUUM")
             await_archive(node)
             with self.restored(fetch, "--target-xid", xid) as restored:
                 self.assertEqual(restored.psql("SELECT v FROM t"), "2")
+                self.assertEqual(restored.psql("SELECT count(*) FROM pg_replication_slots"), "0")
+            node.psql("SELECT pg_drop_replication_slot('s')")
             self.assertIn("--target-name 'x' is not in", self.refusal(fetch, "--target-name=x"))
 
             archive.rename(self.folder / "away")
