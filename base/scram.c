@@ -51,6 +51,7 @@ static bool map_characters(struct bytes password, struct buf *mapped)
 static struct secret_hash salt_password(struct bytes password, const struct scram_verifier *v)
 {
     enum { EXPANSION_MAX = 18 }; /* characters into which NFKC turns one */
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are flags */
     const utf8proc_option_t nfkc = UTF8PROC_STABLE | UTF8PROC_COMPOSE | UTF8PROC_COMPAT;
     size_t capacity = (password.size * EXPANSION_MAX) + 1;
     utf8proc_int32_t *normal = mem_array(capacity, sizeof *normal);

@@ -7,6 +7,7 @@
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -114,11 +115,19 @@ class Cluster(Nodes):
                 connection = self.login(user, node)
                 for case in CASES:
                     with self.subTest(node=node, user=user, text=case.text):
-                        self.assertEqual(attempt(self.admin, case.before), "ok")
-                        got = attempt(connection, case.text.format(user=user, unique=node))
-                        attempt(connection, "ROLLBACK; DISCARD ALL")
-                        self.assertEqual(attempt(self.admin, case.after.format(user=user)), "ok")
-                        self.assertEqual(got, case.result if user in case.allowed else DENIED)
+                        self.run_case(connection, case, user, node)
+
+    def run_case(self, connection, case, user, node):
+        # Only a refusal on a table depends on what exists.
+        prepares = FULL or user in case.allowed or "TABLE" in case.before
+        if prepares:
+            self.assertEqual(attempt(self.admin, case.before), "ok")
+        got = attempt(connection, case.text.format(user=user, unique=node))
+        if got == "ok" or "; " in case.text:
+            attempt(connection, "ROLLBACK; DISCARD ALL")
+        if prepares:
+            self.assertEqual(attempt(self.admin, case.after.format(user=user)), "ok")
+        self.assertEqual(got, case.result if user in case.allowed else DENIED)
 
     def test_a_connection_from_before_the_first_user_can_do_nothing(self):
         self.login("admin", self.follower)  # that node has the users now
@@ -138,6 +147,9 @@ class Cluster(Nodes):
                 errors.append(str(caught.exception).replace(user, "X"))
             self.assertIn('password authentication failed for user "X"', errors[0])
             self.assertEqual(errors[0], errors[1])
+            logged = self.nodes.log_lines(node, 0, "login-failed .*interface=sql")
+            self.assertEqual([("reader" in line, "nobody" in line) for line in logged],
+                             [(True, False), (False, False)])
 
     def test_a_revocation_ends_what_is_open_on_every_node(self):
         self.admin.execute("INSERT INTO t VALUES (100, 1, 'r'), (101, 2, 'r')")
@@ -241,11 +253,36 @@ class Standalone(Nodes):
         self.assertIn("admin|Superuser", listed.stdout, listed.stderr)
         self.assertIn("reader|", listed.stdout)
 
+    def begin_login(self):
+        connection = self.enterContext(
+            socket.create_connection(("127.0.0.1", self.nodes.sql_ports[0]), WAIT_SECONDS))
+        body = struct.pack("!I", 3 << 16) + b"user\0admin\0\0"
+        connection.sendall(struct.pack("!I", len(body) + 4) + body)
+        return connection
+
     def test_a_large_message_before_the_login_ends_the_connection(self):
-        with socket.create_connection(("127.0.0.1", self.nodes.sql_ports[0]), WAIT_SECONDS) as s:
-            body = struct.pack("!I", 3 << 16) + b"user\0admin\0\0"
-            s.sendall(struct.pack("!I", len(body) + 4) + body + b"p" + struct.pack("!I", 1 << 20))
-            self.assertIn(b"08P01", s.makefile("rb").read())
+        connection = self.begin_login()
+        connection.sendall(b"p" + struct.pack("!I", 1 << 20))
+        self.assertIn(b"08P01", connection.makefile("rb").read())
+
+    @unittest.skipUnless(FULL, "waits 10 s; runs with TIDEMARK_ROUNDS=full")
+    def test_unfinished_logins_end_and_do_not_keep_users_out(self):
+        self.assertIn(b"within 10 s", self.begin_login().makefile("rb").read())
+        limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+        crowd = [self.begin_login() for _ in range(1100)]
+        self.assertIn(b"no connection is free", crowd[0].makefile("rb").read())
+        done = self.client(*self.nodes.client_flags, "sql", "-e", "SELECT 1")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    @unittest.skipUnless(FULL, "waits for the penalty; runs with TIDEMARK_ROUNDS=full")
+    def test_wrong_passwords_are_slowed(self):
+        start = time.monotonic()
+        for _ in range(10):
+            with self.assertRaises(psycopg.OperationalError):
+                self.connect("reader", 0, secret="wrong")
+        self.connect("reader", 0).close()
+        self.assertGreater(time.monotonic() - start, 1.5)
 
     def test_z_no_password_or_token_is_kept_anywhere(self):
         self.new_user("careful", "SELECT ON t")

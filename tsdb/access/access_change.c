@@ -362,7 +362,7 @@ void access_change_put(struct buf *body, const struct access_change *c)
 
 enum err_code access_change_next(struct cursor *body, struct access_change *out, struct err *e)
 {
-    *out = (struct access_change){0};
+    memset(out, 0, sizeof *out);
     uint8_t operation = cursor_u8(body);
     uint8_t flags = cursor_u8(body);
     out->admin = (flags & FLAG_ADMIN) != 0;
