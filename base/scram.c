@@ -87,7 +87,10 @@ static struct secret_hash derive_keys(struct bytes password, struct scram_verifi
 /* The text up to 'end', which is skipped, or up to the end of the input. */
 static struct bytes take_until(struct cursor *c, char end)
 {
-    const uint8_t *found = c->size > 0 ? memchr(c->data, end, c->size) : NULL;
+    if (c->size == 0) {
+        return bytes_str("");
+    }
+    const uint8_t *found = memchr(c->data, end, c->size);
     struct bytes text = cursor_take(c, found != NULL ? (size_t)(found - c->data) : c->size);
     if (found != NULL) {
         (void)cursor_u8(c);

@@ -53,6 +53,7 @@ RULE = "CLUSTER SETTING ts.dedup.rule"
 
 CASES = [
     Case("", "SELECT 1", ALL),
+    Case("", "SELECT txid_current()", ALL),
     Case("", "SELECT * FROM t", READERS),
     Case("", "EXPLAIN SELECT * FROM t", READERS),
     Case("", "SELECT * FROM other.t", ADMIN | {"stranger"}),
@@ -67,8 +68,11 @@ CASES = [
     Case("copy", "COPY t FROM STDIN", WRITERS),
     Case("copy", "COPY t TO STDOUT", READERS),
     Case("update", "UPDATE t SET g = 'x' WHERE k = 'a'", WRITERS, ROW),
+    Case("update", "UPDATE t SET v = 5 WHERE v = 1", WRITERS, ROW),
+    Case("update", "UPDATE t SET v = v + 1", OWNERS),
     Case("update", "UPDATE t SET g = k", OWNERS),
     Case("delete", "DELETE FROM t WHERE k = 'a'", WRITERS, ROW),
+    Case("delete", "DELETE FROM t WHERE v = 1", WRITERS, ROW),
     Case("delete", "DELETE FROM t WHERE length(k) = 9", OWNERS),
     Case("truncate", "TRUNCATE t", WRITERS),
 
@@ -112,6 +116,7 @@ CASES = [
     Case("alter system set", "ALTER SYSTEM SET max_wal_senders = 9", ADMIN),
     Case("alter system reset", "ALTER SYSTEM RESET max_wal_senders", ADMIN),
     Case("checkpoint", "CHECKPOINT", ADMIN),
+    *[Case(w, f"{w} t", ADMIN) for w in ("vacuum", "analyze", "analyse")],
 
     Case("export into csv", 'EXPORT INTO CSV "nodelocal://1/{unique}" FROM TABLE t', ADMIN),
     # The admin gets as far as the missing file or the empty input.

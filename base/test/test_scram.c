@@ -65,6 +65,15 @@ TEST(scram, the_exchange_needs_the_password_and_unchanged_messages)
     EXPECT_ERR(exchange(&v, "secret", 70), ERR_PERMISSION); /* the proof */
 }
 
+TEST(scram, a_null_first_message_is_malformed)
+{
+    struct scram_verifier v = make(VERIFIER);
+    struct scram server = {0};
+    struct buf out = {0};
+    EXPECT_ERR(scram_server_first(&server, &v, (struct bytes){0}, &out, NULL), ERR_INVALID);
+    EXPECT_UINT(out.size, 0);
+}
+
 TEST(scram, a_mock_has_a_steady_salt_and_fails_like_a_wrong_password)
 {
     struct secret_hash seed = {{1}};
