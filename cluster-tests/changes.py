@@ -259,6 +259,7 @@ class Changes(unittest.TestCase):
             c["kind"] == "drop_database" for c in follower.changes[-2:]))
         self.assertEqual(follower.end(signal.SIGINT), 0)
         self.assertEqual(self.printed("s"), [])
+        self.nodes.run("hash")
         self.assertLessEqual({"insert", "update", "delete", "delete_range", "set_tags",
                               "alter_table"}, self.expect_rows(follower.changes))
         polled = [json.loads(data) for _, _, data in polled + self.sql(GET, "polled")]
@@ -285,6 +286,7 @@ class Changes(unittest.TestCase):
             "v[bigint]:0 s[text]:'it''s' host[integer]:1 rack[integer]:null",
             f"COMMIT {changes[0][1]}"])
         self.assertEqual(self.sql(peek, None, 4), changes[:6])
+        self.assertEqual(self.sql("SELECT * FROM pg_logical_slot_peek_changes('t')"), changes)
         self.assertEqual(self.sql(peek, changes[0][0], None), changes[:3])
         self.assertEqual(self.sql("SELECT data FROM pg_logical_slot_peek_changes('t', NULL, 1, "
                                   "'include-xids', '0') LIMIT 1"), [("BEGIN",)])
@@ -318,7 +320,7 @@ class Changes(unittest.TestCase):
         self.assertIn("has lost its changes", self.nodes.run("changes", "s", check=False).stderr)
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         with opener.open(f"http://{self.nodes.https[0]}/metrics") as page:
-            self.assertIn('tidemark_slot_lost{slot="s"} 1', page.read().decode())
+            self.assertIn("\ntidemark_slots_lost 1\n", page.read().decode())
 
     def test_large_changes_and_expiry_arrive_whole_and_a_restore_has_no_slots(self):
         self.start(1)

@@ -130,6 +130,13 @@ groups:
           summary: "{{ $labels.instance }} reports a gap in the archive"
           description: No restore can cross the gap. Repair the archive, then make a new backup.
 
+      - alert: TidemarkSlotLost
+        expr: tidemark_slots_lost > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports a replication slot that has lost changes"
+          description: Run tidemark slot list. Create the slot again, and copy the tables.
+
       - alert: TidemarkFileLimit
         expr: process_open_fds{job="tidemark"} / process_max_fds{job="tidemark"} > 0.8
         for: 5m

@@ -175,6 +175,17 @@ tests:
           - {labels: '{alertname="TidemarkArchiveFailing", instance="slow"}', value: 1}
           - {labels: '{alertname="TidemarkArchiveGap", instance="worse"}', value: 1}
 
+  # A replication slot that has lost changes.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_slots_lost{instance="bad"}', values: 0 1}
+      - {series: 'tidemark_slots_lost{instance="good"}', values: 0 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="TidemarkSlotLost", instance="bad"}', value: 1}
+
   # Nearly all file descriptors in use.
   - interval: 1m
     input_series:

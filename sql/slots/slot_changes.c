@@ -174,7 +174,7 @@ enum { FLAGS = SQL_RETURNS_SET | SQL_VOLATILE | SQL_CALLED_ON_NULL };
      FLAGS,                                                                                        \
      .variant = (manner),                                                                          \
      .columns = columns,                                                                           \
-     .parameters = "slot_name,upto_lsn=FFFFFFFF/FFFFFFFF,upto_nchanges=0"},                        \
+     .parameters = "slot_name,upto_lsn=7FFFFFFF/FFFFFFFF,upto_nchanges=0"},                        \
     {                                                                                              \
         name, SQL_RECORD, {SQL_NAME, SQL_LSN, SQL_INT4, SQL_TEXT}, read_changes,                   \
             FLAGS | SQL_VARIADIC, .variant = (manner), .columns = columns                          \

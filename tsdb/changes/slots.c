@@ -12,16 +12,6 @@ static const char *const plugin_names[SLOT_PLUGIN_END] = {"json", "test_decoding
 
 /* --- the command --- */
 
-static int shown_size(struct bytes name)
-{
-    return name.size < LIMIT_NAME_SIZE_MAX ? (int)name.size : LIMIT_NAME_SIZE_MAX;
-}
-
-static const char *shown_text(struct bytes name)
-{
-    return name.size > 0 ? (const char *)name.data : "";
-}
-
 static bool is_valid_name(struct bytes name)
 {
     for (size_t i = 0; i < name.size; i++) {
@@ -31,6 +21,14 @@ static bool is_valid_name(struct bytes name)
         }
     }
     return name.size > 0 && name.size <= LIMIT_NAME_SIZE_MAX;
+}
+
+static enum err_code refuse_name(struct err *e)
+{
+    return err_set(e, ERR_INVALID,
+                   "the name of a replication slot must be 1 to %d lower-case letters, digits and "
+                   "underscores",
+                   LIMIT_NAME_SIZE_MAX);
 }
 
 /* SLOT_PLUGIN_END: there is none of that name. */
@@ -61,7 +59,7 @@ void slot_change_put(struct buf *body, const struct slot_change *change)
 enum err_code slot_change_read(struct bytes body, struct slot_change *out, struct err *e)
 {
     *out = (struct slot_change){0};
-    uint64_t action = 0;
+    uint64_t action = UINT64_MAX;
     struct cursor c = cursor_of(body);
     struct wire_field f;
     while (wire_next(&c, &f)) {
@@ -82,10 +80,7 @@ enum err_code slot_change_read(struct bytes body, struct slot_change *out, struc
     }
     out->action = (enum slot_action)action;
     if (action != SLOT_DROP_ALL && !is_valid_name(out->name)) {
-        return err_set(e, ERR_INVALID,
-                       "the name of a replication slot must be 1 to %d lower-case letters, digits "
-                       "and underscores",
-                       LIMIT_NAME_SIZE_MAX);
+        return refuse_name(e);
     }
     if (find_plugin(out->plugin) == SLOT_PLUGIN_END) {
         return err_set(e, ERR_INVALID, "unknown output plugin: use \"json\" or \"test_decoding\"");
@@ -109,8 +104,11 @@ static bool find_place(const struct slots *s, struct bytes name, size_t *place)
 
 static enum err_code refuse_unknown(struct bytes name, struct err *e)
 {
-    return err_set(e, ERR_NOT_FOUND, "replication slot \"%.*s\" does not exist",
-                   is_valid_name(name) ? shown_size(name) : 0, shown_text(name));
+    if (!is_valid_name(name)) {
+        return refuse_name(e);
+    }
+    return err_set(e, ERR_NOT_FOUND, "replication slot \"%.*s\" does not exist", (int)name.size,
+                   (const char *)name.data);
 }
 
 static enum err_code refuse_lost(const struct replication_slot *slot, struct err *e)
@@ -237,7 +235,8 @@ static enum err_code create(struct slots *s, const struct slot_change *c, size_t
                                       .created_lsn = index,
                                       .confirmed_lsn = index,
                                       .restart = {index, s->end}};
-    memcpy(slot->name, shown_text(c->name), (size_t)shown_size(c->name));
+    CHECK(is_valid_name(c->name));
+    memcpy(slot->name, c->name.data, c->name.size);
     return ERR_OK;
 }
 

@@ -168,19 +168,24 @@ void service_slots_metrics(const struct service *s, struct buf *out)
     } families[] = {
         {"tidemark_slot_retained_bytes", "Changes that a replication slot holds back."},
         {"tidemark_slot_confirmed_index", "The log index up to which a slot is confirmed."},
-        {"tidemark_slot_lost", "1: the slot has lost changes."},
     };
     metrics_text_family(out, "tidemark_change_streams", METRICS_GAUGE,
                         "Change streams that this node serves.");
     metrics_text_uint(out, "tidemark_change_streams", (struct metrics_label){0},
                       member_streams_count(s->member, NULL));
     struct slots *slots = copy_slots(s->member);
+    uint64_t lost = 0;
+    for (size_t i = 0; i < slots->count; i++) {
+        lost += slots->items[i].lost_lsn != 0 ? 1 : 0;
+    }
+    metrics_text_family(out, "tidemark_slots_lost", METRICS_GAUGE,
+                        "Replication slots that have lost changes.");
+    metrics_text_uint(out, "tidemark_slots_lost", (struct metrics_label){0}, lost);
     for (size_t f = 0; slots->count > 0 && f < sizeof families / sizeof families[0]; f++) {
         metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
         for (size_t i = 0; i < slots->count; i++) {
             const struct replication_slot *slot = &slots->items[i];
-            const uint64_t values[] = {slots_retained_size(slots, slot), slot->confirmed_lsn,
-                                       slot->lost_lsn != 0};
+            const uint64_t values[] = {slots_retained_size(slots, slot), slot->confirmed_lsn};
             metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", slot->name},
                               values[f]);
         }
