@@ -13,6 +13,7 @@ import json
 import os
 import pathlib
 import random
+import shutil
 import signal
 import subprocess
 import sys
@@ -225,8 +226,7 @@ class Changes(unittest.TestCase):
     def fail_over(self, number, writers):
         done = sum(w.count for w in writers)
         self.nodes.wait("writes", lambda: sum(w.count for w in writers) > done + 60)
-        leader = self.nodes.followers()
-        leader = next(i for i in range(3) if i not in leader)
+        [leader] = {0, 1, 2} - set(self.nodes.followers())
         self.nodes.stop(leader, signal.SIGKILL)
         other = (leader + 1) % 3
         self.sql(["ALTER TABLE a ADD COLUMN extra INT", "ALTER TABLE a RENAME extra TO more",
@@ -234,6 +234,8 @@ class Changes(unittest.TestCase):
         self.sql("INSERT INTO b (ts, host) VALUES ('2027-01-01Z', 9)", node=other)
         self.nodes.run("settings", "set", "ts.dedup.rule",
                        ["merge", "discard", "override"][number % 3])
+        self.nodes.run("delete", "defaultdb.a", "--yes", f"--tags=rack={number % 3}",
+                       "--until=2026-01-01T00:00:20Z")
         self.nodes.run("checkpoint")
         self.nodes.start(leader)
         self.nodes.wait("a healthy cluster", self.nodes.healthy)
@@ -242,6 +244,8 @@ class Changes(unittest.TestCase):
         print(f"TIDEMARK_SEED={SEED}")
         self.start(3)
         self.sql("SELECT pg_create_logical_replication_slot('polled', 'json')")
+        self.nodes.run("slot", "create", "unread")
+        self.nodes.run("settings", "set", "xact_logged_delete_rows", "3")
         follower = self.follow("s")
         writers = [Writer(self.nodes, SEED + i) for i in range(3)]
         polled = []
@@ -264,6 +268,14 @@ class Changes(unittest.TestCase):
                               "alter_table"}, self.expect_rows(follower.changes))
         polled = [json.loads(data) for _, _, data in polled + self.sql(GET, "polled")]
         self.assertEqual(polled, follower.changes[-len(polled):])
+        wiped = self.nodes.followers()[0]
+        self.nodes.stop(wiped, signal.SIGKILL)
+        shutil.rmtree(self.nodes.data(wiped))
+        self.nodes.start(wiped)
+        self.nodes.wait("three voters", lambda: self.nodes.healthy() and [
+            n["kind"] for n in self.nodes.status()["nodes"]] == ["voter"] * 3)
+        self.assertEqual([json.loads(data) for _, _, data in self.sql(GET, "unread", node=wiped)],
+                         polled)
         print(f"{len(follower.changes)} changes through {KILLS} failovers")
 
     def test_sql_peeks_gets_and_advances(self):

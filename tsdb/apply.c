@@ -93,7 +93,7 @@ static enum err_code apply_write(struct run *r, struct err *e)
     }
     row_insert_make_series(db, w, r->result->index);
     row_insert_store(db, w, r->result->index, 0, w->row_count);
-    change_capture_insert(db, w, 0, w->row_count);
+    change_capture_insert(db, w);
     r->result->rows = w->row_count;
     return ERR_OK;
 }

@@ -15,7 +15,8 @@
 struct section {
     struct tsdb *db;
     const struct table *table;
-    const struct write_batch *batch; /* gives the columns; NULL: only the timestamp */
+    const struct write_batch *batch; /* gives the columns; NULL: the table's first ones */
+    size_t column_count;             /* after the timestamp */
     uint64_t series_count;
 };
 
@@ -41,10 +42,10 @@ static void add_shape(const struct section *s)
         buf_put_u8(b, t->tags[i].primary ? 1 : 0);
         buf_put_str(b, t->tags[i].name);
     }
-    size_t count = s->batch != NULL ? s->batch->column_count : 1;
+    size_t count = s->column_count + 1;
     buf_put_varint(b, count);
     for (size_t i = 0; i < count; i++) {
-        put_column(b, &t->columns[s->batch != NULL ? s->batch->columns[i].place : 0]);
+        put_column(b, &t->columns[s->batch != NULL ? s->batch->columns[i].place : i]);
     }
     change_log_add(s->db, CHANGE_SHAPE);
 }
@@ -62,49 +63,104 @@ static uint64_t add_series(struct section *s, struct bytes tags)
 
 /* --- rows --- */
 
-static void put_values(struct buf *b, const struct write_batch *w, size_t row)
+/* 'c' NULL: the batch lacks the column. */
+static void put_value(struct buf *b, const struct write_column *c, size_t row)
 {
-    for (size_t i = 1; i < w->column_count; i++) {
-        const struct write_column *c = &w->columns[i];
-        bool null = write_column_is_null(c, row);
-        buf_put_u8(b, null ? 0 : 1);
-        if (null) {
-            continue;
-        }
-        if (value_is_long(c->type)) {
-            buf_put_blob(b, c->strings[row]);
-        } else if (c->type == VALUE_BOOL) {
-            buf_put_u8(b, c->values.data[row]);
-        } else {
-            buf_put(b, c->values.data + (row * 8), 8);
-        }
+    bool null = c == NULL || write_column_is_null(c, row);
+    buf_put_u8(b, null ? 0 : 1);
+    if (null) {
+        return;
+    }
+    if (value_is_long(c->type)) {
+        buf_put_blob(b, c->strings[row]);
+    } else if (c->type == VALUE_BOOL) {
+        buf_put_u8(b, c->values.data[row]);
+    } else {
+        buf_put(b, c->values.data + (row * 8), 8);
     }
 }
 
-void change_capture_insert(struct tsdb *db, const struct write_batch *w, size_t from, size_t end)
+static struct bytes current_tags(const struct table *t, const struct write_series *w)
 {
-    if (!change_log_is_recording(db) || from == end) {
+    const struct series *s =
+        w->series != NULL ? w->series : series_set_find(t->series, w->hash, w->key);
+    return s != NULL ? series_tags(s, UINT64_MAX) : w->tags;
+}
+
+/* Drafts the series and the time of a row. 'numbers' has one for each series of the batch, and
+ * starts as zeros. NULL: the row has expired. */
+static struct buf *begin_row(struct section *s, const struct write_batch *w, size_t row,
+                             uint64_t *numbers)
+{
+    uint64_t time = bytes_get_u64(w->columns[0].values.data + (row * 8));
+    if ((int64_t)time < w->table->time_floor) {
+        return NULL;
+    }
+    const struct write_series *series = write_batch_series(w, row);
+    uint64_t *number = &numbers[series - w->series];
+    if (*number == 0) {
+        *number = add_series(s, current_tags(w->table, series));
+    }
+    struct buf *b = change_log_draft(s->db);
+    buf_put_varint(b, *number);
+    buf_put_u64(b, time);
+    return b;
+}
+
+void change_capture_insert(struct tsdb *db, const struct write_batch *w)
+{
+    if (!change_log_is_recording(db)) {
         return;
     }
-    struct section s = {db, w->table, w, 0};
-    uint64_t *numbers = mem_zalloc(w->series_count * sizeof *numbers);
-    for (size_t row = from; row < end; row++) {
-        uint64_t time = bytes_get_u64(w->columns[0].values.data + (row * 8));
-        if ((int64_t)time < w->table->time_floor) {
+    struct section s = {db, w->table, w, w->column_count - 1, 0};
+    uint64_t *numbers = mem_zalloc((w->series_count + 1) * sizeof *numbers);
+    for (size_t row = 0; row < w->row_count; row++) {
+        struct buf *b = begin_row(&s, w, row, numbers);
+        if (b == NULL) {
             continue;
         }
-        const struct write_series *series = write_batch_series(w, row);
-        uint64_t *number = &numbers[series - w->series];
-        if (*number == 0) {
-            *number = add_series(&s, series_tags(series->series, UINT64_MAX));
+        for (size_t i = 1; i < w->column_count; i++) {
+            put_value(b, &w->columns[i], row);
         }
-        struct buf *b = change_log_draft(db);
-        buf_put_varint(b, *number);
-        buf_put_u64(b, time);
-        put_values(b, w, row);
         change_log_add(db, CHANGE_INSERT);
     }
     mem_free(numbers);
+}
+
+/* Lists the columns of a batch in the order of its table, without the timestamp. */
+static void list_columns(const struct write_batch *w, const struct write_column **out)
+{
+    for (size_t i = 1; i < w->column_count; i++) {
+        out[w->columns[i].place - 1] = &w->columns[i];
+    }
+}
+
+void change_capture_rows(struct tsdb *db, const struct write_batch *before,
+                         const struct write_batch *after)
+{
+    if (!change_log_is_recording(db)) {
+        return;
+    }
+    struct section s = {db, before->table, NULL, before->table->column_count - 1, 0};
+    size_t count = s.column_count * (after != NULL ? 2 : 1);
+    const struct write_column **columns = mem_zalloc((count + 1) * sizeof(struct write_column *));
+    uint64_t *numbers = mem_zalloc((before->series_count + 1) * sizeof *numbers);
+    list_columns(before, columns);
+    if (after != NULL) {
+        list_columns(after, columns + s.column_count);
+    }
+    for (size_t row = 0; row < before->row_count; row++) {
+        struct buf *b = begin_row(&s, before, row, numbers);
+        if (b == NULL) {
+            continue;
+        }
+        for (size_t i = 0; i < count; i++) {
+            put_value(b, columns[i], row);
+        }
+        change_log_add(db, after != NULL ? CHANGE_UPDATE : CHANGE_DELETE);
+    }
+    mem_free(numbers);
+    mem_free(columns);
 }
 
 /* --- range deletes and tags --- */
@@ -164,7 +220,7 @@ void change_capture_delete_step(struct tsdb *db, const struct series_step *step)
     for (size_t i = 0; i < step->key_count; i++) {
         const struct series *series =
             series_set_find(step->table->series, series_key_hash(step->keys[i]), step->keys[i]);
-        if (series != NULL) {
+        if (series != NULL && step->first <= step->lasts[i]) {
             add_range(&s, series, step->first, step->lasts[i]);
         }
     }

@@ -10,9 +10,12 @@
 
 struct series_step;
 
-/* The rows [from, end) of a batch whose series are set. Rows that have already expired are left
- * out, because no reader ever sees them. */
-void change_capture_insert(struct tsdb *db, const struct write_batch *w, size_t from, size_t end);
+/* The rows of a write, after its series were created. This and the next leave out the rows that
+ * have expired, because no reader sees them. */
+void change_capture_insert(struct tsdb *db, const struct write_batch *w);
+/* Single rows that are replaced by those of 'after', or removed if that is NULL. */
+void change_capture_rows(struct tsdb *db, const struct write_batch *before,
+                         const struct write_batch *after);
 /* A tidemark.v1.DeleteRequest that has been accepted. */
 void change_capture_delete_request(struct tsdb *db, struct bytes request, bool after_gaps);
 /* A range delete of a transaction. */

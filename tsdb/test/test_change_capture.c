@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/test/changes_fixture.h"
+#include "tsdb/test/fixture_steps.h"
 
 #define OF_M "'database':'d','table':'m',"
 #define AT(ms) "'1970-01-01T00:00:00." ms "Z'"
@@ -70,6 +71,26 @@ TEST(change_capture, deletes_and_tag_changes_name_the_series_that_matched)
                                      "[\n'set_tags'," OF_M
                                      "'series':{'host':'a','rack':1},'old':{'up':true},"
                                      "'new':{'up':null}\n]\n");
+    fixture_close(&f);
+}
+
+TEST(change_capture, a_transaction_shows_its_steps_in_order_with_old_values)
+{
+    struct fixture f = changes_open();
+    struct buf steps = {0};
+    step_write(&steps, "m", "a 1 true", "5 7 - - x\n");
+    step_rows(&steps, "a 1 true", "5 7 - - x\n", "5 8 - - -\n");
+    step_rows(&steps, "a 1 true", "5 8 - - -\n", NULL);
+    step_delete(&steps, NULL, 1, 2);
+    EXPECT_OK(commit_steps(&f, &steps));
+#define ROW OF_M "'series':{'host':'a','rack':1},'time':" AT("005") ",'tags':{'up':true},"
+#define FIRST "{'i':7,'x':null,'b':null,'s':'x'}"
+#define SECOND "{'i':8,'x':null,'b':null,'s':null}"
+    EXPECT_STR(consume(&f), "[\n'insert'," ROW "'new':" FIRST ",'on_duplicate':'override'\n"
+                            "'update'," ROW "'old':" FIRST ",'new':" SECOND "\n"
+                            "'delete'," ROW "'old':" SECOND "\n"
+                            "'delete_range'," OF_M
+                            "'series':null,'first':" AT("001") ",'last':" AT("002") "\n]\n");
     fixture_close(&f);
 }
 

@@ -28,6 +28,8 @@ TEST(change_log, a_slot_needs_cluster_version_2_and_keeps_the_level_logical)
 TEST(change_log, a_node_that_opens_a_checkpoint_continues_like_one_that_ran_on)
 {
     struct fixture nodes[] = {changes_open(), changes_open()};
+    EXPECT_OK(set_setting(&nodes[0], "ts.series.per_file", "2"));
+    EXPECT_OK(set_setting(&nodes[1], "ts.series.per_file", "2"));
     for (int round = 0; round < 12; round++) {
         for (size_t i = 0; i < 2; i++) {
             put_many(&nodes[i], round * 100);
@@ -46,6 +48,11 @@ TEST(change_log, a_node_that_opens_a_checkpoint_continues_like_one_that_ran_on)
     EXPECT_SAME_HASH(state_hash(&nodes[0]), state_hash(&nodes[1]));
     EXPECT_UINT(count_lines(peek(&nodes[0], "s")), (2 + 2 * 3) * 102);
     EXPECT_STR(peek(&nodes[0], "s"), peek(&nodes[1], "s"));
+    EXPECT_OK(change_slot(&nodes[1], SLOT_DROP, "s", 0));
+    EXPECT_OK(checkpoint(&nodes[1], NULL));
+    tsdb_close(nodes[1].db);
+    REQUIRE_OK(open_at(&nodes[1], nodes[1].index));
+    EXPECT_STR(scan_all(&nodes[1]), scan_all(&nodes[0]));
     fixture_close(&nodes[0]);
     fixture_close(&nodes[1]);
 }

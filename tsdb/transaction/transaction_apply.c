@@ -66,8 +66,7 @@ struct progress {
     uint64_t step; /* its number, from 1 */
 };
 
-/* 'inserts': the rows are not those of an update. */
-static void store_rows(struct progress *p, struct write_batch *w, bool inserts)
+static void store_rows(struct progress *p, struct write_batch *w)
 {
     row_insert_make_series(p->db, w, p->index);
     for (size_t from = 0; from < w->row_count;) {
@@ -75,9 +74,6 @@ static void store_rows(struct progress *p, struct write_batch *w, bool inserts)
         size_t end = transaction_survey_run_end(p->survey, w, p->step, from, &deleted);
         if (!deleted) {
             row_insert_store(p->db, w, p->index, from, end);
-        }
-        if (!deleted && inserts) {
-            change_capture_insert(p->db, w, from, end);
         }
         from = end;
     }
@@ -88,7 +84,8 @@ static void apply_write(struct progress *p, struct bytes request)
     struct write_batch *w = &p->db->batch;
     enum err_code code = write_batch_read(w, p->db->versions.current->catalog, request, NULL);
     CHECK(code == ERR_OK);
-    store_rows(p, w, true);
+    store_rows(p, w);
+    change_capture_insert(p->db, w);
 }
 
 /* A series that this entry has created has no rows that a mark could hide. */
@@ -129,8 +126,9 @@ static void apply_rows(struct progress *p, const struct step *step)
                                      .row_count = change->old.row_count,
                                      .size = change->old_size});
     if (change->updates) {
-        store_rows(p, &change->new, false);
+        store_rows(p, &change->new);
     }
+    change_capture_rows(p->db, &change->old, change->updates ? &change->new : NULL);
 }
 
 static void apply_delete(struct progress *p, const struct series_step *change)
