@@ -2,10 +2,29 @@
 #include "base/secret.h"
 
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/openssl.h"
+
+/* With EVP_sha256(), each digest would look the algorithm up under a lock. Every request with a
+ * login computes one. */
+static EVP_MD *sha256_fetched;
+
+static void fetch_sha256(void)
+{
+    sha256_fetched = EVP_MD_fetch(NULL, "SHA256", NULL);
+    CHECK(sha256_fetched != NULL);
+}
+
+static const EVP_MD *sha256(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    int rv = pthread_once(&once, fetch_sha256);
+    CHECK(rv == 0);
+    return sha256_fetched;
+}
 
 static int size_of(struct bytes b)
 {
@@ -28,7 +47,7 @@ void secret_random(void *dst, size_t size)
 struct secret_hash secret_sha256(struct bytes data)
 {
     struct secret_hash h;
-    int ok = EVP_Digest(data_of(data), data.size, h.bytes, NULL, EVP_sha256(), NULL);
+    int ok = EVP_Digest(data_of(data), data.size, h.bytes, NULL, sha256(), NULL);
     CHECK(ok == 1);
     return h;
 }
