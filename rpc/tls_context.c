@@ -114,7 +114,7 @@ static enum err_code make_ssl(SSL_CTX **out, struct err *e)
         return err_set(e, ERR_INVALID, "cannot set up OpenSSL: %s", tls_take_error());
     }
     (void)SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
-    (void)SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN | SSL_MODE_RELEASE_BUFFERS);
+    (void)SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_max_cert_list(ssl, CHAIN_SIZE_MAX);
     SSL_CTX_set_default_passwd_cb(ssl, give_no_passphrase);

@@ -269,7 +269,7 @@ enum tls_result tls_session_read(struct tls_session *s, uint8_t *dst, size_t cap
     }
     CHECK(s->established);
     if (s->input.size == 0 && SSL_has_pending(s->ssl) == 0 && SSL_get_shutdown(s->ssl) == 0) {
-        return TLS_MORE; /* saves OpenSSL the allocation of a record's buffer */
+        return TLS_MORE; /* OpenSSL takes much longer to find that out */
     }
     clear_errors();
     return result_of(s, SSL_read_ex(s->ssl, dst, capacity, size));
