@@ -59,7 +59,7 @@ void slot_change_put(struct buf *body, const struct slot_change *change)
 enum err_code slot_change_read(struct bytes body, struct slot_change *out, struct err *e)
 {
     *out = (struct slot_change){0};
-    uint64_t action = UINT64_MAX;
+    uint64_t action = 0;
     struct cursor c = cursor_of(body);
     struct wire_field f;
     while (wire_next(&c, &f)) {

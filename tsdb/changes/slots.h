@@ -45,7 +45,7 @@ struct slots {
 };
 
 /* log.v1.SlotChange.Action */
-enum slot_action { SLOT_CREATE = 1, SLOT_ADVANCE = 2, SLOT_DROP = 3, SLOT_DROP_ALL = 4 };
+enum slot_action { SLOT_NO_ACTION, SLOT_CREATE, SLOT_ADVANCE, SLOT_DROP, SLOT_DROP_ALL };
 
 /* A log.v1.SlotChange, the body of a SLOT command. */
 struct slot_change {
