@@ -121,3 +121,11 @@ set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RET
 tidemark_add_ctest(cluster.changes cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.changes PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+# Logins and rights over gRPC and HTTP. CutOff mostly waits, so it runs beside other tests.
+foreach(part Rights Lifecycle CutOff Migration)
+    string(TOLOWER cluster.login.${part} name)
+    tidemark_add_ctest(${name} cluster ${SECONDS_MAX} /usr/bin/python3 -B
+        "${CMAKE_CURRENT_SOURCE_DIR}/test_login.py" "${CMAKE_BINARY_DIR}/bin" ${part})
+    set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
+endforeach()
+set_tests_properties(cluster.login.rights cluster.login.migration PROPERTIES RESOURCE_LOCK cluster)

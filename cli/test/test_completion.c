@@ -26,7 +26,8 @@ TEST(completion, the_script_knows_commands_flags_and_choices)
     EXPECT_CONTAINS(script, "    'thing') words=' show hide' ;;");
     EXPECT_CONTAINS(script, "--kind) COMPREPLY=($(compgen -W 'red green' ");
     EXPECT_CONTAINS(script, "words=' --kind --fast --endpoints");
-    EXPECT_CONTAINS(script, "--endpoints|--ca-file|--timeout|--format|--database|--kind) skip=1");
+    EXPECT_CONTAINS(script, "--endpoints|--ca-file|--user|--password-file|--token-file|--timeout|"
+                            "--format|--database|--kind) skip=1");
     EXPECT_CONTAINS(script, "complete -o bashdefault -o default -F _tidemark tidemark\n");
     text_sink_deinit(&out);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The table of rights against what the servers really serve. cluster-tests/login.py tests what
+/* The table of rights against what the servers really serve. cluster-tests/test_login.py tests what
  * each row allows. */
 #include "io/io_posix.h"
 #include "node/access/request_rights.h"
@@ -65,4 +65,16 @@ TEST(service_access, a_method_without_a_row_is_refused)
     struct err why;
     EXPECT_INT(s->access.guard.admit(s, &request, &why), GUARD_FORBIDDEN);
     close_service(s, &loop);
+}
+
+TEST(service_access, the_status_warns_of_open_ports)
+{
+    struct service s = {.access = {.gate = {.caught_up = true}}};
+    EXPECT_STR(service_access_warning(&s), "");
+    s.access.exposed = true;
+    EXPECT_CONTAINS(service_access_warning(&s), "has no users");
+    s.access.gate.users_seen = true;
+    EXPECT_CONTAINS(service_access_warning(&s), "passwords do not protect it");
+    s.access.peers_authenticated = true;
+    EXPECT_STR(service_access_warning(&s), "");
 }
