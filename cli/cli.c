@@ -503,12 +503,22 @@ static void print_error(struct cli *cli, const char *format, ...)
     va_end(args);
 }
 
+static void advise_on_login(struct cli *cli)
+{
+    const char *password = cli->credentials.password;
+    size_t size = strlen(password);
+    if (cli->credentials.authorization[0] == '\0') {
+        cli_note(cli, "log in with --user and --password-file, or with --token-file");
+    } else if (size > 0 && (password[0] == ' ' || password[size - 1] == ' ')) {
+        cli_note(cli, "the password begins or ends with a blank, which counts as part of it");
+    }
+}
+
 enum cli_exit cli_fail(struct cli *cli, const struct err *e)
 {
     print_error(cli, "%s", e->text);
-    if (e->code == ERR_PERMISSION && strstr(e->text, "UNAUTHENTICATED") != NULL &&
-        cli->credentials.authorization[0] == '\0') {
-        cli_note(cli, "log in with --user and --password-file, or with --token-file");
+    if (e->code == ERR_PERMISSION && strstr(e->text, "UNAUTHENTICATED") != NULL) {
+        advise_on_login(cli);
     }
     if (cli->bad_endpoints) {
         return CLI_USAGE;

@@ -12,6 +12,21 @@ static bool has_byte(struct bytes b, uint8_t byte)
     return memchr(b.data, byte, b.size) != NULL;
 }
 
+/* Blanks before the first line end stay. */
+static size_t size_without_blank_lines(struct bytes text)
+{
+    size_t size = text.size;
+    for (size_t i = text.size; i > 0; i--) {
+        uint8_t c = text.data[i - 1];
+        if (c == '\n' || c == '\r') {
+            size = i - 1;
+        } else if (c != ' ' && c != '\t') {
+            break;
+        }
+    }
+    return size;
+}
+
 enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_MAX + 1],
                                 struct err *e)
 {
@@ -20,10 +35,7 @@ enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_
     if (line.size >= sizeof mark && memcmp(line.data, mark, sizeof mark) == 0) {
         line = bytes_of(line.data + sizeof mark, line.size - sizeof mark);
     }
-    while (line.size > 0 &&
-           (line.data[line.size - 1] == '\n' || line.data[line.size - 1] == '\r')) {
-        line.size--;
-    }
+    line.size = size_without_blank_lines(line);
     if (line.size == 0) {
         return err_set(e, ERR_INVALID, "it is empty");
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A file that holds one password or token.
  *
- * The secret is the file's only line, in UTF-8. A byte order mark before it and line ends after it
- * are dropped. Blanks belong to the secret. No error message quotes the content. */
+ * The secret is the file's only line, in UTF-8. A byte order mark before it and blank lines after
+ * it are dropped. Blanks in its line belong to the secret. No error message quotes the content. */
 #ifndef TIDEMARK_IO_SECRET_FILE_H
 #define TIDEMARK_IO_SECRET_FILE_H
 

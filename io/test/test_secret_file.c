@@ -5,7 +5,7 @@
 
 TEST(secret_file, drops_what_editors_add_and_keeps_blanks)
 {
-    static const char *const files[] = {" pä ss ", " pä ss \n", " pä ss \r\n\r\n",
+    static const char *const files[] = {" pä ss ", " pä ss \n", " pä ss \r\n \r\n\t",
                                         "\xef\xbb\xbf pä ss \r\n"};
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         char secret[SECRET_FILE_SIZE_MAX + 1];

@@ -486,6 +486,17 @@ TEST(config, knows_an_address_that_is_no_use_to_clients_elsewhere)
     }
 }
 
+TEST(config, one_port_beyond_loopback_exposes_the_node)
+{
+    struct config c = {.listen_client = "127.0.0.1:1",
+                       .listen_peer = "[::1]:2",
+                       .listen_http = "off",
+                       .listen_sql = "localhost:3"};
+    EXPECT(!config_is_exposed(&c));
+    (void)snprintf(c.listen_http, sizeof c.listen_http, "0.0.0.0:4");
+    EXPECT(config_is_exposed(&c));
+}
+
 TEST(config, the_name_is_made_from_the_address)
 {
     static const char *const cases[][2] = {

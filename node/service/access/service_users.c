@@ -193,6 +193,12 @@ static void check_caller(struct user_call *u)
     }
     u->err.code = c->user.size == 0 ? err_set(&u->err, ERR_INVALID, "the user's name is missing")
                                     : access_change_check(a, c->actor, c, &u->err);
+    if (u->err.code == ERR_PERMISSION && c->actor.token != 0 && own != NULL &&
+        bytes_equal(c->user, bytes_str(own->name))) {
+        (void)err_set(&u->err, ERR_PERMISSION,
+                      "permission denied: a token cannot change the password or tokens of its "
+                      "user; log in with the password");
+    }
     access_unref(a);
 }
 
