@@ -2,6 +2,7 @@
 """gRPC and HTTP clients with a login, for test_login.py. They use Debian's python3-grpcio."""
 
 import base64
+import contextlib
 import http.client
 import ssl
 from typing import Any
@@ -95,20 +96,26 @@ def code_of(responses: Any, endless: bool = False) -> str:
     return "OK"
 
 
+def http_connect(cluster: Cluster, node: int, source: str) -> http.client.HTTPConnection:
+    """Failed logins are slowed by 'source', a loopback address."""
+    address = cluster.https[node]
+    if not cluster.ca_file:
+        return http.client.HTTPConnection(address, timeout=WAIT_SECONDS, source_address=(source, 0))
+    context = ssl.create_default_context(cafile=cluster.ca_file)
+    return http.client.HTTPSConnection(address, timeout=WAIT_SECONDS, source_address=(source, 0),
+                                       context=context)
+
+
+def http_send(connection: http.client.HTTPConnection, what: str, login: str | None,
+              body: str) -> tuple[int, str]:
+    """'what' is "GET /metrics"."""
+    method, path = what.split(" ")
+    connection.request(method, path, body or None, {"Authorization": login} if login else {})
+    response = connection.getresponse()
+    return response.status, response.read().decode()
+
+
 def http_ask(cluster: Cluster, node: int, what: str, login: str | None = None, body: str = "",
              source: str = "127.0.0.1") -> tuple[int, str]:
-    """'what' is "GET /metrics". Failed logins are slowed by 'source', a loopback address."""
-    connection = http.client.HTTPConnection(cluster.https[node], timeout=WAIT_SECONDS,
-                                            source_address=(source, 0))
-    if cluster.ca_file:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.load_verify_locations(cluster.ca_file)
-        connection = http.client.HTTPSConnection(cluster.https[node], timeout=WAIT_SECONDS,
-                                                 source_address=(source, 0), context=context)
-    try:
-        method, path = what.split(" ")
-        connection.request(method, path, body or None, {"Authorization": login} if login else {})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    with contextlib.closing(http_connect(cluster, node, source)) as connection:
+        return http_send(connection, what, login, body)

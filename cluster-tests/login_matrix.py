@@ -78,6 +78,11 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "CreateToken": ({"user": "idle", "name": "t"}, ADMIN, "OK"),
     "RevokeToken": ({"user": "idle", "name": "t"}, ADMIN, "OK"),
     "ListUsers": ({}, USERS, "OK"),
+    "CreateSlot": ({"slot": "Not a name"}, ADMIN, "INVALID_ARGUMENT"),
+    "AdvanceSlot": ({"slot": "none", "lsn": 1}, ADMIN, "NOT_FOUND"),
+    "DropSlot": ({"slot": "none"}, ADMIN, "NOT_FOUND"),
+    "ReadChanges": ({"slot": "none"}, ADMIN, "NOT_FOUND"),
+    "ListSlots": ({}, USERS, "OK"),
 }
 ENDLESS = {"grpc.health.v1.Health/Watch", "WatchSettings"}
 

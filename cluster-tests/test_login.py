@@ -27,11 +27,12 @@ except ImportError as missing:
     print(f"skipped: {missing}")
     sys.exit(77)
 import login_matrix as matrix  # noqa: E402
-from login_client import Grpc, basic, code_of, http_ask  # noqa: E402
+from login_client import Grpc, basic, code_of, http_ask, http_connect, http_send  # noqa: E402
 from nodes import WAIT_SECONDS, Cluster, free_ports  # noqa: E402
 
 PROGRAMS = os.path.abspath(sys.argv.pop(1))
 FULL = os.environ.get("TIDEMARK_ROUNDS") == "full"
+FAILURES_FREE = 5  # of one address, before its logins are slowed
 SOURCES = (f"127.0.{n // 250 + 1}.{n % 250 + 1}" for n in itertools.count())
 # A loaded machine must not move the leader while the matrix runs.
 CALM = ("settings", "set", "raft.election_timeout", "20s")
@@ -67,7 +68,8 @@ class Nodes(Cluster):
 
     def log_in(self, user):
         """Of a repeated flag, the last one counts."""
-        self.client_flags += [f"--user={user}", f"--password-file={self.file(user, password(user))}"]
+        path = self.file(user, password(user))
+        self.client_flags += [f"--user={user}", f"--password-file={path}"]
 
     def start_with_admin(self):
         self.flags.append(f"--admin-password-file={self.file('admin', password('admin'))}")
@@ -154,10 +156,12 @@ class Rights(unittest.TestCase):
     def test_every_route_gives_the_documented_result(self):
         for node, user in itertools.product((self.leader, self.follower), sorted(matrix.ANYONE)):
             refusal = 403 if user in matrix.USERS else 401
-            for what, body, allowed, result in matrix.ROUTES:
-                source = next(SOURCES) if user == "wrong" else "127.0.0.2"
+            for i, (what, body, allowed, result) in enumerate(matrix.ROUTES):
+                if i == 0 or (user == "wrong" and i % FAILURES_FREE == 0):
+                    connection = http_connect(self.c, node, next(SOURCES))
+                    self.addCleanup(connection.close)
                 with self.subTest(route=what, body=body, user=user, node=node):
-                    status, text = http_ask(self.c, node, what, login(user), body, source)
+                    status, text = http_send(connection, what, login(user), body)
                     self.assertEqual(status, result if user in allowed else refusal, text)
 
     def test_lists_show_only_what_the_user_may_see(self):
@@ -180,18 +184,25 @@ class Rights(unittest.TestCase):
         self.assertEqual(status, 403)
         self.assertNotIn("refused", self.c.run("scan", "plant.power").stdout)
 
+    def test_the_owner_of_a_database_imports_into_a_new_table(self):
+        rows = self.c.file("rows.csv", "time,host,v\n2026-01-01T00:00:00Z,a,1")
+        owner = ["--user=other", f"--password-file={self.c.secrets / 'other'}"]
+        self.c.run("import", str(rows), "--table=office.imported", "--create", *owner)
+
     def test_every_form_of_credentials_logs_in(self):
         token = self.c.create_token("writer", "forms")
         self.c.run("user", "password", "idle", f"--new-password-file={self.c.file('p', 'a:b&c')}")
         for query, header in (("", f"Token {token}"), ("", f"Bearer {token}"),
                               ("", basic("any", token)), (f"?p={token}", None),
                               ("", "Token idle:a:b&c"), ("?u=idle&p=a:b%26c", "Token ignored")):
-            self.assertEqual(http_ask(self.c, self.follower, "GET /metrics" + query, header)[0], 200)
+            status, _ = http_ask(self.c, self.follower, "GET /metrics" + query, header)
+            self.assertEqual(status, 200)
+        token_file = self.c.file("token", token)
         ca = {"TIDEMARK_CA_FILE": self.c.ca_file}
         idle = {**ca, "TIDEMARK_USER": "idle", "TIDEMARK_PASSWORD": "a:b&c"}
         for flags, environment, user in (([], idle, "idle"),
                                          ([], {**ca, "TIDEMARK_TOKEN": token}, "writer"),
-                                         (["--token-file", self.c.file("t", token)], idle, "writer")):
+                                         (["--token-file", token_file], idle, "writer")):
             done = self.c.run_at(self.follower, "user", "list", *flags, environment=environment)
             self.assertIn(f"\n{user},false", done.stdout, done.stderr)
 

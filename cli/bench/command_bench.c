@@ -256,7 +256,7 @@ static enum err_code make_table(struct bench *b, struct err *e)
     cluster_pack(&database.base, &message);
     enum err_code code = call(b, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
     buf_reset(&message);
-    if (code == ERR_OK) {
+    if (code == ERR_OK || code == ERR_PERMISSION) { /* a table needs fewer rights */
         size_t definition = wire_begin(&message, PB_CREATE_TABLE_REQUEST_DEFINITION);
         fleet_put_definition(b->name.database, b->name.table, &message);
         wire_end(&message, definition);

@@ -234,8 +234,11 @@ static enum err_code create_target(struct import *m, const struct line_target *t
     } else if (code == ERR_EXISTS) {
         cli_note(m->cli, "database '%s' exists and keeps its retention; the file states %s",
                  t->database, retention);
+    } else if (code == ERR_PERMISSION) {
+        cli_note(m->cli, "only an admin may create '%s' with the file's retention, %s",
+                 t->database, retention);
     }
-    return code == ERR_EXISTS ? ERR_OK : code;
+    return code == ERR_EXISTS || code == ERR_PERMISSION ? ERR_OK : code;
 }
 
 static enum err_code store_lines(struct import *m, struct bytes lines, struct err *e)

@@ -177,7 +177,7 @@ static enum err_code create_table(struct import *m, Tidemark__V1__TableDefinitio
     database.if_not_exists = 1;
     cluster_pack(&database.base, &message);
     enum err_code code = create(m, "/tidemark.v1.Admin/CreateDatabase", buf_bytes(&message), e);
-    if (code == ERR_OK) {
+    if (code == ERR_OK || code == ERR_PERMISSION) { /* a table needs fewer rights */
         Tidemark__V1__CreateTableRequest table;
         tidemark__v1__create_table_request__init(&table);
         table.definition = definition;
