@@ -187,7 +187,8 @@ class Rights(unittest.TestCase):
     def test_the_owner_of_a_database_imports_into_a_new_table(self):
         rows = self.c.file("rows.csv", "time,host,v\n2026-01-01T00:00:00Z,a,1")
         owner = ["--user=other", f"--password-file={self.c.secrets / 'other'}"]
-        self.c.run("import", str(rows), "--table=office.imported", "--create", *owner)
+        self.c.run("import", str(rows), "--table=office.imported", "--create", "--tags=host",
+                   *owner)
 
     def test_every_form_of_credentials_logs_in(self):
         token = self.c.create_token("writer", "forms")

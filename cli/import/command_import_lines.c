@@ -235,8 +235,8 @@ static enum err_code create_target(struct import *m, const struct line_target *t
         cli_note(m->cli, "database '%s' exists and keeps its retention; the file states %s",
                  t->database, retention);
     } else if (code == ERR_PERMISSION) {
-        cli_note(m->cli, "only an admin may create '%s' with the file's retention, %s",
-                 t->database, retention);
+        cli_note(m->cli, "only an admin may create '%s' with the file's retention, %s", t->database,
+                 retention);
     }
     return code == ERR_EXISTS || code == ERR_PERMISSION ? ERR_OK : code;
 }

@@ -103,6 +103,7 @@ struct sample {
 static const struct sample samples[] = {
     {"name", {"a", "b", "c"}, false},
     {"data-dir", {"a", "b", "c"}, false},
+    {"external-dir", {"a", "b", "c"}, false},
     {"peers", {"h:1", "h:1,i:2", "h:1,i:2,j:3"}, false},
     {"listen-client", {"h:1", "i:2", "j:3"}, false},
     {"advertise-client", {"h:1", "i:2", "j:3"}, false},
@@ -117,6 +118,8 @@ static const struct sample samples[] = {
      false},
     {"certs-dir", {"a", "b", "c"}, false},
     {"tls-mode", {"optional", "require", "optional"}, false},
+    {"admin-password-file", {"a", "b", "c"}, false},
+    {"metrics-without-login", {"true", "false", "true"}, true},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
@@ -547,6 +550,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
     EXPECT_STR((const char *)out.data,
                "name = n1                         # default (from advertise-peer)\n"
                "data-dir = tidemark-data          # default\n"
+               "external-dir = tidemark-data/extern # default (extern in data-dir)\n"
                "peers = n1:1,n2:1                 # flag --peers\n"
                "listen-client = 127.0.0.1:7070    # default\n"
                "advertise-client = 127.0.0.1:7070 # default (listen-client)\n"
@@ -556,6 +560,8 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-sql = 127.0.0.1:26257      # default\n"
                "certs-dir =                       # default (none: no TLS)\n"
                "tls-mode = require                # default\n"
+               "admin-password-file =             # default (none)\n"
+               "metrics-without-login = false     # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
