@@ -109,6 +109,10 @@ tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_transactions.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql.transactions PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
+# Conflicts and VACUUM.
+tidemark_add_ctest(cluster.sql.bank cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_bank.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.sql.bank PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 # EXPORT and IMPORT, and their commands.
 tidemark_add_ctest(cluster.export_import cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/export_import.py" "${CMAKE_BINARY_DIR}/bin")

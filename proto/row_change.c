@@ -23,6 +23,7 @@ void row_change_put(struct buf *body, const struct row_change *change)
     wire_put_bytes(body, PB_ROW_CHANGE_DATABASE, change->database);
     wire_put_bytes(body, PB_ROW_CHANGE_TABLE, change->table);
     wire_put_uint(body, PB_ROW_CHANGE_ROW_COUNT, change->row_count);
+    wire_put_uint(body, PB_ROW_CHANGE_PRECISION, change->precision);
     put_rows(body, PB_ROW_CHANGE_OLD_ROWS, change->old_rows);
     if (change->new_rows.size > 0) {
         put_rows(body, PB_ROW_CHANGE_NEW_ROWS, change->new_rows);
@@ -56,6 +57,9 @@ enum err_code row_change_read(const struct step *step, struct row_change *out, s
             break;
         case PB_ROW_CHANGE_NEW_ROWS:
             out->new_rows = wire_bytes(&c, &f);
+            break;
+        case PB_ROW_CHANGE_PRECISION:
+            out->precision = wire_uint32(&c, &f);
             break;
         default:
             c.bad = true;

@@ -19,6 +19,7 @@ struct row_change {
     uint64_t row_count;
     struct bytes old_rows;
     struct bytes new_rows; /* empty: the rows are removed */
+    uint32_t precision;    /* of the times, as digits of a second; 0: unknown */
 };
 
 /* Appends the body of a step. The rows of 'change' are plain requests. */

@@ -78,6 +78,9 @@ class Cluster:
     def log(self, i):
         return os.path.join(self.folder, f"n{i + 1}.log")
 
+    def peer_flags(self, i):
+        return [f"--peers={','.join(self.peers)}"]
+
     def start(self, i):
         command = [
             os.path.join(self.programs, "tidemarkd"),
@@ -91,7 +94,7 @@ class Cluster:
         if self.has_sql:
             command.insert(1, f"--listen-sql=127.0.0.1:{self.sql_ports[i]}")
         if self.count > 1:
-            command.append(f"--peers={','.join(self.peers)}")
+            command.extend(self.peer_flags(i))
         with open(self.log(i), "ab") as log:
             self.processes[i] = subprocess.Popen(command, stdout=log, stderr=log)
 

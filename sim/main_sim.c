@@ -51,6 +51,9 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->crossing_snapshots += one->crossing_snapshots;
     total->transactions += one->transactions;
     total->transaction_reads += one->transaction_reads;
+    total->transfers += one->transfers;
+    total->conflicts += one->conflicts;
+    total->vacuums += one->vacuums;
 }
 
 static void print(const char *label, const struct world_counts *c)
@@ -63,13 +66,14 @@ static void print(const char *label, const struct world_counts *c)
         " partitions %" PRIu64 " checkpoints %" PRIu64 " (merges %" PRIu64 ") fail-stops %" PRIu64
         " full disks %" PRIu64 " levels %" PRIu64 " aging %" PRIu64 " (tags %" PRIu64
         " expiries %" PRIu64 " removed series %" PRIu64 ") finalized %" PRIu64
-        " (crossed by snapshot %" PRIu64 ") transactions %" PRIu64 " (reads %" PRIu64 ")\n",
+        " (crossed by snapshot %" PRIu64 ") transactions %" PRIu64 " (reads %" PRIu64
+        ") transfers %" PRIu64 " (refused %" PRIu64 " vacuums %" PRIu64 ")\n",
         label, c->commits, c->acked_writes, c->large_writes, c->acked_deletes, c->acked_reads,
         c->unknown, c->elections, c->crashes, c->power_failures, c->lost_tails, c->damages,
         c->repairs, c->hurts, c->hurts_repaired, c->wipes, c->rollbacks, c->partitions,
         c->checkpoints, c->merges, c->fail_stops, c->full_disks, c->level_changes, c->aging_writes,
         c->tag_changes, c->expiries, c->removed_series, c->finalizations, c->crossing_snapshots,
-        c->transactions, c->transaction_reads);
+        c->transactions, c->transaction_reads, c->transfers, c->conflicts, c->vacuums);
 }
 
 static uint64_t number_of(const char *text)

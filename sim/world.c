@@ -118,6 +118,7 @@ unsigned world_weaken_named(const char *name)
         {"lost-acks", WEAKEN_LOST_ACKS},
         {"changes", WORLD_WEAKEN_CHANGES},
         {"transactions", WORLD_WEAKEN_TRANSACTIONS},
+        {"conflicts", WORLD_WEAKEN_CONFLICTS},
     };
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         if (strcmp(rules[i].name, name) == 0) {
@@ -162,6 +163,7 @@ struct world *world_create(const struct world_options *options)
     aging_open(w, options->aging);
     archivist_open(w, options->archive);
     ledger_open(w, options->transactions);
+    bank_open(w, options->transactions);
     w->chaos_us = w->calm ? UINT64_MAX : w->now_us + 2 * WORLD_SECOND;
     return w;
 }
@@ -177,6 +179,7 @@ void world_destroy(struct world *w)
     aging_close(w);
     archivist_close(w);
     ledger_close(w);
+    bank_close(w);
     fake_net_destroy(w->net);
     mem_free(w->leader_of_term);
     mem_free(w->manifest_of_index);
@@ -228,6 +231,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, aging_next_us(w));
     at = earliest(at, archivist_next_us(w));
     at = earliest(at, ledger_next_us(w));
+    at = earliest(at, bank_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
 
@@ -262,6 +266,7 @@ static void check_all(struct world *w)
     upgrader_check_end(w);
     clients_check(w);
     ledger_check_end(w);
+    bank_check_end(w);
 }
 
 /* What all nodes hold must be on their disks, too: what only memory knew is gone now. */
@@ -344,6 +349,7 @@ void world_run(struct world *w)
             upgrader_run(w);
             aging_run(w);
             ledger_run(w);
+            bank_run(w);
         }
     }
     check_all(w);

@@ -13,6 +13,7 @@
  *   upgrader.c old and new programs, and the finalization of an upgrade
  *   aging.c   rows that expire, tags that change
  *   ledger.c  transactions over two tables
+ *   bank.c    concurrent transfers, which conflict
  *   check.c   what must hold at every step, and at the end
  *
  * A violation ends the process by abort(): it says the seed, the time and what
@@ -50,7 +51,8 @@ struct world_counts {
     uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
         partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
         aging_writes, tag_changes, expiries, removed_series, lost_tails, finalizations,
-        crossing_snapshots, transactions, transaction_reads, archive_files, archive_gaps;
+        crossing_snapshots, transactions, transaction_reads, transfers, conflicts, vacuums,
+        archive_files, archive_gaps;
 };
 
 /* What one side of a link knows. */
@@ -117,6 +119,7 @@ struct client;
 /* Rules that the simulated machines and clients break, beside those of
  * node/member/member_weaken.h that the members break. */
 enum world_weaken {
+    WORLD_WEAKEN_CONFLICTS = 1U << 24,    /* a transaction does not name its snapshot */
     WORLD_WEAKEN_TRANSACTIONS = 1U << 25, /* W2: each table of a transaction commits by itself */
     WORLD_WEAKEN_CHANGES = 1U << 26,      /* W2: a large write is sent in two pieces */
     WORLD_WEAKEN_ROLLBACKS = 1U << 27,    /* B2: nothing tells a directory from its image */
@@ -141,7 +144,7 @@ struct world_options {
     bool calm;         /* no faults but those that the test makes; a network as it should be */
     size_t cache_size; /* of members: applied entries in memory; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
-    bool transactions; /* two more tables are changed in transactions */
+    bool transactions; /* three more tables are changed in transactions */
     bool archive;      /* archive_mode is turned on; needs WORLD_VERSION_2 */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
@@ -178,6 +181,7 @@ struct world {
     struct upgrader *upgrader;
     struct aging *aging;
     struct ledger *ledger;
+    struct bank *bank;
     struct archivist *archivist; /* NULL: there is no archive */
     struct world_counts counts;
     uint64_t leader_of_term_count;
@@ -276,6 +280,14 @@ void ledger_run(struct world *w);
 uint64_t ledger_next_us(const struct world *w);
 /* Every node has both tables as one transaction left them, and none that was acknowledged is lost. */
 void ledger_check_end(struct world *w);
+
+/* --- bank.c --- */
+
+void bank_open(struct world *w, bool on);
+void bank_close(struct world *w);
+void bank_run(struct world *w);
+uint64_t bank_next_us(const struct world *w);
+void bank_check_end(struct world *w); /* every node has the total */
 
 /* --- client.c --- */
 

@@ -10,8 +10,11 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/commands.h"
+#include "cli/logtool/logged_changes.h"
 #include "cli/logtool/record_filter.h"
+#include "csv/time_text.h"
 #include "io/io_posix.h"
+#include "proto/command.h"
 #include "wal/wal_follow.h"
 #include "wal/wal_promise.h"
 
@@ -120,15 +123,30 @@ static enum err_code find_logs(const char *dir, bool promised, struct logs *out,
     return code;
 }
 
+static void put_known(struct record_writer *w, uint64_t value)
+{
+    if (value == 0) {
+        record_null(w);
+    } else {
+        record_uint(w, value);
+    }
+}
+
 /* --- dump --- */
 
 enum { FOLLOW_MS = 200, VGROUPS_TEXT_SIZE = 256 };
 
 static const char *const dump_columns[] = {
-    "log",    "lsn",         "segment", "sequence", "index",  "term",    "kind", "size",
-    "commit", "lsn_durable", "vgroups", "commands", "tables", "verdict", "state"};
+    "log",    "lsn",     "segment", "sequence",    "index",   "term",
+    "kind",   "size",    "commit",  "lsn_durable", "vgroups", "commands",
+    "tables", "verdict", "state",   "commit_time", "xid",     "changes"};
+static const char *const row_columns[] = {"log",   "index",  "commit_time", "xid", "kind",
+                                          "table", "series", "time",        "old", "new"};
 
-enum { DUMP_COLUMNS = sizeof dump_columns / sizeof dump_columns[0] };
+enum {
+    DUMP_COLUMNS = sizeof dump_columns / sizeof dump_columns[0],
+    ROW_COLUMNS = sizeof row_columns / sizeof row_columns[0]
+};
 
 struct dump {
     struct cli *cli;
@@ -136,7 +154,10 @@ struct dump {
     const char *log;
     struct record_filter filter;
     struct entry_content content;
-    uint64_t limit; /* records of all logs; 0: all */
+    struct logged_changes changes;
+    bool rows;               /* it prints the changes of rows, and not the records */
+    uint64_t commit_time_us; /* of the current record; 0: none */
+    uint64_t limit;          /* records of all logs; 0: all */
     uint64_t shown;
 };
 
@@ -174,6 +195,25 @@ static void put_content(struct record_writer *w, const struct entry_content *c, 
     record_text(w, buf_bytes(&c->tables));
 }
 
+static void put_text_or_null(struct record_writer *w, struct bytes text)
+{
+    if (text.size > 0) {
+        record_text(w, text);
+    } else {
+        record_null(w);
+    }
+}
+
+static void put_commit(struct record_writer *w, const struct dump *d, uint64_t transaction_id)
+{
+    char time[TIME_TEXT_SIZE] = "";
+    if (d->commit_time_us != 0) {
+        (void)time_text_print((int64_t)d->commit_time_us, 6, time);
+    }
+    put_text_or_null(w, bytes_str(time));
+    put_known(w, transaction_id);
+}
+
 static void put_record(struct record_writer *w, const struct dump *d, const struct wal_view *v,
                        bool has_content)
 {
@@ -196,6 +236,53 @@ static void put_record(struct record_writer *w, const struct dump *d, const stru
     }
     record_str(w, v->verdict);
     record_str(w, wal_slot_state_name(v->state));
+    put_commit(w, d, logged_changes_id(&d->changes));
+    struct buf summary = {0};
+    logged_changes_summarize(&d->changes, &summary);
+    put_text_or_null(w, buf_bytes(&summary));
+    buf_deinit(&summary);
+}
+
+static bool has_enough(const struct dump *d)
+{
+    return d->cli->out.failed || (d->limit != 0 && d->shown >= d->limit);
+}
+
+static struct record_writer *begin_line(const struct dump *d)
+{
+    if (d->writer != NULL) {
+        return d->writer;
+    }
+    return d->rows ? cli_single(d->cli, row_columns, ROW_COLUMNS)
+                   : cli_single(d->cli, dump_columns, DUMP_COLUMNS);
+}
+
+static void end_line(struct dump *d, struct record_writer *w)
+{
+    if (w != d->writer) {
+        record_close(w);
+    }
+    d->shown++;
+}
+
+static bool dump_change(void *context, const struct logged_change *change)
+{
+    struct dump *d = context;
+    if (d->filter.table != NULL && !bytes_equal(change->table, bytes_str(d->filter.table))) {
+        return true;
+    }
+    struct record_writer *w = begin_line(d);
+    record_str(w, d->log);
+    record_uint(w, d->changes.index);
+    put_commit(w, d, change->transaction_id);
+    record_str(w, change->kind);
+    record_text(w, change->table);
+    record_text(w, change->series);
+    put_text_or_null(w, change->time);
+    put_text_or_null(w, change->old_values);
+    put_text_or_null(w, change->new_values);
+    end_line(d, w);
+    return !has_enough(d);
 }
 
 static bool dump_record(void *context, const struct wal_view *v)
@@ -207,22 +294,21 @@ static bool dump_record(void *context, const struct wal_view *v)
     if (has_content) {
         entry_content_read(&d->content, v->payload);
     }
-    if (!record_filter_passes(&d->filter, v, &d->content)) {
+    logged_changes_read(&d->changes, v->index, has_content ? v->payload : (struct bytes){0});
+    d->commit_time_us = has_content ? commit_time_of_entry(v->payload) : 0;
+    struct record_filter filter = d->filter;
+    filter.table = d->rows ? NULL : filter.table; /* a fragment names no table, its changes do */
+    if (!record_filter_passes(&filter, v, &d->content)) {
         return true;
     }
-    struct record_writer *w =
-        d->writer != NULL ? d->writer : cli_single(d->cli, dump_columns, DUMP_COLUMNS);
-    put_record(w, d, v, has_content);
-    if (w != d->writer) {
-        record_close(w);
+    if (d->rows) {
+        logged_changes_visit(&d->changes, dump_change, d);
+    } else {
+        struct record_writer *w = begin_line(d);
+        put_record(w, d, v, has_content);
+        end_line(d, w);
     }
-    d->shown++;
-    return !d->cli->out.failed && (d->limit == 0 || d->shown < d->limit);
-}
-
-static bool has_enough(const struct dump *d)
-{
-    return d->cli->out.failed || (d->limit != 0 && d->shown >= d->limit);
+    return !has_enough(d);
 }
 
 static void note_missing(void *context, const struct wal_problem *problem)
@@ -292,7 +378,9 @@ static enum err_code read_filter(const struct cli *cli, struct record_filter *f,
 
 static enum cli_exit run_dump(struct cli *cli)
 {
-    struct dump d = {.cli = cli, .limit = flag_uint(cli->flags, "limit")};
+    struct dump d = {.cli = cli,
+                     .limit = flag_uint(cli->flags, "limit"),
+                     .rows = flag_switch(cli->flags, "rows")};
     bool follows = flag_switch(cli->flags, "follow");
     struct logs logs;
     struct err e = {0};
@@ -307,13 +395,15 @@ static enum cli_exit run_dump(struct cli *cli)
         cli->format = FORMAT_CSV; /* the widths of a table would have to be known before */
     }
     if (!follows || cli->format != FORMAT_JSON) {
-        d.writer = cli_list(cli, "records", dump_columns, DUMP_COLUMNS);
+        d.writer = d.rows ? cli_list(cli, "changes", row_columns, ROW_COLUMNS)
+                          : cli_list(cli, "records", dump_columns, DUMP_COLUMNS);
     }
     code = follows ? follow(&d, &logs, &e) : dump_all(&d, &logs, &e);
     if (d.writer != NULL) {
         record_close(d.writer);
     }
     entry_content_deinit(&d.content);
+    logged_changes_deinit(&d.changes);
     return code == ERR_OK ? cli_done(cli) : cli_fail(cli, &e);
 }
 
@@ -335,15 +425,6 @@ struct verify {
     enum err_code codes[LOGS_MAX];
     size_t log_at;
 };
-
-static void put_known(struct record_writer *w, uint64_t value)
-{
-    if (value == 0) {
-        record_null(w);
-    } else {
-        record_uint(w, value);
-    }
-}
 
 /* Counts a slot that is not whole; torn ones were never acknowledged: no damage. */
 static void count_slot(struct verify *v, enum wal_slot_state state)
@@ -575,6 +656,9 @@ static const struct flag_definition dump_flags[] = {
      .default_value = "0",
      .max = UINT64_MAX,
      .help = "maximum number of records, or 0 for all"},
+    {.name = "rows",
+     .type = FLAG_SWITCH,
+     .help = "print each row that a transaction updates or deletes, with its old and new values"},
     {.name = "follow",
      .type = FLAG_SWITCH,
      .help = "keep printing the records that a running node writes, until interrupted"},

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "proto/command.h"
 #include "proto/packed.h"
+#include "proto/row_change.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/transaction.h"
@@ -131,21 +132,32 @@ static void read_tables(struct entry_content *c, const struct command *command)
     }
 }
 
+static void add_step_table(struct entry_content *c, struct bytes database, struct bytes table)
+{
+    char name[ITEM_SIZE_MAX];
+    if (database.size > 0 && table.size > 0) {
+        (void)snprintf(name, sizeof name, "%.*s.%.*s", (int)database.size,
+                       (const char *)database.data, (int)table.size, (const char *)table.data);
+        add(&c->tables, name);
+    }
+}
+
 static void read_steps(struct entry_content *c, struct bytes transaction)
 {
     struct cursor cursor = cursor_of(transaction);
     struct step step;
     while (cursor.size > 0 && transaction_next_step(&cursor, &step, NULL) == ERR_OK) {
-        struct series_change change;
+        struct series_change series;
+        struct row_change rows;
         if (step.kind == STEP_WRITE) {
             read_tables(c, &(struct command){.kind = COMMAND_WRITE, .body = step.body});
-        } else if (transaction_read_change(step.body, &change, NULL) == ERR_OK &&
-                   change.database.size > 0 && change.table.size > 0) {
-            char name[ITEM_SIZE_MAX];
-            (void)snprintf(name, sizeof name, "%.*s.%.*s", (int)change.database.size,
-                           (const char *)change.database.data, (int)change.table.size,
-                           (const char *)change.table.data);
-            add(&c->tables, name);
+        } else if (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) {
+            if (row_change_read(&step, &rows, NULL) == ERR_OK) {
+                add_step_table(c, rows.database, rows.table);
+            }
+        } else if (step.kind != STEP_STAMP &&
+                   transaction_read_change(step.body, &series, NULL) == ERR_OK) {
+            add_step_table(c, series.database, series.table);
         }
     }
 }

@@ -21,12 +21,13 @@ TEST(row_change, large_rows_are_compressed_and_small_ones_are_not)
     struct buf body = {0};
     buf_put_zeros(&large, 100000);
     row_change_put(&body, &(struct row_change){bytes_str("d"), bytes_str("t"), 3, buf_bytes(&large),
-                                               bytes_str("new")});
+                                               bytes_str("new"), 9});
     EXPECT(body.size < 1000);
     struct row_change read;
     EXPECT_OK(row_change_read(&(struct step){STEP_UPDATE_ROWS, buf_bytes(&body)}, &read, NULL));
     EXPECT(bytes_equal(read.table, bytes_str("t")));
     EXPECT(read.row_count == 3);
+    EXPECT_UINT(read.precision, 9);
     EXPECT_UINT(row_change_plain_size(&read), large.size + 3);
     expect_rows(read.old_rows, buf_bytes(&large));
     expect_rows(read.new_rows, bytes_str("new"));
@@ -72,7 +73,7 @@ TEST(row_change, an_update_that_is_cut_anywhere_is_refused)
 {
     struct buf body = {0};
     row_change_put(&body, &(struct row_change){bytes_str("d"), bytes_str("t"), 1, bytes_str("old"),
-                                               bytes_str("new")});
+                                               bytes_str("new"), 9});
     for (size_t size = 0; size < body.size; size++) {
         struct row_change read;
         struct step step = {STEP_UPDATE_ROWS, bytes_of(body.data, size)};

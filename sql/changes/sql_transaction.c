@@ -219,9 +219,9 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
     struct buf body = {0};
     correct_id(t, table, old_rows);
     correct_id(t, table, new_rows);
-    row_change_put(&body,
-                   &(struct row_change){bytes_str(table->database), bytes_str(table->name),
-                                        row_count, buf_bytes(old_rows), buf_bytes(new_rows)});
+    row_change_put(&body, &(struct row_change){bytes_str(table->database), bytes_str(table->name),
+                                               row_count, buf_bytes(old_rows), buf_bytes(new_rows),
+                                               table->precision});
     add_undo(t, row_count, old_rows->size);
     return add_step(t, c, new_rows->size > 0 ? STEP_UPDATE_ROWS : STEP_REMOVE_ROWS, &body);
 }

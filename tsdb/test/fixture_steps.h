@@ -82,8 +82,9 @@ UNUSED_OK static void step_rows(struct buf *steps, const char *tags, const char 
     if (new_rows != NULL) {
         make_write_request(&requests[1], "m", tags, new_rows);
     }
-    row_change_put(&body, &(struct row_change){bytes_str("d"), bytes_str("m"), count,
-                                               buf_bytes(&requests[0]), buf_bytes(&requests[1])});
+    row_change_put(&body,
+                   &(struct row_change){bytes_str("d"), bytes_str("m"), count,
+                                        buf_bytes(&requests[0]), buf_bytes(&requests[1]), 3});
     end_step(steps, new_rows != NULL ? STEP_UPDATE_ROWS : STEP_REMOVE_ROWS, &body);
     buf_deinit(&requests[0]);
     buf_deinit(&requests[1]);

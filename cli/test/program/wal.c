@@ -241,7 +241,7 @@ TEST(program_wal, dump_shows_what_was_asked_for)
     EXPECT_UINT(lines_of(RUN(NULL, "wal", "dump", raft, "--lsn", "..0/1")->out), 1);
     const struct ran *r = RUN(NULL, "wal", "dump", raft, "--type", "write");
     EXPECT_UINT(lines_of(r->out), 2);
-    EXPECT_CONTAINS(r->out, ",1 3,write,metrics.cpu,whole,held\n");
+    EXPECT_CONTAINS(r->out, ",1 3,write,metrics.cpu,whole,held,");
     r = RUN(NULL, "wal", "dump", raft, "--table", "metrics.cpu", "--format", "json");
     EXPECT_CONTAINS(r->out, "\"index\": 6, \"term\": 2, \"kind\": \"command\"");
     EXPECT_CONTAINS(r->out, "\"commands\": \"write\", \"tables\": \"metrics.cpu\"");
@@ -339,7 +339,7 @@ TEST(program_wal, verify_lists_every_damage)
     EXPECT_CONTAINS(r->err, "local: ok: 1 segments");
     r = RUN(NULL, "wal", "dump", raft, "--index", "2", "--format", "csv");
     EXPECT_INT(r->code, 0);
-    EXPECT_CONTAINS(r->out, ",damaged,lost\n");
+    EXPECT_CONTAINS(r->out, ",damaged,lost,");
     remove_dir(d.path);
 }
 
@@ -382,7 +382,7 @@ TEST(program_wal, what_was_repaired_is_no_problem)
     EXPECT_CONTAINS(r->out, "\"problem\": \"damaged\", \"state\": \"repaired\"");
     EXPECT_CONTAINS(r->out, "\"problems\": 0, \"repaired\": 1, \"settled\": 0");
     EXPECT_CONTAINS(r->err, ": ok: 1 segments");
-    EXPECT_CONTAINS(RUN(NULL, "wal", "dump", raft, "--index", "4")->out, ",damaged,repaired\n");
+    EXPECT_CONTAINS(RUN(NULL, "wal", "dump", raft, "--index", "4")->out, ",damaged,repaired,");
     remove_dir(d.path);
 }
 

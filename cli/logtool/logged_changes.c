@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cli/logtool/logged_changes.h"
+
+#include <inttypes.h>
+
+#include "base/utf8.h"
+#include "csv/time_text.h"
+#include "proto/command.h"
+#include "proto/number_text.h"
+#include "proto/packed.h"
+#include "proto/row_change.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/tidemark/v1/data.pb-c.h"
+#include "proto/wire.h"
+
+enum { SUMMARY_CHANGES_MAX = 4, SUMMARY_TEXT_SIZE_MAX = 200 };
+
+/* --- entries --- */
+
+void logged_changes_deinit(struct logged_changes *l)
+{
+    buf_deinit(&l->fragments);
+    buf_deinit(&l->unpacked);
+}
+
+static void add_fragment(struct logged_changes *l, struct bytes body)
+{
+    struct command_part part;
+    bool valid = command_read_part(body, &part, NULL) == ERR_OK;
+    bool follows = valid && part.place == l->fragment_next && l->index == l->fragment_index + 1;
+    l->fragment_next = 0;
+    if (!valid || (part.place > 0 && !follows)) {
+        return;
+    }
+    if (part.place == 0) {
+        buf_reset(&l->fragments);
+    }
+    buf_put_bytes(&l->fragments, part.piece);
+    l->fragment_index = l->index;
+    if (part.place + 1 < part.count) {
+        l->fragment_next = part.place + 1;
+    } else {
+        l->commands = buf_bytes(&l->fragments);
+    }
+}
+
+void logged_changes_read(struct logged_changes *l, uint64_t index, struct bytes payload)
+{
+    struct cursor c = cursor_of(payload);
+    struct command first;
+    l->index = index;
+    l->commands = (struct bytes){0};
+    if (payload.size == 0 || command_next(&c, &first, NULL) != ERR_OK) {
+        return;
+    }
+    if (first.kind == COMMAND_PART) {
+        add_fragment(l, first.body);
+    } else if (first.kind != COMMAND_PACKED) {
+        l->commands = payload;
+    } else if (packed_read(first.body, &l->unpacked, NULL) == ERR_OK) {
+        l->commands = buf_bytes(&l->unpacked);
+    }
+}
+
+uint64_t logged_changes_id(const struct logged_changes *l)
+{
+    struct cursor c = cursor_of(l->commands);
+    struct command command;
+    while (c.size > 0 && command_next(&c, &command, NULL) == ERR_OK) {
+        if (command.kind == COMMAND_TRANSACTION) {
+            return transaction_id(command.body, l->index);
+        }
+        if (command.kind == COMMAND_WRITE || command.kind == COMMAND_DELETE ||
+            command.kind == COMMAND_SET_TAGS) {
+            return l->index;
+        }
+    }
+    return 0;
+}
+
+/* --- values as text --- */
+
+static struct bytes bytes_of_data(ProtobufCBinaryData data)
+{
+    return bytes_of(data.data, data.len);
+}
+
+static bool has_bit(ProtobufCBinaryData bits, size_t position)
+{
+    return position / 8 < bits.len && (bits.data[position / 8] >> (position % 8) & 1) != 0;
+}
+
+/* Text in quotes as in SQL, and anything else in hex. */
+static void put_string(struct buf *out, struct bytes value)
+{
+    bool is_text =
+        value.size == 0 || (utf8_is_valid(value) && memchr(value.data, 0, value.size) == NULL);
+    buf_printf(out, "%s", is_text ? "'" : "\\x");
+    for (size_t i = 0; i < value.size; i++) {
+        if (!is_text) {
+            buf_printf(out, "%02x", value.data[i]);
+        } else {
+            buf_put(out, "'", value.data[i] == '\'' ? 1 : 0);
+            buf_put_u8(out, value.data[i]);
+        }
+    }
+    buf_put(out, "'", is_text ? 1 : 0);
+}
+
+static void put_name(struct buf *out, const char *name)
+{
+    buf_printf(out, "%s%s=", out->size > 0 ? ", " : "", name);
+}
+
+static void put_value(struct buf *out, const Tidemark__V1__Column *c, size_t row)
+{
+    char number[NUMBER_TEXT_SIZE];
+    put_name(out, c->name);
+    if (has_bit(c->nulls, row)) {
+        buf_printf(out, "null");
+    } else if (row < c->n_int64_values) {
+        buf_printf(out, "%" PRId64, c->int64_values[row]);
+    } else if (row < c->n_uint64_values) {
+        buf_printf(out, "%" PRIu64, c->uint64_values[row]);
+    } else if (row < c->n_double_values) {
+        buf_printf(out, "%s", number_print_double(c->double_values[row], number));
+    } else if (row < c->n_float_values) {
+        buf_printf(out, "%s", number_print_float(c->float_values[row], number));
+    } else if (row < c->bool_values.len) {
+        buf_printf(out, "%s", c->bool_values.data[row] != 0 ? "true" : "false");
+    } else if (row < c->n_string_values) {
+        put_string(out, bytes_of_data(c->string_values[row]));
+    }
+}
+
+static void put_values(struct buf *out, const Tidemark__V1__WriteRequest *rows, size_t row)
+{
+    buf_reset(out);
+    for (size_t i = 1; rows != NULL && i < rows->n_columns; i++) {
+        put_value(out, rows->columns[i], row);
+    }
+}
+
+static void put_tags(struct buf *out, const Tidemark__V1__WriteRequest *rows, size_t row)
+{
+    size_t place = row < rows->n_series_of_row ? rows->series_of_row[row] : 0;
+    const Tidemark__V1__SeriesTags *tags = place < rows->n_series ? rows->series[place] : NULL;
+    buf_reset(out);
+    for (size_t i = 0; tags != NULL && i < tags->n_values && i < rows->n_tag_names; i++) {
+        if (!has_bit(tags->nulls, i)) {
+            put_name(out, rows->tag_names[i]);
+            put_string(out, bytes_of_data(tags->values[i]));
+        }
+    }
+}
+
+/* A key has the stored values of the primary tags, and not their names. */
+static void put_key(struct buf *out, struct bytes key)
+{
+    struct cursor c = cursor_of(key);
+    buf_reset(out);
+    while (c.size > 0 && !c.bad) {
+        (void)cursor_varint(&c);
+        buf_put(out, ", ", out->size > 0 ? 2 : 0);
+        put_string(out, cursor_blob(&c));
+    }
+}
+
+static void put_new_tags(struct buf *out, struct bytes step)
+{
+    struct cursor c = cursor_of(step);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        Tidemark__V1__TagValue *tag =
+            f.number == PB_SERIES_CHANGE_VALUES
+                ? tidemark__v1__tag_value__unpack(NULL, f.bytes.size, f.bytes.data)
+                : NULL;
+        if (tag == NULL) {
+            continue;
+        }
+        put_name(out, tag->tag);
+        if (tag->null) {
+            buf_printf(out, "null");
+        } else {
+            put_string(out, bytes_of_data(tag->value));
+        }
+        tidemark__v1__tag_value__free_unpacked(tag, NULL);
+    }
+}
+
+/* --- steps --- */
+
+struct visit {
+    logged_change_visitor *visitor;
+    void *context;
+    uint64_t transaction_id;
+    bool stopped;
+    struct buf table, series, time, old_values, new_values;
+};
+
+static void begin_step(struct visit *v, struct bytes database, struct bytes table)
+{
+    struct buf *texts[] = {&v->table, &v->series, &v->time, &v->old_values, &v->new_values};
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        buf_reset(texts[i]);
+    }
+    buf_put_bytes(&v->table, database);
+    buf_put_u8(&v->table, '.');
+    buf_put_bytes(&v->table, table);
+}
+
+static void tell(struct visit *v, const char *kind)
+{
+    const struct logged_change change = {v->transaction_id,        kind,
+                                         buf_bytes(&v->table),     buf_bytes(&v->series),
+                                         buf_bytes(&v->time),      buf_bytes(&v->old_values),
+                                         buf_bytes(&v->new_values)};
+    v->stopped = !v->visitor(v->context, &change);
+}
+
+/* The caller's; NULL: there are none, or they cannot be read. */
+static Tidemark__V1__WriteRequest *unpack_rows(struct bytes stored)
+{
+    struct buf scratch = {0};
+    struct bytes request;
+    Tidemark__V1__WriteRequest *rows =
+        row_change_unpack(stored, &scratch, &request, NULL) == ERR_OK
+            ? tidemark__v1__write_request__unpack(NULL, request.size, request.data)
+            : NULL;
+    buf_deinit(&scratch);
+    return rows;
+}
+
+static void visit_rows(struct visit *v, const struct step *step)
+{
+    struct row_change change;
+    if (row_change_read(step, &change, NULL) != ERR_OK) {
+        return;
+    }
+    Tidemark__V1__WriteRequest *old_rows = unpack_rows(change.old_rows);
+    Tidemark__V1__WriteRequest *new_rows = unpack_rows(change.new_rows);
+    size_t count =
+        old_rows != NULL && old_rows->n_columns > 0 ? old_rows->columns[0]->n_int64_values : 0;
+    begin_step(v, change.database, change.table);
+    for (size_t row = 0; row < count && !v->stopped; row++) {
+        int64_t time = old_rows->columns[0]->int64_values[row];
+        char text[TIME_TEXT_SIZE];
+        buf_reset(&v->time);
+        if (change.precision == 3 || change.precision == 6 || change.precision == 9) {
+            buf_printf(&v->time, "%s", time_text_print(time, change.precision, text));
+        } else {
+            buf_printf(&v->time, "%" PRId64, time);
+        }
+        put_tags(&v->series, old_rows, row);
+        put_values(&v->old_values, old_rows, row);
+        put_values(&v->new_values, new_rows, row);
+        tell(v, step->kind == STEP_UPDATE_ROWS ? "update" : "delete");
+    }
+    tidemark__v1__write_request__free_unpacked(old_rows, NULL);
+    tidemark__v1__write_request__free_unpacked(new_rows, NULL);
+}
+
+static void visit_series(struct visit *v, const struct step *step)
+{
+    struct series_change change;
+    if (transaction_read_change(step->body, &change, NULL) != ERR_OK) {
+        return;
+    }
+    struct cursor keys = cursor_of(step->body);
+    struct bytes key = {0};
+    begin_step(v, change.database, change.table);
+    put_new_tags(&v->new_values, step->body);
+    for (size_t i = 0;
+         !v->stopped && (change.all_series ? i == 0 : transaction_next_key(&keys, &key)); i++) {
+        put_key(&v->series, key);
+        buf_put(&v->series, "*", change.all_series ? 1 : 0);
+        buf_reset(&v->time);
+        if (step->kind == STEP_DELETE) {
+            buf_printf(&v->time, "%" PRId64 "..%" PRId64, change.first,
+                       transaction_last_of(&change, i));
+        }
+        tell(v, step->kind == STEP_DELETE ? "delete_range" : "set_tags");
+    }
+}
+
+static void visit_steps(struct visit *v, struct bytes transaction)
+{
+    struct cursor c = cursor_of(transaction);
+    struct step step;
+    while (!v->stopped && c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        if (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) {
+            visit_rows(v, &step);
+        } else if (step.kind == STEP_DELETE || step.kind == STEP_SET_TAGS) {
+            visit_series(v, &step);
+        }
+    }
+}
+
+void logged_changes_visit(const struct logged_changes *l, logged_change_visitor *visitor,
+                          void *context)
+{
+    struct visit v = {.visitor = visitor, .context = context};
+    struct cursor c = cursor_of(l->commands);
+    struct command command;
+    while (!v.stopped && c.size > 0 && command_next(&c, &command, NULL) == ERR_OK) {
+        if (command.kind == COMMAND_TRANSACTION) {
+            v.transaction_id = transaction_id(command.body, l->index);
+            visit_steps(&v, command.body);
+        }
+    }
+    buf_deinit(&v.table);
+    buf_deinit(&v.series);
+    buf_deinit(&v.time);
+    buf_deinit(&v.old_values);
+    buf_deinit(&v.new_values);
+}
+
+/* --- the summary --- */
+
+struct summary {
+    struct buf *out;
+    size_t count;
+};
+
+static void put_short(struct buf *out, const char *before, struct bytes text, const char *after)
+{
+    size_t size = text.size < SUMMARY_TEXT_SIZE_MAX ? text.size : SUMMARY_TEXT_SIZE_MAX;
+    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    if (size > 0) {
+        buf_printf(out, "%s", before);
+        buf_put(out, text.data, size);
+        buf_printf(out, "%s%s", size < text.size ? "..." : "", after);
+    }
+}
+
+static bool add_to_summary(void *summary, const struct logged_change *change)
+{
+    struct summary *s = summary;
+    buf_put(s->out, "; ", s->count > 0 ? 2 : 0);
+    if (s->count++ == SUMMARY_CHANGES_MAX) {
+        buf_printf(s->out, "and more (see --rows)");
+        return false;
+    }
+    buf_printf(s->out, "%s", change->kind);
+    put_short(s->out, " ", change->table, "");
+    put_short(s->out, " (", change->series, ")");
+    put_short(s->out, " at ", change->time, "");
+    put_short(s->out, " old (", change->old_values, ")");
+    put_short(s->out, " new (", change->new_values, ")");
+    return true;
+}
+
+void logged_changes_summarize(const struct logged_changes *l, struct buf *out)
+{
+    logged_changes_visit(l, add_to_summary, &(struct summary){out, 0});
+}
