@@ -26,6 +26,7 @@ struct tsdb {
 
     struct versions versions;
     struct last_rows *last_rows; /* readers' alone */
+    struct part_cache *part_cache;
     struct sessions *sessions;
     struct change_log *changes;
     struct nodes nodes;

@@ -70,6 +70,7 @@ static enum err_code open_parts(struct tsdb *db, struct manifest *m, struct part
             return code;
         }
         part_set_extents(p, &m->extents[i]);
+        part_use_cache(p, db->part_cache);
         part_set_put(set, m->parts[i].vgroup, p);
     }
     return ERR_OK;
@@ -181,6 +182,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->generation_next = 1;
     versions_init(&db->versions);
     db->last_rows = last_rows_new();
+    db->part_cache = part_cache_new(LIMIT_PART_CACHE_SIZE_MAX);
     db->archive = archive_state_open();
     db->changes = change_log_open();
     if (options->checkpoint_index == 0) {
@@ -212,6 +214,7 @@ void tsdb_close(struct tsdb *db)
     compaction_close(db->merge);
     versions_deinit(&db->versions);
     last_rows_close(db->last_rows);
+    part_cache_close(db->part_cache);
     archive_state_close(db->archive);
     change_log_close(db->changes);
     sessions_close(db->sessions);

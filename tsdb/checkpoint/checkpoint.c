@@ -187,7 +187,9 @@ static enum merge_fate fate_of_merge(const struct tsdb *db, const struct checkpo
     if (!order->merge_goes_on && meant) {
         return MERGE_JOINS; /* the leader has its result, whatever was lost since */
     }
-    bool valid = compaction_task_is_valid(t, db->versions.current->catalog) && !holds_up_others(db);
+    bool same_format = t->index > tsdb_cluster_version_index(db);
+    bool valid = same_format && compaction_task_is_valid(t, db->versions.current->catalog) &&
+                 !holds_up_others(db);
     return !valid || compaction_has_lost(db->merge, &order->lost) ? MERGE_VOID : MERGE_GOES_ON;
 }
 
@@ -244,6 +246,7 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     f->fate = fate_of_merge(db, order);
     f->lost = order->lost;
     f->series_id_next = db->series_id_next;
+    f->upgrade_index = tsdb_cluster_version_index(db);
     find_gone(db, f);
     remove_series(db, f, order->empty_series);
     atomic_store(&db->frozen_index, f->index);
@@ -402,6 +405,7 @@ static const struct compaction_task *choose_next(const struct tsdb *db, struct f
     }
     const struct merge_state state = {
         .index = f->index,
+        .upgrade_index = f->upgrade_index,
         .parts = lists,
         .catalog = f->version->catalog,
         .settings = f->version->settings,
@@ -530,7 +534,11 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
     list_parts_then(db, f, lists);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         for (size_t j = lists[i].count; j > 0; j--) {
-            part_set_put(s, i, part_ref(lists[i].items[j - 1]));
+            struct part *p = lists[i].items[j - 1];
+            if (p == f->made[i] || p == f->merged) {
+                part_use_cache(p, db->part_cache);
+            }
+            part_set_put(s, i, part_ref(p));
         }
     }
     for (size_t i = 0; i < series_plan_count(f->series); i++) {

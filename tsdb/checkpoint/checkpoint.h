@@ -47,6 +47,7 @@ struct freeze {
     struct buf sessions;
     struct buf sections;
     uint64_t series_id_next;
+    uint64_t upgrade_index;
     uint64_t manifest_size_then; /* what was expected of it when the state was frozen */
     bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
     enum merge_fate fate;

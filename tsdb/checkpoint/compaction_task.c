@@ -16,6 +16,7 @@ struct marked_place part_place(const struct part *p, const struct extent *x)
     return (struct marked_place){
         x->table_id, info->vgroup, {info->index_deletes, x->time_first, x->time_last}};
 }
+#include "tsdb/codec/shared_block.h"
 
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h)
 {
@@ -65,6 +66,32 @@ static struct part_choice find_undeleted(const struct merge_state *s)
         }
     }
     return c;
+}
+
+/* The bytes besides the blocks are the header, the footer and an index item for each block. */
+static bool has_small_blocks(const struct part *p)
+{
+    const struct extents *x = part_extents(p);
+    uint64_t size = part_info(p)->size - PART_HEADER_SIZE - PART_FOOTER_SIZE;
+    for (size_t i = 0; i < x->count; i++) {
+        size -= x->items[i].size;
+    }
+    return size / PART_INDEX_ITEM_SIZE > part_info(p)->row_count / SHARED_SERIES_ROWS_MAX;
+}
+
+/* A part of cluster version 1 that would gain from shared blocks. */
+static struct part_choice find_unconverted(const struct merge_state *s)
+{
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < s->parts[i].count; j++) {
+            const struct part *p = s->parts[i].items[j];
+            if (part_info(p)->index_deletes < s->upgrade_index && has_small_blocks(p) &&
+                merge_state_allows(s, p)) {
+                return (struct part_choice){.vgroup = i, .first = j, .count = 1};
+            }
+        }
+    }
+    return (struct part_choice){0};
 }
 
 /* How many of the newest parts may be looked at. */
@@ -152,6 +179,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
         }
         c = urgent.count > 0 ? urgent : c;
     }
+    c = c.count > 0 ? c : find_unconverted(s);
     if (c.count == 0) {
         return t;
     }

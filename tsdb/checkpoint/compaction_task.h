@@ -8,6 +8,7 @@
  * whatever was applied later. A checkpoint that postpones the task cancels it in these cases:
  *
  *   - A table was altered or dropped. The manifest cannot hold the old definition.
+ *   - The cluster version was raised, which may change the format of the result.
  *   - The log declares an input lost, or all rows of an input have expired.
  *   - Very many newer parts have accumulated.
  *
@@ -56,6 +57,7 @@ struct lost_parts {
 /* What the decision is made of: the state after 'index'. */
 struct merge_state {
     uint64_t index;
+    uint64_t upgrade_index;        /* of the entry that raised the cluster version; 0: none */
     const struct part_list *parts; /* VGROUP_COUNT */
     const struct catalog *catalog;
     const struct settings *settings;

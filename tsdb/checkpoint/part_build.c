@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/store/part_writer.h"
@@ -12,7 +13,7 @@
 
 /* One series that may have rows to write. */
 struct item {
-    const struct series *series;
+    uint64_t id;                        /* of the series */
     const struct table *table;          /* its version at the index of the content */
     const struct memory_series *memory; /* NULL: they come from parts */
 };
@@ -27,8 +28,9 @@ struct part_build {
     size_t capacity;
     struct part **beneath; /* borrowed; those that may have rows of the times in memory */
     size_t beneath_count;
-    size_t at;  /* the item that is written */
-    bool begun; /* its rows are being merged */
+    size_t at;       /* the item that is written */
+    bool begun;      /* its rows are being merged */
+    bool has_blocks; /* of its own */
     /* Kept while series of one table follow each other. */
     const struct table *table;
     uint32_t *places;
@@ -43,14 +45,31 @@ static int compare_items(const void *a, const void *b)
 {
     const struct item *x = a;
     const struct item *y = b;
-    return x->series->id < y->series->id ? -1 : x->series->id > y->series->id;
+    return x->id < y->id ? -1 : x->id > y->id;
+}
+
+/* A memtable lists new series by falling id, and a table lists them by rising id. */
+static void sort_items(struct part_build *x)
+{
+    bool falling = x->count > 0 && x->items[0].id > x->items[x->count - 1].id;
+    for (size_t i = 0; falling && i < x->count / 2; i++) {
+        struct item item = x->items[i];
+        x->items[i] = x->items[x->count - 1 - i];
+        x->items[x->count - 1 - i] = item;
+    }
+    for (size_t i = 1; i < x->count; i++) {
+        if (x->items[i - 1].id > x->items[i].id) {
+            qsort(x->items, x->count, sizeof *x->items, compare_items);
+            return;
+        }
+    }
 }
 
 static void add_item(struct part_build *x, const struct series *series, const struct table *table,
                      const struct memory_series *memory)
 {
     x->items = mem_grow(x->items, &x->capacity, x->count + 1, sizeof *x->items);
-    x->items[x->count++] = (struct item){series, table, memory};
+    x->items[x->count++] = (struct item){series->id, table, memory};
 }
 
 /* Rows of tables that are gone are left behind. */
@@ -64,15 +83,36 @@ static void list_memory(struct part_build *x)
     }
 }
 
-/* Any series of the VGroup may have rows in its parts. */
+/* The ids of the series that the parts may have rows of. */
+static struct series_run ids_in_parts(const struct part_content *c)
+{
+    struct series_run ids = {UINT64_MAX, 0};
+    for (size_t i = 0; i < c->part_count; i++) {
+        const struct part_indexes *x = part_indexes(c->parts[i]);
+        if (x == NULL) {
+            return (struct series_run){0, UINT64_MAX};
+        }
+        const struct part_index *both[] = {&x->own, &x->shared};
+        for (size_t j = 0; j < 2; j++) {
+            ids.first = both[j]->series_first < ids.first ? both[j]->series_first : ids.first;
+            ids.last = both[j]->series_last > ids.last ? both[j]->series_last : ids.last;
+        }
+    }
+    return ids;
+}
+
 static void list_all(struct part_build *x)
 {
+    struct series_run ids = ids_in_parts(&x->content);
     const struct catalog *catalog = x->content.catalog;
     for (size_t i = 0; i < catalog_stored_count(catalog); i++) {
         const struct table *t = catalog_stored_table(catalog, i);
         size_t count = series_set_count(t->series);
-        for (size_t j = 0; j < count; j++) {
+        for (size_t j = series_set_position(t->series, ids.first); j < count; j++) {
             const struct series *s = series_set_at(t->series, j);
+            if (s->id > ids.last) {
+                break;
+            }
             if (s->vgroup == x->info.vgroup && s->index_created <= x->content.index) {
                 add_item(x, s, t, NULL);
             }
@@ -166,6 +206,13 @@ static enum err_code write_blocks(struct part_build *x, uint64_t series_id, bool
 {
     size_t max = rows_batch_max(x->table->column_count);
     size_t from = 0;
+    if (done && !x->has_blocks) {
+        bool taken = false;
+        enum err_code code = part_writer_share(x->writer, series_id, &x->rows, &taken, e);
+        if (code != ERR_OK || taken) {
+            return code;
+        }
+    }
     while (from < x->rows.count) {
         size_t to = rows_fit(&x->rows, from, ROWS_HEAP_SIZE);
         to = to - from < max ? to : from + max;
@@ -178,6 +225,7 @@ static enum err_code write_blocks(struct part_build *x, uint64_t series_id, bool
         if (code != ERR_OK) {
             return code;
         }
+        x->has_blocks = true;
         from = to;
     }
     rows_clear(&x->rest);
@@ -193,22 +241,23 @@ static void begin_series(struct part_build *x, const struct item *item)
     const struct part_content *c = &x->content;
     enter_table(x, item->table);
     row_merge_begin(x->merge);
-    row_merge_hide(x->merge, c->tombstones, item->series->id);
+    row_merge_hide(x->merge, c->tombstones, item->id);
     if (item->memory != NULL) {
         struct series_span span = times_of(x, item);
         row_merge_set_times(x->merge, span.first, span.last); /* few parts have some of these */
         row_merge_add_memory(x->merge, item->memory, c->index);
         size_t count = item->memory->rule == DEDUP_OVERRIDE ? 0 : x->beneath_count;
         for (size_t i = 0; i < count; i++) {
-            row_merge_add_beneath(x->merge, x->beneath[i], item->series->id);
+            row_merge_add_beneath(x->merge, x->beneath[i], item->id);
         }
     } else {
         for (size_t i = 0; i < c->part_count; i++) {
-            row_merge_add_part(x->merge, c->parts[i], item->series->id);
+            row_merge_add_part(x->merge, c->parts[i], item->id);
         }
     }
     rows_clear(&x->rows);
     x->begun = true;
+    x->has_blocks = false;
 }
 
 /* Whether the table still has all columns of the block, with the same types: else coding
@@ -246,6 +295,7 @@ static enum err_code copy_block(struct part_build *x, bool *copied, struct err *
     if (code == ERR_OK && has_columns_of(x->table, &h, columns)) {
         code = part_writer_add_block(x->writer, x->table->id, &h, block, e);
         part_source_skip(s);
+        x->has_blocks = true;
         *copied = true;
     }
     mem_free(columns);
@@ -269,7 +319,7 @@ static enum err_code write_batch(struct part_build *x, struct err *e)
         row_merge_next(x->merge, &x->rows, rows_batch_max(x->table->column_count), &done, e);
     x->unreadable = code == ERR_CORRUPT || code == ERR_IO;
     if (code == ERR_OK) {
-        code = write_blocks(x, item->series->id, done, e);
+        code = write_blocks(x, item->id, done, e);
     }
     if (code == ERR_OK && done) {
         x->begun = false;
@@ -293,15 +343,16 @@ enum err_code part_build_open(struct io *io, const char *dir, const struct part_
         part_build_close(x);
         return code;
     }
+    if (catalog_cluster_version(content->catalog) >= CLUSTER_VERSION_2) {
+        part_writer_allow_sharing(x->writer);
+    }
     if (content->memory != NULL) {
         list_memory(x);
         choose_beneath(x);
     } else {
         list_all(x);
     }
-    if (x->count > 0) {
-        qsort(x->items, x->count, sizeof *x->items, compare_items);
-    }
+    sort_items(x);
     *out = x;
     return ERR_OK;
 }

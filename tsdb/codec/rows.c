@@ -25,6 +25,16 @@ void rows_init(struct rows *r, const struct table *table, const uint32_t *places
     }
 }
 
+void rows_init_like(struct rows *r, const struct rows *other)
+{
+    *r = (struct rows){.table = other->table, .column_count = other->column_count};
+    r->columns = mem_array(r->column_count + 1, sizeof *r->columns);
+    for (size_t i = 0; i < r->column_count; i++) {
+        r->columns[i].place = other->columns[i].place;
+        r->columns[i].type = other->columns[i].type;
+    }
+}
+
 void rows_deinit(struct rows *r)
 {
     for (size_t i = 0; i < r->column_count; i++) {

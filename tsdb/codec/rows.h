@@ -46,6 +46,8 @@ enum { ROWS_HEAP_SIZE = 1024 * 1024 };
 
 /* Empty rows of the columns at 'places' (without the timestamp). */
 void rows_init(struct rows *r, const struct table *table, const uint32_t *places, size_t count);
+/* Empty rows with the columns of other rows. */
+void rows_init_like(struct rows *r, const struct rows *other);
 void rows_deinit(struct rows *r); /* rows of zeros are fine */
 void rows_clear(struct rows *r);  /* keeps the memory */
 void rows_reserve(struct rows *r, size_t more);

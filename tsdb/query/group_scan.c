@@ -217,7 +217,7 @@ static void prepare(struct group_scan *g)
     series_groups_init(&g->groups, g->view, r);
     g->group_positions = mem_array(g->groups.count + 1, sizeof *g->group_positions);
     for (size_t i = 0; i < g->groups.series_count; i++) {
-        has[g->groups.series[i]->vgroup] = true;
+        has[g->groups.places[i] % VGROUP_COUNT] = true;
     }
     for (size_t i = 0; i < VGROUP_COUNT; i++) {
         if (has[i]) {

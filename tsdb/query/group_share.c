@@ -5,6 +5,10 @@
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 
+/* Shared blocks and index pages hold neighbouring ids. So many series are read in order of their
+ * age, if they are at least this share of all. Each bucket gets its rows in the same order. */
+enum { BY_AGE_COUNT_MIN = 2048, BY_AGE_SHARE = 32 };
+
 struct group_share {
     const struct scan_request *request;
     const struct series_groups *groups;
@@ -15,6 +19,7 @@ struct group_share {
     struct buckets buckets;
     /* Being read. */
     struct group_range range;
+    bool by_age; /* 'series' counts in that list */
     size_t group;
     size_t series; /* being read, or the next to look at */
     size_t series_end;
@@ -55,10 +60,27 @@ size_t group_share_size(const struct group_share *s)
     return sizeof *s + rows_size(&s->rows) + buckets_size(&s->buckets);
 }
 
+static void find_by_age(struct group_share *s)
+{
+    for (; s->series < s->series_end; s->series++) {
+        uint32_t place = s->groups->places[s->series];
+        s->group = place / VGROUP_COUNT;
+        if (place % VGROUP_COUNT == s->vgroup && s->group >= s->range.first &&
+            s->group < s->range.end) {
+            return;
+        }
+    }
+    buckets_sort(&s->buckets, SCAN_BY_SERIES);
+}
+
 /* To the next series of the VGroup. */
 static void find_series(struct group_share *s)
 {
     const struct series_groups *g = s->groups;
+    if (s->by_age) {
+        find_by_age(s);
+        return;
+    }
     while (s->series < s->series_end && g->series[s->series]->vgroup != s->vgroup) {
         s->series++;
     }
@@ -77,6 +99,12 @@ void group_share_begin(struct group_share *s, const struct group_range *range)
     s->group = range->first;
     s->series = range->first == 0 ? 0 : ends[range->first - 1];
     s->series_end = range->end == 0 ? 0 : ends[range->end - 1];
+    size_t count = s->series_end - s->series;
+    s->by_age = count >= BY_AGE_COUNT_MIN && count >= s->groups->series_count / BY_AGE_SHARE;
+    if (s->by_age) {
+        s->series = 0;
+        s->series_end = s->groups->series_count;
+    }
     s->begun = false;
     find_series(s);
 }
@@ -111,7 +139,7 @@ static enum err_code take_block(struct group_share *s, bool *taken, struct err *
 /* *done: the series has no more. */
 static enum err_code read_batch(struct group_share *s, bool *done, struct err *e)
 {
-    const struct series *series = s->groups->series[s->series];
+    const struct series *series = (s->by_age ? s->groups->by_age : s->groups->series)[s->series];
     if (!s->begun) {
         series_reader_begin_within(s->reader, series, s->range.from, s->range.until);
         s->begun = true;

@@ -10,21 +10,15 @@
 struct group {
     struct bytes key; /* the tags, as of a series' key */
     size_t number;
-    size_t count; /* of series */
 };
 
-/* Series in the order of their age, each with the number of its group. */
 struct finder {
+    size_t group_count;
     const struct scan_request *request;
     struct arena arena; /* of groups and keys */
     struct index_map map;
     struct buf key;
-    const struct series **series;
-    struct group **groups; /* of each series */
-    size_t count;
-    size_t capacity;
-    size_t groups_capacity;
-    size_t group_count;
+    const struct group *last; /* of the series before */
 };
 
 static bool has_key(const void *item, const void *key)
@@ -32,7 +26,7 @@ static bool has_key(const void *item, const void *key)
     return bytes_equal(((const struct group *)item)->key, *(const struct bytes *)key);
 }
 
-static struct group *find_group(struct finder *x, const struct series *s)
+static size_t find_group(struct finder *x, const struct series *s)
 {
     const struct scan_request *r = x->request;
     struct bytes tags = series_tags(s, r->index);
@@ -45,6 +39,9 @@ static struct group *find_group(struct finder *x, const struct series *s)
         }
     }
     struct bytes key = buf_bytes(&x->key);
+    if (x->last != NULL && has_key(x->last, &key)) {
+        return x->last->number;
+    }
     uint64_t hash = hash64(key);
     struct group *g = index_map_find(&x->map, hash, has_key, &key);
     if (g == NULL) {
@@ -52,39 +49,39 @@ static struct group *find_group(struct finder *x, const struct series *s)
         *g = (struct group){.key = arena_copy(&x->arena, key), .number = x->group_count++};
         index_map_put(&x->map, hash, g);
     }
-    return g;
+    x->last = g;
+    return g->number;
 }
 
-static void add_series(struct finder *x, const struct series *s)
+static void find_series(struct series_groups *g, const struct tsdb_view *v,
+                        const struct scan_request *r)
 {
-    struct group *g = find_group(x, s);
-    g->count++;
-    x->series = mem_grow(x->series, &x->capacity, x->count + 1, sizeof *x->series);
-    x->groups = mem_grow(x->groups, &x->groups_capacity, x->count + 1, sizeof *x->groups);
-    x->series[x->count] = s;
-    x->groups[x->count++] = g;
-}
-
-static void find_series(struct finder *x, const struct tsdb_view *v)
-{
+    struct finder x = {.request = r};
     struct series_search search;
-    series_search_init(&search, v, x->request);
+    series_search_init(&search, v, r);
+    g->by_age = mem_alloc((search.end + 1) * sizeof *g->by_age);
+    g->places = mem_alloc((search.end + 1) * sizeof *g->places);
     for (const struct series *s = series_search_next(&search); s != NULL;
          s = series_search_next(&search)) {
-        add_series(x, s);
+        g->by_age[g->series_count] = s;
+        g->places[g->series_count++] = (uint32_t)(find_group(&x, s) * VGROUP_COUNT + s->vgroup);
     }
+    g->count = x.group_count;
+    g->by_age = mem_resize(g->by_age, (g->series_count + 1) * sizeof *g->by_age);
+    g->places = mem_resize(g->places, (g->series_count + 1) * sizeof *g->places);
     series_search_deinit(&search);
+    buf_deinit(&x.key);
+    index_map_deinit(&x.map);
+    arena_deinit(&x.arena);
 }
 
 /* Each series behind those of its group that are older. */
-static void arrange(struct series_groups *g, const struct finder *x)
+static void arrange(struct series_groups *g)
 {
-    g->count = x->group_count;
-    g->series_count = x->count;
-    g->series = mem_array(x->count + 1, sizeof *g->series);
-    g->ends = mem_array(x->group_count + 1, sizeof *g->ends);
-    for (size_t i = 0; i < x->count; i++) {
-        g->ends[x->groups[i]->number] = x->groups[i]->count;
+    g->series = mem_alloc((g->series_count + 1) * sizeof *g->series);
+    g->ends = mem_array(g->count + 1, sizeof *g->ends);
+    for (size_t i = 0; i < g->series_count; i++) {
+        g->ends[g->places[i] / VGROUP_COUNT]++;
     }
     size_t at = 0;
     for (size_t i = 0; i < g->count; i++) {
@@ -92,27 +89,24 @@ static void arrange(struct series_groups *g, const struct finder *x)
         g->ends[i] = at; /* of its first series, until they are there */
         at += count;
     }
-    for (size_t i = 0; i < x->count; i++) {
-        g->series[g->ends[x->groups[i]->number]++] = x->series[i];
+    for (size_t i = 0; i < g->series_count; i++) {
+        g->series[g->ends[g->places[i] / VGROUP_COUNT]++] = g->by_age[i];
     }
 }
 
 void series_groups_init(struct series_groups *g, const struct tsdb_view *v,
                         const struct scan_request *r)
 {
-    struct finder x = {.request = r};
-    find_series(&x, v);
-    arrange(g, &x);
-    mem_free(x.series);
-    mem_free(x.groups);
-    buf_deinit(&x.key);
-    index_map_deinit(&x.map);
-    arena_deinit(&x.arena);
+    *g = (struct series_groups){0};
+    find_series(g, v, r);
+    arrange(g);
 }
 
 void series_groups_deinit(struct series_groups *g)
 {
     mem_free(g->series);
     mem_free(g->ends);
+    mem_free(g->by_age);
+    mem_free(g->places);
     *g = (struct series_groups){0};
 }

@@ -2,7 +2,7 @@
 /* Lists the series that match a scan request, grouped by the request's group_by tags. Groups,
  * and the series within a group, are in order of creation.
  *
- * The list takes 16 bytes for each series, and a copy of each group's tags. One thread at a
+ * The list takes 20 bytes for each series, and a copy of each group's tags. One thread at a
  * time. The view must outlive it. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_GROUPS_H
 #define TIDEMARK_TSDB_QUERY_SERIES_GROUPS_H
@@ -15,6 +15,8 @@ struct series_groups {
     size_t series_count;
     size_t *ends; /* of each group among the series */
     size_t count;
+    const struct series **by_age; /* the same series, in order of creation */
+    uint32_t *places;             /* of each of those: its group * VGROUP_COUNT + its VGroup */
 };
 
 void series_groups_init(struct series_groups *g, const struct tsdb_view *v,
@@ -23,7 +25,7 @@ void series_groups_deinit(struct series_groups *g); /* one of zeros is fine */
 
 static inline size_t series_groups_size(const struct series_groups *g)
 {
-    return g->series_count * sizeof *g->series + g->count * sizeof *g->ends;
+    return g->series_count * (2 * sizeof *g->series + sizeof *g->places) + g->count * sizeof *g->ends;
 }
 
 #endif

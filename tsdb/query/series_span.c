@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_span.h"
 
+#include "tsdb/codec/shared_block.h"
+
 enum { MANY_SERIES = 1000 };
 
 static void add_times(struct series_span *x, int64_t first, int64_t last, uint64_t row_count)
@@ -13,11 +15,16 @@ static void add_times(struct series_span *x, int64_t first, int64_t last, uint64
     x->row_count += row_count;
 }
 
-/* A part whose index is lost may have rows of any series, but only of the tables and times
- * that the manifest names. NULL: the index is there, or it has nothing of the table. */
-static const struct extent *lost_extent(const struct part *p, const struct table *t)
+/* Moves the source to all blocks of a series. Returns the table's extent; NULL: there is none.
+ * If the source is lost, the part may have rows of any series, but only within that extent. */
+static const struct extent *move_to(struct part_source *s, struct part *p, const struct table *t,
+                                    uint64_t series_id)
 {
-    return part_block_count(p) > 0 ? NULL : extents_find(part_extents(p), t->id);
+    const struct extent *x = extents_find(part_extents(p), t->id);
+    if (x != NULL) {
+        part_source_move(s, p, &(struct part_range){t->id, series_id, INT64_MIN, INT64_MAX});
+    }
+    return x;
 }
 
 bool series_span_is_ordered(const struct tsdb_view *v, const struct series *s)
@@ -69,20 +76,20 @@ bool series_span_is_in_parts(const struct tsdb_view *v, const struct scan_reques
     return false;
 }
 
-static void add_blocks(struct series_span *x, const struct part *p, const struct table *t,
+static void add_blocks(struct series_span *x, struct part *p, const struct table *t,
                        uint64_t series_id)
 {
-    size_t first = 0;
-    size_t end = 0;
-    const struct extent *lost = lost_extent(p, t); /* first: it may be refilled meanwhile */
-    part_find(p, series_id, &first, &end);
-    for (size_t block = first; block < end; block++) {
-        const struct part_block *b = part_block(p, block);
-        add_times(x, b->time_first, b->time_last, b->row_count);
+    struct part_source s = {0};
+    const struct extent *all = move_to(&s, p, t, series_id);
+    for (const struct part_block *b = part_source_peek(&s); b != NULL; b = part_source_peek(&s)) {
+        bool many = b->table_id != 0 && b->row_count > SHARED_SERIES_ROWS_MAX;
+        add_times(x, b->time_first, b->time_last, many ? SHARED_SERIES_ROWS_MAX : b->row_count);
+        part_source_skip(&s);
     }
-    if (lost != NULL) {
-        add_times(x, lost->time_first, lost->time_last, 1);
+    if (all != NULL && s.lost) {
+        add_times(x, all->time_first, all->time_last, 1);
     }
+    part_source_deinit(&s);
 }
 
 uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
@@ -100,7 +107,7 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
         }
         size_t part_count = count > MANY_SERIES ? 0 : parts->counts[s->vgroup];
         for (size_t j = 0; j < part_count; j++) {
-            const struct part *p = parts->items[s->vgroup][j];
+            struct part *p = parts->items[s->vgroup][j];
             if (find_extent(p, r) != NULL) {
                 add_blocks(x, p, r->table, s->id);
             }
@@ -152,14 +159,20 @@ static void offer_memory(struct newest *n, const struct memory_series *s, uint64
     }
 }
 
-static void offer_part(struct newest *n, const struct part *p, uint64_t series_id)
+static void offer_part(struct newest *n, struct part *p, const struct table *t, uint64_t series_id)
 {
-    size_t first = 0;
-    size_t end = 0;
-    part_find(p, series_id, &first, &end);
-    while (first < end) {
+    const struct extent *all = extents_find(part_extents(p), t->id);
+    if (all == NULL || all->time_first > n->until || (n->found && all->time_last <= n->time)) {
+        return;
+    }
+    struct part_source s = {0};
+    (void)move_to(&s, p, t, series_id);
+    for (size_t first = s.at, end = s.end; first < end;) {
         size_t middle = first + (end - first) / 2;
-        const struct part_block *b = part_block(p, middle);
+        const struct part_block *b = part_source_block_at(&s, middle);
+        if (b == NULL) {
+            break;
+        }
         offer(n, b->time_first);
         offer(n, b->time_last);
         if (b->time_first <= n->until) {
@@ -168,6 +181,10 @@ static void offer_part(struct newest *n, const struct part *p, uint64_t series_i
             end = middle;
         }
     }
+    if (s.lost) {
+        offer(n, all->time_last < n->until ? all->time_last : n->until);
+    }
+    part_source_deinit(&s);
 }
 
 bool series_span_newest(const struct tsdb_view *v, const struct table *t, const struct series *s,
@@ -181,12 +198,7 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
     }
     const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
-        const struct part *p = parts->items[s->vgroup][i];
-        const struct extent *lost = lost_extent(p, t);
-        offer_part(&n, p, s->id);
-        if (lost != NULL && lost->time_first <= until) {
-            offer(&n, lost->time_last < until ? lost->time_last : until);
-        }
+        offer_part(&n, parts->items[s->vgroup][i], t, s->id);
     }
     *from = n.time;
     return n.found;
@@ -227,14 +239,14 @@ static void offer_rows(struct nearest *n, const struct memory_series *s, uint64_
     }
 }
 
-static void offer_blocks(struct nearest *n, const struct part *p, uint64_t series_id)
+static void offer_blocks(struct nearest *n, struct part_source *s)
 {
-    size_t first = 0;
-    size_t end = 0;
-    part_find(p, series_id, &first, &end);
-    while (first < end) { /* they stand by time */
+    for (size_t first = s->at, end = s->end; first < end;) { /* they stand by time */
         size_t middle = first + (end - first) / 2;
-        const struct part_block *b = part_block(p, middle);
+        const struct part_block *b = part_source_block_at(s, middle);
+        if (b == NULL) {
+            return;
+        }
         offer_times(n, b->time_first, b->time_last);
         if (n->down ? b->time_first <= n->time : b->time_last < n->time) {
             first = middle + 1;
@@ -252,20 +264,22 @@ static bool may_be_nearer(const struct nearest *n, const struct extent *x)
     return with.found && (!n->found || with.first != n->first);
 }
 
-static void offer_part_of_all(struct nearest *n, const struct part *p, const struct table *t,
+static void offer_part_of_all(struct nearest *n, struct part *p, const struct table *t,
                               const struct series_groups *groups, unsigned vgroup)
 {
     const struct extent *x = extents_find(part_extents(p), t->id);
-    const struct extent *lost = lost_extent(p, t);
+    struct part_source s = {0};
     for (size_t i = 0; x != NULL && i < groups->series_count && may_be_nearer(n, x); i++) {
         if (groups->series[i]->vgroup != vgroup) {
             continue;
         }
-        offer_blocks(n, p, groups->series[i]->id);
-        if (lost != NULL) {
-            offer_times(n, lost->time_first, lost->time_last);
+        (void)move_to(&s, p, t, groups->series[i]->id);
+        offer_blocks(n, &s);
+        if (s.lost) {
+            offer_times(n, x->time_first, x->time_last);
         }
     }
+    part_source_deinit(&s);
 }
 
 /* Parts in the order in which they come on the way, as a rule: then the series are looked up in

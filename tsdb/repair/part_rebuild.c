@@ -30,7 +30,7 @@ struct part_rebuild {
     uint64_t offset;    /* everything before it is repaired */
     struct buf pending; /* ends at 'offset' and is not written yet */
     uint8_t footer[PART_FOOTER_SIZE];
-    struct buf index; /* of the blocks so far */
+    struct index_builder index; /* of the blocks so far */
 
     /* The block that starts at 'offset'. */
     struct buf block;
@@ -99,7 +99,7 @@ void part_rebuild_close(struct part_rebuild *b)
     replica_ranges_close(b->ranges);
     part_copy_deinit(&b->local);
     buf_deinit(&b->pending);
-    buf_deinit(&b->index);
+    index_builder_deinit(&b->index);
     buf_deinit(&b->block);
     mem_free(b->columns);
     mem_free(b);
@@ -167,7 +167,7 @@ static void emit(struct part_rebuild *b, struct bytes repaired)
 
 static enum range_result get_end(struct part_rebuild *b, uint64_t offset, uint8_t *content)
 {
-    _Static_assert(PART_HEADER_SIZE == PART_FOOTER_SIZE, "both have the same checksum");
+    _Static_assert((int)PART_HEADER_SIZE == (int)PART_FOOTER_SIZE, "both have the same checksum");
     const struct checked_range range = {offset, PART_HEADER_SIZE, mismatch_of_end, NULL, true};
     return get_range(b, &range, 0, content);
 }
@@ -244,10 +244,8 @@ static enum range_result get_column(struct part_rebuild *b)
 
 static void end_block(struct part_rebuild *b)
 {
-    const struct block_header *h = &b->header;
-    part_block_encode(&(struct part_block){h->series_id, h->time_first, h->time_last, b->offset,
-                                           h->size, h->row_count},
-                      &b->index);
+    const struct part_block item = part_block_of(&b->header, b->columns, b->offset);
+    index_builder_add(&b->index, &item);
     emit(b, buf_bytes(&b->block));
     mem_free(b->columns);
     b->columns = NULL;
@@ -268,12 +266,13 @@ static enum range_result get_block(struct part_rebuild *b)
 
 static enum range_result end_file(struct part_rebuild *b)
 {
-    if (b->offset + b->index.size + sizeof b->footer != b->file.size ||
-        crc32c_bytes(buf_bytes(&b->index)) != bytes_get_u32(b->footer + FOOTER_INDEX_CRC_AT)) {
+    struct bytes index = index_builder_finish(&b->index);
+    if (b->offset + index.size + sizeof b->footer != b->file.size ||
+        crc32c_bytes(index) != bytes_get_u32(b->footer + FOOTER_INDEX_CRC_AT)) {
         b->stage = STAGE_WHOLE; /* some intact block does not belong here */
         return RANGE_DONE;
     }
-    emit(b, buf_bytes(&b->index));
+    emit(b, index);
     emit(b, bytes_of(b->footer, sizeof b->footer));
     return RANGE_DONE;
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/store/part_source.h"
 #include "tsdb/store/part_writer.h"
 
 enum { CREATED, TAGS }; /* the columns of the rows, without the time */

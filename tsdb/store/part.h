@@ -2,13 +2,15 @@
 /* Reads a part: an immutable file with rows of one VGroup, named by the hash of its content.
  * part_writer.h writes parts.
  *
- *   file:    header[64] | block ... | index | footer[64]
+ *   file:    header[64] | block ... | own index | shared index | footer[64]
  *   header:  magic u32 "TMPT" | version u16 | vgroup u16 | index_from u64 | index_until u64
  *            | zeros | crc32c u32
- *   index:   (series id u64 | first time i64 | last time i64 | offset u64 | size u32
- *            | rows u32) ...          a block each, by series and time, without gaps in offset
- *   footer:  index offset u64 | blocks u64 | rows u64 | index crc32c u32 | zeros
- *            | magic u32 | crc32c u32
+ *   footer:  index offset u64 | own blocks u64 | rows u64 | crc32c of both indexes u32
+ *            | shared blocks u64 | zeros | magic u32 | crc32c u32
+ *
+ * A series has blocks of its own (block.h), or all its rows stand in one shared block
+ * (shared_block.h). Only version 4 has shared blocks, and it needs cluster version 2. part_index.h
+ * describes the indexes, and part_source.h reads rows.
  *
  * A part holds the result of log entries index_from to index_until. The index ranges of a
  * VGroup's parts do not overlap. If two parts have a row of the same series and time, the part
@@ -40,14 +42,14 @@
 #include "tsdb/codec/rows.h"
 #include "tsdb/store/extent.h"
 #include "tsdb/store/last_rows.h"
+#include "tsdb/store/part_index.h"
 
 enum {
     PART_VERSION = 3,
-    PART_HEADER_SIZE = 64,
+    PART_VERSION_SHARED = 4,
     PART_FOOTER_SIZE = 64,
     PART_CRC_AT = 60, /* in header and footer */
     PART_NAME_SIZE = 64,
-    PART_INDEX_ITEM_SIZE = 40
 };
 
 /* A part belongs to a VGroup, or is a series file (series_file.h). */
@@ -65,20 +67,6 @@ struct part_info {
     uint64_t index_deletes; /* rows that deletes up to it hide are left out */
     unsigned vgroup;
 };
-
-struct part_block {
-    uint64_t series_id;
-    int64_t time_first;
-    int64_t time_last;
-    uint64_t offset;
-    uint32_t size;
-    uint32_t row_count;
-};
-
-/* Appends its item of the index. */
-void part_block_encode(const struct part_block *b, struct buf *index);
-/* Whether a block may follow the one before it (NULL: it is the first). */
-bool part_block_follows(const struct part_block *b, const struct part_block *before);
 
 /* "part-<32 hex digits>" */
 void part_name(struct hash128 hash, char dst[PART_NAME_SIZE]);
@@ -105,53 +93,43 @@ const struct part_info *part_info(const struct part *p);
 /* What the manifest says that it holds; takes *x. Before others know of the part. */
 void part_set_extents(struct part *p, struct extents *x);
 const struct extents *part_extents(const struct part *p);
-size_t part_block_count(const struct part *p);
-const struct part_block *part_block(const struct part *p, size_t i);
-/* Blocks [*first, *end) of a series. */
-void part_find(const struct part *p, uint64_t series_id, size_t *first, size_t *end);
-/* Reads what 'rows' wants of a block into 'scratch' and decodes it. ERR_CORRUPT names the
- * file. */
-MUST_CHECK enum err_code part_read(struct part *p, size_t block, struct buf *scratch,
-                                   struct rows *rows, struct err *e);
-/* The same of a block's last row alone, which takes much less. */
-MUST_CHECK enum err_code part_read_last(struct part *p, size_t block, struct buf *scratch,
-                                        struct rows *rows, struct err *e);
+/* Before others know of the part. The cache must outlive all reads. */
+void part_use_cache(struct part *p, struct part_cache *cache);
+
+struct part_indexes {
+    struct part_index own;
+    struct part_index shared;
+};
+
+/* Valid while the part is open. NULL: its file could not be opened. */
+const struct part_indexes *part_indexes(const struct part *p);
 /* Bytes of the file as the disk has them, whatever is cached. A failure is damage. */
 MUST_CHECK enum err_code part_read_raw(struct part *p, uint64_t offset, void *dst, size_t size,
                                        struct err *e);
 /* Reads the whole file, checks its hash and every block. */
 MUST_CHECK enum err_code part_verify(struct part *p, struct err *e);
 
-/* --- the rows of one series, by rising time --- */
+/* --- blocks, for part_source.h --- */
 
-struct part_source {
-    struct part *part;
-    bool lost; /* it had no index when this began */
-    size_t at;
-    size_t end;
-    int64_t from; /* both included */
-    int64_t until;
-    uint64_t rows_read;          /* so far, wanted or not: blocks are read whole */
-    struct last_rows *last_rows; /* asked first, and told; NULL: none */
-    struct buf scratch;
+/* A block of which only what is needed is read. */
+struct block_reader {
+    struct file *file;
+    uint64_t offset;
+    size_t size;
+    uint8_t *data;
+    size_t from; /* bytes [from, until) are there */
+    size_t until;
 };
 
-void part_source_init(struct part_source *s, struct part *p, uint64_t series_id, int64_t from,
-                      int64_t until);
-void part_source_deinit(struct part_source *s);
-/* The next rows in place of what 'rows' holds. None: that was all. */
-MUST_CHECK enum err_code part_source_next(struct part_source *s, struct rows *rows, struct err *e);
-
-/* The block that is read next; NULL: there is none. */
-const struct part_block *part_source_peek(struct part_source *s);
-/* What its head says of its columns; *columns is the caller's, as of block_open(), their data
- * are not there. */
-MUST_CHECK enum err_code part_source_columns(struct part_source *s, struct block_header *h,
-                                             struct block_column **columns, struct err *e);
-/* The same and the whole block, checked; a view of s->scratch. */
-MUST_CHECK enum err_code part_source_block(struct part_source *s, struct block_header *h,
-                                           struct block_column **columns, struct bytes *block,
-                                           struct err *e);
-void part_source_skip(struct part_source *s); /* passes over it */
+/* The input reads into 'scratch', and borrows 'r'. */
+struct block_input part_block_input(struct block_reader *r, const struct part_file *file,
+                                    const struct part_block *b, struct buf *scratch);
+/* Opens the block that the item names, and with 'whole' checks all its columns. */
+MUST_CHECK enum err_code part_open_block(const struct block_input *in, const struct part_block *b,
+                                         bool whole, struct block_header *h,
+                                         struct block_column **columns, struct err *e);
+/* Returns 'code'. A failure marks the part as damaged, and the text then names part and block. */
+MUST_CHECK enum err_code part_note_read(struct part *p, const struct part_block *b,
+                                        enum err_code code, struct err *e);
 
 #endif

@@ -8,7 +8,17 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
-#include "tsdb/catalog/series.h"
+#include "tsdb/codec/shared_block.h"
+#include "tsdb/core/index_map.h"
+
+/* So many waiting values, of all tables together, make all their blocks end. */
+enum { WAITING_VALUES_MAX = 1024 * 1024 };
+
+/* The rows of one table that wait for their shared block. */
+struct waiting {
+    struct shared_rows shared;
+    struct waiting *next; /* in the order of their first series */
+};
 
 struct part_writer {
     struct io *io;
@@ -17,9 +27,13 @@ struct part_writer {
     struct content_hash hash;
     struct buf pending; /* not yet written, at 'written' */
     uint64_t written;
-    struct buf index;
-    struct part_block last; /* of the index; size 0: none yet */
-    uint64_t block_count;
+    struct index_builder index;
+    struct part_block last; /* of the own index; size 0: none yet */
+    bool shares;
+    struct index_map waiting_by_table;
+    struct waiting *waiting_first;
+    struct waiting *waiting_last;
+    size_t waiting_values; /* a string counts its bytes in eights */
     struct extents extents;
     char dir[IO_PATH_MAX];
     char path[IO_PATH_MAX]; /* of the unfinished file */
@@ -44,7 +58,7 @@ static void put_header(struct part_writer *w)
 {
     size_t at = w->pending.size;
     buf_put_u32(&w->pending, PART_MAGIC);
-    buf_put_u16(&w->pending, PART_VERSION);
+    buf_put_u16(&w->pending, w->shares ? PART_VERSION_SHARED : PART_VERSION);
     buf_put_u16(&w->pending, (uint16_t)w->info.vgroup);
     buf_put_u64(&w->pending, w->info.index_from);
     buf_put_u64(&w->pending, w->info.index_until);
@@ -56,10 +70,11 @@ static void put_footer(struct part_writer *w, uint64_t index_offset)
 {
     size_t at = w->pending.size;
     buf_put_u64(&w->pending, index_offset);
-    buf_put_u64(&w->pending, w->block_count);
+    buf_put_u64(&w->pending, w->index.own_count);
     buf_put_u64(&w->pending, w->info.row_count);
-    buf_put_u32(&w->pending, crc32c_bytes(buf_bytes(&w->index)));
-    buf_put_zeros(&w->pending, 28);
+    buf_put_u32(&w->pending, crc32c_bytes(index_builder_finish(&w->index)));
+    buf_put_u64(&w->pending, w->index.shared_count);
+    buf_put_zeros(&w->pending, 20);
     buf_put_u32(&w->pending, PART_MAGIC);
     buf_put_u32(&w->pending, crc32c(0, w->pending.data + at, PART_CRC_AT));
 }
@@ -106,9 +121,8 @@ static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct 
 {
     CHECK(b.size <= w->pending.size);
     b.offset = w->written + w->pending.size - b.size;
-    CHECK(part_block_follows(&b, w->last.size == 0 ? NULL : &w->last));
-    w->last = b;
-    w->block_count++;
+    CHECK(part_block_follows(&b, w->last.size == 0 || b.table_id != 0 ? NULL : &w->last));
+    w->last = b.table_id == 0 ? b : w->last;
     w->info.row_count += b.row_count;
     const struct extent more = {.table_id = table_id,
                                 .time_first = b.time_first,
@@ -116,7 +130,7 @@ static enum err_code add_block(struct part_writer *w, uint64_t table_id, struct 
                                 .row_count = b.row_count,
                                 .size = b.size};
     extents_add(&w->extents, &more);
-    part_block_encode(&b, &w->index);
+    index_builder_add(&w->index, &b);
     enum err_code code = w->pending.size < CONTENT_PIECE_SIZE ? ERR_OK : write_pending(w, e);
     return code == ERR_OK ? ERR_OK : err_wrap(e, "writing %s", w->path);
 }
@@ -151,6 +165,105 @@ enum err_code part_writer_add_block(struct part_writer *w, uint64_t table_id,
     return add_block(w, table_id, b, e);
 }
 
+/* --- shared blocks --- */
+
+void part_writer_allow_sharing(struct part_writer *w)
+{
+    CHECK(part_writer_size(w) == PART_HEADER_SIZE);
+    CHECK(w->written == 0);
+    w->shares = true;
+    buf_reset(&w->pending);
+    put_header(w);
+}
+
+static size_t count_values(const struct rows *rows)
+{
+    return rows->count * (rows->column_count + 2) + rows->heap.size / sizeof(uint64_t);
+}
+
+static enum err_code add_shared(struct part_writer *w, struct shared_rows *s, struct err *e)
+{
+    size_t before = w->pending.size;
+    shared_block_encode(s, &w->pending);
+    struct part_block b = {
+        .series_id = s->series_ids[0],
+        .time_first = INT64_MAX,
+        .time_last = INT64_MIN,
+        .size = (uint32_t)(w->pending.size - before),
+        .row_count = (uint32_t)s->rows.count,
+        .table_id = s->rows.table->id,
+        .series_last = s->series_ids[s->rows.count - 1],
+    };
+    for (size_t i = 0; i < s->rows.count; i++) {
+        b.time_first = s->rows.times[i] < b.time_first ? s->rows.times[i] : b.time_first;
+        b.time_last = s->rows.times[i] > b.time_last ? s->rows.times[i] : b.time_last;
+    }
+    w->waiting_values -= count_values(&s->rows);
+    rows_clear(&s->rows);
+    return add_block(w, b.table_id, b, e);
+}
+
+static void free_waiting(struct part_writer *w)
+{
+    while (w->waiting_first != NULL) {
+        struct waiting *x = w->waiting_first;
+        w->waiting_first = x->next;
+        shared_rows_deinit(&x->shared);
+        mem_free(x);
+    }
+    w->waiting_last = NULL;
+    index_map_deinit(&w->waiting_by_table);
+}
+
+static enum err_code add_all_waiting(struct part_writer *w, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (struct waiting *x = w->waiting_first; x != NULL && code == ERR_OK; x = x->next) {
+        code = x->shared.rows.count > 0 ? add_shared(w, &x->shared, e) : ERR_OK;
+    }
+    free_waiting(w);
+    return code;
+}
+
+static bool is_of_table(const void *waiting, const void *table)
+{
+    return ((const struct waiting *)waiting)->shared.rows.table == table;
+}
+
+static struct waiting *find_waiting(struct part_writer *w, const struct rows *rows)
+{
+    const struct table *t = rows->table;
+    struct waiting *x = index_map_find(&w->waiting_by_table, t->id, is_of_table, t);
+    if (x != NULL) {
+        return x;
+    }
+    x = mem_zalloc(sizeof *x);
+    rows_init_like(&x->shared.rows, rows);
+    *(w->waiting_last != NULL ? &w->waiting_last->next : &w->waiting_first) = x;
+    w->waiting_last = x;
+    index_map_put(&w->waiting_by_table, t->id, x);
+    return x;
+}
+
+enum err_code part_writer_share(struct part_writer *w, uint64_t series_id, const struct rows *rows,
+                                bool *taken, struct err *e)
+{
+    *taken = w->shares && rows->count > 0 && shared_rows_accept(rows);
+    if (!*taken) {
+        return ERR_OK;
+    }
+    struct shared_rows *s = &find_waiting(w, rows)->shared;
+    w->waiting_values -= count_values(&s->rows);
+    shared_rows_append(s, series_id, rows);
+    w->waiting_values += count_values(&s->rows);
+    if (w->waiting_values >= WAITING_VALUES_MAX) {
+        return add_all_waiting(w, e);
+    }
+    return shared_rows_are_full(s) ? add_shared(w, s, e) : ERR_OK;
+}
+
+/* --- finishing --- */
+
 uint64_t part_writer_size(const struct part_writer *w)
 {
     return w->written + w->pending.size;
@@ -181,7 +294,7 @@ enum err_code part_writer_sync(struct part_writer *w, struct err *e)
 static enum err_code seal(struct part_writer *w, struct err *e)
 {
     uint64_t index_offset = w->written + w->pending.size;
-    buf_put_bytes(&w->pending, buf_bytes(&w->index));
+    buf_put_bytes(&w->pending, index_builder_finish(&w->index));
     put_footer(w, index_offset);
     enum err_code code = write_pending(w, e);
     if (code == ERR_OK) {
@@ -201,8 +314,11 @@ static enum err_code seal(struct part_writer *w, struct err *e)
 
 enum err_code part_writer_finish(struct part_writer *w, struct part_info *info, struct err *e)
 {
-    enum err_code code = ERR_OK;
-    if (w->block_count > 0) {
+    enum err_code code = add_all_waiting(w, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (w->info.row_count > 0) {
         code = seal(w, e);
         if (code != ERR_OK) {
             (void)err_wrap(e, "writing %s", w->path);
@@ -240,7 +356,8 @@ void part_writer_close(struct part_writer *w)
     }
     content_hash_deinit(&w->hash);
     buf_deinit(&w->pending);
-    buf_deinit(&w->index);
+    index_builder_deinit(&w->index);
+    free_waiting(w);
     extents_deinit(&w->extents);
     mem_free(w);
 }

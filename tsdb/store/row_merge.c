@@ -4,6 +4,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+/* So many sources keep their index pages and shared blocks for the next series. */
+enum { KEEPING_SOURCES_MAX = 32 };
+
 /* One place that holds rows. */
 struct source {
     bool is_part;
@@ -13,6 +16,7 @@ struct source {
     struct part_source part;
     struct rows head; /* the batch being used up */
     size_t at;
+    bool keeps; /* it is one of the first */
     bool ended;
     bool waits;     /* a part whose next block is not read yet: */
     int64_t begins; /* no row of it comes before */
@@ -79,10 +83,10 @@ static void lend_scratch(struct row_merge *m, struct part_source *reader)
 
 static void end_source(struct source *s)
 {
-    if (s->is_part) {
-        part_source_deinit(&s->part);
-    } else {
+    if (!s->is_part) {
         memory_source_deinit(&s->memory);
+    } else if (!s->keeps) {
+        part_source_release(&s->part);
     }
     rows_clear(&s->head);
     s->at = 0;
@@ -118,6 +122,7 @@ void row_merge_close(struct row_merge *m)
     row_merge_begin(m);
     for (size_t i = 0; i < m->kept; i++) {
         rows_deinit(&m->sources[i]->head);
+        part_source_deinit(&m->sources[i]->part);
         mem_free(m->sources[i]);
     }
     buf_deinit(&m->scratch);
@@ -133,6 +138,7 @@ static struct source *add_source(struct row_merge *m, bool is_part)
         m->sources = mem_grow(m->sources, &m->capacity, m->kept + 1, sizeof(struct source *));
         struct source *s = mem_zalloc(sizeof *s);
         rows_init(&s->head, m->range.table, m->range.places, m->range.place_count);
+        s->keeps = m->kept < KEEPING_SOURCES_MAX;
         m->sources[m->kept++] = s;
     }
     struct source *s = m->sources[m->count++];
@@ -168,7 +174,8 @@ static struct source *add_part(struct row_merge *m, struct part *part, uint64_t 
         return NULL;
     }
     struct source *s = add_source(m, true);
-    part_source_init(&s->part, part, series_id, m->range.from, m->range.until);
+    const struct part_range range = {m->range.table->id, series_id, m->range.from, m->range.until};
+    part_source_move(&s->part, part, &range);
     s->part.last_rows = m->last_rows;
     return s;
 }
@@ -217,6 +224,9 @@ static enum err_code load_part(struct row_merge *m, struct source *s, struct err
     uint64_t before = s->part.rows_read;
     enum err_code code = part_source_next(&s->part, &s->head, e);
     m->rows_read += s->part.rows_read - before;
+    if (!s->keeps) {
+        part_source_release(&s->part);
+    }
     if (code == ERR_OK) {
         remove_hidden(m, s);
     }
@@ -535,6 +545,9 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
         return NULL;
     }
     const struct part_block *b = part_source_peek(&first->part);
+    if (b == NULL || b->table_id != 0) {
+        return NULL;
+    }
     bool whole = b->time_first >= m->range.from && b->time_last <= m->range.until;
     bool alone = b->time_last < next_bound && !hides_some(m, first->part.part, b);
     if (!whole || !alone) {

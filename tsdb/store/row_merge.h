@@ -21,7 +21,7 @@
 
 #include "tsdb/codec/rows.h"
 #include "tsdb/store/memory_source.h"
-#include "tsdb/store/part.h"
+#include "tsdb/store/part_source.h"
 #include "tsdb/store/tombstones.h"
 
 /* Which rows and columns are wanted. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A block of any bytes, its size and checksums made right: refused, or rows that
  * can be encoded and decoded again to the same. */
+#include "tsdb/codec/shared_block.h"
 #include "tsdb/test/block_repair.h"
 #include "tsdb/test/random_rows.h"
 
@@ -43,6 +44,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(e.text[0] != '\0');
         CHECK(rows.count == 0);
     }
+    struct shared_rows shared = {0};
+    rows_init_like(&shared.rows, &rows);
+    if (shared_block_decode(&in, &shared, NULL) == ERR_OK) {
+        CHECK(shared_rows_find(&shared, shared.series_ids[0]) == 0);
+    }
+    shared_rows_deinit(&shared);
     buf_deinit(&b);
     rows_deinit(&rows);
     table_unref(t);

@@ -3,6 +3,7 @@
  * refused, or read without a crash. */
 #include "base/crc32c.h"
 #include "tsdb/store/part.h"
+#include "tsdb/test/part_blocks.h"
 #include "tsdb/test/random_rows.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -28,17 +29,28 @@ static void repair(struct buf *b, struct part_info *info)
 
 static void read_all(struct part *p, struct table *t)
 {
-    struct buf scratch = {0};
     struct rows rows;
     rows_init(&rows, t, all_places, 4);
     for (size_t i = 0; i < part_block_count(p); i++) {
-        enum err_code code = part_read(p, i, &scratch, &rows, NULL);
-        CHECK(code != ERR_OK || rows.count == part_block(p, i)->row_count);
+        enum err_code code = part_read(p, i, &rows, NULL);
+        CHECK(code != ERR_OK || rows.count <= part_block(p, i).row_count);
     }
+    const struct part_index *shared = &part_indexes(p)->shared;
+    struct index_cursor cursor = {0};
+    struct part_source source = {0};
+    struct part_block b;
+    for (size_t i = 0; i < shared->count && part_index_item(shared, &cursor, i, &b, NULL) == ERR_OK;
+         i++) {
+        part_source_move(&source, p,
+                         &(struct part_range){b.table_id, b.series_last, INT64_MIN, INT64_MAX});
+        enum err_code code = part_source_next(&source, &rows, NULL);
+        CHECK(code == ERR_OK || rows.count == 0);
+    }
+    part_source_deinit(&source);
+    index_cursor_deinit(&cursor);
     enum err_code verified = part_verify(p, NULL);
     CHECK(verified != ERR_OK); /* its name is not its hash */
     rows_deinit(&rows);
-    buf_deinit(&scratch);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

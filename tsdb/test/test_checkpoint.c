@@ -5,6 +5,7 @@
 #include "testkit/test.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/part_blocks.h"
 
 /* --- merging --- */
 
@@ -101,8 +102,8 @@ TEST(checkpoint, more_rows_than_a_block_holds_become_several)
         if (parts->counts[i] > 0) {
             const struct part *p = parts->items[i][0];
             EXPECT_UINT(part_block_count(p), 3);
-            EXPECT_UINT(part_block(p, 0)->row_count, LIMIT_BLOCK_ROWS_MAX);
-            EXPECT_UINT(part_block(p, 2)->row_count, 10000 - 2 * LIMIT_BLOCK_ROWS_MAX);
+            EXPECT_UINT(part_block(p, 0).row_count, LIMIT_BLOCK_ROWS_MAX);
+            EXPECT_UINT(part_block(p, 2).row_count, 10000 - 2 * LIMIT_BLOCK_ROWS_MAX);
         }
     }
     buf_deinit(&rows);
@@ -191,7 +192,7 @@ TEST(checkpoint, long_strings_make_short_blocks)
         if (parts->counts[i] > 0) {
             const struct part *p = parts->items[i][0];
             EXPECT_UINT(part_block_count(p), 3);
-            EXPECT_UINT(part_block(p, 0)->row_count, ROWS_HEAP_SIZE / 50000);
+            EXPECT_UINT(part_block(p, 0).row_count, ROWS_HEAP_SIZE / 50000);
         }
     }
     buf_deinit(&row);

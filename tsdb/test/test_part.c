@@ -2,6 +2,7 @@
 #include "tsdb/store/part_writer.h"
 
 #include "testkit/test.h"
+#include "tsdb/test/part_blocks.h"
 #include "tsdb/test/random_rows.h"
 
 static struct err err;
@@ -82,13 +83,13 @@ TEST(part, what_was_written_is_read)
     REQUIRE_OK(part_open(s.io, "/", &s.info, &p, &err));
     EXPECT_UINT(part_block_count(p), 12);
     EXPECT_UINT(part_info(p)->row_count, 300);
-    size_t first = 0;
-    size_t end = 0;
-    part_find(p, 9, &first, &end);
-    EXPECT_UINT(first, 4);
-    EXPECT_UINT(end, 8);
-    part_find(p, 10, &first, &end);
-    EXPECT(first == end);
+    struct part_source source;
+    part_source_init(&source, p, 9, INT64_MIN, INT64_MAX);
+    EXPECT_UINT(source.at, 4);
+    EXPECT_UINT(source.end, 8);
+    part_source_move(&source, p, &(struct part_range){0, 10, INT64_MIN, INT64_MAX});
+    EXPECT(source.at == source.end);
+    part_source_deinit(&source);
     for (size_t i = 0; i < 3; i++) {
         struct rows rows;
         rows_init(&rows, s.table, all_places, 4);
@@ -145,7 +146,7 @@ TEST(part, a_time_range_skips_blocks_and_trims_rows)
     EXPECT_UINT(rows.count, 3);
     EXPECT_OK(part_source_next(&source, &rows, &err));
     EXPECT_UINT(rows.count, 0);
-    EXPECT_UINT(fake_disk_calls_of(s.disk, FAKE_DISK_READ), reads + 1);
+    EXPECT_UINT(fake_disk_calls_of(s.disk, FAKE_DISK_READ), reads + 2); /* index page, block */
     part_source_deinit(&source);
     rows_deinit(&rows);
     part_close(p);
@@ -235,9 +236,10 @@ TEST(part, one_column_of_many_is_read_alone)
     struct block_header h;
     struct block_column *columns = NULL;
     struct bytes block;
+    REQUIRE(part_source_peek(&source) != NULL);
     REQUIRE_OK(part_source_block(&source, &h, &columns, &block, &err));
     REQUIRE_UINT(h.column_count, 5);
-    uint64_t at = part_block(p, 0)->offset + (uint64_t)(columns[1].data.data - block.data);
+    uint64_t at = part_block(p, 0).offset + (uint64_t)(columns[1].data.data - block.data);
     mem_free(columns);
     char path[IO_PATH_MAX];
     struct file *file = open_file(&s, path);
@@ -247,20 +249,18 @@ TEST(part, one_column_of_many_is_read_alone)
     struct bytes changed = bytes_of(&byte, 1);
     REQUIRE_OK(file_write_at(file, at, &changed, 1, &err));
 
-    struct buf scratch = {0};
     struct rows one;
     struct rows all;
     rows_init(&one, s.table, all_places + 3, 1);
     rows_init(&all, s.table, all_places, 4);
-    EXPECT_OK(part_read(p, 0, &scratch, &one, &err));
+    EXPECT_OK(part_read(p, 0, &one, &err));
     EXPECT_UINT(one.count, 100);
     EXPECT(!part_is_damaged(p));
-    EXPECT_ERR(part_read(p, 0, &scratch, &all, &err), ERR_CORRUPT);
+    EXPECT_ERR(part_read(p, 0, &all, &err), ERR_CORRUPT);
     EXPECT_CONTAINS(err.text, "a column's checksum is");
     EXPECT(part_is_damaged(p));
     rows_deinit(&one);
     rows_deinit(&all);
-    buf_deinit(&scratch);
     file_close(file);
     part_source_deinit(&source);
     part_close(p);
@@ -317,14 +317,15 @@ TEST(part, read_errors_are_told)
     }
     REQUIRE_OK(part_open(s.io, "/", &s.info, &p, &err));
     struct rows rows;
-    struct buf scratch = {0};
     rows_init(&rows, s.table, all_places, 4);
+    struct part_source source;
+    part_source_init(&source, p, ids[0], INT64_MIN, INT64_MAX);
     fake_disk_fail_next(s.disk, FAKE_DISK_READ, ERR_IO);
-    EXPECT_ERR(part_read(p, 1, &scratch, &rows, &err), ERR_IO);
+    EXPECT_ERR(part_source_next(&source, &rows, &err), ERR_IO);
+    part_source_deinit(&source);
     EXPECT_UINT(rows.count, 0);
-    EXPECT_OK(part_read(p, 1, &scratch, &rows, &err));
+    EXPECT_OK(part_read(p, 1, &rows, &err));
     EXPECT_UINT(rows.count, 3);
-    buf_deinit(&scratch);
     rows_deinit(&rows);
     part_close(p);
     sample_close(&s);

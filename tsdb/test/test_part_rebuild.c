@@ -2,6 +2,7 @@
 /* Copy 0 of a part is rebuilt from copies 1 and 2. */
 #include "tsdb/repair/part_rebuild.h"
 
+#include "tsdb/test/part_blocks.h"
 #include "tsdb/test/part_replicas.h"
 
 enum { KIB = 1024, BOTH = 1 << 1 | 1 << 2 };
@@ -54,8 +55,8 @@ static uint64_t damaged_size(struct replicas *s)
     uint64_t size = 0;
     (void)fake_disk_peek(s->disk, s->paths[0], 0, now, s->right.size);
     for (size_t i = 0; i < part_block_count(s->part); i++) {
-        const struct part_block *b = part_block(s->part, i);
-        size += memcmp(now + b->offset, s->right.data + b->offset, b->size) != 0 ? b->size : 0;
+        const struct part_block b = part_block(s->part, i);
+        size += memcmp(now + b.offset, s->right.data + b.offset, b.size) != 0 ? b.size : 0;
     }
     mem_free(now);
     return size;
@@ -145,14 +146,14 @@ TEST(part_rebuild, a_second_attempt_keeps_what_the_first_repaired)
 {
     struct replicas s;
     replicas_open(&s, 20, 100);
-    uint64_t early = part_block(s.part, 2)->offset;
-    uint64_t late = part_block(s.part, 15)->offset;
+    uint64_t early = part_block(s.part, 2).offset;
+    uint64_t late = part_block(s.part, 15).offset;
     fake_disk_flip_bit(s.disk, s.paths[0], early + 20, 0);
     fake_disk_flip_bit(s.disk, s.paths[2], early + 20, 0);
     fake_disk_flip_bit(s.disk, s.paths[0], late + 20, 0);
     fake_disk_flip_bit(s.disk, s.paths[1], late + 20, 0);
     EXPECT_UINT(rebuild(&s, 1 << 1, REBUILD_STUCK).corrupt, 1 << 1);
-    EXPECT_UINT(rebuild(&s, 1 << 2, REBUILD_DONE).size_fetched, part_block(s.part, 15)->size);
+    EXPECT_UINT(rebuild(&s, 1 << 2, REBUILD_DONE).size_fetched, part_block(s.part, 15).size);
     replicas_close(&s);
 }
 

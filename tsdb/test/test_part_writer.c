@@ -2,6 +2,7 @@
 #include "tsdb/store/part_writer.h"
 
 #include "testkit/test.h"
+#include "tsdb/test/part_blocks.h"
 #include "tsdb/test/random_rows.h"
 
 enum { ROWS = 40 };

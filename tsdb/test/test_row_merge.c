@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "testkit/test.h"
 #include "tsdb/store/part_writer.h"
+#include "tsdb/test/part_blocks.h"
 #include "tsdb/test/random_batch.h"
 
 enum { TIMES = 200, PLACES_MAX = 6 };

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/codec/shared_block.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+
+enum {
+    ROWS_FULL = 1024,
+    VALUES_FULL = 16 * 1024,
+    STRINGS_SIZE_FULL = 128 * LIMIT_KIB,
+    /* So that a block has several series, even of a very wide table. */
+    SERIES_VALUES_MAX = VALUES_FULL / 2,
+    SERIES_STRINGS_SIZE_MAX = STRINGS_SIZE_FULL / 8,
+    EXTRA_COLUMNS = 2,
+};
+
+void shared_rows_deinit(struct shared_rows *s)
+{
+    rows_deinit(&s->rows);
+    mem_free(s->series_ids);
+    *s = (struct shared_rows){0};
+}
+
+bool shared_rows_accept(const struct rows *rows)
+{
+    if (rows->count > SHARED_SERIES_ROWS_MAX ||
+        rows->count * rows->column_count > SERIES_VALUES_MAX) {
+        return false;
+    }
+    size_t size = 0;
+    for (size_t i = 0; i < rows->count && rows->heap.size > SERIES_STRINGS_SIZE_MAX; i++) {
+        size += rows_string_size(rows, i);
+    }
+    return size <= SERIES_STRINGS_SIZE_MAX;
+}
+
+void shared_rows_append(struct shared_rows *s, uint64_t series_id, const struct rows *rows)
+{
+    size_t at = s->rows.count;
+    CHECK(at == 0 || s->series_ids[at - 1] < series_id);
+    rows_append(&s->rows, rows, 0, rows->count);
+    s->series_ids = mem_grow(s->series_ids, &s->id_capacity, s->rows.count, sizeof(uint64_t));
+    for (; at < s->rows.count; at++) {
+        s->series_ids[at] = series_id;
+    }
+}
+
+bool shared_rows_are_full(const struct shared_rows *s)
+{
+    return s->rows.count >= ROWS_FULL || s->rows.count * s->rows.column_count >= VALUES_FULL ||
+           s->rows.heap.size >= STRINGS_SIZE_FULL;
+}
+
+size_t shared_rows_find(const struct shared_rows *s, uint64_t series_id)
+{
+    size_t low = 0;
+    for (size_t count = s->rows.count; count > 0; count /= 2) {
+        low += s->series_ids[low + count / 2] < series_id ? count - count / 2 : 0;
+    }
+    return low;
+}
+
+/* A table with the columns of 'rows' at places 1 to n, followed by the two extra ones. */
+static struct table *open_table(const struct rows *rows)
+{
+    struct table *t = mem_zalloc(sizeof *t);
+    size_t n = rows->column_count;
+    t->column_count = 1 + n + EXTRA_COLUMNS;
+    t->columns = mem_array(t->column_count, sizeof *t->columns);
+    for (size_t i = 0; i < n; i++) {
+        t->columns[1 + i].id = rows->table->columns[rows->columns[i].place].id;
+    }
+    t->columns[1 + n].id = SHARED_TIME_ID;
+    t->columns[2 + n].id = SHARED_SERIES_ID;
+    return t;
+}
+
+/* Rows of that table that borrow the columns and the heap of 's'. Their time is the row number. */
+static struct rows open_view(const struct shared_rows *s)
+{
+    struct rows view = s->rows;
+    size_t n = s->rows.column_count;
+    view.table = open_table(&s->rows);
+    view.column_count = n + EXTRA_COLUMNS;
+    view.columns = mem_array(view.column_count, sizeof *view.columns);
+    view.times = mem_array(view.capacity, sizeof *view.times);
+    uint8_t *nulls = mem_array(view.capacity, 1);
+    for (size_t i = 0; i < view.column_count; i++) {
+        view.columns[i] =
+            i < n ? s->rows.columns[i] : (struct rows_column){.type = VALUE_INT64, .nulls = nulls};
+        view.columns[i].place = 1 + i;
+    }
+    view.columns[n].words = (uint64_t *)s->rows.times; /* the same bits */
+    view.columns[n + 1].words = s->series_ids;
+    return view;
+}
+
+static void close_view(struct rows *view)
+{
+    mem_free(view->columns[view->column_count - 1].nulls);
+    mem_free(view->times);
+    mem_free(view->columns);
+    mem_free(view->table->columns);
+    mem_free((void *)(uintptr_t)view->table);
+}
+
+void shared_block_encode(const struct shared_rows *s, struct buf *out)
+{
+    struct rows view = open_view(s);
+    for (size_t i = 0; i < view.count; i++) {
+        view.times[i] = (int64_t)i;
+    }
+    block_encode(s->rows.table->id, &view, 0, view.count, out);
+    close_view(&view);
+}
+
+bool shared_block_is_one(const struct block_header *h, const struct block_column *columns)
+{
+    const struct block_column *last = &columns[h->column_count - 1];
+    return h->column_count > EXTRA_COLUMNS && last->id == SHARED_SERIES_ID &&
+           last[-1].id == SHARED_TIME_ID;
+}
+
+static bool is_in_order(const struct shared_rows *s)
+{
+    bool good = true;
+    for (size_t i = 1; i < s->rows.count; i++) {
+        uint64_t before = s->series_ids[i - 1];
+        good = good && (before < s->series_ids[i] ||
+                        (before == s->series_ids[i] && s->rows.times[i - 1] < s->rows.times[i]));
+    }
+    return good;
+}
+
+enum err_code shared_block_decode(const struct block_input *in, struct shared_rows *s,
+                                  struct err *e)
+{
+    struct block_header h;
+    struct block_column *columns = NULL;
+    enum err_code code = block_open(in, &h, &columns, e);
+    mem_free(columns);
+    if (code != ERR_OK) {
+        return code;
+    }
+    rows_clear(&s->rows);
+    rows_reserve(&s->rows, h.row_count); /* so that decoding moves nothing that the view borrows */
+    s->series_ids = mem_grow(s->series_ids, &s->id_capacity, h.row_count, sizeof(uint64_t));
+    struct rows view = open_view(s);
+    code = block_decode(in, &h, &view, e);
+    size_t n = s->rows.column_count;
+    s->rows.count = view.count;
+    s->rows.heap = view.heap;
+    for (size_t i = 0; i < n; i++) {
+        s->rows.columns[i].any_null = view.columns[i].any_null;
+    }
+    bool complete = !view.columns[n].any_null && !view.columns[n + 1].any_null;
+    close_view(&view);
+    if (code == ERR_OK && !(complete && is_in_order(s))) {
+        rows_clear(&s->rows);
+        code = err_set(e, ERR_CORRUPT, "the series of a shared block are malformed");
+    }
+    return code;
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/part_cache.h"
+
+#include <pthread.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+
+enum { SHARDS = 8, LISTS = 512 };
+
+struct shard {
+    pthread_mutex_t mutex;
+    size_t size;
+    struct cached *newest;
+    struct cached *oldest;
+    struct cached *lists[LISTS];
+};
+
+struct part_cache {
+    size_t shard_size_max;
+    struct shard shards[SHARDS];
+};
+
+struct part_cache *part_cache_new(size_t size_max)
+{
+    struct part_cache *c = mem_zalloc(sizeof *c);
+    c->shard_size_max = size_max / SHARDS;
+    for (size_t i = 0; i < SHARDS; i++) {
+        int failed = pthread_mutex_init(&c->shards[i].mutex, NULL);
+        CHECK(failed == 0);
+    }
+    return c;
+}
+
+void cached_unref(struct cached *item)
+{
+    if (item != NULL &&
+        atomic_fetch_sub_explicit(&item->references, 1, memory_order_acq_rel) == 1) {
+        item->release(item);
+    }
+}
+
+void part_cache_close(struct part_cache *c)
+{
+    for (size_t i = 0; c != NULL && i < SHARDS; i++) {
+        struct cached *item = c->shards[i].newest;
+        while (item != NULL) {
+            struct cached *older = item->older;
+            cached_unref(item);
+            item = older;
+        }
+        (void)pthread_mutex_destroy(&c->shards[i].mutex);
+    }
+    mem_free(c);
+}
+
+static size_t hash_of(const struct cache_key *key)
+{
+    return (size_t)((key->part.low + key->offset + key->variant) * UINT64_C(0x9e3779b97f4a7c15) >>
+                    32);
+}
+
+static struct shard *lock_shard(struct part_cache *c, size_t hash)
+{
+    struct shard *s = &c->shards[hash % SHARDS];
+    int failed = pthread_mutex_lock(&s->mutex);
+    CHECK(failed == 0);
+    return s;
+}
+
+/* The link to the item of that key, or the one at the end of its list. */
+static struct cached **find_link(struct shard *s, const struct cache_key *key)
+{
+    struct cached **link = &s->lists[hash_of(key) / SHARDS % LISTS];
+    while (*link != NULL && !cache_key_equal(&(*link)->key, key)) {
+        link = &(*link)->next_in_list;
+    }
+    return link;
+}
+
+static void leave_order(struct shard *s, struct cached *item)
+{
+    *(item->newer != NULL ? &item->newer->older : &s->newest) = item->older;
+    *(item->older != NULL ? &item->older->newer : &s->oldest) = item->newer;
+}
+
+static void become_newest(struct shard *s, struct cached *item)
+{
+    item->newer = NULL;
+    item->older = s->newest;
+    *(s->newest != NULL ? &s->newest->newer : &s->oldest) = item;
+    s->newest = item;
+}
+
+struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key)
+{
+    if (c == NULL) {
+        return NULL;
+    }
+    struct shard *s = lock_shard(c, hash_of(key));
+    struct cached *item = *find_link(s, key);
+    if (item != NULL) {
+        (void)atomic_fetch_add_explicit(&item->references, 1, memory_order_relaxed);
+        leave_order(s, item);
+        become_newest(s, item);
+    }
+    (void)pthread_mutex_unlock(&s->mutex);
+    return item;
+}
+
+static void evict_oldest(struct shard *s)
+{
+    struct cached *item = s->oldest;
+    CHECK(item != NULL);
+    leave_order(s, item);
+    *find_link(s, &item->key) = item->next_in_list;
+    s->size -= item->size;
+    cached_unref(item);
+}
+
+void part_cache_put(struct part_cache *c, struct cached *item)
+{
+    atomic_init(&item->references, 1);
+    if (c == NULL || item->size > c->shard_size_max) {
+        return;
+    }
+    struct shard *s = lock_shard(c, hash_of(&item->key));
+    while (s->size + item->size > c->shard_size_max) {
+        evict_oldest(s);
+    }
+    struct cached **link = find_link(s, &item->key);
+    if (*link == NULL) {
+        atomic_init(&item->references, 2);
+        item->next_in_list = NULL;
+        *link = item;
+        become_newest(s, item);
+        s->size += item->size;
+    }
+    (void)pthread_mutex_unlock(&s->mutex);
+}
+
+size_t part_cache_size(struct part_cache *c)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < SHARDS; i++) {
+        struct shard *s = lock_shard(c, i);
+        size += s->size;
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
+    return size;
+}

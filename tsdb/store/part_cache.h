@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A cache of what was read from parts: pages of block indexes, and decoded shared blocks.
+ *
+ * Parts are immutable, so nothing invalidates an item. The cache evicts the least recently used
+ * items beyond its size limit. An item lives on while a reader holds a reference. Any thread. */
+#ifndef TIDEMARK_TSDB_STORE_PART_CACHE_H
+#define TIDEMARK_TSDB_STORE_PART_CACHE_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/hash.h"
+
+struct cache_key {
+    struct hash128 part; /* of its content */
+    uint64_t reopened;   /* how often the file was opened before, as in last_rows.h */
+    uint64_t offset;     /* in the file */
+    uint64_t variant;    /* which columns were decoded */
+};
+
+/* The first member of a cached object, which is immutable otherwise. */
+struct cached {
+    struct cache_key key;
+    size_t size;
+    void (*release)(struct cached *item); /* frees the whole object */
+    atomic_uint references;
+    struct cached *next_in_list, *newer, *older; /* the cache's */
+};
+
+struct part_cache;
+
+struct part_cache *part_cache_new(size_t size_max);
+void part_cache_close(struct part_cache *c); /* NULL is fine */
+/* A reference for the caller, or NULL. A cache of NULL has nothing. */
+struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key);
+/* Key, size and release are set. The item gets one reference for the caller, and one for the cache
+ * unless that is NULL or has the key already. */
+void part_cache_put(struct part_cache *c, struct cached *item);
+size_t part_cache_size(struct part_cache *c); /* bytes */
+
+void cached_unref(struct cached *item); /* NULL is fine */
+
+static inline bool cache_key_equal(const struct cache_key *a, const struct cache_key *b)
+{
+    return a->offset == b->offset && hash128_equal(a->part, b->part) &&
+           a->reopened == b->reopened && a->variant == b->variant;
+}
+
+#endif

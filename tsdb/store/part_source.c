@@ -1,0 +1,324 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/store/part_source.h"
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/codec/shared_block.h"
+
+/* Some columns of a shared block. The table of its rows may be gone, and is not used. */
+struct decoded_block {
+    struct cached cached;
+    struct shared_rows shared;
+};
+
+/* --- finding the blocks --- */
+
+static void note_failure(struct part_source *s, enum err_code code)
+{
+    if (code != ERR_OK) {
+        part_set_damaged(s->part);
+        s->lost = true;
+        s->end = s->at;
+    }
+}
+
+const struct part_block *part_source_block_at(struct part_source *s, size_t i)
+{
+    if (s->block_at != i + 1) {
+        struct index_cursor *c = s->index->item_size == PART_INDEX_ITEM_SIZE ? &s->own : &s->shared;
+        note_failure(s, part_index_item(s->index, c, i, &s->block, NULL));
+        s->block_at = s->lost ? 0 : i + 1;
+    }
+    return s->lost ? NULL : &s->block;
+}
+
+static bool may_have(const struct part_index *x, uint64_t series_id)
+{
+    return series_id >= x->series_first && series_id <= x->series_last;
+}
+
+static void use_index(struct part_source *s, const struct part_index *x)
+{
+    s->block_at = s->index == x ? s->block_at : 0;
+    s->index = x;
+}
+
+static bool find_own(struct part_source *s, const struct part_index *x)
+{
+    size_t first = 0;
+    size_t end = 0;
+    enum err_code code = part_index_find(x, &s->own, 0, s->series_id, &first, NULL);
+    if (code == ERR_OK) {
+        code = part_index_find(x, &s->own, 0, s->series_id + 1, &end, NULL);
+    }
+    note_failure(s, code);
+    if (code == ERR_OK && first < end) {
+        use_index(s, x);
+        s->at = first;
+        s->end = end;
+    }
+    return s->lost || first < end;
+}
+
+static bool covers(const struct part_block *b, const struct part_range *r)
+{
+    return b->table_id == r->table_id && b->series_id <= r->series_id &&
+           r->series_id <= b->series_last;
+}
+
+static void find_shared(struct part_source *s, const struct part_index *x,
+                        const struct part_range *r)
+{
+    use_index(s, x);
+    size_t end = s->block_at;
+    if (end == 0 || !covers(&s->block, r)) {
+        note_failure(s, part_index_find(x, &s->shared, r->table_id, r->series_id + 1, &end, NULL));
+        const struct part_block *b = end == 0 ? NULL : part_source_block_at(s, end - 1);
+        end = b != NULL && covers(b, r) ? end : 0;
+    }
+    s->at = end == 0 ? 0 : end - 1;
+    s->end = end;
+}
+
+void part_source_move(struct part_source *s, struct part *p, const struct part_range *range)
+{
+    const struct part_indexes *x = part_indexes(p);
+    s->part = p;
+    s->lost = x == NULL;
+    s->at = 0;
+    s->end = 0;
+    s->series_id = range->series_id;
+    s->from = range->from;
+    s->until = range->until;
+    s->rows_read = 0;
+    if (x == NULL || (may_have(&x->own, s->series_id) && find_own(s, &x->own))) {
+        return;
+    }
+    if (range->table_id != 0 && may_have(&x->shared, s->series_id)) {
+        find_shared(s, &x->shared, range);
+    }
+}
+
+void part_source_init(struct part_source *s, struct part *p, uint64_t series_id, int64_t from,
+                      int64_t until)
+{
+    *s = (struct part_source){0};
+    part_source_move(s, p, &(struct part_range){0, series_id, from, until});
+}
+
+static void release_decoded(struct part_source *s)
+{
+    cached_unref(s->decoded == NULL ? NULL : &s->decoded->cached);
+    s->decoded = NULL;
+}
+
+void part_source_release(struct part_source *s)
+{
+    index_cursor_deinit(&s->own);
+    index_cursor_deinit(&s->shared);
+    release_decoded(s);
+}
+
+void part_source_deinit(struct part_source *s)
+{
+    part_source_release(s);
+    buf_deinit(&s->scratch);
+    *s = (struct part_source){0};
+}
+
+const struct part_block *part_source_peek(struct part_source *s)
+{
+    for (; s->at < s->end; s->at++) {
+        const struct part_block *b = part_source_block_at(s, s->at);
+        if (b == NULL || b->time_first > s->until) {
+            break;
+        }
+        if (b->time_last >= s->from) {
+            return b;
+        }
+    }
+    s->at = s->end;
+    return NULL;
+}
+
+void part_source_skip(struct part_source *s)
+{
+    CHECK(s->at < s->end);
+    s->at++;
+}
+
+/* --- blocks of one series --- */
+
+static enum err_code open_next(struct part_source *s, bool whole, struct block_header *h,
+                               struct block_column **columns, struct err *e)
+{
+    CHECK(s->block_at == s->at + 1); /* the caller has peeked */
+    struct block_reader r;
+    const struct block_input in = part_block_input(&r, s->index->file, &s->block, &s->scratch);
+    return part_note_read(s->part, &s->block, part_open_block(&in, &s->block, whole, h, columns, e),
+                          e);
+}
+
+enum err_code part_source_columns(struct part_source *s, struct block_header *h,
+                                  struct block_column **columns, struct err *e)
+{
+    return open_next(s, false, h, columns, e);
+}
+
+enum err_code part_source_block(struct part_source *s, struct block_header *h,
+                                struct block_column **columns, struct bytes *block, struct err *e)
+{
+    enum err_code code = open_next(s, true, h, columns, e);
+    *block = buf_bytes(&s->scratch);
+    return code;
+}
+
+static enum err_code read_own(struct part_source *s, bool only_last, struct rows *rows,
+                              struct err *e)
+{
+    const struct part_block *b = &s->block;
+    struct block_reader r;
+    const struct block_input in = part_block_input(&r, s->index->file, b, &s->scratch);
+    struct block_header h;
+    enum err_code code =
+        only_last ? block_decode_last(&in, &h, rows, e) : block_decode(&in, &h, rows, e);
+    if (code == ERR_OK && (h.series_id != b->series_id || h.row_count != b->row_count ||
+                           h.time_first != b->time_first || h.time_last != b->time_last)) {
+        rows_clear(rows);
+        code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+    }
+    s->rows_read += only_last ? 1 : b->row_count;
+    return part_note_read(s->part, b, code, e);
+}
+
+static enum err_code read_last(struct part_source *s, struct rows *rows, struct err *e)
+{
+    const struct cache_key *file = &s->index->file->key;
+    const struct last_rows_key key = {file->part, file->reopened, s->block_at - 1};
+    if (s->last_rows != NULL && last_rows_find(s->last_rows, &key, rows)) {
+        s->rows_read++;
+        return ERR_OK;
+    }
+    enum err_code code = read_own(s, true, rows, e);
+    if (code == ERR_OK && s->last_rows != NULL) {
+        last_rows_put(s->last_rows, &key, rows);
+    }
+    return code;
+}
+
+/* --- shared blocks --- */
+
+/* Never 0, which is the variant of index pages. */
+static uint64_t variant_of(const struct rows *rows)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < rows->column_count; i++) {
+        const struct rows_column *c = &rows->columns[i];
+        uint64_t id = rows->table->columns[c->place].id;
+        hash =
+            (hash ^ (id << 32 | (uint64_t)c->place << 8 | c->type)) * UINT64_C(0x9e3779b97f4a7c15);
+        hash ^= hash >> 29;
+    }
+    return hash | 1;
+}
+
+static void free_decoded(struct cached *cached)
+{
+    struct decoded_block *d = (struct decoded_block *)cached;
+    shared_rows_deinit(&d->shared);
+    mem_free(d);
+}
+
+static enum err_code decode(struct part_source *s, const struct rows *wanted,
+                            const struct cache_key *key, struct err *e)
+{
+    const struct part_block *b = &s->block;
+    struct decoded_block *d = mem_zalloc(sizeof *d);
+    struct shared_rows *shared = &d->shared;
+    rows_init_like(&shared->rows, wanted);
+    struct block_reader r;
+    const struct block_input in = part_block_input(&r, s->index->file, b, &s->scratch);
+    enum err_code code = shared_block_decode(&in, shared, e);
+    if (code == ERR_OK &&
+        (shared->rows.count != b->row_count || shared->series_ids[0] != b->series_id ||
+         shared->series_ids[b->row_count - 1] != b->series_last)) {
+        code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+    }
+    if (code != ERR_OK) {
+        free_decoded(&d->cached);
+        return part_note_read(s->part, b, code, e);
+    }
+    size_t size = sizeof *d + rows_size(&shared->rows) + shared->id_capacity * sizeof(uint64_t);
+    d->cached = (struct cached){.key = *key, .size = size, .release = free_decoded};
+    part_cache_put(s->index->file->cache, &d->cached);
+    s->decoded = d;
+    s->rows_read += b->row_count;
+    return ERR_OK;
+}
+
+/* The first row of the series, which often follows the series that was read last. */
+static size_t find_rows(const struct part_source *s, const struct shared_rows *shared)
+{
+    size_t next = s->decoded_next;
+    bool follows = next > 0 && next < shared->rows.count &&
+                   shared->series_ids[next - 1] < s->series_id &&
+                   shared->series_ids[next] >= s->series_id;
+    return follows ? next : shared_rows_find(shared, s->series_id);
+}
+
+static enum err_code read_shared(struct part_source *s, struct rows *rows, struct err *e)
+{
+    struct cache_key key = s->index->file->key;
+    key.offset = s->block.offset;
+    key.variant = variant_of(rows);
+    if (s->decoded == NULL || !cache_key_equal(&s->decoded->cached.key, &key)) {
+        release_decoded(s);
+        s->decoded = (struct decoded_block *)part_cache_find(s->index->file->cache, &key);
+    }
+    enum err_code code = s->decoded != NULL ? ERR_OK : decode(s, rows, &key, e);
+    if (s->decoded == NULL) {
+        return code;
+    }
+    const struct shared_rows *shared = &s->decoded->shared;
+    size_t first = find_rows(s, shared);
+    size_t end = first;
+    while (end < shared->rows.count && shared->series_ids[end] == s->series_id) {
+        end++;
+    }
+    s->decoded_next = end;
+    s->rows_read += end - first;
+    if (first < end) {
+        rows_append(rows, &shared->rows, first, end);
+    }
+    return ERR_OK;
+}
+
+enum err_code part_source_next(struct part_source *s, struct rows *rows, struct err *e)
+{
+    rows_clear(rows);
+    while (rows->count == 0 && part_source_peek(s) != NULL) {
+        const struct part_block *b = &s->block;
+        s->at++;
+        if (b->table_id == 0 && b->time_last == s->from && s->from <= s->until) {
+            return read_last(s, rows, e);
+        }
+        enum err_code code =
+            b->table_id == 0 ? read_own(s, false, rows, e) : read_shared(s, rows, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        if (b->time_first < s->from || b->time_last > s->until) {
+            size_t first = rows_find(rows, 0, s->from);
+            rows_keep(rows, first,
+                      b->time_last <= s->until ? rows->count
+                                               : rows_find(rows, first, s->until + 1));
+        }
+    }
+    if (s->lost) {
+        char name[PART_NAME_SIZE];
+        part_name(part_info(s->part)->hash, name);
+        return err_set(e, ERR_CORRUPT,
+                       "part %s is corrupt, and it is not known which rows it contains", name);
+    }
+    return ERR_OK;
+}
