@@ -97,7 +97,7 @@ CASES = [
              "DISCARD PLANS", "DISCARD SEQUENCES", "DISCARD TEMP", "DISCARD TEMPORARY",
              "UNLISTEN *", "SHOW DATABASES", "SHOW TABLES", "SHOW NODES", "SHOW CLUSTER SETTINGS",
              "SHOW ALL CLUSTER SETTINGS", f"show cluster setting: SHOW {RULE}", "SHOW USERS",
-             "SHOW GRANTS", "SHOW TOKENS"),
+             "SHOW GRANTS", "SHOW TOKENS", "SHOW CARDINALITY"),
 
     *both("create database", "create ts database", ADMIN, "n", after=DROP_DATABASE),
     *both("drop database", "drop ts database", ADMIN, "n", before="CREATE DATABASE n",
@@ -109,7 +109,7 @@ CASES = [
     Case("show create database", "SHOW CREATE DATABASE plant", MEMBERS),
     *[Case(w, f"{w} t", MEMBERS) for w in (
         "show retentions on table", "show columns from", "show tags from", "show create",
-        "show create table")],
+        "show create table", "show cardinality from")],
 
     Case("set cluster setting", f"SET {RULE} = 'override'", ADMIN),
     Case("reset cluster setting", f"RESET {RULE}", ADMIN),

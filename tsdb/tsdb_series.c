@@ -9,6 +9,11 @@ void tsdb_series_set_budget(struct tsdb *db, uint64_t size)
     atomic_store_explicit(&db->series_budget, size, memory_order_relaxed);
 }
 
+uint64_t tsdb_series_budget(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_budget, memory_order_relaxed);
+}
+
 uint64_t tsdb_series_memory(const struct tsdb *db)
 {
     return atomic_load_explicit(&db->series_memory, memory_order_relaxed);
@@ -16,7 +21,7 @@ uint64_t tsdb_series_memory(const struct tsdb *db)
 
 static uint64_t budget_reached(const struct tsdb *db)
 {
-    uint64_t budget = atomic_load_explicit(&db->series_budget, memory_order_relaxed);
+    uint64_t budget = tsdb_series_budget(db);
     return tsdb_series_memory(db) >= budget ? budget : 0;
 }
 
@@ -68,7 +73,7 @@ bool tsdb_series_are_near_limit(struct tsdb *db)
     struct series_limits limits = series_limits_of(v->catalog, v->settings);
     struct series_usage usage = series_usage_of(v->catalog);
     bool near = is_near(usage.count, limits.count_max) || is_near(usage.size, limits.size_max) ||
-                is_near(tsdb_series_memory(db), atomic_load(&db->series_budget));
+                is_near(tsdb_series_memory(db), tsdb_series_budget(db));
     for (size_t i = 0; i < catalog_table_count(v->catalog) && !near; i++) {
         near =
             is_near(series_set_count(catalog_table(v->catalog, i)->series), limits.table_count_max);

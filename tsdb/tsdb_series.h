@@ -10,6 +10,7 @@ struct tsdb;
 /* The memory that series may take on the smallest voter, in bytes; 0: no limit. Once they take
  * that much, tsdb_validate() refuses the commands that would add series. */
 void tsdb_series_set_budget(struct tsdb *db, uint64_t size);
+uint64_t tsdb_series_budget(const struct tsdb *db);
 uint64_t tsdb_series_memory(const struct tsdb *db); /* bytes, about */
 struct series_limits tsdb_series_limits(struct tsdb *db);
 /* Whether the series have reached seven eighths of one of the limits, or of the budget. */

@@ -137,6 +137,17 @@ groups:
           summary: "{{ $labels.instance }} reports a replication slot that has lost changes"
           description: Run tidemark slot list. Create the slot again, and copy the tables.
 
+      - alert: TidemarkManySeries
+        expr: >-
+          tidemark_series / tidemark_series_limit > 0.8
+          or tidemark_series_largest_table / tidemark_series_table_limit > 0.8
+          or tidemark_series_memory_bytes / (tidemark_series_memory_limit_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of a limit on series"
+          description: SHOW CARDINALITY names the tables and tags. See docs/series.md.
+
       - alert: TidemarkFileLimit
         expr: process_open_fds{job="tidemark"} / process_max_fds{job="tidemark"} > 0.8
         for: 5m

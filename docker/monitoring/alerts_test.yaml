@@ -186,6 +186,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkSlotLost", instance="bad"}', value: 1}
 
+  # Series near their limit, near the memory budget, and without a known budget.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_series{instance="many"}', values: 90x6}
+      - {series: 'tidemark_series_limit{instance="many"}', values: 100x6}
+      - {series: 'tidemark_series_memory_bytes{instance="large"}', values: 90x6}
+      - {series: 'tidemark_series_memory_limit_bytes{instance="large"}', values: 100x6}
+      - {series: 'tidemark_series_memory_bytes{instance="good"}', values: 90x6}
+      - {series: 'tidemark_series_memory_limit_bytes{instance="good"}', values: 0x6}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="TidemarkManySeries", instance="many"}', value: 1}
+          - {labels: '{alertname="TidemarkManySeries", instance="large"}', value: 1}
+
   # Nearly all file descriptors in use.
   - interval: 1m
     input_series:

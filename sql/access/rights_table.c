@@ -73,6 +73,8 @@ static const struct sql_rule statements[] = {
     {"show retentions on table", ANY_RIGHT},
     {"show columns from", ANY_RIGHT},
     {"show tags from", ANY_RIGHT},
+    {"show cardinality", LOGIN},
+    {"show cardinality from", ANY_RIGHT},
     {"show create", ANY_RIGHT},
     {"show create table", ANY_RIGHT},
 

@@ -4,13 +4,14 @@
 #include "sql/session/session_state.h"
 
 static const struct sql_statement_set *const sets[] = {
-    &sql_insert_statements,   &sql_database_statements,    &sql_create_table_statements,
-    &sql_variable_statements, &sql_alter_table_statements, &sql_drop_table_statements,
-    &sql_copy_statements,     &sql_cluster_statements,     &sql_alter_system_statements,
-    &sql_prepare_statements,  &sql_cursor_statements,      &sql_transaction_statements,
-    &sql_delete_statements,   &sql_update_statements,      &sql_show_statements,
-    &sql_user_statements,     &sql_grant_statements,       &sql_show_access_statements,
-    &sql_export_statements,   &sql_import_statements,      &sql_vacuum_statements,
+    &sql_insert_statements,      &sql_database_statements,    &sql_create_table_statements,
+    &sql_variable_statements,    &sql_alter_table_statements, &sql_drop_table_statements,
+    &sql_copy_statements,        &sql_cluster_statements,     &sql_alter_system_statements,
+    &sql_prepare_statements,     &sql_cursor_statements,      &sql_transaction_statements,
+    &sql_delete_statements,      &sql_update_statements,      &sql_show_statements,
+    &sql_user_statements,        &sql_grant_statements,       &sql_show_access_statements,
+    &sql_export_statements,      &sql_import_statements,      &sql_vacuum_statements,
+    &sql_cardinality_statements,
 };
 
 const struct sql_statement_kind *sql_statement_kind_at(size_t index)

@@ -112,6 +112,7 @@ extern const struct sql_statement_set sql_copy_statements;
 extern const struct sql_statement_set sql_export_statements;
 extern const struct sql_statement_set sql_import_statements;
 extern const struct sql_statement_set sql_show_statements;
+extern const struct sql_statement_set sql_cardinality_statements;
 extern const struct sql_statement_set sql_cluster_statements;
 extern const struct sql_statement_set sql_alter_system_statements;
 extern const struct sql_statement_set sql_prepare_statements;

@@ -199,3 +199,23 @@ TEST(sql_definitions, what_loses_data_waits_for_the_commit)
     EXPECT_RUN(c, "TABLE m", "1970-01-01 00:00:01+00");
     session_fixture_close(&f);
 }
+
+TEST(sql_definitions, show_cardinality_lists_the_largest_table_first)
+{
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    EXPECT_RUN(c,
+               "CREATE TABLE t (ts timestamp NOT NULL, v int) TAGS (site int NOT NULL, "
+               "pod int NOT NULL, note text) PRIMARY TAGS (site, pod)",
+               "CREATE TABLE");
+    EXPECT_RUN(c, "INSERT INTO t SELECT now(), 1, i % 2, i, 'x' FROM generate_series(1, 50) i",
+               "INSERT 0 50");
+    EXPECT_RUN(c, "SET CLUSTER SETTING ts.series.max_per_table = 70", "SET CLUSTER SETTING");
+    EXPECT_RUN(c, "DROP TABLE m", "DROP TABLE");
+    EXPECT_RUN(c, "CREATE TABLE a (ts timestamp PRIMARY KEY, v int)", "CREATE TABLE");
+    EXPECT_RUN(c, "SHOW CARDINALITY",
+               "d|t|50|70|pod|50\n"
+               "d|a|0|70|NULL|NULL");
+    EXPECT_RUN(c, "SHOW CARDINALITY FROM t", "site|2\npod|50");
+    session_fixture_close(&f);
+}

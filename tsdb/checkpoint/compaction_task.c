@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/codec/shared_block.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 
 struct marked_place part_place(const struct part *p, const struct extent *x)
@@ -16,7 +17,6 @@ struct marked_place part_place(const struct part *p, const struct extent *x)
     return (struct marked_place){
         x->table_id, info->vgroup, {info->index_deletes, x->time_first, x->time_last}};
 }
-#include "tsdb/codec/shared_block.h"
 
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h)
 {

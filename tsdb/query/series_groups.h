@@ -25,7 +25,8 @@ void series_groups_deinit(struct series_groups *g); /* one of zeros is fine */
 
 static inline size_t series_groups_size(const struct series_groups *g)
 {
-    return g->series_count * (2 * sizeof *g->series + sizeof *g->places) + g->count * sizeof *g->ends;
+    return g->series_count * (2 * sizeof *g->series + sizeof *g->places) +
+           g->count * sizeof *g->ends;
 }
 
 #endif

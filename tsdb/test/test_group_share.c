@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/group_share.h"
 
+#include "tsdb/test/fixture_series.h"
 #include "tsdb/test/request_reader.h"
 #include "tsdb/test/scan_table.h"
 
@@ -56,6 +57,44 @@ TEST(group_share, all_of_them_together_have_every_row_once)
     EXPECT_UINT(counts[2], 12);
     EXPECT_UINT(with_rows, VGROUP_COUNT);
     group_share_close(NULL);
+    series_groups_deinit(&g);
+    scan_request_deinit(&r);
+    tsdb_view_unpin(v);
+    buf_deinit(&b);
+    fixture_close(&f);
+}
+
+TEST(group_share, many_series_are_read_by_age_and_their_buckets_stand_by_group)
+{
+    enum { HOSTS = 3000, RACKS = 3 };
+    struct fixture f = open_with_files("65536");
+    struct buf b = {0};
+    struct scan_request r;
+    struct series_groups g;
+    EXPECT_OK(put_hosts(&f, 0, HOSTS, 1));
+    EXPECT_OK(checkpoint(&f, NULL));
+    scan_of(&b, "m");
+    put_aggregate(&b, AGGREGATE_COUNT, "i");
+    wire_put_str(&b, 15, "rack");
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f.err));
+    series_groups_init(&g, v, &r);
+    uint64_t counts[RACKS] = {0};
+    for (size_t vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
+        struct group_share *s = group_share_new(v, &r, &g, vgroup);
+        group_share_begin(s, &(struct group_range){0, RACKS, 0, 9});
+        REQUIRE_OK(group_share_read(s, UINT32_MAX, &f.err));
+        const struct buckets *buckets = group_share_buckets(s);
+        REQUIRE_UINT(buckets->count, RACKS);
+        for (size_t i = 0; i < RACKS; i++) {
+            EXPECT_UINT(buckets->items[i].group, i);
+            counts[i] += buckets_states(buckets, i)->count;
+        }
+        group_share_close(s);
+    }
+    for (size_t i = 0; i < RACKS; i++) {
+        EXPECT_UINT(counts[i], HOSTS / RACKS);
+    }
     series_groups_deinit(&g);
     scan_request_deinit(&r);
     tsdb_view_unpin(v);

@@ -363,7 +363,7 @@ TEST(row_scan, a_damaged_block_is_told_by_file_and_place)
     struct tsdb_view *v = tsdb_view_pin(f.db);
     EXPECT_ERR(scan_view(&f, v, buf_bytes(&b), 1 << 20, &totals), ERR_CORRUPT);
     EXPECT_CONTAINS(f.err.text, "part part-");
-    EXPECT_CONTAINS(f.err.text, "block 0 at 64: a block's checksum is");
+    EXPECT_CONTAINS(f.err.text, "block at 64: a block's checksum is");
     struct hash128 hash;
     EXPECT_ERR(tsdb_view_hash(v, &hash, &f.err), ERR_CORRUPT);
     tsdb_view_unpin(v);

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The metrics of series and their limits. */
+#include "node/service/metrics_text.h"
+#include "node/service/service_internal.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/tsdb_series.h"
+
+static void put_value(struct buf *out, const char *name, enum metrics_type type, const char *help,
+                      uint64_t value)
+{
+    metrics_text_family(out, name, type, help);
+    metrics_text_uint(out, name, (struct metrics_label){0}, value);
+}
+
+static uint64_t count_of_largest(const struct catalog *c)
+{
+    uint64_t largest = 0;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        uint64_t count = series_set_count(catalog_table(c, i)->series);
+        largest = count > largest ? count : largest;
+    }
+    return largest;
+}
+
+void service_series_metrics(const struct service *s, struct buf *out)
+{
+    struct tsdb *db = member_tsdb(s->member);
+    if (db == NULL) {
+        return;
+    }
+    struct catalog *c = tsdb_catalog(db);
+    struct series_limits limits = tsdb_series_limits(db);
+    put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.",
+              series_usage_of(c).count);
+    put_value(out, "tidemark_series_limit", METRICS_GAUGE, "The limit on the series of all tables.",
+              limits.count_max);
+    put_value(out, "tidemark_series_largest_table", METRICS_GAUGE,
+              "Series of the table that has the most.", count_of_largest(c));
+    put_value(out, "tidemark_series_table_limit", METRICS_GAUGE,
+              "The limit on the series of one table.",
+              limits.table_count_max > 0 ? limits.table_count_max : limits.count_max);
+    put_value(out, "tidemark_series_memory_bytes", METRICS_GAUGE,
+              "The estimated memory of all series.", tsdb_series_memory(db));
+    put_value(out, "tidemark_series_memory_limit_bytes", METRICS_GAUGE,
+              "The memory that the smallest voter has for series; 0 if it is unknown.",
+              tsdb_series_budget(db));
+    put_value(out, "tidemark_series_removed_total", METRICS_COUNTER,
+              "Series that were removed because they had no rows.", tsdb_series_removed(db));
+    catalog_unref(c);
+}
