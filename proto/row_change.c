@@ -6,12 +6,37 @@
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 
-enum { COMPRESSED_SIZE_MIN = 16 * LIMIT_KIB };
+enum { COMPRESSED_SIZE_MIN = 16 * LIMIT_KIB, DIFFERENCE = 255 };
 
-static void put_rows(struct buf *body, uint32_t field, struct bytes request)
+static void exclusive_or(uint8_t *data, struct bytes with)
+{
+    for (size_t i = 0; i < with.size; i++) {
+        data[i] ^= with.data[i];
+    }
+}
+
+/* False, and nothing appended: it would not be smaller. */
+static bool put_difference(struct buf *body, struct bytes request, struct bytes old_request)
+{
+    struct buf difference = {0};
+    buf_put_bytes(&difference, request);
+    exclusive_or(difference.data, old_request);
+    buf_put_u8(body, DIFFERENCE);
+    bool packed = packed_put_body(body, PACKED_ZSTD, buf_bytes(&difference));
+    body->size -= packed ? 0 : 1;
+    buf_deinit(&difference);
+    return packed;
+}
+
+static void put_rows(struct buf *body, uint32_t field, struct bytes request,
+                     struct bytes old_request)
 {
     size_t mark = wire_begin(body, field);
-    if (request.size < COMPRESSED_SIZE_MIN || !packed_put_body(body, PACKED_ZSTD, request)) {
+    bool packed =
+        request.size >= COMPRESSED_SIZE_MIN &&
+        ((request.size == old_request.size && put_difference(body, request, old_request)) ||
+         packed_put_body(body, PACKED_ZSTD, request));
+    if (!packed) {
         buf_put_u8(body, PACKED_OFF);
         buf_put_bytes(body, request);
     }
@@ -24,9 +49,9 @@ void row_change_put(struct buf *body, const struct row_change *change)
     wire_put_bytes(body, PB_ROW_CHANGE_TABLE, change->table);
     wire_put_uint(body, PB_ROW_CHANGE_ROW_COUNT, change->row_count);
     wire_put_uint(body, PB_ROW_CHANGE_PRECISION, change->precision);
-    put_rows(body, PB_ROW_CHANGE_OLD_ROWS, change->old_rows);
+    put_rows(body, PB_ROW_CHANGE_OLD_ROWS, change->old_rows, (struct bytes){0});
     if (change->new_rows.size > 0) {
-        put_rows(body, PB_ROW_CHANGE_NEW_ROWS, change->new_rows);
+        put_rows(body, PB_ROW_CHANGE_NEW_ROWS, change->new_rows, change->old_rows);
     }
 }
 
@@ -73,7 +98,9 @@ enum err_code row_change_read(const struct step *step, struct row_change *out, s
 static uint64_t plain_size(struct bytes rows)
 {
     struct cursor c = cursor_of(rows);
-    uint64_t size = cursor_u8(&c) == PACKED_OFF ? c.size : cursor_varint(&c);
+    uint8_t method = cursor_u8(&c);
+    method = method == DIFFERENCE ? cursor_u8(&c) : method;
+    uint64_t size = method == PACKED_OFF ? c.size : cursor_varint(&c);
     return size < PACKED_SIZE_MAX ? size : PACKED_SIZE_MAX;
 }
 
@@ -82,16 +109,22 @@ uint64_t row_change_plain_size(const struct row_change *change)
     return plain_size(change->old_rows) + plain_size(change->new_rows);
 }
 
-enum err_code row_change_unpack(struct bytes rows, struct buf *scratch, struct bytes *request,
-                                struct err *e)
+enum err_code row_change_unpack(struct bytes rows, struct bytes old_request, struct buf *scratch,
+                                struct bytes *request, struct err *e)
 {
     *request = (struct bytes){0};
     if (rows.size > 0 && rows.data[0] == PACKED_OFF) {
         *request = bytes_of(rows.data + 1, rows.size - 1);
         return ERR_OK;
     }
-    if (packed_read(rows, scratch, NULL) != ERR_OK) {
+    bool is_difference = rows.size > 0 && rows.data[0] == DIFFERENCE;
+    struct bytes packed = is_difference ? bytes_of(rows.data + 1, rows.size - 1) : rows;
+    if (packed_read(packed, scratch, NULL) != ERR_OK ||
+        (is_difference && scratch->size != old_request.size)) {
         return refuse(e);
+    }
+    if (is_difference) {
+        exclusive_or(scratch->data, old_request);
     }
     *request = buf_bytes(scratch);
     return ERR_OK;

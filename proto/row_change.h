@@ -2,10 +2,16 @@
 /* The body of a step that updates or removes single rows, a log.v1.RowChange.
  *
  * The old rows and the new rows are each a tidemark.v1.WriteRequest with all tags and columns of
- * the table. Row n of the new rows replaces row n of the old rows, and has its series and time.
+ * the table. A very large removal may leave out the columns that can be null.
+ *
+ * Row n of the new rows replaces row n of the old rows, and has its series and time.
  * The old rows are those that the transaction saw. They are stored as follows:
  *
- *   rows:  0 u8 | request        or        the body of a PACKED command (packed.h)
+ *   rows:  0 u8 | request
+ *          or  the body of a PACKED command (packed.h) with the request
+ *          or  255 u8 | such a body with the exclusive or of the new and the old request
+ *
+ * In the last form, the values that an update keeps take next to no space.
  *
  * Any thread. */
 #ifndef TIDEMARK_PROTO_ROW_CHANGE_H
@@ -30,8 +36,10 @@ MUST_CHECK enum err_code row_change_read(const struct step *step, struct row_cha
                                          struct err *e);
 /* The bytes of the requests in a change that was read, without unpacking them. */
 uint64_t row_change_plain_size(const struct row_change *change);
-/* The request in stored rows. It borrows from them or from 'scratch'. ERR_INVALID. */
-MUST_CHECK enum err_code row_change_unpack(struct bytes rows, struct buf *scratch,
-                                           struct bytes *request, struct err *e);
+/* The request in stored rows. It borrows from them or from 'scratch'. For the new rows,
+ * 'old_request' is that of the old ones; for those it is empty. ERR_INVALID. */
+MUST_CHECK enum err_code row_change_unpack(struct bytes rows, struct bytes old_request,
+                                           struct buf *scratch, struct bytes *request,
+                                           struct err *e);
 
 #endif

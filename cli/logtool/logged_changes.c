@@ -218,17 +218,19 @@ static void tell(struct visit *v, const char *kind)
     v->stopped = !v->visitor(v->context, &change);
 }
 
-/* The caller's; NULL: there are none, or they cannot be read. */
-static Tidemark__V1__WriteRequest *unpack_rows(struct bytes stored)
+/* The old and the new rows, the caller's. NULL: there are none, or they cannot be read. */
+static void unpack_rows(const struct row_change *change, Tidemark__V1__WriteRequest *out[2])
 {
-    struct buf scratch = {0};
-    struct bytes request;
-    Tidemark__V1__WriteRequest *rows =
-        row_change_unpack(stored, &scratch, &request, NULL) == ERR_OK
-            ? tidemark__v1__write_request__unpack(NULL, request.size, request.data)
-            : NULL;
-    buf_deinit(&scratch);
-    return rows;
+    const struct bytes stored[2] = {change->old_rows, change->new_rows};
+    struct buf scratch[2] = {{0}, {0}};
+    struct bytes request = {0};
+    for (size_t i = 0; i < 2; i++) {
+        out[i] = row_change_unpack(stored[i], request, &scratch[i], &request, NULL) == ERR_OK
+                     ? tidemark__v1__write_request__unpack(NULL, request.size, request.data)
+                     : NULL;
+    }
+    buf_deinit(&scratch[0]);
+    buf_deinit(&scratch[1]);
 }
 
 static void visit_rows(struct visit *v, const struct step *step)
@@ -237,8 +239,10 @@ static void visit_rows(struct visit *v, const struct step *step)
     if (row_change_read(step, &change, NULL) != ERR_OK) {
         return;
     }
-    Tidemark__V1__WriteRequest *old_rows = unpack_rows(change.old_rows);
-    Tidemark__V1__WriteRequest *new_rows = unpack_rows(change.new_rows);
+    Tidemark__V1__WriteRequest *both[2];
+    unpack_rows(&change, both);
+    Tidemark__V1__WriteRequest *old_rows = both[0];
+    Tidemark__V1__WriteRequest *new_rows = both[1];
     size_t count =
         old_rows != NULL && old_rows->n_columns > 0 ? old_rows->columns[0]->n_int64_values : 0;
     begin_step(v, change.database, change.table);

@@ -18,7 +18,7 @@ static void check_round_trip(struct row_change change, struct bytes request)
     enum err_code code =
         row_change_read(&(struct step){STEP_REMOVE_ROWS, buf_bytes(&body)}, &again, NULL);
     CHECK(code == ERR_OK);
-    code = row_change_unpack(again.old_rows, &scratch, &unpacked, NULL);
+    code = row_change_unpack(again.old_rows, (struct bytes){0}, &scratch, &unpacked, NULL);
     CHECK(code == ERR_OK);
     CHECK(bytes_equal(unpacked, request));
     CHECK(again.row_count == change.row_count);
@@ -37,8 +37,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct bytes request;
         if ((step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) &&
             row_change_read(&step, &change, NULL) == ERR_OK &&
-            row_change_unpack(change.old_rows, &scratch, &request, NULL) == ERR_OK) {
+            row_change_unpack(change.old_rows, (struct bytes){0}, &scratch, &request, NULL) ==
+                ERR_OK) {
+            struct buf new_request = {0};
             check_round_trip(change, request);
+            enum err_code code =
+                row_change_unpack(change.new_rows, request, &new_request, &request, NULL);
+            CHECK(code == ERR_OK || code == ERR_INVALID);
+            buf_deinit(&new_request);
         }
     }
     buf_deinit(&scratch);

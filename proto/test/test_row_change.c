@@ -10,7 +10,7 @@ static void expect_rows(struct bytes stored, struct bytes expected)
 {
     struct buf scratch = {0};
     struct bytes request;
-    EXPECT_OK(row_change_unpack(stored, &scratch, &request, NULL));
+    EXPECT_OK(row_change_unpack(stored, (struct bytes){0}, &scratch, &request, NULL));
     EXPECT(bytes_equal(request, expected));
     buf_deinit(&scratch);
 }
@@ -48,7 +48,8 @@ TEST(row_change, a_body_must_fit_its_kind_and_have_only_known_fields)
     wire_put_uint(&body, 99, 1);
     EXPECT(row_change_read(&(struct step){STEP_REMOVE_ROWS, buf_bytes(&body)}, &read, NULL) ==
            ERR_INVALID);
-    EXPECT(row_change_unpack(bytes_str("\2broken"), &scratch, &request, NULL) == ERR_INVALID);
+    EXPECT(row_change_unpack(bytes_str("\2broken"), (struct bytes){0}, &scratch, &request, NULL) ==
+           ERR_INVALID);
     buf_deinit(&body);
     buf_deinit(&scratch);
 }
@@ -104,7 +105,8 @@ TEST(row_change, compressed_rows_that_are_cut_are_refused)
     EXPECT_OK(row_change_read(&(struct step){STEP_REMOVE_ROWS, buf_bytes(&body)}, &read, NULL));
     for (size_t size = 0; size < read.old_rows.size; size++) {
         struct bytes request;
-        EXPECT_ERR(row_change_unpack(bytes_of(read.old_rows.data, size), &scratch, &request, NULL),
+        EXPECT_ERR(row_change_unpack(bytes_of(read.old_rows.data, size), (struct bytes){0},
+                                     &scratch, &request, NULL),
                    ERR_INVALID);
     }
     buf_deinit(&large);
@@ -122,7 +124,58 @@ TEST(row_change, a_stated_size_counts_only_up_to_what_may_be_unpacked)
     buf_put_zeros(&rows, 8);
     const struct row_change change = {.old_rows = buf_bytes(&rows)};
     EXPECT_UINT(row_change_plain_size(&change), PACKED_SIZE_MAX);
-    EXPECT_ERR(row_change_unpack(change.old_rows, &scratch, &request, NULL), ERR_INVALID);
+    EXPECT_ERR(row_change_unpack(change.old_rows, (struct bytes){0}, &scratch, &request, NULL),
+               ERR_INVALID);
     buf_deinit(&rows);
     buf_deinit(&scratch);
+}
+
+static void put_noise(struct buf *out)
+{
+    for (uint64_t i = 0; i < 4096; i++) {
+        buf_put_u64(out, hash64(bytes_of(&i, sizeof i)));
+    }
+}
+
+TEST(row_change, the_values_that_an_update_keeps_are_stored_once)
+{
+    struct buf rows[2] = {{0}, {0}};
+    struct buf body = {0};
+    struct buf scratch = {0};
+    struct row_change read;
+    struct bytes request;
+    put_noise(&rows[0]);
+    put_noise(&rows[1]);
+    rows[1].data[77]++;
+    row_change_put(&body, &(struct row_change){.old_rows = buf_bytes(&rows[0]),
+                                               .new_rows = buf_bytes(&rows[1])});
+    EXPECT_OK(row_change_read(&(struct step){STEP_UPDATE_ROWS, buf_bytes(&body)}, &read, NULL));
+    EXPECT(read.new_rows.size < 100);
+    EXPECT_UINT(row_change_plain_size(&read), 2 * rows[0].size);
+    EXPECT_OK(row_change_unpack(read.new_rows, buf_bytes(&rows[0]), &scratch, &request, NULL));
+    EXPECT(bytes_equal(request, buf_bytes(&rows[1])));
+    EXPECT_ERR(row_change_unpack(read.new_rows, bytes_str("other"), &scratch, &request, NULL),
+               ERR_INVALID);
+    buf_deinit(&rows[0]);
+    buf_deinit(&rows[1]);
+    buf_deinit(&body);
+    buf_deinit(&scratch);
+}
+
+TEST(row_change, new_rows_that_share_nothing_with_the_old_ones_are_stored_by_themselves)
+{
+    struct buf noise = {0};
+    struct buf zeros = {0};
+    struct buf body = {0};
+    struct row_change read;
+    put_noise(&noise);
+    buf_put_zeros(&zeros, noise.size);
+    row_change_put(
+        &body, &(struct row_change){.old_rows = buf_bytes(&noise), .new_rows = buf_bytes(&zeros)});
+    EXPECT_OK(row_change_read(&(struct step){STEP_UPDATE_ROWS, buf_bytes(&body)}, &read, NULL));
+    EXPECT(read.new_rows.size < 100);
+    expect_rows(read.new_rows, buf_bytes(&zeros));
+    buf_deinit(&noise);
+    buf_deinit(&zeros);
+    buf_deinit(&body);
 }

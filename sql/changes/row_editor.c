@@ -10,6 +10,7 @@
 #include "sql/changes/row_changes.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/query/row_lookup.h"
+#include "tsdb/settings/settings.h"
 #include "tsdb/transaction/request_builder.h"
 
 enum { STEP_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4 }; /* a step ends after the row that reaches it */
@@ -18,8 +19,9 @@ struct sql_row_editor {
     struct sql_execution *execution;
     const struct table *table;
     bool updates;
-    int64_t time_max;                   /* that SQL shows exactly, as stored */
-    bool *assigned;                     /* by place of the column */
+    bool keys_only;   /* the rest of a very large removal leaves out the values that can be null */
+    int64_t time_max; /* that SQL shows exactly, as stored */
+    bool *assigned;   /* by place of the column */
     const struct write_column **values; /* the same: its new values in the batch, or NULL */
     struct sql_row_writer *writer;
     struct row_lookup *lookup;
@@ -81,6 +83,22 @@ static void end_step(struct sql_row_editor *r)
     buf_deinit(&new_rows);
 }
 
+/* Only the change stream cannot do without old values. */
+static void save_room(struct sql_row_editor *r)
+{
+    struct sql_execution *x = r->execution;
+    if (r->updates || r->keys_only ||
+        sql_transaction_size(x->transaction) <
+            (uint64_t)sql_transaction_setting(x->transaction, "xact_logged_delete_size") ||
+        sql_transaction_setting(x->transaction, "wal_level") == SETTING_WAL_LOGICAL) {
+        return;
+    }
+    r->keys_only = true;
+    sql_session_notice(x->session, "NOTICE", "00000",
+                       "the transaction has passed xact_logged_delete_size, so the log gets no old "
+                       "values of the further rows that this statement deletes");
+}
+
 static bool is_full(const struct request_builder *rows)
 {
     return rows != NULL && (request_builder_size(rows) >= STEP_SIZE ||
@@ -98,7 +116,7 @@ static void add_row(struct sql_row_editor *r, struct request_builder **rows, siz
     for (size_t place = 1; place < r->table->column_count; place++) {
         if (is_new && r->values[place] != NULL) {
             request_builder_put_written(*rows, r->values[place], row);
-        } else {
+        } else if (!r->keys_only || r->table->columns[place].not_null) {
             request_builder_put_stored(*rows, found->rows, place - 1, found->at);
         }
     }
@@ -126,6 +144,7 @@ static void take_row(struct sql_row_editor *r, const struct sql_sorted_row *row)
     }
     if (is_full(r->old_rows) || is_full(r->new_rows)) {
         end_step(r);
+        save_room(r);
     }
 }
 

@@ -118,6 +118,11 @@ bool sql_transaction_may_conflict(const struct sql_transaction *t)
     return t->snapshot != NULL && t->steps.size > 0;
 }
 
+size_t sql_transaction_size(const struct sql_transaction *t)
+{
+    return t->steps.size;
+}
+
 int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name)
 {
     struct settings *settings = t->backend->settings(t->backend->self);

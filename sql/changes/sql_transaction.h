@@ -57,6 +57,7 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
                                  const struct table *table, size_t row_count, struct buf *old_rows,
                                  struct buf *new_rows);
 
+size_t sql_transaction_size(const struct sql_transaction *t); /* of its steps */
 /* A cluster setting as the node has it now. */
 int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name);
 /* The id of the transaction (proto/transaction.h); 0: it has none. With 'reserves' it gets one. */

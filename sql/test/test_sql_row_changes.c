@@ -165,6 +165,16 @@ TEST(sql_row_changes, a_change_of_many_rows_takes_several_steps)
     EXPECT_RUN(c, "UPDATE t SET v = NULL", "ERROR 23502");
     EXPECT_RUN(c, "UPDATE t SET v = -v; DELETE FROM t WHERE v % 2 = 0", "UPDATE 9000\nDELETE 4500");
     EXPECT_RUN(c, "SELECT count(*), sum(v), min(length(s)) FROM t", "4500|-20250000|500");
+
+    RUN(c, "ALTER SYSTEM SET xact_logged_delete_size = 0");
+    RUN(c, "ALTER SYSTEM SET wal_level = logical");
+    EXPECT_RUN(c, "BEGIN; DELETE FROM t WHERE v < -1; ROLLBACK", "BEGIN\nDELETE 4499\nROLLBACK");
+    RUN(c, "ALTER SYSTEM RESET wal_level");
+    EXPECT_RUN(c, "DELETE FROM t WHERE v < -1", "NOTICE 00000\nDELETE 4499");
+    EXPECT_RUN(c,
+               "SELECT v, (SELECT bytes < 1500000 FROM pg_stat_undo ORDER BY commit_lsn DESC LIMIT "
+               "1) FROM t",
+               "-1|t");
     changes_close(&f);
 }
 

@@ -403,9 +403,19 @@ static const struct setting table[] = {
      .unit = "rows",
      .scope = "cluster",
      .needs_version_2 = true,
-     .description =
-         "A DELETE by time and tags logs the old values of up to this many rows. A larger one logs "
-         "only its ranges. A DELETE by any other condition always logs them."},
+     .description = "A DELETE by time and tags logs the old values of up to this many rows. A "
+                    "larger one logs only its ranges."},
+    {.name = "xact_logged_delete_size",
+     .type = SETTING_BYTES,
+     .min = 0,
+     .max = GIB,
+     .initial = "48MiB",
+     .unit = "bytes",
+     .postgres_unit = "MB",
+     .scope = "cluster",
+     .needs_version_2 = true,
+     .description = "Once a transaction is this large, a DELETE logs no old values of further "
+                    "rows, so that more rows fit. With wal_level = logical it always logs them."},
     {.name = "xact_retry_timeout",
      .type = SETTING_DURATION,
      .min = 0,

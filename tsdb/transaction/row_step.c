@@ -50,7 +50,7 @@ enum err_code row_step_read(struct row_step *s, const struct catalog *catalog,
     s->new.after_gaps = after_gaps;
     enum err_code code = row_change_read(step, &change, e);
     if (code == ERR_OK) {
-        code = row_change_unpack(change.old_rows, &s->old_request, &request, e);
+        code = row_change_unpack(change.old_rows, (struct bytes){0}, &s->old_request, &request, e);
     }
     if (code == ERR_OK) {
         s->old_size = request.size;
@@ -59,7 +59,7 @@ enum err_code row_step_read(struct row_step *s, const struct catalog *catalog,
     if (code != ERR_OK || !s->updates) {
         return code;
     }
-    code = row_change_unpack(change.new_rows, &s->new_request, &request, e);
+    code = row_change_unpack(change.new_rows, request, &s->new_request, &request, e);
     if (code == ERR_OK) {
         code = read_rows(&s->new, catalog, &change, request, e);
     }
