@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator
 
 import fleet
 import replication
+import wal
 from nodes import Cluster, Failure
 from peers import memory_of, processor_seconds, size_of
 
@@ -86,6 +87,7 @@ def wal_trial(quick: bool) -> Trial:
             for figure in map(json.loads, lines.splitlines()):
                 if figure["side"] == "ours":
                     values.setdefault((figure["case"], figure["unit"]), []).append(figure["value"])
+        values[wal.REDO_CASE] = [wal.redo_rate(programs, folder, quick)]
         return {key: statistics.median(each) for key, each in values.items()}
 
     return trial

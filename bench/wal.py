@@ -7,6 +7,7 @@ first entry of 30,000 is damaged: how soon the others have repaired it."""
 import datetime
 import json
 import os
+import re
 import shutil
 import signal
 import statistics
@@ -23,6 +24,8 @@ WRITE = "/tidemark.v1.Data/Write"
 ROWS, COLUMNS, WRITES = 1000, 10, 500
 SEGMENT_SIZE = 16 << 20
 ENTRIES, ENTRIES_QUICK, ENTRY_ROWS = 30_000, 1_000, 11  # of 1 KB each
+REDO_WRITES, REDO_LOADS = 200_000, 4
+REDO_CASE = ("redo of single-row writes", "1/s")
 
 # What ours is compared with in a case: (case, other side, target for the ratio).
 # Without an other side the target is for the figure itself.
@@ -134,6 +137,35 @@ def restart(report, programs, folder, size):
         node.end()
 
 
+def redo_rate(programs: str, folder: str, quick: bool) -> float:
+    """Single-row writes a second that a killed node applies again; the median of three starts."""
+    writes = REDO_WRITES // 20 if quick else REDO_WRITES
+    place = os.path.join(folder, "redo")
+    os.mkdir(place)
+    node = Cluster(programs, place, 1)
+    try:
+        node.start_all()
+        prepare(node)
+        for number in range(REDO_LOADS):
+            row = {f"v{c}": [number + c / 4] for c in range(COLUMNS)}
+            h2load(place, node.clients[0], WRITE,
+                   write_request("many", f"host-{number}", [1700000000000], row),
+                   writes // REDO_LOADS, 16)
+        took_ms = []
+        for _ in range(3):
+            node.stop(0, signal.SIGKILL)
+            since = node.log_size(0)
+            node.start(0)
+            node.wait("the node to serve", node.healthy)
+            found = re.search(r" redo_ms=(\d+)", "".join(node.log_lines(0, since, " recovered ")))
+            if found is None:
+                raise Failure("the node did not log the end of its recovery")
+            took_ms.append(max(int(found[1]), 1))
+        return writes / statistics.median(took_ms) * 1000
+    finally:
+        node.end()
+
+
 def damage_first(node, i):
     """One byte of the first write in the Raft log of a node that is down."""
     folder = os.path.join(node.data(i), "raft")
@@ -225,6 +257,7 @@ def measure_all(report, programs, folder, quick):
     compare(report, loads(programs, folder, quick))
     settings(report, programs, folder, ROUNDS_QUICK if quick else ROUNDS)
     restart(report, programs, folder, 50_000_000 if quick else 1_000_000_000)
+    report.add(*REDO_CASE, redo_rate(programs, folder, quick))
     place = os.path.join(folder, "repair")
     os.mkdir(place)
     repair(report, programs, place, ENTRIES_QUICK if quick else ENTRIES,

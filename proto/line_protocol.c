@@ -295,6 +295,22 @@ static const char *read_value(struct line_reader *r, struct line_field *f)
     return read_bool(r, f) ? NULL : "a field's value is neither number, boolean nor text in quotes";
 }
 
+/* Whether all eight bytes of the word are from 0x30 to 0x39. */
+static bool are_digits(uint64_t word)
+{
+    const uint64_t each = UINT64_C(0x0101010101010101);
+    return (word & 0xf0 * each) == 0x30 * each && ((word + 6 * each) & 0xf0 * each) == 0x30 * each;
+}
+
+/* Joins neighbours into numbers of two, four and eight digits. The first digit is the low byte. */
+static uint64_t value_of_digits(uint64_t word)
+{
+    word &= UINT64_C(0x0f0f0f0f0f0f0f0f);
+    word = (word * 10 + (word >> 8)) & UINT64_C(0x00ff00ff00ff00ff);
+    word = (word * 100 + (word >> 16)) & UINT64_C(0x0000ffff0000ffff);
+    return (word * 10000 + (word >> 32)) & UINT32_MAX;
+}
+
 static enum line_step read_time(struct line_reader *r)
 {
     skip_blanks(r);
@@ -306,6 +322,9 @@ static enum line_step read_time(struct line_reader *r)
     const uint8_t *p = first;
     uint64_t sum = 0;
     uint64_t max = (uint64_t)INT64_MAX + (negative ? 1 : 0);
+    for (int i = 0; i < 2 && r->limit - p >= 8 && are_digits(bytes_get_u64(p)); i++, p += 8) {
+        sum = sum * 100000000 + value_of_digits(bytes_get_u64(p)); /* 16 digits always fit */
+    }
     for (; p < r->limit && *p >= '0' && *p <= '9'; p++) {
         uint64_t digit = (uint64_t)(*p - '0');
         if (sum > (max - digit) / 10) {

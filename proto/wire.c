@@ -39,11 +39,9 @@ static void read_value(struct cursor *message, struct wire_field *field)
     message->bad = true; /* a group, or no type at all */
 }
 
-bool wire_next(struct cursor *message, struct wire_field *field)
+/* Not inlined, so that the short path of wire_next() saves no registers. */
+__attribute__((noinline)) static bool read_field(struct cursor *message, struct wire_field *field)
 {
-    if (message->bad || message->size == 0) {
-        return false;
-    }
     uint64_t tag = read_varint(message);
     uint64_t number = tag >> 3;
     if (number == 0 || number > NUMBER_MAX) {
@@ -53,6 +51,25 @@ bool wire_next(struct cursor *message, struct wire_field *field)
     *field = (struct wire_field){.number = (uint32_t)number, .type = (enum wire_type)(tag & 7)};
     read_value(message, field);
     return !message->bad;
+}
+
+bool wire_next(struct cursor *message, struct wire_field *field)
+{
+    const uint8_t *p = message->data;
+    size_t left = message->size;
+    if (message->bad || left == 0) {
+        return false;
+    }
+    /* Most fields are short texts or messages, with one byte each for tag and size. */
+    if (left < 2 || (p[0] & 0x87) != WIRE_BYTES || p[0] < 8 || p[1] >= 0x80 || p[1] > left - 2) {
+        return read_field(message, field);
+    }
+    size_t size = p[1];
+    *field = (struct wire_field){
+        .number = (uint32_t)p[0] >> 3, .type = WIRE_BYTES, .bytes = {p + 2, size}};
+    message->data = p + 2 + size;
+    message->size = left - 2 - size;
+    return true;
 }
 
 static bool has_type(struct cursor *message, const struct wire_field *field, enum wire_type type)

@@ -22,6 +22,7 @@
 #include "tsdb/tag_change.h"
 #include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_parsed.h"
 #include "tsdb/tsdb_repair.h"
 #include "tsdb/vacuum/vacuum.h"
 
@@ -32,6 +33,7 @@ struct run {
     struct tsdb *db;
     const struct command *command;
     struct tsdb_result *result;
+    struct parsed_write *parsed; /* NULL: none */
 };
 
 void tsdb_results_deinit(struct tsdb_results *r)
@@ -82,9 +84,14 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
 static enum err_code apply_write(struct run *r, struct err *e)
 {
     struct tsdb *db = r->db;
-    struct write_batch *w = &db->batch;
-    w->after_gaps = r->result->index <= db->gaps_until;
-    enum err_code code = write_batch_read(w, db->versions.current->catalog, r->command->body, e);
+    const struct catalog *catalog = db->versions.current->catalog;
+    struct write_batch *w = parsed_write_batch(r->parsed, catalog, r->command->body);
+    enum err_code code = ERR_OK;
+    db->batch.after_gaps = r->result->index <= db->gaps_until;
+    if (w == NULL) {
+        w = &db->batch;
+        code = write_batch_read(w, catalog, r->command->body, e);
+    }
     if (code == ERR_OK) {
         code = find_series(db, w, e);
     }
@@ -365,7 +372,7 @@ static bool has_answer(const struct command *c)
 }
 
 static void apply_command(struct tsdb *db, const struct command *command,
-                          struct tsdb_result *result)
+                          struct parsed_write *parsed, struct tsdb_result *result)
 {
     if (result->index <= db->gaps_until) {
         sessions_restore(db->sessions, command->session);
@@ -376,7 +383,7 @@ static void apply_command(struct tsdb *db, const struct command *command,
         return;
     }
     struct err e;
-    struct run r = {db, command, result};
+    struct run r = {db, command, result, parsed};
     change_log_begin(db, command, result->index);
     result->code = apply_by_kind(&r, &e);
     change_log_end(db);
@@ -437,7 +444,7 @@ static enum err_code apply_large(struct tsdb *db, uint64_t index, struct tsdb_re
         code = err_set(e, ERR_CORRUPT, "the parts of a large command are no write");
     }
     if (code == ERR_OK) {
-        apply_command(db, &command, add_result(results, command.kind, index));
+        apply_command(db, &command, NULL, add_result(results, command.kind, index));
     }
     large_change_drop(&db->large);
     return code;
@@ -484,11 +491,11 @@ static enum err_code check_supported(const struct command *command, struct err *
 }
 
 /* 'packed': the entry was, and can't hold what others look for in its first byte. */
-static enum err_code apply_commands(struct tsdb *db, uint64_t index, struct bytes entry,
-                                    bool packed, struct tsdb_results *results, struct err *e)
+static enum err_code apply_commands(struct tsdb *db, const struct tsdb_entry *entry, bool packed,
+                                    struct tsdb_results *results, struct err *e)
 {
-    struct cursor c = cursor_of(entry);
-    while (c.size > 0) {
+    struct cursor c = cursor_of(packed ? buf_bytes(&db->unpacked) : entry->payload);
+    for (size_t i = 0; c.size > 0; i++) {
         struct command command;
         enum err_code code = command_next(&c, &command, e);
         if (code == ERR_OK && stands_alone(command.kind)) {
@@ -503,17 +510,17 @@ static enum err_code apply_commands(struct tsdb *db, uint64_t index, struct byte
         if (code != ERR_OK) {
             return code;
         }
-        apply_command(db, &command, add_result(results, command.kind, index));
+        struct parsed_write *parsed = i < entry->parsed.count ? entry->parsed.items[i] : NULL;
+        apply_command(db, &command, parsed, add_result(results, command.kind, entry->index));
     }
     return ERR_OK;
 }
 
-static enum err_code apply_packed(struct tsdb *db, uint64_t index, struct bytes body,
-                                  struct tsdb_results *results, struct err *e)
+static enum err_code apply_packed(struct tsdb *db, const struct tsdb_entry *entry,
+                                  struct bytes body, struct tsdb_results *results, struct err *e)
 {
     enum err_code code = packed_read(body, &db->unpacked, e);
-    return code == ERR_OK ? apply_commands(db, index, buf_bytes(&db->unpacked), true, results, e)
-                          : code;
+    return code == ERR_OK ? apply_commands(db, entry, true, results, e) : code;
 }
 
 static void read_lost(struct cursor *c, const struct wire_field *f, struct lost_parts *lost)
@@ -559,23 +566,32 @@ static void note_commit_time(struct tsdb *db, struct bytes entry)
 enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct bytes entry,
                          struct tsdb_results *results, struct err *e)
 {
+    return tsdb_apply_parsed(
+        db, &(struct tsdb_entry){.index = index, .term = term, .payload = entry}, results, e);
+}
+
+enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
+                                struct tsdb_results *results, struct err *e)
+{
+    uint64_t index = entry->index;
+    uint64_t term = entry->term;
     results->count = 0;
     if (index <= tsdb_applied_index(db)) {
         return ERR_OK;
     }
     struct command first;
-    enum err_code code = read_first(entry, &first, e);
+    enum err_code code = read_first(entry->payload, &first, e);
     bool checkpoint = code == ERR_OK && first.kind == COMMAND_CHECKPOINT;
     if (checkpoint && db->freeze != NULL) {
         return err_set(e, ERR_STATE, "the checkpoint before is still being written");
     }
-    note_commit_time(db, entry);
+    note_commit_time(db, entry->payload);
     if (code == ERR_OK && first.kind == COMMAND_PART) {
         code = apply_part(db, index, term, first.body, results, e);
     } else if (code == ERR_OK && first.kind == COMMAND_PACKED) {
-        code = apply_packed(db, index, first.body, results, e);
+        code = apply_packed(db, entry, first.body, results, e);
     } else if (code == ERR_OK && !checkpoint) {
-        code = apply_commands(db, index, entry, false, results, e);
+        code = apply_commands(db, entry, false, results, e);
     }
     if (code != ERR_OK) {
         (void)err_wrap(e, "log entry %" PRIu64, index);
@@ -585,7 +601,7 @@ enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct 
     if (checkpoint) {
         (void)add_result(results, COMMAND_CHECKPOINT, index);
     }
-    const struct archive_record record = {.index = index, .term = term, .payload = entry};
+    const struct archive_record record = {.index = index, .term = term, .payload = entry->payload};
     archive_state_add_entry(db, &record, results);
     if (checkpoint) {
         struct checkpoint_order order = read_order(first.body);
@@ -633,19 +649,24 @@ static uint64_t vgroups_of(const struct write_batch *w)
 }
 
 static enum err_code validate_write(const struct version *v, struct bytes body,
-                                    struct tsdb_load *load, struct err *e)
+                                    struct parsed_write **parsed, struct tsdb_load *load,
+                                    struct err *e)
 {
-    struct write_batch w = {0};
-    enum err_code code = write_batch_read(&w, v->catalog, body, e);
-    if (code == ERR_OK) {
-        *load = (struct tsdb_load){vgroups_of(&w), write_batch_memory(&w) + body.size};
+    if (parsed_write_batch(*parsed, v->catalog, body) == NULL) {
+        parsed_write_close(*parsed);
+        enum err_code code = parsed_write_open(v->catalog, body, parsed, e);
+        if (code != ERR_OK) {
+            return code;
+        }
     }
-    write_batch_deinit(&w);
-    return code;
+    const struct write_batch *w = &(*parsed)->batch;
+    *load = (struct tsdb_load){vgroups_of(w), write_batch_memory(w) + body.size};
+    return ERR_OK;
 }
 
 static enum err_code validate_in(const struct version *v, const struct command *command,
-                                 struct tsdb_load *load, struct err *e)
+                                 struct parsed_write **parsed, struct tsdb_load *load,
+                                 struct err *e)
 {
     struct catalog *catalog = NULL;
     struct settings *settings = NULL;
@@ -653,7 +674,7 @@ static enum err_code validate_in(const struct version *v, const struct command *
     enum err_code code = ERR_OK;
     switch (command->kind) {
     case COMMAND_WRITE:
-        return validate_write(v, command->body, load, e);
+        return validate_write(v, command->body, parsed, load, e);
     case COMMAND_DELETE:
         return tombstones_check(v->tombstones, v->catalog, command->body, e);
     case COMMAND_SET_TAGS:
@@ -704,6 +725,16 @@ static enum err_code validate_in(const struct version *v, const struct command *
 enum err_code tsdb_validate(struct tsdb *db, const struct command *command, struct tsdb_load *load,
                             struct err *e)
 {
+    struct parsed_write *parsed = NULL;
+    enum err_code code = tsdb_validate_parsed(db, command, &parsed, load, e);
+    parsed_write_close(parsed);
+    return code;
+}
+
+enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *command,
+                                   struct parsed_write **parsed, struct tsdb_load *load,
+                                   struct err *e)
+{
     *load = (struct tsdb_load){0};
     CHECK(command->kind > 0);
     CHECK(command->kind < COMMAND_KIND_COUNT);
@@ -717,7 +748,7 @@ enum err_code tsdb_validate(struct tsdb *db, const struct command *command, stru
                        command->body.size, limit);
     }
     struct version *v = versions_pin(&db->versions);
-    enum err_code code = validate_in(v, command, load, e);
+    enum err_code code = validate_in(v, command, parsed, load, e);
     if (code == ERR_OK) {
         code = db_check_series_budget(db, v, command, e);
     }

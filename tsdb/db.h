@@ -63,8 +63,10 @@ struct tsdb {
 
     struct freeze *freeze; /* FROZEN; NULL: LIVE */
     atomic_bool frozen;
-    struct merge *merge;          /* NULL: none */
-    _Atomic uint64_t merge_index; /* 0: nobody but the checkpoint may touch it */
+    struct merge *merge;             /* NULL: none */
+    _Atomic uint64_t merge_index;    /* 0: nobody but the checkpoint may touch it */
+    struct settings *limit_settings; /* one reference; what limits_tables was read from */
+    bool limits_tables;              /* ts.series.max_per_table is set */
     struct write_batch batch;
     struct large_change large;
     struct buf unpacked; /* commands of the entry that is applied, if they were packed */

@@ -221,6 +221,7 @@ void tsdb_close(struct tsdb *db)
     nodes_deinit(&db->nodes);
     buf_deinit(&db->configuration);
     buf_deinit(&db->sections);
+    settings_unref(db->limit_settings);
     write_batch_deinit(&db->batch);
     large_change_drop(&db->large);
     buf_deinit(&db->unpacked);

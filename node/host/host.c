@@ -616,6 +616,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .address = c->listen_client,
         .tls = h->tls,
         .message_size_max = c->message_size_max,
+        .core_count = uv_available_parallelism(),
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,
         .sql_address = strcmp(c->listen_sql, "off") == 0 ? NULL : c->listen_sql,

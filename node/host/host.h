@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs a member in production. One libuv thread runs the member and all
- * sockets. Each lane has a thread, and the pool has two.
+ * sockets. Each lane has a thread, and the pool has two to eight.
  *
  *   host_run ──► serving ── SIGTERM, SIGINT ──► draining ──► returns
  *                 ▲ └────── the member stops by itself ──────► returns

@@ -9,7 +9,8 @@
 #include "base/mem.h"
 #include "node/disk/storage.h"
 
-enum { POOL_THREADS = 2, THREADS = LANE_POOL + POOL_THREADS };
+/* The pool has a thread for each core, within these bounds. */
+enum { POOL_THREADS_MIN = 2, POOL_THREADS_MAX = 8 };
 
 struct queue {
     uv_mutex_t mutex;
@@ -28,7 +29,8 @@ struct worker {
 struct host_lanes {
     struct storage *storage;
     struct queue queues[LANE_COUNT];
-    struct worker workers[THREADS];
+    struct worker workers[LANE_POOL + POOL_THREADS_MAX];
+    size_t worker_count;
     uv_mutex_t finished_mutex;
     struct job_queue finished;
     uv_async_t wake;
@@ -112,12 +114,22 @@ static void start_worker(struct host_lanes *l, size_t i)
     }
 }
 
+static size_t count_pool_threads(void)
+{
+    size_t cores = uv_available_parallelism();
+    if (cores < POOL_THREADS_MIN) {
+        return POOL_THREADS_MIN;
+    }
+    return cores < POOL_THREADS_MAX ? cores : POOL_THREADS_MAX;
+}
+
 enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
                               void (*finished)(void *context), void *context,
                               struct host_lanes **out, struct err *e)
 {
     struct host_lanes *l = mem_zalloc(sizeof *l);
     l->storage = storage;
+    l->worker_count = LANE_POOL + count_pool_threads();
     l->on_finished = finished;
     l->context = context;
     l->wake.data = l;
@@ -134,7 +146,7 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
         rv = uv_cond_init(&l->queues[i].waiting);
         CHECK(rv == 0);
     }
-    for (size_t i = 0; i < THREADS; i++) {
+    for (size_t i = 0; i < l->worker_count; i++) {
         start_worker(l, i);
     }
     *out = l;
@@ -183,7 +195,7 @@ void host_lanes_close(struct host_lanes *l)
         uv_cond_broadcast(&l->queues[i].waiting);
         uv_mutex_unlock(&l->queues[i].mutex);
     }
-    for (size_t i = 0; i < THREADS; i++) {
+    for (size_t i = 0; i < l->worker_count; i++) {
         int rv = uv_thread_join(&l->workers[i].thread);
         CHECK(rv == 0);
     }

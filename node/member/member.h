@@ -161,6 +161,8 @@ struct member_reply {
 /* Whether a standalone node syncs a change of rows before it replies. Raft always syncs. */
 enum member_commit { MEMBER_COMMIT_BY_LEVEL, MEMBER_COMMIT_UNSYNCED, MEMBER_COMMIT_SYNCED };
 
+struct parsed_write;
+
 /* One request; embedded in the requester's own struct, which lives until done.
  * done() may submit jobs and send answers, but not call the member: it can be in the middle of a step. */
 struct member_request {
@@ -170,7 +172,9 @@ struct member_request {
     uint64_t deadline_ms; /* 0: none */
     enum member_commit commit;
     struct actor actor; /* who asks; the leader refuses with ERR_PERMISSION */
-    uint64_t token;     /* the member's, as all that follows */
+    /* NULL, or the parsed write of the command. The member may take it, and then clears this. */
+    struct parsed_write *parsed;
+    uint64_t token; /* the member's, as all that follows */
     uint64_t index;
     uint64_t peer;   /* that was asked; only_index: that asks */
     bool only_index; /* a read of another node: it waits for the index itself */

@@ -78,6 +78,7 @@ enum err_code service_open(const struct service_options *options, struct service
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;
     s->memory_size = process_memory_size(s->io);
+    s->core_count = options->core_count;
     scan_runner_init(&s->scans, s->io, service_limit(s, LIMIT_SCANS_SIZE_MAX));
     (void)snprintf(s->name, sizeof s->name, "%s", options->name);
     (void)snprintf(s->client_address, sizeof s->client_address, "%s", options->client_address);

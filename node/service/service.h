@@ -43,6 +43,7 @@ struct service_options {
     bool metrics_without_login;
     const struct scram_verifier *admin_verifier; /* as in node/access/first_admin.h; NULL: none */
     bool reset_admin;
+    size_t core_count; /* that the process may use; 0: unknown */
 };
 
 /* Binds. ERR_EXISTS: the address is in use. */

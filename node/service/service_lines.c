@@ -8,7 +8,8 @@
  *      ▲      └─► CHANGING ──► ...     │
  *      └── CATCHING_UP ◄──┴────────────┴── the catalog has changed since the lines were parsed
  *
- *   READING       the pool parses as many lines as fit in one batch into commands
+ *   READING       the pool parses as many lines as fit in one batch into commands; a request
+ *                 that is the only one is shared between its threads (tsdb/lines/line_pieces.h)
  *   CHANGING      the catalog changes are proposed, one after the other
  *   WRITING       the write requests are proposed, a few at a time
  *   CATCHING_UP   the node waits until it has applied all that the leader has committed
@@ -26,10 +27,13 @@
 
 #include "base/utf8.h"
 #include "node/access/line_rights.h"
+#include "node/member/commit/member_propose.h"
 #include "node/service/service_internal.h"
 #include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/lines/line_batch.h"
+#include "tsdb/lines/line_pieces.h"
+#include "tsdb/store/parsed_write.h"
 #include "tsdb/tsdb_series.h"
 
 enum {
@@ -56,10 +60,14 @@ struct lines {
     struct bytes text; /* the request's */
     struct line_options options;
     struct line_batch *batch;
-    struct buf refusals;     /* of gRPC: as they stand in the answer */
-    size_t refusals_size;    /* of lines in front of the batch */
-    struct catalog *catalog; /* that the batch borrows from */
-    struct access *access;   /* checked with the first batch; the leader checks every command */
+    struct buf refusals;        /* of gRPC: as they stand in the answer */
+    size_t refusals_size;       /* of lines in front of the batch */
+    struct catalog *catalog;    /* that the batch borrows from */
+    struct access *access;      /* checked with the first batch; the leader checks every command */
+    struct line_pieces *pieces; /* while they are read; NULL: the text is read as one batch */
+    struct job piece_jobs[LINE_PIECES_MAX - 1]; /* the call's own job reads the first piece */
+    size_t jobs_out;
+    bool parse_writes; /* this node will validate and apply them, instead of forwarding them */
     size_t change_next;
     struct part parts[PARTS_OUT_MAX]; /* a write each */
     size_t parts_out;
@@ -75,6 +83,10 @@ static void release(struct call *c)
 {
     struct lines *l = (struct lines *)c;
     CHECK(l->parts_out == 0);
+    for (size_t i = 0; i < PARTS_OUT_MAX; i++) {
+        parsed_write_close(l->parts[i].request.parsed);
+    }
+    c->service->line_requests--;
     line_batch_close(l->batch);
     catalog_unref(l->catalog);
     access_unref(l->access);
@@ -201,11 +213,13 @@ static void catch_up(struct job *job)
 
 /* --- commands --- */
 
-static void propose(struct lines *l, const struct line_command *c, struct member_request *request,
+static void propose(struct lines *l, const struct line_command *c, struct parsed_write *parsed,
+                    struct member_request *request,
                     void (*done)(struct member_request *, const struct member_reply *))
 {
     struct command command = {.kind = c->kind, .body = buf_bytes(&c->body)};
-    *request = (struct member_request){.done = done, .actor = l->call.actor};
+    parsed_write_close(request->parsed);
+    *request = (struct member_request){.done = done, .actor = l->call.actor, .parsed = parsed};
     request->actor.for_lines = true;
     member_propose(l->call.member, &command, request);
 }
@@ -268,7 +282,8 @@ static void write_some(struct lines *l)
     for (size_t i = 0; i < some; i++) {
         l->parts[i].lines = l;
         l->parts[i].out = true;
-        propose(l, &writes[from + i], &l->parts[i].request, done_write);
+        propose(l, &writes[from + i], line_batch_take_parsed(l->batch, from + i),
+                &l->parts[i].request, done_write);
     }
     if (--l->parts_out == 0) {
         end_writes(l);
@@ -306,7 +321,7 @@ static void go_on(struct job *job)
         l->state = CHANGING;
         line_batch_drop_writes(l->batch);
         l->call.asked = true;
-        propose(l, &changes[l->change_next], &l->call.request, done_change);
+        propose(l, &changes[l->change_next], NULL, &l->call.request, done_change);
     } else if (count > 0) {
         read_anew(l);
     } else {
@@ -339,16 +354,27 @@ static void note_refusal(void *context, uint64_t line, const char *reason)
 static void work_read(struct job *job)
 {
     struct lines *l = job->context;
+    size_t place = job == &l->call.job ? 0 : (size_t)(job - l->piece_jobs) + 1;
+    if (l->pieces != NULL && !line_pieces_read(l->pieces, place)) {
+        return; /* the thread that finishes last does the rest */
+    }
     l->refusals.size = l->refusals_size;
     l->err = (struct err){.code = ERR_OK};
     if (l->access != NULL && line_rights_check(l->access, l->call.actor, l->options.database,
                                                l->text, &l->err) != ERR_OK) {
         return;
     }
+    if (l->pieces != NULL && line_pieces_join(l->pieces, l->batch)) {
+        l->options.end = l->text.size;
+        return;
+    }
     enum err_code code = line_batch_read(l->batch, l->catalog, &l->options, l->text, &l->err);
     CHECK(code == l->err.code);
     if (code == ERR_OK) { /* else lines behind it might need one change more each time */
         l->options.end = line_batch_counts(l->batch)->size;
+    }
+    if (code == ERR_OK && l->parse_writes) {
+        line_batch_parse_writes(l->batch, l->catalog);
     }
 }
 
@@ -363,8 +389,13 @@ static bool is_simple(const struct lines *l)
 static void done_read(struct job *job)
 {
     struct lines *l = job->context;
+    if (--l->jobs_out > 0) {
+        return; /* the call's job counts as out, which keeps the call alive */
+    }
+    line_pieces_close(l->pieces);
+    l->pieces = NULL;
     if (!l->caught_up && !is_simple(l)) {
-        catch_up(job);
+        catch_up(&l->call.job);
         return;
     }
     if (l->err.code != ERR_OK && call_is_open(&l->call)) {
@@ -372,7 +403,26 @@ static void done_read(struct job *job)
         fail(l, &l->err);
         return;
     }
-    go_on(job);
+    go_on(&l->call.job);
+}
+
+/* Pieces repeat the work for each series, so they pay only while the other cores are idle. */
+static void submit_reading(struct lines *l)
+{
+    const struct service *s = l->call.service;
+    const struct member_host *host = member_host(l->call.member);
+    bool is_first = l->rounds == 0 && l->options.before.size == 0;
+    if (is_first && s->line_requests == 1) {
+        l->pieces = line_pieces_open(l->catalog, &l->options, l->text, s->core_count);
+    }
+    size_t count = l->pieces == NULL ? 1 : line_pieces_count(l->pieces);
+    l->jobs_out = count;
+    call_submit(&l->call, LANE_POOL, work_read, done_read);
+    for (size_t i = 0; i + 1 < count; i++) {
+        l->piece_jobs[i] =
+            (struct job){.lane = LANE_POOL, .work = work_read, .done = done_read, .context = l};
+        host->submit(host->context, &l->piece_jobs[i]);
+    }
 }
 
 static void read_text(struct lines *l)
@@ -393,7 +443,8 @@ static void read_text(struct lines *l)
     l->access = l->options.before.size == 0 ? tsdb_access(db) : NULL;
     l->change_next = 0;
     l->write_next = 0;
-    call_submit(&l->call, LANE_POOL, work_read, done_read);
+    l->parse_writes = member_may_propose(l->call.member);
+    submit_reading(l);
 }
 
 /* --- requests --- */
@@ -426,8 +477,9 @@ static enum err_code make_options(struct service *s, struct bytes database, stru
     return database.size > 0 ? ERR_OK : err_set(e, ERR_INVALID, "the database is missing");
 }
 
-static struct lines *begin(struct bytes text, const struct line_options *options)
+static struct lines *begin(struct service *s, struct bytes text, const struct line_options *options)
 {
+    s->line_requests++;
     struct lines *l = mem_zalloc(sizeof *l);
     l->call.borrows_input = true;
     l->call.partial_effect = true;
@@ -452,7 +504,7 @@ static void on_write(struct http_request *r, struct bytes body, void *context)
         http_request_refuse(r, http_status_of_err(e.code), http_error_text(&e, text));
         return;
     }
-    struct lines *l = begin(body, &options);
+    struct lines *l = begin(s, body, &options);
     call_begin_http(&l->call, s, r, release);
     read_text(l);
 }
@@ -492,7 +544,7 @@ static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *c
     }
     options.now_ns = now_ns == 0 ? options.now_ns : (int64_t)now_ns;
     options.refused = note_refusal;
-    struct lines *l = begin(text, &options);
+    struct lines *l = begin(s, text, &options);
     l->options.context = l;
     call_begin(&l->call, s, grpc, release);
     read_text(l);

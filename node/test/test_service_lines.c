@@ -270,3 +270,26 @@ TEST(service_lines, errors_carry_the_words_that_stop_the_retries_of_clients)
     }
     close_fixture(&f);
 }
+
+/* With two cores or more, the request is read in pieces. */
+TEST(service_lines, a_large_request_is_stored_whole_and_its_bad_line_has_its_number)
+{
+    enum { LINES = 4000 };
+    struct fixture f;
+    struct buf text = {0};
+    open_fixture(&f);
+    for (int round = 1; round <= 3; round++) {
+        buf_reset(&text);
+        for (int i = 0; i < LINES; i++) {
+            buf_printf(&text, "cpu,host=host-%d usage=%d.5 %d\n", i, i, round);
+        }
+        buf_printf(&text, "%s", round == 3 ? "cpu,host=a usage=t 1\n" : "");
+        buf_put_u8(&text, 0);
+        EXPECT_INT(ask(&f, "POST /write?db=telegraf", (const char *)text.data),
+                   round == 3 ? 400 : 204);
+        EXPECT_UINT(count_rows(&f, telegraf, cpu), (uint64_t)round * LINES);
+    }
+    EXPECT_CONTAINS(body(&f), "line 4001: ");
+    buf_deinit(&text);
+    close_fixture(&f);
+}

@@ -446,3 +446,33 @@ TEST(line_protocol, a_tag_value_may_begin_with_an_equals_sign)
     EXPECT(bytes_equal(value, bytes_str("=x")));
     EXPECT_ERR(line_take_tag(&left, &name, &value, NULL), ERR_INVALID);
 }
+
+static enum line_step read_to_time(const char *line, int64_t *time)
+{
+    struct line_reader r;
+    struct line_field f;
+    line_reader_init(&r, bytes_str(line));
+    REQUIRE(line_next(&r));
+    REQUIRE(line_step(&r, &f) == LINE_FIELD);
+    enum line_step step = line_step(&r, &f);
+    *time = r.time;
+    return step;
+}
+
+/* The reader takes eight digits at a time where it can. */
+TEST(line_protocol, times_of_every_length_are_read_and_every_digit_is_checked)
+{
+    static const char others[] = "/:?a\xb5\xff";
+    struct random r = random_seeded(1);
+    for (int round = 0; round < 2000; round++) {
+        int64_t written = (int64_t)(random_below(&r, INT64_MAX) >> (round % 63));
+        written = random_chance(&r, 1, 2) ? -written : written;
+        char line[64];
+        int size = snprintf(line, sizeof line, "m v=1 %" PRId64, written);
+        int64_t time = 0;
+        EXPECT(read_to_time(line, &time) == LINE_DONE);
+        EXPECT_INT(time, written);
+        line[6 + random_below(&r, (uint64_t)size - 6)] = others[round % 6];
+        EXPECT(read_to_time(line, &time) == LINE_BAD);
+    }
+}

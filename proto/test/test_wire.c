@@ -202,3 +202,26 @@ TEST(wire, fields_of_every_type_come_back_in_order)
     EXPECT(cursor_done(&c));
     buf_deinit(&b);
 }
+
+TEST(wire, a_field_of_bytes_needs_a_number_and_all_its_bytes)
+{
+    static const uint32_t numbers[] = {1, 15, 16};
+    uint8_t value[130] = {0};
+    struct wire_field f;
+    for (size_t i = 0; i < 3 * sizeof value; i++) {
+        struct buf message = {0};
+        wire_put_item(&message, numbers[i % 3], bytes_of(value, i / 3));
+        struct cursor c = cursor_of(buf_bytes(&message));
+        REQUIRE(wire_next(&c, &f));
+        EXPECT_UINT(f.number, numbers[i % 3]);
+        EXPECT_UINT(f.bytes.size, i / 3);
+        EXPECT(cursor_done(&c));
+        c = cursor_of(bytes_of(message.data, message.size - 1));
+        EXPECT(!wire_next(&c, &f));
+        EXPECT(c.bad);
+        buf_deinit(&message);
+    }
+    struct cursor c = cursor_of(bytes_of("\x02\x00", 2));
+    EXPECT(!wire_next(&c, &f));
+    EXPECT(c.bad);
+}

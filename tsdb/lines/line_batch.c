@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/lines/line_batch.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
@@ -8,6 +9,7 @@
 #include "tsdb/lines/line_fields.h"
 #include "tsdb/lines/line_series.h"
 #include "tsdb/lines/line_value.h"
+#include "tsdb/store/parsed_write.h"
 
 enum {
     REQUEST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX - 64 * LIMIT_KIB,
@@ -44,6 +46,7 @@ static void free_commands(struct command_list *l)
 {
     for (size_t i = 0; i < l->count; i++) {
         buf_deinit(&l->items[i].body);
+        parsed_write_close(l->items[i].parsed);
     }
     l->count = 0;
 }
@@ -88,6 +91,40 @@ const struct line_command *line_batch_writes(const struct line_batch *b, size_t 
 void line_batch_drop_writes(struct line_batch *b)
 {
     free_commands(&b->writes);
+}
+
+void line_batch_parse_writes(struct line_batch *b, const struct catalog *catalog)
+{
+    for (size_t i = 0; i < b->writes.count && b->changes.count == 0; i++) {
+        struct line_command *c = &b->writes.items[i];
+        CHECK(c->parsed == NULL);
+        if (parsed_write_open(catalog, buf_bytes(&c->body), &c->parsed, NULL) == ERR_OK &&
+            parsed_write_is_bulky(c->parsed)) {
+            parsed_write_close(line_batch_take_parsed(b, i));
+        }
+    }
+}
+
+struct parsed_write *line_batch_take_parsed(struct line_batch *b, size_t place)
+{
+    CHECK(place < b->writes.count);
+    struct parsed_write *parsed = b->writes.items[place].parsed;
+    b->writes.items[place].parsed = NULL;
+    return parsed;
+}
+
+void line_batch_append(struct line_batch *b, struct line_batch *next)
+{
+    struct command_list *l = &b->writes;
+    CHECK(next->changes.count == 0);
+    CHECK(next->counts.refused == 0);
+    for (size_t i = 0; i < next->writes.count; i++) {
+        l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof *l->items);
+        l->items[l->count++] = next->writes.items[i];
+    }
+    next->writes.count = 0;
+    b->counts.lines += next->counts.lines;
+    b->counts.size = next->counts.size;
 }
 
 /* --- rows --- */
@@ -275,6 +312,7 @@ static void read_lines(struct line_batch *b, struct bytes text)
         line_reader_go_to(&r, text.data + b->counts.size, b->counts.number);
     }
     b->end = text.data + (b->options.end == 0 ? text.size : b->options.end);
+    line_series_expect(&b->series, (size_t)(b->end - text.data) - b->counts.size);
     enum err_code code = ERR_OK;
     while (code != ERR_STATE && line_next(&r)) {
         struct err why;

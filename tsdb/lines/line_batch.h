@@ -35,6 +35,7 @@
 enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
 
 struct line_batch;
+struct parsed_write;
 
 struct line_counts {
     uint64_t lines;     /* that hold something */
@@ -65,6 +66,7 @@ struct line_options {
 struct line_command {
     enum command_kind kind;
     struct buf body;
+    struct parsed_write *parsed; /* of a write, after line_batch_parse_writes(); may be NULL */
 };
 
 struct line_batch *line_batch_open(void);
@@ -83,6 +85,14 @@ const struct line_command *line_batch_changes(const struct line_batch *b, size_t
 /* In this order, once no change is needed. What is one row is in one of them. ERR_STATE: the table
  * was made anew meanwhile. */
 const struct line_command *line_batch_writes(const struct line_batch *b, size_t *count);
+/* Parses the writes (store/parsed_write.h), which spares that work to the thread that proposes
+ * them. It does nothing while changes are needed. */
+void line_batch_parse_writes(struct line_batch *b, const struct catalog *catalog);
+/* Hands the parsed write at that place, or NULL, to the caller. */
+struct parsed_write *line_batch_take_parsed(struct line_batch *b, size_t place);
+/* Takes the writes of a batch that has read the next lines of the same text without a refusal or
+ * a change. 'b' is newly opened, or has only been given other batches in this way. */
+void line_batch_append(struct line_batch *b, struct line_batch *next);
 /* Before the batch is read again: that can take a while, and they are large. */
 void line_batch_drop_writes(struct line_batch *b);
 

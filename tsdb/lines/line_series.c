@@ -6,7 +6,11 @@
 #include "base/utf8.h"
 #include "tsdb/catalog/schema_rules.h"
 
-enum { TAG_OVERHEAD_SIZE = 16 }; /* of a tag in the key of its series, at most */
+enum {
+    TAG_OVERHEAD_SIZE = 16, /* of a tag in the key of its series, at most */
+    LINE_SIZE_SHORT = 64,
+    EXPECTED_COUNT_MAX = 6000,
+};
 
 /* --- tags --- */
 
@@ -101,15 +105,20 @@ static enum err_code read_tag(struct line_tables *set, struct line_table *t, str
     return code;
 }
 
-/* Reads all tags of a series from the text after its measurement. */
-static enum err_code read_tags(struct line_tables *set, struct line_table *t, struct bytes left,
-                               struct line_tag_list *tags, struct err *e)
+static void clear_tags(struct line_tag_list *tags)
 {
     memset(tags->values, 0, tags->end * sizeof *tags->values);
     memset(tags->stored, 0, tags->end * sizeof *tags->stored);
     tags->end = 0;
     tags->count = 0;
     tags->size = 0;
+}
+
+/* Reads all tags of a series from the text after its measurement. */
+static enum err_code read_tags(struct line_tables *set, struct line_table *t, struct bytes left,
+                               struct line_tag_list *tags, struct err *e)
+{
+    clear_tags(tags);
     for (size_t i = 0; left.size > 0; i++) {
         enum err_code code = read_tag(set, t, &left, i, tags, e);
         if (code != ERR_OK) {
@@ -129,6 +138,74 @@ static enum err_code read_tags(struct line_tables *set, struct line_table *t, st
                          LIMIT_SERIES_KEY_SIZE_MAX);
 }
 
+/* --- plain texts --- */
+
+/* Takes what stands before the next comma or equals sign, or before the end. */
+static struct bytes take_word(struct bytes *left)
+{
+    size_t size = 0;
+    while (size < left->size && left->data[size] != ',' && left->data[size] != '=') {
+        size++;
+    }
+    struct bytes word = bytes_of(left->data, size);
+    *left = bytes_of(left->data + size, left->size - size);
+    return word;
+}
+
+static bool take_byte(struct bytes *left, uint8_t byte)
+{
+    if (left->size == 0 || left->data[0] != byte) {
+        return false;
+    }
+    *left = bytes_of(left->data + 1, left->size - 1);
+    return true;
+}
+
+/* The tag of that name at *place or later. NULL: there is none, or one before it is required. */
+static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct bytes name,
+                                           size_t *place)
+{
+    for (; *place < d->tag_count; (*place)++) {
+        const struct draft_tag *tag = &d->tags[*place];
+        if (bytes_equal(tag->name, name)) {
+            return tag;
+        }
+        if (tag->not_null) {
+            break;
+        }
+    }
+    return NULL;
+}
+
+/* As read_tags(), for UTF-8 without a backslash. False: the tags are not plain, or not valid. */
+static bool read_plain_tags(const struct row_draft *d, struct bytes left,
+                            struct line_tag_list *tags)
+{
+    clear_tags(tags);
+    while (take_byte(&left, ',')) {
+        size_t place = tags->end;
+        const struct draft_tag *tag = skip_to_tag(d, take_word(&left), &place);
+        if (tag == NULL || !tag->primary || tag->type != VALUE_STRING || !take_byte(&left, '=')) {
+            return false;
+        }
+        struct bytes value = take_word(&left);
+        if (value.size == 0 || value.size > tag->size_max) {
+            return false;
+        }
+        tags->values[place] = value;
+        tags->stored[place] = value;
+        tags->end = place + 1;
+        tags->count++;
+        tags->size += value.size + TAG_OVERHEAD_SIZE;
+    }
+    for (size_t i = tags->end; i < d->tag_count; i++) {
+        if (d->tags[i].not_null) {
+            return false;
+        }
+    }
+    return left.size == 0 && tags->size <= LIMIT_SERIES_KEY_SIZE_MAX;
+}
+
 /* --- series --- */
 
 static bool is_series(const void *item, const void *key)
@@ -136,18 +213,28 @@ static bool is_series(const void *item, const void *key)
     return bytes_equal(((const struct line_series *)item)->written, *(const struct bytes *)key);
 }
 
+static void begin_key(struct buf *key, const struct row_draft *d)
+{
+    buf_reset(key);
+    buf_put_u8(key, 0);
+    buf_put_blob(key, d->name);
+}
+
+static void put_key_tag(struct buf *key, size_t place, struct bytes stored)
+{
+    buf_put_u16(key, (uint16_t)place);
+    buf_put_blob(key, stored);
+}
+
 /* The identity of a series however its tags are written: the stored values of its primary tags.
  * Keys share the map with the texts of series. The leading zero keeps the two apart. */
 static struct bytes key_tags(struct line_tables *set, const struct row_draft *d,
                              const struct line_tag_list *tags)
 {
-    buf_reset(&set->scratch);
-    buf_put_u8(&set->scratch, 0);
-    buf_put_blob(&set->scratch, d->name);
+    begin_key(&set->scratch, d);
     for (size_t i = 0; i < d->tag_count; i++) {
         if (d->tags[i].primary && tags->values[i].data != NULL) {
-            buf_put_u16(&set->scratch, (uint16_t)i);
-            buf_put_blob(&set->scratch, tags->stored[i]);
+            put_key_tag(&set->scratch, i, tags->stored[i]);
         }
     }
     return buf_bytes(&set->scratch);
@@ -157,8 +244,8 @@ static struct bytes key_tags(struct line_tables *set, const struct row_draft *d,
 static struct draft_series *make_draft(struct line_tables *set, const struct line_tag_list *tags,
                                        size_t tag_count)
 {
-    struct draft_series *s = arena_array(&set->arena, 1, sizeof *s);
-    s->values = arena_array(&set->arena, tags->count, sizeof *s->values);
+    struct draft_series *s = arena_take(&set->arena, sizeof *s);
+    *s = (struct draft_series){.values = arena_take(&set->arena, tags->count * sizeof *s->values)};
     for (size_t i = 0; i < tag_count; i++) {
         if (tags->values[i].data != NULL) {
             s->values[s->count++] = (struct draft_value){i, tags->values[i]};
@@ -168,13 +255,41 @@ static struct draft_series *make_draft(struct line_tables *set, const struct lin
     return s;
 }
 
-static void put_series(struct line_series_map *m, struct line_tables *set, struct bytes written,
-                       const struct line_series *like)
+static struct line_series *put_series(struct line_series_map *m, struct line_tables *set,
+                                      struct bytes written, uint64_t hash,
+                                      const struct line_series *like)
 {
     struct line_series *s = arena_take(&set->arena, sizeof *s);
     *s = *like;
     s->written = written;
-    index_map_put(&m->items, hash64(written), s);
+    index_map_put(&m->items, hash, s);
+    return s;
+}
+
+static const struct line_series *find_key(const struct line_series_map *m, struct bytes key)
+{
+    return index_map_find(&m->items, hash64(key), is_series, &key);
+}
+
+/* Gives keys to the plain series that the table has so far. */
+static void key_table(struct line_series_map *m, struct line_tables *set, struct line_table *t)
+{
+    for (const struct line_series *s = t->unkeyed; s != NULL; s = s->older) {
+        begin_key(&set->scratch, &t->draft);
+        for (size_t i = 0; i < s->draft->count; i++) {
+            put_key_tag(&set->scratch, s->draft->values[i].place, s->draft->values[i].text);
+        }
+        struct bytes key = arena_copy(&set->arena, buf_bytes(&set->scratch));
+        (void)put_series(m, set, key, hash64(key), s);
+    }
+    t->unkeyed = NULL;
+    t->keyed = true;
+}
+
+void line_series_expect(struct line_series_map *m, size_t text_size)
+{
+    size_t count = text_size / LINE_SIZE_SHORT;
+    index_map_reserve(&m->items, count < EXPECTED_COUNT_MAX ? count : EXPECTED_COUNT_MAX);
 }
 
 void line_series_clear(struct line_series_map *m)
@@ -182,16 +297,19 @@ void line_series_clear(struct line_series_map *m)
     index_map_deinit(&m->items);
 }
 
-const struct line_series *line_series_find(const struct line_series_map *m, struct bytes written)
+const struct line_series *line_series_find(struct line_series_map *m, struct bytes written)
 {
-    return index_map_find(&m->items, hash64(written), is_series, &written);
+    m->hash = hash64(written);
+    return index_map_find(&m->items, m->hash, is_series, &written);
 }
 
 enum err_code line_series_read(struct line_series_map *m, struct line_tables *set,
                                struct bytes written, struct line_series *out, struct err *e)
 {
     struct bytes left = written;
-    struct bytes name = line_tables_unescape(set, LINE_MEASUREMENT, line_take_measurement(&left));
+    struct bytes name = line_take_measurement(&left);
+    bool has_escapes = written.size > 0 && memchr(written.data, '\\', written.size) != NULL;
+    name = has_escapes ? line_tables_unescape(set, LINE_MEASUREMENT, name) : name;
     struct line_table *t = NULL;
     enum err_code code = line_tables_find(set, name, &t, e);
     *out = (struct line_series){.table = t};
@@ -199,12 +317,19 @@ enum err_code line_series_read(struct line_series_map *m, struct line_tables *se
         return code;
     }
     m->tag_mark = t->draft.tag_count;
-    code = read_tags(set, t, left, &m->tags, e);
+    bool plain = !has_escapes && utf8_is_valid(left) && read_plain_tags(&t->draft, left, &m->tags);
+    if (plain && !t->keyed) {
+        code = line_limits_take_series(&set->limits, &t->draft, m->tags.stored, e);
+        out->draft = code == ERR_OK ? make_draft(set, &m->tags, m->tags.end) : NULL;
+        return code;
+    }
+    code = plain ? ERR_OK : read_tags(set, t, left, &m->tags, e);
     if (code != ERR_OK) {
         return code;
     }
+    key_table(m, set, t);
     struct bytes key = key_tags(set, &t->draft, &m->tags);
-    const struct line_series *same = line_series_find(m, key);
+    const struct line_series *same = find_key(m, key);
     if (same != NULL) {
         *out = *same;
         return ERR_OK;
@@ -220,11 +345,17 @@ enum err_code line_series_read(struct line_series_map *m, struct line_tables *se
 void line_series_keep(struct line_series_map *m, struct line_tables *set, struct bytes written,
                       const struct line_series *s)
 {
-    if (line_series_find(m, s->written) == NULL) {
-        put_series(m, set, s->written, s);
+    if (s->written.size == 0) {
+        struct line_series *kept = put_series(m, set, written, m->hash, s);
+        kept->older = s->table->unkeyed;
+        s->table->unkeyed = kept;
+        return;
+    }
+    if (find_key(m, s->written) == NULL) {
+        (void)put_series(m, set, s->written, hash64(s->written), s);
     }
     if (!bytes_equal(s->written, written)) {
-        put_series(m, set, written, s);
+        (void)put_series(m, set, written, m->hash, s);
     }
 }
 

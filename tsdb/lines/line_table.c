@@ -27,6 +27,7 @@ void line_tables_end(struct line_tables *set)
         mem_free(t->order);
     }
     set->count = 0;
+    set->recent = NULL;
     index_map_deinit(&set->by_name);
     arena_deinit(&set->arena);
 }
@@ -96,7 +97,10 @@ static enum err_code add_table(struct line_tables *set, struct bytes name, struc
 enum err_code line_tables_find(struct line_tables *set, struct bytes name, struct line_table **out,
                                struct err *e)
 {
-    *out = index_map_find(&set->by_name, hash64(name), is_table, &name);
+    if (set->recent == NULL || !is_table(set->recent, &name)) {
+        set->recent = index_map_find(&set->by_name, hash64(name), is_table, &name);
+    }
+    *out = set->recent;
     return *out != NULL ? ERR_OK : add_table(set, name, out, e);
 }
 

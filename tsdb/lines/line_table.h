@@ -27,6 +27,8 @@ struct line_column {
     const uint8_t *source;       /* 'written' of the field that gave the value */
 };
 
+struct line_series;
+
 struct line_table {
     struct row_draft draft;
     struct index_map columns; /* struct line_column, by written and by unescaped name */
@@ -36,6 +38,10 @@ struct line_table {
     size_t order_capacity;
     int64_t unit_ns;       /* of the table's times */
     size_t not_null_count; /* columns that each row must have, besides the time */
+
+    /* For line_series.c. */
+    bool keyed;                  /* its series are in the map by key, too */
+    struct line_series *unkeyed; /* until then: the newest of its series */
 };
 
 /* A struct of zeros is ready for line_tables_begin(). */
@@ -48,6 +54,7 @@ struct line_tables {
     struct arena arena;
     struct buf scratch;
     struct index_map by_name;
+    struct line_table *recent; /* found last; NULL: none */
     struct line_table **items; /* in the order of first use */
     size_t count;
     size_t capacity;

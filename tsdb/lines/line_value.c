@@ -111,7 +111,11 @@ int64_t line_value_unit(uint32_t precision)
 enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns, int64_t *out,
                               struct err *e)
 {
-    if (unit_ns >= table_unit_ns) {
+    if (unit_ns == table_unit_ns) { /* the usual case needs no division */
+        *out = time;
+        return ERR_OK;
+    }
+    if (unit_ns > table_unit_ns) {
         return __builtin_mul_overflow(time, unit_ns / table_unit_ns, out)
                    ? err_set(e, ERR_RANGE, "the time is out of range")
                    : ERR_OK;

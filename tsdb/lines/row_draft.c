@@ -396,8 +396,37 @@ static void encode_columns(struct row_draft *d, struct buf *out)
     }
 }
 
+/* The usual series has all tags, and is so short that each size takes one byte. */
+static bool encode_short_series(const struct row_draft *d, const struct draft_series *s,
+                                struct buf *out)
+{
+    size_t size = 2 * s->count;
+    for (size_t i = 0; i < s->count; i++) {
+        size += s->values[i].text.size;
+    }
+    if (s->count != d->tag_named || size >= 0x80) {
+        return false;
+    }
+    uint8_t *at = buf_extend(out, 2 + size);
+    *at++ = PB_WRITE_REQUEST_SERIES << 3 | WIRE_BYTES;
+    *at++ = (uint8_t)size;
+    for (size_t i = 0; i < s->count; i++) {
+        struct bytes text = s->values[i].text;
+        *at++ = PB_SERIES_TAGS_VALUES << 3 | WIRE_BYTES;
+        *at++ = (uint8_t)text.size;
+        if (text.size > 0) {
+            memcpy(at, text.data, text.size);
+        }
+        at += text.size;
+    }
+    return true;
+}
+
 static void encode_series(const struct row_draft *d, const struct draft_series *s, struct buf *out)
 {
+    if (encode_short_series(d, s, out)) {
+        return;
+    }
     uint8_t nulls[LIMIT_TAGS_MAX / 8] = {0};
     bool any_null = false;
     size_t next = 0;

@@ -11,16 +11,17 @@
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/store/memtable.h"
+#include "tsdb/store/write_series.h"
 
 /* What the request holds, before any of it is looked at closely. */
 struct outline {
     struct bytes database;
     struct bytes table;
     uint64_t table_id; /* 0: any */
-    size_t tag_count;
-    size_t series_count;
-    size_t column_count;
-    size_t series_of_row_count; /* fields, packed or not */
+    struct write_fields tag_names;
+    struct write_fields series;
+    struct write_fields columns;
+    struct write_fields series_of_row; /* packed or not */
 };
 
 void write_batch_deinit(struct write_batch *w)
@@ -134,22 +135,29 @@ static struct bytes gather_numbers(struct arena *arena, struct bytes message, ui
 
 static enum err_code check_outline(const struct outline *o, uint32_t cluster_version, struct err *e)
 {
-    if (schema_check_tag_count(cluster_version, o->tag_count, e) != ERR_OK) {
+    if (schema_check_tag_count(cluster_version, o->tag_names.count, e) != ERR_OK) {
         return ERR_RANGE;
     }
-    if (o->column_count > LIMIT_COLUMNS_MAX) {
+    if (o->columns.count > LIMIT_COLUMNS_MAX) {
         return too_many("columns", LIMIT_COLUMNS_MAX, e);
     }
-    if (o->series_count > LIMIT_WRITE_ROWS_MAX) {
+    if (o->series.count > LIMIT_WRITE_ROWS_MAX) {
         return too_many("series", LIMIT_WRITE_ROWS_MAX, e);
     }
-    if (o->column_count == 0) {
+    if (o->columns.count == 0) {
         return err_set(e, ERR_INVALID, "the write request has no columns");
     }
-    if (o->series_count == 0) {
+    if (o->series.count == 0) {
         return err_set(e, ERR_INVALID, "the write request names no series");
     }
     return ERR_OK;
+}
+
+/* The field begins at 'start', and the cursor stands behind it. */
+static void add_field(struct write_fields *fields, const uint8_t *start, const struct cursor *c)
+{
+    const uint8_t *first = fields->count++ == 0 ? start : fields->span.data;
+    fields->span = bytes_of(first, (size_t)(c->data - first));
 }
 
 static enum err_code read_outline(struct bytes request, uint32_t cluster_version, struct outline *o,
@@ -158,7 +166,7 @@ static enum err_code read_outline(struct bytes request, uint32_t cluster_version
     *o = (struct outline){0};
     struct cursor c = cursor_of(request);
     struct wire_field f;
-    while (wire_next(&c, &f)) {
+    for (const uint8_t *start = c.data; wire_next(&c, &f); start = c.data) {
         switch (f.number) {
         case PB_WRITE_REQUEST_DATABASE:
             o->database = wire_bytes(&c, &f);
@@ -168,21 +176,21 @@ static enum err_code read_outline(struct bytes request, uint32_t cluster_version
             break;
         case PB_WRITE_REQUEST_TAG_NAMES:
             (void)wire_bytes(&c, &f);
-            o->tag_count++;
+            add_field(&o->tag_names, start, &c);
             break;
         case PB_WRITE_REQUEST_SERIES:
             (void)wire_bytes(&c, &f);
-            o->series_count++;
+            add_field(&o->series, start, &c);
             break;
         case PB_WRITE_REQUEST_SERIES_OF_ROW:
             /* An empty packed field is an empty list. Cluster version 1 refuses it. */
             if (f.type != WIRE_BYTES || f.bytes.size > 0 || cluster_version < CLUSTER_VERSION_2) {
-                o->series_of_row_count++;
+                add_field(&o->series_of_row, start, &c);
             }
             break;
         case PB_WRITE_REQUEST_COLUMNS:
             (void)wire_bytes(&c, &f);
-            o->column_count++;
+            add_field(&o->columns, start, &c);
             break;
         case PB_WRITE_REQUEST_TABLE_ID:
             o->table_id = wire_fixed64(&c, &f);
@@ -466,12 +474,11 @@ static enum err_code find_absent(struct write_batch *w, struct err *e)
     return ERR_OK;
 }
 
-static enum err_code read_columns(struct write_batch *w, struct bytes request,
-                                  const struct outline *o, struct err *e)
+static enum err_code read_columns(struct write_batch *w, const struct outline *o, struct err *e)
 {
-    w->column_count = o->column_count;
-    w->columns = arena_array(&w->arena, o->column_count, sizeof *w->columns);
-    struct cursor c = cursor_of(request);
+    w->column_count = o->columns.count;
+    w->columns = arena_array(&w->arena, o->columns.count, sizeof *w->columns);
+    struct cursor c = cursor_of(o->columns.span);
     struct wire_field f;
     size_t i = 0;
     while (wire_next(&c, &f)) {
@@ -482,184 +489,8 @@ static enum err_code read_columns(struct write_batch *w, struct bytes request,
             }
         }
     }
-    CHECK(i == o->column_count);
+    CHECK(i == o->columns.count);
     return find_absent(w, e);
-}
-
-/* --- tags --- */
-
-/* Where each tag of the request stands in the table, and the request's tags in
- * the order of their ids. */
-struct tag_order {
-    size_t count;
-    size_t *place;    /* by position in the request */
-    size_t *position; /* by place in the table; SIZE_MAX: not given */
-    struct bytes *values;
-};
-
-/* What may be null is null where it isn't named: another writer may have added the tag. */
-static enum err_code check_all_given(const struct write_batch *w, const struct tag_order *t,
-                                     struct err *e)
-{
-    for (size_t place = 0; place < w->table->tag_count; place++) {
-        const struct tag *tag = &w->table->tags[place];
-        if (tag->not_null && t->position[place] == SIZE_MAX) {
-            return err_set(e, ERR_INVALID, "the %stag \"%s\" is missing",
-                           tag->primary ? "primary " : "", tag->name);
-        }
-    }
-    return ERR_OK;
-}
-
-static enum err_code read_tag_names(struct write_batch *w, struct bytes request,
-                                    const struct outline *o, struct tag_order *t, struct err *e)
-{
-    t->count = o->tag_count;
-    t->place = arena_array(&w->arena, t->count + 1, sizeof *t->place);
-    t->values = arena_array(&w->arena, t->count + 1, sizeof *t->values);
-    t->position = arena_array(&w->arena, w->table->tag_count + 1, sizeof *t->position);
-    for (size_t place = 0; place < w->table->tag_count; place++) {
-        t->position[place] = SIZE_MAX;
-    }
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
-    size_t i = 0;
-    while (wire_next(&c, &f)) {
-        if (f.number != PB_WRITE_REQUEST_TAG_NAMES) {
-            continue;
-        }
-        size_t place = table_find_tag(w->table, f.bytes, i);
-        int shown = (int)(f.bytes.size < LIMIT_SCHEMA_NAME_SIZE_MAX ? f.bytes.size
-                                                                    : LIMIT_SCHEMA_NAME_SIZE_MAX);
-        if (place == SIZE_MAX) {
-            return err_set(e, ERR_NOT_FOUND, "no tag \"%.*s\" in table \"%s\"", shown,
-                           (const char *)f.bytes.data, w->table->name);
-        }
-        if (t->position[place] != SIZE_MAX) {
-            return err_set(e, ERR_INVALID, "tag \"%s\" is given twice", w->table->tags[place].name);
-        }
-        t->position[place] = i;
-        t->place[i++] = place;
-    }
-    CHECK(i == t->count);
-    return check_all_given(w, t, e);
-}
-
-/* The values of one SeriesTags message, into t->values; *nulls: its bits. */
-static enum err_code read_tag_values(struct bytes message, struct tag_order *t, struct bytes *nulls,
-                                     struct err *e)
-{
-    *nulls = (struct bytes){0};
-    size_t count = 0;
-    struct cursor c = cursor_of(message);
-    struct wire_field f;
-    while (wire_next(&c, &f)) {
-        if (f.number == PB_SERIES_TAGS_VALUES) {
-            struct bytes value = wire_bytes(&c, &f);
-            if (count < t->count) {
-                t->values[count] = value;
-            }
-            count++;
-        } else if (f.number == PB_SERIES_TAGS_NULLS) {
-            *nulls = wire_bytes(&c, &f);
-        }
-    }
-    if (c.bad) {
-        return malformed(e);
-    }
-    if (count != t->count) {
-        return err_set(e, ERR_INVALID, "a series has %zu tag values, but there are %zu tag names",
-                       count, t->count);
-    }
-    if (nulls->size > 0 && nulls->size != (t->count + 7) / 8) {
-        return err_set(e, ERR_INVALID, "a series has %zu bytes of null bits, but %zu tags need %zu",
-                       nulls->size, t->count, (t->count + 7) / 8);
-    }
-    return ERR_OK;
-}
-
-/* Puts one tag of a series behind all tags, scratch[0], and behind the key, scratch[1], if it is
- * primary. */
-static enum err_code put_tag(const struct tag *tag, struct bytes text, struct buf scratch[3],
-                             struct err *e)
-{
-    struct buf *stored = &scratch[2];
-    struct bytes value = text;
-    enum err_code code = ERR_OK;
-    /* A good string is its own stored form: the usual case, without a copy. */
-    if (tag->type != VALUE_STRING || text.size > tag->size_max || !utf8_is_valid(text)) {
-        buf_reset(stored);
-        code = value_parse_tag(tag->type, tag->size_max, text, stored, e);
-        value = buf_bytes(stored);
-    }
-    if (code == ERR_OK) {
-        tags_put(&scratch[0], tag->id, value);
-        if (tag->primary) {
-            tags_put(&scratch[1], tag->id, value);
-        }
-    } else {
-        int shown = (int)(text.size < 40 ? text.size : 40);
-        (void)err_wrap(e, "tag \"%s\": \"%.*s\"", tag->name, shown, (const char *)text.data);
-    }
-    return code;
-}
-
-static enum err_code read_series(struct write_batch *w, struct bytes message, struct tag_order *t,
-                                 struct write_series *s, struct buf scratch[3], struct err *e)
-{
-    struct bytes nulls;
-    enum err_code code = read_tag_values(message, t, &nulls, e);
-    buf_reset(&scratch[0]);
-    buf_reset(&scratch[1]);
-    for (size_t place = 0; place < w->table->tag_count && code == ERR_OK; place++) {
-        const struct tag *tag = &w->table->tags[place];
-        size_t i = t->position[place];
-        bool null = i == SIZE_MAX || (nulls.size > 0 && (nulls.data[i / 8] >> (i % 8) & 1) != 0);
-        if (!null) {
-            code = put_tag(tag, t->values[i], scratch, e);
-        } else if (tag->not_null) {
-            code = err_set(e, ERR_INVALID, "tag \"%s\" must not be null", tag->name);
-        }
-    }
-    if (code == ERR_OK && scratch[1].size > LIMIT_SERIES_KEY_SIZE_MAX) {
-        code = err_set(e, ERR_RANGE,
-                       "the primary tags of a series take %zu bytes, at most %d are "
-                       "allowed",
-                       scratch[1].size, LIMIT_SERIES_KEY_SIZE_MAX);
-    }
-    if (code != ERR_OK) {
-        return code;
-    }
-    s->tags = arena_copy(&w->arena, buf_bytes(&scratch[0]));
-    s->key = scratch[0].size == scratch[1].size ? s->tags
-                                                : arena_copy(&w->arena, buf_bytes(&scratch[1]));
-    s->hash = series_key_hash(s->key);
-    return ERR_OK;
-}
-
-static enum err_code read_all_series(struct write_batch *w, struct bytes request,
-                                     const struct outline *o, struct err *e)
-{
-    struct tag_order t = {0};
-    enum err_code code = read_tag_names(w, request, o, &t, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    w->series_count = o->series_count;
-    w->series = arena_array(&w->arena, o->series_count, sizeof *w->series);
-    struct buf scratch[3] = {{0}, {0}, {0}};
-    struct cursor c = cursor_of(request);
-    struct wire_field f;
-    size_t i = 0;
-    while (code == ERR_OK && wire_next(&c, &f)) {
-        if (f.number == PB_WRITE_REQUEST_SERIES) {
-            code = read_series(w, f.bytes, &t, &w->series[i++], scratch, e);
-        }
-    }
-    for (size_t k = 0; k < sizeof scratch / sizeof scratch[0]; k++) {
-        buf_deinit(&scratch[k]);
-    }
-    return code;
 }
 
 /* --- series of rows --- */
@@ -703,17 +534,16 @@ static enum err_code read_row_series_field(struct row_series *r, const struct wi
     return code;
 }
 
-static enum err_code read_row_series(struct write_batch *w, struct bytes request,
-                                     const struct outline *o, struct err *e)
+static enum err_code read_row_series(struct write_batch *w, const struct outline *o, struct err *e)
 {
     w->series_of_row = NULL;
-    if (o->series_of_row_count == 0) {
+    if (o->series_of_row.count == 0) {
         w->series[0].used = true;
         return ERR_OK;
     }
     struct row_series r = {.w = w};
     r.of_row = arena_take(&w->arena, w->row_count * sizeof *r.of_row);
-    struct cursor c = cursor_of(request);
+    struct cursor c = cursor_of(o->series_of_row.span);
     struct wire_field f;
     enum err_code code = ERR_OK;
     while (code == ERR_OK && wire_next(&c, &f)) {
@@ -762,6 +592,12 @@ enum err_code write_batch_read(struct write_batch *w, const struct catalog *cata
                                struct bytes request, struct err *e)
 {
     arena_reset(&w->arena);
+    return write_batch_read_next(w, catalog, request, e);
+}
+
+enum err_code write_batch_read_next(struct write_batch *w, const struct catalog *catalog,
+                                    struct bytes request, struct err *e)
+{
     struct outline o;
     enum err_code code = read_outline(request, catalog_cluster_version(catalog), &o, e);
     if (code == ERR_OK) {
@@ -771,13 +607,13 @@ enum err_code write_batch_read(struct write_batch *w, const struct catalog *cata
         code = table_need_id(w->table, o.table_id, w->after_gaps, e);
     }
     if (code == ERR_OK) {
-        code = read_columns(w, request, &o, e);
+        code = read_columns(w, &o, e);
     }
     if (code == ERR_OK) {
-        code = read_all_series(w, request, &o, e);
+        code = write_series_read(w, &o.tag_names, &o.series, e);
     }
     if (code == ERR_OK) {
-        code = read_row_series(w, request, &o, e);
+        code = read_row_series(w, &o, e);
     }
     return code == ERR_OK ? check_memory(w, e) : code;
 }

@@ -55,6 +55,9 @@ void write_batch_deinit(struct write_batch *w); /* a batch of zeros is empty and
  * this name before. ERR_INVALID, ERR_RANGE: says what is wrong. */
 MUST_CHECK enum err_code write_batch_read(struct write_batch *w, const struct catalog *catalog,
                                           struct bytes request, struct err *e);
+/* The same, but earlier requests keep their memory, so copies of the struct stay valid. */
+MUST_CHECK enum err_code write_batch_read_next(struct write_batch *w, const struct catalog *catalog,
+                                               struct bytes request, struct err *e);
 
 /* What its rows take in memory, at most, without their strings. */
 uint64_t write_batch_memory(const struct write_batch *w);

@@ -95,6 +95,20 @@ TEST(line_batch, a_missing_database_is_made_with_the_first_row)
     end(&l);
 }
 
+TEST(line_batch, a_plain_series_is_found_by_other_spellings_before_and_after_them)
+{
+    struct lines l = begin();
+    (void)read_lines(&l, "m,a=1,b=2 v=0,w=0 0");
+    (void)read_lines(&l, "m,a=1,b=2 v=1 7\nm,b=2 v=2 7\nm,b=2,a=1 w=3 7\n"
+                         "m,b=4,a=3 v=4 7\nm,a=3,b=4 w=5 7\nm,a=2 v=6 7");
+    EXPECT_STR(rows(&l), "m a=1 b=2 time=7 v=1 w=3;m b=2 time=7 v=2 w=-;"
+                         "m a=3 b=4 time=7 v=4 w=5;m a=2 time=7 v=6 w=-;");
+    EXPECT_CONTAINS(read_lines(&l, "m,a=1,a=2 v=1"), "is given twice");
+    EXPECT_CONTAINS(read_lines(&l, "m,a=1=2 v=1"), "not written as name=value");
+    EXPECT_CONTAINS(read_lines(&l, "m,a=\xff v=1"), "tag \"a\"");
+    end(&l);
+}
+
 /* Telegraf writes what one plugin found as several lines. */
 TEST(line_batch, lines_of_one_series_and_time_are_one_row)
 {

@@ -10,6 +10,10 @@
 #include "node/archive/archiver.h"
 #include "node/cluster/bootstrap.h"
 #include "node/member/member_internal.h"
+#include "tsdb/tsdb_parsed.h"
+
+/* A batch takes no further entry then: replies and reads wait for the whole batch. */
+enum { BATCH_SIZE_MAX = 8 * LIMIT_MIB };
 
 /* Entries being applied, and their results. */
 struct apply_batch {
@@ -19,6 +23,9 @@ struct apply_batch {
     size_t count;
     struct entry *entries[MEMBER_APPLY_ENTRIES_MAX];
     struct tsdb_results results[MEMBER_APPLY_ENTRIES_MAX];
+    struct parsed_writes proposed[MEMBER_APPLY_ENTRIES_MAX]; /* owned; from the proposer */
+    struct parse_job *parse;                                 /* NULL: none */
+    const struct parsed_writes *parsed;                      /* of one of these two */
     enum err_code code;
     struct err err;
     bool wait_copy; /* replies wait until the local copy is synced */
@@ -43,6 +50,7 @@ void member_apply_push(struct member *m, struct entry *entry)
 void member_apply_clear(struct member *m)
 {
     struct entry_queue *q = &m->apply.queue;
+    member_parse_clear(m);
     for (size_t i = q->head; i < q->count; i++) {
         entry_unref(q->items[i]);
     }
@@ -65,11 +73,12 @@ static void work_apply(struct job *job)
     b->code = ERR_OK;
     for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
         const struct entry *entry = b->entries[i];
+        const struct tsdb_entry input = {entry->index, entry->term, entry_payload(entry),
+                                         b->parsed[i]};
         b->results[i].count = 0;
         switch (entry->type) {
         case ENTRY_COMMAND:
-            b->code = tsdb_apply(db, entry->index, entry->term, entry_payload(entry),
-                                 &b->results[i], &b->err);
+            b->code = tsdb_apply_parsed(db, &input, &b->results[i], &b->err);
             if (b->code == ERR_STATE &&
                 is_weakened(b->member->options.weaken, WEAKEN_CHECKPOINTS)) {
                 tsdb_apply_barrier(db, entry->index, entry->term);
@@ -295,12 +304,23 @@ static void take_batch(struct member *m, struct apply_batch *b)
     }
 }
 
+/* The batch is applied, or never will be. */
+static void end_applying(struct member *m, struct apply_batch *b)
+{
+    CHECK(m->apply.batch == b);
+    m->apply.batch = NULL;
+    member_parse_release(b->parse);
+    b->parse = NULL;
+    for (size_t i = 0; i < b->count; i++) {
+        member_drop_parsed(&b->proposed[i]);
+    }
+}
+
 static void done_apply(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
     struct member *m = b->member;
-    CHECK(m->apply.batch == b);
-    m->apply.batch = NULL;
+    end_applying(m, b);
     bool go = member_job_ended(m, job);
     if (go && b->code != ERR_OK) {
         member_fail(m, "the state machine stopped after entry %" PRIu64 ": %s", m->applied_index,
@@ -351,32 +371,73 @@ static struct apply_batch *new_batch(struct member *m)
     return b;
 }
 
-void member_apply_pump(struct member *m)
+/* The entries of a batch that no parse job covers. A checkpoint is a batch of its own. */
+static size_t choose_count(const struct entry_queue *q)
+{
+    if (member_is_checkpoint(q->items[q->head])) {
+        return 1;
+    }
+    size_t count = 0;
+    size_t size = 0;
+    while (count < MEMBER_APPLY_ENTRIES_MAX && q->head + count < q->count &&
+           size < BATCH_SIZE_MAX && !member_is_checkpoint(q->items[q->head + count])) {
+        size += q->items[q->head + count++]->size;
+    }
+    return count;
+}
+
+static void submit_if_parsed(struct member *m, struct apply_batch *b)
+{
+    b->parsed = b->parse != NULL ? member_parse_result(b->parse) : b->proposed;
+    if (b->parsed != NULL) {
+        member_submit(m, &b->job, LANE_APPLY, work_apply, done_apply);
+    }
+}
+
+static void start_batch(struct member *m)
 {
     struct entry_queue *q = &m->apply.queue;
-    if (m->apply.batch != NULL || q->head == q->count || member_is_ending(m)) {
-        return;
-    }
     if (member_is_checkpoint(q->items[q->head]) && member_checkpoint_is_running(m) &&
         !is_weakened(m->options.weaken, WEAKEN_CHECKPOINTS)) {
         member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
         return;
     }
     struct apply_batch *b = new_batch(m);
-    while (b->count < MEMBER_APPLY_ENTRIES_MAX && q->head < q->count) {
-        struct entry *entry = q->items[q->head];
-        bool checkpoint = member_is_checkpoint(entry);
-        if (checkpoint && b->count > 0) {
-            break;
-        }
-        b->entries[b->count++] = entry;
-        q->head++;
-        if (checkpoint) {
-            break;
-        }
+    b->parse = member_parse_take(m, &b->count);
+    b->count = b->count > 0 ? b->count : choose_count(q);
+    for (size_t i = 0; i < b->count; i++) {
+        b->entries[i] = q->items[q->head++];
     }
+    member_take_parsed(m, b->entries, b->count, b->proposed);
     m->apply.batch = b;
-    member_submit(m, &b->job, LANE_APPLY, work_apply, done_apply);
+    submit_if_parsed(m, b);
+}
+
+void member_apply_pump(struct member *m)
+{
+    if (member_apply_queued(m) == 0 || member_is_ending(m)) {
+        return;
+    }
+    if (m->apply.batch == NULL) {
+        start_batch(m);
+    }
+    if (m->apply.batch != NULL) {
+        member_parse_ahead(m);
+    }
+}
+
+void member_apply_parsed(struct member *m, const struct parse_job *job)
+{
+    struct apply_batch *b = m->apply.batch;
+    if (b == NULL || b->parse != job) {
+        return;
+    }
+    if (member_is_ending(m)) {
+        end_applying(m, b);
+        free_batch(m, b);
+    } else {
+        submit_if_parsed(m, b);
+    }
 }
 
 bool member_apply_is_busy(const struct member *m)

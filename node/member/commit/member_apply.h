@@ -8,10 +8,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "node/member/commit/member_parse.h"
 #include "node/member/member.h"
 #include "raft/entry.h"
 
-enum { MEMBER_APPLY_ENTRIES_MAX = 64 }; /* in one batch */
+enum { MEMBER_APPLY_ENTRIES_MAX = 256 }; /* in one batch */
 
 /* Holds one reference to each entry from 'head' to 'count'. */
 struct entry_queue {
@@ -25,7 +26,8 @@ struct apply_batch;
 
 struct member_apply {
     struct entry_queue queue;  /* committed, not yet on the lane */
-    struct apply_batch *batch; /* on the apply lane; NULL: none */
+    struct apply_batch *batch; /* on the apply lane, or waiting for its parse job; NULL: none */
+    struct member_parser parser;
     struct apply_batch *free_batches;
     uint64_t term;     /* of the last applied entry */
     bool copy_skipped; /* the last copy to the local WAL found the disk full */
@@ -35,10 +37,12 @@ struct member_apply {
 void member_apply_push(struct member *m, struct entry *entry);
 /* Submits the next batch, if the lane is free. */
 void member_apply_pump(struct member *m);
+/* A parse job has ended: submits the batch that waits for it, if any. */
+void member_apply_parsed(struct member *m, const struct parse_job *job);
 /* Drops the queued entries. */
 void member_apply_clear(struct member *m);
 bool member_is_checkpoint(const struct entry *entry);
-/* Whether a batch is on the apply lane. */
+/* Whether a batch has left the queue and is not applied yet. */
 bool member_apply_is_busy(const struct member *m);
 /* The number of entries that wait for the lane. */
 size_t member_apply_queued(const struct member *m);

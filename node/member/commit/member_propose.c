@@ -10,6 +10,7 @@
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 #include "proto/transaction.h"
+#include "tsdb/tsdb_parsed.h"
 
 /* What commands may hold in one entry: each adds a few bytes, and so does the commit time. */
 enum {
@@ -24,7 +25,8 @@ struct proposal {
     struct proposal *next;
     uint64_t index;
     uint64_t term;
-    uint64_t memory_size; /* that its rows may take */
+    uint64_t memory_size;        /* that its rows may take */
+    struct parsed_writes parsed; /* owned, until the entry goes to the apply lane */
     size_t count;
     struct member_request *requests[]; /* NULL: cancelled */
 };
@@ -39,6 +41,10 @@ static void unslot(struct member_request *r)
 
 static void reset_batch(struct member *m)
 {
+    for (size_t i = 0; i < m->proposer.batch_count; i++) {
+        parsed_write_close(m->proposer.batch_parsed[i]);
+        m->proposer.batch_parsed[i] = NULL;
+    }
     m->proposer.batch_count = 0;
     m->proposer.batch_load = (struct tsdb_load){0};
     buf_reset(&m->proposer.batch);
@@ -84,6 +90,9 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
     }
     struct proposal *p = add_proposal(m, entries[count - 1], m->proposer.batch_count);
     p->memory_size = m->proposer.batch_load.memory_size;
+    size_t size = p->count * sizeof(struct parsed_write *);
+    p->parsed = (struct parsed_writes){mem_dup(m->proposer.batch_parsed, size), p->count};
+    memset(m->proposer.batch_parsed, 0, size);
     for (size_t i = 0; i < m->proposer.batch_count; i++) {
         struct member_request *r = m->proposer.batch_requests[i];
         p->requests[i] = r;
@@ -263,8 +272,9 @@ static bool deletes_ranges(const struct command *command)
     return command->kind == COMMAND_DELETE;
 }
 
+/* Takes 'parsed', which may be NULL. */
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
-                         struct member_request *r)
+                         struct parsed_write *parsed, struct member_request *r)
 {
     /* The local WAL of a cluster holds metadata alone, so one entry is never both. */
     bool alone = command_is_metadata(command->kind) || command->kind == COMMAND_CHECKPOINT ||
@@ -276,6 +286,11 @@ static void add_to_batch(struct member *m, const struct command *command, struct
     }
     command_put(&m->proposer.batch, command);
     m->proposer.batch_is_large = is_large(m, command);
+    if (parsed != NULL && (m->proposer.batch_is_large || parsed_write_is_bulky(parsed))) {
+        parsed_write_close(parsed);
+    } else {
+        m->proposer.batch_parsed[m->proposer.batch_count] = parsed;
+    }
     add_request(m, load, r);
     if (alone) {
         member_flush(m, m->now_ms);
@@ -292,10 +307,10 @@ static const char *why_unavailable(const struct member *m)
 /* What apply would refuse for certain costs no log; apply validates again (D4).
  * A repeat is left to apply, which knows its first answer, unless there is no room now. So
  * is all that a new leader is asked before it has applied what others acknowledged. */
-static bool is_refused(struct member *m, const struct command *command, struct tsdb_load *load,
-                       struct err *e)
+static bool is_refused(struct member *m, const struct command *command,
+                       struct parsed_write **parsed, struct tsdb_load *load, struct err *e)
 {
-    enum err_code code = tsdb_validate(m->db, command, load, e);
+    enum err_code code = tsdb_validate_parsed(m->db, command, parsed, load, e);
     bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
@@ -339,9 +354,16 @@ static void propose_here(struct member *m, const struct command *command, struct
     }
     if (room && command_adds_rows(command->kind) && member_memory_holds(m)) {
         member_memory_hold(m, command, r);
-    } else if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
-               is_refused(m, command, &load, &e) ||
-               archiver_allows_command(m, command, &e) != ERR_OK) {
+        return;
+    }
+    struct parsed_write *parsed = NULL;
+    if (r != NULL) {
+        parsed = r->parsed;
+        r->parsed = NULL;
+    }
+    if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
+        is_refused(m, command, &parsed, &load, &e) ||
+        archiver_allows_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (member_streams_check_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
@@ -350,9 +372,11 @@ static void propose_here(struct member *m, const struct command *command, struct
     } else {
         member_audit_command(m, command, r);
         if (!member_level_take(m, command, r)) {
-            add_to_batch(m, command, load, r);
+            add_to_batch(m, command, load, parsed, r);
+            return;
         }
     }
+    parsed_write_close(parsed);
 }
 
 void member_propose(struct member *m, const struct command *command, struct member_request *r)
@@ -401,7 +425,7 @@ void member_propose_now(struct member *m, const struct command *command, struct 
     if (r != NULL) {
         member_start_request(m, r);
     }
-    add_to_batch(m, command, (struct tsdb_load){0}, r);
+    add_to_batch(m, command, (struct tsdb_load){0}, NULL, r);
     member_flush(m, m->now_ms);
 }
 
@@ -433,12 +457,41 @@ void member_propose_configuration(struct member *m, const struct configuration *
     buf_deinit(&bytes);
 }
 
+/* --- parsed writes --- */
+
+/* An entry with the index and term of a proposal is the one that was proposed. */
+void member_take_parsed(struct member *m, struct entry *const *entries, size_t count,
+                        struct parsed_writes *out)
+{
+    struct proposal *p = m->proposer.first;
+    for (size_t i = 0; i < count; i++) {
+        while (p != NULL && p->index < entries[i]->index) {
+            p = p->next;
+        }
+        out[i] = (struct parsed_writes){0};
+        if (p != NULL && p->index == entries[i]->index && p->term == entries[i]->term) {
+            out[i] = p->parsed;
+            p->parsed = (struct parsed_writes){0};
+        }
+    }
+}
+
+void member_drop_parsed(struct parsed_writes *parsed)
+{
+    for (size_t i = 0; i < parsed->count; i++) {
+        parsed_write_close(parsed->items[i]);
+    }
+    mem_free(parsed->items);
+    *parsed = (struct parsed_writes){0};
+}
+
 /* --- the end of a request --- */
 
 static void free_proposal(struct member *m, struct proposal *p)
 {
     CHECK(m->proposer.load_size >= p->memory_size);
     m->proposer.load_size -= p->memory_size;
+    member_drop_parsed(&p->parsed);
     mem_free(p);
 }
 

@@ -20,11 +20,14 @@ enum {
     MEMBER_BATCH_SIZE_MAX = 1 << 20, /* bytes at which an entry is proposed at once */
 };
 
+struct entry;
+struct parsed_writes;
 struct proposal;
 
 struct member_proposer {
     struct buf batch; /* the commands of the next entry */
     struct member_request *batch_requests[MEMBER_BATCH_COMMANDS_MAX];
+    struct parsed_write *batch_parsed[MEMBER_BATCH_COMMANDS_MAX]; /* owned; NULL: none */
     size_t batch_count;
     bool batch_is_large; /* one write that needs several entries */
     struct tsdb_load batch_load;
@@ -49,6 +52,12 @@ void member_propose_configuration(struct member *m, const struct configuration *
 uint64_t member_last_proposed(const struct member *m);
 /* Whether that entry was proposed here and is neither applied nor lost. */
 bool member_is_open(const struct member *m, uint64_t index);
+
+/* Moves the parsed writes of those entries that were proposed here to 'out', by the entry's place.
+ * The caller gives each list to member_drop_parsed(). The entries have rising indexes. */
+void member_take_parsed(struct member *m, struct entry *const *entries, size_t count,
+                        struct parsed_writes *out);
+void member_drop_parsed(struct parsed_writes *parsed);
 
 /* The entry was applied with these results. */
 void member_resolve(struct member *m, uint64_t index, uint64_t term,

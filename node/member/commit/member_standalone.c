@@ -13,7 +13,7 @@
 /* --- replay: the WAL behind the checkpoint --- */
 
 /* Entries read and not yet applied; then reading waits. */
-enum { REPLAY_QUEUE_MAX = 16 * MEMBER_APPLY_ENTRIES_MAX };
+enum { REPLAY_QUEUE_MAX = 4 * MEMBER_APPLY_ENTRIES_MAX };
 
 struct replay_job {
     struct job job;

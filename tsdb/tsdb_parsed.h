@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tsdb_validate() and tsdb_apply() for callers that parse each write only once
+ * (store/parsed_write.h). The results are the same with and without the parsed writes. */
+#ifndef TIDEMARK_TSDB_TSDB_PARSED_H
+#define TIDEMARK_TSDB_TSDB_PARSED_H
+
+#include "tsdb/store/parsed_write.h"
+#include "tsdb/tsdb.h"
+
+/* *parsed is NULL or the command's parsed write. A write is parsed only if that is missing or
+ * outdated, and then replaces it. The caller owns *parsed afterwards, also on failure. */
+MUST_CHECK enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *command,
+                                              struct parsed_write **parsed, struct tsdb_load *load,
+                                              struct err *e);
+
+struct tsdb_entry {
+    uint64_t index;
+    uint64_t term;
+    struct bytes payload;
+    struct parsed_writes parsed; /* borrowed */
+};
+
+MUST_CHECK enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
+                                           struct tsdb_results *results, struct err *e);
+
+#endif
