@@ -5,5 +5,5 @@ tidemark_program(NAME settings_doc SOURCES settings/main_settings_doc.c DEPS tsd
 target_compile_options(tidemark_tsdb PRIVATE -ffp-contract=off)
 # Their loops over columns gain most from vector instructions.
 set_source_files_properties(query/aggregate.c codec/block.c codec/block_statistics.c
-    codec/encoding.c codec/packing.c PROPERTIES
+    codec/column_loops.c codec/column_loops_avx2.c codec/encoding.c codec/packing.c PROPERTIES
     COMPILE_OPTIONS "$<$<CONFIG:Release>:-O3>")

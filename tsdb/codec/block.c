@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/encoding.h"
 
 enum { CRC_AT = 8, COVERED_AT = 12 }; /* in the head */
@@ -310,12 +311,8 @@ static bool decode_times(const struct block_header *h, const struct block_column
     if (!encoding_get_words(c->encoding, c->data, words, h->row_count)) {
         return false;
     }
-    for (size_t i = 1; i < h->row_count; i++) {
-        if (rows->times[i] <= rows->times[i - 1]) {
-            return false;
-        }
-    }
-    return rows->times[0] == h->time_first && rows->times[h->row_count - 1] == h->time_last;
+    return column_loops()->rises(rows->times, h->row_count) && rows->times[0] == h->time_first &&
+           rows->times[h->row_count - 1] == h->time_last;
 }
 
 static void set_all_null(struct rows_column *c, size_t count)
@@ -404,23 +401,33 @@ static bool decode_column(const struct block_header *h, const struct block_colum
     return true;
 }
 
-static enum err_code decode_all(const struct block_input *in, const struct block_header *h,
-                                const struct block_column *columns, struct rows *rows,
-                                struct err *e)
+static enum err_code malformed(struct err *e)
 {
-    enum err_code code = need_data(in, h, &columns[0], e);
-    bool good = code == ERR_OK && decode_times(h, &columns[0], rows);
-    for (size_t i = 0; i < rows->column_count && good; i++) {
+    return err_set(e, ERR_CORRUPT, "the values of a block are malformed");
+}
+
+enum err_code block_decode_values(const struct block_input *in, const struct block_header *h,
+                                  const struct block_column *columns, struct rows *rows,
+                                  struct err *e)
+{
+    enum err_code code = ERR_OK;
+    rows_clear(rows);
+    rows_reserve(rows, h->row_count);
+    for (size_t i = 0; i < rows->column_count && code == ERR_OK; i++) {
         struct rows_column *to = &rows->columns[i];
         const struct block_column *c =
             block_find_column(h, columns, rows->table->columns[to->place].id);
         code = c == NULL ? ERR_OK : need_data(in, h, c, e);
-        good = code == ERR_OK && decode_column(h, c, rows, to);
+        if (code == ERR_OK && !decode_column(h, c, rows, to)) {
+            code = malformed(e);
+        }
     }
-    if (code == ERR_OK && !good) {
-        code = err_set(e, ERR_CORRUPT, "the values of a block are malformed");
+    if (code != ERR_OK) {
+        rows_clear(rows);
+        return code;
     }
-    return code;
+    rows->count = h->row_count;
+    return ERR_OK;
 }
 
 enum err_code block_decode(const struct block_input *in, struct block_header *h, struct rows *rows,
@@ -434,14 +441,13 @@ enum err_code block_decode(const struct block_input *in, struct block_header *h,
     }
     CHECK(columns != NULL);
     rows_reserve(rows, h->row_count);
-    code = decode_all(in, h, columns, rows, e);
-    mem_free(columns);
-    if (code != ERR_OK) {
-        rows_clear(rows);
-        return code;
+    code = need_data(in, h, &columns[0], e);
+    if (code == ERR_OK) {
+        code = decode_times(h, &columns[0], rows) ? block_decode_values(in, h, columns, rows, e)
+                                                  : malformed(e);
     }
-    rows->count = h->row_count;
-    return ERR_OK;
+    mem_free(columns);
+    return code;
 }
 
 /* The last value that is not null is in the statistics; the last row has it, or null. */

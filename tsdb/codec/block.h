@@ -77,6 +77,11 @@ const struct block_column *block_find_column(const struct block_header *h,
  * ERR_CORRUPT: also when the checksums hold but the content is no block. */
 MUST_CHECK enum err_code block_decode(const struct block_input *in, struct block_header *h,
                                       struct rows *rows, struct err *e);
+/* The same for an open block, but the times are not read: rows->times keeps its content. */
+MUST_CHECK enum err_code block_decode_values(const struct block_input *in,
+                                             const struct block_header *h,
+                                             const struct block_column *columns, struct rows *rows,
+                                             struct err *e);
 
 /* The last row alone, in place of what 'rows' holds: from the statistics, unless a string
  * is wanted. ERR_CORRUPT as above. */

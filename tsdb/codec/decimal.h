@@ -15,6 +15,8 @@
 
 enum { DECIMAL_EXPONENT_MAX = 18 };
 
+#define DECIMAL_OFFSET_WORD UINT64_C(0x4338000000000000) /* that of 1.5 * 2^52 */
+
 /* What the bits of a word mean. */
 enum decimal_kind {
     DECIMAL_DOUBLE,
@@ -27,7 +29,7 @@ extern const double decimal_powers[DECIMAL_EXPONENT_MAX + 1]; /* 10^e, exact */
  * other m, which only bytes of a stranger hold, some double. */
 static inline double decimal_of(int64_t m)
 {
-    uint64_t word = (uint64_t)m + UINT64_C(0x4338000000000000); /* that of 1.5 * 2^52 */
+    uint64_t word = (uint64_t)m + DECIMAL_OFFSET_WORD;
     double v = 0;
     memcpy(&v, &word, sizeof v);
     return v - 6755399441055744.0;

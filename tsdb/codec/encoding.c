@@ -5,6 +5,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/decimal.h"
 #include "tsdb/codec/packing.h"
 
@@ -56,10 +57,7 @@ static void subtract(uint64_t *deltas, const uint64_t *words, size_t n)
 static void add_up(uint64_t first, uint64_t *words, size_t n)
 {
     words[0] = first;
-    for (size_t i = 1; i <= n; i++) {
-        first += words[i];
-        words[i] = first;
-    }
+    column_loops()->add_up(first, words + 1, n);
 }
 
 static size_t zigzag_size(uint64_t word)
@@ -255,9 +253,7 @@ static bool get_decimal(struct bytes data, uint64_t *words, size_t n, enum decim
     if (numbers.bad || !get_tagged_numbers(bytes_of(numbers.data, numbers.size), words, n)) {
         return false;
     }
-    for (size_t i = 0; i < n; i++) {
-        words[i] = decimal_word(kind, (int64_t)words[i], exponent);
-    }
+    column_loops()->scale(kind, exponent, words, n);
     uint64_t at = 0;
     for (uint64_t i = 0; i < count; i++) {
         uint64_t gap = cursor_varint(&c);

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "tsdb/codec/column_loops.h"
 
 enum { WIDTH_MAX = 64, WIDTHS = WIDTH_MAX + 1, SAMPLES = 33, SAMPLE_MIDDLE = SAMPLES / 2 };
 
@@ -48,46 +49,10 @@ void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned 
     }
 }
 
-/* One value where eight bytes may not be read at once. */
-static uint64_t get_slowly(const uint8_t *data, size_t size, size_t bit, unsigned width)
-{
-    uint64_t v = 0;
-    unsigned have = 0;
-    for (size_t at = bit / 8; at < size && have < width; at++) {
-        unsigned skip = have == 0 ? (unsigned)(bit % 8) : 0;
-        v |= (uint64_t)(data[at] >> skip) << have;
-        have += 8 - skip;
-    }
-    return v & mask_of(width);
-}
-
-/* Each value and 'base'. */
-static void unpack(const uint8_t *data, uint64_t *values, size_t n, unsigned width, uint64_t base)
-{
-    CHECK(width <= WIDTH_MAX);
-    size_t size = packing_bits_size(n, width);
-    size_t i = 0;
-    if (width == 0) {
-        for (; i < n; i++) {
-            values[i] = base;
-        }
-    } else if (width <= 56 && size >= 8) { /* with up to 7 bits before it a value is in 8 bytes */
-        size_t fast = ((size - 8) * 8 + 7) / width + 1;
-        fast = fast < n ? fast : n;
-        uint64_t mask = mask_of(width);
-        size_t bit = 0;
-        for (; i < fast; i++, bit += width) {
-            values[i] = base + (bytes_get_u64(data + bit / 8) >> (bit % 8) & mask);
-        }
-    }
-    for (; i < n; i++) {
-        values[i] = base + get_slowly(data, size, i * width, width);
-    }
-}
-
 void packing_get_bits(const uint8_t *data, uint64_t *values, size_t n, unsigned width)
 {
-    unpack(data, values, n, width, 0);
+    CHECK(width <= WIDTH_MAX);
+    column_loops()->unpack(data, values, n, width, 0);
 }
 
 /* --- planning --- */
@@ -274,6 +239,6 @@ bool packing_get(struct bytes data, uint64_t *words, size_t n)
     if (slots.bad || slots.size != packing_bits_size(n, width)) {
         return false;
     }
-    unpack(slots.data, words, n, width, base);
+    column_loops()->unpack(slots.data, words, n, width, base);
     return patch(&c, exceptions, width, words, n);
 }

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
 
 enum {
     STRING_SIZE_BITS = 20,
@@ -235,13 +236,9 @@ void rows_select(struct rows *r, size_t from, const uint8_t *keep)
     enum { PIECE = 256 };
     size_t to = from;
     for (size_t first = from; first < r->count; first += PIECE) {
-        uint16_t offsets[PIECE] = {0};
+        uint16_t offsets[PIECE];
         size_t size = r->count - first < PIECE ? r->count - first : PIECE;
-        size_t kept = 0;
-        for (size_t i = 0; i < size; i++) {
-            offsets[kept] = (uint16_t)i;
-            kept += keep[first - from + i] != 0 ? 1 : 0;
-        }
+        size_t kept = column_loops()->list_kept(keep + (first - from), size, offsets);
         if (kept < size) {
             gather_rows(r, to, first, offsets, kept);
         } else if (to < first) {

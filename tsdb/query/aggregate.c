@@ -5,9 +5,12 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "tsdb/codec/decimal.h"
+#include "tsdb/codec/column_loops.h"
 
 enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 16, PIECE = 1024 };
+
+/* From so many values on, the vector loops pay. */
+enum { VECTOR_COUNT_MIN = 16 };
 
 static const char *const names[] = {
     [AGGREGATE_COUNT] = "count", [AGGREGATE_SUM] = "sum",       [AGGREGATE_AVG] = "avg",
@@ -111,23 +114,13 @@ static void add_wide(struct aggregate_state *s, uint64_t low, uint64_t high)
 }
 
 /* In halves, so that several are added at once and none is lost. */
-static void sum_whole(struct aggregate_state *s, const uint64_t *words, size_t n)
+static void sum_whole(enum value_type type, struct aggregate_state *s, const uint64_t *words,
+                      size_t n)
 {
-    uint64_t lower = 0;
-    int64_t upper = 0;
-    for (size_t i = 0; i < n; i++) {
-        lower += words[i] & UINT32_MAX;
-        upper += (int64_t)words[i] >> 32;
-    }
-    add_wide(s, lower, 0);
-    add_wide(s, (uint64_t)upper << 32, (uint64_t)(upper >> 32));
-}
-
-static void sum_unsigned(struct aggregate_state *s, const uint64_t *words, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        add_wide(s, words[i], 0);
-    }
+    struct half_sums sums = n < VECTOR_COUNT_MIN ? column_loops_portable.sum_halves(words, n)
+                                                 : column_loops()->sum_halves(words, n);
+    add_wide(s, sums.lower, type == VALUE_UINT64 ? 0 : 0 - sums.negatives);
+    add_wide(s, sums.upper << 32, sums.upper >> 32);
 }
 
 static void sum_reals(enum decimal_kind kind, struct aggregate_state *s, const uint64_t *words,
@@ -226,11 +219,53 @@ static void find_partial_greatest(enum value_type type, struct aggregate_state *
     s->word = word_of_real(type, nan ? (double)NAN : best);
 }
 
+/* The one of n > 0 values that the three functions above would choose. */
+static uint64_t pick_extreme(const struct aggregate *a, const uint64_t *words, size_t n)
+{
+    bool least = a->function == AGGREGATE_MIN;
+    if (!is_real(a->type)) {
+        uint64_t order = value_order_bit(a->type);
+        struct whole_bounds b = column_loops()->bound_whole(order, words, n);
+        return (uint64_t)(least ? b.least : b.greatest) ^ order;
+    }
+    bool partial_greatest = a->partial && !least;
+    struct real_bounds b = column_loops()->bound_reals(kind_of(a->type), words, n);
+    if (b.least > b.greatest || (b.any_nan && partial_greatest)) {
+        return word_of_real(a->type, (double)NAN);
+    }
+    double best = least ? b.least : b.greatest;
+    for (size_t i = 0; i < n && best == 0; i++) { /* the order of the rows decides the sign */
+        uint64_t word = words[partial_greatest ? n - 1 - i : i];
+        if (decimal_value(kind_of(a->type), word) == 0) {
+            return word;
+        }
+    }
+    return word_of_real(a->type, best);
+}
+
+static void find_extreme(const struct aggregate *a, struct aggregate_state *s,
+                         const uint64_t *words, size_t n)
+{
+    bool least = a->function == AGGREGATE_MIN;
+    uint64_t picked = 0;
+    if (n >= VECTOR_COUNT_MIN) {
+        picked = pick_extreme(a, words, n);
+        words = &picked;
+        n = 1;
+    }
+    if (is_real(a->type) && a->partial && !least) {
+        find_partial_greatest(a->type, s, words, n);
+    } else if (is_real(a->type)) {
+        find_real(a->type, s, words, n, least);
+    } else {
+        find_whole(a->type, s, words, n, least);
+    }
+}
+
 /* n > 0 values without nulls. */
 static void add_values(const struct aggregate *a, struct aggregate_state *s, const uint64_t *words,
                        size_t n)
 {
-    bool least = a->function == AGGREGATE_MIN;
     switch (a->function) {
     case AGGREGATE_SUM:
     case AGGREGATE_AVG:
@@ -238,21 +273,13 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
             sum_partial_reals(kind_of(a->type), s, words, n);
         } else if (is_real(a->type)) {
             sum_reals(kind_of(a->type), s, words, n);
-        } else if (a->type == VALUE_UINT64) {
-            sum_unsigned(s, words, n);
         } else {
-            sum_whole(s, words, n);
+            sum_whole(a->type, s, words, n);
         }
         break;
     case AGGREGATE_MIN:
     case AGGREGATE_MAX:
-        if (is_real(a->type) && a->partial && !least) {
-            find_partial_greatest(a->type, s, words, n);
-        } else if (is_real(a->type)) {
-            find_real(a->type, s, words, n, least);
-        } else {
-            find_whole(a->type, s, words, n, least);
-        }
+        find_extreme(a, s, words, n);
         break;
     case AGGREGATE_STDDEV:
         add_deviations(a->type, s, words, n);

@@ -4,11 +4,16 @@
 #include <math.h>
 
 #include "base/check.h"
-#include "tsdb/codec/decimal.h"
+#include "tsdb/codec/column_loops.h"
 
 static bool is_real(enum value_type type)
 {
     return type == VALUE_DOUBLE || type == VALUE_FLOAT;
+}
+
+static enum decimal_kind kind_of(enum value_type type)
+{
+    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
 }
 
 static bool has_value(enum comparison c)
@@ -150,7 +155,7 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
         return true;
     }
     if (is_real(c->type)) { /* of NaN alone both are NaN, which fails both comparisons */
-        enum decimal_kind kind = c->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+        enum decimal_kind kind = kind_of(c->type);
         return decimal_value(kind, s->greatest) >= p->real_low &&
                decimal_value(kind, s->least) <= p->real_high;
     }
@@ -158,32 +163,41 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
     return (int64_t)(s->greatest ^ order) >= p->low && (int64_t)(s->least ^ order) <= p->high;
 }
 
-static void judge_whole(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
+bool predicate_must_hold(const struct predicate *p, const struct block_header *h,
+                         const struct block_column *c)
 {
-    uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
-    uint64_t order = value_order_bit(p->type);
-    for (size_t i = 0; i < n; i++) {
-        int64_t v = (int64_t)(words[i] ^ order);
-        uint8_t inside = v >= p->low && v <= p->high ? 1 : 0;
-        keep[i] &= inside ^ outside;
+    if (p->comparison == COMPARISON_IS_NULL) {
+        return c == NULL;
     }
+    if (c == NULL || c->value_count < h->row_count || !value_can_widen(c->type, p->type)) {
+        return false;
+    }
+    if (!has_value(p->comparison) || value_is_long(p->type)) {
+        return !has_value(p->comparison);
+    }
+    const struct block_statistics *s = &c->statistics;
+    bool outside = p->comparison == COMPARISON_NOT_EQUAL;
+    if (is_real(c->type)) {
+        double least = decimal_value(kind_of(c->type), s->least);
+        double greatest = decimal_value(kind_of(c->type), s->greatest);
+        return !isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low)) && /* else it may have a NaN */
+               (outside ? greatest < p->real_low || least > p->real_high
+                        : least >= p->real_low && greatest <= p->real_high);
+    }
+    int64_t least = (int64_t)(s->least ^ value_order_bit(p->type));
+    int64_t greatest = (int64_t)(s->greatest ^ value_order_bit(p->type));
+    return outside ? greatest < p->low || least > p->high : least >= p->low && greatest <= p->high;
 }
 
-static void judge_reals(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
+static void judge_numbers(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
 {
-    enum decimal_kind kind = p->type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
-    uint8_t outside = p->comparison == COMPARISON_NOT_EQUAL ? 1 : 0;
-    double low = p->real_low;
-    double high = p->real_high;
-    for (size_t i = 0; i < n && p->has_nan; i++) {
-        double v = decimal_value(kind, words[i]);
-        uint8_t inside = (v < low ? 0 : 1) & (v > high ? 0 : 1);
-        keep[i] &= inside ^ outside;
-    }
-    for (size_t i = 0; i < n && !p->has_nan; i++) {
-        double v = decimal_value(kind, words[i]);
-        uint8_t inside = (v >= low ? 1 : 0) & (v <= high ? 1 : 0);
-        keep[i] &= inside ^ outside;
+    bool outside = p->comparison == COMPARISON_NOT_EQUAL;
+    if (is_real(p->type)) {
+        struct real_range r = {p->real_low, p->real_high, kind_of(p->type), p->has_nan, outside};
+        column_loops()->keep_reals(&r, words, n, keep);
+    } else {
+        struct whole_range r = {p->low, p->high, value_order_bit(p->type), outside};
+        column_loops()->keep_whole(&r, words, n, keep);
     }
 }
 
@@ -215,9 +229,7 @@ void predicate_judge(const struct predicate *p, const struct rows *rows, size_t 
             keep[i - from] &=
                 c->nulls[i] == 0 && text_matches(p, rows_string(rows, c->words[i])) ? 1 : 0;
         }
-    } else if (is_real(p->type)) {
-        judge_reals(p, c->words + from, to - from, keep);
     } else {
-        judge_whole(p, c->words + from, to - from, keep);
+        judge_numbers(p, c->words + from, to - from, keep);
     }
 }

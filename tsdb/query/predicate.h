@@ -33,6 +33,9 @@ MUST_CHECK enum err_code predicate_init(struct predicate *p, const struct table 
  * has no value there. */
 bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
                         const struct block_column *c);
+/* Whether the statistics prove that all its rows satisfy it. */
+bool predicate_must_hold(const struct predicate *p, const struct block_header *h,
+                         const struct block_column *c);
 /* Clears keep[i] of each row from + i, up to 'to', that does not satisfy it. */
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep);

@@ -217,3 +217,39 @@ TEST(aggregate, between_two_results_is_a_line)
     EXPECT_UINT(between(VALUE_FLOAT, 0x3f800000, 0x40000000, 1, 2), 0x3fc00000); /* 1, 2; 1.5 */
     EXPECT_UINT(between(VALUE_FLOAT, 0x7fc00001, 0x40000000, 1, 2), 0x7fc00000);
 }
+
+/* Runs of one row never reach the vector loops. */
+TEST(aggregate, a_long_run_gives_the_bits_of_its_rows_one_by_one)
+{
+    static const enum value_type types[] = {VALUE_INT64, VALUE_UINT64, VALUE_DOUBLE, VALUE_FLOAT};
+    static const enum aggregate_function functions[] = {AGGREGATE_SUM, AGGREGATE_MIN,
+                                                        AGGREGATE_MAX};
+    enum { COUNT = 75, CUT = 33 };
+    struct table *t = example_table();
+    for (uint64_t seed = 0; seed < 6000; seed++) {
+        test_context("seed %" PRIu64, seed);
+        struct random random = random_seeded(seed);
+        struct aggregate a = {.function = functions[seed % 3],
+                              .position = 1,
+                              .type = types[seed / 3 % 4],
+                              .partial = seed / 12 % 2 == 0};
+        uint64_t words[COUNT];
+        fill_edge_words(&random, a.type == VALUE_FLOAT, words, CUT);
+        fill_edge_words(&random, a.type == VALUE_FLOAT, words + CUT, COUNT - CUT);
+        struct rows rows = number_rows(t, 1, words, COUNT);
+        struct aggregate_state runs = {0};
+        struct aggregate_state single = {0};
+        aggregate_add(&a, &runs, &rows, 0, CUT);
+        aggregate_add(&a, &runs, &rows, CUT, COUNT);
+        for (size_t i = 0; i < COUNT; i++) {
+            aggregate_add(&a, &single, &rows, i, i + 1);
+        }
+        EXPECT_UINT(runs.count, single.count);
+        EXPECT_UINT(runs.word, single.word);
+        EXPECT_UINT(runs.high, single.high);
+        EXPECT(word_of_double(runs.sum) == word_of_double(single.sum) ||
+               (isnan(runs.sum) && isnan(single.sum)));
+        rows_deinit(&rows);
+    }
+    table_unref(t);
+}

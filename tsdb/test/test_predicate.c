@@ -126,3 +126,42 @@ TEST(predicate, what_can_not_be_a_condition_is_said)
     arena_deinit(&arena);
     table_unref(t);
 }
+
+TEST(predicate, statistics_prove_only_what_holds_for_every_row)
+{
+    enum { COUNT = 5 };
+    struct table *t = example_table();
+    struct arena arena = {0};
+    size_t proven = 0;
+    for (uint64_t seed = 0; seed < 4000; seed++) {
+        test_context("seed %" PRIu64, seed);
+        struct random random = random_seeded(seed);
+        uint32_t place = 1;
+        while (t->columns[place].type != (seed % 2 == 0 ? VALUE_INT64 : VALUE_DOUBLE)) {
+            place++;
+        }
+        uint64_t words[COUNT];
+        fill_edge_words(&random, false, words, COUNT);
+        struct rows rows = number_rows(t, place, words, COUNT);
+        struct block_column c = {.type = t->columns[place].type, .value_count = COUNT};
+        if (random_below(&random, 4) == 0) {
+            set_null(&rows, --c.value_count);
+        }
+        block_statistics_of(c.type, words, c.value_count, &c.statistics);
+        struct predicate p;
+        uint8_t keep[COUNT];
+        memset(keep, 1, sizeof keep);
+        REQUIRE_OK(read_condition(&p, t, &arena, t->columns[place].name,
+                                  COMPARISON_EQUAL + (int)random_below(&random, 8),
+                                  random_below(&random, 2) == 0 ? "0" : "1"));
+        predicate_judge(&p, &rows, 0, COUNT, keep);
+        if (predicate_must_hold(&p, &(struct block_header){.row_count = COUNT}, &c)) {
+            EXPECT(memchr(keep, 0, COUNT) == NULL);
+            proven++;
+        }
+        rows_deinit(&rows);
+    }
+    EXPECT(proven > 400);
+    arena_deinit(&arena);
+    table_unref(t);
+}

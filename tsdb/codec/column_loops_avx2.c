@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/codec/column_loops_avx2.h"
+
+#include "tsdb/codec/column_loops.h"
+
+#if defined(__x86_64__)
+
+#include <immintrin.h>
+
+#define AVX2 __attribute__((target("avx2,popcnt")))
+
+/* Each loop takes whole vectors, and leaves the rest to the portable loop. */
+enum {
+    LANES = 4,  /* words in a vector */
+    BYTES = 32, /* in a vector */
+    GROUP = 8,  /* so many slots fill whole bytes at any width */
+    UNPACK_WIDTH_MAX = 56,
+    UNPACK_COUNT_MIN = 32, /* fewer slots do not pay for the preparation */
+};
+
+AVX2 static inline __m256i load(const void *from)
+{
+    return _mm256_loadu_si256(from);
+}
+
+AVX2 static inline void store(void *to, __m256i v)
+{
+    _mm256_storeu_si256(to, v);
+}
+
+AVX2 static inline __m256i repeat(uint64_t word)
+{
+    return _mm256_set1_epi64x((int64_t)word);
+}
+
+AVX2 static inline __m256d load_reals(enum decimal_kind kind, const uint64_t *words)
+{
+    if (kind == DECIMAL_DOUBLE) {
+        return _mm256_castsi256_pd(load(words));
+    }
+    __m256i lower =
+        _mm256_permutevar8x32_epi32(load(words), _mm256_setr_epi32(0, 2, 4, 6, 0, 0, 0, 0));
+    return _mm256_cvtps_pd(_mm_castsi128_ps(_mm256_castsi256_si128(lower)));
+}
+
+/* The highest bit of each lane. */
+AVX2 static inline uint32_t bits_of(__m256i v)
+{
+    return (uint32_t)_mm256_movemask_pd(_mm256_castsi256_pd(v));
+}
+
+AVX2 static inline uint64_t total_of(__m256i v)
+{
+    uint64_t lanes[LANES];
+    store(lanes, v);
+    return lanes[0] + lanes[1] + lanes[2] + lanes[3];
+}
+
+/* --- decoding --- */
+
+/* Where four slots of a group are. Each half of a vector loads 16 bytes with two slots. */
+struct slot_places {
+    size_t lower_at, upper_at; /* bytes from the start of the group */
+    __m256i bytes;             /* moves the 8 bytes around each slot into its lane */
+    __m256i shifts;            /* bits before the slot in those */
+};
+
+AVX2 static inline void find_slots(struct slot_places *p, size_t first, size_t width)
+{
+    uint64_t bytes[LANES];
+    uint64_t shifts[LANES];
+    p->lower_at = first * width / 8;
+    p->upper_at = (first + 2) * width / 8;
+    for (size_t i = 0; i < LANES; i++) {
+        size_t bit = (first + i) * width;
+        size_t at = bit / 8 - (i < 2 ? p->lower_at : p->upper_at);
+        bytes[i] = UINT64_C(0x0706050403020100) + at * UINT64_C(0x0101010101010101);
+        shifts[i] = bit % 8;
+    }
+    p->bytes = load(bytes);
+    p->shifts = load(shifts);
+}
+
+/* Higher bits follow each slot. */
+AVX2 static inline __m256i load_slots(const struct slot_places *p, const uint8_t *group)
+{
+    const void *lower = group + p->lower_at;
+    const void *upper = group + p->upper_at;
+    __m256i v = _mm256_set_m128i(_mm_loadu_si128(upper), _mm_loadu_si128(lower));
+    return _mm256_srlv_epi64(_mm256_shuffle_epi8(v, p->bytes), p->shifts);
+}
+
+/* Returns how many slots it took: whole groups, as far as their loads stay within the data. */
+AVX2 static size_t unpack_groups(const uint8_t *data, uint64_t *words, size_t n, unsigned width,
+                                 uint64_t base)
+{
+    struct slot_places first;
+    struct slot_places second;
+    find_slots(&first, 0, width);
+    find_slots(&second, LANES, width);
+    size_t size = (n * width + 7) / 8;
+    size_t reach = second.upper_at + BYTES / 2;
+    __m256i mask = repeat(UINT64_MAX >> (64 - width));
+    __m256i bases = repeat(base);
+    size_t i = 0;
+    for (size_t at = 0; i + GROUP <= n && at + reach <= size; i += GROUP, at += width) {
+        __m256i a = _mm256_and_si256(load_slots(&first, data + at), mask);
+        __m256i b = _mm256_and_si256(load_slots(&second, data + at), mask);
+        store(words + i, _mm256_add_epi64(a, bases));
+        store(words + i + LANES, _mm256_add_epi64(b, bases));
+    }
+    return i;
+}
+
+AVX2 static void unpack(const uint8_t *data, uint64_t *words, size_t n, unsigned width,
+                        uint64_t base)
+{
+    size_t i = 0;
+    if (width == 0) {
+        for (; i + LANES <= n; i += LANES) {
+            store(words + i, repeat(base));
+        }
+    } else if (width <= UNPACK_WIDTH_MAX && n >= UNPACK_COUNT_MIN) {
+        i = unpack_groups(data, words, n, width, base);
+        data += i / GROUP * width;
+    }
+    column_loops_portable.unpack(data, words + i, n - i, width, base);
+}
+
+AVX2 static void add_up(uint64_t first, uint64_t *words, size_t n)
+{
+    __m256i before = repeat(first);
+    size_t i = 0;
+    for (; i + LANES <= n; i += LANES) {
+        __m256i v = load(words + i);
+        v = _mm256_add_epi64(v, _mm256_slli_si256(v, 8)); /* a, a + b, c, c + d */
+        __m256i second = _mm256_permute4x64_epi64(v, 0x55);
+        v = _mm256_add_epi64(v, _mm256_blend_epi32(_mm256_setzero_si256(), second, 0xf0));
+        store(words + i, _mm256_add_epi64(v, before));
+        before = _mm256_add_epi64(before, _mm256_permute4x64_epi64(v, 0xff));
+    }
+    column_loops_portable.add_up(i == 0 ? first : words[i - 1], words + i, n - i);
+}
+
+/* The steps of decimal_word(). A product with the reciprocal would round differently. */
+AVX2 static void scale(enum decimal_kind kind, unsigned exponent, uint64_t *words, size_t n)
+{
+    __m256i offset = repeat(DECIMAL_OFFSET_WORD);
+    __m256d power = _mm256_set1_pd(decimal_powers[exponent]);
+    size_t i = 0;
+    for (; i + LANES <= n; i += LANES) {
+        __m256d v = _mm256_castsi256_pd(_mm256_add_epi64(load(words + i), offset));
+        v = _mm256_div_pd(_mm256_sub_pd(v, _mm256_castsi256_pd(offset)), power);
+        store(words + i, kind == DECIMAL_DOUBLE
+                             ? _mm256_castpd_si256(v)
+                             : _mm256_cvtepu32_epi64(_mm_castps_si128(_mm256_cvtpd_ps(v))));
+    }
+    column_loops_portable.scale(kind, exponent, words + i, n - i);
+}
+
+AVX2 static bool rises(const int64_t *times, size_t n)
+{
+    __m256i all = repeat(UINT64_MAX);
+    size_t i = 0;
+    for (; i + LANES < n; i += LANES) {
+        all = _mm256_and_si256(all, _mm256_cmpgt_epi64(load(times + i + 1), load(times + i)));
+    }
+    return bits_of(all) == 0xf && column_loops_portable.rises(times + i, n - i);
+}
+
+/* --- filters --- */
+
+/* Clears each of 32 bytes whose bit is 0. */
+AVX2 static inline void keep_bits(uint8_t *keep, uint32_t bits)
+{
+    __m256i sources =
+        _mm256_setr_epi64x(0, 0x0101010101010101, 0x0202020202020202, 0x0303030303030303);
+    __m256i own_bit = repeat(UINT64_C(0x8040201008040201));
+    __m256i v = _mm256_shuffle_epi8(_mm256_set1_epi32((int32_t)bits), sources);
+    __m256i kept = _mm256_cmpeq_epi8(_mm256_and_si256(v, own_bit), own_bit);
+    store(keep, _mm256_and_si256(load(keep), kept));
+}
+
+AVX2 static void keep_whole(const struct whole_range *r, const uint64_t *words, size_t n,
+                            uint8_t *keep)
+{
+    __m256i low = _mm256_set1_epi64x(r->low);
+    __m256i high = _mm256_set1_epi64x(r->high);
+    __m256i order = repeat(r->order);
+    size_t i = 0;
+    for (; i + BYTES <= n; i += BYTES) {
+        uint32_t outside = 0;
+        for (size_t j = 0; j < BYTES; j += LANES) {
+            __m256i v = _mm256_xor_si256(load(words + i + j), order);
+            __m256i out = _mm256_or_si256(_mm256_cmpgt_epi64(low, v), _mm256_cmpgt_epi64(v, high));
+            outside |= bits_of(out) << j;
+        }
+        keep_bits(keep + i, r->outside ? outside : ~outside);
+    }
+    column_loops_portable.keep_whole(r, words + i, n - i, keep + i);
+}
+
+/* A bit for each of 32 words that is in the range. */
+AVX2 static inline uint32_t find_inside(const struct real_range *r, const uint64_t *words)
+{
+    __m256d low = _mm256_set1_pd(r->low);
+    __m256d high = _mm256_set1_pd(r->high);
+    uint32_t inside = 0;
+    for (size_t j = 0; j < BYTES; j += LANES) {
+        __m256d v = load_reals(r->kind, words + j);
+        __m256d in = r->has_nan ? _mm256_and_pd(_mm256_cmp_pd(v, low, _CMP_NLT_UQ),
+                                                _mm256_cmp_pd(v, high, _CMP_NGT_UQ))
+                                : _mm256_and_pd(_mm256_cmp_pd(v, low, _CMP_GE_OQ),
+                                                _mm256_cmp_pd(v, high, _CMP_LE_OQ));
+        inside |= (uint32_t)_mm256_movemask_pd(in) << j;
+    }
+    return inside;
+}
+
+AVX2 static void keep_reals(const struct real_range *r, const uint64_t *words, size_t n,
+                            uint8_t *keep)
+{
+    const struct real_range range = *r; /* a store to 'keep' could change *r */
+    size_t i = 0;
+    for (; i + BYTES <= n; i += BYTES) {
+        uint32_t inside = find_inside(&range, words + i);
+        keep_bits(keep + i, range.outside ? ~inside : inside);
+    }
+    column_loops_portable.keep_reals(r, words + i, n - i, keep + i);
+}
+
+/* A bit for each of 32 bytes that is not 0. */
+AVX2 static inline uint32_t find_kept(const uint8_t *keep)
+{
+    return ~(uint32_t)_mm256_movemask_epi8(_mm256_cmpeq_epi8(load(keep), _mm256_setzero_si256()));
+}
+
+AVX2 static size_t count_kept(const uint8_t *keep, size_t n)
+{
+    size_t count = 0;
+    size_t i = 0;
+    for (; i + BYTES <= n; i += BYTES) {
+        count += (size_t)__builtin_popcount(find_kept(keep + i));
+    }
+    return count + column_loops_portable.count_kept(keep + i, n - i);
+}
+
+AVX2 static size_t list_kept(const uint8_t *keep, size_t n, uint16_t *out)
+{
+    size_t count = 0;
+    size_t i = 0;
+    for (; i + BYTES <= n; i += BYTES) {
+        for (uint32_t bits = find_kept(keep + i); bits != 0; bits &= bits - 1) {
+            out[count++] = (uint16_t)(i + (size_t)__builtin_ctz(bits));
+        }
+    }
+    size_t end = count + column_loops_portable.list_kept(keep + i, n - i, out + count);
+    for (; count < end; count++) {
+        out[count] = (uint16_t)(out[count] + i);
+    }
+    return count;
+}
+
+/* --- aggregates --- */
+
+AVX2 static struct half_sums sum_halves(const uint64_t *words, size_t n)
+{
+    __m256i lower = _mm256_setzero_si256();
+    __m256i upper = lower;
+    __m256i negatives = lower;
+    size_t i = 0;
+    for (; i + LANES <= n; i += LANES) {
+        __m256i v = load(words + i);
+        lower = _mm256_add_epi64(lower, _mm256_and_si256(v, repeat(UINT32_MAX)));
+        upper = _mm256_add_epi64(upper, _mm256_srli_epi64(v, 32));
+        negatives = _mm256_add_epi64(negatives, _mm256_srli_epi64(v, 63));
+    }
+    struct half_sums sums = {total_of(lower), total_of(upper), total_of(negatives)};
+    struct half_sums rest = column_loops_portable.sum_halves(words + i, n - i);
+    return (struct half_sums){sums.lower + rest.lower, sums.upper + rest.upper,
+                              sums.negatives + rest.negatives};
+}
+
+AVX2 static struct whole_bounds bound_whole(uint64_t order, const uint64_t *words, size_t n)
+{
+    size_t end = n - n % LANES;
+    struct whole_bounds b = column_loops_portable.bound_whole(order, words + end, n - end);
+    __m256i least = _mm256_set1_epi64x(b.least);
+    __m256i greatest = _mm256_set1_epi64x(b.greatest);
+    for (size_t i = 0; i < end; i += LANES) {
+        __m256i v = _mm256_xor_si256(load(words + i), repeat(order));
+        least = _mm256_blendv_epi8(least, v, _mm256_cmpgt_epi64(least, v));
+        greatest = _mm256_blendv_epi8(greatest, v, _mm256_cmpgt_epi64(v, greatest));
+    }
+    int64_t lows[LANES];
+    int64_t highs[LANES];
+    store(lows, least);
+    store(highs, greatest);
+    for (size_t i = 0; i < LANES; i++) {
+        b.least = lows[i] < b.least ? lows[i] : b.least;
+        b.greatest = highs[i] > b.greatest ? highs[i] : b.greatest;
+    }
+    return b;
+}
+
+AVX2 static struct real_bounds bound_reals(enum decimal_kind kind, const uint64_t *words, size_t n)
+{
+    size_t end = n - n % LANES;
+    struct real_bounds b = column_loops_portable.bound_reals(kind, words + end, n - end);
+    __m256d least = _mm256_set1_pd(b.least);
+    __m256d greatest = _mm256_set1_pd(b.greatest);
+    __m256d nans = _mm256_setzero_pd();
+    for (size_t i = 0; i < end; i += LANES) {
+        __m256d v = load_reals(kind, words + i);
+        least = _mm256_min_pd(v, least); /* with a NaN, the result is the second operand */
+        greatest = _mm256_max_pd(v, greatest);
+        nans = _mm256_or_pd(nans, _mm256_cmp_pd(v, v, _CMP_UNORD_Q));
+    }
+    double lows[LANES];
+    double highs[LANES];
+    _mm256_storeu_pd(lows, least);
+    _mm256_storeu_pd(highs, greatest);
+    for (size_t i = 0; i < LANES; i++) {
+        b.least = lows[i] < b.least ? lows[i] : b.least;
+        b.greatest = highs[i] > b.greatest ? highs[i] : b.greatest;
+    }
+    return (struct real_bounds){b.least + 0.0, b.greatest + 0.0,
+                                b.any_nan || _mm256_movemask_pd(nans) != 0};
+}
+
+static const struct column_loops loops = {
+    .unpack = unpack,
+    .add_up = add_up,
+    .scale = scale,
+    .rises = rises,
+    .keep_whole = keep_whole,
+    .keep_reals = keep_reals,
+    .count_kept = count_kept,
+    .list_kept = list_kept,
+    .sum_halves = sum_halves,
+    .bound_whole = bound_whole,
+    .bound_reals = bound_reals,
+};
+
+const struct column_loops *column_loops_avx2(void)
+{
+    bool runs = __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("popcnt") != 0;
+    return runs ? &loops : NULL;
+}
+
+#else
+
+const struct column_loops *column_loops_avx2(void)
+{
+    return NULL;
+}
+
+#endif
