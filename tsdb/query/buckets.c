@@ -288,6 +288,20 @@ enum err_code buckets_add_block(struct buckets *b, size_t group, const struct bl
     return code;
 }
 
+enum err_code buckets_add_count(struct buckets *b, size_t group, int64_t time, uint64_t count,
+                                struct err *e)
+{
+    int64_t first = 0;
+    int64_t last = 0;
+    bucket_range(&b->scale, time, &first, &last);
+    enum err_code code = find_bucket(b, group, first, e);
+    for (size_t i = 0; i < b->aggregate_count && code == ERR_OK; i++) {
+        CHECK(b->aggregates[i].function == AGGREGATE_COUNT);
+        b->states[b->items[b->recent].states_at + i].count += count;
+    }
+    return code;
+}
+
 enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from, size_t *at,
                             struct err *e)
 {

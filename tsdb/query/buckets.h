@@ -50,6 +50,9 @@ MUST_CHECK enum err_code buckets_add_block(struct buckets *b, size_t group,
                                            const struct block_header *h,
                                            const struct block_column *columns, bool *taken,
                                            struct err *e);
+/* Takes in 'count' > 0 rows of the bucket around 'time'. All aggregates are counts of them. */
+MUST_CHECK enum err_code buckets_add_count(struct buckets *b, size_t group, int64_t time,
+                                           uint64_t count, struct err *e);
 /* Takes in the buckets of 'group' that stand from *at on in 'from', which has taken in one group
  * after the other; *at is behind them then. */
 MUST_CHECK enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from,

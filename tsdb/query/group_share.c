@@ -14,6 +14,7 @@ struct group_share {
     const struct series_groups *groups;
     size_t vgroup;
     bool may_take_blocks; /* statistics may do for all aggregates */
+    bool counts_only;     /* all aggregates count the rows that pass the filters */
     struct series_reader *reader;
     struct rows rows; /* a batch */
     struct buckets buckets;
@@ -26,6 +27,27 @@ struct group_share {
     bool begun; /* the series is */
 };
 
+static bool may_take_blocks(const struct scan_request *r, const struct aggregate *a)
+{
+    /* Of zeros with both signs, a partial maximum takes the last row, and statistics the first. */
+    bool real = a->type == VALUE_DOUBLE || a->type == VALUE_FLOAT;
+    bool by_rows = r->predicate_count > 0 && a->partial && a->function == AGGREGATE_MAX && real;
+    return aggregate_may_know_blocks(a) && !by_rows;
+}
+
+/* A filter other than IS_NULL lets no null of its column pass. */
+static bool counts_filtered_rows(const struct scan_request *r, const struct aggregate *a)
+{
+    for (size_t i = 0; i < r->predicate_count && a->function == AGGREGATE_COUNT; i++) {
+        const struct predicate *p = &r->predicates[i];
+        if (a->position == 0 ||
+            (a->position == p->position && p->comparison != COMPARISON_IS_NULL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct group_share *group_share_new(const struct tsdb_view *v, const struct scan_request *r,
                                     const struct series_groups *groups, size_t vgroup)
 {
@@ -35,8 +57,10 @@ struct group_share *group_share_new(const struct tsdb_view *v, const struct scan
     s->vgroup = vgroup;
     s->reader = series_reader_new(v, r);
     s->may_take_blocks = true;
+    s->counts_only = true;
     for (size_t i = 0; i < r->aggregate_count; i++) {
-        s->may_take_blocks = s->may_take_blocks && aggregate_may_know_blocks(&r->aggregates[i]);
+        s->may_take_blocks = s->may_take_blocks && may_take_blocks(r, &r->aggregates[i]);
+        s->counts_only = s->counts_only && counts_filtered_rows(r, &r->aggregates[i]);
     }
     rows_init(&s->rows, r->table, r->positions, r->read_count);
     buckets_init(&s->buckets, r->aggregates, r->aggregate_count, &r->scale);
@@ -109,24 +133,36 @@ void group_share_begin(struct group_share *s, const struct group_range *range)
     find_series(s);
 }
 
-/* Without its rows, where the statistics will do. */
-static enum err_code take_block(struct group_share *s, bool *taken, struct err *e)
+/* The source of the next block, if that is whole and lies in one bucket. */
+static struct part_source *find_block(struct group_share *s)
 {
     struct part_source *source = series_reader_whole_block(s->reader);
     const struct part_block *b = source == NULL ? NULL : part_source_peek(source);
     int64_t first = 0;
     int64_t last = 0;
-    *taken = false;
     if (b != NULL) {
         bucket_range(&s->request->scale, b->time_first, &first, &last);
     }
-    if (b == NULL || b->time_last > last) {
-        return ERR_OK;
-    }
+    return b == NULL || b->time_last > last ? NULL : source;
+}
+
+/* The next rows all belong to the bucket around 'time'. */
+static enum err_code count_rows(struct group_share *s, int64_t time, bool *done, struct err *e)
+{
+    uint64_t count = 0;
+    enum err_code code = series_reader_count(s->reader, UINT64_MAX, &count, done, e);
+    return code == ERR_OK && count > 0 ? buckets_add_count(&s->buckets, s->group, time, count, e)
+                                       : code;
+}
+
+/* Without its rows, where the statistics will do. */
+static enum err_code take_block(struct group_share *s, struct part_source *source, bool *taken,
+                                struct err *e)
+{
     struct block_header h;
     struct block_column *columns = NULL;
-    enum err_code code = part_source_columns(source, &h, &columns, e);
-    if (code == ERR_OK) {
+    enum err_code code = series_reader_open_block(s->reader, source, &h, &columns, e);
+    if (columns != NULL) {
         code = buckets_add_block(&s->buckets, s->group, &h, columns, taken, e);
     }
     if (*taken) {
@@ -144,9 +180,16 @@ static enum err_code read_batch(struct group_share *s, bool *done, struct err *e
         series_reader_begin_within(s->reader, series, s->range.from, s->range.until);
         s->begun = true;
     }
-    if (s->may_take_blocks) {
+    if (s->counts_only && s->request->scale.width == 0) {
+        return count_rows(s, 0, done, e);
+    }
+    struct part_source *source = s->may_take_blocks ? find_block(s) : NULL;
+    if (source != NULL && s->counts_only) {
+        return count_rows(s, part_source_peek(source)->time_first, done, e);
+    }
+    if (source != NULL) {
         bool taken = false;
-        enum err_code code = take_block(s, &taken, e);
+        enum err_code code = take_block(s, source, &taken, e);
         if (code != ERR_OK || taken) {
             return code;
         }

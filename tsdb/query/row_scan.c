@@ -125,31 +125,6 @@ static enum err_code collect(struct row_scan *s, size_t max, size_t size_max,
     return ERR_OK;
 }
 
-/* The index of a part knows how many rows a block has, if nothing else touches them. */
-static bool count_block(struct row_scan *s, uint64_t left)
-{
-    struct part_source *p = series_reader_whole_block(s->reader);
-    uint64_t count = p == NULL ? 0 : part_source_peek(p)->row_count;
-    if (p == NULL || count > left) {
-        return false;
-    }
-    s->total += count;
-    series_reader_skip_block(s->reader, p);
-    return true;
-}
-
-static enum err_code count_batch(struct row_scan *s, uint64_t left, struct err *e)
-{
-    bool done = false;
-    rows_clear(&s->rows);
-    size_t max = left < LIMIT_BLOCK_ROWS_MAX ? (size_t)left : LIMIT_BLOCK_ROWS_MAX;
-    enum err_code code = series_reader_next(s->reader, &s->rows, max, &done, e);
-    s->total += s->rows.count;
-    s->series = done ? NULL : s->series;
-    rows_clear(&s->rows);
-    return code;
-}
-
 static enum err_code count_rows(struct row_scan *s, struct err *e)
 {
     uint64_t work_end = series_reader_work(s->reader) + SERIES_READER_STEP;
@@ -158,8 +133,12 @@ static enum err_code count_rows(struct row_scan *s, struct err *e)
         uint64_t left = s->request->limit - s->total;
         if (left == 0 || (s->series == NULL && !next_series(s))) {
             s->ended = true;
-        } else if (!count_block(s, left)) {
-            code = count_batch(s, left, e);
+        } else {
+            uint64_t count = 0;
+            bool done = false;
+            code = series_reader_count(s->reader, left, &count, &done, e);
+            s->total += count;
+            s->series = done ? NULL : s->series;
         }
     }
     return code;

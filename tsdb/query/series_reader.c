@@ -3,13 +3,18 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
 #include "tsdb/query/series_span.h"
+
+/* Which rows of the next block pass the filters, by its statistics. */
+enum verdict { VERDICT_OPEN, VERDICT_NONE, VERDICT_SOME, VERDICT_ALL };
 
 struct series_reader {
     const struct tsdb_view *view;
     const struct scan_request *request;
     struct row_merge *merge;
     uint8_t *keep; /* a byte a row, for LIMIT_BLOCK_ROWS_MAX rows; NULL without predicates */
+    enum verdict verdict;
     uint64_t work;
     uint64_t rows_read;          /* of the merge, counted as work already */
     const struct series *series; /* being read */
@@ -19,7 +24,7 @@ struct series_reader {
     bool reading;   /* 'from' up to 'until' */
     int64_t from;
     struct rows last; /* of those, the last one that is wanted */
-    struct rows rows; /* a batch of those that may be it */
+    struct rows rows; /* a batch of those that may be it; also the rows that are counted */
 };
 
 /* To find the rows of a series (and one more for each part), or look at a block's statistics, takes
@@ -34,6 +39,9 @@ struct series_reader *series_reader_new(const struct tsdb_view *v, const struct 
     reader->request = r;
     reader->merge = row_merge_new(&range);
     row_merge_keep_last(reader->merge, v->last_rows);
+    if (r->predicate_count > 0 || r->count_only) {
+        row_merge_stop_at_blocks(reader->merge);
+    }
     reader->keep = r->predicate_count > 0 ? mem_alloc(LIMIT_BLOCK_ROWS_MAX) : NULL;
     rows_init(&reader->rows, r->table, r->positions, r->read_count);
     rows_init(&reader->last, r->table, r->positions, r->read_count);
@@ -55,6 +63,7 @@ void series_reader_close(struct series_reader *r)
 static void open_range(struct series_reader *r, int64_t from, int64_t until)
 {
     r->work += SERIES_WORK + r->view->version->parts->counts[r->series->vgroup];
+    r->verdict = VERDICT_OPEN;
     row_merge_begin(r->merge);
     row_merge_set_times(r->merge, from, until);
     view_add_sources(r->view, r->series, r->merge);
@@ -77,38 +86,64 @@ void series_reader_begin(struct series_reader *r, const struct series *s)
     series_reader_begin_within(r, s, r->request->from, r->request->until);
 }
 
-static void filter(struct series_reader *r, struct rows *out, size_t from)
+/* --- filters --- */
+
+/* Sets r->keep for the rows from 'from' on. */
+static void judge_rows(struct series_reader *r, const struct rows *rows, size_t from)
 {
-    size_t count = out->count - from;
+    size_t count = rows->count - from;
     CHECK(count <= LIMIT_BLOCK_ROWS_MAX);
     memset(r->keep, 1, count);
     for (size_t i = 0; i < r->request->predicate_count; i++) {
-        predicate_judge(&r->request->predicates[i], out, from, out->count, r->keep);
+        predicate_judge(&r->request->predicates[i], rows, from, rows->count, r->keep);
     }
-    rows_select(out, from, r->keep);
 }
 
-/* Whether the next block has no row that is wanted. Only where nothing else has rows in its
- * time: an older row could come up instead of one that is passed over. */
-static enum err_code judge_block(struct series_reader *r, bool *unwanted, struct err *e)
+/* A part_source_judge that sets the verdict. Only a whole block may be judged: an older row could
+ * come up instead of one that is passed over. */
+static bool judge_head(void *context, const struct block_header *h,
+                       const struct block_column *columns)
 {
-    const struct scan_request *request = r->request;
-    struct part_source *s = row_merge_whole_block(r->merge);
-    struct block_header h;
-    struct block_column *columns = NULL;
-    *unwanted = false;
-    if (s == NULL || part_source_peek(s)->row_count == 1) {
-        return ERR_OK; /* to read one row takes no longer */
+    struct series_reader *r = context;
+    r->verdict = VERDICT_ALL;
+    for (size_t i = 0; i < r->request->predicate_count && r->verdict != VERDICT_NONE; i++) {
+        const struct predicate *p = &r->request->predicates[i];
+        const struct block_column *c = block_find_column(h, columns, p->column_id);
+        if (!predicate_may_hold(p, h, c)) {
+            r->verdict = VERDICT_NONE;
+        } else if (!predicate_must_hold(p, h, c)) {
+            r->verdict = VERDICT_SOME;
+        }
     }
-    enum err_code code = part_source_columns(s, &h, &columns, e);
-    for (size_t i = 0; i < request->predicate_count && code == ERR_OK && !*unwanted; i++) {
-        const struct predicate *p = &request->predicates[i];
-        *unwanted = !predicate_may_hold(p, &h, block_find_column(&h, columns, p->column_id));
+    return r->verdict == VERDICT_SOME;
+}
+
+enum err_code series_reader_open_block(struct series_reader *r, struct part_source *s,
+                                       struct block_header *h, struct block_column **columns,
+                                       struct err *e)
+{
+    enum err_code code = part_source_columns(s, h, columns, e);
+    if (code != ERR_OK) {
+        return code;
     }
-    if (*unwanted) {
-        series_reader_skip_block(r, s);
+    (void)judge_head(r, h, *columns);
+    if (r->verdict != VERDICT_ALL) {
+        mem_free(*columns);
+        *columns = NULL;
     }
-    mem_free(columns);
+    return ERR_OK;
+}
+
+/* --- rows --- */
+
+static enum err_code read_merge(struct series_reader *r, struct rows *out, size_t max, bool *done,
+                                struct err *e)
+{
+    size_t most = out->count + LIMIT_BLOCK_ROWS_MAX;
+    r->verdict = VERDICT_OPEN;
+    enum err_code code = row_merge_next(r->merge, out, max < most ? max : most, done, e);
+    r->work += row_merge_rows_read(r->merge) - r->rows_read;
+    r->rows_read = row_merge_rows_read(r->merge);
     return code;
 }
 
@@ -116,26 +151,33 @@ static enum err_code judge_block(struct series_reader *r, bool *unwanted, struct
 static enum err_code next_rows(struct series_reader *r, struct rows *out, size_t max, bool *done,
                                struct err *e)
 {
-    size_t from = out->count;
-    size_t most = from + LIMIT_BLOCK_ROWS_MAX;
-    enum err_code code = ERR_OK;
-    bool unwanted = false;
     *done = false;
-    if (r->request->predicate_count > 0) {
-        code = judge_block(r, &unwanted, e);
+    if (r->request->predicate_count == 0) {
+        return read_merge(r, out, max, done, e);
     }
-    if (code == ERR_OK && !unwanted) {
-        code = row_merge_next(r->merge, out, max < most ? max : most, done, e);
+    struct part_source *s = row_merge_whole_block(r->merge);
+    size_t block_rows = s == NULL ? 0 : part_source_peek(s)->row_count;
+    if (block_rows > 1 && r->verdict == VERDICT_OPEN) { /* to read one row takes no longer */
+        struct block_header h;
+        struct block_column *columns = NULL;
+        enum err_code code = series_reader_open_block(r, s, &h, &columns, e);
+        mem_free(columns);
+        if (code != ERR_OK) {
+            return code;
+        }
     }
-    if (code != ERR_OK || unwanted) {
-        return code;
+    if (s != NULL && r->verdict == VERDICT_NONE) {
+        series_reader_skip_block(r, s);
+        return ERR_OK;
     }
-    r->work += row_merge_rows_read(r->merge) - r->rows_read;
-    r->rows_read = row_merge_rows_read(r->merge);
-    if (r->request->predicate_count > 0 && out->count > from) {
-        filter(r, out, from);
+    size_t from = out->count;
+    size_t proven = r->verdict == VERDICT_ALL ? block_rows : 0;
+    enum err_code code = read_merge(r, out, max, done, e);
+    if (code == ERR_OK && out->count > from + proven) {
+        judge_rows(r, out, from + proven);
+        rows_select(out, from + proven, r->keep);
     }
-    return ERR_OK;
+    return code;
 }
 
 /* Where to begin, when rows from 'from' on come next: further and further before them, each time
@@ -195,16 +237,65 @@ enum err_code series_reader_next(struct series_reader *r, struct rows *out, size
     return r->request->newest ? next_newest(r, out, done, e) : next_rows(r, out, max, done, e);
 }
 
+/* --- whole blocks and counts --- */
+
 struct part_source *series_reader_whole_block(struct series_reader *r)
 {
-    bool all = !r->request->newest && r->request->predicate_count == 0;
-    return all ? row_merge_whole_block(r->merge) : NULL;
+    return r->request->newest ? NULL : row_merge_whole_block(r->merge);
 }
 
 void series_reader_skip_block(struct series_reader *r, struct part_source *s)
 {
     part_source_skip(s);
+    r->verdict = VERDICT_OPEN;
     r->work += BLOCK_WORK;
+}
+
+/* How many of r->rows pass the filters. */
+static uint64_t count_wanted(struct series_reader *r)
+{
+    if (r->request->predicate_count == 0 || r->rows.count == 0) {
+        return r->rows.count;
+    }
+    judge_rows(r, &r->rows, 0);
+    return column_loops()->count_kept(r->keep, r->rows.count);
+}
+
+/* Without filters, the index of the part has the answer. */
+static enum err_code count_block(struct series_reader *r, struct part_source *s, uint64_t *count,
+                                 struct err *e)
+{
+    *count = part_source_peek(s)->row_count;
+    if (r->request->predicate_count > 0) {
+        enum err_code code = part_source_values(s, judge_head, r, &r->rows, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        *count = r->verdict == VERDICT_ALL ? *count : count_wanted(r);
+        r->work += r->rows.count;
+    }
+    series_reader_skip_block(r, s);
+    return ERR_OK;
+}
+
+enum err_code series_reader_count(struct series_reader *r, uint64_t max, uint64_t *count,
+                                  bool *done, struct err *e)
+{
+    CHECK(max > 0);
+    CHECK(!r->request->newest);
+    struct part_source *s = row_merge_whole_block(r->merge);
+    enum err_code code = ERR_OK;
+    *done = false;
+    if (s != NULL) {
+        code = count_block(r, s, count, e);
+    } else {
+        rows_clear(&r->rows);
+        size_t most = max < LIMIT_BLOCK_ROWS_MAX ? (size_t)max : LIMIT_BLOCK_ROWS_MAX;
+        code = read_merge(r, &r->rows, most, done, e);
+        *count = code == ERR_OK ? count_wanted(r) : 0;
+    }
+    *count = *count < max ? *count : max;
+    return code;
 }
 
 uint64_t series_reader_work(const struct series_reader *r)

@@ -26,9 +26,19 @@ void series_reader_begin_within(struct series_reader *r, const struct series *s,
  * ERR_CORRUPT, ERR_IO: a block can't be read. */
 MUST_CHECK enum err_code series_reader_next(struct series_reader *r, struct rows *out, size_t max,
                                             bool *done, struct err *e);
-/* Where the next rows are those of one block, all of them are wanted, and nothing else has rows
- * in its time: its source, to ask for the block's statistics instead. NULL: it is not so. */
+/* Passes over the next rows and counts those that pass the filters, up to 'max'. If a whole block
+ * is next, it takes exactly that block, and never decodes its times. Not for a request of the
+ * newest rows. *done and errors as above. */
+MUST_CHECK enum err_code series_reader_count(struct series_reader *r, uint64_t max, uint64_t *count,
+                                             bool *done, struct err *e);
+/* Where the next rows are those of one block, all of them are in the time range, and nothing else
+ * has rows in its time: its source. NULL: it is not so. */
 struct part_source *series_reader_whole_block(struct series_reader *r);
+/* The statistics of that block, as of part_source_columns(). *columns is NULL unless they prove
+ * that all its rows pass the filters. */
+MUST_CHECK enum err_code series_reader_open_block(struct series_reader *r, struct part_source *s,
+                                                  struct block_header *h,
+                                                  struct block_column **columns, struct err *e);
 /* Passes over that block. */
 void series_reader_skip_block(struct series_reader *r, struct part_source *s);
 /* What was done since it was made, in rows that were looked at, whether they were given

@@ -173,6 +173,23 @@ enum err_code part_source_block(struct part_source *s, struct block_header *h,
     return code;
 }
 
+enum err_code part_source_values(struct part_source *s, part_source_judge *judge, void *context,
+                                 struct rows *rows, struct err *e)
+{
+    CHECK(s->block_at == s->at + 1);
+    struct block_reader r;
+    const struct block_input in = part_block_input(&r, s->index->file, &s->block, &s->scratch);
+    struct block_header h;
+    struct block_column *columns = NULL;
+    rows_clear(rows);
+    enum err_code code = part_open_block(&in, &s->block, false, &h, &columns, e);
+    if (code == ERR_OK && judge(context, &h, columns)) {
+        code = block_decode_values(&in, &h, columns, rows, e);
+    }
+    mem_free(columns);
+    return part_note_read(s->part, &s->block, code, e);
+}
+
 static enum err_code read_own(struct part_source *s, bool only_last, struct rows *rows,
                               struct err *e)
 {

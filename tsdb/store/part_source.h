@@ -63,6 +63,13 @@ MUST_CHECK enum err_code part_source_columns(struct part_source *s, struct block
 MUST_CHECK enum err_code part_source_block(struct part_source *s, struct block_header *h,
                                            struct block_column **columns, struct bytes *block,
                                            struct err *e);
+/* Whether the values of a block are needed, given its head. */
+typedef bool part_source_judge(void *context, const struct block_header *h,
+                               const struct block_column *columns);
+/* Reads that block's head, and its values without the times (block_decode_values()) if the judge
+ * needs them. Otherwise 'rows' is left empty. The block remains the next one. */
+MUST_CHECK enum err_code part_source_values(struct part_source *s, part_source_judge *judge,
+                                            void *context, struct rows *rows, struct err *e);
 void part_source_skip(struct part_source *s); /* passes over it */
 
 #endif

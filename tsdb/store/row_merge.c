@@ -36,6 +36,7 @@ struct row_merge {
     struct series_marks marks; /* more of them */
     struct buf kept_rows;      /* a byte for each row of a block */
     uint64_t rows_read;
+    bool stops_at_blocks;
     struct last_rows *last_rows; /* NULL: none */
     struct buf scratch;          /* to read a block into; lent to: */
     struct part_source *reader;  /* NULL: nobody */
@@ -65,6 +66,11 @@ void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until)
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l)
 {
     m->last_rows = l;
+}
+
+void row_merge_stop_at_blocks(struct row_merge *m)
+{
+    m->stops_at_blocks = true;
 }
 
 /* All parts read into the same buffer, one at a time. NULL: it is taken back. */
@@ -497,6 +503,9 @@ enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max, 
         }
         struct choice c = choose(m, first);
         take(m, &c, out, max);
+        if (m->stops_at_blocks && !has_row(first) && row_merge_whole_block(m) != NULL) {
+            break;
+        }
     }
     return ERR_OK;
 }

@@ -41,6 +41,9 @@ void row_merge_close(struct row_merge *m);                      /* NULL is fine 
 void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until);
 /* Last rows of blocks are looked for there before they are read, and kept there. */
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l);
+/* From now on, row_merge_next() also returns when a batch of a source is used up and a whole block
+ * (row_merge_whole_block()) is next. */
+void row_merge_stop_at_blocks(struct row_merge *m);
 /* Places of rows, newest first. A merge can be used for one series after the other. */
 void row_merge_begin(struct row_merge *m);
 /* Before the places are added: the deletes in force. */
