@@ -26,7 +26,9 @@ enum {
     RACKS = 100,
     STEP_MS = 10000,
     ANSWER_SIZE = 1024 * 1024,
-    HOST_SCANS = 100
+    HOST_SCANS = 100,
+    BUSY_HOSTS = 1000,
+    CHECKPOINT_HOSTS = 100
 };
 
 /* One column of whole numbers, and so many of doubles. */
@@ -38,6 +40,7 @@ struct shape {
 static const struct shape narrow = {"narrow", 1}; /* one series */
 static const struct shape fleet = {"fleet", 10};  /* one series */
 static const struct shape hosts = {"hosts", 1};   /* a row each */
+static const struct shape busy = {"busy", 10};    /* BUSY_HOSTS series */
 
 struct load {
     struct tsdb *db;
@@ -143,7 +146,7 @@ static void write_rows(struct load *l, const struct shape *t, unsigned host, siz
     uint64_t times[BATCH];
     uint64_t whole[BATCH];
     uint64_t reals[BATCH];
-    struct random r = random_seeded(row);
+    struct random r = random_seeded(row + host);
     uint64_t hundredths = 5000;
     CHECK(count <= BATCH);
     for (size_t i = 0; i < count; i++) {
@@ -187,6 +190,13 @@ static void fill(struct load *l, size_t rows)
     buf_deinit(&b);
     fill_one_series(l, &narrow, rows);
     fill_one_series(l, &fleet, rows / 10);
+    make_table(l, &busy);
+    for (unsigned host = 0; host < BUSY_HOSTS; host++) {
+        write_rows(l, &busy, host, 0, rows / 2 / BUSY_HOSTS);
+        if ((host + 1) % CHECKPOINT_HOSTS == 0) {
+            checkpoint(l);
+        }
+    }
     make_table(l, &hosts);
     for (unsigned host = 0; host < HOSTS; host++) {
         write_rows(l, &hosts, host, 0, 1);
@@ -237,13 +247,16 @@ static const struct question {
     const struct shape *table;
     enum aggregate_function function;
     const char *column;
-    uint64_t bucket_ms; /* 0: one for all time */
+    uint64_t bucket_ms;    /* 0: one for all time */
+    const char *threshold; /* only rows whose real0 is above it; NULL: all */
 } questions[] = {
-    {"sum of doubles, 1 column of 2", &narrow, AGGREGATE_SUM, "real0", 0},
-    {"sum of doubles, 1 column of 11", &fleet, AGGREGATE_SUM, "real0", 0},
-    {"sum of whole numbers, by statistics", &narrow, AGGREGATE_SUM, "whole", 0},
-    {"greatest double of each hour", &narrow, AGGREGATE_MAX, "real0", 3600000},
-    {"greatest double of each minute", &narrow, AGGREGATE_MAX, "real0", 60000},
+    {"sum of doubles, 1 column of 2", &narrow, AGGREGATE_SUM, "real0", 0, NULL},
+    {"sum of doubles, 1 column of 11", &fleet, AGGREGATE_SUM, "real0", 0, NULL},
+    {"sum of whole numbers, by statistics", &narrow, AGGREGATE_SUM, "whole", 0, NULL},
+    {"greatest double of each hour", &narrow, AGGREGATE_MAX, "real0", 3600000, NULL},
+    {"greatest double of each minute", &narrow, AGGREGATE_MAX, "real0", 60000, NULL},
+    {"count above a threshold, 1,000 hosts", &busy, AGGREGATE_COUNT, "", 0, "90"},
+    {"sum above a threshold, 1,000 hosts", &busy, AGGREGATE_SUM, "real1", 0, "90"},
 };
 
 static void measure_aggregate(const struct load *l, const struct question *q, size_t rows)
@@ -258,6 +271,13 @@ static void measure_aggregate(const struct load *l, const struct question *q, si
     if (q->bucket_ms > 0) {
         mark = wire_begin(&b, 16);
         wire_put_uint(&b, 1, q->bucket_ms);
+        wire_end(&b, mark);
+    }
+    if (q->threshold != NULL) {
+        mark = wire_begin(&b, 13);
+        wire_put_str(&b, 1, "real0");
+        wire_put_uint(&b, 2, COMPARISON_GREATER);
+        wire_put_str(&b, 3, q->threshold);
         wire_end(&b, mark);
     }
     print(q->name, "M values/s", (double)rows / scan(l, &b, 1));
@@ -293,7 +313,7 @@ int main(int argc, char **argv)
     for (long round = 0; round < rounds; round++) {
         for (size_t i = 0; i < sizeof questions / sizeof questions[0]; i++) {
             const struct question *q = &questions[i];
-            measure_aggregate(&l, q, q->table == &fleet ? rows / 10 : rows);
+            measure_aggregate(&l, q, rows / (q->table == &fleet ? 10 : q->table == &busy ? 2 : 1));
         }
         measure_host(&l);
     }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The queries of the SQL benchmark: the five of fleet_queries.py, and three that no scan answers.
+"""The queries of the SQL benchmark: the five of fleet_queries.py, and four that only SQL asks.
 
 All sides must return the same rows before a query is timed.
 """
@@ -72,6 +72,8 @@ def fleet_queries(hosts: int, seconds: int, seed: int) -> Iterator[Query]:
 
 
 def computed_queries() -> Iterator[Query]:
+    sql = f"SELECT count(*) FROM cpu WHERE usage_user > {HIGH}"
+    yield Query("count of all rows above a threshold", sql, sql, ["count"], None, 1)
     sql = ("SELECT date_trunc('hour', ts) AS start, hostname, sum(usage_user * usage_system) "
            "FROM cpu GROUP BY start, hostname")
     yield Query("sum(a*b) by hour and host", sql, for_clickhouse(sql), ["ts", "hostname", "sum"],
