@@ -4,13 +4,28 @@
 #include <stdint.h>
 #include <sys/mman.h>
 
+#include "base/mem.h"
+
 enum { PAGE_SIZE_MAX = 64 * 1024 }; /* of the supported processors */
 
-void pages_discard(void *start, size_t size)
+/* Applies to the whole pages within the range. The memory works without the advice, too. */
+static void advise(void *start, size_t size, int advice)
 {
     size_t before = (PAGE_SIZE_MAX - (uintptr_t)start % PAGE_SIZE_MAX) % PAGE_SIZE_MAX;
     if (size >= before + PAGE_SIZE_MAX) {
         size_t whole = (size - before) / PAGE_SIZE_MAX * PAGE_SIZE_MAX;
-        (void)madvise((char *)start + before, whole, MADV_DONTNEED); /* else they just stay */
+        (void)madvise((char *)start + before, whole, advice);
     }
+}
+
+void pages_prefer_large(void *start, size_t size)
+{
+    if (size >= (size_t)2 * MEM_LARGE_SIZE) {
+        advise(start, size, MADV_HUGEPAGE);
+    }
+}
+
+void pages_discard(void *start, size_t size)
+{
+    advise(start, size, MADV_DONTNEED);
 }

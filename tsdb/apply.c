@@ -26,8 +26,6 @@
 #include "tsdb/tsdb_repair.h"
 #include "tsdb/vacuum/vacuum.h"
 
-enum { PREFETCH_DISTANCE = 8 };
-
 /* One command being applied. */
 struct run {
     struct tsdb *db;
@@ -69,8 +67,8 @@ static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct 
     uint64_t size = 0;
     for (size_t i = 0; i < w->series_count; i++) {
         struct write_series *s = &w->series[i];
-        if (i + PREFETCH_DISTANCE < w->series_count) {
-            series_set_prefetch(w->table->series, s[PREFETCH_DISTANCE].hash);
+        if (i + SERIES_PREFETCH_DISTANCE < w->series_count) {
+            series_set_prefetch(w->table->series, s[SERIES_PREFETCH_DISTANCE].hash);
         }
         s->series = s->used ? series_set_find(w->table->series, s->hash, s->key) : NULL;
         if (s->used && s->series == NULL) {

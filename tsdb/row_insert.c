@@ -20,6 +20,11 @@ void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t ind
 {
     for (size_t i = 0; i < w->series_count; i++) {
         struct write_series *s = &w->series[i];
+        if (i + SERIES_PREFETCH_DISTANCE < w->series_count &&
+            s[SERIES_PREFETCH_DISTANCE].series == NULL) {
+            const struct write_series *ahead = &s[SERIES_PREFETCH_DISTANCE];
+            series_set_prefetch_new(w->table->series, ahead->hash, ahead->key);
+        }
         if (!s->used || s->series != NULL) {
             continue;
         }
@@ -44,6 +49,11 @@ void row_insert_store(struct tsdb *db, const struct write_batch *w, uint64_t ind
     bool unread = versions_active_is_unread(&db->versions);
     while (from < end) {
         size_t to = write_batch_run_end(w, from, end);
+        if (to - from == 1 && to + SERIES_PREFETCH_DISTANCE < end) {
+            const struct series *ahead =
+                write_batch_series(w, to + SERIES_PREFETCH_DISTANCE)->series;
+            memtable_prefetch(memory->tables[ahead->vgroup], ahead);
+        }
         struct series *series = write_batch_series(w, from)->series;
         struct memtable *rows = memory->tables[series->vgroup];
         bool replaced = unread && to - from == 1 && memtable_replace(rows, series, index, w, from);

@@ -126,7 +126,6 @@ static void append(struct series_set *s, struct series *series)
     *(struct series **)stable_array_append(&s->items, sizeof(struct series *)) = series;
     /* Readers look at a place only below the count. */
     atomic_store_explicit(&s->count, position + 1, memory_order_release);
-    index_map_prefetch(&s->by_key, series->hash);
     tag_index_add(&s->by_primary_tag, position, series->key, (struct bytes){0});
     if (tags.size > series->key.size) {
         note_other_tags(s, position, tags, series->key);
@@ -161,6 +160,12 @@ void series_set_prefetch(const struct series_set *s, uint64_t hash)
     index_map_prefetch(&s->by_key, hash);
 }
 
+void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct bytes key)
+{
+    index_map_prefetch(&s->by_key, hash);
+    tag_index_prefetch(&s->by_primary_tag, key);
+}
+
 struct series_set *series_set_without(const struct series_set *s, const size_t *positions,
                                       size_t count)
 {
@@ -170,6 +175,10 @@ struct series_set *series_set_without(const struct series_set *s, const size_t *
     CHECK(count <= total);
     series_set_reserve(rest, total - count);
     for (size_t i = 0; i < total; i++) {
+        if (i + SERIES_PREFETCH_DISTANCE < total) {
+            const struct series *ahead = series_set_at(s, i + SERIES_PREFETCH_DISTANCE);
+            series_set_prefetch_new(rest, ahead->hash, ahead->key);
+        }
         if (removed < count && positions[removed] == i) {
             removed++;
         } else {

@@ -27,6 +27,9 @@
 /* Shares of the series, by hash of the key. Part of the format. */
 enum { VGROUP_COUNT = 4 };
 
+/* How many series ahead a loop should prefetch. */
+enum { SERIES_PREFETCH_DISTANCE = 8 };
+
 struct memory_series;
 
 /* Tags from one index on; those before it are in 'older', or follow the key. */
@@ -66,6 +69,8 @@ struct series *series_set_find(const struct series_set *s, uint64_t hash, struct
 void series_set_reserve(struct series_set *s, size_t count);
 /* Starts to load the memory that series_set_find() will read first. */
 void series_set_prefetch(const struct series_set *s, uint64_t hash);
+/* Apply lane only. The same for series_set_add(). */
+void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct bytes key);
 /* Apply lane only. A new set, the caller's, without the series at the given positions, which
  * ascend. It serves readers of the state after the current entry, and later ones. */
 struct series_set *series_set_without(const struct series_set *s, const size_t *positions,

@@ -9,7 +9,12 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/core/stable_array.h"
 
-enum { CAPACITY_MIN = 8, LINK_BITS = 32, LINK_TARGET_MAX = INT32_MAX - 1 };
+enum {
+    CAPACITY_MIN = 8,
+    CAPACITY_UNCACHED = 65536,
+    LINK_BITS = 32,
+    LINK_TARGET_MAX = INT32_MAX - 1
+};
 
 struct posting {
     uint32_t position;
@@ -89,6 +94,7 @@ static struct slots *grow(struct tag_index *x, struct tag_column *c, struct slot
 {
     size_t capacity = old == NULL ? CAPACITY_MIN : 2 * old->capacity;
     struct slots *s = mem_zalloc(sizeof *s + capacity * sizeof s->items[0]);
+    pages_prefer_large(s, capacity * sizeof s->items[0]);
     s->older = old;
     s->capacity = capacity;
     for (size_t i = 0; old != NULL && i < old->capacity; i++) {
@@ -157,6 +163,21 @@ void tag_index_add(struct tag_index *x, size_t position, struct bytes tags, stru
         struct tag_column *c = find_column(x, tag);
         add_value(x, c != NULL ? c : add_column(x, tag), (uint32_t)hash64(value),
                   (uint32_t)position);
+    }
+}
+
+void tag_index_prefetch(const struct tag_index *x, struct bytes tags)
+{
+    struct cursor in = cursor_of(tags);
+    uint32_t tag = 0;
+    struct bytes value;
+    while (tags_next(&in, &tag, &value)) {
+        const struct tag_column *c = find_column(x, tag);
+        const struct slots *s =
+            c == NULL ? NULL : atomic_load_explicit(&c->slots, memory_order_relaxed);
+        if (s != NULL && s->capacity >= CAPACITY_UNCACHED) {
+            __builtin_prefetch(&s->items[hash64(value) & (s->capacity - 1)]);
+        }
     }
 }
 

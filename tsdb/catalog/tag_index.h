@@ -34,6 +34,8 @@ struct tagged_series {
 void tag_index_deinit(struct tag_index *x); /* one of zeros is empty and ready */
 /* Adds the series at 'position' under those of its encoded tags that are not in 'known'. */
 void tag_index_add(struct tag_index *x, size_t position, struct bytes tags, struct bytes known);
+/* For the thread that inserts. Starts to load the memory that adding these tags will read. */
+void tag_index_prefetch(const struct tag_index *x, struct bytes tags);
 struct tagged_series tag_index_find(const struct tag_index *x, uint32_t tag, struct bytes value);
 /* How many values a tag has. Values with the same hash count once, which loses 0.1 % of ten
  * million. The result does not depend on the order of insertion. */

@@ -65,20 +65,23 @@ static void sort_items(struct part_build *x)
     }
 }
 
-static void add_item(struct part_build *x, const struct series *series, const struct table *table,
+static void add_item(struct part_build *x, uint64_t id, const struct table *table,
                      const struct memory_series *memory)
 {
     x->items = mem_grow(x->items, &x->capacity, x->count + 1, sizeof *x->items);
-    x->items[x->count++] = (struct item){series->id, table, memory};
+    x->items[x->count++] = (struct item){id, table, memory};
 }
 
 /* Rows of tables that are gone are left behind. */
 static void list_memory(struct part_build *x)
 {
+    const struct table *written = NULL;
+    const struct table *t = NULL; /* its current version */
     for (struct memory_series *s = memtable_first(x->content.memory); s != NULL; s = s->next) {
-        const struct table *t = catalog_version(x->content.catalog, s->table);
+        t = s->table == written ? t : catalog_version(x->content.catalog, s->table);
+        written = s->table;
         if (t != NULL) {
-            add_item(x, s->series, t, s);
+            add_item(x, s->series_id, t, s);
         }
     }
 }
@@ -114,7 +117,7 @@ static void list_all(struct part_build *x)
                 break;
             }
             if (s->vgroup == x->info.vgroup && s->index_created <= x->content.index) {
-                add_item(x, s, t, NULL);
+                add_item(x, s->id, t, NULL);
             }
         }
     }

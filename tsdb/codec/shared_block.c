@@ -128,6 +128,8 @@ static bool is_in_order(const struct shared_rows *s)
         uint64_t before = s->series_ids[i - 1];
         good = good && (before < s->series_ids[i] ||
                         (before == s->series_ids[i] && s->rows.times[i - 1] < s->rows.times[i]));
+        good = good && (i < SHARED_SERIES_ROWS_MAX ||
+                        s->series_ids[i - SHARED_SERIES_ROWS_MAX] != s->series_ids[i]);
     }
     return good;
 }

@@ -47,6 +47,7 @@ static struct index_table *grow(struct index_map *m, struct index_table *old, si
 {
     size_t size = sizeof *old + capacity * sizeof old->slots[0];
     struct index_table *t = mem_zalloc(size);
+    pages_prefer_large(t, size);
     t->older = old;
     t->capacity = capacity;
     for (size_t i = 0; old != NULL && i < old->capacity; i++) {

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/pages.h"
 
 void stable_array_deinit(struct stable_array *a)
 {
@@ -19,6 +20,7 @@ void *stable_array_append(struct stable_array *a, size_t item_size)
         size_t page = (size_t)__builtin_ctzll(shifted) - STABLE_ARRAY_FIRST_BITS;
         CHECK(page < STABLE_ARRAY_PAGES);
         a->pages[page] = mem_alloc((size_t)shifted * item_size);
+        pages_prefer_large(a->pages[page], (size_t)shifted * item_size);
     }
     return stable_array_at(a, a->count++, item_size);
 }

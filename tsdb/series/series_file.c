@@ -124,7 +124,7 @@ static bool make_key(const struct table *t, struct bytes tags, struct buf *key)
     struct bytes value;
     uint32_t id = 0;
     uint32_t id_min = 0;
-    while (tags_next(&c, &id, &value)) {
+    for (const uint8_t *start = c.data; tags_next(&c, &id, &value); start = c.data) {
         if (id < id_min || id >= t->tag_id_next) {
             return false;
         }
@@ -133,7 +133,7 @@ static bool make_key(const struct table *t, struct bytes tags, struct buf *key)
             place++;
         }
         if (place < t->tag_count && t->tags[place].id == id && t->tags[place].primary) {
-            tags_put(key, id, value);
+            buf_put(key, start, (size_t)(c.data - start));
         }
     }
     return !c.bad && key->size <= LIMIT_SERIES_KEY_SIZE_MAX;
@@ -160,6 +160,12 @@ static bool add_rows(const struct table *t, const struct rows *rows, const struc
     struct buf tags = {0};
     bool good = t != NULL;
     for (size_t i = 0; i < rows->count && good; i++) {
+        if (i + SERIES_PREFETCH_DISTANCE < rows->count && rows->column_count > TAGS) {
+            /* Mostly all tags are primary, and then they are the key. */
+            struct bytes ahead =
+                rows_string(rows, rows->columns[TAGS].words[i + SERIES_PREFETCH_DISTANCE]);
+            series_set_prefetch_new(t->series, series_key_hash(ahead), ahead);
+        }
         buf_reset(&tags);
         for (size_t column = TAGS; column < rows->column_count; column++) {
             buf_put_bytes(&tags, rows_string(rows, rows->columns[column].words[i]));

@@ -70,7 +70,7 @@ enum dedup_rule memtable_rule(const struct memtable *m)
 /* By id, because the overlay of a transaction has its own copies of series. */
 static bool is_of_series(const void *item, const void *key)
 {
-    return ((const struct memory_series *)item)->series->id == ((const struct series *)key)->id;
+    return ((const struct memory_series *)item)->series_id == ((const struct series *)key)->id;
 }
 
 struct memory_series *memtable_find(const struct memtable *m, const struct series *series)
@@ -86,6 +86,16 @@ static struct memory_series *known_rows(const struct memtable *m, const struct s
     return series->memory_generation == m->generation ? series->memory : NULL;
 }
 
+void memtable_prefetch(const struct memtable *m, const struct series *series)
+{
+    const struct memory_series *s = known_rows(m, series);
+    if (s == NULL) {
+        index_map_prefetch(&m->by_series, series->hash);
+    } else {
+        __builtin_prefetch(&s->last);
+    }
+}
+
 static struct memory_series *series_rows(struct memtable *m, struct series *series,
                                          struct table *table)
 {
@@ -95,6 +105,7 @@ static struct memory_series *series_rows(struct memtable *m, struct series *seri
     }
     s = arena_array(&m->arena, 1, sizeof *s);
     s->series = series;
+    s->series_id = series->id;
     s->rule = m->rule == DEDUP_OVERRIDE && table->joins_rows ? DEDUP_MERGE : m->rule;
     s->table = table_ref(table);
     atomic_init(&s->repeated_index, UINT64_MAX);

@@ -38,6 +38,7 @@ struct memory_chunk {
 /* The rows of one series in one memory table. */
 struct memory_series {
     struct series *series;
+    uint64_t series_id;         /* which spares readers the way to the series */
     enum dedup_rule rule;       /* of the memory table, as the series' table takes it */
     struct table *table;        /* one reference, of some version: the series lives as long
                                    as its rows */
@@ -62,6 +63,8 @@ void memtable_close(struct memtable *m); /* NULL is fine */
 /* Apply lane only. Rows [from, to) of the batch, all of 'series'. */
 void memtable_append(struct memtable *m, struct series *series, uint64_t index,
                      const struct write_batch *w, size_t from, size_t to);
+/* Apply lane only. Starts to load the memory that appending to the series will read first. */
+void memtable_prefetch(const struct memtable *m, const struct series *series);
 /* Memory that a write takes at most, strings aside, whatever is given of the columns. */
 uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t row_count);
 /* Apply lane only, while nobody reads the table: if the newest row of 'series' has

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/codec/shared_block.h"
 
 /* So many sources keep their index pages and shared blocks for the next series. */
 enum { KEEPING_SOURCES_MAX = 32 };
@@ -24,6 +25,7 @@ struct source {
 
 struct row_merge {
     struct row_range range;
+    bool begun;              /* rows of this series were asked for */
     bool narrowed;           /* by row_merge_set_times(), from: */
     int64_t from, until;     /* the times that it was made for */
     struct source **sources; /* newest first; those beyond 'count' are kept for use again */
@@ -105,6 +107,7 @@ void row_merge_begin(struct row_merge *m)
         end_source(m->sources[i]);
     }
     m->count = 0;
+    m->begun = false;
     m->hidden_count = 0;
     m->marks.count = 0;
 }
@@ -482,11 +485,54 @@ static void take(struct row_merge *m, const struct choice *c, struct rows *out, 
     w->at = end;
 }
 
+/* A series with few rows mostly has them in one shared block of each part, one after the other.
+ * Takes the oldest sources as they are, for as long as that holds. */
+static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, size_t max,
+                                      struct err *e)
+{
+    int64_t limits[KEEPING_SOURCES_MAX]; /* no newer source has a row before it */
+    const struct source *oldest = m->count == 0 ? NULL : m->sources[m->count - 1];
+    if (oldest == NULL || oldest->beneath || !oldest->is_part || m->count > KEEPING_SOURCES_MAX) {
+        return ERR_OK;
+    }
+    int64_t limit = INT64_MAX;
+    for (size_t i = 0; i < m->count; i++) {
+        int64_t bound = 0;
+        limits[i] = limit;
+        limit = find_bound(m, m->sources[i], &bound) && bound < limit ? bound : limit;
+    }
+    enum err_code code = ERR_OK;
+    for (size_t i = m->count; i-- > 0 && code == ERR_OK;) {
+        struct source *s = m->sources[i];
+        if (s->ended) {
+            continue;
+        }
+        const struct part_block *b = s->waits ? part_source_peek(&s->part) : NULL;
+        if (b == NULL || b->table_id == 0 || b->time_last >= limits[i] ||
+            out->count + SHARED_SERIES_ROWS_MAX > max) {
+            break;
+        }
+        s->waits = false;
+        code = load_part(m, s, e);
+        if (s->head.count > 0) {
+            rows_append(out, &s->head, 0, s->head.count);
+        }
+        s->at = s->head.count;
+        s->ended = code == ERR_OK;
+    }
+    return code;
+}
+
 enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max, bool *done,
                              struct err *e)
 {
     CHECK(max > 0);
     *done = false;
+    enum err_code first_code = m->begun ? ERR_OK : take_in_sequence(m, out, max, e);
+    m->begun = true;
+    if (first_code != ERR_OK) {
+        return first_code;
+    }
     while (out->count < max && out->heap.size <= ROWS_HEAP_SIZE) {
         struct source *first = NULL;
         enum err_code code = load_first(m, &first, e);
