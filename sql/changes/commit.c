@@ -148,7 +148,7 @@ uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bo
         return t->id;
     }
     struct buf body = {0};
-    struct tsdb_result result;
+    struct tsdb_result result = {0};
     struct err e;
     transaction_put_stamp(&body, &(struct stamp){.begins = true});
     enum err_code code =

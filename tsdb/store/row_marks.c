@@ -92,9 +92,7 @@ static void put_mark(struct layer *l, const struct marked_series *series, struct
             mem_grow(l->series, &l->series_capacity, l->series_count + 1, sizeof *l->series);
         l->series[l->series_count++] = (struct layer_series){*series, l->count, 0, h.index};
     }
-    if (l->count == l->capacity) {
-        l->marks = mem_grow(l->marks, &l->capacity, l->count + 1, sizeof *l->marks);
-    }
+    l->marks = mem_grow(l->marks, &l->capacity, l->count + 1, sizeof *l->marks);
     l->marks[l->count++] = h;
     struct layer_series *last = &l->series[l->series_count - 1];
     last->count++;

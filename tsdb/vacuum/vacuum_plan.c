@@ -42,7 +42,8 @@ static size_t find_replacing(const struct merge_state *s, const struct part_list
 {
     size_t newest = older;
     uint64_t size = part_info(l->items[older])->size;
-    for (size_t i = older; i-- > 0 && older - i < MERGED_PARTS_MAX;) {
+    for (size_t distance = 1; distance <= older && distance < MERGED_PARTS_MAX; distance++) {
+        size_t i = older - distance;
         const struct part *p = l->items[i];
         size += part_info(p)->size;
         if (size > LIMIT_MERGE_SIZE_MAX || part_info(p)->index_from > s->vacuum->index ||
