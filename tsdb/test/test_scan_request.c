@@ -270,7 +270,7 @@ static bool matches(const char *host, const char *rack)
         EXPECT_OK(value_parse_tag(VALUE_INT64, 0, bytes_str(rack), &stored, &err));
         tags_put(&tags, 1, buf_bytes(&stored));
     }
-    struct series s = {.first_tags = buf_bytes(&tags)};
+    struct series s = {.key = buf_bytes(&tags)};
     bool match = scan_request_matches(&request, &s);
     buf_deinit(&tags);
     buf_deinit(&stored);
