@@ -179,9 +179,11 @@ static enum err_code write_checkpoint(struct cli *cli, uint64_t *index, struct e
         *index = f.number == PB_CHECKPOINT_RESPONSE_INDEX ? wire_uint(&in, &f) : *index;
     }
     buf_deinit(&reply);
-    return code == ERR_OK ? ERR_OK
-                          : err_wrap(e, "cannot write a checkpoint (raise --timeout, or copy the "
-                                        "last one with --no-checkpoint)");
+    if (code == ERR_OK || code == ERR_PERMISSION) {
+        return code;
+    }
+    return err_wrap(e, "cannot write a checkpoint (raise --timeout, or copy the last one with "
+                       "--no-checkpoint)");
 }
 
 static enum cli_exit run_backup(struct cli *cli)

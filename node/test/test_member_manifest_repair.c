@@ -6,25 +6,42 @@
 #include "base/crc32c.h"
 #include "node/member/member_internal.h"
 #include "node/test/solo.h"
+#include "proto/cluster_version.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/checkpoint/manifest.h"
 
 enum { PEER = 78, CHUNK = 100, FLIPPED_AT = 40 };
 
-/* Returns the index of the checkpoint, and its intact manifest in 'manifest'. */
-static uint64_t open_without_checkpoint(struct solo *s, struct buf *manifest)
+/* The series file of the checkpoint if it has one, or else its manifest. */
+static void find_file(struct solo *s, uint64_t index, char name[TSDB_NAME_SIZE])
+{
+    struct manifest m;
+    REQUIRE_OK(manifest_read(fake_disk_io(s->disk), "/data/tsdb", index, true, &m, NULL));
+    tsdb_manifest_name(index, name);
+    if (m.parts[m.part_count - 1].vgroup == PART_GROUP_SERIES) {
+        part_name(m.parts[m.part_count - 1].hash, name);
+    }
+    manifest_deinit(&m);
+}
+
+/* Returns the index of the checkpoint, and the intact content of the corrupt file. */
+static uint64_t open_without_checkpoint(struct solo *s, bool series_file, struct buf *manifest)
 {
     char name[TSDB_NAME_SIZE];
     char path[IO_PATH_MAX];
-    solo_open(s, (struct solo_options){.wal_level = 3});
+    solo_open(s, (struct solo_options){.wal_level = 3,
+                                       .cluster_version_new = series_file ? CLUSTER_VERSION_2 : 0});
     solo_run(s, 1500);
+    EXPECT_OK(series_file ? solo_set(s, "ts.series.per_file", "2") : ERR_OK);
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_write(s, 1));
     EXPECT_OK(solo_propose(s, COMMAND_CHECKPOINT, (struct bytes){0}));
     solo_run(s, 1000);
     solo_connect(s, PEER, "n2");
     uint64_t index = member_control(s->member)->checkpoint_index;
-    tsdb_manifest_name(index, name);
+    find_file(s, index, name);
+    EXPECT(series_file == (strncmp(name, "part-", 5) == 0));
     REQUIRE_OK(io_join(path, "/data/tsdb", name, NULL));
     REQUIRE_OK(io_read_file(fake_disk_io(s->disk), path, LIMIT_MIB, manifest, NULL));
     fake_disk_flip_bit(s->disk, path, FLIPPED_AT, 0);
@@ -74,7 +91,7 @@ TEST(member_manifest_repair, waits_for_a_copy_that_helps_and_restarts_with_the_c
 {
     struct solo s;
     struct buf manifest = {0};
-    uint64_t index = open_without_checkpoint(&s, &manifest);
+    uint64_t index = open_without_checkpoint(&s, false, &manifest);
     manifest.data[FLIPPED_AT] ^= 2;
     EXPECT(run_beside_peer(&s, &manifest, 4000) > 1);
     EXPECT(!s.stopped);
@@ -88,5 +105,23 @@ TEST(member_manifest_repair, waits_for_a_copy_that_helps_and_restarts_with_the_c
     EXPECT_UINT(member_control(s.member)->checkpoint_index, index);
     EXPECT_INT(solo_count(&s), 1);
     buf_deinit(&manifest);
+    solo_close(&s);
+}
+
+TEST(member_manifest_repair, repairs_a_series_file_from_a_copy_that_is_corrupt_elsewhere)
+{
+    struct solo s;
+    struct buf file = {0};
+    uint64_t index = open_without_checkpoint(&s, true, &file);
+    file.data[file.size - 1] ^= 1;
+    (void)run_beside_peer(&s, &file, 10000);
+    REQUIRE(s.stopped);
+    EXPECT_INT(s.exit_code, MEMBER_EXIT_AGAIN);
+    solo_crash(&s, true);
+    solo_start(&s);
+    solo_run(&s, 3000);
+    EXPECT_UINT(member_control(s.member)->checkpoint_index, index);
+    EXPECT_INT(solo_count(&s), 1);
+    buf_deinit(&file);
     solo_close(&s);
 }
