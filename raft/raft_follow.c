@@ -33,7 +33,7 @@ void raft_follow_heard(struct replica *r, uint64_t leader)
     }
     r->leader_id = leader;
     r->leader_heard_ms = r->now_ms;
-    r->gone.wanted = false;
+    raft_succession_heard(r);
 }
 
 void raft_follow_committed(struct replica *r, uint64_t term, uint64_t index)
@@ -99,104 +99,15 @@ uint64_t replica_age_ms(const struct replica *r, uint64_t now_ms)
     return r->current.known ? now_ms - r->current.ms : UINT64_MAX;
 }
 
-/* --- a leader that is gone (safety-rules.md I) --- */
+/* --- votes that libraft does not give: our own where no other is asked for (G16), and that of a
+ * server that doesn't know that it has one (safety-rules.md B5) --- */
 
-static enum err_code check_leader_gone(const struct replica *r, uint64_t id, struct err *e)
-{
-    const struct raft_gone *gone = &r->gone;
-    CHECK(r->actions != NULL);
-    if (r->core.state != RAFT_FOLLOWER || r->leader_id == 0) {
-        return err_set(e, ERR_STATE, "this node follows no leader of its term");
-    }
-    if (id != 0 && id != r->leader_id) {
-        return err_set(e, ERR_STATE, "%016" PRIx64 " leads no more", id);
-    }
-    if (!configuration_is_voter(raft_history_last(&r->history), r->options.id)) {
-        return err_set(e, ERR_STATE, "this node has no vote");
-    }
-    CHECK(r->hard_term > 0);
-    if (gone->done_leader == r->leader_id && gone->done_term == r->hard_term) {
-        return err_set(e, ERR_STATE, "done once for this leader");
-    }
-    uint64_t pause_ms = (uint64_t)RAFT_GONE_ELECTIONS * r->options.election_ms;
-    if (gone->done_ms != 0 && r->now_ms - gone->done_ms < pause_ms) {
-        return err_set(e, ERR_STATE, "done for another leader a moment ago");
-    }
-    return ERR_OK;
-}
-
-enum err_code raft_follow_leader_gone(struct replica *r, uint64_t id, struct err *e)
-{
-    enum err_code code = check_leader_gone(r, id, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    CHECK(r->leader_id != r->options.id);
-    CHECK(r->leader_id != 0);
-    r->gone.wanted = true;
-    r->gone.leader = r->leader_id;
-    r->gone.term = r->hard_term;
-    r->gone.deadline_ms = r->now_ms + r->options.election_ms;
-    return ERR_OK;
-}
-
-/* Says in the leader's name what it would say to hand over: begin at once, and
- * disturb whoever still believes in me. Votes go by term and log as ever. */
-static void take_over(struct replica *r, const struct raft_gone *gone, uint64_t last_term)
-{
-    CHECK(gone->term == r->hard_term);
-    CHECK(last_term > 0);
-    char address[RAFT_CORE_ADDRESS_SIZE];
-    raft_core_address(gone->leader, address);
-    struct raft_message m = {.type = RAFT_TIMEOUT_NOW};
-    m.server_id = gone->leader;
-    m.server_address = address;
-    m.timeout_now.term = gone->term;
-    m.timeout_now.last_log_index = r->log.last;
-    m.timeout_now.last_log_term = last_term;
-    struct raft_input input = {.event = {.type = RAFT_RECEIVE}};
-    input.event.receive.message = &m;
-    int rv = raft_update_step(r, &input);
-    CHECK(rv == 0 || r->stopped);
-}
-
-/* All of our log is durable: nobody stands for election before. */
-static bool is_settled(const struct replica *r)
+bool raft_follow_is_settled(const struct replica *r)
 {
     CHECK(r->durable <= r->log.last);
     CHECK(r->append_count <= r->append_capacity);
     return !r->installing && r->append_count == 0 && r->durable == r->log.last;
 }
-
-void raft_follow_settle(struct replica *r)
-{
-    struct raft_gone *gone = &r->gone;
-    CHECK(!r->stopped);
-    if (!gone->wanted) {
-        return;
-    }
-    if (r->core.state != RAFT_FOLLOWER || r->hard_term != gone->term ||
-        r->leader_id != gone->leader || r->now_ms >= gone->deadline_ms) {
-        gone->wanted = false;
-        return;
-    }
-    uint64_t term = 0;
-    if (!is_settled(r) || !raft_term_at(r, r->log.last, &term)) {
-        return;
-    }
-    gone->wanted = false;
-    if (raft_loss_may_campaign(r) && !raft_follow_alone(r)) {
-        take_over(r, gone, term);
-    }
-    if (r->core.state != RAFT_FOLLOWER) {
-        gone->done_leader = gone->leader;
-        gone->done_term = gone->term;
-        gone->done_ms = r->now_ms;
-    }
-}
-
-/* --- votes that libraft does not give: our own where no other is asked for (G16), and that of a
- * server that doesn't know that it has one (safety-rules.md B5) --- */
 
 static void reply_to_vote(struct replica *r, const struct raft_request_vote *request)
 {
@@ -241,7 +152,7 @@ bool raft_follow_alone(struct replica *r)
     if (r->core.state != RAFT_FOLLOWER || !raft_guard_alone(&r->guards, c, r->options.id)) {
         return false;
     }
-    if (is_settled(r)) {
+    if (raft_follow_is_settled(r)) {
         start_anew(r, r->hard_term + 1, r->options.id);
         CHECK(r->core.state == RAFT_LEADER || r->stopped);
     }
@@ -256,9 +167,8 @@ bool raft_follow_vote(struct replica *r, const struct raft_packet *p)
     struct raft_guard_voter self = {
         .knows_itself = configuration_is_voter(raft_history_last(&r->history), r->options.id) ||
                         r->core.state != RAFT_FOLLOWER,
-        .settled = is_settled(r),
-        .hears_leader =
-            r->leader_id != 0 && r->now_ms - r->leader_heard_ms < r->options.election_ms,
+        .settled = raft_follow_is_settled(r),
+        .hears_leader = raft_succession_hears_leader(r),
         .term = r->hard_term,
         .voted_for = r->hard_vote,
         .last_index = r->log.last,

@@ -279,8 +279,8 @@ static void receive_install(struct replica *r, const struct raft_packet *p)
     }
 }
 
-/* A node that may not campaign still becomes a pre-vote candidate when its timer fires, because
- * only then libraft forgets the old leader and votes for others. It just counts no votes. */
+/* A node that may not campaign still becomes a pre-vote candidate when libraft's timer fires. It
+ * just counts no votes. */
 static void receive_vote(struct replica *r, struct raft_packet *p)
 {
     const struct raft_request_vote_result *result = &p->core.request_vote_result;
@@ -298,9 +298,18 @@ static void receive_request_vote(struct replica *r, struct raft_packet *p)
     const struct raft_request_vote *request = &p->core.request_vote;
     CHECK(p->core.type == RAFT_REQUEST_VOTE);
     CHECK(!r->stopped);
-    if (raft_loss_may_elect(r, request->last_log_term, request->last_log_index) &&
-        !raft_follow_vote(r, p)) {
-        step_message(r, &p->core);
+    if (!raft_loss_may_elect(r, request->last_log_term, request->last_log_index) ||
+        raft_follow_vote(r, p)) {
+        return;
+    }
+    /* libraft stays loyal to a lost leader until its own random timer fires, so an election would
+     * wait for the slowest timer of a majority. The flag lifts only that refusal. */
+    if (r->core.state == RAFT_FOLLOWER && !raft_succession_hears_leader(r)) {
+        p->core.request_vote.disrupt_leader = true;
+    }
+    step_message(r, &p->core);
+    if (!r->stopped) {
+        raft_succession_asked(r, request);
     }
 }
 

@@ -8,7 +8,8 @@
  *   raft_lead.c     what a leader does: submit, barrier, reads, transfer
  *   raft_loss.c     nodes that have lost entries: the election floor, contradictions, lost acks
  *   raft_change.c   membership steps
- *   raft_follow.c   what a follower does: leader gone, the unaware voter's vote, installs
+ *   raft_follow.c   what a follower does: the unaware voter's vote, installs
+ *   raft_succession.c  when to campaign after a leader is lost
  *
  * Rule of the house: raft_step() is called by raft_update_step() alone, and all
  * that depends on its outcome runs later, in raft_settle(). */
@@ -37,7 +38,7 @@ enum {
     RAFT_CATCH_UP_DISTANCE = LIMIT_UNCOMMITTED_ENTRIES,
     RAFT_CHANGE_ELECTIONS = 4,   /* election timeouts that a step waits for its majorities */
     RAFT_TRANSFER_ELECTIONS = 2, /* election timeouts that a transfer may take */
-    RAFT_GONE_ELECTIONS = 10,    /* election timeouts between two early elections */
+    RAFT_GONE_ELECTIONS = 10,    /* election timeouts between two elections without a pre-vote */
     RAFT_ELECTION_MS = 500,      /* with which a cluster is founded: its network allows that */
     RAFT_VOTE_MS = 8000,         /* in which the slowest disk that works has stored a vote */
 };
@@ -95,15 +96,24 @@ struct raft_change {
     uint64_t deadline_ms;
 };
 
+/* Why this node is about to campaign ahead of libraft's timer. */
+enum raft_turn {
+    RAFT_TURN_NONE,
+    RAFT_TURN_SILENT, /* if the leader stays silent */
+    RAFT_TURN_DEAD,   /* the leader's process is dead */
+    RAFT_TURN_RETRY,  /* a worse candidate has asked for our vote */
+};
+
 /* safety-rules.md I */
-struct raft_gone {
-    bool wanted; /* give it to libraft as soon as that listens */
-    uint64_t leader;
-    uint64_t term;
-    uint64_t deadline_ms;
-    uint64_t done_leader; /* for whom it was done last, and when */
-    uint64_t done_term;
-    uint64_t done_ms; /* 0: never */
+struct raft_succession {
+    uint64_t leader;   /* the last one heard, in whatever term; 0: none yet */
+    uint64_t heard_ms; /* when */
+    bool dead;         /* its process was reported dead since */
+    enum raft_turn turn;
+    uint64_t term;        /* the turn is void in any other */
+    uint64_t earliest_ms; /* of the turn */
+    unsigned retries_left;
+    uint64_t took_over_ms; /* when it last campaigned without a pre-vote; 0: never */
 };
 
 /* Until when the state applied here is known to have all that was acknowledged. */
@@ -160,7 +170,7 @@ struct replica {
 
     uint64_t leader_heard_ms; /* follower: last message of a leader of our term; 0: none yet */
     uint64_t leader_id;       /* and who that was */
-    struct raft_gone gone;
+    struct raft_succession succession;
     struct raft_current current;
 
     bool leading; /* libraft says leader, and we have noted it */
@@ -247,9 +257,19 @@ enum err_code raft_change_ask(struct replica *r, const struct configuration *to,
 void raft_change_settle(struct replica *r);
 void raft_change_fail(struct replica *r, const char *reason);
 
+/* --- raft_succession.c --- */
+void raft_succession_heard(struct replica *r); /* a message of r->leader_id */
+/* The leader of our term has spoken within an election timeout, and is not known to be dead. */
+bool raft_succession_hears_leader(const struct replica *r);
+enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct err *e);
+/* After libraft has answered the request. */
+void raft_succession_asked(struct replica *r, const struct raft_request_vote *request);
+void raft_succession_settle(struct replica *r);
+uint64_t raft_succession_deadline(const struct replica *r); /* UINT64_MAX: none */
+
 /* --- raft_follow.c --- */
-enum err_code raft_follow_leader_gone(struct replica *r, uint64_t id, struct err *e);
-void raft_follow_settle(struct replica *r);
+/* All of our log is durable: nobody stands for election before. */
+bool raft_follow_is_settled(const struct replica *r);
 /* True: a follower that alone votes. It leads now, unless its disk isn't ready; libraft must not
  * be told to (G16). */
 bool raft_follow_alone(struct replica *r);

@@ -401,7 +401,7 @@ void raft_settle(struct replica *r)
             raft_lead_settle(r);
         }
         if (!r->stopped) {
-            raft_follow_settle(r);
+            raft_succession_settle(r);
         }
     } while (!r->stopped && r->steps != steps);
     if (r->stopped) {

@@ -453,7 +453,7 @@ static enum err_code dispatch(struct replica *r, struct event *event, struct err
     case EVENT_CHANGE:
         return raft_change_ask(r, event->configuration, e);
     case EVENT_LEADER_GONE:
-        return raft_follow_leader_gone(r, event->id, e);
+        return raft_succession_leader_gone(r, event->id, e);
     case EVENT_SNAPSHOT_ENDED:
         return on_snapshot_ended(r, event, e);
     case EVENT_TIMERS:
@@ -497,9 +497,8 @@ uint64_t replica_deadline_ms(const struct replica *r)
     uint64_t due = core_deadline(r);
     uint64_t lead = raft_lead_deadline(r);
     due = lead < due ? lead : due;
-    if (r->gone.wanted && r->gone.deadline_ms < due) {
-        due = r->gone.deadline_ms;
-    }
+    uint64_t turn = raft_succession_deadline(r);
+    due = turn < due ? turn : due;
     CHECK(due > 0);
     return due;
 }

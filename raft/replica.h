@@ -215,6 +215,9 @@ bool replica_peer(const struct replica *r, uint64_t id, uint64_t *match_index, u
  * far as messages of the leader tell. UINT64_MAX: no leader was heard since the start. It can be
  * two election timeouts more: who was cut off, or stood still, for no longer doesn't notice. */
 uint64_t replica_age_ms(const struct replica *r, uint64_t now_ms);
+/* The last leader, if it has been silent for half an election timeout to two: it speaks again or is
+ * replaced soon. Else 0. */
+uint64_t replica_overdue_leader(const struct replica *r, uint64_t now_ms);
 bool replica_term_at(const struct replica *r, uint64_t index, uint64_t *term);
 /* In the cache, or NULL. Borrowed. */
 struct entry *replica_entry(const struct replica *r, uint64_t index);

@@ -185,7 +185,9 @@ static void net_down(void *context, uint64_t id, const char *reason)
 
 static void net_dead(void *context, uint64_t id)
 {
-    member_peer_dead(((struct host *)context)->member, id);
+    struct host *h = context;
+    member_time(h->member, now_ms(h));
+    member_peer_dead(h->member, id);
 }
 
 static void net_message(void *context, uint64_t id, struct bytes message)

@@ -326,9 +326,7 @@ uint64_t member_deadline_ms(const struct member *m)
         at = earliest(at, replica_deadline_ms(m->replica));
     }
     at = earliest(at, member_disk_space_deadline_ms(m));
-    if (m->raft.leader_gone_ms != 0) {
-        at = earliest(at, m->raft.leader_gone_ms);
-    }
+    at = earliest(at, member_forward_deadline_ms(m));
     if (m->state == MEMBER_STARTING) {
         at = earliest(at, m->loader.gate_open_ms);
     }

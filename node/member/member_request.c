@@ -215,6 +215,7 @@ static const struct {
     bool may_take_effect; /* even if the node stops now */
 } lists[] = {
     {offsetof(struct member, forwarder.commands), true},
+    {offsetof(struct member, forwarder.held), false},
     {offsetof(struct member, reads.confirming), false},
     {offsetof(struct member, reads.forwarded), false},
     {offsetof(struct member, reads.waiting), false},

@@ -84,6 +84,59 @@ TEST(member_forward, what_finds_no_room_on_its_way_to_the_leader_is_refused_at_o
     solo_close(&s);
 }
 
+/* The other node leads, and has been silent for most of an election timeout. */
+static void hold_a_write(struct solo *s, struct solo_ask *write)
+{
+    open_with_peer(s);
+    follow_peer(s);
+    solo_run(s, 300);
+    solo_ask_write(s, 1, write);
+    REQUIRE_UINT(s->member->forwarder.held.count, 1);
+}
+
+TEST(member_forward, a_held_write_was_never_sent_when_the_overdue_leader_dies)
+{
+    struct solo s;
+    struct solo_ask write = {0};
+    hold_a_write(&s, &write);
+    member_peer_down(s.member, PEER);
+    solo_run(&s, 50);
+    EXPECT(write.answered && write.reply.code == ERR_UNAVAILABLE);
+    solo_close(&s);
+}
+
+TEST(member_forward, a_write_is_held_for_at_most_half_a_second)
+{
+    struct solo s;
+    struct solo_ask write = {0};
+    open_with_peer(&s);
+    EXPECT_OK(solo_set(&s, "raft.election_timeout", "10s"));
+    follow_peer(&s);
+    solo_run(&s, 6000);
+    solo_ask_write(&s, 1, &write);
+    solo_run(&s, 400);
+    EXPECT_UINT(s.member->forwarder.held.count, 1);
+    solo_run(&s, 150);
+    EXPECT_UINT(s.member->forwarder.commands.count, 1);
+    member_peer_down(s.member, PEER);
+    solo_close(&s);
+}
+
+TEST(member_forward, held_writes_keep_their_order_when_a_leader_speaks_again)
+{
+    struct solo s;
+    struct solo_ask first = {0};
+    struct solo_ask second = {0};
+    hold_a_write(&s, &first);
+    follow_peer(&s);
+    solo_ask_write(&s, 2, &second);
+    solo_run(&s, 50);
+    EXPECT(s.member->forwarder.commands.first == &first.request);
+    EXPECT(s.member->forwarder.commands.last == &second.request);
+    member_peer_down(s.member, PEER);
+    solo_close(&s);
+}
+
 /* It would be awaited there for ever; the end of the link tells that it won't come. */
 TEST(member_forward, an_answer_that_finds_no_room_ends_the_link)
 {

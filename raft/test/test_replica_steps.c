@@ -313,21 +313,29 @@ TEST(replica_steps, only_a_voter_stands_for_a_dead_leader)
     single_close(&s);
 }
 
-TEST(replica_steps, once_for_each_leader_and_not_again_soon)
+/* Node 2 leads that term, and is reported dead. */
+static bool skips_the_pre_vote(struct single *s, uint64_t term)
+{
+    struct event gone = {.type = EVENT_LEADER_GONE, .id = 2};
+    EXPECT_OK(single_heartbeat(s, 2, term, 4, 1, 1));
+    single_forget(s);
+    EXPECT_OK(single_step(s, &gone));
+    struct single_sent sent = single_sent(s, 3, RAFT_REQUEST_VOTE, 0);
+    EXPECT(sent.found);
+    EXPECT(sent.packet.core.request_vote.disrupt_leader != sent.packet.core.request_vote.pre_vote);
+    return sent.packet.core.request_vote.disrupt_leader;
+}
+
+TEST(replica_steps, the_pre_vote_is_skipped_once_in_ten_timeouts)
 {
     struct single s;
-    struct event gone = {.type = EVENT_LEADER_GONE, .id = 2};
     open_follower(&s, "vvv");
-    EXPECT_OK(single_step(&s, &gone));
-    EXPECT_OK(single_heartbeat(&s, 2, 2, 4, 1, 1)); /* leads again, in the next term */
-    EXPECT_ERR(single_step(&s, &gone), ERR_STATE);
-    EXPECT_CONTAINS(s.err.text, "a moment ago");
+    EXPECT(skips_the_pre_vote(&s, 1));
+    EXPECT(!skips_the_pre_vote(&s, 2));
     (void)single_tick(&s, 4999);
-    EXPECT_OK(single_heartbeat(&s, 2, 9, 4, 1, 1));
-    EXPECT_ERR(single_step(&s, &gone), ERR_STATE);
+    EXPECT(!skips_the_pre_vote(&s, 9));
     (void)single_tick(&s, 1);
-    EXPECT_OK(single_heartbeat(&s, 2, 9, 4, 1, 1));
-    EXPECT_OK(single_step(&s, &gone));
+    EXPECT(skips_the_pre_vote(&s, 9));
     single_close(&s);
 }
 
@@ -371,7 +379,7 @@ TEST(replica_steps, it_is_forgotten_when_the_own_write_takes_too_long)
     s.disk_held = true;
     EXPECT_OK(single_append(&s, 2, &a));
     EXPECT_OK(single_step(&s, &gone));
-    EXPECT(replica_deadline_ms(s.replica) <= s.now_ms + 500);
+    EXPECT(replica_deadline_ms(s.replica) > s.now_ms); /* it waits without spinning */
     (void)single_tick(&s, 500);
     single_sync(&s);
     EXPECT_INT(single_status(&s).role, REPLICA_FOLLOWER);

@@ -554,23 +554,20 @@ static uint64_t gap_when_stopped(uint64_t seed, unsigned weaken)
     return gap_ms;
 }
 
-/* Election timeouts are 500 ms and more. Two followers that stand at nearly the same
- * moment split the vote; then one of them needs a timeout after all. */
+/* Election timeouts are 500 ms and more. */
 TEST(safety_rules, i_a_killed_leader_is_replaced_at_once)
 {
     if (weaken_skip()) {
         return;
     }
-    unsigned at_once = 0;
     for (uint64_t seed = 1; seed <= GAPS; seed++) {
         test_context("seed %" PRIu64, seed);
         uint64_t with = gap_when_killed(seed, 0);
         uint64_t without = gap_when_killed(seed, WEAKEN_LEADER_GONE);
         (void)printf("(%" PRIu64 " / %" PRIu64 " ms) ", with, without);
-        at_once += with <= 100 ? 1 : 0;
+        EXPECT(with <= 100);
         EXPECT(without >= 300);
     }
-    EXPECT(at_once >= GAPS - 1);
 }
 
 TEST(safety_rules, e6_a_leader_that_stops_hands_over_first)

@@ -59,3 +59,36 @@ TEST(timers, a_cluster_starts_with_an_election_timeout_below_the_round_trip)
         world_destroy(w);
     }
 }
+
+/* The followers get the change when the leader is overdue already. One of them is elected. */
+TEST(timers, a_change_outlasts_a_paused_leader_without_a_retry)
+{
+    enum { SEEDS = TEST_SANITIZED ? 1 : 4, OVERDUE_MS = 260, GAP_MS_MAX = 650 };
+    struct buf body = {0};
+    wire_put_str(&body, 1, "wal_keep_segments");
+    wire_put_str(&body, 2, "1");
+    const struct command command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)};
+    for (unsigned seed = 1; seed <= SEEDS; seed++) {
+        test_context("seed %u", seed);
+        struct world *w = world_create(&(struct world_options){.seed = seed, .calm = true});
+        world_run_for(w, 4 * WORLD_SECOND);
+        const struct node *leader = leader_of(w);
+        CHECK(leader != NULL);
+        struct node *paused = &w->nodes[leader->number];
+        paused->paused = true;
+        paused->resume_us = UINT64_MAX;
+        fake_net_pause(w->net, paused->number, true);
+        world_run_for(w, OVERDUE_MS * WORLD_MS);
+        struct ask asks[2] = {{.request.done = on_answer}, {.request.done = on_answer}};
+        for (size_t i = 0; i < 2; i++) {
+            struct member *m = w->nodes[(paused->number + 1 + i) % 3].member;
+            member_time(m, w->now_us / WORLD_MS);
+            member_propose(m, &command, &asks[i].request);
+        }
+        world_run_for(w, (GAP_MS_MAX - OVERDUE_MS) * WORLD_MS);
+        EXPECT(asks[0].done && asks[0].code == ERR_OK);
+        EXPECT(asks[1].done && asks[1].code == ERR_OK);
+        world_destroy(w);
+    }
+    buf_deinit(&body);
+}

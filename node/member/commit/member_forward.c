@@ -105,6 +105,53 @@ void member_forward_read(struct member *m, struct member_request *r)
     send_forward(m, leader, 0, (struct bytes){0}, &m->reads.forwarded, r);
 }
 
+/* --- commands that wait while the leader is overdue --- */
+
+enum { HOLD_MS = 500 };
+
+static bool is_leader_overdue(const struct member *m)
+{
+    uint64_t leader = m->replica == NULL ? 0 : replica_overdue_leader(m->replica, m->now_ms);
+    return leader != 0 && member_peer_connected(m, leader);
+}
+
+bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r)
+{
+    struct member_forwarder *f = &m->forwarder;
+    /* A command never overtakes one that waits. */
+    if (f->releasing || (f->held.first == NULL && !is_leader_overdue(m))) {
+        return false;
+    }
+    if (f->held.first == NULL) {
+        f->held_until_ms = m->now_ms + HOLD_MS;
+    }
+    if (!member_hold(&f->held, command, r)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "too many changes wait for a leader; retry");
+    }
+    return true;
+}
+
+uint64_t member_forward_deadline_ms(const struct member *m)
+{
+    if (m->forwarder.held.first == NULL) {
+        return UINT64_MAX;
+    }
+    return is_leader_overdue(m) ? m->forwarder.held_until_ms : m->now_ms;
+}
+
+static void release_held(struct member *m)
+{
+    struct member_forwarder *f = &m->forwarder;
+    if (m->now_ms < member_forward_deadline_ms(m)) {
+        return;
+    }
+    f->releasing = true;
+    while (f->held.first != NULL) {
+        member_propose_held(m, &f->held);
+    }
+    f->releasing = false;
+}
+
 /* --- serving what a follower handed over --- */
 
 struct forwarded {
@@ -429,6 +476,7 @@ static void reads_lost(struct member *m)
 void member_leader_tick(struct member *m)
 {
     enum { PATIENCE_MS = 10000 }; /* the next leader mostly commits what the last one left */
+    release_held(m);
     member_uploads_drop(&m->forwarder.uploads, 0, m->now_ms);
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;
     if (known || m->state == MEMBER_STANDALONE) {

@@ -12,19 +12,27 @@
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
 struct member_forwarder {
-    struct request_list commands;        /* sent to the leader */
+    struct request_list commands; /* sent to the leader */
+    struct request_list held;     /* commands that wait while the leader is overdue */
+    uint64_t held_until_ms;
+    bool releasing;                      /* the held commands are being proposed again */
     struct request_list status_requests; /* sent to peers */
     struct member_uploads uploads;       /* received in part from followers */
     uint64_t leader_seen_ms;             /* when a leader was last known */
 };
 
 void member_forward(struct member *m, const struct command *command, struct member_request *r);
+/* A command that is sent to a paused leader ends with an unknown outcome. So while the leader is
+ * connected but overdue, commands wait here for it or for its successor, for at most half a second.
+ * True: the command waits, or was refused for lack of room. */
+bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r);
+uint64_t member_forward_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_forward_read(struct member *m, struct member_request *r);
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
 void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
 void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
-/* Fails forwarded requests once there has been no leader for a while. */
+/* Releases held commands. Fails forwarded requests once there has been no leader for a while. */
 void member_leader_tick(struct member *m);
 /* Fails the requests sent to an earlier leader, which may never respond. */
 void member_leader_changed(struct member *m, uint64_t leader);

@@ -402,6 +402,8 @@ void member_propose(struct member *m, const struct command *command, struct memb
         member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
     } else if (member_upgrade_allows(m, command->kind, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
+    } else if (member_forward_hold(m, command, r)) {
+        return;
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {
         propose_here(m, command, r);
     } else {

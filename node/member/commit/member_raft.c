@@ -1,16 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Carries out the replica's actions, and calls an early election when the
- * leader's process is known to be dead. */
+/* Carries out the replica's actions, and tells it of time, links and dead peers. */
 #include "node/member/commit/member_raft.h"
 
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
-
-enum {
-    GONE_WAIT_MS = 50,        /* safety-rules.md I: random wait before an immediate election */
-    GONE_AGAIN_TIMEOUTS = 10, /* election timeouts before it may be done again */
-};
 
 void member_raft_close(struct member *m)
 {
@@ -22,7 +16,6 @@ void member_raft_close(struct member *m)
     actions_reset(&m->raft.actions);
     member_loader_close(m);
     member_recovery_close(m);
-    m->raft.leader_gone_ms = 0;
     member_leadership_settle(m);
     member_reads_lost(m);
 }
@@ -181,7 +174,6 @@ static void run_role(struct member *m, const struct action *a)
     log_info(m->log, "raft", "role", "role=%s term=%" PRIu64 " leader=%016" PRIx64, names[a->role],
              a->term, a->id);
     if (a->id != 0) {
-        m->raft.leader_gone_ms = 0;
         member_leader_changed(m, a->id);
     }
     member_contradiction_leader(m, a->id);
@@ -289,37 +281,12 @@ enum err_code member_raft_step(struct member *m, struct event *event, struct err
 
 /* --- time --- */
 
-static void leader_gone_tick(struct member *m)
-{
-    if (m->raft.leader_gone_ms == 0 || m->now_ms < m->raft.leader_gone_ms) {
-        return;
-    }
-    struct replica_status status = replica_status(m->replica);
-    if (status.leader != m->raft.leader_gone_id) {
-        m->raft.leader_gone_ms = 0;
-        return;
-    }
-    /* Ignored while own writes are not durable yet: given again until it takes. */
-    m->raft.leader_gone_ms = m->now_ms + 1;
-    m->raft.leader_gone_again_ms =
-        m->now_ms + (uint64_t)GONE_AGAIN_TIMEOUTS * m->settings.election_ms;
-    struct event ev = {.type = EVENT_LEADER_GONE, .id = m->raft.leader_gone_id};
-    if (member_raft_step(m, &ev, NULL) != ERR_OK) {
-        m->raft.leader_gone_ms = 0;
-    }
-}
-
 void member_peer_dead(struct member *m, uint64_t peer_id)
 {
-    if (m->replica == NULL || m->now_ms < m->raft.leader_gone_again_ms ||
-        is_weakened(m->options.weaken, WEAKEN_LEADER_GONE)) {
-        return;
-    }
-    struct replica_status status = replica_status(m->replica);
-    bool voter = configuration_is_voter(&m->configuration, member_hard(m)->directory_id);
-    if (status.role == REPLICA_FOLLOWER && status.leader == peer_id && voter) {
-        m->raft.leader_gone_id = peer_id;
-        m->raft.leader_gone_ms = m->now_ms + random_below(&m->random, GONE_WAIT_MS + 1);
+    if (m->replica != NULL && !member_is_ending(m) &&
+        !is_weakened(m->options.weaken, WEAKEN_LEADER_GONE)) {
+        struct event ev = {.type = EVENT_LEADER_GONE, .id = peer_id};
+        (void)member_raft_step(m, &ev, NULL); /* refused unless that peer is our leader */
     }
 }
 
@@ -370,9 +337,6 @@ void member_raft_tick(struct member *m)
     if (m->now_ms >= replica_deadline_ms(m->replica)) {
         struct event ev = {.type = EVENT_TICK};
         (void)member_raft_step(m, &ev, NULL);
-    }
-    if (m->replica != NULL && !member_is_ending(m)) {
-        leader_gone_tick(m);
     }
 }
 

@@ -16,11 +16,8 @@ struct member_raft {
     uint64_t generation; /* of the replica; jobs of an older one are ignored */
     struct actions actions;
     bool running_actions;
-    uint64_t leader_gone_ms; /* when EVENT_LEADER_GONE is due (safety-rules.md I); 0: it is not */
-    uint64_t leader_gone_id;
-    uint64_t leader_gone_again_ms; /* no further such event before this */
-    uint64_t progress_index;       /* the durable index at the last tick */
-    uint64_t progress_ms;          /* when it last changed, or the log lacked nothing committed */
+    uint64_t progress_index; /* the durable index at the last tick */
+    uint64_t progress_ms;    /* when it last changed, or the log lacked nothing committed */
 };
 
 /* Gives the replica one event and runs its actions. 'e' may be NULL. */

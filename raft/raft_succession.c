@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Replaces a lost leader without waiting for libraft's random timers (safety-rules.md I).
+ *
+ * The voters campaign in turns, in the order of the configuration. The turns begin when the leader
+ * is known to be dead, or has been silent for an election timeout. A node whose turn comes first
+ * may have the shorter log, and two nodes may still split the vote. The better candidate then
+ * campaigns at once. libraft's timers keep running, and take over when all of this has failed.
+ *
+ * This file decides only when an election begins. Votes follow the term and the log as ever. */
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "raft/raft_replica.h"
+
+enum {
+    DEAD_TURN_MS_MAX = 50, /* between the turns after a leader's death */
+    RETRIES_MAX = 4,       /* of failed elections, until a leader is heard again */
+};
+
+/* --- turns --- */
+
+/* How many voters campaign before 'id'. */
+static unsigned place_of(const struct replica *r, uint64_t id)
+{
+    const struct configuration *c = raft_history_last(&r->history);
+    unsigned place = 0;
+    for (size_t i = 0; i < c->count && c->servers[i].id != id; i++) {
+        const struct server *s = &c->servers[i];
+        place += s->role == SERVER_VOTER && s->id != r->succession.leader ? 1 : 0;
+    }
+    CHECK(place <= LIMIT_VOTERS_MAX);
+    return place;
+}
+
+/* A heartbeat interval allows for a round trip and a sync. A request for a vote goes one way. */
+static uint64_t turn_ms(const struct replica *r)
+{
+    CHECK(r->options.heartbeat_ms > 0);
+    return (r->options.heartbeat_ms + 1) / 2;
+}
+
+static bool is_voter(const struct replica *r)
+{
+    return configuration_is_voter(raft_history_last(&r->history), r->options.id);
+}
+
+static void plan(struct replica *r, enum raft_turn turn, uint64_t wait_ms)
+{
+    CHECK(turn != RAFT_TURN_NONE);
+    r->succession.turn = turn;
+    r->succession.term = r->hard_term;
+    r->succession.earliest_ms = r->now_ms + wait_ms;
+}
+
+/* The timeouts can change while a leader is silent, so this is not stored. The first voter waits
+ * one turn too: the others may have heard the leader a little later. */
+static uint64_t due_ms(const struct replica *r)
+{
+    const struct raft_succession *s = &r->succession;
+    CHECK(s->turn != RAFT_TURN_NONE);
+    if (s->turn != RAFT_TURN_SILENT) {
+        return s->earliest_ms;
+    }
+    uint64_t due = s->heard_ms + r->election_ms + (place_of(r, r->options.id) + 1) * turn_ms(r);
+    return due > s->earliest_ms ? due : s->earliest_ms;
+}
+
+uint64_t raft_succession_deadline(const struct replica *r)
+{
+    uint64_t due = r->succession.turn == RAFT_TURN_NONE ? 0 : due_ms(r);
+    return due > r->now_ms ? due : UINT64_MAX; /* a turn that has come waits for the disk */
+}
+
+/* --- what is known of the leader --- */
+
+void raft_succession_heard(struct replica *r)
+{
+    struct raft_succession *s = &r->succession;
+    CHECK(r->leader_id != 0);
+    s->leader = r->leader_id;
+    s->heard_ms = r->now_ms;
+    s->dead = false;
+    s->retries_left = RETRIES_MAX;
+    plan(r, RAFT_TURN_SILENT, 0);
+}
+
+bool raft_succession_hears_leader(const struct replica *r)
+{
+    CHECK(r->now_ms >= r->leader_heard_ms);
+    return r->leader_id != 0 && !r->succession.dead &&
+           r->now_ms - r->leader_heard_ms < r->election_ms;
+}
+
+uint64_t replica_overdue_leader(const struct replica *r, uint64_t now_ms)
+{
+    const struct raft_succession *s = &r->succession;
+    CHECK(now_ms >= s->heard_ms);
+    uint64_t silent_ms = now_ms - s->heard_ms;
+    uint64_t election_ms = r->options.election_ms;
+    bool overdue = 2 * silent_ms >= election_ms && silent_ms < 2 * election_ms;
+    return overdue && !r->leading ? s->leader : 0;
+}
+
+enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct err *e)
+{
+    CHECK(r->actions != NULL);
+    if (r->core.state != RAFT_FOLLOWER || r->leader_id == 0) {
+        return err_set(e, ERR_STATE, "this node follows no leader of its term");
+    }
+    if (id != 0 && id != r->leader_id) {
+        return err_set(e, ERR_STATE, "%016" PRIx64 " leads no more", id);
+    }
+    if (!is_voter(r)) {
+        return err_set(e, ERR_STATE, "this node has no vote");
+    }
+    CHECK(r->succession.leader == r->leader_id);
+    uint64_t step_ms = turn_ms(r) < DEAD_TURN_MS_MAX ? turn_ms(r) : DEAD_TURN_MS_MAX;
+    r->succession.dead = true;
+    plan(r, RAFT_TURN_DEAD, place_of(r, r->options.id) * step_ms);
+    return ERR_OK;
+}
+
+/* --- other candidates --- */
+
+/* Above 0: our log is ahead of the candidate's. Below 0: it is behind. */
+static int compare_logs(const struct replica *r, const struct raft_request_vote *request)
+{
+    uint64_t term = 0;
+    (void)raft_term_at(r, r->log.last, &term); /* an empty log has term 0 */
+    if (term != request->last_log_term) {
+        return term > request->last_log_term ? 1 : -1;
+    }
+    return (r->log.last > request->last_log_index) - (r->log.last < request->last_log_index);
+}
+
+static void retry(struct replica *r, uint64_t turns)
+{
+    struct raft_succession *s = &r->succession;
+    if (s->retries_left > 0 && (s->turn != RAFT_TURN_RETRY || s->term != r->hard_term)) {
+        s->retries_left--;
+        plan(r, RAFT_TURN_RETRY, turns * turn_ms(r));
+    }
+}
+
+void raft_succession_asked(struct replica *r, const struct raft_request_vote *request)
+{
+    struct raft_succession *s = &r->succession;
+    CHECK(!r->stopped);
+    if (r->core.state == RAFT_LEADER || raft_succession_hears_leader(r) ||
+        request->term < r->hard_term) {
+        return;
+    }
+    int ahead = compare_logs(r, request);
+    unsigned place = place_of(r, r->options.id);
+    if (r->core.state == RAFT_CANDIDATE && !r->core.candidate_state.in_pre_vote) {
+        /* A rival in our term. Either may still win with the votes that are under way. */
+        bool better = ahead > 0 || (ahead == 0 && place < place_of(r, request->candidate_id));
+        if (!request->pre_vote && better) {
+            retry(r, 1);
+        }
+    } else if (ahead > 0) {
+        /* An election that can succeed goes first: that of a third node which has our vote, or
+         * this one if the candidate needs neither the lost leader nor us. */
+        bool may_win = configuration_voters(raft_history_last(&r->history)) > 4;
+        if (r->leader_id != 0 || r->hard_vote == 0) {
+            retry(r, place + (may_win ? 1 : 0));
+        }
+    } else if (request->pre_vote && s->turn != RAFT_TURN_NONE) {
+        /* The candidate needs time to sync its term before it asks for the vote itself. */
+        uint64_t until_ms = r->now_ms + r->options.heartbeat_ms;
+        s->earliest_ms = until_ms > s->earliest_ms ? until_ms : s->earliest_ms;
+    }
+}
+
+/* --- campaigning --- */
+
+/* Says in the leader's name what it would say to hand over: begin at once, and
+ * disturb whoever still believes in me. Votes go by term and log as ever. */
+static void take_over(struct replica *r, uint64_t last_term)
+{
+    CHECK(r->leader_id != 0);
+    CHECK(last_term > 0);
+    char address[RAFT_CORE_ADDRESS_SIZE];
+    raft_core_address(r->leader_id, address);
+    struct raft_message m = {.type = RAFT_TIMEOUT_NOW};
+    m.server_id = r->leader_id;
+    m.server_address = address;
+    m.timeout_now.term = r->hard_term;
+    m.timeout_now.last_log_index = r->log.last;
+    m.timeout_now.last_log_term = last_term;
+    struct raft_input input = {.event = {.type = RAFT_RECEIVE}};
+    input.event.receive.message = &m;
+    int rv = raft_update_step(r, &input);
+    CHECK(rv == 0 || r->stopped);
+}
+
+/* Ends libraft's timer now. A pre-vote follows, which disturbs no leader that a majority hears. */
+static void ask_for_pre_votes(struct replica *r)
+{
+    CHECK(r->core.state != RAFT_LEADER);
+    if (r->core.state == RAFT_FOLLOWER) {
+        r->core.follower_state.randomized_election_timeout = 0;
+    } else {
+        r->core.candidate_state.randomized_election_timeout = 0;
+    }
+    raft_guard_candidate(&r->guards, &r->core);
+    struct raft_input input = {.event = {.type = RAFT_TIMEOUT}};
+    int rv = raft_update_step(r, &input);
+    CHECK(rv == 0 || r->stopped);
+}
+
+/* A live leader whose port is closed must not lose one term after the other. */
+static bool may_take_over(const struct replica *r)
+{
+    const struct raft_succession *s = &r->succession;
+    uint64_t pause_ms = (uint64_t)RAFT_GONE_ELECTIONS * r->options.election_ms;
+    return s->dead && r->core.state == RAFT_FOLLOWER && r->leader_id != 0 &&
+           (s->took_over_ms == 0 || r->now_ms - s->took_over_ms >= pause_ms);
+}
+
+void raft_succession_settle(struct replica *r)
+{
+    struct raft_succession *s = &r->succession;
+    CHECK(!r->stopped);
+    if (s->turn == RAFT_TURN_NONE) {
+        return;
+    }
+    uint64_t due = due_ms(r);
+    if (r->core.state == RAFT_LEADER || r->hard_term != s->term ||
+        r->now_ms >= due + r->options.election_ms) {
+        s->turn = RAFT_TURN_NONE;
+        return;
+    }
+    uint64_t last_term = 0;
+    if (r->now_ms < due || !raft_follow_is_settled(r) ||
+        !raft_term_at(r, r->log.last, &last_term)) {
+        return;
+    }
+    s->turn = RAFT_TURN_NONE;
+    if (!is_voter(r) || !raft_loss_may_campaign(r) || raft_follow_alone(r)) {
+        return;
+    }
+    if (may_take_over(r)) {
+        s->took_over_ms = r->now_ms;
+        take_over(r, last_term);
+    } else {
+        ask_for_pre_votes(r);
+    }
+}
