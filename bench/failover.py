@@ -206,9 +206,10 @@ def judge(report, case, gaps, other, limits):
 def measure_all(report, programs, folder, quick):
     kills, pauses = (10, 3) if quick else (100, 30)
     killed, paused, lost, count = ours(programs, folder, kills, pauses)
-    their_kills, their_pauses, their_lost = theirs(folder, max(5, kills // 5), max(3, pauses // 5))
-    judge(report, f"write gap, leader killed {kills} times", killed, their_kills, (300, 1000))
-    judge(report, f"write gap, leader paused {pauses} times", paused, their_pauses, (1200, 2500))
+    their_kills, their_pauses, their_lost = theirs(folder, max(5, kills // 5), pauses)
+    judge(report, f"write gap, leader killed {kills} times", killed, their_kills, (300, 300))
+    limits = (round(percentile(their_pauses, 50) * 1000, 3), 2500)
+    judge(report, f"write gap, leader paused {pauses} times", paused, their_pauses, limits)
     report.add(f"acknowledged rows lost of {count}", "rows", lost, target=0, at_most=True)
     report.add("acknowledged keys lost by etcd", "keys", their_lost)
 
