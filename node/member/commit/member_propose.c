@@ -244,6 +244,7 @@ static void add_in_parts(struct member *m, const struct command *command, struct
         member_split_hold(m, command, r);
         return;
     }
+    CHECK(r != NULL);
     CHECK(r->token == splitter->token);
     member_flush(m, m->now_ms);
     add_request(m, load, r);
@@ -363,9 +364,8 @@ static void propose_here(struct member *m, const struct command *command, struct
     }
     if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
         is_refused(m, command, &parsed, &load, &e) ||
-        archiver_allows_command(m, command, &e) != ERR_OK) {
-        member_reply_error(r, e.code, "%s", e.text);
-    } else if (member_streams_check_command(m, command, &e) != ERR_OK) {
+        archiver_allows_command(m, command, &e) != ERR_OK ||
+        member_streams_check_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
