@@ -23,6 +23,7 @@ enum {
 static unsigned place_of(const struct replica *r, uint64_t id)
 {
     const struct configuration *c = raft_history_last(&r->history);
+    CHECK(id != 0);
     unsigned place = 0;
     for (size_t i = 0; i < c->count && c->servers[i].id != id; i++) {
         const struct server *s = &c->servers[i];
@@ -36,6 +37,7 @@ static unsigned place_of(const struct replica *r, uint64_t id)
 static uint64_t turn_ms(const struct replica *r)
 {
     CHECK(r->options.heartbeat_ms > 0);
+    CHECK(r->election_ms > r->options.heartbeat_ms);
     return (r->options.heartbeat_ms + 1) / 2;
 }
 
@@ -47,6 +49,8 @@ static bool is_voter(const struct replica *r)
 static void plan(struct replica *r, enum raft_turn turn, uint64_t wait_ms)
 {
     CHECK(turn != RAFT_TURN_NONE);
+    CHECK(r->succession.leader != 0);
+    CHECK(r->hard_term > 0);
     r->succession.turn = turn;
     r->succession.term = r->hard_term;
     r->succession.earliest_ms = r->now_ms + wait_ms;
@@ -58,6 +62,7 @@ static uint64_t due_ms(const struct replica *r)
 {
     const struct raft_succession *s = &r->succession;
     CHECK(s->turn != RAFT_TURN_NONE);
+    CHECK(s->heard_ms <= r->now_ms);
     if (s->turn != RAFT_TURN_SILENT) {
         return s->earliest_ms;
     }
@@ -67,6 +72,7 @@ static uint64_t due_ms(const struct replica *r)
 
 uint64_t raft_succession_deadline(const struct replica *r)
 {
+    CHECK(!r->stopped);
     uint64_t due = r->succession.turn == RAFT_TURN_NONE ? 0 : due_ms(r);
     return due > r->now_ms ? due : UINT64_MAX; /* a turn that has come waits for the disk */
 }
@@ -77,6 +83,8 @@ void raft_succession_heard(struct replica *r)
 {
     struct raft_succession *s = &r->succession;
     CHECK(r->leader_id != 0);
+    CHECK(r->leader_id != r->options.id);
+    CHECK(r->leader_heard_ms == r->now_ms);
     s->leader = r->leader_id;
     s->heard_ms = r->now_ms;
     s->dead = false;
@@ -87,6 +95,7 @@ void raft_succession_heard(struct replica *r)
 bool raft_succession_hears_leader(const struct replica *r)
 {
     CHECK(r->now_ms >= r->leader_heard_ms);
+    CHECK(r->leader_id == 0 || r->leader_id == r->succession.leader);
     return r->leader_id != 0 && !r->succession.dead &&
            r->now_ms - r->leader_heard_ms < r->election_ms;
 }
@@ -95,6 +104,7 @@ uint64_t replica_overdue_leader(const struct replica *r, uint64_t now_ms)
 {
     const struct raft_succession *s = &r->succession;
     CHECK(now_ms >= s->heard_ms);
+    CHECK(s->leader != r->options.id);
     uint64_t silent_ms = now_ms - s->heard_ms;
     uint64_t election_ms = r->options.election_ms;
     bool overdue = 2 * silent_ms >= election_ms && silent_ms < 2 * election_ms;
@@ -136,6 +146,8 @@ static int compare_logs(const struct replica *r, const struct raft_request_vote 
 static void retry(struct replica *r, uint64_t turns)
 {
     struct raft_succession *s = &r->succession;
+    CHECK(s->retries_left <= RETRIES_MAX);
+    CHECK(r->core.state != RAFT_LEADER);
     if (s->retries_left > 0 && (s->turn != RAFT_TURN_RETRY || s->term != r->hard_term)) {
         s->retries_left--;
         plan(r, RAFT_TURN_RETRY, turns * turn_ms(r));
@@ -150,6 +162,7 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
         request->term < r->hard_term) {
         return;
     }
+    CHECK(request->candidate_id != r->options.id);
     int ahead = compare_logs(r, request);
     unsigned place = place_of(r, r->options.id);
     if (r->core.state == RAFT_CANDIDATE && !r->core.candidate_state.in_pre_vote) {
@@ -180,6 +193,8 @@ static void take_over(struct replica *r, uint64_t last_term)
 {
     CHECK(r->leader_id != 0);
     CHECK(last_term > 0);
+    CHECK(r->core.state == RAFT_FOLLOWER);
+    CHECK(raft_follow_is_settled(r));
     char address[RAFT_CORE_ADDRESS_SIZE];
     raft_core_address(r->leader_id, address);
     struct raft_message m = {.type = RAFT_TIMEOUT_NOW};
@@ -198,6 +213,8 @@ static void take_over(struct replica *r, uint64_t last_term)
 static void ask_for_pre_votes(struct replica *r)
 {
     CHECK(r->core.state != RAFT_LEADER);
+    CHECK(raft_follow_is_settled(r));
+    CHECK(is_voter(r));
     if (r->core.state == RAFT_FOLLOWER) {
         r->core.follower_state.randomized_election_timeout = 0;
     } else {
@@ -213,6 +230,7 @@ static void ask_for_pre_votes(struct replica *r)
 static bool may_take_over(const struct replica *r)
 {
     const struct raft_succession *s = &r->succession;
+    CHECK(s->took_over_ms <= r->now_ms);
     uint64_t pause_ms = (uint64_t)RAFT_GONE_ELECTIONS * r->options.election_ms;
     return s->dead && r->core.state == RAFT_FOLLOWER && r->leader_id != 0 &&
            (s->took_over_ms == 0 || r->now_ms - s->took_over_ms >= pause_ms);
@@ -225,6 +243,7 @@ void raft_succession_settle(struct replica *r)
     if (s->turn == RAFT_TURN_NONE) {
         return;
     }
+    CHECK(s->term <= r->hard_term);
     uint64_t due = due_ms(r);
     if (r->core.state == RAFT_LEADER || r->hard_term != s->term ||
         r->now_ms >= due + r->options.election_ms) {
