@@ -657,6 +657,7 @@ static enum err_code validate_write(const struct version *v, struct bytes body,
             return code;
         }
     }
+    CHECK(*parsed != NULL);
     const struct write_batch *w = &(*parsed)->batch;
     *load = (struct tsdb_load){vgroups_of(w), write_batch_memory(w) + body.size};
     return ERR_OK;

@@ -357,11 +357,8 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_memory_hold(m, command, r);
         return;
     }
-    struct parsed_write *parsed = NULL;
-    if (r != NULL) {
-        parsed = r->parsed;
-        r->parsed = NULL;
-    }
+    struct parsed_write *parsed = r->parsed;
+    r->parsed = NULL;
     if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
         is_refused(m, command, &parsed, &load, &e) ||
         archiver_allows_command(m, command, &e) != ERR_OK ||
