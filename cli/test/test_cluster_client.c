@@ -9,7 +9,7 @@
 static struct cluster *cluster_at(const char *endpoints, uint64_t timeout_ms)
 {
     struct cluster *c = NULL;
-    struct cluster_options options = {endpoints, timeout_ms};
+    struct cluster_options options = {.endpoints = endpoints, .timeout_ms = timeout_ms};
     REQUIRE_OK(cluster_open(&options, &c, NULL));
     return c;
 }
@@ -400,7 +400,7 @@ TEST(cluster_client, an_answer_that_is_none_is_refused)
     EXPECT_OK(cluster_unpack(&tidemark__v1__setting__descriptor, (struct bytes){0}, &answer, &e));
     protobuf_c_message_free_unpacked(answer, NULL);
     struct cluster *c = NULL;
-    struct cluster_options options = {"a:b", 100};
+    struct cluster_options options = {.endpoints = "a:b", .timeout_ms = 100};
     EXPECT_ERR(cluster_open(&options, &c, &e), ERR_INVALID);
 }
 

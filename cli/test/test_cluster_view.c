@@ -12,7 +12,7 @@ static struct cluster *cluster_of(const struct fake *first, const struct fake *s
     (void)snprintf(endpoints, sizeof endpoints, "%s,%s", fake_address(first, 0),
                    fake_address(second, 0));
     struct cluster *c = NULL;
-    struct cluster_options options = {endpoints, 20000};
+    struct cluster_options options = {.endpoints = endpoints, .timeout_ms = 20000};
     REQUIRE_OK(cluster_open(&options, &c, NULL));
     return c;
 }

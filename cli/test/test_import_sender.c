@@ -39,7 +39,7 @@ static void begin(struct fixture *f, unsigned servers, bool follow)
 static void start(struct fixture *f, uint64_t patience_ms)
 {
     fake_start(f->fake);
-    struct cluster_options options = {fake_endpoints(f->fake), 5000};
+    struct cluster_options options = {.endpoints = fake_endpoints(f->fake), .timeout_ms = 5000};
     REQUIRE_OK(cluster_open(&options, &f->cluster, NULL));
     struct import_sender_options sender = {.cluster = f->cluster,
                                            .plan = &plan,
@@ -321,7 +321,7 @@ TEST(import_sender, without_a_server_there_is_no_session)
     struct cluster *cluster = NULL;
     struct import_sender *sender = NULL;
     struct err e = {0};
-    struct cluster_options options = {fake_endpoints(fake), 1000};
+    struct cluster_options options = {.endpoints = fake_endpoints(fake), .timeout_ms = 1000};
     REQUIRE_OK(cluster_open(&options, &cluster, NULL));
     fake_close(fake);
     struct import_sender_options o = {

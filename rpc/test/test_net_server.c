@@ -68,8 +68,13 @@ static void on_loop_closed(void *owner)
 }
 
 static const struct net_conn_ops conn_ops = {.closed = on_closed};
-static const struct net_server_protocol protocol = {
-    sizeof(struct client), &conn_ops, on_accepted, idle_since_ms, end, sweep, swept};
+static const struct net_server_protocol protocol = {.client_size = sizeof(struct client),
+                                                    .conn_ops = &conn_ops,
+                                                    .accepted = on_accepted,
+                                                    .idle_since_ms = idle_since_ms,
+                                                    .evict = end,
+                                                    .sweep = sweep,
+                                                    .swept = swept};
 
 static void fixture_open(struct fixture *f)
 {
