@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/commit/member_commit_time.h"
+
 #include "node/test/solo.h"
 #include "testkit/test.h"
 
@@ -56,5 +58,22 @@ TEST(member_commit_time, entries_of_cluster_version_1_have_none)
     fake_disk_set_wall(s.disk, NOW_US);
     solo_fill(&s, 1);
     EXPECT_UINT(time_of_last_entry(&s), 0);
+    solo_close(&s);
+}
+
+TEST(member_commit_time, a_leader_that_has_not_applied_the_upgrade_follows_the_times_in_its_log)
+{
+    struct solo s;
+    solo_open(&s, (struct solo_options){.wal_level = 2});
+    solo_fill(&s, 1);
+    enum { EMPTY_COMMAND_SIZE = 5 };
+    uint8_t payload[EMPTY_COMMAND_SIZE + COMMIT_TIME_SIZE] = {COMMAND_WRITE};
+    commit_time_write(payload + EMPTY_COMMAND_SIZE, NOW_US);
+    struct entry *timed = entry_new(ENTRY_COMMAND, 9, 1, bytes_of(payload, sizeof payload));
+    member_commit_time_seen(s.member, &timed, 1);
+    struct entry *next = member_entry_new(s.member, bytes_of(payload, EMPTY_COMMAND_SIZE));
+    EXPECT_UINT(next->size, sizeof payload);
+    entry_unref(timed);
+    entry_unref(next);
     solo_close(&s);
 }

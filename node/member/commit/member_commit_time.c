@@ -13,7 +13,8 @@ enum { AHEAD_MS_MAX = 60 * 1000 };
 struct entry *member_entry_new(const struct member *m, struct bytes commands)
 {
     CHECK(commands.size > 0);
-    if (m->upgrade.version < CLUSTER_VERSION_2) {
+    /* A new leader may not have applied the upgrade yet. A time in its log proves it. */
+    if (m->upgrade.version < CLUSTER_VERSION_2 && m->commit_time.seen_us == 0) {
         return entry_new(ENTRY_COMMAND, 0, 0, commands);
     }
     struct bytes space = {NULL, commands.size + COMMIT_TIME_SIZE};
