@@ -10,8 +10,9 @@
 #include "io/io_posix.h"
 #include "node/test/live_service.h"
 #include "testkit/test.h"
+#include "tsdb/codec/shared_block.h"
 
-enum { SERIES = 40, STEP_MS = 20, TRIES_MAX = 100000 };
+enum { SERIES = 12, STEP_MS = 20, TRIES_MAX = 100000 };
 
 /* The real files, but for reads of parts. */
 static struct file_ops real, hooked;
@@ -70,7 +71,7 @@ static unsigned take_reads(void)
     return count;
 }
 
-/* One part with some series. */
+/* The series have enough rows for blocks of their own, which no cache keeps. */
 static void open_service(struct live_service *f, struct io *io, struct io_ops *ops)
 {
     live_node_open(&f->node);
@@ -88,12 +89,13 @@ static void open_service(struct live_service *f, struct io *io, struct io_ops *o
     f->node.io = io;
     live_service_start(f);
     live_make_table(f);
-    for (int i = 0; i < SERIES; i++) {
+    for (int i = 0; i < SERIES * (SHARED_SERIES_ROWS_MAX + 1); i++) {
         char key[16];
-        (void)snprintf(key, sizeof key, "%d", i);
+        (void)snprintf(key, sizeof key, "%d", i % SERIES);
         EXPECT_INT(live_write_row(f, (struct live_row){.key = key, .time = i}), GRPC_OK);
     }
     EXPECT_INT(live_service_call_empty(f, "Admin/Checkpoint"), GRPC_OK);
+    EXPECT_INT(live_service_call_empty(f, "Admin/StateHash"), GRPC_OK); /* caches the indexes */
 }
 
 struct asked {

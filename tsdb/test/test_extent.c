@@ -93,10 +93,10 @@ TEST(extent, a_scan_of_a_range_of_time_reads_no_other_part)
     wire_put_fixed64(&request, 7, 20);
     uint64_t before = fake_disk_calls_of(f.disk, FAKE_DISK_READ);
     EXPECT_STR(scan_text(&f, buf_bytes(&request)), "a,-,- 10 3 - - -\na,-,- 19 4 - - -\n");
-    EXPECT_UINT(fake_disk_calls_of(f.disk, FAKE_DISK_READ) - before, 1);
+    EXPECT_UINT(fake_disk_calls_of(f.disk, FAKE_DISK_READ) - before, 2); /* index and block */
     before = fake_disk_calls_of(f.disk, FAKE_DISK_READ);
     (void)scan_all(&f);
-    EXPECT_UINT(fake_disk_calls_of(f.disk, FAKE_DISK_READ) - before, 3);
+    EXPECT_UINT(fake_disk_calls_of(f.disk, FAKE_DISK_READ) - before, 5); /* one index is cached */
     buf_deinit(&request);
     fixture_close(&f);
 }

@@ -6,7 +6,7 @@ TEST(row_insert, a_series_that_two_steps_add_counts_once_toward_the_limit)
 {
     struct fixture f = fixture_open_two();
     struct buf steps = {0};
-    f.db->series_count = LIMIT_SERIES_MAX - 1;
+    EXPECT_OK(set_setting(&f, "ts.series.max_count", "1"));
     step_write(&steps, "m", "a 1 -", "1 10 - - -\n");
     step_write(&steps, "n", "a 1 -", "1 10 - - -\n");
     EXPECT_ERR(commit_steps(&f, &steps), ERR_FULL);

@@ -313,9 +313,9 @@ TEST(program_import, says_why_it_cannot_begin)
     r = RUN(endpoints, "import", "--table", "db.table", "/nowhere/file.csv");
     EXPECT_INT(r->code, 1);
     EXPECT_STR(r->err, "tidemark: /nowhere/file.csv: No such file or directory\n");
-    r = RUN(endpoints, "import", "--table", "db.table", "/tmp");
+    r = RUN(endpoints, "import", "--table", "db.table", "/dev");
     EXPECT_INT(r->code, 1);
-    EXPECT_STR(r->err, "tidemark: /tmp: is a directory\n");
+    EXPECT_STR(r->err, "tidemark: /dev has neither meta.sql nor .csv files\n");
     r = RUN(endpoints, "import", "--table", "db.table", program_file(""));
     EXPECT_INT(r->code, 1);
     EXPECT_STR(r->err, "tidemark: the file is empty: not even a header line\n");
