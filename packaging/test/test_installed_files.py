@@ -53,7 +53,10 @@ class Installed(unittest.TestCase):
         page = self.page_of("tidemarkd")
         for option in options:
             self.assertRegex(page, rf"\n +{option}\s")
-        self.assertEqual(self.completions("tidemarkd", "--"), options)
+        first_of_restore = options.index("--archive")
+        self.assertEqual(self.completions("tidemarkd", "--"), options[:first_of_restore])
+        self.assertEqual(self.completions("tidemarkd", "restore", "from", "to", "--"),
+                         ["--name", "--wal-segment-size", *options[first_of_restore:]])
 
     def test_the_client_page_has_every_command_with_its_flags(self):
         sections = re.split(r"^   tidemark ", self.page_of("tidemark"), flags=re.MULTILINE)[1:]

@@ -13,8 +13,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct catalog *old = line_catalog();
     struct catalog *c = catalog_with_cluster_version(old, CLUSTER_VERSION_2);
     struct memory *memory = memory_new(1, DEDUP_OVERRIDE);
-    for (uint8_t id = 1; id <= SERIES; id++) {
-        const uint8_t key[] = {1, 1, id};
+    for (unsigned id = 1; id <= SERIES; id++) {
+        const uint8_t key[] = {1, 1, (uint8_t)id};
         struct bytes k = bytes_of(key, sizeof key);
         (void)series_set_add(catalog_table(c, 0)->series, id, 1, k, k);
     }

@@ -69,6 +69,22 @@ static void expect_model(const struct row_marks *m, uint64_t id, const uint64_t 
     EXPECT(equal);
 }
 
+static void add_at_random(struct row_marks **m, struct random *r, uint64_t model[SERIES][TIMES],
+                          uint64_t index)
+{
+    struct row_marks_draft d = {0};
+    for (uint64_t n = random_below(r, 4); n > 0; n--) {
+        size_t series = random_below(r, SERIES);
+        size_t first = random_below(r, TIMES);
+        size_t last = first + random_below(r, random_chance(r, 1, 3) ? TIMES - first : 1);
+        row_marks_draft_add(&d, series_of(series + 1), time_of(first), time_of(last));
+        for (size_t i = first; i <= last; i++) {
+            model[series][i] = index;
+        }
+    }
+    add(m, &d, index);
+}
+
 TEST(row_marks, random_marks_hide_what_a_table_of_all_times_hides)
 {
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -77,17 +93,7 @@ TEST(row_marks, random_marks_hide_what_a_table_of_all_times_hides)
         struct row_marks *m = NULL;
         test_context("seed %" PRIu64, seed);
         for (uint64_t index = 1; index <= 40; index++) {
-            struct row_marks_draft d = {0};
-            for (uint64_t n = random_below(&r, 4); n > 0; n--) {
-                size_t series = random_below(&r, SERIES);
-                size_t first = random_below(&r, TIMES);
-                size_t last = first + random_below(&r, random_chance(&r, 1, 3) ? TIMES - first : 1);
-                row_marks_draft_add(&d, series_of(series + 1), time_of(first), time_of(last));
-                for (size_t i = first; i <= last; i++) {
-                    model[series][i] = index;
-                }
-            }
-            add(&m, &d, index);
+            add_at_random(&m, &r, model, index);
             if (random_chance(&r, 1, 8)) {
                 seal(&m, &(struct row_marks_sealing){0});
             }

@@ -17,7 +17,7 @@ TEST(series_plan, the_first_checkpoint_at_version_2_moves_the_series_out_of_the_
     EXPECT_UINT(count_series_files(&f), 1);
     EXPECT(tsdb_manifest_size(f.db) < 2000);
 
-    struct tsdb_checkpoint written;
+    struct tsdb_checkpoint written = {0};
     EXPECT_OK(put_hosts(&f, 1500, 1501, 1));
     EXPECT_OK(checkpoint(&f, &written));
     EXPECT_UINT(count_series_files(&f), 1);

@@ -53,6 +53,12 @@ static void take_random_step(struct fixture *f, uint64_t seed)
     }
 }
 
+static void write_checkpoint(struct fixture *f, bool postpones_merge)
+{
+    EXPECT_OK(postpones_merge ? freeze_beside(f) : freeze(f));
+    EXPECT_OK(finish_frozen(f, NULL));
+}
+
 TEST(vacuum, a_node_that_restarts_at_every_checkpoint_writes_the_same_files)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -63,12 +69,10 @@ TEST(vacuum, a_node_that_restarts_at_every_checkpoint_writes_the_same_files)
             bool postpones = random_chance(&r, 1, 2);
             for (size_t i = 0; i < 2; i++) {
                 take_random_step(&nodes[i], seed * 1000 + step);
-                if (step % 6 == 5) {
-                    EXPECT_OK(postpones ? freeze_beside(&nodes[i]) : freeze(&nodes[i]));
-                    EXPECT_OK(finish_frozen(&nodes[i], NULL));
-                }
             }
             if (step % 6 == 5) {
+                write_checkpoint(&nodes[0], postpones);
+                write_checkpoint(&nodes[1], postpones);
                 expect_same_manifest(&nodes[0], &nodes[1]);
                 restart(&nodes[1]);
             }
