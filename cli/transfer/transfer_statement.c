@@ -88,7 +88,7 @@ void transfer_count(struct transfer *t, struct export_piece piece)
     }
     t->shown_us = now_us;
     char bar[IMPORT_BAR_SIZE];
-    double mib = (double)t->size / LIMIT_MIB;
+    double mib = (double)t->size / (double)LIMIT_MIB;
     (void)fprintf(t->cli->err, "\r\x1b[K%s%.0f MiB  %.0f MiB/s  %.28s",
                   import_progress_bar(t->size, t->size_total, bar), mib,
                   mib * 1e6 / (double)(now_us - t->started_us), t->file);

@@ -45,7 +45,8 @@ static inline void solo_back_up(struct solo *s)
     solo_checkpoint(s);
     char name[] = "checkpoint";
     char hash[] = "0123456789abcdef0123456789abcdef";
-    Tidemark__V1__BackupFile file = TIDEMARK__V1__BACKUP_FILE__INIT;
+    Tidemark__V1__BackupFile file;
+    tidemark__v1__backup_file__init(&file);
     Tidemark__V1__BackupFile *files[] = {&file};
     Tidemark__V1__BackupDescription d = TIDEMARK__V1__BACKUP_DESCRIPTION__INIT;
     file.name = name;
