@@ -113,7 +113,9 @@ static enum err_code make_ssl(SSL_CTX **out, struct err *e)
     if (!good) {
         return err_set(e, ERR_INVALID, "cannot set up OpenSSL: %s", tls_take_error());
     }
-    (void)SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+    /* Most clients prefer AES-256, which is slower. One that prefers ChaCha20 lacks AES hardware. */
+    (void)SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
+                                       SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
     (void)SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
     (void)SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);
     (void)SSL_CTX_set_max_cert_list(ssl, CHAIN_SIZE_MAX);
