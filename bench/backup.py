@@ -45,7 +45,7 @@ class Sizes:
     rounds: int
 
 
-FULL = Sizes(backup=300_000_000, archive=40_000_000, export=40_000_000, rounds=5)
+FULL = Sizes(backup=300_000_000, archive=150_000_000, export=40_000_000, rounds=5)
 QUICK = Sizes(backup=2_000_000, archive=1_000_000, export=1_000_000, rounds=1)
 
 

@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "io/io_direct.h"
 #include "io/io_posix_parts.h"
 
 enum {
@@ -262,6 +263,13 @@ struct file *io_posix_file(int fd, const char *path)
     struct posix_file *p = mem_alloc(sizeof *p);
     *p = (struct posix_file){{.ops = &posix_file_ops}, fd, mem_strdup(path)};
     return &p->file;
+}
+
+bool file_set_direct(struct file *f, bool on)
+{
+    int flags = f->ops == &posix_file_ops ? fcntl(posix_file(f)->fd, F_GETFL) : -1;
+    return flags >= 0 &&
+           fcntl(posix_file(f)->fd, F_SETFL, on ? flags | O_DIRECT : flags & ~O_DIRECT) == 0;
 }
 
 /* --- names --- */

@@ -110,12 +110,11 @@ struct archive_range archive_range_after(const struct archive_range *before)
                                   .chain = before->chain};
 }
 
-void archive_range_add(struct archive_range *range, const struct archive_record *record,
-                       struct buf *out)
+void archive_range_add_head(struct archive_range *range, const struct archive_record *record,
+                            uint8_t header[ARCHIVE_RECORD_HEADER_SIZE])
 {
     CHECK(record->index > range->index_last);
     CHECK(record->payload.size <= UINT32_MAX);
-    uint8_t header[ARCHIVE_RECORD_HEADER_SIZE];
     bytes_put_u64(header, record->index);
     bytes_put_u64(header + 8, record->term);
     bytes_put_u32(header + 16, (uint32_t)record->payload.size);
@@ -124,7 +123,14 @@ void archive_range_add(struct archive_range *range, const struct archive_record 
     bytes_put_u32(header + CHAINED_SIZE, range->chain);
     range->index_last = record->index;
     range->count++;
-    range->size += sizeof header + record->payload.size;
+    range->size += ARCHIVE_RECORD_HEADER_SIZE + record->payload.size;
+}
+
+void archive_range_add(struct archive_range *range, const struct archive_record *record,
+                       struct buf *out)
+{
+    uint8_t header[ARCHIVE_RECORD_HEADER_SIZE];
+    archive_range_add_head(range, record, header);
     if (out != NULL) {
         buf_put(out, header, sizeof header);
         buf_put_bytes(out, record->payload);

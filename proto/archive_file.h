@@ -63,6 +63,9 @@ struct archive_range archive_range_after(const struct archive_range *before);
 /* Counts a record in, and appends its bytes to 'out' unless that is NULL. */
 void archive_range_add(struct archive_range *range, const struct archive_record *record,
                        struct buf *out);
+/* The same for a writer that adds the payload itself. */
+void archive_range_add_head(struct archive_range *range, const struct archive_record *record,
+                            uint8_t header[ARCHIVE_RECORD_HEADER_SIZE]);
 /* Whether 'made' has got all the records of 'wanted'. */
 bool archive_range_is_complete(const struct archive_range *made,
                                const struct archive_range *wanted);

@@ -7,9 +7,12 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "io/io_direct.h"
 #include "io/shell_command.h"
 
-enum { WRITE_SIZE = 256 * LIMIT_KIB, COMMAND_LIMIT_MS = 10 * 60 * 1000 };
+enum { WRITE_SIZE = MEM_LARGE_SIZE, COMMAND_LIMIT_MS = 10 * 60 * 1000 };
+
+_Static_assert(WRITE_SIZE % IO_DIRECT_ALIGNMENT == 0, "a full window can be written directly");
 
 struct archive_draft {
     struct archive_target target;
@@ -21,7 +24,9 @@ struct archive_draft {
     char path[IO_PATH_MAX];
     struct file *file;
     uint64_t written;
-    struct buf unwritten;
+    bool direct;     /* writes bypass the page cache */
+    uint8_t *window; /* WRITE_SIZE bytes, for what follows 'written' */
+    size_t filled;
 };
 
 static bool has_dir(const struct archive_draft *d)
@@ -93,7 +98,12 @@ enum err_code archive_draft_open(const struct archive_target *target,
     d->header = *header;
     d->made = (struct archive_range){.index_last = header->range.index_first - 1,
                                      .chain = header->range.chain_before};
-    archive_header_encode(header, &d->unwritten);
+    d->window = mem_large(WRITE_SIZE);
+    struct buf head = {0};
+    archive_header_encode(header, &head);
+    memcpy(d->window, head.data, head.size);
+    d->filled = head.size;
+    buf_deinit(&head);
     enum err_code code = choose_paths(d, e);
     if (code == ERR_OK) {
         code = create(d, e);
@@ -102,6 +112,8 @@ enum err_code archive_draft_open(const struct archive_target *target,
         archive_draft_close(d);
         return code;
     }
+    /* A command reads the file at once, so then the cache is of use. */
+    d->direct = target->command[0] == '\0' && file_set_direct(d->file, true);
     *out = d;
     return ERR_OK;
 }
@@ -111,21 +123,42 @@ struct archive_range archive_draft_range(const struct archive_draft *d)
     return d->made;
 }
 
+/* The end of the file is not aligned. A file system may also demand a larger alignment than ours,
+ * so a failed direct write is repeated through the cache. */
 static enum err_code write_out(struct archive_draft *d, struct err *e)
 {
-    struct bytes bytes = buf_bytes(&d->unwritten);
-    enum err_code code =
-        bytes.size == 0 ? ERR_OK : file_write_at(d->file, d->written, &bytes, 1, e);
+    struct bytes bytes = bytes_of(d->window, d->filled);
+    uint64_t offset = d->written;
     d->written += bytes.size;
-    buf_reset(&d->unwritten);
+    d->filled = 0;
+    if (bytes.size == 0 || (d->direct && bytes.size == WRITE_SIZE &&
+                            file_write_at(d->file, offset, &bytes, 1, NULL) == ERR_OK)) {
+        return ERR_OK;
+    }
+    d->direct = d->direct && !file_set_direct(d->file, false);
+    return file_write_at(d->file, offset, &bytes, 1, e);
+}
+
+static enum err_code add_bytes(struct archive_draft *d, struct bytes bytes, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (struct cursor c = cursor_of(bytes); c.size > 0 && code == ERR_OK;) {
+        size_t room = WRITE_SIZE - d->filled;
+        struct bytes piece = cursor_take(&c, c.size < room ? c.size : room);
+        memcpy(d->window + d->filled, piece.data, piece.size);
+        d->filled += piece.size;
+        code = d->filled == WRITE_SIZE ? write_out(d, e) : ERR_OK;
+    }
     return code;
 }
 
 enum err_code archive_draft_add(struct archive_draft *d, const struct archive_record *record,
                                 struct err *e)
 {
-    archive_range_add(&d->made, record, &d->unwritten);
-    return d->unwritten.size < WRITE_SIZE ? ERR_OK : write_out(d, e);
+    uint8_t head[ARCHIVE_RECORD_HEADER_SIZE];
+    archive_range_add_head(&d->made, record, head);
+    enum err_code code = add_bytes(d, bytes_of(head, sizeof head), e);
+    return code == ERR_OK ? add_bytes(d, record->payload, e) : code;
 }
 
 /* A former leader may have stored the file, or have begun to copy it. The header identifies the
@@ -197,6 +230,6 @@ void archive_draft_close(struct archive_draft *d)
             empty_own_dir(d);
         }
     }
-    buf_deinit(&d->unwritten);
+    mem_free(d->window);
     mem_free(d);
 }

@@ -2,8 +2,10 @@
 #include "node/archive/archive_draft.h"
 
 #include "base/crc32c.h"
+#include "io/io_posix.h"
 #include "testkit/fake_disk.h"
 #include "testkit/fake_disk_damage.h"
+#include "testkit/scratch_dir.h"
 #include "testkit/test.h"
 
 static const char path[] = "/a/000000010000000000000007";
@@ -50,4 +52,39 @@ TEST(archive_draft, only_a_copy_of_the_same_file_is_replaced)
     EXPECT_OK(store(disk, "abc"));
     EXPECT_UINT(fake_disk_file_size(disk, path), FILE_SIZE);
     fake_disk_destroy(disk);
+}
+
+/* On a real file system, where all but the end is written past the page cache. */
+TEST(archive_draft, a_file_of_several_windows_has_all_its_bytes)
+{
+    enum { RECORDS = 7, PAYLOAD_SIZE = 700001 };
+    static uint8_t payload[PAYLOAD_SIZE];
+    for (size_t i = 0; i < PAYLOAD_SIZE; i++) {
+        payload[i] = (uint8_t)(i % 251);
+    }
+    struct scratch_dir dir;
+    scratch_dir_init(&dir);
+    const struct archive_target target = {
+        .io = io_posix(), .dir = scratch_dir_path(&dir, "a"), .command = "", .node_id = 1};
+    struct archive_record record = {0, 1, 0, bytes_of(payload, sizeof payload)};
+    struct archive_header header = {.timeline = 1, .range = {.number = 7, .index_first = 1}};
+    struct buf records = {0};
+    for (record.index = 1; record.index <= RECORDS; record.index++) {
+        archive_range_add(&header.range, &record, &records);
+    }
+    struct archive_draft *d = NULL;
+    REQUIRE_OK(archive_draft_open(&target, &header, &d, NULL));
+    for (record.index = 1; record.index <= RECORDS; record.index++) {
+        EXPECT_OK(archive_draft_add(d, &record, NULL));
+    }
+    EXPECT_OK(archive_draft_store(d, NULL));
+    archive_draft_close(d);
+    struct buf file = {0};
+    REQUIRE_OK(
+        io_read_file(io_posix(), scratch_dir_path(&dir, path + 1), 2 * records.size, &file, NULL));
+    REQUIRE(file.size == ARCHIVE_HEADER_SIZE + records.size);
+    EXPECT(memcmp(file.data + ARCHIVE_HEADER_SIZE, records.data, records.size) == 0);
+    buf_deinit(&file);
+    buf_deinit(&records);
+    scratch_dir_deinit(&dir);
 }
