@@ -173,17 +173,30 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
     end_pass(s);
 }
 
+/* The series of that id, or NULL. The ids mostly follow each other, so *at, the position of the
+ * last one, spares the search. A confirmation must end before the next checkpoint. */
+static const struct series *find_near(const struct series_set *set, uint64_t id, size_t *at)
+{
+    size_t count = series_set_count(set);
+    for (size_t tries = 0; *at < count && series_set_at(set, *at)->id < id && tries < 2; tries++) {
+        (*at)++;
+    }
+    bool fits = *at <= count && (*at == count || series_set_at(set, *at)->id >= id) &&
+                (*at == 0 || series_set_at(set, *at - 1)->id < id);
+    *at = fits ? *at : series_set_position(set, id);
+    return *at < count && series_set_at(set, *at)->id == id ? series_set_at(set, *at) : NULL;
+}
+
 static void confirm(struct series_sweep *s, struct probe *p, const struct compaction_rules *tables,
                     size_t left)
 {
     struct found *f = &s->found;
+    size_t at = 0;
     for (; s->checked < f->count && left > 0; s->checked++, left--) {
         const struct table *t = compaction_rules_table(tables, f->table_ids[s->checked]);
         uint64_t id = f->ids[s->checked];
-        size_t at = t == NULL ? 0 : series_set_position(t->series, id);
-        if (t != NULL && at < view_series_count(p->view, t) &&
-            series_set_at(t->series, at)->id == id &&
-            is_empty(p, t, series_set_at(t->series, at))) {
+        const struct series *series = t == NULL ? NULL : find_near(t->series, id, &at);
+        if (series != NULL && is_empty(p, t, series)) {
             f->table_ids[s->confirmed] = t->id;
             f->ids[s->confirmed++] = id;
         }
