@@ -12,6 +12,7 @@
 
 enum {
     EMPTY_SHARE = 16,
+    GROWTH_SHARE = 8,
     FOUND_MAX = 4 * 1024 * 1024, /* the search ends there, and a later one finds the rest */
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
 };
@@ -40,8 +41,9 @@ struct series_sweep {
     uint64_t index;          /* of the first view of this search or confirmation */
     uint64_t table_id;       /* SEARCHING: where to go on */
     uint64_t series_id;
-    size_t table_first; /* SEARCHING: the first of 'found' that belongs to that table */
-    size_t checked;     /* CONFIRMING: of 'found'; the first 'confirmed' of them stay */
+    uint64_t memory_size; /* of the series, when the last search began */
+    size_t table_first;   /* SEARCHING: the first of 'found' that belongs to that table */
+    size_t checked;       /* CONFIRMING: of 'found'; the first 'confirmed' of them stay */
     size_t confirmed;
     struct found found;
 };
@@ -225,6 +227,9 @@ static void begin_pass(struct series_sweep *s, uint64_t index)
 void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsdb_view *v,
                        size_t count)
 {
+    if (s->state == IDLE) {
+        s->memory_size = tsdb_series_memory(db);
+    }
     if (s->state == IDLE || s->state == READY) {
         begin_pass(s, v->index);
     }
@@ -250,6 +255,11 @@ bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db)
 {
     return s->state == IDLE && tsdb_cluster_version(db) >= CLUSTER_VERSION_2 &&
            atomic_load(&db->emptied_index) > s->searched_index;
+}
+
+bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db)
+{
+    return tsdb_series_memory(db) > s->memory_size + s->memory_size / GROWTH_SHARE;
 }
 
 bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db)

@@ -27,6 +27,8 @@ void series_sweep_close(struct series_sweep *s); /* NULL is fine */
 
 /* Whether a new search may find something. */
 bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db);
+/* Whether the series take an eighth more memory than when the last search began. */
+bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db);
 /* Whether a search or a confirmation needs further steps. */
 bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db);
 /* Looks at up to 'count' series in the view, which must not be older than that of the last step. */

@@ -69,3 +69,17 @@ TEST(series_sweep, nothing_is_searched_at_cluster_version_1)
     series_sweep_close(s);
     fixture_close(&f);
 }
+
+TEST(series_sweep, a_search_is_outgrown_by_an_eighth_more_series)
+{
+    struct fixture f = open_with_files("65536");
+    struct series_sweep *s = series_sweep_open();
+    EXPECT_OK(put_hosts(&f, 10, 50, 1));
+    (void)sweep_in_steps(&f, s);
+    EXPECT_OK(put_hosts(&f, 50, 54, 1));
+    EXPECT(!series_sweep_is_outgrown(s, f.db));
+    EXPECT_OK(put_hosts(&f, 54, 56, 1));
+    EXPECT(series_sweep_is_outgrown(s, f.db));
+    series_sweep_close(s);
+    fixture_close(&f);
+}

@@ -11,7 +11,7 @@ enum {
     POLL_MS = 250,
     STEP_SERIES = 65536,
     PAUSE_MIN_MS = 1000,
-    PAUSE_FACTOR = 20, /* searches that find nothing take a twentieth of the time at most */
+    PAUSE_FACTOR = 20, /* the pause after a search that found nothing, in times its duration */
 };
 
 struct sweep_job {
@@ -33,9 +33,9 @@ static void end_step(struct sweep_job *j, bool go)
         return;
     }
     if (s->began_ms != 0 && !series_sweep_goes_on(s->sweep, m->db)) {
-        bool found = series_sweep_found(s->sweep, m->db) > 0;
+        bool hurries = s->near_limit || series_sweep_found(s->sweep, m->db) > 0;
         s->search_ms =
-            m->now_ms + PAUSE_MIN_MS + (found ? 0 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
+            m->now_ms + PAUSE_MIN_MS + (hurries ? 1 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
         s->began_ms = 0;
     }
     member_series_tick(m);
@@ -98,6 +98,14 @@ static uint64_t smallest_budget(struct member *m)
     return smallest;
 }
 
+/* Under churn a long pause would let the series grow, and with them the next search and pause. */
+static bool is_search_due(const struct member *m)
+{
+    const struct member_series *s = &m->series;
+    return series_sweep_may_find(s->sweep, m->db) &&
+           (m->now_ms >= s->search_ms || series_sweep_is_outgrown(s->sweep, m->db));
+}
+
 void member_series_tick(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -107,7 +115,7 @@ void member_series_tick(struct member *m)
     if (m->now_ms >= s->poll_ms) {
         s->poll_ms = m->now_ms + POLL_MS;
         tsdb_series_set_budget(m->db, smallest_budget(m));
-        s->near_limit = member_series_can_remove(m) && tsdb_series_are_near_limit(m->db);
+        s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
     }
     if (s->step_running || !member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
         return;
@@ -115,7 +123,7 @@ void member_series_tick(struct member *m)
     s->sweep = s->sweep != NULL ? s->sweep : series_sweep_open();
     if (series_sweep_goes_on(s->sweep, m->db)) {
         begin_step(m);
-    } else if (m->now_ms >= s->search_ms && series_sweep_may_find(s->sweep, m->db)) {
+    } else if (is_search_due(m)) {
         s->began_ms = m->now_ms;
         begin_step(m);
     }
