@@ -664,8 +664,7 @@ static enum err_code validate_write(const struct version *v, struct bytes body,
 }
 
 static enum err_code validate_in(const struct version *v, const struct command *command,
-                                 struct parsed_write **parsed, struct tsdb_load *load,
-                                 struct err *e)
+                                 struct precheck *precheck, struct tsdb_load *load, struct err *e)
 {
     struct catalog *catalog = NULL;
     struct settings *settings = NULL;
@@ -673,13 +672,15 @@ static enum err_code validate_in(const struct version *v, const struct command *
     enum err_code code = ERR_OK;
     switch (command->kind) {
     case COMMAND_WRITE:
-        return validate_write(v, command->body, parsed, load, e);
+        return validate_write(v, command->body, &precheck->write, load, e);
     case COMMAND_DELETE:
         return tombstones_check(v->tombstones, v->catalog, command->body, e);
     case COMMAND_SET_TAGS:
         return tag_change_check(v->catalog, command->body, e);
     case COMMAND_TRANSACTION:
-        return transaction_validate(v, command->body, load, e);
+        *load = precheck->load;
+        return precheck->is_transaction_valid ? ERR_OK
+                                              : transaction_validate(v, command->body, load, e);
     case COMMAND_SET_SETTING:
         code = change_setting(v, command->body, 1, &settings, e);
         settings_unref(settings);
@@ -724,15 +725,14 @@ static enum err_code validate_in(const struct version *v, const struct command *
 enum err_code tsdb_validate(struct tsdb *db, const struct command *command, struct tsdb_load *load,
                             struct err *e)
 {
-    struct parsed_write *parsed = NULL;
-    enum err_code code = tsdb_validate_parsed(db, command, &parsed, load, e);
-    parsed_write_close(parsed);
+    struct precheck precheck = {0};
+    enum err_code code = tsdb_validate_parsed(db, command, &precheck, load, e);
+    precheck_deinit(&precheck);
     return code;
 }
 
 enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *command,
-                                   struct parsed_write **parsed, struct tsdb_load *load,
-                                   struct err *e)
+                                   struct precheck *precheck, struct tsdb_load *load, struct err *e)
 {
     *load = (struct tsdb_load){0};
     CHECK(command->kind > 0);
@@ -747,7 +747,7 @@ enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *comman
                        command->body.size, limit);
     }
     struct version *v = versions_pin(&db->versions);
-    enum err_code code = validate_in(v, command, parsed, load, e);
+    enum err_code code = validate_in(v, command, precheck, load, e);
     if (code == ERR_OK) {
         code = db_check_series_budget(db, v, command, e);
     }

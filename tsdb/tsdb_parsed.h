@@ -4,13 +4,14 @@
 #ifndef TIDEMARK_TSDB_TSDB_PARSED_H
 #define TIDEMARK_TSDB_TSDB_PARSED_H
 
+#include "tsdb/precheck.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/tsdb.h"
 
-/* *parsed is NULL or the command's parsed write. A write is parsed only if that is missing or
- * outdated, and then replaces it. The caller owns *parsed afterwards, also on failure. */
+/* Reads only what the precheck lacks. A write is parsed if precheck->write is missing or outdated,
+ * and then replaces it. */
 MUST_CHECK enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *command,
-                                              struct parsed_write **parsed, struct tsdb_load *load,
+                                              struct precheck *precheck, struct tsdb_load *load,
                                               struct err *e);
 
 struct tsdb_entry {

@@ -21,6 +21,7 @@
 #ifndef TIDEMARK_NODE_MEMBER_LANE_H
 #define TIDEMARK_NODE_MEMBER_LANE_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -35,6 +36,13 @@ struct job {
     void (*done)(struct job *job); /* on the loop */
     void *context;                 /* the submitter's */
 };
+
+/* For work that the loop can do without. The job's thread and the loop race for the claim, which
+ * starts as false. True: the caller was first, so the job begins, or it is skipped. */
+static inline bool job_claim(atomic_bool *claim)
+{
+    return !atomic_exchange(claim, true);
+}
 
 /* A FIFO of jobs. */
 struct job_queue {

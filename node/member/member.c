@@ -292,6 +292,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_manifest_repair_tick(m);
         member_scrub_tick(m);
         member_memory_poll(m);
+        member_intake_tick(m);
         member_split_tick(m);
         member_checkpoint_tick(m);
         member_compaction_tick(m);
@@ -339,6 +340,7 @@ uint64_t member_deadline_ms(const struct member *m)
     at = earliest(at, member_repair_deadline_ms(m));
     at = earliest(at, member_doubt_deadline_ms(m));
     at = earliest(at, member_scrub_deadline_ms(m));
+    at = earliest(at, member_intake_deadline_ms(m));
     at = earliest(at, member_split_deadline_ms(m));
     at = earliest(at, archiver_deadline_ms(m));
     return at <= m->now_ms ? m->now_ms + 1 : at;

@@ -135,7 +135,8 @@ bool member_hold(struct request_list *list, const struct command *command, struc
     return true;
 }
 
-void member_propose_encoded(struct member *m, struct buf *encoded, struct member_request *r)
+static void propose_encoded(struct member *m, struct buf *encoded, bool is_new,
+                            struct member_request *r)
 {
     struct buf held = *encoded;
     *encoded = (struct buf){0};
@@ -148,15 +149,24 @@ void member_propose_encoded(struct member *m, struct buf *encoded, struct member
         r->held = held;
         held = (struct buf){0};
     }
-    member_propose(m, &command, r);
+    if (is_new) {
+        member_propose(m, &command, r);
+    } else {
+        member_propose_checked(m, &command, NULL, r);
+    }
     buf_deinit(&held);
+}
+
+void member_propose_encoded(struct member *m, struct buf *encoded, struct member_request *r)
+{
+    propose_encoded(m, encoded, true, r);
 }
 
 void member_propose_held(struct member *m, struct request_list *list)
 {
     struct member_request *r = list->first;
     unlist(list, r);
-    member_propose_encoded(m, &r->held, r);
+    propose_encoded(m, &r->held, false, r);
 }
 
 bool member_request_is_late(const struct member *m, const struct member_request *r)
@@ -221,6 +231,7 @@ static const struct {
     {offsetof(struct member, reads.waiting), false},
     {offsetof(struct member, reads.syncing), false},
     {offsetof(struct member, schedule.requests), false},
+    {offsetof(struct member, proposer.intake.waiting), false},
     {offsetof(struct member, proposer.memory.waiting), false},
     {offsetof(struct member, proposer.splitter.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},

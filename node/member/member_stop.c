@@ -225,6 +225,7 @@ void member_close(struct member *m)
     CHECK(m->jobs.count == 0);
     CHECK(member_is_ending(m));
     close_parts(m);
+    member_intake_close(m);
     member_install_close(m);
     member_part_repair_close(m);
     member_manifest_repair_close(m);

@@ -16,12 +16,12 @@ static bool is_usable(struct fixture *f, struct parsed_write *p, struct bytes re
 
 static struct parsed_write *parse(struct fixture *f, struct bytes request)
 {
-    struct parsed_write *p = NULL;
+    struct precheck p = {0};
     struct tsdb_load load;
     const struct command command = {.kind = COMMAND_WRITE, .body = request};
     REQUIRE_OK(tsdb_validate_parsed(f->db, &command, &p, &load, &f->err));
-    REQUIRE(p != NULL);
-    return p;
+    REQUIRE(p.write != NULL);
+    return p.write;
 }
 
 TEST(parsed_write, it_outlives_the_request_that_it_was_parsed_from)

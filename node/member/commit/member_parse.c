@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/member/commit/member_parse.h"
 
-#include <stdatomic.h>
-
 #include "node/member/member_internal.h"
 #include "tsdb/store/parsed_write.h"
 
@@ -12,14 +10,12 @@ enum {
     JOB_SIZE_MAX = 128 * LIMIT_KIB, /* it takes no further entry */
 };
 
-enum claim { QUEUED, STARTED, SKIPPED };
-
 struct parse_job {
     struct job job;
     struct member *member;
     struct parse_job *next;
-    atomic_int claim; /* the pool and the loop race to leave QUEUED */
-    bool out;         /* until its done() */
+    atomic_bool claim;
+    bool out; /* until its done() */
     bool released;
     struct catalog *catalog;
     struct write_batch reader; /* holds the memory of 'parsed' */
@@ -28,16 +24,10 @@ struct parse_job {
     struct parsed_writes parsed[MEMBER_APPLY_ENTRIES_MAX];
 };
 
-static bool claim(struct parse_job *p, enum claim next)
-{
-    int expected = QUEUED;
-    return atomic_compare_exchange_strong(&p->claim, &expected, (int)next);
-}
-
 static void work_parse(struct job *job)
 {
     struct parse_job *p = (struct parse_job *)job;
-    if (!claim(p, STARTED)) {
+    if (!job_claim(&p->claim)) {
         return;
     }
     for (size_t i = 0; i < p->count; i++) {
@@ -53,7 +43,7 @@ void member_parse_release(struct parse_job *job)
         return;
     }
     if (job->out) {
-        (void)claim(job, SKIPPED);
+        (void)job_claim(&job->claim);
         job->released = true;
         return;
     }
@@ -99,7 +89,7 @@ static void submit_job(struct member *m, struct entry *const *entries, size_t co
     p->out = true;
     p->catalog = tsdb_catalog(m->db);
     p->count = count;
-    atomic_init(&p->claim, QUEUED);
+    atomic_init(&p->claim, false);
     for (size_t i = 0; i < count; i++) {
         p->entries[i] = entry_ref(entries[i]);
     }
@@ -150,7 +140,7 @@ struct parse_job *member_parse_take(struct member *m, size_t *count)
     CHECK(p->count <= q->count - q->head);
     CHECK(p->entries[0] == q->items[q->head]);
     *count = p->count;
-    if (claim(p, SKIPPED)) {
+    if (job_claim(&p->claim)) {
         member_parse_release(p);
         return NULL;
     }

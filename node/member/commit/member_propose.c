@@ -308,10 +308,10 @@ static const char *why_unavailable(const struct member *m)
 /* What apply would refuse for certain costs no log; apply validates again (D4).
  * A repeat is left to apply, which knows its first answer, unless there is no room now. So
  * is all that a new leader is asked before it has applied what others acknowledged. */
-static bool is_refused(struct member *m, const struct command *command,
-                       struct parsed_write **parsed, struct tsdb_load *load, struct err *e)
+static bool is_refused(struct member *m, const struct command *command, struct precheck *precheck,
+                       struct tsdb_load *load, struct err *e)
 {
-    enum err_code code = tsdb_validate_parsed(m->db, command, parsed, load, e);
+    enum err_code code = tsdb_validate_parsed(m->db, command, precheck, load, e);
     bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
@@ -340,7 +340,8 @@ static enum err_code check_manifest_size(const struct member *m, struct err *e)
 }
 
 /* Here, which leads or is alone. */
-static void propose_here(struct member *m, const struct command *command, struct member_request *r)
+static void propose_here(struct member *m, const struct command *command, struct precheck *precheck,
+                         struct member_request *r)
 {
     struct err e;
     struct tsdb_load load = {0};
@@ -357,10 +358,12 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_memory_hold(m, command, r);
         return;
     }
-    struct parsed_write *parsed = r->parsed;
-    r->parsed = NULL;
+    if (precheck->write == NULL) {
+        precheck->write = r->parsed;
+        r->parsed = NULL;
+    }
     if (!room || member_settings_allow(m, command, r, &e) != ERR_OK ||
-        is_refused(m, command, &parsed, &load, &e) ||
+        is_refused(m, command, precheck, &load, &e) ||
         archiver_allows_command(m, command, &e) != ERR_OK ||
         member_streams_check_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
@@ -369,14 +372,22 @@ static void propose_here(struct member *m, const struct command *command, struct
     } else {
         member_audit_command(m, command, r);
         if (!member_level_take(m, command, r)) {
-            add_to_batch(m, command, load, parsed, r);
-            return;
+            add_to_batch(m, command, load, precheck->write, r);
+            precheck->write = NULL;
         }
     }
-    parsed_write_close(parsed);
 }
 
 void member_propose(struct member *m, const struct command *command, struct member_request *r)
+{
+    member_start_request(m, r);
+    if (!member_intake_hold(m, command, r)) {
+        member_propose_checked(m, command, NULL, r);
+    }
+}
+
+void member_propose_checked(struct member *m, const struct command *command,
+                            struct precheck *precheck, struct member_request *r)
 {
     struct err e;
     member_start_request(m, r);
@@ -402,7 +413,9 @@ void member_propose(struct member *m, const struct command *command, struct memb
     } else if (member_forward_hold(m, command, r)) {
         return;
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {
-        propose_here(m, command, r);
+        struct precheck none = {0};
+        propose_here(m, command, precheck != NULL ? precheck : &none, r);
+        precheck_deinit(&none);
     } else {
         member_forward(m, command, r);
     }

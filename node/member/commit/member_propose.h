@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "node/member/commit/member_intake.h"
 #include "node/member/commit/member_memory.h"
 #include "node/member/commit/member_split.h"
 #include "node/member/member.h"
@@ -22,6 +23,7 @@ enum {
 
 struct entry;
 struct parsed_writes;
+struct precheck;
 struct proposal;
 
 struct member_proposer {
@@ -36,12 +38,17 @@ struct member_proposer {
     struct proposal *last;
     uint64_t writes; /* acknowledged since the start */
     uint64_t rows_written;
+    struct member_intake intake;
     struct member_memory memory;
     struct member_splitter splitter;
 };
 
 /* Whether the node may propose commands of its own: it leads or is standalone. */
 bool member_may_propose(const struct member *m);
+/* As member_propose(), for a command that has passed the intake. 'precheck' is borrowed, and may
+ * be NULL. */
+void member_propose_checked(struct member *m, const struct command *command,
+                            struct precheck *precheck, struct member_request *r);
 /* Proposes a command that no client waits for. */
 void member_propose_own(struct member *m, enum command_kind kind, struct bytes body);
 /* Proposes even while a level change holds other commands. 'r' may be NULL. */

@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/commit/member_intake.h"
+
+#include "node/member/member_internal.h"
+#include "tsdb/precheck.h"
+
+struct intake_job {
+    struct job job;
+    struct member *member;
+    struct intake_job *next;
+    atomic_bool claim;
+    bool out;        /* until its done() */
+    bool released;   /* it has left the list */
+    uint64_t token;  /* of its request */
+    uint64_t due_ms; /* from then on, the loop does not wait for a pool thread */
+    struct buf encoded;
+    struct command command; /* borrows from 'encoded' */
+    struct precheck precheck;
+};
+
+static void release_job(struct member_intake *in, struct intake_job *j)
+{
+    j->released = true;
+    if (j->out) {
+        (void)job_claim(&j->claim);
+        return;
+    }
+    in->job_count--;
+    in->job_size -= j->encoded.size;
+    precheck_deinit(&j->precheck);
+    buf_deinit(&j->encoded);
+    mem_free(j);
+}
+
+static struct intake_job *pop_job(struct member_intake *in)
+{
+    struct intake_job *j = in->first;
+    in->first = j->next;
+    in->last = j->next == NULL ? NULL : in->last;
+    return j;
+}
+
+/* Drops the jobs in front whose requests were cancelled or have expired. */
+static void drop_orphans(struct member_intake *in, const struct member_request *oldest)
+{
+    while (in->first != NULL && (oldest == NULL || in->first->token < oldest->token)) {
+        release_job(in, pop_job(in));
+    }
+}
+
+static bool must_wait(const struct member *m, struct intake_job *j)
+{
+    if (j->out && m->now_ms >= j->due_ms) {
+        j->due_ms = UINT64_MAX;
+        return !job_claim(&j->claim);
+    }
+    return j->out;
+}
+
+/* A job that is still out only reads its command, so the loop may read it too. */
+static void propose_first_job(struct member *m)
+{
+    struct member_intake *in = &m->proposer.intake;
+    struct member_request *r = in->waiting.first;
+    struct intake_job *j = pop_job(in);
+    CHECK(j->token == r->token);
+    request_list_remove(&in->waiting, r);
+    member_propose_checked(m, &j->command, j->out ? NULL : &j->precheck, r);
+    release_job(in, j);
+}
+
+/* 'all': without waiting for the pool. */
+static void propose_waiting(struct member *m, bool all)
+{
+    struct member_intake *in = &m->proposer.intake;
+    for (;;) {
+        const struct member_request *r = in->waiting.first;
+        drop_orphans(in, r);
+        if (r == NULL) {
+            return;
+        }
+        if (r->held.size > 0) {
+            member_propose_held(m, &in->waiting);
+            continue;
+        }
+        CHECK(in->first != NULL);
+        if (!all && must_wait(m, in->first)) {
+            return;
+        }
+        propose_first_job(m);
+    }
+}
+
+static void work_precheck(struct job *job)
+{
+    struct intake_job *j = (struct intake_job *)job;
+    if (job_claim(&j->claim)) {
+        precheck_run(&j->precheck, &j->command);
+    }
+}
+
+static void done_precheck(struct job *job)
+{
+    struct intake_job *j = (struct intake_job *)job;
+    struct member *m = j->member;
+    bool go = member_job_ended(m, job);
+    j->out = false;
+    precheck_unpin(&j->precheck);
+    member_view_closed(m);
+    if (j->released) {
+        release_job(&m->proposer.intake, j);
+    } else if (go) {
+        propose_waiting(m, false);
+    }
+}
+
+/* The job owns the bytes, because the request may be cancelled while the pool reads them. */
+static void submit_job(struct member *m, const struct command *command, struct member_request *r)
+{
+    struct member_intake *in = &m->proposer.intake;
+    struct intake_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->out = true;
+    j->token = r->token;
+    j->due_ms = m->now_ms + MEMBER_INTAKE_WAIT_MS;
+    atomic_init(&j->claim, false);
+    if (r->held.size == 0) {
+        command_put(&r->held, command);
+    }
+    j->encoded = r->held;
+    r->held = (struct buf){0};
+    struct cursor c = cursor_of(buf_bytes(&j->encoded));
+    enum err_code code = command_next(&c, &j->command, NULL);
+    CHECK(code == ERR_OK);
+    member_view_opened(m);
+    precheck_init(&j->precheck, m->db);
+    *(in->last != NULL ? &in->last->next : &in->first) = j;
+    in->last = j;
+    in->job_count++;
+    in->job_size += j->encoded.size;
+    request_list_push(&in->waiting, r);
+    member_submit(m, &j->job, LANE_POOL, work_precheck, done_precheck);
+}
+
+static bool wants_job(const struct member *m, const struct command *command,
+                      const struct member_request *r)
+{
+    const struct member_intake *in = &m->proposer.intake;
+    return r->parsed == NULL && precheck_is_worthwhile(command) && member_may_view(m) &&
+           member_may_propose(m) && in->job_count < MEMBER_INTAKE_JOBS_MAX &&
+           in->job_size < LIMIT_HELD_SIZE_MAX;
+}
+
+bool member_intake_hold(struct member *m, const struct command *command, struct member_request *r)
+{
+    struct member_intake *in = &m->proposer.intake;
+    if (wants_job(m, command, r)) {
+        r->token = member_next_token(m);
+        submit_job(m, command, r);
+        return true;
+    }
+    if (in->waiting.first == NULL) {
+        return false;
+    }
+    r->token = member_next_token(m);
+    /* A larger command is not copied. It is proposed in parts, or refused. */
+    if (command->body.size <= LIMIT_MESSAGE_SIZE_MAX && member_hold(&in->waiting, command, r)) {
+        return true;
+    }
+    propose_waiting(m, true);
+    return false;
+}
+
+void member_intake_tick(struct member *m)
+{
+    propose_waiting(m, false);
+}
+
+uint64_t member_intake_deadline_ms(const struct member *m)
+{
+    const struct member_intake *in = &m->proposer.intake;
+    return in->first != NULL ? in->first->due_ms : UINT64_MAX;
+}
+
+void member_intake_close(struct member *m)
+{
+    struct member_intake *in = &m->proposer.intake;
+    CHECK(in->waiting.first == NULL);
+    drop_orphans(in, NULL);
+    CHECK(in->job_count == 0);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The first stop of a command on the leader. The pool parses large writes and transactions here
+ * (tsdb/precheck.h), so that the event loop stays free for Raft and for other clients.
+ *
+ * Commands leave in their order of arrival, so a small one waits behind a large one. Only new
+ * commands enter: one that waits at a later stop is older than all of these.
+ *
+ *   QUEUED ──┬── a pool thread begins ───────────► STARTED   the command waits for the job
+ *            └── MEMBER_INTAKE_WAIT_MS pass ─────► SKIPPED   the loop parses the command
+ *
+ * So writes go on while the pool waits for a slow disk. When all jobs are in use, the loop parses.
+ * A full queue is emptied at once, so the intake refuses nothing. */
+#ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_INTAKE_H
+#define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_INTAKE_H
+
+#include "node/member/member_request.h"
+
+enum { MEMBER_INTAKE_WAIT_MS = 10, MEMBER_INTAKE_JOBS_MAX = 64 };
+
+struct intake_job;
+
+struct member_intake {
+    struct request_list waiting; /* a request that holds no command has a job with its token */
+    struct intake_job *first;    /* in the same order; its request may have been cancelled */
+    struct intake_job *last;
+    size_t job_count; /* that are not freed yet, including those that left the list */
+    size_t job_size;  /* bytes of their commands */
+};
+
+/* True: the command waits. False: no command waits, and the caller goes on with this one. */
+bool member_intake_hold(struct member *m, const struct command *command, struct member_request *r);
+void member_intake_tick(struct member *m);
+uint64_t member_intake_deadline_ms(const struct member *m); /* UINT64_MAX: none */
+void member_intake_close(struct member *m);
+
+#endif
