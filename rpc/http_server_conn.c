@@ -293,6 +293,8 @@ static void pause_or_go_on(struct http_conn *c)
         c->paused = pause;
         net_conn_pause(&c->net.conn, pause);
     }
+    bool in_data = c->body.state == HTTP_BODY_SIZED || c->body.state == HTTP_BODY_DATA;
+    net_conn_expect(&c->net.conn, c->state == HTTP_CONN_BODY && in_data ? c->body.left : 0);
 }
 
 /* Nothing more is asked; what was answered still leaves. */

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "rpc/net_dial.h"
 
-enum { KEEP_CAPACITY_MAX = 64 * 1024 };
+enum { KEEP_CAPACITY_MAX = 64 * 1024, BULK_SIZE = 256 * 1024 };
 
 static const unsigned allowed[] = {
     [NET_CONN_DIALING] = 1U << NET_CONN_OPEN | 1U << NET_CONN_ENDED | 1U << NET_CONN_CLOSING,
@@ -480,6 +480,21 @@ void net_conn_pause(struct net_conn *c, bool pause)
     uv_stream_t *stream = (uv_stream_t *)&c->tcp;
     int status = pause ? uv_read_stop(stream) : uv_read_start(stream, on_alloc, on_read);
     CHECK(status == 0);
+}
+
+/* A TLS client sends 16 KiB at a time, and waking the loop for each record costs both sides more
+ * than its cipher. The session may hold a part of a record already. */
+void net_conn_expect(struct net_conn *c, uint64_t size)
+{
+    bool is_bulk = size >= BULK_SIZE + 2 * TLS_RECORD_SIZE_MAX;
+    uv_os_fd_t fd = -1;
+    if (is_bulk == c->is_bulk || uv_fileno((uv_handle_t *)&c->tcp, &fd) != 0) {
+        return;
+    }
+    int low_water = is_bulk ? BULK_SIZE : 1;
+    if (setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water) == 0) {
+        c->is_bulk = is_bulk;
+    }
 }
 
 void net_conn_finish(struct net_conn *c)

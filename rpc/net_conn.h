@@ -84,6 +84,7 @@ struct net_conn {
     struct net_tls tls;
     bool finishing; /* lingers when all is written; input is dropped */
     bool is_dirty;  /* in loop->dirty */
+    bool is_bulk;   /* the kernel reports input only in large pieces */
     uint64_t turn;  /* of the loop in which it was flushed last */
     TAILQ_ENTRY(net_conn) dirty_entry;
     uint64_t linger_end_ms; /* in loop->lingering, while the state is LINGERING */
@@ -122,6 +123,9 @@ size_t net_conn_queued(const struct net_conn *c);
 /* Stops reading, so that the other side has to wait, or goes on. While it is stopped, its
  * leaving is noticed only by a write. */
 void net_conn_pause(struct net_conn *c, bool pause);
+/* At least 'size' more bytes must come before the owner can act. While that is many, read() waits
+ * for a large piece or for the end of the input. The owner calls this again after each read(). */
+void net_conn_expect(struct net_conn *c, uint64_t size);
 /* No more input. When all output is written and the other side has closed, ended(0); if it
  * does not close within NET_LINGER_MS, ended(UV_ETIMEDOUT). */
 void net_conn_finish(struct net_conn *c);

@@ -164,6 +164,38 @@ TEST(net_conn, carries_bytes_both_ways)
     fixture_close(f);
 }
 
+static void send_and_wait_for_the_kernel(struct fixture *f, size_t size)
+{
+    buf_put_zeros(&f->client.conn.out, size);
+    net_conn_mark(&f->client.conn);
+    WAIT_FOR(&f->loop, net_conn_queued(&f->client.conn) == 0);
+}
+
+TEST(net_conn, small_input_waits_only_while_much_more_is_expected)
+{
+    struct fixture *f = connected(&plain, &plain);
+    net_conn_expect(&f->server.conn, 1 << 20);
+    send_and_wait_for_the_kernel(f, 100);
+    buf_put(&f->server.conn.out, "pong", 4);
+    net_conn_mark(&f->server.conn);
+    WAIT_FOR(&f->loop, f->client.got.size == 4);
+    EXPECT_UINT(f->server.got.size, 0);
+    net_conn_expect(&f->server.conn, 100);
+    WAIT_FOR(&f->loop, f->server.got.size == 100);
+    fixture_close(f);
+}
+
+TEST(net_conn, expected_input_that_ends_early_is_noticed)
+{
+    struct fixture *f = connected(&plain, &plain);
+    net_conn_expect(&f->server.conn, 1 << 20);
+    send_and_wait_for_the_kernel(f, 100);
+    net_conn_finish(&f->client.conn);
+    WAIT_FOR(&f->loop, f->server.ended == 1);
+    EXPECT_UINT(f->server.got.size, 100);
+    fixture_close(f);
+}
+
 /* Everything marked in one turn leaves in one write, so it also arrives at once. */
 TEST(net_conn, gathers_what_one_turn_produced)
 {
