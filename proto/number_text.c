@@ -78,19 +78,18 @@ static bool sum_digits(const uint8_t *p, const uint8_t *end, uint64_t *out)
     return true;
 }
 
-static struct number integer(struct parts n, const uint8_t *digits, const uint8_t *suffix)
+static enum number_type read_integer(struct parts n, const uint8_t *digits, const uint8_t *suffix,
+                                     uint64_t *word)
 {
-    struct number none = {.type = NUMBER_NONE};
     if (n.digit_count >= DIGITS_MAX && !sum_digits(digits, suffix, &n.digits)) {
-        return none;
+        return NUMBER_NONE;
     }
-    if (*suffix == 'u') {
-        return n.negative ? none : (struct number){.type = NUMBER_UNSIGNED, .word = n.digits};
+    bool is_unsigned = *suffix == 'u';
+    if (is_unsigned ? n.negative : n.digits > (uint64_t)INT64_MAX + (n.negative ? 1 : 0)) {
+        return NUMBER_NONE;
     }
-    if (n.digits > (uint64_t)INT64_MAX + (n.negative ? 1 : 0)) {
-        return none;
-    }
-    return (struct number){.type = NUMBER_INTEGER, .word = n.negative ? 0 - n.digits : n.digits};
+    *word = n.negative ? 0 - n.digits : n.digits;
+    return is_unsigned ? NUMBER_UNSIGNED : NUMBER_INTEGER;
 }
 
 static uint64_t double_bits(double v)
@@ -128,17 +127,18 @@ static bool convert(struct bytes text, double *out)
     return isfinite(*out) != 0;
 }
 
+/* Each result is built where it is returned. Copying a struct that was filled field by field stalls
+ * the processor for longer than a short number takes to read. */
 struct number number_read(struct bytes text)
 {
     const uint8_t *end = text.data + text.size;
     struct parts n = {.negative = text.size > 0 && text.data[0] == '-'};
     const uint8_t *first = text.data + (n.negative ? 1 : 0);
     const uint8_t *p = take_digits(first, end, &n);
-    struct number out = {.type = NUMBER_NONE};
     if (n.digit_count > 0 && p < end && (*p == 'i' || *p == 'u')) {
-        out = integer(n, first, p);
-        out.size = (size_t)(p + 1 - text.data);
-        return out;
+        uint64_t word = 0;
+        enum number_type type = read_integer(n, first, p, &word);
+        return (struct number){type, word, (size_t)(p + 1 - text.data)};
     }
     if (p < end && *p == '.') {
         const uint8_t *fraction = p + 1;
@@ -146,18 +146,17 @@ struct number number_read(struct bytes text)
         n.exponent = (int)(fraction - p);
     }
     if (n.digit_count == 0 || n.digit_count > NUMBER_TEXT_SIZE_MAX) {
-        return out;
+        return (struct number){NUMBER_NONE, 0, 0};
     }
     if (p < end && (*p == 'e' || *p == 'E')) {
         p = take_exponent(p, end, &n);
     }
     double v = 0;
-    out.size = (size_t)(p - text.data);
-    if (convert_exactly(&n, &v) || convert(bytes_of(text.data, out.size), &v)) {
-        out.type = NUMBER_FLOAT;
-        out.word = double_bits(v);
+    size_t size = (size_t)(p - text.data);
+    if (convert_exactly(&n, &v) || convert(bytes_of(text.data, size), &v)) {
+        return (struct number){NUMBER_FLOAT, double_bits(v), size};
     }
-    return out;
+    return (struct number){NUMBER_NONE, 0, size};
 }
 
 /* --- printing --- */

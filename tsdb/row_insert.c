@@ -6,6 +6,9 @@
 /* What a manifest says of a series besides its tags, about. */
 enum { MANIFEST_SERIES_SIZE = 16 };
 
+/* The memory of a row is loaded in stages, each this many rows before the next. */
+#define STAGE_ROWS ((size_t)6)
+
 enum err_code row_insert_check_room(const struct tsdb *db, uint64_t count, uint64_t size,
                                     struct err *e)
 {
@@ -42,6 +45,13 @@ void row_insert_make_series(struct tsdb *db, struct write_batch *w, uint64_t ind
     }
 }
 
+static void prefetch_row(const struct memory *memory, const struct write_batch *w, size_t row,
+                         enum memtable_stage stage)
+{
+    const struct series *series = write_batch_series(w, row)->series;
+    memtable_prefetch(memory->tables[series->vgroup], series, stage);
+}
+
 void row_insert_store(struct tsdb *db, const struct write_batch *w, uint64_t index, size_t from,
                       size_t end)
 {
@@ -49,10 +59,10 @@ void row_insert_store(struct tsdb *db, const struct write_batch *w, uint64_t ind
     bool unread = versions_active_is_unread(&db->versions);
     while (from < end) {
         size_t to = write_batch_run_end(w, from, end);
-        if (to - from == 1 && to + SERIES_PREFETCH_DISTANCE < end) {
-            const struct series *ahead =
-                write_batch_series(w, to + SERIES_PREFETCH_DISTANCE)->series;
-            memtable_prefetch(memory->tables[ahead->vgroup], ahead);
+        if (to - from == 1 && to + 3 * STAGE_ROWS < end) {
+            prefetch_row(memory, w, to + 3 * STAGE_ROWS, MEMTABLE_SERIES);
+            prefetch_row(memory, w, to + 2 * STAGE_ROWS, MEMTABLE_CHUNK);
+            prefetch_row(memory, w, to + STAGE_ROWS, MEMTABLE_SLOTS);
         }
         struct series *series = write_batch_series(w, from)->series;
         struct memtable *rows = memory->tables[series->vgroup];

@@ -9,6 +9,7 @@
 enum {
     CHUNK_ROWS_FIRST = 8,
     CHUNK_ROWS_MAX = 4096,
+    PREFETCHED_COLUMNS_MAX = 16,
     CHUNK_SHARE = 4,              /* a chunk has room for a quarter of the rows before it */
     CHUNK_SIZE_MAX = 1024 * 1024, /* of wide tables; but at least CHUNK_ROWS_FIRST rows */
 };
@@ -84,16 +85,6 @@ struct memory_series *memtable_find(const struct memtable *m, const struct serie
 static struct memory_series *known_rows(const struct memtable *m, const struct series *series)
 {
     return series->memory_generation == m->generation ? series->memory : NULL;
-}
-
-void memtable_prefetch(const struct memtable *m, const struct series *series)
-{
-    const struct memory_series *s = known_rows(m, series);
-    if (s == NULL) {
-        index_map_prefetch(&m->by_series, series->hash);
-    } else {
-        __builtin_prefetch(&s->last);
-    }
 }
 
 static struct memory_series *series_rows(struct memtable *m, struct series *series,
@@ -175,6 +166,42 @@ static struct memory_chunk *add_chunk(struct memtable *m, struct memory_series *
 static uint8_t *column_values(const struct memory_chunk *c, size_t place)
 {
     return c->values + (size_t)c->capacity * c->table->row_offsets[place];
+}
+
+static void prefetch_slots(const struct memory_chunk *c)
+{
+    size_t row = atomic_load_explicit(&c->count, memory_order_relaxed);
+    size_t count = c->table->column_count;
+    __builtin_prefetch(c->index_deltas + row, 1);
+    for (size_t place = 0; place < count && place < PREFETCHED_COLUMNS_MAX; place++) {
+        size_t size = c->table->columns[place].type == VALUE_BOOL ? 1 : 8;
+        __builtin_prefetch(column_values(c, place) + row * size, 1);
+    }
+}
+
+void memtable_prefetch(const struct memtable *m, const struct series *series,
+                       enum memtable_stage stage)
+{
+    const struct memory_series *s = known_rows(m, series);
+    if (s == NULL) {
+        if (stage == MEMTABLE_SERIES) {
+            index_map_prefetch(&m->by_series, series->hash);
+        }
+        return;
+    }
+    switch (stage) {
+    case MEMTABLE_SERIES:
+        __builtin_prefetch(&s->rule, 1);
+        __builtin_prefetch(&s->last_time, 1);
+        break;
+    case MEMTABLE_CHUNK:
+        __builtin_prefetch(&s->last->table, 1);
+        __builtin_prefetch(&s->last->values, 1);
+        break;
+    case MEMTABLE_SLOTS:
+        prefetch_slots(s->last);
+        break;
+    }
 }
 
 /* Readers look at the bits of earlier rows in the same byte meanwhile. */

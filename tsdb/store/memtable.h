@@ -63,8 +63,11 @@ void memtable_close(struct memtable *m); /* NULL is fine */
 /* Apply lane only. Rows [from, to) of the batch, all of 'series'. */
 void memtable_append(struct memtable *m, struct series *series, uint64_t index,
                      const struct write_batch *w, size_t from, size_t to);
-/* Apply lane only. Starts to load the memory that appending to the series will read first. */
-void memtable_prefetch(const struct memtable *m, const struct series *series);
+/* What an append reads, in this order. Each holds the address of the next. */
+enum memtable_stage { MEMTABLE_SERIES, MEMTABLE_CHUNK, MEMTABLE_SLOTS };
+/* Apply lane only. Starts to load the memory of that stage for an append to the series. */
+void memtable_prefetch(const struct memtable *m, const struct series *series,
+                       enum memtable_stage stage);
 /* Memory that a write takes at most, strings aside, whatever is given of the columns. */
 uint64_t memtable_write_size(size_t column_count, size_t series_count, size_t row_count);
 /* Apply lane only, while nobody reads the table: if the newest row of 'series' has

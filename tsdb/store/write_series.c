@@ -190,7 +190,7 @@ static void read_plain_series(struct write_batch *w, struct bytes message,
         at += 2 + (size_t)message.data[at + 1];
     }
     s->key = bytes_of(key, message.size);
-    s->tags = s->key;
+    s->tags = bytes_of(key, message.size);
 }
 
 enum err_code write_series_read(struct write_batch *w, const struct write_fields *names,
