@@ -55,13 +55,18 @@ static void give_back(struct host_lanes *l, struct job_queue *jobs)
     }
 }
 
+static bool is_empty(const struct queue *q)
+{
+    return q->jobs.first == NULL && q->later.first == NULL;
+}
+
 /* One job at a time of the pool, whose threads share a queue, and of short reads: none waits for
  * those behind it. */
 static struct job_queue take(struct queue *q, enum lane lane)
 {
     struct job_queue taken = {0};
     uv_mutex_lock(&q->mutex);
-    while (q->jobs.first == NULL && q->later.first == NULL && !q->stop) {
+    while (is_empty(q) && !q->stop) {
         uv_cond_wait(&q->waiting, &q->mutex);
     }
     if (lane == LANE_POOL || lane == LANE_READ) {
@@ -72,6 +77,9 @@ static struct job_queue take(struct queue *q, enum lane lane)
     } else {
         taken = q->jobs;
         q->jobs = (struct job_queue){0};
+    }
+    if (!is_empty(q)) {
+        uv_cond_signal(&q->waiting); /* for jobs that woke no thread */
     }
     uv_mutex_unlock(&q->mutex);
     return taken;
@@ -165,9 +173,12 @@ void host_lanes_submit(struct host_lanes *l, struct job *job)
     struct queue *q = &l->queues[job->lane];
     uv_mutex_lock(&q->mutex);
     CHECK(!q->stop);
+    bool wakes = !job->followed; /* the job is not ours once it is queued */
     job_queue_push(job->lane == LANE_POOL && !job->first ? &q->later : &q->jobs, job);
-    uv_cond_signal(&q->waiting);
     uv_mutex_unlock(&q->mutex);
+    if (wakes) {
+        uv_cond_signal(&q->waiting);
+    }
 }
 
 struct job *host_lanes_take(struct host_lanes *l)

@@ -30,7 +30,10 @@ enum lane { LANE_LOG, LANE_APPLY, LANE_READ, LANE_ARCHIVE, LANE_POOL, LANE_COUNT
 struct job {
     struct job *next; /* of the queue it is in */
     enum lane lane;
-    bool first;                    /* LANE_POOL: before those that are not */
+    bool first; /* LANE_POOL: before those that are not */
+    /* The submitter adds another job to the lane at once. No thread is woken before that one, because
+     * it might take the loop's core and delay the rest. */
+    bool followed;
     bool empty;                    /* work does nothing, so a host may skip the lane */
     void (*work)(struct job *job); /* on the lane */
     void (*done)(struct job *job); /* on the loop */

@@ -417,12 +417,15 @@ static void submit_reading(struct lines *l)
     }
     size_t count = l->pieces == NULL ? 1 : line_pieces_count(l->pieces);
     l->jobs_out = count;
-    call_submit(&l->call, LANE_POOL, work_read, done_read);
     for (size_t i = 0; i + 1 < count; i++) {
-        l->piece_jobs[i] =
-            (struct job){.lane = LANE_POOL, .work = work_read, .done = done_read, .context = l};
+        l->piece_jobs[i] = (struct job){.lane = LANE_POOL,
+                                        .followed = true,
+                                        .work = work_read,
+                                        .done = done_read,
+                                        .context = l};
         host->submit(host->context, &l->piece_jobs[i]);
     }
+    call_submit(&l->call, LANE_POOL, work_read, done_read);
 }
 
 static void read_text(struct lines *l)

@@ -210,10 +210,13 @@ TEST(host_lanes, runs_jobs_of_the_pool_beside_each_other)
     uv_barrier_t barrier;
     REQUIRE_INT(uv_barrier_init(&barrier, 2), 0);
     struct step steps[2] = {{.barrier = &barrier}, {.barrier = &barrier}};
-    for (size_t i = 0; i < 2; i++) {
-        submit(&f, &steps[i], LANE_POOL, work_wait, done_nothing);
+    for (int followed = 0; followed < 2; followed++) {
+        const struct job job = {
+            .lane = LANE_POOL, .followed = followed == 1, .work = work_wait, .done = done_nothing};
+        give(&f, &steps[0], job);
+        submit(&f, &steps[1], LANE_POOL, work_wait, done_nothing);
+        run_until_done(&f);
     }
-    run_until_done(&f);
     EXPECT_UINT(f.out, 0);
     uv_barrier_destroy(&barrier);
     fixture_close(&f);
