@@ -13,7 +13,7 @@ from nodes import Failure
 from report import Report
 from trials import prepare
 
-ROUNDS = 3
+ROUNDS = 9
 RATE_RATIO_MIN = 0.8
 
 

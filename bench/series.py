@@ -9,6 +9,7 @@ import random
 import re
 import shutil
 import signal
+import statistics
 import sys
 import time
 import urllib.request
@@ -24,6 +25,7 @@ LINES = 5000
 LIMIT_SECONDS = 600
 START_SECONDS = 1_700_000_000
 RETENTION_SECONDS = 5
+SHORT_ROUNDS = 5  # of the load with few series, which takes about two seconds
 AVERAGE = "SELECT rack, avg(a) FROM m GROUP BY rack"
 
 
@@ -140,14 +142,34 @@ def load_peer(folder: str, requests: list[bytes], rows: int) -> Load | None:
         shutil.rmtree(peer.folder, ignore_errors=True)
 
 
-def measure_size(report: Report, programs: str, folder: str, series: int, rows: int) -> Queries:
+def load_both(programs: str, folder: str, requests: list[bytes],
+              rows: int) -> tuple[Load, Load | None]:
+    theirs = load_peer(folder, requests, rows)
+    node = Tidemark(os.path.join(folder, "ours"), programs)
+    try:
+        return load(node, requests, rows), theirs
+    finally:
+        node.end()
+        shutil.rmtree(node.folder, ignore_errors=True)
+
+
+def median_of(loads: list[Load]) -> Load:
+    """The slowest request is that of all rounds."""
+    return Load(statistics.median(each.rate for each in loads), max(each.slowest for each in loads),
+                statistics.median(each.memory for each in loads))
+
+
+def measure_size(report: Report, programs: str, folder: str, series: int, rows: int,
+                 rounds: int) -> Queries:
     progress(f"loading {rows:,} rows in {series:,} series")
     requests = make_requests(series, rows)
-    theirs = load_peer(folder, requests, rows)
+    earlier = [load_both(programs, folder, requests, rows) for _ in range(rounds - 1)]
+    last = load_peer(folder, requests, rows)
+    theirs = last and median_of([last, *(each for _, each in earlier if each)])
     node = Tidemark(os.path.join(folder, "ours"), programs)
     name, peer = f"{series:,} series", VictoriaMetrics.name if theirs else ""
     try:
-        ours = load(node, requests, rows)
+        ours = median_of([load(node, requests, rows), *(each for each, _ in earlier)])
         report.add(f"{name}: ingest", "lines/s", ours.rate, theirs and theirs.rate, peer,
                    theirs and 2.5)
         report.add(f"{name}: slowest request", "s", ours.slowest, target=1, at_most=True)
@@ -208,8 +230,9 @@ def measure_churn(report: Report, programs: str, folder: str, total: int, alive:
 
 def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None:
     scale = 10 if quick else 1
-    sizes = ((10_000, 4_000_000 // scale), (1_000_000 // scale, 4_000_000 // scale),
-             (10_000_000 // scale, 20_000_000 // scale))
+    sizes = ((10_000, 4_000_000 // scale, 1 if quick else SHORT_ROUNDS),
+             (1_000_000 // scale, 4_000_000 // scale, 1),
+             (10_000_000 // scale, 20_000_000 // scale, 1))
     few, many, most = (measure_size(report, programs, folder, *size) for size in sizes)
     report.add(f"{sizes[1][0]:,} series: average by one tag", "ms", many.average_ms, few.average_ms,
                "10,000 series", 10, at_most=True)
