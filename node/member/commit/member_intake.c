@@ -142,13 +142,14 @@ static void submit_job(struct member *m, const struct command *command, struct m
     member_submit(m, &j->job, LANE_POOL, work_precheck, done_precheck);
 }
 
+/* A command that will wait for a change of the WAL level counts against the limit of that queue. */
 static bool wants_job(const struct member *m, const struct command *command,
                       const struct member_request *r)
 {
     const struct member_intake *in = &m->proposer.intake;
     return r->parsed == NULL && precheck_is_worthwhile(command) && member_may_view(m) &&
-           member_may_propose(m) && in->job_count < MEMBER_INTAKE_JOBS_MAX &&
-           in->job_size < LIMIT_HELD_SIZE_MAX;
+           member_may_propose(m) && !member_level_holds(m) &&
+           in->job_count < MEMBER_INTAKE_JOBS_MAX && in->job_size < LIMIT_HELD_SIZE_MAX;
 }
 
 bool member_intake_hold(struct member *m, const struct command *command, struct member_request *r)
