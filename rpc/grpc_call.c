@@ -43,7 +43,7 @@ struct grpc_call *call_open(struct server_conn *c, int32_t stream_id)
 
 void call_count_input(struct grpc_call *call)
 {
-    size_t held = grpc_inbox_held(&call->inbox) + call->metadata.size;
+    size_t held = grpc_inbox_held(&call->inbox) + call->kept_size + call->metadata.size;
     if (call->server != NULL) {
         struct grpc_server_stats *stats = &call->server->stats;
         CHECK(stats->input_size >= call->input_counted);
@@ -100,6 +100,7 @@ static void drop_input(struct grpc_call *call)
 {
     grpc_inbox_deinit(&call->inbox);
     buf_deinit(&call->metadata);
+    call->kept_size = 0;
     call_count_input(call);
 }
 
@@ -431,9 +432,8 @@ struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner)
     CHECK(call->owed);
     CHECK(call->method->kind != GRPC_BIDI);
     *owner = (struct buf){0};
-    struct bytes message = grpc_inbox_keep(&call->inbox, owner);
-    call_count_input(call);
-    return message;
+    call->kept_size = grpc_inbox_held(&call->inbox);
+    return grpc_inbox_keep(&call->inbox, owner);
 }
 
 /* Takes 'body'. */

@@ -151,7 +151,8 @@ const struct guard_pass *grpc_call_pass(const struct grpc_call *call);
 const char *grpc_call_metadata(const struct grpc_call *call, const char *name);
 
 /* UNARY, SERVER_STREAM: moves the request out of the call, without a copy. The
- * bytes returned lie in *owner, which the caller owns: buf_deinit() it. Once. */
+ * bytes returned lie in *owner, which the caller owns: buf_deinit() it. Once.
+ * They count against input_size_max until the call is finished. */
 struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner);
 
 /* Queues one message. UNARY: one at most. Over output_size_max the call ends

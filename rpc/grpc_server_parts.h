@@ -66,7 +66,8 @@ struct grpc_call {
 
     struct grpc_inbox inbox; /* the request */
     size_t unconsumed;       /* bytes of it whose window we keep */
-    size_t input_counted;    /* bytes of it, and of metadata, in server->stats.input_size */
+    size_t kept_size;     /* bytes that grpc_call_keep() took out of it; they are still counted */
+    size_t input_counted; /* bytes of it, and of metadata, in server->stats.input_size */
     size_t header_size;
     struct buf metadata; /* pairs */
     char peer[NET_ADDRESS_TEXT_SIZE];

@@ -191,6 +191,10 @@ struct member_request {
  * ERR_UNKNOWN_OUTCOME: it may take effect, now or later. With anything else it has none and never
  * will: ERR_UNAVAILABLE: no leader, retry. ERR_FULL: too much is open. */
 void member_propose(struct member *m, const struct command *command, struct member_request *r);
+/* The same for a command whose body lies in 'owner'. Takes the buffer and leaves it empty. This
+ * spares the event loop a copy of a large write. */
+void member_propose_taking(struct member *m, const struct command *command, struct buf *owner,
+                           struct member_request *r);
 /* The same for a command that command_put() has encoded. Takes the buffer and leaves it empty. This
  * spares the event loop a copy of a large transaction. */
 void member_propose_encoded(struct member *m, struct buf *encoded, struct member_request *r);

@@ -103,7 +103,9 @@ static void change_rows(struct service *s, struct grpc_call *grpc, enum command_
         return;
     }
     struct call *c = begin(s, grpc, done_change);
-    member_propose(s->member, &command, &c->request);
+    struct buf owner;
+    command.body = grpc_call_keep(grpc, &owner);
+    member_propose_taking(s->member, &command, &owner, &c->request);
 }
 
 static void on_write(struct grpc_call *grpc, struct bytes message, void *context)

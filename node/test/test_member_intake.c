@@ -19,7 +19,7 @@ static void begin(struct solo *s, unsigned wal_level)
 }
 
 /* A row for each of many series. */
-static void ask_large(struct solo *s, const char *table, int64_t time, struct solo_ask *ask)
+static struct buf large_write(const char *table, int64_t time)
 {
     struct buf body = {0};
     wire_put_str(&body, 2, "t");
@@ -47,6 +47,12 @@ static void ask_large(struct solo *s, const char *table, int64_t time, struct so
         wire_end(&body, values);
         wire_end(&body, column);
     }
+    return body;
+}
+
+static void ask_large(struct solo *s, const char *table, int64_t time, struct solo_ask *ask)
+{
+    struct buf body = large_write(table, time);
     solo_ask_command(s, &(struct command){.kind = COMMAND_WRITE, .body = buf_bytes(&body)}, ask);
     memset(body.data, 0xee, body.size); /* the member only borrows it for the call */
     buf_deinit(&body);
@@ -88,6 +94,25 @@ TEST(member_intake, later_commands_wait_behind_a_large_write)
         }
         end(&s, SERIES + 1);
     }
+}
+
+static void expect_ok(struct member_request *r, const struct member_reply *reply)
+{
+    (void)r;
+    EXPECT_OK(reply->code);
+}
+
+TEST(member_intake, a_job_takes_the_buffer_of_a_write)
+{
+    struct solo s;
+    struct member_request request = {.done = expect_ok};
+    begin(&s, 2);
+    struct buf body = large_write("kv", 1);
+    const struct command command = {.kind = COMMAND_WRITE, .body = buf_bytes(&body)};
+    member_propose_taking(s.member, &command, &body, &request);
+    EXPECT(body.data == NULL);
+    EXPECT_UINT(s.member->proposer.intake.job_size, command.body.size);
+    end(&s, SERIES);
 }
 
 TEST(member_intake, a_small_write_needs_no_pool)

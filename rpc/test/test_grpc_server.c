@@ -636,7 +636,10 @@ TEST(grpc_server, reset_by_the_client_cancels_the_call)
     WAIT_FOR(&f->loop, f->echo.cancelled == 1);
     /* Everything of the call is still there until it is finished. */
     struct buf kept = {0};
+    size_t counted = echo_stats(&f->echo).input_size;
     struct bytes request = grpc_call_keep(f->echo.held, &kept);
+    EXPECT(counted >= request.size);
+    EXPECT_UINT(echo_stats(&f->echo).input_size, counted);
     EXPECT(bytes_equal(request, bytes_str("the request")));
     EXPECT(grpc_call_send_space(f->echo.held, 1000) != NULL);
     grpc_call_trailer(f->echo.held, "x", "y");

@@ -13,8 +13,8 @@ struct intake_job {
     bool released;   /* it has left the list */
     uint64_t token;  /* of its request */
     uint64_t due_ms; /* from then on, the loop does not wait for a pool thread */
-    struct buf encoded;
-    struct command command; /* borrows from 'encoded' */
+    struct buf bytes;
+    struct command command; /* borrows from 'bytes' */
     struct precheck precheck;
 };
 
@@ -26,9 +26,9 @@ static void release_job(struct member_intake *in, struct intake_job *j)
         return;
     }
     in->job_count--;
-    in->job_size -= j->encoded.size;
+    in->job_size -= j->bytes.size;
     precheck_deinit(&j->precheck);
-    buf_deinit(&j->encoded);
+    buf_deinit(&j->bytes);
     mem_free(j);
 }
 
@@ -115,7 +115,19 @@ static void done_precheck(struct job *job)
 }
 
 /* The job owns the bytes, because the request may be cancelled while the pool reads them. */
-static void submit_job(struct member *m, const struct command *command, struct member_request *r)
+static void take_command(struct intake_job *j, const struct command *command, struct buf *owner)
+{
+    j->command = *command;
+    j->bytes = *owner;
+    *owner = (struct buf){0};
+    if (j->bytes.size == 0) {
+        buf_put_bytes(&j->bytes, command->body);
+        j->command.body = buf_bytes(&j->bytes);
+    }
+}
+
+static void submit_job(struct member *m, const struct command *command, struct buf *owner,
+                       struct member_request *r)
 {
     struct member_intake *in = &m->proposer.intake;
     struct intake_job *j = mem_zalloc(sizeof *j);
@@ -124,20 +136,13 @@ static void submit_job(struct member *m, const struct command *command, struct m
     j->token = r->token;
     j->due_ms = m->now_ms + MEMBER_INTAKE_WAIT_MS;
     atomic_init(&j->claim, false);
-    if (r->held.size == 0) {
-        command_put(&r->held, command);
-    }
-    j->encoded = r->held;
-    r->held = (struct buf){0};
-    struct cursor c = cursor_of(buf_bytes(&j->encoded));
-    enum err_code code = command_next(&c, &j->command, NULL);
-    CHECK(code == ERR_OK);
+    take_command(j, command, owner != NULL ? owner : &r->held);
     member_view_opened(m);
     precheck_init(&j->precheck, m->db);
     *(in->last != NULL ? &in->last->next : &in->first) = j;
     in->last = j;
     in->job_count++;
-    in->job_size += j->encoded.size;
+    in->job_size += j->bytes.size;
     request_list_push(&in->waiting, r);
     member_submit(m, &j->job, LANE_POOL, work_precheck, done_precheck);
 }
@@ -152,12 +157,13 @@ static bool wants_job(const struct member *m, const struct command *command,
            in->job_count < MEMBER_INTAKE_JOBS_MAX && in->job_size < LIMIT_HELD_SIZE_MAX;
 }
 
-bool member_intake_hold(struct member *m, const struct command *command, struct member_request *r)
+bool member_intake_hold(struct member *m, const struct command *command, struct buf *owner,
+                        struct member_request *r)
 {
     struct member_intake *in = &m->proposer.intake;
     if (wants_job(m, command, r)) {
         r->token = member_next_token(m);
-        submit_job(m, command, r);
+        submit_job(m, command, owner, r);
         return true;
     }
     if (in->waiting.first == NULL) {

@@ -27,8 +27,10 @@ struct member_intake {
     size_t job_size;  /* bytes of their commands */
 };
 
-/* True: the command waits. False: no command waits, and the caller goes on with this one. */
-bool member_intake_hold(struct member *m, const struct command *command, struct member_request *r);
+/* True: the command waits. False: no command waits, and the caller goes on with this one.
+ * 'owner' holds the command's body, or is NULL. A job takes the buffer and leaves it empty. */
+bool member_intake_hold(struct member *m, const struct command *command, struct buf *owner,
+                        struct member_request *r);
 void member_intake_tick(struct member *m);
 uint64_t member_intake_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_intake_close(struct member *m);

@@ -378,12 +378,25 @@ static void propose_here(struct member *m, const struct command *command, struct
     }
 }
 
-void member_propose(struct member *m, const struct command *command, struct member_request *r)
+static void propose_new(struct member *m, const struct command *command, struct buf *owner,
+                        struct member_request *r)
 {
     member_start_request(m, r);
-    if (!member_intake_hold(m, command, r)) {
+    if (!member_intake_hold(m, command, owner, r)) {
         member_propose_checked(m, command, NULL, r);
     }
+}
+
+void member_propose(struct member *m, const struct command *command, struct member_request *r)
+{
+    propose_new(m, command, NULL, r);
+}
+
+void member_propose_taking(struct member *m, const struct command *command, struct buf *owner,
+                           struct member_request *r)
+{
+    propose_new(m, command, owner, r);
+    buf_deinit(owner);
 }
 
 void member_propose_checked(struct member *m, const struct command *command,
