@@ -14,6 +14,7 @@ from report import Report
 from trials import prepare
 
 ROUNDS = 9
+FLEET_VALUES = 50_000_000  # as in fleet.py; in a shorter load, handshakes and logins weigh more
 RATE_RATIO_MIN = 0.8
 
 
@@ -29,7 +30,8 @@ def main() -> int:
     try:
         with tempfile.TemporaryDirectory(prefix="tidemark-bench-") as inputs:
             trials = {side: prepare(options.name, options.programs, inputs, options.quick,
-                                    secure=side == "secure") for side in ("secure", "plain")}
+                                    secure=side == "secure", fleet_values=FLEET_VALUES)
+                      for side in ("secure", "plain")}
             lines = compare(*run_rounds(lambda side, folder: trials[side](options.programs, folder),
                                         list(trials), rounds))
     except Failure as e:

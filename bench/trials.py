@@ -93,8 +93,7 @@ def wal_trial(quick: bool) -> Trial:
     return trial
 
 
-def fleet_trial(programs: str, inputs: str, quick: bool, secure: bool) -> Trial:
-    values = 1_000_000 if quick else 8_000_000
+def fleet_trial(programs: str, inputs: str, values: int, secure: bool) -> Trial:
     lines = fleet.Lines(programs, inputs, values)
 
     def post_lines(cluster: Cluster) -> float:
@@ -139,14 +138,15 @@ def complete_trial(name: str, quick: bool) -> Trial:
     return trial
 
 
-def prepare(name: str, programs: str, inputs: str, quick: bool, secure: bool = False) -> Trial:
+def prepare(name: str, programs: str, inputs: str, quick: bool, secure: bool = False,
+            fleet_values: int = 8_000_000) -> Trial:
     """'inputs' is a folder that lasts for all rounds. Only replication and fleet use 'secure'."""
     if name == "replication":
         return replication_trial(quick, secure)
     if name == "wal":
         return wal_trial(quick)
     if name == "fleet":
-        return fleet_trial(programs, inputs, quick, secure)
+        return fleet_trial(programs, inputs, 1_000_000 if quick else fleet_values, secure)
     if name == "import":  # a keyword, so no import statement can name the module
         return importlib.import_module(name).prepare(inputs, quick)
     return complete_trial(name, quick)
