@@ -5,7 +5,11 @@
 #include "base/mem.h"
 #include "rpc/net_dial.h"
 
-enum { KEEP_CAPACITY_MAX = 64 * 1024, BULK_SIZE = 256 * 1024 };
+enum {
+    KEEP_CAPACITY_MAX = 64 * 1024,
+    BULK_SIZE = 256 * 1024,
+    PIECE_SIZE = 7 * TLS_RECORD_SIZE_MAX /* its ciphertext fits in a buffer that empty() keeps */
+};
 
 static const unsigned allowed[] = {
     [NET_CONN_DIALING] = 1U << NET_CONN_OPEN | 1U << NET_CONN_ENDED | 1U << NET_CONN_CLOSING,
@@ -260,7 +264,7 @@ void net_conn_mark(struct net_conn *c)
 
 size_t net_conn_queued(const struct net_conn *c)
 {
-    return c->out.size + (c->writing ? c->tcp.write_queue_size : 0);
+    return c->out.size + c->tls.unsealed.size + (c->writing ? c->tcp.write_queue_size : 0);
 }
 
 static void on_written(uv_write_t *write, int status)
@@ -334,19 +338,43 @@ static bool write_out(struct net_conn *c, struct buf *out)
 }
 
 /* As write_out(), for what the session has to send and then 'plain'. */
-static bool write_sealed(struct net_conn *c, struct buf *plain)
+static bool write_sealed(struct net_conn *c, struct bytes plain)
 {
     struct buf *sealed = &c->loop->sealed;
-    bool good = tls_session_write(c->tls.session, buf_bytes(plain), sealed);
-    bool wanted = plain->size > 0;
-    empty(plain);
-    if (wanted && !good) {
+    if (!tls_session_write(c->tls.session, plain, sealed) && plain.size > 0) {
         buf_reset(sealed);
         c->tls.failure = tls_session_failure(c->tls.session);
         end(c, UV_EPROTO);
         return false;
     }
     return sealed->size == 0 || write_out(c, sealed);
+}
+
+static bool write_next_piece(struct net_conn *c)
+{
+    struct bytes rest = c->tls.unsealed;
+    size_t size = rest.size < PIECE_SIZE ? rest.size : PIECE_SIZE;
+    c->tls.unsealed = bytes_of(rest.data + size, rest.size - size);
+    bool taken = write_sealed(c, bytes_of(rest.data, size));
+    if (c->tls.unsealed.size == 0) {
+        buf_deinit(&c->tls.large);
+    }
+    return taken;
+}
+
+/* As write_out(). A large output is encrypted in pieces as the kernel takes them, so that the
+ * ciphertext stays in the cache and needs no memory of its own. */
+static bool write_tls(struct net_conn *c, struct buf *out)
+{
+    if (out->size > PIECE_SIZE) {
+        c->tls.large = *out;
+        c->tls.unsealed = buf_bytes(out);
+        *out = (struct buf){0};
+        return write_next_piece(c);
+    }
+    struct bytes plain = buf_bytes(out);
+    buf_reset(out); /* keeps the memory; ended() may come after it has been read */
+    return write_sealed(c, plain);
 }
 
 static void on_shutdown(uv_shutdown_t *shutdown, int status)
@@ -361,7 +389,7 @@ static void linger(struct net_conn *c)
     uv_stream_t *stream = (uv_stream_t *)&c->tcp;
     if (c->tls.session != NULL) {
         tls_session_finish(c->tls.session);
-        if (!write_sealed(c, &(struct buf){0})) {
+        if (!write_sealed(c, (struct bytes){0})) {
             return;
         }
     }
@@ -403,7 +431,7 @@ static void step_handshake(struct net_conn *c)
     tls_session_feed(c->tls.session, buf_bytes(&c->tls.held));
     enum tls_result result = tls_session_handshake(c->tls.session);
     c->tls.failure = tls_session_failure(c->tls.session);
-    (void)write_sealed(c, &(struct buf){0});
+    (void)write_sealed(c, (struct bytes){0});
     if (c->state != NET_CONN_OPEN) {
         return;
     }
@@ -437,6 +465,32 @@ static void flush_before_ready(struct net_conn *c)
     }
 }
 
+/* One write. Returns about its size, or 0 if no other should follow now. */
+static size_t write_more(struct net_conn *c)
+{
+    if (c->tls.unsealed.size > 0) {
+        return write_next_piece(c) ? PIECE_SIZE : 0;
+    }
+    struct buf *out = c->ops->fill == NULL ? &c->out : &c->loop->output;
+    if (c->ops->fill != NULL) {
+        CHECK(out->size == 0);
+        c->ops->fill(c, out);
+        if (c->state != NET_CONN_OPEN) {
+            buf_reset(out);
+            return 0;
+        }
+    }
+    size_t size = out->size;
+    if (size == 0) {
+        if (c->finishing) {
+            linger(c);
+        }
+        return 0;
+    }
+    bool taken = c->tls.session != NULL ? write_tls(c, out) : write_out(c, out);
+    return taken ? size - c->tls.unsealed.size : 0;
+}
+
 void net_conn_flush(struct net_conn *c)
 {
     unmark(c);
@@ -445,25 +499,10 @@ void net_conn_flush(struct net_conn *c)
         flush_before_ready(c);
         return;
     }
-    struct buf *out = c->ops->fill == NULL ? &c->out : &c->loop->output;
     size_t written = 0;
     while (!c->writing) {
-        if (c->ops->fill != NULL) {
-            CHECK(out->size == 0);
-            c->ops->fill(c, out);
-            if (c->state != NET_CONN_OPEN) {
-                buf_reset(out);
-                return;
-            }
-        }
-        size_t size = out->size;
+        size_t size = write_more(c);
         if (size == 0) {
-            if (c->finishing) {
-                linger(c);
-            }
-            return;
-        }
-        if (!(c->tls.session != NULL ? write_sealed : write_out)(c, out)) {
             return;
         }
         written += size;
@@ -513,6 +552,7 @@ void net_conn_closed(uv_handle_t *handle)
     buf_deinit(&c->out);
     buf_deinit(&c->flight);
     buf_deinit(&c->tls.held);
+    buf_deinit(&c->tls.large);
     tls_session_close(c->tls.session);
     c->ops->closed(c); /* 'c' may be gone */
     net_loop_release(l);

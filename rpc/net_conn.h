@@ -70,6 +70,8 @@ struct net_tls {
     enum tls_protocol protocol;
     struct tls_session *session; /* owned; NULL: a plain connection */
     struct buf held;             /* input that waits before READY; a refusal when REFUSED */
+    struct buf large;            /* output that is being encrypted in pieces */
+    struct bytes unsealed;       /* the part of 'large' that is not encrypted yet */
     uint64_t due_ms;             /* for the handshake of a taken connection */
     const char *failure;         /* NULL: TLS has not ended the connection */
 };
