@@ -56,12 +56,20 @@ TEST(peer_net_tls, more_than_the_socket_takes_arrives_whole)
     world_open(&w, REQUIRED, REQUIRED);
     dial(w.a, w.b);
     WAIT_FOR(&w.f->loop, linked(w.a, w.b));
-    uint8_t *data = mem_zalloc(SIZE);
+    uint8_t *data = mem_alloc(SIZE);
+    for (size_t i = 0; i < SIZE; i++) {
+        data[i] = (uint8_t)(i % 251);
+    }
+    /* The second half is queued while the first is still being encrypted. */
     for (size_t i = 0; i < COUNT; i++) {
+        if (i == COUNT / 2) {
+            WAIT_FOR(&w.f->loop, w.b->messages > 0);
+        }
         EXPECT(peer_net_send(w.a->net, w.b->id, &(struct bytes){data, SIZE}, 1));
     }
-    mem_free(data);
     WAIT_FOR(&w.f->loop, w.b->messages == COUNT);
+    EXPECT(bytes_equal(buf_bytes(&w.b->last), bytes_of(data, SIZE)));
+    mem_free(data);
     EXPECT_UINT(w.b->downs, 0);
     node_close(w.b);
     WAIT_FOR(&w.f->loop, w.a->deads == 1);
