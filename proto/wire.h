@@ -36,6 +36,19 @@ struct wire_field {
 /* The next field; false at the end of the message, or when it is bad. */
 bool wire_next(struct cursor *message, struct wire_field *field);
 
+enum { WIRE_SHORT_HEAD_SIZE = 2 };
+
+/* A shortcut for hot paths. If 'message' begins with a whole BYTES field 'number' whose tag and
+ * size take one byte each, returns the size of its value. Otherwise returns 0. */
+static inline size_t wire_short_size(struct bytes message, uint32_t number)
+{
+    const uint8_t *p = message.data;
+    bool is_short = message.size >= WIRE_SHORT_HEAD_SIZE && (p[0] | p[1]) < 0x80 &&
+                    p[0] == (number << 3 | WIRE_BYTES) &&
+                    p[1] <= message.size - WIRE_SHORT_HEAD_SIZE;
+    return is_short ? p[1] : 0;
+}
+
 /* The value of a field that must have the type; else the message is bad and
  * the value zero. */
 uint64_t wire_uint(struct cursor *message, const struct wire_field *field);

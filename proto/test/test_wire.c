@@ -225,3 +225,16 @@ TEST(wire, a_field_of_bytes_needs_a_number_and_all_its_bytes)
     EXPECT(!wire_next(&c, &f));
     EXPECT(c.bad);
 }
+
+TEST(wire, short_size_takes_only_a_whole_short_field)
+{
+    EXPECT_UINT(wire_short_size(bytes_of("\x0a\x02xyz", 5), 1), 2);
+    EXPECT_UINT(wire_short_size(bytes_of("\x0a\x02xy", 4), 1), 2);
+    EXPECT_UINT(wire_short_size(bytes_of("\x0a\x02x", 3), 1), 0);     /* truncated */
+    EXPECT_UINT(wire_short_size(bytes_of("\x0a", 1), 1), 0);          /* no size */
+    EXPECT_UINT(wire_short_size(bytes_of("\x0a\x02xy", 4), 2), 0);    /* another field */
+    EXPECT_UINT(wire_short_size(bytes_of("\x08\x02xy", 4), 1), 0);    /* a varint */
+    EXPECT_UINT(wire_short_size(bytes_of("\x82\x01\x00", 3), 16), 0); /* a tag of two bytes */
+    uint8_t long_field[200] = {0x0a, 0x80, 0x01};
+    EXPECT_UINT(wire_short_size(bytes_of(long_field, sizeof long_field), 1), 0);
+}

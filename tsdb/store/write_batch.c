@@ -373,6 +373,10 @@ static enum err_code check_nulls(const struct write_batch *w, struct write_colum
 /* The name comes first, as a rule: then its type is known before the numbers. */
 static struct bytes peek_name(struct bytes message)
 {
+    size_t size = wire_short_size(message, PB_COLUMN_NAME);
+    if (size > 0) {
+        return bytes_of(message.data + WIRE_SHORT_HEAD_SIZE, size);
+    }
     struct cursor c = cursor_of(message);
     struct wire_field f;
     while (wire_next(&c, &f)) {
@@ -381,6 +385,24 @@ static struct bytes peek_name(struct bytes message)
         }
     }
     return (struct bytes){0};
+}
+
+/* Most columns of small requests are a name and a few packed numbers, and nothing else. */
+static bool read_short_column(struct bytes message, uint32_t numbers, struct column_outline *o)
+{
+    size_t at = WIRE_SHORT_HEAD_SIZE + wire_short_size(message, PB_COLUMN_NAME);
+    if (at == WIRE_SHORT_HEAD_SIZE) {
+        return false;
+    }
+    size_t size = wire_short_size(bytes_of(message.data + at, message.size - at), numbers);
+    at += WIRE_SHORT_HEAD_SIZE;
+    if (size == 0 || at + size != message.size) {
+        return false;
+    }
+    o->first = bytes_of(message.data + at, size);
+    o->size = size;
+    o->pieces = 1;
+    return true;
 }
 
 /* The column's place in the table, and what its message holds. */
@@ -402,7 +424,9 @@ static enum err_code read_column_head(struct write_batch *w, struct bytes messag
                        w->table->columns[0].name);
     }
     c->type = w->table->columns[c->place].type;
-    if (!read_column_outline(message, numbers_field(c->type), o) || !bytes_equal(o->name, name)) {
+    uint32_t numbers = numbers_field(c->type);
+    if (!read_short_column(message, numbers, o) &&
+        (!read_column_outline(message, numbers, o) || !bytes_equal(o->name, name))) {
         return malformed(e);
     }
     c->nulls = o->nulls;
