@@ -7,6 +7,7 @@ import http.client
 import json
 import os
 import shutil
+import socket
 import ssl
 import statistics
 import subprocess
@@ -42,11 +43,23 @@ def fleet_flags(values):
     return [f"--hosts={HOSTS}", f"--duration={values // FIGURES // HOSTS * STEP}s"]
 
 
+def send_request(connection: http.client.HTTPConnection, path: str, body: bytes,
+                 headers: dict[str, str]) -> None:
+    """The kernel enforces the timeout. Python would poll the socket before every TLS record,
+    which takes processor time from the server."""
+    if connection.sock is None:
+        connection.connect()
+        connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, LOAD_SECONDS * 1000)
+    connection.sock.settimeout(None)
+    connection.request("POST", path, body, headers)
+    connection.sock.settimeout(connection.timeout)
+
+
 def post(connection, path, body, headers={}):
     """Again while the server says "not now", as clients of line protocol do."""
     end = time.monotonic() + LOAD_SECONDS
     while True:
-        connection.request("POST", path, body, headers)
+        send_request(connection, path, body, headers)
         answer = connection.getresponse()
         text = answer.read()
         if answer.status != 503 or time.monotonic() > end:
