@@ -171,7 +171,9 @@ def copy_round(node: Cluster, values: int, verifies: bool) -> tuple[dict[str, Co
 def cached(folder: str) -> str:
     for place, _, names in os.walk(folder):
         for name in names:
-            with open(os.path.join(place, name), "rb", buffering=0) as file:
+            # A running node removes the files that a checkpoint has replaced.
+            with (contextlib.suppress(FileNotFoundError),
+                  open(os.path.join(place, name), "rb", buffering=0) as file):
                 while file.read(MIB):
                     pass
     return folder
