@@ -87,8 +87,8 @@ static int by_group(const void *a, const void *b)
 
 static size_t slot_of(const struct buckets *b, const struct bucket *wanted)
 {
-    uint64_t hash =
-        ((uint64_t)wanted->start ^ (uint64_t)wanted->group << 40) * UINT64_C(0x9e3779b97f4a7c15);
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = ((uint64_t)wanted->start ^ ((uint64_t)wanted->group * odd)) * odd;
     return (size_t)(hash >> 32) & (b->slot_count - 1);
 }
 

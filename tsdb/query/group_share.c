@@ -89,6 +89,7 @@ static void find_by_age(struct group_share *s)
     for (; s->series < s->series_end; s->series++) {
         size_t ahead = s->series + (size_t)VGROUP_COUNT * SERIES_PREFETCH_DISTANCE;
         if (ahead < s->series_end && s->groups->places[ahead] % VGROUP_COUNT == s->vgroup) {
+            __builtin_prefetch(&s->groups->by_age[ahead]->id);
             __builtin_prefetch(&s->groups->by_age[ahead]->hash);
         }
         uint32_t place = s->groups->places[s->series];
