@@ -49,6 +49,13 @@ TEST(peer_net_tls, neighbouring_modes_link_in_both_directions)
     }
 }
 
+static void send_copies(struct world *w, struct bytes message, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        EXPECT(peer_net_send(w->a->net, w->b->id, &message, 1));
+    }
+}
+
 TEST(peer_net_tls, more_than_the_socket_takes_arrives_whole)
 {
     enum { SIZE = 1000 * 1000, COUNT = 12 };
@@ -61,12 +68,9 @@ TEST(peer_net_tls, more_than_the_socket_takes_arrives_whole)
         data[i] = (uint8_t)(i % 251);
     }
     /* The second half is queued while the first is still being encrypted. */
-    for (size_t i = 0; i < COUNT; i++) {
-        if (i == COUNT / 2) {
-            WAIT_FOR(&w.f->loop, w.b->messages > 0);
-        }
-        EXPECT(peer_net_send(w.a->net, w.b->id, &(struct bytes){data, SIZE}, 1));
-    }
+    send_copies(&w, bytes_of(data, SIZE), COUNT / 2);
+    WAIT_FOR(&w.f->loop, w.b->messages > 0);
+    send_copies(&w, bytes_of(data, SIZE), COUNT / 2);
     WAIT_FOR(&w.f->loop, w.b->messages == COUNT);
     EXPECT(bytes_equal(buf_bytes(&w.b->last), bytes_of(data, SIZE)));
     mem_free(data);
