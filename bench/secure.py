@@ -14,7 +14,7 @@ from report import Report
 from trials import prepare
 
 ROUNDS = 9
-FLEET_VALUES = 50_000_000  # as in fleet.py; in a shorter load, handshakes and logins weigh more
+FLEET_VALUES = 50_000_000  # the larger load of fleet.py
 RATE_RATIO_MIN = 0.8
 
 

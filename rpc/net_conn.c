@@ -373,7 +373,7 @@ static bool write_tls(struct net_conn *c, struct buf *out)
         return write_next_piece(c);
     }
     struct bytes plain = buf_bytes(out);
-    buf_reset(out); /* keeps the memory; ended() may come after it has been read */
+    buf_reset(out); /* keeps the memory, so 'plain' stays valid */
     return write_sealed(c, plain);
 }
 
