@@ -66,11 +66,12 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
         sql_plan_new(b->program, t != NULL ? SQL_PLAN_SCAN : SQL_PLAN_VIRTUAL, NULL, NULL);
     plan->scan.table = t;
     plan->virtual = relation.virtual;
-    size_t count = t != NULL ? t->column_count + t->tag_count : sql_virtual_width(plan->virtual);
+    size_t count = t != NULL ? table_field_count(t) : sql_virtual_width(plan->virtual);
     const struct sql_column *columns =
         t != NULL ? NULL : sql_virtual_columns(b->arena, plan->virtual);
     for (size_t i = 0; i < count; i++) {
-        struct sql_column c = t != NULL ? sql_stored_attribute(t, i).column : columns[i];
+        struct sql_column c =
+            t != NULL ? sql_stored_attribute(t, (struct stored_index){i}).column : columns[i];
         struct sql_expr *column = sql_plan_define(b->program, plan, c.name, c.type);
         column->modifier = c.type == SQL_VARCHAR ? c.modifier : -1;
         sql_info(b->program, column)->time = t != NULL ? plan->defined.items[0] : NULL;
@@ -82,7 +83,8 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
     result.plan = plan;
     for (size_t i = 0; i < count; i++) {
-        sql_list_add(b->arena, &result.columns, sql_expr_at(plan->defined, table_field_at(t, i)));
+        struct stored_index index = table_stored_index(t, (struct declared_index){i});
+        sql_list_add(b->arena, &result.columns, sql_expr_at(plan->defined, index.in_storage));
     }
     return result;
 }

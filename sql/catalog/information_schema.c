@@ -143,7 +143,7 @@ static void add_key_columns(struct sql_row *r, bool numbered)
         for (size_t i = 0; i <= k.stored->primary_count; i++) {
             set_key(r, &k);
             sql_row_text(r, "column_name",
-                         sql_stored_column(k.stored, sql_key_column(k.stored, i)).name);
+                         table_field(k.stored, table_key_field(k.stored, i)).name);
             if (numbered) {
                 sql_row_integer(r, "ordinal_position", (int64_t)i + 1);
             }

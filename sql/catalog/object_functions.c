@@ -55,8 +55,8 @@ static bool column_description(struct sql_call *call)
     const char *comment = NULL;
     if (sql_class_of_oid(call->context, call->args[0].integer, &k) && k.stored != NULL &&
         k.kind == 'r' && number >= 1 && number <= (int64_t)k.column_count) {
-        comment =
-            sql_stored_attribute(k.stored, table_field_at(k.stored, (size_t)number - 1)).comment;
+        struct declared_index index = {(size_t)number - 1};
+        comment = sql_stored_attribute(k.stored, table_stored_index(k.stored, index)).comment;
     }
     return comment != NULL ? sql_return_text(call, bytes_str(comment)) : sql_return_null(call);
 }
@@ -87,8 +87,8 @@ static bool index_definition(struct sql_call *call)
         sql_key_print_index(call->context, k.stored, call->count == 1 || call->args[2].integer == 0,
                             &text);
     } else if (number > 0 && number <= (int64_t)k.column_count) {
-        size_t index = sql_key_column(k.stored, (size_t)number - 1);
-        sql_quote_name(bytes_str(sql_stored_column(k.stored, index).name), &text);
+        struct stored_index index = table_key_field(k.stored, (size_t)number - 1);
+        sql_quote_name(bytes_str(table_field(k.stored, index).name), &text);
     }
     return sql_return_buf(call, &text);
 }

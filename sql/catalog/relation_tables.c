@@ -94,20 +94,16 @@ static struct sql_array *key_array(struct sql_row *r, const struct table *t, enu
     return array;
 }
 
-static int64_t attribute_number(const struct table *t, size_t index)
+static int64_t attribute_number(const struct table *t, struct stored_index index)
 {
-    size_t place = t->fields_by_position != NULL ? 0 : index;
-    while (table_field_at(t, place) != index) {
-        place++;
-    }
-    return (int64_t)place + 1;
+    return (int64_t)table_declared_index(t, index).in_declaration + 1;
 }
 
 static union sql_value key_numbers(struct sql_row *r, const struct table *t, int32_t lower)
 {
     struct sql_array *array = key_array(r, t, SQL_INT2, lower);
     for (size_t i = 0; i < array->count; i++) {
-        array->values[i].integer = attribute_number(t, sql_key_column(t, i));
+        array->values[i].integer = attribute_number(t, table_key_field(t, i));
     }
     return (union sql_value){.array = array};
 }
@@ -120,7 +116,7 @@ static void fill_index(struct sql_row *r)
         struct sql_array *collations = key_array(r, t, SQL_OID, 0);
         for (size_t i = 0; i < collations->count; i++) {
             collations->values[i].integer =
-                sql_type_collation(sql_stored_column(t, sql_key_column(t, i)).type);
+                sql_type_collation(sql_stored_column(t, table_key_field(t, i)).type);
         }
         sql_row_integer(r, "indexrelid", sql_class_of_key(r->context, t).oid);
         sql_row_integer(r, "indrelid", k.oid);
@@ -155,10 +151,11 @@ static void fill_description(struct sql_row *r)
 {
     struct sql_class k;
     for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
-        for (size_t i = k.stored->column_count; i < k.column_count; i++) {
+        for (size_t i = 0; i < k.stored->tag_count; i++) {
+            struct stored_index tag = table_tag_index(k.stored, i);
             sql_row_integer(r, "objoid", k.oid);
-            sql_row_integer(r, "objsubid", attribute_number(k.stored, i));
-            sql_row_text(r, "description", sql_stored_attribute(k.stored, i).comment);
+            sql_row_integer(r, "objsubid", attribute_number(k.stored, tag));
+            sql_row_text(r, "description", sql_stored_attribute(k.stored, tag).comment);
             sql_row_add(r);
         }
     }

@@ -133,13 +133,10 @@ enum sql_type sql_type_of_stored(enum value_type type)
     return types[type];
 }
 
-struct sql_column sql_stored_column(const struct table *t, size_t index)
+struct sql_column sql_stored_column(const struct table *t, struct stored_index index)
 {
-    bool is_tag = index >= t->column_count;
-    enum value_type type = is_tag ? t->tags[index - t->column_count].type : t->columns[index].type;
-    return (struct sql_column){is_tag ? t->tags[index - t->column_count].name
-                                      : t->columns[index].name,
-                               sql_type_of_stored(type), -1};
+    struct table_field field = table_field(t, index);
+    return (struct sql_column){field.name, sql_type_of_stored(field.type), -1};
 }
 
 static int64_t find_function(struct sql_parser *p, bool required)

@@ -8,7 +8,7 @@
 
 #include "sql/catalog/sql_virtual.h"
 #include "sql/parser/sql_ast.h"
-#include "tsdb/catalog/table.h"
+#include "tsdb/catalog/table_field.h"
 
 /* All are below 2^31, because some drivers keep an OID in a signed integer. */
 enum {
@@ -47,8 +47,7 @@ struct sql_relation {
 bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct sql_relation *out);
 
 enum sql_type sql_type_of_stored(enum value_type type);
-/* The index counts the columns, then the tags. table_field_at() gives the order that users see. */
-struct sql_column sql_stored_column(const struct table *t, size_t index);
+struct sql_column sql_stored_column(const struct table *t, struct stored_index index);
 
 /* Input and output of regclass, regtype, regnamespace, regrole and regproc. */
 bool sql_object_find(struct sql_arena *a, enum sql_type type, struct bytes name, int64_t *oid);

@@ -29,7 +29,7 @@ static struct sql_class of_table(const struct sql_context *c, const struct table
     struct sql_class k = {.oid = (uint32_t)(SQL_OID_FIRST_TABLE + t->id),
                           .kind = 'r',
                           .schema = is_local(c, t) ? "public" : t->database,
-                          .column_count = t->column_count + t->tag_count,
+                          .column_count = table_field_count(t),
                           .stored = t};
     memcpy(k.name, t->name, sizeof k.name);
     return k;
@@ -206,20 +206,18 @@ bool sql_class_is_visible(const struct sql_class *k)
     return strcmp(k->schema, "pg_catalog") == 0;
 }
 
-struct sql_attribute sql_stored_attribute(const struct table *t, size_t index)
+struct sql_attribute sql_stored_attribute(const struct table *t, struct stored_index index)
 {
-    const struct tag *tag = index >= t->column_count ? &t->tags[index - t->column_count] : NULL;
-    uint32_t size_max = tag != NULL ? tag->size_max : t->columns[index].size_max;
+    struct table_field field = table_field(t, index);
     struct sql_attribute a = {.column = sql_stored_column(t, index),
-                              .not_null = index == 0 || (tag != NULL ? tag->not_null || tag->primary
-                                                                     : t->columns[index].not_null)};
-    if (tag != NULL) {
+                              .not_null = field.not_null || field.is_key};
+    if (field.is_tag) {
         /* Telegraf takes a column for a tag if its comment starts with this word. */
-        a.comment = tag->primary ? "tag (primary)" : "tag";
+        a.comment = field.is_key ? "tag (primary)" : "tag";
     }
-    if (a.column.type == SQL_TEXT && size_max < LIMIT_STRING_SIZE_MAX) {
+    if (a.column.type == SQL_TEXT && field.size_max < LIMIT_STRING_SIZE_MAX) {
         a.column.type = SQL_VARCHAR;
-        a.column.modifier = (int32_t)size_max + 4;
+        a.column.modifier = (int32_t)field.size_max + 4;
     }
     if (a.column.type == SQL_NUMERIC) {
         a.column.modifier = (SQL_UINT64_DIGITS << 16) + 4;
@@ -240,29 +238,20 @@ const struct sql_attribute *sql_class_attributes(struct sql_arena *a, const stru
             attributes[i].column = columns[i];
         } else if (k->kind == 'i') {
             attributes[i].column =
-                sql_stored_attribute(k->stored, sql_key_column(k->stored, i)).column;
+                sql_stored_attribute(k->stored, table_key_field(k->stored, i)).column;
         } else {
-            attributes[i] = sql_stored_attribute(k->stored, table_field_at(k->stored, i));
+            attributes[i] = sql_stored_attribute(
+                k->stored, table_stored_index(k->stored, (struct declared_index){i}));
         }
     }
     return attributes;
-}
-
-size_t sql_key_column(const struct table *t, size_t position)
-{
-    for (size_t i = 0; position > 0 && i < t->tag_count; i++) {
-        if (t->tags[i].primary && --position == 0) {
-            return t->column_count + i;
-        }
-    }
-    return 0;
 }
 
 void sql_key_print_columns(const struct table *t, struct buf *out)
 {
     for (size_t i = 0; i <= t->primary_count; i++) {
         buf_put(out, ", ", i > 0 ? 2 : 0);
-        sql_quote_name(bytes_str(sql_stored_column(t, sql_key_column(t, i)).name), out);
+        sql_quote_name(bytes_str(table_field(t, table_key_field(t, i)).name), out);
     }
 }
 

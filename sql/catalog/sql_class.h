@@ -44,13 +44,10 @@ bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,
 struct sql_class sql_class_of_key(const struct sql_context *c, const struct table *t);
 /* Whether its name needs no schema. */
 bool sql_class_is_visible(const struct sql_class *k);
-/* Of a column of a stored table, by its index in sql_stored_column(). */
-struct sql_attribute sql_stored_attribute(const struct table *t, size_t index);
+struct sql_attribute sql_stored_attribute(const struct table *t, struct stored_index index);
 /* k->column_count attributes, in the arena. The attnum of the first is 1. */
 const struct sql_attribute *sql_class_attributes(struct sql_arena *a, const struct sql_class *k);
 
-/* The index, as in sql_stored_column(), of a column of the primary key. */
-size_t sql_key_column(const struct table *t, size_t position);
 /* Append "ts, host", and the CREATE INDEX that describes the key. */
 void sql_key_print_columns(const struct table *t, struct buf *out);
 void sql_key_print_index(const struct sql_context *c, const struct table *t, bool with_schema,

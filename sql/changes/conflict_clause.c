@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_class.h"
 #include "sql/changes/row_changes.h"
 
 struct sql_conflict_clause {
@@ -76,9 +77,7 @@ static bool names_key(struct sql_binding *b, const struct sql_conflict_clause *k
     const struct table *t = named.table;
     bool is_key = named.count == 1 + t->primary_count;
     for (size_t i = 0; is_key && i < named.count; i++) {
-        size_t index = named.indexes[i];
-        is_key =
-            index == 0 || (index >= t->column_count && t->tags[index - t->column_count].primary);
+        is_key = table_field(t, named.indexes[i]).is_key;
     }
     return is_key;
 }
@@ -86,13 +85,7 @@ static bool names_key(struct sql_binding *b, const struct sql_conflict_clause *k
 static void hint_key(struct sql_context *c, const struct table *t)
 {
     struct buf key = {0};
-    sql_quote_name(bytes_str(t->columns[0].name), &key);
-    for (size_t i = 0; i < t->tag_count; i++) {
-        if (t->tags[i].primary) {
-            buf_printf(&key, ", ");
-            sql_quote_name(bytes_str(t->tags[i].name), &key);
-        }
-    }
+    sql_key_print_columns(t, &key);
     sql_hint(c, "Write ON CONFLICT (%.*s).", (int)key.size, (const char *)key.data);
     buf_deinit(&key);
 }
@@ -118,16 +111,18 @@ static bool check_target(struct sql_binding *b, const struct sql_conflict_clause
 
 /* --- DO UPDATE --- */
 
-/* A row of the table, made of the parameters from index 'first' on. Sets their types. */
+/* A row of the table, made of the parameters from index 'first' on, which are in storage order. Sets
+ * their types. */
 static struct sql_from *make_row(struct sql_arena *a, const struct sql_targets *all,
                                  const char *alias, enum sql_type *types, size_t first)
 {
     struct sql_list values = {0};
     struct sql_list names = {0};
     for (size_t i = 0; i < all->count; i++) {
+        size_t parameter = first + all->indexes[i].in_storage;
         char digits[24];
-        (void)snprintf(digits, sizeof digits, "%zu", first + i + 1);
-        types[first + i] = all->columns[i].type;
+        (void)snprintf(digits, sizeof digits, "%zu", parameter + 1);
+        types[parameter] = all->columns[i].type;
         sql_list_add(
             a, &values,
             sql_make_node(a, SQL_NODE_PARAMETER, sql_string(a, bytes_str(digits)), NULL, NULL));

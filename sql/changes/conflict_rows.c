@@ -17,6 +17,12 @@ struct row_key {
     int64_t time;
 };
 
+/* A row as SQL values. Both arrays are in storage order. */
+struct full_row {
+    struct sql_datum *datums;
+    enum sql_type *types;
+};
+
 struct sql_upsert {
     struct sql_execution *execution;
     const struct sql_conflict_plan *plan;
@@ -30,24 +36,33 @@ struct sql_upsert {
     size_t seen_accounted;
     struct sql_arena scratch;     /* for one row */
     struct sql_datum *parameters; /* of the plan's query; the next two point into it */
-    struct sql_datum *stored;
-    struct sql_datum *proposed;
-    struct sql_datum *updated;
-    enum sql_type *types; /* of 'updated' */
+    struct full_row stored;
+    struct full_row proposed;
+    struct full_row updated; /* an assigned value has the type of its expression */
     bool has_tag_changes;
 };
 
 /* --- rows as datums --- */
 
+static struct sql_datum *datum_at(struct full_row row, struct stored_index index)
+{
+    return &row.datums[index.in_storage];
+}
+
+static enum sql_type type_at(struct full_row row, struct stored_index index)
+{
+    return row.types[index.in_storage];
+}
+
 static void read_proposed(struct sql_upsert *u, size_t row)
 {
     const struct write_batch *w = &u->batch;
     for (size_t i = 0; i < w->absent_count; i++) {
-        u->proposed[w->absent[i]] = (struct sql_datum){.null = true};
+        *datum_at(u->proposed, table_column_index(w->absent[i])) = (struct sql_datum){.null = true};
     }
     for (size_t i = 0; i < w->column_count; i++) {
         const struct write_column *c = &w->columns[i];
-        struct sql_datum *datum = &u->proposed[c->place];
+        struct sql_datum *datum = datum_at(u->proposed, table_column_index(c->place));
         *datum = (struct sql_datum){.null = write_column_is_null(c, row)};
         if (value_is_long(c->type)) {
             datum->value = sql_text_ref(&u->scratch, c->strings[row]);
@@ -58,16 +73,16 @@ static void read_proposed(struct sql_upsert *u, size_t row)
         }
     }
     sql_read_tags(&u->scratch, u->table, write_batch_series(w, row)->tags,
-                  u->proposed + u->table->column_count);
+                  datum_at(u->proposed, table_tag_index(u->table, 0)));
 }
 
 static void read_stored(struct sql_upsert *u, const struct found_row *found)
 {
     const struct rows *rows = found->rows;
-    u->stored[0] = u->proposed[0];
+    *datum_at(u->stored, table_column_index(0)) = *datum_at(u->proposed, table_column_index(0));
     for (size_t i = 0; i < rows->column_count; i++) {
         const struct rows_column *c = &rows->columns[i];
-        struct sql_datum *datum = &u->stored[c->place];
+        struct sql_datum *datum = datum_at(u->stored, table_column_index(c->place));
         uint64_t word = c->words[found->at];
         *datum = (struct sql_datum){.null = c->nulls[found->at] != 0};
         if (!datum->null) {
@@ -76,19 +91,18 @@ static void read_stored(struct sql_upsert *u, const struct found_row *found)
                                : sql_value_of_word(&u->scratch, u->table, c->type, word);
         }
     }
-    sql_read_tags(&u->scratch, u->table, found->tags, u->stored + u->table->column_count);
+    sql_read_tags(&u->scratch, u->table, found->tags,
+                  datum_at(u->stored, table_tag_index(u->table, 0)));
 }
 
-/* 'types' NULL: those of the table. */
-static bool write_row(struct sql_upsert *u, struct sql_row_writer *w, const struct sql_datum *row,
-                      const enum sql_type *types)
+static bool write_row(struct sql_upsert *u, struct sql_row_writer *w, struct full_row row)
 {
     const struct sql_targets *all = &u->plan->all;
     bool ok = true;
     for (size_t i = 0; ok && i < all->count; i++) {
-        ok = row[i].null ? sql_row_writer_put_null(w, i)
-                         : sql_row_writer_put(w, i, types != NULL ? types[i] : all->columns[i].type,
-                                              row[i].value);
+        const struct sql_datum *datum = datum_at(row, all->indexes[i]);
+        ok = datum->null ? sql_row_writer_put_null(w, i)
+                         : sql_row_writer_put(w, i, type_at(row, all->indexes[i]), datum->value);
     }
     return ok && sql_row_writer_end_row(w);
 }
@@ -103,28 +117,28 @@ static bool evaluate(struct sql_upsert *u)
     struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, u->parameters);
     struct sql_batch batch;
     bool found = sql_cursor_next(cursor, &batch);
-    memcpy(u->updated, u->stored, plan->all.count * sizeof *u->updated);
+    memcpy(u->updated.datums, u->stored.datums, plan->all.count * sizeof *u->updated.datums);
     for (size_t i = 0; found && i < plan->assigned.count; i++) {
-        size_t index = plan->assigned.indexes[i];
-        struct sql_datum *datum = &u->updated[index];
+        struct stored_index index = plan->assigned.indexes[i];
+        struct sql_datum *datum = datum_at(u->updated, index);
         *datum = sql_datum_at(batch.columns[i], 0);
         if (!datum->null) {
-            datum->value = sql_copy(&u->scratch, u->types[index], datum->value);
+            datum->value = sql_copy(&u->scratch, type_at(u->updated, index), datum->value);
         }
     }
     sql_cursor_close(cursor);
     return found;
 }
 
-static bool is_unchanged(const struct sql_upsert *u, size_t index)
+static bool is_unchanged(const struct sql_upsert *u, struct stored_index index)
 {
-    struct sql_datum a = u->stored[index];
-    struct sql_datum b = u->updated[index];
-    if (a.null || b.null) {
-        return a.null == b.null;
+    const struct sql_datum *a = datum_at(u->stored, index);
+    const struct sql_datum *b = datum_at(u->updated, index);
+    if (a->null || b->null) {
+        return a->null == b->null;
     }
-    return u->types[index] == u->plan->all.columns[index].type &&
-           sql_compare(u->types[index], a.value, b.value) == 0;
+    enum sql_type type = type_at(u->stored, index);
+    return type_at(u->updated, index) == type && sql_compare(type, a->value, b->value) == 0;
 }
 
 static bool refuse_key(struct sql_upsert *u, const char *name)
@@ -147,18 +161,17 @@ static bool add_tag_step(struct sql_upsert *u, struct row_key key, struct buf *b
 static bool update_tags(struct sql_upsert *u, struct row_key key)
 {
     const struct sql_targets *assigned = &u->plan->assigned;
-    size_t column_count = u->table->column_count;
     struct buf body = {0};
     bool ok = true;
     for (size_t i = 0; ok && i < assigned->count; i++) {
-        size_t index = assigned->indexes[i];
-        bool is_tag = index >= column_count;
-        if (index == 0 || (is_tag && u->table->tags[index - column_count].primary)) {
-            ok = is_unchanged(u, index) || refuse_key(u, assigned->columns[i].name);
-        } else if (is_tag && (u->has_tag_changes || !is_unchanged(u, index))) {
+        struct stored_index index = assigned->indexes[i];
+        struct table_field field = table_field(u->table, index);
+        if (field.is_key) {
+            ok = is_unchanged(u, index) || refuse_key(u, field.name);
+        } else if (field.is_tag && (u->has_tag_changes || !is_unchanged(u, index))) {
             u->has_tag_changes = true;
-            ok = sql_tag_encoder_put(&u->tags, index - column_count, u->types[index],
-                                     u->updated[index], &body);
+            ok = sql_tag_encoder_put(&u->tags, field.place, type_at(u->updated, index),
+                                     *datum_at(u->updated, index), &body);
         }
     }
     ok = ok && (body.size == 0 || add_tag_step(u, key, &body));
@@ -172,8 +185,9 @@ static bool shows_through(const struct sql_upsert *u)
     bool changes = false;
     bool clears = false;
     for (size_t i = 1; i < u->table->column_count; i++) {
-        changes = changes || !is_unchanged(u, i);
-        clears = clears || (u->updated[i].null && !u->stored[i].null);
+        struct stored_index index = table_column_index(i);
+        changes = changes || !is_unchanged(u, index);
+        clears = clears || (datum_at(u->updated, index)->null && !datum_at(u->stored, index)->null);
     }
     const struct tsdb_view *view = u->execution->view;
     return (changes && row_lookup_may_use_rule(view, u->table, DEDUP_DISCARD)) ||
@@ -190,8 +204,7 @@ static bool update_row(struct sql_upsert *u, struct row_key key, const struct fo
     bool writes = catalog_cluster_version(u->execution->context->catalog) < CLUSTER_VERSION_2 &&
                   !shows_through(u);
     return update_tags(u, key) &&
-           write_row(u, writes ? u->writer : sql_row_editor_writer(u->editor), u->updated,
-                     u->types);
+           write_row(u, writes ? u->writer : sql_row_editor_writer(u->editor), u->updated);
 }
 
 /* --- requests --- */
@@ -253,8 +266,7 @@ static bool take_row(struct sql_upsert *u, const struct sql_sorted_row *row)
     }
     sql_arena_reset(&u->scratch);
     read_proposed(u, row->row);
-    return found.rows != NULL ? update_row(u, key, &found)
-                              : write_row(u, u->writer, u->proposed, NULL);
+    return found.rows != NULL ? update_row(u, key, &found) : write_row(u, u->writer, u->proposed);
 }
 
 static bool take_request(void *upsert, struct bytes request)
@@ -274,10 +286,31 @@ static bool take_request(void *upsert, struct bytes request)
     return !sql_failed(c);
 }
 
+static void make_rows(struct sql_upsert *u)
+{
+    struct sql_execution *x = u->execution;
+    const struct sql_conflict_plan *plan = u->plan;
+    size_t width = plan->all.count;
+    u->parameters = sql_new(x->arena, plan->parameter_count + 3 * width, sizeof *u->parameters);
+    for (size_t i = 0; i < plan->parameter_count; i++) {
+        u->parameters[i] = x->parameters[i];
+    }
+    enum sql_type *types = sql_new(x->arena, 2 * width, sizeof *types);
+    u->stored = (struct full_row){u->parameters + plan->parameter_count, types};
+    u->proposed = (struct full_row){u->stored.datums + width, types};
+    u->updated = (struct full_row){u->proposed.datums + width, types + width};
+    for (size_t i = 0; i < width; i++) {
+        types[plan->all.indexes[i].in_storage] = plan->all.columns[i].type;
+    }
+    memcpy(u->updated.types, types, width * sizeof *types);
+    for (size_t i = 0; plan->query != NULL && i < plan->assigned.count; i++) {
+        u->updated.types[plan->assigned.indexes[i].in_storage] = plan->query->columns[i].type;
+    }
+}
+
 struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_conflict_plan *plan,
                                    struct sql_row_writer *proposed)
 {
-    size_t width = plan->all.count;
     struct sql_upsert *u = sql_new(x->arena, 1, sizeof *u);
     u->execution = x;
     u->plan = plan;
@@ -287,20 +320,7 @@ struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_con
     sql_tag_encoder_init(&u->tags, x->arena, u->table);
     u->lookup = row_lookup_open(x->view, u->table, plan->query != NULL);
     u->scratch.context = x->context;
-    u->parameters = sql_new(x->arena, plan->parameter_count + 3 * width, sizeof *u->parameters);
-    for (size_t i = 0; i < plan->parameter_count; i++) {
-        u->parameters[i] = x->parameters[i];
-    }
-    u->stored = u->parameters + plan->parameter_count;
-    u->proposed = u->stored + width;
-    u->updated = u->proposed + width;
-    u->types = sql_new(x->arena, width, sizeof *u->types);
-    for (size_t i = 0; i < width; i++) {
-        u->types[i] = plan->all.columns[i].type;
-    }
-    for (size_t i = 0; plan->query != NULL && i < plan->assigned.count; i++) {
-        u->types[plan->assigned.indexes[i]] = plan->query->columns[i].type;
-    }
+    make_rows(u);
     sql_row_writer_divert(proposed, take_request, u);
     return u;
 }

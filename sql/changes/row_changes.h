@@ -131,7 +131,7 @@ struct sql_conflict_plan {
     struct sql_targets assigned; /* by DO UPDATE */
     uint32_t position;           /* of the assignments */
     /* NULL: DO NOTHING. Yields the assigned values, or no row if the WHERE clause rejects it. Its
-     * parameters are the statement's, then the stored row, then the proposed row. */
+     * parameters are the statement's, then the stored row and the proposed row in storage order. */
     const struct sql_query *query;
     size_t parameter_count; /* of the statement */
 };

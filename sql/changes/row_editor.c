@@ -185,10 +185,10 @@ struct sql_row_editor *sql_row_editor_open(struct sql_execution *x, const struct
     r->table = t;
     r->updates = assigned != NULL;
     r->time_max = SQL_TIME_EXACT / sql_time_unit(t);
-    r->assigned = sql_new(x->arena, t->column_count + t->tag_count, sizeof *r->assigned);
+    r->assigned = sql_new(x->arena, table_field_count(t), sizeof *r->assigned);
     r->values = sql_new(x->arena, t->column_count, sizeof(struct write_column *));
     for (size_t i = 0; assigned != NULL && i < assigned->count; i++) {
-        r->assigned[assigned->indexes[i]] = true;
+        r->assigned[assigned->indexes[i].in_storage] = true;
     }
     r->lookup = row_lookup_open(x->view, t, true);
     r->writer = sql_row_writer_open(x->context, NULL, given);
@@ -214,15 +214,6 @@ uint64_t sql_row_editor_close(struct sql_row_editor *r)
 
 /* --- the rows of a query --- */
 
-static bool is_needed(const struct table *t, size_t index)
-{
-    if (index < t->column_count) {
-        return index == 0 || t->columns[index].not_null;
-    }
-    const struct tag *tag = &t->tags[index - t->column_count];
-    return tag->primary || tag->not_null;
-}
-
 const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, struct sql_node *where,
                                           const struct sql_assignments *assignments)
 {
@@ -230,7 +221,7 @@ const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, str
     struct sql_edit_plan *plan = sql_new(a, 1, sizeof *plan);
     struct sql_list names = {0};
     struct sql_list values = {0};
-    size_t width = t->table->column_count + t->table->tag_count;
+    size_t width = table_field_count(t->table);
     bool *listed = sql_new(a, width, sizeof *listed);
     if (assignments != NULL) {
         if (!sql_targets_bind(a, t->from->table, assignments->names, &plan->assigned)) {
@@ -240,13 +231,13 @@ const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, str
         sql_list_extend(a, &values, assignments->values);
     }
     for (size_t i = 0; i < plan->assigned.count; i++) {
-        listed[plan->assigned.indexes[i]] = true;
+        listed[plan->assigned.indexes[i].in_storage] = true;
     }
     for (size_t i = 0; i < width; i++) { /* what a valid write request cannot do without */
-        if (!listed[i] && is_needed(t->table, i)) {
-            const char *name = sql_stored_column(t->table, i).name;
-            sql_list_add(a, &names, (void *)(uintptr_t)name);
-            sql_list_add(a, &values, sql_make_name(a, name));
+        struct table_field field = table_field(t->table, (struct stored_index){i});
+        if (!listed[i] && (field.is_key || field.not_null)) {
+            sql_list_add(a, &names, (void *)(uintptr_t)field.name);
+            sql_list_add(a, &values, sql_make_name(a, field.name));
         }
     }
     struct sql_select *select = sql_select_of(a, values);

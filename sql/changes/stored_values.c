@@ -18,10 +18,10 @@ void sql_add_tag_names(struct sql_arena *a, const struct table *t, bool only_pri
 
 void sql_tag_encoder_init(struct sql_tag_encoder *t, struct sql_arena *a, const struct table *table)
 {
-    size_t *indexes = sql_new(a, table->tag_count, sizeof *indexes);
+    struct stored_index *indexes = sql_new(a, table->tag_count, sizeof *indexes);
     struct sql_column *columns = sql_new(a, table->tag_count, sizeof *columns);
     for (size_t i = 0; i < table->tag_count; i++) {
-        indexes[i] = table->column_count + i;
+        indexes[i] = table_tag_index(table, i);
         columns[i] = sql_stored_column(table, indexes[i]);
     }
     *t = (struct sql_tag_encoder){.context = a->context,

@@ -32,11 +32,9 @@ static void *parse_update(struct sql_parser *p)
 static bool check_targets(struct sql_context *c, const struct update *u,
                           const struct sql_targets *targets)
 {
-    const struct table *t = targets->table;
     for (size_t i = 0; i < targets->count && !sql_failed(c); i++) {
-        size_t index = targets->indexes[i];
         const char *name = targets->columns[i].name;
-        if (index == 0 || (index >= t->column_count && t->tags[index - t->column_count].primary)) {
+        if (table_field(targets->table, targets->indexes[i]).is_key) {
             sql_fail_at(c, u->assignments.position, "0A000",
                         "UPDATE of \"%s\" is not supported, because it is part of the key", name);
             sql_hint(c, "Insert the rows with the new key, and delete the old ones.");
@@ -101,7 +99,7 @@ static void bind_update(struct sql_binding *b)
     struct sql_assignments columns = {0};
     struct sql_assignments tags = {0};
     for (size_t i = 0; i < all.count; i++) {
-        struct sql_assignments *to = all.indexes[i] < t.table->column_count ? &columns : &tags;
+        struct sql_assignments *to = table_field(t.table, all.indexes[i]).is_tag ? &tags : &columns;
         sql_list_add(a, &to->names, u->assignments.names.items[i]);
         sql_list_add(a, &to->values, u->assignments.values.items[i]);
     }
@@ -137,7 +135,7 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
     const struct sql_targets *targets = &plan->targets;
     buf_reset(&s->next_values);
     for (size_t i = 0; i < targets->count; i++) {
-        if (!sql_tag_encoder_put(&s->tags, targets->indexes[i] - targets->table->column_count,
+        if (!sql_tag_encoder_put(&s->tags, table_field(targets->table, targets->indexes[i]).place,
                                  plan->query->columns[i].type, sql_datum_at(columns[i], row),
                                  &s->next_values)) {
             return false;

@@ -134,7 +134,7 @@ struct sql_shared {
 /* A condition that the storage engine evaluates: column, comparison, value. */
 struct sql_pushed {
     struct sql_expr *condition;
-    size_t source;          /* the index of the column in the table, as of sql_stored_column() */
+    size_t source;          /* the index of the column in storage order */
     uint8_t comparison;     /* without a value: 0 is IS NULL, and all outcomes are IS NOT NULL */
     struct sql_expr *value; /* the same for all rows. An array: any of its items. May be NULL. */
 };

@@ -14,20 +14,15 @@ void sql_notice_ignored(struct sql_execution *x, const char *clause)
     }
 }
 
-struct sql_field sql_field_of(const struct table *t, size_t index)
+struct sql_field sql_field_of(const struct table *t, struct declared_index index)
 {
-    if (index < t->column_count) {
-        const struct column *c = &t->columns[index];
-        return (struct sql_field){
-            .name = c->name, .type = c->type, .size_max = c->size_max, .not_null = c->not_null};
-    }
-    const struct tag *g = &t->tags[index - t->column_count];
-    return (struct sql_field){.name = g->name,
-                              .type = g->type,
-                              .size_max = g->size_max,
-                              .not_null = g->not_null,
-                              .is_tag = true,
-                              .primary = g->primary};
+    struct table_field field = table_declared_field(t, index);
+    return (struct sql_field){.name = field.name,
+                              .type = field.type,
+                              .size_max = field.size_max,
+                              .not_null = field.not_null,
+                              .is_tag = field.is_tag,
+                              .primary = field.is_tag && field.is_key};
 }
 
 void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *field)

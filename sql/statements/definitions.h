@@ -36,7 +36,7 @@ const char *sql_parse_ignored_clause(struct sql_parser *p);
 /* --- definition_commands.c --- */
 
 void sql_notice_ignored(struct sql_execution *x, const char *clause); /* NULL is fine */
-struct sql_field sql_field_of(const struct table *t, size_t index);   /* as sql_stored_column() */
+struct sql_field sql_field_of(const struct table *t, struct declared_index index);
 /* Appends a ColumnDefinition or TagDefinition as that field of a message. */
 void sql_put_field(struct buf *out, uint32_t number, const struct sql_field *field);
 /* Runs a command and releases its body. If the state refuses it with the code 'tolerated', returns

@@ -185,8 +185,8 @@ static void list_fields(struct sql_execution *x, bool only_tags)
 {
     const struct table *t = need_table(x);
     struct buf type = {0};
-    for (size_t i = 0; t != NULL && i < t->column_count + t->tag_count; i++) {
-        size_t index = table_field_at(t, i);
+    for (size_t i = 0; t != NULL && i < table_field_count(t); i++) {
+        struct declared_index index = {i};
         struct sql_field field = sql_field_of(t, index);
         buf_reset(&type);
         print_type(t, &field, &type);
@@ -195,7 +195,7 @@ static void list_fields(struct sql_execution *x, bool only_tags)
             {.value = sql_text_ref(x->arena, buf_bytes(&type))},
             {.value = sql_integer(field.not_null ? 0 : 1)},
             {.value = sql_integer(field.is_tag ? 1 : 0)},
-            {.value = sql_integer(field.primary || index == 0 ? 1 : 0)}};
+            {.value = sql_integer(table_declared_field(t, index).is_key ? 1 : 0)}};
         if (field.is_tag || !only_tags) {
             sql_execution_add_row(x, row);
         }
@@ -219,9 +219,9 @@ static void run_tags(struct sql_execution *x)
  * tags at the end of the table, so that the statement keeps the order of all fields. */
 static size_t find_tags_clause(const struct table *t, bool has_key)
 {
-    size_t place = t->column_count + t->tag_count;
+    size_t place = table_field_count(t);
     for (; place > 0; place--) {
-        struct sql_field field = sql_field_of(t, table_field_at(t, place - 1));
+        struct sql_field field = sql_field_of(t, (struct declared_index){place - 1});
         if (!field.is_tag || (has_key && field.primary)) {
             break;
         }
@@ -233,9 +233,9 @@ static size_t find_tags_clause(const struct table *t, bool has_key)
 static void print_fields(const struct table *t, size_t clause, bool of_clause, struct buf *out)
 {
     const char *separator = "\n";
-    size_t end = of_clause ? t->column_count + t->tag_count : clause;
+    size_t end = of_clause ? table_field_count(t) : clause;
     for (size_t i = of_clause ? clause : 0; i < end; i++) {
-        struct sql_field field = sql_field_of(t, table_field_at(t, i));
+        struct sql_field field = sql_field_of(t, (struct declared_index){i});
         buf_printf(out, "%s    ", separator);
         sql_quote_name(bytes_str(field.name), out);
         buf_put_u8(out, ' ');
@@ -265,7 +265,7 @@ static void print_key(const struct table *t, bool with_time, struct buf *out)
 
 void sql_print_table(const struct table *t, bool states_retention, struct buf *out)
 {
-    bool has_key = t->fields_by_position != NULL || t->primary_count == 0;
+    bool has_key = table_has_positions(t) || t->primary_count == 0;
     size_t clause = find_tags_clause(t, has_key);
     buf_printf(out, "CREATE TABLE ");
     sql_quote_name(bytes_str(t->name), out);
@@ -275,7 +275,7 @@ void sql_print_table(const struct table *t, bool states_retention, struct buf *o
         buf_printf(out, ",\n    PRIMARY KEY ");
         print_key(t, true, out);
     }
-    if (clause < t->column_count + t->tag_count) {
+    if (clause < table_field_count(t)) {
         buf_printf(out, "\n) TAGS (");
         print_fields(t, clause, true, out);
     }

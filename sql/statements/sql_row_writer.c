@@ -21,10 +21,10 @@ enum {
 
 static void suggest_column(struct sql_context *c, const struct table *t, const char *name)
 {
-    size_t count = t->column_count + t->tag_count;
+    size_t count = table_field_count(t);
     const char **names = mem_array(count, sizeof *names);
     for (size_t i = 0; i < count; i++) {
-        names[i] = sql_stored_column(t, i).name;
+        names[i] = table_field(t, (struct stored_index){i}).name;
     }
     const char *similar = suggestion_find(name, names, count);
     if (similar != NULL) {
@@ -34,19 +34,17 @@ static void suggest_column(struct sql_context *c, const struct table *t, const c
 }
 
 static bool find_target(struct sql_context *c, const struct table *t, const char *name, bool *seen,
-                        size_t *index)
+                        struct stored_index *index)
 {
-    size_t tag = table_find_tag(t, bytes_str(name), 0);
-    *index = tag != SIZE_MAX ? t->column_count + tag : table_find_column(t, bytes_str(name), 0);
-    if (*index == SIZE_MAX) {
+    if (!table_find_field(t, bytes_str(name), index)) {
         sql_fail(c, "42703", "column \"%s\" of relation \"%s\" does not exist", name, t->name);
         suggest_column(c, t, name);
         return false;
     }
-    if (seen[*index]) {
+    if (seen[index->in_storage]) {
         return sql_fail(c, "42701", "column \"%s\" specified more than once", name);
     }
-    seen[*index] = true;
+    seen[index->in_storage] = true;
     return true;
 }
 
@@ -65,14 +63,15 @@ bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sq
     if (!sql_need_rights(a->context, a->context->target_rights, t->database, t->name)) {
         return false;
     }
-    size_t total = t->column_count + t->tag_count;
+    size_t total = table_field_count(t);
     size_t count = names.count > 0 ? names.count : total;
-    size_t *indexes = sql_new(a, count, sizeof *indexes);
+    struct stored_index *indexes = sql_new(a, count, sizeof *indexes);
     struct sql_column *columns = sql_new(a, count, sizeof *columns);
     bool *seen = sql_new(a, total, sizeof *seen);
     for (size_t i = 0; i < count; i++) {
-        indexes[i] = i < total ? table_field_at(t, i) : 0;
-        if (names.count > 0 && !find_target(a->context, t, names.items[i], seen, &indexes[i])) {
+        if (names.count == 0) {
+            indexes[i] = table_stored_index(t, (struct declared_index){i});
+        } else if (!find_target(a->context, t, names.items[i], seen, &indexes[i])) {
             sql_locate(a->context, name.position);
             return false;
         }
@@ -82,33 +81,29 @@ bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sq
     return true;
 }
 
-static struct row_field field_of(const struct table *t, size_t index)
+static struct row_field field_of(const struct table *t, struct stored_index index)
 {
-    if (index < t->column_count) {
-        const struct column *c = &t->columns[index];
-        return (struct row_field){
-            .name = c->name, .stored = c->type, .size_max = c->size_max, .not_null = c->not_null};
-    }
-    const struct tag *g = &t->tags[index - t->column_count];
-    return (struct row_field){.name = g->name,
-                              .stored = g->type,
-                              .size_max = g->size_max,
-                              .not_null = g->not_null,
-                              .is_tag = true};
+    struct table_field field = table_field(t, index);
+    return (struct row_field){.name = field.name,
+                              .stored = field.type,
+                              .size_max = field.size_max,
+                              .not_null = field.not_null,
+                              .is_tag = field.is_tag};
 }
 
 static const char *find_missing(const struct sql_targets *targets)
 {
     const struct table *t = targets->table;
     bool given[LIMIT_COLUMNS_MAX + LIMIT_TAGS_MAX];
-    size_t total = t->column_count + t->tag_count;
+    size_t total = table_field_count(t);
     memset(given, 0, total);
     for (size_t i = 0; i < targets->count; i++) {
-        given[targets->indexes[i]] = true;
+        given[targets->indexes[i].in_storage] = true;
     }
     for (size_t i = 0; i < total; i++) {
-        if (!given[i] && field_of(t, i).not_null) {
-            return field_of(t, i).name;
+        struct table_field field = table_field(t, (struct stored_index){i});
+        if (!given[i] && field.not_null) {
+            return field.name;
         }
     }
     return NULL;
@@ -267,7 +262,7 @@ static void encode_request(struct sql_row_writer *w, struct buf *out)
     for (size_t i = 0; i < targets->count; i++) {
         if (w->fields[i].is_tag) {
             wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, w->fields[i].name);
-        } else if (targets->indexes[i] == 0) {
+        } else if (targets->indexes[i].in_storage == 0) {
             encode_column(&w->fields[i], w->row_count, out);
         }
     }
@@ -276,7 +271,7 @@ static void encode_request(struct sql_row_writer *w, struct buf *out)
         wire_put_bytes(out, PB_WRITE_REQUEST_SERIES_OF_ROW, buf_bytes(&w->series_of_row));
     }
     for (size_t i = 0; i < targets->count; i++) {
-        if (!w->fields[i].is_tag && targets->indexes[i] != 0) {
+        if (!w->fields[i].is_tag && targets->indexes[i].in_storage != 0) {
             encode_column(&w->fields[i], w->row_count, out);
         }
     }

@@ -19,11 +19,12 @@ struct sql_transaction;
 struct sql_targets {
     const struct table *table;
     size_t count;
-    const size_t *indexes; /* as for sql_stored_column() */
+    const struct stored_index *indexes;
     const struct sql_column *columns;
 };
 
-/* Resolves a stored table and a list of names in it. An empty list means all columns. */
+/* Resolves a stored table and a list of names in it. An empty list means all columns, in declared
+ * order. */
 bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sql_list names,
                       struct sql_targets *out);
 /* Fails with 42804 unless a value of that type can be assigned to the target. */

@@ -219,8 +219,8 @@ static void put_table_row(struct chunks *k, const struct scan_batch *b, size_t r
 {
     const struct table *t = b->table;
     begin_row(k);
-    for (size_t place = 0; place < t->column_count + t->tag_count; place++) {
-        size_t index = table_field_at(t, place);
+    for (size_t place = 0; place < table_field_count(t); place++) {
+        size_t index = table_stored_index(t, (struct declared_index){place}).in_storage;
         if (index >= t->column_count) {
             buf_put_bytes(&k->text, buf_bytes(&tags[index - t->column_count]));
             continue;
@@ -255,9 +255,10 @@ uint64_t export_table_rows(struct exporter *e, const struct table *t, const char
     struct chunks k;
     open_chunks(&k, e, dir);
     k.printer.precision = t->precision;
-    size_t count = t->column_count + t->tag_count;
+    size_t count = table_field_count(t);
     for (size_t place = 0; place < count; place++) {
-        put_name(&k, sql_stored_column(t, table_field_at(t, place)).name, place + 1 == count);
+        put_name(&k, table_declared_field(t, (struct declared_index){place}).name,
+                 place + 1 == count);
     }
     const struct tsdb_query query = {.database = bytes_str(t->database),
                                      .table = bytes_str(t->name)};

@@ -73,12 +73,10 @@ static bool bind_targets(struct import_file *f, struct sql_list columns)
     const struct table *t = f->targets.table;
     f->exact_types = sql_new(&f->arena, f->targets.count, sizeof *f->exact_types);
     for (size_t i = 0; i < f->targets.count; i++) {
-        size_t index = f->targets.indexes[i];
-        bool is_tag = index >= t->column_count;
-        enum value_type type =
-            is_tag ? t->tags[index - t->column_count].type : t->columns[index].type;
+        struct table_field field = table_field(t, f->targets.indexes[i]);
+        enum value_type type = field.type;
         if (type == VALUE_TIMESTAMP || type == VALUE_UINT64 ||
-            (!is_tag && (type == VALUE_DOUBLE || type == VALUE_FLOAT))) {
+            (!field.is_tag && (type == VALUE_DOUBLE || type == VALUE_FLOAT))) {
             f->exact_types[i] = type;
         }
     }

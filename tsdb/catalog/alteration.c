@@ -5,6 +5,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/schema_rules.h"
+#include "tsdb/catalog/table_field.h"
 
 struct change {
     uint32_t cluster_version;

@@ -9,6 +9,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_field.h"
 
 enum { MICROS_PER_MS = 1000, NANOS_PER_MS = 1000000 };
 
@@ -182,46 +183,6 @@ enum err_code table_need_id(const struct table *t, uint64_t id, bool after_gaps,
     return err_set(e, ERR_STATE, "table \"%s\" is another one of that name", t->name);
 }
 
-/* --- the order in SQL --- */
-
-static uint32_t position_of(const struct table *t, size_t field)
-{
-    return field < t->column_count ? t->columns[field].position
-                                   : t->tags[field - t->column_count].position;
-}
-
-static int compare_keys(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a;
-    uint64_t y = *(const uint64_t *)b;
-    return x < y ? -1 : (x > y ? 1 : 0);
-}
-
-static void index_positions(struct table *t)
-{
-    size_t count = t->column_count + t->tag_count;
-    uint64_t *keys = mem_array(count, sizeof *keys);
-    bool any = false;
-    for (size_t i = 0; i < count; i++) {
-        any |= position_of(t, i) != 0;
-        keys[i] = (uint64_t)(position_of(t, i) - 1U) << 32 | i; /* 0 wraps, and comes last */
-    }
-    if (any) {
-        qsort(keys, count, sizeof *keys, compare_keys);
-        t->fields_by_position = mem_array(count, sizeof *t->fields_by_position);
-        for (size_t i = 0; i < count; i++) {
-            t->fields_by_position[i] = (uint32_t)keys[i];
-        }
-    }
-    mem_free(keys);
-}
-
-uint32_t table_next_position(const struct table *t)
-{
-    uint32_t last = position_of(t, table_field_at(t, t->column_count + t->tag_count - 1));
-    return last != 0 ? last + 1 : 0;
-}
-
 /* --- what makes a table right --- */
 
 static enum err_code check_columns(const struct table *t, struct err *e)
@@ -340,7 +301,7 @@ enum err_code table_finish(struct table *t, struct err *e)
     if (code == ERR_OK) {
         t->primary_count = count_primary(t);
         place_columns(t);
-        index_positions(t);
+        table_index_positions(t);
         t->series = t->series == NULL ? series_set_new() : t->series;
     }
     return code;

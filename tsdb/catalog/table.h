@@ -71,7 +71,7 @@ struct table {
     size_t row_size;
     uint32_t *columns_by_name; /* places in columns, sorted by name */
     uint32_t *tags_by_name;
-    uint32_t *fields_by_position; /* see table_field_at(); NULL: nothing has a position */
+    uint32_t *fields_by_position; /* see table_field.h; NULL: nothing has a position */
     struct series_set *series;    /* one reference; grows while the table lives */
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
@@ -119,14 +119,6 @@ int64_t table_time_ms(const struct table *t, int64_t time);
 struct table *table_ref(struct table *t);
 void table_unref(struct table *t); /* NULL is fine */
 
-/* The column or tag that SQL lists at that place. Tags are counted on from column_count. */
-static inline size_t table_field_at(const struct table *t, size_t place)
-{
-    return t->fields_by_position != NULL ? t->fields_by_position[place] : place;
-}
-
-/* The position for a column or tag that is added. */
-uint32_t table_next_position(const struct table *t);
 /* The place of the column of that id, or SIZE_MAX. */
 size_t table_place_of_id(const struct table *t, uint32_t column_id);
 /* The place of a column or tag, or SIZE_MAX. 'hint': the place it may be at. */

@@ -5,6 +5,7 @@
 #include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
+#include "tsdb/catalog/table_field.h"
 #include "tsdb/test/fixture.h"
 
 /* A definition made field by field: "name:type[!][*]" words; "!" not null, "*" primary. */
@@ -375,8 +376,10 @@ TEST(table, positions_are_stored_from_cluster_version_2_on)
         struct cursor in = cursor_of(buf_bytes(&encoded));
         REQUIRE_OK(table_decode(&in, &t, &err));
         EXPECT_UINT(t->tags[0].position, version == 1 ? 0 : 300);
-        EXPECT_UINT(table_field_at(t, 0), version == 1 ? 0 : 2);
-        EXPECT_UINT(table_field_at(t, 2), version == 1 ? 2 : 1);
+        EXPECT_STR(table_declared_field(t, (struct declared_index){0}).name,
+                   version == 1 ? "time" : "host");
+        EXPECT_STR(table_declared_field(t, (struct declared_index){2}).name,
+                   version == 1 ? "host" : "x");
         table_unref(t);
         buf_deinit(&encoded);
     }

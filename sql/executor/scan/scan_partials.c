@@ -49,7 +49,9 @@ bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query)
     struct bytes *tags = sql_new(&op->arena, scan->tags.count, sizeof *tags);
     for (uint32_t i = 0; i < scan->tags.count; i++) {
         tags[i] = bytes_str(
-            sql_stored_column(t, sql_info(op->run->program, scan->tags.items[i])->source).name);
+            table_field(
+                t, (struct stored_index){sql_info(op->run->program, scan->tags.items[i])->source})
+                .name);
     }
     query->partial = true;
     query->aggregates = wanted;

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The fields of a table, which are its columns and its tags, and their two orders.
+ *
+ *   CREATE TABLE m (host text, used bigint, ts timestamptz, PRIMARY KEY (ts, host))
+ *
+ *   declared order:  host, used, ts    SELECT *, INSERT without a list, attnum, exports
+ *   storage order:   ts, used, host    the time, the other columns, then the tags
+ *
+ * An index in one order is not an index in the other, so each has a type of its own. Only this
+ * module converts between them. Any thread. */
+#ifndef TIDEMARK_TSDB_CATALOG_TABLE_FIELD_H
+#define TIDEMARK_TSDB_CATALOG_TABLE_FIELD_H
+
+#include "tsdb/catalog/table.h"
+
+struct declared_index {
+    size_t in_declaration;
+};
+
+struct stored_index {
+    size_t in_storage;
+};
+
+struct table_field {
+    const char *name; /* borrowed from the table */
+    enum value_type type;
+    uint32_t size_max;
+    size_t place; /* in the table's columns, or in its tags */
+    bool is_tag;
+    bool is_key; /* the time or a primary tag */
+    bool not_null;
+};
+
+static inline size_t table_field_count(const struct table *t)
+{
+    return t->column_count + t->tag_count;
+}
+
+static inline struct stored_index table_column_index(size_t place)
+{
+    return (struct stored_index){place};
+}
+
+static inline struct stored_index table_tag_index(const struct table *t, size_t place)
+{
+    return (struct stored_index){t->column_count + place};
+}
+
+static inline struct stored_index table_stored_index(const struct table *t, struct declared_index i)
+{
+    return (struct stored_index){
+        t->fields_by_position != NULL ? t->fields_by_position[i.in_declaration] : i.in_declaration};
+}
+
+/* Takes time in proportion to the number of fields. */
+struct declared_index table_declared_index(const struct table *t, struct stored_index i);
+
+struct table_field table_field(const struct table *t, struct stored_index i);
+struct table_field table_declared_field(const struct table *t, struct declared_index i);
+/* False: the table has no column or tag of that name. */
+bool table_find_field(const struct table *t, struct bytes name, struct stored_index *out);
+/* The key is the time, at 'part' 0, and then the primary tags. */
+struct stored_index table_key_field(const struct table *t, size_t part);
+
+/* False: the definition has no positions, and the two orders are the same. */
+bool table_has_positions(const struct table *t);
+/* The position for a column or tag that is added. */
+uint32_t table_next_position(const struct table *t);
+/* For table_finish(): builds the declared order from the positions. */
+void table_index_positions(struct table *t);
+
+#endif
