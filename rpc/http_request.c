@@ -185,6 +185,21 @@ const char *http_request_parameter(const struct http_request *r, const char *nam
     return http_pairs_find(&r->head.parameters, name);
 }
 
+/* The scripting clients of Windows begin their User-Agent as browsers do. */
+static bool names_browser(const char *agent)
+{
+    static const char mozilla[] = "Mozilla/";
+    return agent != NULL && strncmp(agent, mozilla, sizeof mozilla - 1) == 0 &&
+           strstr(agent, "PowerShell/") == NULL && strstr(agent, "WinHttp") == NULL;
+}
+
+bool http_request_is_from_browser(const struct http_request *r)
+{
+    return http_request_header(r, "origin") != NULL ||
+           http_request_header(r, "sec-fetch-site") != NULL ||
+           names_browser(http_request_header(r, "user-agent"));
+}
+
 void http_request_watch(struct http_request *r,
                         void (*cancelled)(struct http_request *r, void *user), void *user)
 {

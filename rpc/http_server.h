@@ -116,6 +116,8 @@ const struct guard_pass *http_request_pass(const struct http_request *r);
 const char *http_request_header(const struct http_request *r, const char *name);
 /* The first parameter of the query, unescaped; "" for one without a value; NULL if none. */
 const char *http_request_parameter(const struct http_request *r, const char *name);
+/* Certain for a POST of a browser, which always has Origin. A guess for other requests. */
+bool http_request_is_from_browser(const struct http_request *r);
 
 /* 'cancelled' is called at most once, when the client has left or the server closes;
  * the request is to be answered still, then or later. */

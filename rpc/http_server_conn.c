@@ -124,6 +124,8 @@ static enum guard_verdict ask_guard(struct http_conn *c, struct err *why)
         .authorization = http_request_header(r, "authorization"),
         .user = http_request_parameter(r, "u"),
         .password = http_request_parameter(r, "p"),
+        .host = http_request_header(r, "host"),
+        .from_browser = http_request_is_from_browser(r),
         .login = &c->login,
         .pass = &r->pass,
     };

@@ -55,6 +55,8 @@ struct guard_request {
     const char *peer;
     const char *authorization;   /* the header; NULL: none */
     const char *user, *password; /* the HTTP parameters u and p; NULL: none */
+    const char *host;            /* the HTTP header; NULL: none */
+    bool from_browser;           /* see http_request_is_from_browser() */
     uint64_t *login; /* of the connection: 0 until the guard stores a number of its choice */
     struct guard_pass *pass;
 };

@@ -46,9 +46,15 @@ int http_ask(uint16_t port, const char *what, struct buf *answer)
 
 int http_send(uint16_t port, const char *what, struct bytes body, struct buf *answer)
 {
+    return http_send_headers(port, what, "Host: localhost\r\n", body, answer);
+}
+
+int http_send_headers(uint16_t port, const char *what, const char *headers, struct bytes body,
+                      struct buf *answer)
+{
     static const char start[] = "HTTP/1.1 ";
     struct buf request = {0};
-    buf_printf(&request, "%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n", what);
+    buf_printf(&request, "%s HTTP/1.1\r\n%sConnection: close\r\n", what, headers);
     if (body.size > 0) {
         buf_printf(&request, "Content-Length: %zu\r\n", body.size);
     }

@@ -13,6 +13,9 @@
 int http_ask(uint16_t port, const char *what, struct buf *answer);
 /* The same with a body. */
 int http_send(uint16_t port, const char *what, struct bytes body, struct buf *answer);
+/* The same with other headers than "Host: localhost". Each of them ends with CR LF. */
+int http_send_headers(uint16_t port, const char *what, const char *headers, struct bytes body,
+                      struct buf *answer);
 /* Where the body begins in such an answer. */
 const char *http_ask_body(const struct buf *answer);
 

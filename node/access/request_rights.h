@@ -33,6 +33,8 @@ struct request_rule {
     bool diagnostic; /* it is also served while the access gate is closed (access_gate.h) */
     bool identifies; /* a node that cannot check logins answers with no more than who it is */
     bool metrics;    /* --metrics-without-login opens it */
+    /* Without users, Host must be known (known_hosts.h) for every client, not only for browsers. */
+    bool always_checks_host;
 };
 
 /* NULL: there is no row. */

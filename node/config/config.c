@@ -127,7 +127,7 @@ static enum err_code check_unknown_variable(const char *name, struct err *e)
     size_t count = 0;
     const struct config_option *options = config_options(&options_count);
     for (size_t i = 0; i < options_count; i++) {
-        if (has_variable(&options[i])) {
+        if (has_variable(&options[i]) && !options[i].exact_variable) {
             config_option_variable(&options[i], variables[count]);
             names[count] = variables[count] + sizeof prefix - 1;
             count++;
@@ -211,7 +211,7 @@ static enum err_code value_text(const struct config_option *option, const struct
         buf_printf(text, "%s", entry->boolean ? "true" : "false");
         break;
     case TOML_ARRAY:
-        if (option->kind != OPTION_PEERS) {
+        if (option->kind != OPTION_PEERS && option->kind != OPTION_HOSTS) {
             return err_set(e, ERR_INVALID, "expected one value, not an array");
         }
         for (size_t i = 0; i < entry->item_count; i++) {
@@ -325,6 +325,9 @@ static enum err_code derive(struct config *c, struct err *e)
             return err_wrap(e, "set --name, because none can be derived from advertise-peer");
         }
     }
+    (void)snprintf(c->own_hosts, sizeof c->own_hosts, "%s,%s,%s,%s", c->http_hosts,
+                   c->advertise_client, c->advertise_peer,
+                   strcmp(c->listen_http, "off") == 0 ? "" : c->listen_http);
     c->name_given = !is_default(c, "name");
     c->listen_http_given = !is_default(c, "listen-http");
     c->listen_sql_given = !is_default(c, "listen-sql");

@@ -22,6 +22,7 @@
 
 enum {
     CONFIG_OPTIONS_MAX = 48,
+    CONFIG_HOSTS_SIZE = 2 * LIMIT_KIB,
     CONFIG_FILE_SIZE_MAX = 256 * LIMIT_KIB,
     CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* with test-small-segments */
 };
@@ -60,6 +61,9 @@ struct config {
     bool cluster;                                    /* peers were given */
     char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
     enum config_tls_mode tls_mode;
+
+    char http_hosts[CONFIG_HOSTS_SIZE];                                   /* separated by commas */
+    char own_hosts[CONFIG_HOSTS_SIZE + 3 * (LIMIT_ADDRESS_SIZE_MAX + 1)]; /* with own addresses */
 
     char admin_password_file[IO_PATH_MAX]; /* "" for none */
     bool reset_admin_password;

@@ -69,6 +69,10 @@ static const struct config_option options[] = {
     {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
      .help = "the address for HTTP (line protocol, metrics and probes), or off; if the default "
              "address is in use, the node runs without HTTP"},
+    {"http-hosts", OPTION_HOSTS, FIELD(http_hosts), .fallback_help = "none",
+     .help = "the host names under which browsers may reach a node without users, besides IP "
+             "addresses, localhost and the advertised hosts",
+     .exact_variable = true},
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
      .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql'; if "
              "the default address is in use, the node does not listen on it"},
@@ -274,6 +278,19 @@ static enum err_code check_name(const char *text, struct err *e)
                           text);
 }
 
+static enum err_code check_hosts(const char *text, struct err *e)
+{
+    for (const char *p = text; *p != '\0'; p++) {
+        if (!is_name_char(*p) && *p != ',' && *p != ' ') {
+            return err_set(e, ERR_INVALID,
+                           "'%.100s' is not a list of host names: separate the names with commas, "
+                           "and use no scheme, port or wildcard",
+                           text);
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code check_address(const char *text, struct err *e)
 {
     struct net_address address;
@@ -285,7 +302,7 @@ static enum err_code set_text(const struct config_option *option, const char *te
 {
     size_t size = strlen(text);
     size_t size_max = option->kind == OPTION_TEXT ? DATA_DIR_SIZE_MAX : option->size - 1;
-    if (size == 0) {
+    if (size == 0 && option->kind != OPTION_HOSTS) {
         return err_set(e, ERR_INVALID, "the value is empty");
     }
     if (size > size_max) {
@@ -295,6 +312,8 @@ static enum err_code set_text(const struct config_option *option, const char *te
     enum err_code code = ERR_OK;
     if (option->kind == OPTION_NAME) {
         code = check_name(text, e);
+    } else if (option->kind == OPTION_HOSTS) {
+        code = check_hosts(text, e);
     } else if (option->kind == OPTION_ADDRESS ||
                (option->kind == OPTION_LISTEN && strcmp(text, "off") != 0)) {
         code = check_address(text, e);
@@ -409,6 +428,7 @@ enum err_code config_option_set(const struct config_option *option, const char *
     case OPTION_NAME:
     case OPTION_ADDRESS:
     case OPTION_LISTEN:
+    case OPTION_HOSTS:
         return set_text(option, text, field, e);
     case OPTION_PEERS:
         return set_peers(text, field, e);
@@ -444,6 +464,7 @@ void config_option_format(const struct config_option *option, const struct confi
     case OPTION_NAME:
     case OPTION_ADDRESS:
     case OPTION_LISTEN:
+    case OPTION_HOSTS:
         buf_printf(out, "%s", (const char *)field);
         break;
     case OPTION_PEERS:
@@ -485,6 +506,8 @@ const char *config_option_value_name(const struct config_option *option)
         return "HOST:PORT|off";
     case OPTION_PEERS:
         return "HOST:PORT,...";
+    case OPTION_HOSTS:
+        return "HOST,...";
     case OPTION_SIZE:
         return "SIZE";
     case OPTION_DURATION:

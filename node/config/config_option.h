@@ -12,6 +12,7 @@ enum option_kind {
     OPTION_ADDRESS,  /* host:port */
     OPTION_LISTEN,   /* host:port, or off */
     OPTION_PEERS,    /* addresses, separated by commas */
+    OPTION_HOSTS,    /* host names without ports, separated by commas */
     OPTION_SIZE,     /* bytes, with KiB, MiB or GiB */
     OPTION_DURATION, /* base/duration.h; held in milliseconds */
     OPTION_NUMBER,   /* without a unit */
@@ -33,6 +34,8 @@ struct config_option {
     bool forever;   /* DURATION: "forever" is allowed, and held as UINT64_MAX */
     bool hidden;    /* not in --help */
     bool flag_only; /* no variable and no key; but --config has a variable */
+    /* Newer than 0.2.0. A variable with a similar name was ignored then, so it is no error now. */
+    bool exact_variable;
 };
 
 const struct config_option *config_options(size_t *count);

@@ -621,6 +621,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .core_count = uv_available_parallelism(),
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,
+        .http_hosts = c->own_hosts,
         .sql_address = strcmp(c->listen_sql, "off") == 0 ? NULL : c->listen_sql,
         .external_dir = strcmp(c->external_dir, "off") == 0 ? NULL : c->external_dir,
         .sql_may_be_taken = !c->listen_sql_given,

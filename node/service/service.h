@@ -33,6 +33,7 @@ struct service_options {
     size_t message_size_max;  /* of one request */
     const char *http_address; /* NULL: no HTTP */
     bool http_may_be_taken;   /* then there is none, and a warning */
+    const char *http_hosts;   /* borrowed; the names for node/access/known_hosts.h */
     const char *sql_address;  /* NULL: no SQL */
     const char *external_dir; /* of EXPORT and IMPORT; borrowed; may be NULL */
     bool sql_may_be_taken;    /* then there is no SQL port, and a warning */

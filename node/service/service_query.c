@@ -192,11 +192,7 @@ static void begin_statement(struct query *q)
 /* A web page can make a browser send requests to this machine, but cannot hide the browser. */
 static bool is_from_browser(const struct http_request *r)
 {
-    static const char mozilla[] = "Mozilla/";
-    const char *agent = http_request_header(r, "user-agent");
-    return http_request_header(r, "origin") != NULL || http_request_header(r, "referer") != NULL ||
-           http_request_header(r, "sec-fetch-site") != NULL ||
-           (agent != NULL && strncmp(agent, mozilla, sizeof mozilla - 1) == 0);
+    return http_request_is_from_browser(r) || http_request_header(r, "referer") != NULL;
 }
 
 static enum err_code check_sender(const struct http_request *r, const struct influx_query *s,

@@ -110,6 +110,7 @@ static const struct sample samples[] = {
     {"listen-peer", {"h:1", "i:2", "j:3"}, false},
     {"advertise-peer", {"h:1", "i:2", "j:3"}, false},
     {"listen-http", {"h:1", "off", "j:3"}, false},
+    {"http-hosts", {"h", "h,i.example", "j"}, false},
     {"listen-sql", {"h:1", "off", "j:3"}, false},
     {"wal-segment-size", {"4MiB", "8MiB", "32MiB"}, false},
     {"wal-level", {"off", "sync", "byrl"}, false},
@@ -395,6 +396,28 @@ TEST(config, a_value_of_the_wrong_type_is_refused)
     fixture_close(f);
 }
 
+TEST(config, own_hosts_are_the_http_hosts_and_the_advertised_addresses)
+{
+    struct fixture *f = fixture_open();
+    file(f, "http-hosts = ['a.example', 'b']\nadvertise-client = 'c:1'\nlisten-http = 'off'\n");
+    EXPECT_OK(load(f));
+    EXPECT_STR(f->config.own_hosts, "a.example,b,c:1,127.0.0.1:7071,");
+    fixture_close(f);
+    f = fixture_open();
+    arg(f, "--http-hosts=https://a.example");
+    expect_refused(f, "--http-hosts: 'https://a.example' is not a list of host names: separate the "
+                      "names with commas, and use no scheme, port or wildcard");
+}
+
+TEST(config, a_variable_that_resembles_a_newer_option_is_still_ignored)
+{
+    struct fixture *f = fixture_open();
+    variable(f, "TIDEMARK_HTTP_PORT=tcp://10.0.0.1:8080");
+    variable(f, "TIDEMARK_HTTP_HOST=db");
+    EXPECT_OK(load(f));
+    fixture_close(f);
+}
+
 TEST(config, a_missing_file_is_an_error)
 {
     struct fixture *f = fixture_open();
@@ -557,6 +580,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-peer = 127.0.0.1:7071      # default\n"
                "advertise-peer = n1:1             # flag --advertise-peer\n"
                "listen-http = 127.0.0.1:8080      # default\n"
+               "http-hosts =                      # default (none)\n"
                "listen-sql = 127.0.0.1:26257      # default\n"
                "certs-dir =                       # default (none: no TLS)\n"
                "tls-mode = require                # default\n"

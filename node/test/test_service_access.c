@@ -67,6 +67,20 @@ TEST(service_access, a_method_without_a_row_is_refused)
     close_service(s, &loop);
 }
 
+TEST(service_access, a_node_that_awaits_its_users_asks_a_browser_to_retry)
+{
+    struct loop loop;
+    struct service *s = open_service(&loop);
+    struct guard_pass pass = {0};
+    struct guard_request request = {
+        .method = "POST", .path = "/write", .host = "proxy", .from_browser = true, .pass = &pass};
+    struct err why;
+    EXPECT_INT(s->access.guard.admit(s, &request, &why), GUARD_FORBIDDEN);
+    s->access.gate.users_reported = true;
+    EXPECT_INT(s->access.guard.admit(s, &request, &why), GUARD_UNAVAILABLE);
+    close_service(s, &loop);
+}
+
 TEST(service_access, the_status_warns_of_open_ports)
 {
     struct service s = {.access = {.gate = {.caught_up = true}}};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node says over HTTP. */
 #include <math.h>
+#include <stdio.h>
 
 #include "io/io_posix.h"
 #include "node/test/live_service.h"
@@ -106,6 +107,43 @@ TEST(service_http, metrics_are_well_formed_and_true)
     EXPECT(exposition_value(metrics, "tidemark_log_sync_seconds_count{log=\"local\"}") > 0);
     EXPECT(exposition_value(metrics, "process_resident_memory_bytes") > 1000000);
     EXPECT(exposition_value(metrics, "tidemark_applied_index") > 0);
+    close_fixture(&f);
+}
+
+static int send_as(struct fixture *f, const char *what, const char *headers)
+{
+    struct bytes line = bytes_str(what[0] == 'P' ? "m v=1" : "");
+    return http_send_headers(f->live.node.http_port, what, headers, line, &f->answer);
+}
+
+TEST(service_http, without_users_a_browser_must_name_a_known_host)
+{
+    static const char page[] = "Host: page.example:1\r\nOrigin: http://page.example:1\r\n";
+    static const char browser[] = "Host: page.example\r\nUser-Agent: Mozilla/5.0 (X11)\r\n";
+    static const char list[] = "GET /query?q=SHOW+DATABASES";
+    struct fixture f = {0};
+    live_node_open(&f.live.node);
+    (void)snprintf(f.live.node.config.own_hosts, sizeof f.live.node.config.own_hosts, "db.example");
+    live_service_start(&f.live);
+    EXPECT_INT(send_as(&f, "POST /write?db=planted", page), 403);
+    EXPECT_CONTAINS(body(&f), "--http-hosts");
+    EXPECT_INT(send_as(&f, "POST /api/v2/write?bucket=planted", page), 403);
+    EXPECT_INT(send_as(&f, list, browser), 403);
+    EXPECT_INT(send_as(&f, "GET /api/v1/settings", browser), 403);
+    EXPECT_INT(send_as(&f, "GET /readyz", browser), 200);
+
+    static const char *const allowed[] = {
+        "Host: db.example\r\nOrigin: https://db.example\r\n",
+        "Host: 127.0.0.1:1\r\nOrigin: http://127.0.0.1:1\r\n",
+        "Host: proxy.example\r\nUser-Agent: Telegraf/1.30\r\nReferer: http://proxy.example/\r\n",
+        "Host: proxy.example\r\nUser-Agent: Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4\r\n",
+    };
+    for (size_t i = 0; i < sizeof allowed / sizeof allowed[0]; i++) {
+        EXPECT_INT(send_as(&f, "POST /write?db=wanted", allowed[i]), 204);
+    }
+    EXPECT_INT(ask(&f, list), 200);
+    EXPECT_CONTAINS(body(&f), "wanted");
+    EXPECT(strstr(body(&f), "planted") == NULL);
     close_fixture(&f);
 }
 

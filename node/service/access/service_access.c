@@ -34,6 +34,7 @@ void service_access_open(struct service *s, const struct service_options *option
     x->guard = service_guard_of(s);
     x->throttle = login_throttle_open(s->io, s->log);
     x->report = user_report_open(s->io, s->log, options->data_dir, &x->gate);
+    x->http_hosts = options->http_hosts;
     x->metrics_open = options->metrics_without_login;
     x->exposed = options->exposed;
     x->peers_authenticated = tls_context_is_required(options->tls);

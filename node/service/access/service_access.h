@@ -30,6 +30,7 @@ struct service_access {
     struct first_admin *admin;     /* NULL: not asked for */
     struct user_report *report;
     struct access *reviewed; /* the state that the open calls were last checked against */
+    const char *http_hosts;  /* as in struct service_options */
     bool metrics_open;
     bool exposed;             /* a port listens beyond loopback */
     bool peers_authenticated; /* the peer port demands certificates */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verdict on one gRPC or HTTP request (rpc/request_guard.h). It combines the table of rights,
  * the access gate and the login. */
+#include "node/access/known_hosts.h"
 #include "node/access/request_rights.h"
 #include "node/member/member_current.h"
 #include "node/service/service_internal.h"
@@ -44,6 +45,29 @@ static bool passes_gate(struct service *s, const struct request_rule *rule, bool
     return false;
 }
 
+/* Where clients need a login, a web page that reaches the node gains nothing. */
+static bool needs_known_host(const struct service *s, const struct request_rule *rule,
+                             const struct guard_request *r)
+{
+    if (!rule->always_checks_host && (!r->from_browser || is_public(s, rule))) {
+        return false;
+    }
+    struct access *a = pin_users(s);
+    bool has_users = a != NULL;
+    access_unref(a);
+    return !has_users;
+}
+
+/* A node that is about to load its users will accept the host, so it asks for a retry. */
+static enum guard_verdict refuse_host(struct service *s, struct err *why)
+{
+    struct access_gate *gate = &s->access.gate;
+    return access_gate_expects_users(gate) &&
+                   access_gate_check(gate, s->member, false, why) != ERR_OK
+               ? GUARD_UNAVAILABLE
+               : GUARD_FORBIDDEN;
+}
+
 static enum guard_verdict admit(void *context, const struct guard_request *r, struct err *why)
 {
     struct service *s = context;
@@ -53,6 +77,10 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
         return GUARD_FORBIDDEN;
     }
     r->pass->rule = rule;
+    if (needs_known_host(s, rule, r) &&
+        known_hosts_check(s->access.http_hosts, r->host, why) != ERR_OK) {
+        return refuse_host(s, why);
+    }
     if (is_public(s, rule)) {
         r->pass->probe = access_gate_expects_users(&s->access.gate);
         return GUARD_ADMIT;

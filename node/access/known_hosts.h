@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides whether the Host header of an HTTP request names this node.
+ *
+ * A web page can make its own DNS name resolve to the node's address (DNS rebinding). The browser
+ * then takes the node for the page's own site, and only the name in Host tells them apart. An IP
+ * address and "localhost" cannot be rebound, so they are always known. Any thread. */
+#ifndef TIDEMARK_NODE_ACCESS_KNOWN_HOSTS_H
+#define TIDEMARK_NODE_ACCESS_KNOWN_HOSTS_H
+
+#include "base/err.h"
+
+/* 'names' are the node's other names, separated by commas, each with or without a port; NULL: none.
+ * 'host' is the header; NULL: there is none, so the client is not a browser. Ports, case and a
+ * final dot do not count. ERR_PERMISSION, with a message for the client. */
+MUST_CHECK enum err_code known_hosts_check(const char *names, const char *host, struct err *e);
+
+#endif
