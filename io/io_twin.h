@@ -8,7 +8,7 @@
  * are written in place (fixed area of IO_TWIN_SIZE bytes, zeros behind the payload),
  * so that no directory entry can be lost. Both bad is never guessed around.
  *
- * Formats 1 and 2 have the same layout. A program checks the format before it
+ * All formats have the same layout. A program checks the format before it
  * writes anything, so an owner raises it to keep older programs away.
  *
  * A twin belongs to one thread. */
@@ -17,7 +17,7 @@
 
 #include "io/io.h"
 
-enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 2 };
+enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 3 };
 
 struct io_twin;
 

@@ -3,16 +3,17 @@
  *
  *   1   release 0.1.0: command kinds 1 to 17, manifest format 6
  *   2   release 0.2.0: later command kinds, manifest format 7
+ *   3   release 0.3.0: manifest format 8, archive files that name their cluster
  *
  * The version is replicated state (catalog_cluster_version(), tsdb_cluster_version()). It starts
- * at 1, and only a CLUSTER_VERSION command raises it. At version 1, nodes of release 0.1.0 may
- * apply the same log, so applying an entry must have exactly their effect. A feature of version
- * 2 therefore follows one of three rules at version 1:
+ * at 1, and only a CLUSTER_VERSION command raises it, by one version or by several. At each
+ * version, nodes of the release that introduced it may apply the same log, so applying an entry
+ * must have exactly their effect. Below its own version, a feature follows one of three rules:
  *
  * - A new command kind is never proposed. command_cluster_version() enforces that.
- * - A request that release 0.1.0 refuses is refused with the same error code. The code is part
+ * - A request that the old release refuses is refused with the same error code. The code is part
  *   of the replicated state. The text is free.
- * - A request field that release 0.1.0 does not know is ignored when the command is applied.
+ * - A request field that the old release does not know is ignored when the command is applied.
  *   The node that receives the request from the client refuses it before it proposes it. */
 #ifndef TIDEMARK_PROTO_CLUSTER_VERSION_H
 #define TIDEMARK_PROTO_CLUSTER_VERSION_H
@@ -25,14 +26,15 @@
 enum {
     CLUSTER_VERSION_1 = 1,
     CLUSTER_VERSION_2 = 2,
+    CLUSTER_VERSION_3 = 3,
     /* The range that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
-    CLUSTER_VERSION_MAX = CLUSTER_VERSION_2,
+    CLUSTER_VERSION_MAX = CLUSTER_VERSION_3,
 };
 
 /* Refuses a feature that needs a higher version. The text is "<format> needs cluster version
- * <needed>: run `tidemark upgrade finalize`". Returns 'code': that of release 0.1.0 if it refuses
- * the same request, otherwise ERR_STATE. */
+ * <needed>: run `tidemark upgrade finalize`". Returns 'code': that of the old release if it
+ * refuses the same request, otherwise ERR_STATE. */
 enum err_code cluster_version_refuse(struct err *e, enum err_code code, uint32_t needed,
                                      const char *format, ...) ERR_FORMAT(4, 5);
 

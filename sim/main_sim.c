@@ -16,8 +16,8 @@
 enum { SEEDS_DEFAULT = 500 };
 
 /* Five, so that the choice is independent of those that depend on a seed's low bits. */
-static const enum world_versions versions[] = {WORLD_VERSION_2, WORLD_UPGRADE, WORLD_MIXED,
-                                               WORLD_VERSION_2, WORLD_UPGRADE};
+static const enum world_versions versions[] = {WORLD_NEWEST, WORLD_UPGRADE, WORLD_MIXED,
+                                               WORLD_NEWEST, WORLD_UPGRADE};
 
 static void add(struct world_counts *total, const struct world_counts *one)
 {

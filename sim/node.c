@@ -340,7 +340,7 @@ static void open_member(struct node *n)
         .seed = random_u64(&w->random),
         .weaken = w->weaken,
         .archive_dir = WORLD_ARCHIVE_DIR,
-        .cluster_version_new = w->versions == WORLD_VERSION_2 ? CLUSTER_VERSION_2 : 0,
+        .cluster_version_new = w->versions == WORLD_NEWEST ? CLUSTER_VERSION_MAX : 0,
         .cluster_version_max = n->old_program ? CLUSTER_VERSION_1 : 0,
     };
     n->member = member_open(&options, now_ms(n));

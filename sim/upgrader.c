@@ -151,7 +151,7 @@ void upgrader_check_step(struct node *n)
     const struct tsdb *db = member_tsdb(n->member);
     uint32_t marked = storage_cluster_version(n->storage);
     bool may_rise =
-        w->versions == WORLD_VERSION_2 || w->versions == WORLD_SCENE || w->upgrader->ever_asked;
+        w->versions == WORLD_NEWEST || w->versions == WORLD_SCENE || w->upgrader->ever_asked;
     if (marked > CLUSTER_VERSION_1 && !may_rise) {
         world_fail(w, "%s cannot go back to the old program, and nobody finalized", n->name);
     }
@@ -166,7 +166,7 @@ void upgrader_check_step(struct node *n)
     if (version < n->cluster_version) {
         world_fail(w, "%s went back to cluster version %" PRIu32, n->name, version);
     }
-    if (w->versions != WORLD_VERSION_2 && n->cluster_version != 0 && version > n->cluster_version &&
+    if (w->versions != WORLD_NEWEST && n->cluster_version != 0 && version > n->cluster_version &&
         tsdb_checkpoint_index(db) >= tsdb_cluster_version_index(db)) {
         w->counts.crossing_snapshots++;
     }
@@ -176,9 +176,9 @@ void upgrader_check_step(struct node *n)
 void upgrader_check_end(struct world *w)
 {
     uint32_t version = tsdb_cluster_version(member_tsdb(w->nodes[0].member));
-    bool raised = w->upgrader->finalized || w->versions == WORLD_VERSION_2;
-    if (raised && version != CLUSTER_VERSION_2) {
-        world_fail(w, "the cluster is at version %" PRIu32 ", not 2", version);
+    bool raised = w->upgrader->finalized || w->versions == WORLD_NEWEST;
+    if (raised && version != CLUSTER_VERSION_MAX) {
+        world_fail(w, "the cluster is at version %" PRIu32 ", not the highest", version);
     }
-    w->counts.finalizations = w->upgrader->ever_asked && version == CLUSTER_VERSION_2 ? 1 : 0;
+    w->counts.finalizations = w->upgrader->ever_asked && version == CLUSTER_VERSION_MAX ? 1 : 0;
 }

@@ -130,10 +130,10 @@ enum world_weaken {
 
 /* What happens to the cluster version. */
 enum world_versions {
-    WORLD_SCENE,     /* it starts at 1; the test sets node.old_program, and may finalize */
-    WORLD_VERSION_2, /* it starts at 2 */
-    WORLD_MIXED,     /* it stays at 1, and each start is of the old or the new program */
-    WORLD_UPGRADE,   /* as MIXED at first; then the nodes are upgraded and it is finalized */
+    WORLD_SCENE,   /* it starts at 1; the test sets node.old_program, and may finalize */
+    WORLD_NEWEST,  /* it starts at the highest version */
+    WORLD_MIXED,   /* it stays at 1, and each start is of the old or the new program */
+    WORLD_UPGRADE, /* as MIXED at first; then the nodes are upgraded and it is finalized */
 };
 
 struct world_options {
@@ -145,7 +145,7 @@ struct world_options {
     size_t cache_size; /* of members: applied entries in memory; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
     bool transactions; /* three more tables are changed in transactions */
-    bool archive;      /* archive_mode is turned on; needs WORLD_VERSION_2 */
+    bool archive;      /* archive_mode is turned on; needs WORLD_NEWEST */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
 };

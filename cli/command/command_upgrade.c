@@ -122,16 +122,18 @@ static enum cli_exit run_status(struct cli *cli)
 
 /* --- upgrade finalize --- */
 
-/* A node of release 0.1.0 does not know the method, so the client names the members itself. */
-static void explain_old_node(struct cli *cli, struct err *e)
+/* An old node cannot name the members that block a version which it does not know, so the client
+ * does. The version is the highest that a member supports, and at least 'newest'. */
+static bool explain_old_node(struct cli *cli, uint32_t newest, struct err *e)
 {
     Tidemark__V1__ClusterStatusResponse *status = NULL;
     struct err unused;
     if (cluster_view_ask(cli, &status, &unused) != ERR_OK) {
-        return;
+        return false;
     }
-    struct summary s = summarize(status, CLUSTER_VERSION_2);
-    if (s.blockers.size > 0) {
+    struct summary s = summarize(status, newest);
+    bool is_blocked = s.version < s.newest && s.blockers.size > 0;
+    if (is_blocked) {
         (void)err_set(e, ERR_STATE,
                       "cannot raise the cluster version to %" PRIu32
                       ": %s; upgrade and start every member, then retry",
@@ -139,6 +141,7 @@ static void explain_old_node(struct cli *cli, struct err *e)
     }
     buf_deinit(&s.blockers);
     tidemark__v1__cluster_status_response__free_unpacked(status, NULL);
+    return is_blocked;
 }
 
 static enum cli_exit run_finalize(struct cli *cli)
@@ -157,13 +160,18 @@ static enum cli_exit run_finalize(struct cli *cli)
         cli_ask(cli, "/tidemark.v1.Admin/FinalizeUpgrade", &request.base,
                 &tidemark__v1__finalize_upgrade_response__descriptor, &message, &e);
     if (code == ERR_UNSUPPORTED) {
-        explain_old_node(cli, &e);
+        (void)explain_old_node(cli, CLUSTER_VERSION_2, &e); /* release 0.1.0 lacks the method */
     }
     if (code != ERR_OK) {
         return cli_fail(cli, &e);
     }
     Tidemark__V1__FinalizeUpgradeResponse *response =
         (Tidemark__V1__FinalizeUpgradeResponse *)message;
+    if (!response->raised && response->cluster_version < CLUSTER_VERSION_MAX &&
+        explain_old_node(cli, response->cluster_version, &e)) {
+        tidemark__v1__finalize_upgrade_response__free_unpacked(response, NULL);
+        return cli_fail(cli, &e);
+    }
     struct record_writer *w = cli_single(cli, columns, 2);
     record_uint(w, response->cluster_version);
     record_uint(w, response->index);

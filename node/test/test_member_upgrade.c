@@ -108,10 +108,10 @@ static bool crash_in_finalization(unsigned level, uint64_t calls)
     hard_state_close(hard);
     solo_start(&s);
     solo_run(&s, SETTLE_MS);
-    EXPECT(!logged || marked == 2);
-    EXPECT(!done || member_status(s.member).cluster_version == 2);
+    EXPECT(!logged || marked == CLUSTER_VERSION_MAX);
+    EXPECT(!done || member_status(s.member).cluster_version == CLUSTER_VERSION_MAX);
     EXPECT_OK(finalize(&s, &ask));
-    EXPECT_UINT(member_status(s.member).cluster_version, 2);
+    EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MAX);
     EXPECT_INT(solo_count(&s), 1);
     solo_close(&s);
     return !done;
@@ -137,7 +137,7 @@ TEST(member_upgrade, finalize_names_a_member_that_is_old_or_unreachable)
     open_at_version_1(&s, WAL_LEVEL_BYRL);
     solo_add_standby(&s);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
-    EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 2: n2 runs tidemarkd");
+    EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 3: n2 runs tidemarkd");
     member_peer_down(s.member, 2);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
     EXPECT_CONTAINS(ask.text, "n2 is unreachable");

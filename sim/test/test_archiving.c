@@ -11,7 +11,7 @@ static void run_seeds(size_t nodes)
     uint64_t gaps = 0;
     for (uint64_t seed = 1; seed <= (test_is_full() ? 30 : 1); seed++) {
         struct world *w = world_create(&(struct world_options){
-            .versions = WORLD_VERSION_2, .seed = seed, .nodes = nodes, .archive = true});
+            .versions = WORLD_NEWEST, .seed = seed, .nodes = nodes, .archive = true});
         world_run(w);
         test_context("seed %u", (unsigned)seed);
         EXPECT(w->counts.archive_files > 0);

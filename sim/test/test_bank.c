@@ -26,7 +26,7 @@ static void play(const struct world_options *options)
 TEST(bank, its_total_holds_only_because_conflicts_are_refused)
 {
     struct world_options options = {
-        .versions = WORLD_VERSION_2, .seed = 1, .calm = true, .transactions = true};
+        .versions = WORLD_NEWEST, .seed = 1, .calm = true, .transactions = true};
     struct world_counts counts = run_bank(&options);
     EXPECT(counts.transfers > 1);
     EXPECT(counts.conflicts > 0);

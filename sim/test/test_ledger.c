@@ -26,7 +26,7 @@ static void play(const struct world_options *options)
 TEST(ledger, w2_a_transaction_over_two_tables_is_never_seen_in_part)
 {
     struct world_options options = {
-        .versions = WORLD_VERSION_2, .seed = 1, .calm = true, .transactions = true};
+        .versions = WORLD_NEWEST, .seed = 1, .calm = true, .transactions = true};
     struct world_counts counts = run_ledger(&options);
     EXPECT(counts.transactions > 0);
     EXPECT(counts.transaction_reads > 0);

@@ -15,6 +15,11 @@
 
 enum { HEADER_SIZE = 20, FORMAT_AT = 4, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
 
+/* Each cluster version has its own format, so that the header alone tells the version. */
+enum { FORMAT_ABOVE_VERSION = (int)MANIFEST_FORMAT_MIN - (int)CLUSTER_VERSION_MIN };
+_Static_assert((int)MANIFEST_FORMAT_MAX == (int)CLUSTER_VERSION_MAX + (int)FORMAT_ABOVE_VERSION,
+               "a new cluster version needs a new manifest format");
+
 #define MANIFEST_MAGIC UINT32_C(0x4b434d54) /* "TMCK" */
 
 void manifest_deinit(struct manifest *m)
@@ -38,11 +43,7 @@ void manifest_deinit(struct manifest *m)
 
 static uint16_t format_of(const struct catalog *c)
 {
-    static const uint16_t formats[CLUSTER_VERSION_MAX + 1] = {
-        [CLUSTER_VERSION_1] = MANIFEST_FORMAT_MIN,
-        [CLUSTER_VERSION_2] = MANIFEST_FORMAT_MAX,
-    };
-    return formats[catalog_cluster_version(c)];
+    return (uint16_t)(catalog_cluster_version(c) + FORMAT_ABOVE_VERSION);
 }
 
 /* --- writing --- */
@@ -381,8 +382,7 @@ enum err_code manifest_decode_parts(struct bytes file, struct manifest *out, str
 uint32_t manifest_cluster_version(struct bytes file)
 {
     CHECK(file.size >= HEADER_SIZE);
-    return bytes_get_u16(file.data + FORMAT_AT) == MANIFEST_FORMAT_MIN ? CLUSTER_VERSION_1
-                                                                       : CLUSTER_VERSION_2;
+    return (uint32_t)bytes_get_u16(file.data + FORMAT_AT) - FORMAT_ABOVE_VERSION;
 }
 
 enum err_code manifest_read(struct io *io, const char *dir, uint64_t index, bool only_parts,

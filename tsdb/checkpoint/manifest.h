@@ -13,11 +13,11 @@
  *            | sessions (sessions.h) | next series id varint
  *            | series of each table of the catalog, in its order:
  *                count varint | (id varint, index_created varint, tags blob) ...    by rising id
- *            | sections (sections.h), up to the end of the file            format 7 only
+ *            | sections (sections.h), up to the end of the file            from format 7 on
  *
- * The version in the header is the format: 6 at cluster version 1, and 7 at cluster version 2.
- * Format 7 lists the series files (series_file.h) as the parts of a fifth VGroup. The series in the
- * manifest itself are those with higher ids than the files have.
+ * The version in the header is the format: 6, 7 and 8 at the cluster versions 1, 2 and 3.
+ * Formats 7 and 8 list the series files (series_file.h) as the parts of a fifth VGroup. The series
+ * in the manifest itself are those with higher ids than the files have.
  * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
@@ -33,7 +33,7 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 7 };
+enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 8 };
 
 /* A manifest read. Owns what it holds; a reader that keeps a piece sets it to NULL. */
 struct manifest {

@@ -45,6 +45,26 @@ TEST(sections, a_checkpoint_keeps_the_cluster_version_and_the_sections)
     fixture_close(&f);
 }
 
+TEST(sections, version_3_is_reached_from_each_earlier_version_and_has_its_own_format)
+{
+    for (uint32_t from = CLUSTER_VERSION_1; from < CLUSTER_VERSION_3; from++) {
+        struct fixture f = fixture_open(false);
+        EXPECT_OK(raise_cluster_version(&f, from));
+        EXPECT_OK(put(&f, "a", "1 1 1 true x"));
+        EXPECT_OK(checkpoint(&f, NULL));
+        EXPECT_UINT(manifest_format(&f, f.index), 5 + from);
+        EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_3));
+        EXPECT_OK(checkpoint(&f, NULL));
+        EXPECT_UINT(manifest_format(&f, f.index), 8);
+        struct hash128 before = hash_now(&f);
+        tsdb_close(f.db);
+        REQUIRE_OK(open_at(&f, f.index));
+        EXPECT_UINT(tsdb_cluster_version(f.db), CLUSTER_VERSION_3);
+        EXPECT(hash128_equal(hash_now(&f), before));
+        fixture_close(&f);
+    }
+}
+
 TEST(sections, a_checkpoint_frozen_before_the_raise_is_written_at_version_1)
 {
     struct fixture f = fixture_open(false);

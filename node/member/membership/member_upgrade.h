@@ -2,8 +2,8 @@
 /* Raises the cluster version (proto/cluster_version.h), and keeps programs that do not support it
  * away from the cluster and from the data directory.
  *
- *   version 1 ── the raising entry, or a snapshot after it, arrives ──► directory marked
- *   directory marked ── the entry is applied, or the snapshot installed ──► version 2
+ *   old version ── the raising entry, or a snapshot after it, arrives ──► directory marked
+ *   directory marked ── the entry is applied, or the snapshot installed ──► new version
  *
  * The mark (storage_require_version()) is durable before the entry or the snapshot is. From then
  * on an older program cannot open the directory, and the node refuses peers that run one. The
