@@ -66,6 +66,16 @@ struct sql_setting_info {
     bool read_only;
 };
 
+/* The order of the fields in a date such as 03/02/2025. */
+enum sql_date_order { SQL_DATE_MDY, SQL_DATE_DMY, SQL_DATE_YMD };
+
+enum sql_interval_style {
+    SQL_INTERVAL_POSTGRES,
+    SQL_INTERVAL_VERBOSE,
+    SQL_INTERVAL_STANDARD,
+    SQL_INTERVAL_ISO_8601,
+};
+
 struct sql_settings {
     const char *database;
     const char *user;
@@ -84,6 +94,8 @@ struct sql_settings {
     size_t memory_limit;          /* 0: SQL_LIMIT_STATEMENT_MEMORY */
     struct sql_memory_pool *pool; /* may be NULL */
     const struct sql_helpers *helpers; /* may be NULL */
+    enum sql_date_order date_order;
+    enum sql_interval_style interval_style;
 
     void *session; /* for the callbacks, each of which may be NULL */
     /* Called at least once a batch. Returns the message of error 57014 to stop, else NULL. */

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "sql/session/time_settings.h"
 #include "sql/session/variable_definitions.h"
-#include "sql/types/sql_time.h"
 
-enum { APPLICATION_NAME_SIZE_MAX = 63, ZONE_HOURS_MAX = 24 };
+enum { APPLICATION_NAME_SIZE_MAX = 63 };
 
 static bool invalid(struct sql_context *c, const struct sql_variable_definition *d,
                     const char *text)
@@ -165,53 +165,6 @@ static bool read_encoding(struct sql_context *c, const struct sql_variable_defin
     return read_choice(c, d, text, out);
 }
 
-static bool read_date_style(struct sql_context *c, const struct sql_variable_definition *d,
-                            const char *text, struct buf *out)
-{
-    for (const char *word = text; *word != 0; word += strspn(word, ", ")) {
-        size_t size = strcspn(word, ", ");
-        if (!(size == 3 &&
-              (strncasecmp(word, "iso", 3) == 0 || strncasecmp(word, "mdy", 3) == 0)) &&
-            !(size == 2 && strncasecmp(word, "us", 2) == 0) && size > 0) {
-            return unsupported(c, d, text);
-        }
-        word += size;
-    }
-    return read_text(c, d, d->initial, out);
-}
-
-/* In a timestamp these are fixed offsets. As a session's zone they are tzdata's aliases. */
-static const char *with_summer_time(const char *name)
-{
-    static const char *const aliases[][2] = {{"CET", "Europe/Brussels"},
-                                             {"MET", "Europe/Brussels"},
-                                             {"EET", "Europe/Athens"},
-                                             {"WET", "Europe/Lisbon"}};
-    for (size_t i = 0; i < SQL_COUNT(aliases); i++) {
-        if (strcasecmp(name, aliases[i][0]) == 0) {
-            return aliases[i][1];
-        }
-    }
-    return name;
-}
-
-/* A bare number counts hours east of Greenwich, but the name of a fixed zone counts west. */
-static bool read_zone(struct sql_context *c, const struct sql_variable_definition *d,
-                      const char *text, struct buf *out)
-{
-    char fixed[32];
-    char *end = NULL;
-    double hours = strtod(text, &end);
-    if (end != text && *end == 0 && fabs(hours) <= (double)ZONE_HOURS_MAX) {
-        long minutes = lround(fabs(hours) * 60);
-        (void)snprintf(fixed, sizeof fixed, "UTC%c%02d:%02d", hours > 0 ? '-' : '+',
-                       (int)(minutes / 60), (int)(minutes % 60));
-        text = fixed;
-    }
-    const struct time_zone *zone = sql_zone_find(c, bytes_str(with_summer_time(text)));
-    return zone != NULL && read_text(c, d, time_zone_name(zone), out);
-}
-
 #define ISOLATION_LEVELS "read uncommitted|read committed|repeatable read"
 #define NO_EFFECT "Accepted for compatibility, and has no effect."
 
@@ -228,7 +181,8 @@ static const struct sql_variable_definition definitions[] = {
      "The lowest level of the messages that the client gets."},
     {"database", "defaultdb", read_text, NULL, false,
      "The database of the tables that are named without one."},
-    {"DateStyle", "ISO, MDY", read_date_style, "ISO, MDY", true, "The format of dates."},
+    {"DateStyle", "ISO, MDY", sql_variable_read_date_style, "ISO, MDY", true,
+     "The format of dates."},
     {"default_table_access_method", "heap", read_text, NULL, false, NO_EFFECT},
     {"default_tablespace", "", read_text, NULL, false, NO_EFFECT},
     {"default_transaction_deferrable", "off", read_bool, NULL, false, NO_EFFECT},
@@ -277,7 +231,8 @@ static const struct sql_variable_definition definitions[] = {
      "Cancels a statement that takes longer than this."},
     {"synchronous_commit", "auto", read_mode, "auto|off|local|remote_write|on|remote_apply", false,
      "What a commit waits for. The default is the cluster setting of the same name."},
-    {"TimeZone", "UTC", read_zone, NULL, true, "The zone in which times are read and printed."},
+    {"TimeZone", "UTC", sql_variable_read_zone, NULL, true,
+     "The zone in which times are read and printed."},
     {"transaction_deferrable", "off", NULL, NULL, false, "Reported for compatibility."},
     {"transaction_isolation", "repeatable read", NULL, NULL, false,
      "Every transaction reads one snapshot."},
