@@ -109,6 +109,10 @@ tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_transactions.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql.transactions PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
+# What writers are told of rows and tag values that are not kept.
+tidemark_add_ctest(cluster.write_losses cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/write_losses.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.write_losses PROPERTIES SKIP_RETURN_CODE 77)
 # Conflicts and VACUUM.
 tidemark_add_ctest(cluster.sql.bank cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_bank.py" "${CMAKE_BINARY_DIR}/bin")

@@ -53,6 +53,7 @@ static struct tsdb_result *add_result(struct tsdb_results *r, enum command_kind 
     result->session = 0;
     result->rows = 0;
     result->transaction_id = 0;
+    result->losses = (struct write_losses){0};
     result->text[0] = '\0';
     return result;
 }
@@ -98,6 +99,7 @@ static enum err_code apply_write(struct run *r, struct err *e)
     }
     row_insert_make_series(db, w, r->result->index);
     row_insert_store(db, w, r->result->index, 0, w->row_count);
+    write_losses_count(&r->result->losses, w, tsdb_commit_time_us(db));
     change_capture_insert(db, w);
     r->result->rows = w->row_count;
     return ERR_OK;
@@ -325,7 +327,7 @@ static enum err_code apply_by_kind(struct run *r, struct err *e)
     case COMMAND_SET_TAGS:
         return tag_change_apply(r->db, r->command->body, r->result->index, &r->result->rows, e);
     case COMMAND_TRANSACTION:
-        return transaction_apply(r->db, r->command->body, r->result->index, &r->result->rows, e);
+        return transaction_apply(r->db, r->command->body, r->result, e);
     case COMMAND_OPEN_SESSION:
         return apply_open_session(r, e);
     case COMMAND_SET_SETTING:

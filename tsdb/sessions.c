@@ -22,7 +22,8 @@ struct answer {
     uint64_t rows;
     enum command_kind kind;
     enum err_code code;
-    char *text; /* owned; NULL when OK */
+    char *text;                  /* owned; NULL when OK */
+    struct write_losses *losses; /* owned; NULL: none. Neither hashed nor stored */
 };
 
 struct session {
@@ -118,6 +119,7 @@ static void drop_answers(struct sessions *s, struct session *x, size_t count)
     for (size_t i = 0; i < count; i++) {
         hash_remove(s, answer_term(x, &x->answers[i]));
         mem_free(x->answers[i].text);
+        mem_free(x->answers[i].losses);
     }
     x->count -= count;
     if (x->count > 0 && count > 0) {
@@ -330,6 +332,9 @@ static void give_again(const struct answer *a, struct tsdb_result *r)
     r->repeated = true;
     r->index = a->index;
     r->rows = a->rows;
+    if (a->losses != NULL) {
+        r->losses = *a->losses;
+    }
     if (a->text != NULL) {
         (void)snprintf(r->text, sizeof r->text, "%s", a->text);
     }
@@ -396,6 +401,10 @@ void sessions_record(struct sessions *s, const struct command *command,
         .code = result->code,
         .text = result->code == ERR_OK ? NULL : mem_strdup(result->text),
     };
+    if (write_losses_any(&result->losses)) {
+        a.losses = mem_zalloc(sizeof *a.losses);
+        *a.losses = result->losses;
+    }
     insert_answer(s, x, &a);
     if (x->count > LIMIT_SESSION_ANSWERS) {
         hash_remove(s, session_term(x));

@@ -35,6 +35,7 @@
 #include "base/log.h"
 #include "io/io.h"
 #include "proto/command.h"
+#include "tsdb/write_losses.h"
 
 struct tsdb;
 
@@ -78,14 +79,15 @@ uint64_t tsdb_manifest_size(const struct tsdb *db);
 /* The answer to one command, kept for repeats of its (session, sequence). */
 struct tsdb_result {
     enum command_kind kind;
-    enum err_code code;      /* of the command: the same on every node */
-    bool repeated;           /* an earlier answer, given again */
-    bool session_unknown;    /* refused for that alone: this attempt had no effect */
-    uint64_t index;          /* where it took effect (first time) */
-    uint64_t session;        /* OPEN_SESSION: the new one */
-    uint64_t rows;           /* WRITE; DELETE, SET_TAGS: series that it concerns */
-    uint64_t transaction_id; /* that it committed; 0: none. Only tsdb_apply() reports it */
-    char text[200];          /* when code != ERR_OK: why */
+    enum err_code code;         /* of the command: the same on every node */
+    bool repeated;              /* an earlier answer, given again */
+    bool session_unknown;       /* refused for that alone: this attempt had no effect */
+    uint64_t index;             /* where it took effect (first time) */
+    uint64_t session;           /* OPEN_SESSION: the new one */
+    uint64_t rows;              /* WRITE; DELETE, SET_TAGS: series that it concerns */
+    uint64_t transaction_id;    /* that it committed; 0: none. Only tsdb_apply() reports it */
+    struct write_losses losses; /* a repeat after a restart or a snapshot has none */
+    char text[200];             /* when code != ERR_OK: why */
 };
 
 struct tsdb_results {

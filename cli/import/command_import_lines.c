@@ -43,6 +43,7 @@ struct import {
     uint64_t lines;     /* that hold something */
     struct import_promise promise;
     struct import_rejects rejects;
+    struct import_losses losses;
     struct import_progress progress;
     uint64_t started_ms, shown_ms;
 };
@@ -125,6 +126,8 @@ static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLine
                                  struct err *e)
 {
     m->lines += r->lines;
+    m->losses.expired_rows += r->expired_rows;
+    m->losses.tag_values += r->dropped_tag_values;
     m->progress.rows += r->lines - r->refused;
     for (size_t i = 0; i < r->n_refusals; i++) {
         (void)import_rejects_add(&m->rejects, m->line_next + r->refusals[i]->line - 1,
@@ -317,6 +320,7 @@ static enum err_code read_all(struct import *m, struct err *e)
         show_progress(m, false);
     }
     show_progress(m, true);
+    import_losses_warn(m->losses, m->cli->err);
     return code;
 }
 

@@ -453,6 +453,7 @@ static enum err_code send_rows(struct import *m, struct err *e)
     struct import_counts counts = import_sender_counts(m->sender);
     report_rows(m, counts.rows_acknowledged,
                 counts.distinct_known ? counts.rows_distinct : counts.rows_acknowledged);
+    import_losses_warn(counts.losses, m->cli->err);
     struct err closing = {0};
     if (import_rejects_close(&m->rejects, &closing) != ERR_OK && code == ERR_OK) {
         code = err_set(e, closing.code, "%s", closing.text);

@@ -86,6 +86,25 @@ static const char *grouped(uint64_t v, char dst[GROUPED_SIZE])
     return dst;
 }
 
+void import_losses_warn(struct import_losses losses, FILE *err)
+{
+    if (losses.expired_rows > 0) {
+        (void)fprintf(
+            err,
+            "tidemark: warning: %" PRIu64
+            " %s older than the table's retention and will not be kept. Check the times, or extend "
+            "the retention with 'tidemark table alter --retention' and import again\n",
+            losses.expired_rows, losses.expired_rows == 1 ? "row is" : "rows are");
+    }
+    if (losses.tag_values > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64
+                      " tag %s not stored, because a write sets a non-primary tag only when it "
+                      "creates the series. Change the tag with 'tidemark tags set'\n",
+                      losses.tag_values, losses.tag_values == 1 ? "value was" : "values were");
+    }
+}
+
 const char *import_progress_bar(uint64_t done, uint64_t size, char dst[IMPORT_BAR_SIZE])
 {
     char bar[BAR_WIDTH + 1];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reports the refused lines of an import, and formats its progress line.
+/* Reports the refused lines and the losses of an import, and formats its progress line.
  *
  * If the user named a file with --rejects, every refused line is written there as CSV
  * (line,reason). Otherwise the first IMPORT_REJECTS_SHOWN go to standard error. */
@@ -33,6 +33,15 @@ MUST_CHECK enum err_code import_rejects_open(struct import_rejects *r, const cha
 MUST_CHECK enum err_code import_rejects_close(struct import_rejects *r, struct err *e);
 /* False: that was one too many. */
 bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *reason);
+
+/* What the cluster has acknowledged and does not keep. */
+struct import_losses {
+    uint64_t expired_rows;
+    uint64_t tag_values;
+};
+
+/* Prints a warning for each count above 0. --quiet does not hide these. */
+void import_losses_warn(struct import_losses losses, FILE *err);
 
 struct import_progress {
     uint64_t size; /* of the file, 0: not known */

@@ -22,6 +22,7 @@ struct attempt {
     size_t endpoint;
     int durability; /* as the answer says */
     uint64_t start;
+    struct import_losses losses;
 };
 
 struct import_sender {
@@ -177,6 +178,8 @@ static void end_attempt(struct attempt *a, const struct window_end *end)
     a->call = NULL;
     struct import_batch *batch = import_window_ended(s->window, a->slot, end, now);
     if (batch != NULL) {
+        s->counts.losses.expired_rows += a->losses.expired_rows;
+        s->counts.losses.tag_values += a->losses.tag_values;
         acknowledge(s, batch, now);
     }
 }
@@ -191,6 +194,10 @@ static void on_message(void *context, struct bytes message)
             a->durability = (int)wire_uint(&c, &f);
         } else if (f.number == PB_WRITE_RESPONSE_START) {
             a->start = wire_fixed64(&c, &f);
+        } else if (f.number == PB_WRITE_RESPONSE_EXPIRED_ROWS) {
+            a->losses.expired_rows = wire_uint(&c, &f);
+        } else if (f.number == PB_WRITE_RESPONSE_DROPPED_TAG_VALUES) {
+            a->losses.tag_values = wire_uint(&c, &f);
         }
     }
 }
@@ -241,6 +248,7 @@ static enum err_code send_attempt(struct import_sender *s, const struct window_a
     a->endpoint = cluster_endpoints(cluster)->current;
     a->durability = 0;
     a->start = 0;
+    a->losses = (struct import_losses){0};
     struct grpc_channel *channel = cluster_channel(cluster, a->endpoint, e);
     if (channel == NULL) {
         return e->code;

@@ -18,6 +18,7 @@
 #include "base/err.h"
 #include "cli/client/cluster_client.h"
 #include "cli/import/import_batch.h"
+#include "cli/import/import_report.h"
 
 struct import_sender_options {
     struct cluster *cluster;        /* borrowed */
@@ -35,6 +36,7 @@ struct import_counts {
     uint64_t retries;       /* attempts beyond the first of each batch */
     uint64_t sessions;      /* opened */
     uint64_t gap_ms_max;    /* longest time without an acknowledgement while some were awaited */
+    struct import_losses losses;
 };
 
 struct import_sender;

@@ -228,6 +228,8 @@ void member_transfer(struct member *m, const char *name, struct member_request *
 /* Proposes a checkpoint; replies when this node has it durable. ERR_UNAVAILABLE: it does not
  * lead, or no longer. */
 void member_checkpoint(struct member *m, struct member_request *r);
+/* The same on any node. It replies when the leader has the checkpoint durable. */
+void member_checkpoint_at_leader(struct member *m, struct member_request *r);
 
 /* Raises the cluster version to the highest that this program supports. reply->index is 0 if this
  * node is at that version already. ERR_NOT_LEADER names the leader. ERR_STATE names the members
@@ -285,6 +287,7 @@ struct member_status {
     bool in_doubt;     /* the end of the Raft log may be lost (rule A11) */
     char message[720]; /* for people; "" when all is well */
     uint64_t writes, rows_written, reads;
+    struct write_losses losses;    /* of those writes */
     struct repair_status repair;   /* REPAIRING */
     struct repair_status repaired; /* all repairs that ended since the start */
     struct member_damage damage;

@@ -176,6 +176,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->disk_full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     s->writes = m->proposer.writes;
     s->rows_written = m->proposer.rows_written;
+    s->losses = m->proposer.losses.total;
     s->reads = m->reads.served;
     s->damage = m->damage;
     s->recovery = m->recovery.progress;

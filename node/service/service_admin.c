@@ -24,8 +24,9 @@ struct admin_call {
     enum tsdb_question question;
     struct buf request;
     struct buf answer;
-    uint64_t index;      /* SetSetting: where it took effect ... */
-    uint64_t blocked_ms; /* ... how long writes waited for it */
+    uint64_t index;        /* SetSetting: where it took effect ... */
+    uint64_t blocked_ms;   /* ... how long writes waited for it */
+    bool needs_checkpoint; /* ... whether it is in force only after one */
     char note[SETTING_NOTE_SIZE];
     enum err_code code;
     struct err err;
@@ -384,6 +385,22 @@ static void work_nothing(struct job *job)
     (void)job;
 }
 
+static void done_hop(struct job *job);
+
+static void done_in_force(struct member_request *r, const struct member_reply *reply)
+{
+    struct admin_call *a = (struct admin_call *)r;
+    call_answered(&a->call);
+    if (reply->code != ERR_OK) {
+        char text[ERR_TEXT_SIZE];
+        (void)snprintf(text, sizeof text, SETTINGS_NOT_IN_FORCE ": %.300s", reply->text);
+        call_fail(&a->call, ERR_UNKNOWN_OUTCOME, text, reply->leader);
+        return;
+    }
+    a->needs_checkpoint = false;
+    call_submit(&a->call, LANE_APPLY, work_nothing, done_hop);
+}
+
 static void done_hop(struct job *job)
 {
     struct admin_call *a = (struct admin_call *)call_of_job(job);
@@ -392,8 +409,12 @@ static void done_hop(struct job *job)
         return;
     }
     a->call.asked = true;
-    a->call.request.done = done_visible;
-    member_read(a->call.service->member, true, a->index, &a->call.request);
+    a->call.request.done = a->needs_checkpoint ? done_in_force : done_visible;
+    if (a->needs_checkpoint) {
+        member_checkpoint_at_leader(a->call.service->member, &a->call.request);
+    } else {
+        member_read(a->call.service->member, true, a->index, &a->call.request);
+    }
 }
 
 static void done_set(struct member_request *r, const struct member_reply *reply)
@@ -408,9 +429,7 @@ static void done_set(struct member_request *r, const struct member_reply *reply)
      * for the index, but not from within the member's step. */
     a->index = reply->index;
     a->blocked_ms = reply->blocked_ms;
-    if (reply->text[0] != '\0') {
-        (void)snprintf(a->note, sizeof a->note, "%s", reply->text);
-    }
+    (void)snprintf(a->note, sizeof a->note, "%s", reply->text);
     call_submit(&a->call, LANE_APPLY, work_nothing, done_hop);
 }
 
@@ -443,7 +462,7 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     }
     struct admin_call *a = begin(s, grpc, done_set);
     wire_put_str(&a->request, PB_GET_SETTING_REQUEST_NAME, name);
-    (void)snprintf(a->note, sizeof a->note, "%s", settings_note(name));
+    a->needs_checkpoint = settings_needs_checkpoint(name);
     struct buf body = {0};
     Tidemark__Log__V1__SetSetting setting;
     tidemark__log__v1__set_setting__init(&setting);

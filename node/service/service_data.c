@@ -50,6 +50,9 @@ static void done_change(struct member_request *r, const struct member_reply *rep
     wire_put_uint(&answer, PB_WRITE_RESPONSE_INDEX, reply->result.index);
     wire_put_uint(&answer, PB_WRITE_RESPONSE_ROWS, reply->result.rows);
     service_put_durability(c->service, PB_WRITE_RESPONSE_DURABILITY, &answer);
+    const struct write_loss *lost = reply->result.losses.of;
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_EXPIRED_ROWS, lost[WRITE_LOSS_EXPIRED_ROWS].count);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_DROPPED_TAG_VALUES, lost[WRITE_LOSS_TAG_VALUES].count);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }

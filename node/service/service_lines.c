@@ -71,7 +71,10 @@ struct lines {
     size_t change_next;
     struct part parts[PARTS_OUT_MAX]; /* a write each */
     size_t parts_out;
-    size_t write_next; /* the first one that was not out yet */
+    size_t write_next;                /* the first one that was not out yet */
+    struct write_losses losses;       /* of the batches that have ended */
+    struct write_losses batch_losses; /* of this one, since it was last read */
+    bool fails_for_expired;           /* HTTP answers 400 if rows have expired */
     unsigned rounds;
     bool caught_up; /* the lines are read with all that was acknowledged before they came */
     struct err err; /* of the writes: one that a new catalog can't help, if there is any */
@@ -123,24 +126,49 @@ static void reply(struct lines *l)
     wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_REFUSED, counts->refused);
     buf_put_bytes(&message, buf_bytes(&l->refusals));
     service_put_durability(l->call.service, PB_WRITE_LINES_RESPONSE_DURABILITY, &message);
+    const struct write_loss *lost = l->losses.of;
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_EXPIRED_ROWS,
+                  lost[WRITE_LOSS_EXPIRED_ROWS].count);
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_DROPPED_TAG_VALUES,
+                  lost[WRITE_LOSS_TAG_VALUES].count);
     call_reply(&l->call, buf_bytes(&message));
     buf_deinit(&message);
 }
 
+static void put_count(struct lines *l, const char *header, uint64_t count)
+{
+    char text[24];
+    if (count > 0 && call_is_open(&l->call)) {
+        (void)snprintf(text, sizeof text, "%" PRIu64, count);
+        http_request_put_header(l->call.http, header, text);
+    }
+}
+
 static void answer(struct lines *l)
 {
-    const struct line_counts *counts = line_batch_counts(l->batch);
     if (l->call.grpc != NULL) {
         reply(l);
-    } else if (counts->refused == 0) {
+        return;
+    }
+    const struct line_counts *counts = line_batch_counts(l->batch);
+    uint64_t expired = l->losses.of[WRITE_LOSS_EXPIRED_ROWS].count;
+    put_count(l, "X-Tidemark-Expired-Rows", expired);
+    put_count(l, "X-Tidemark-Dropped-Tag-Values", l->losses.of[WRITE_LOSS_TAG_VALUES].count);
+    uint64_t dropped = counts->refused + (l->fails_for_expired ? expired : 0);
+    char text[HTTP_ERROR_SIZE];
+    if (dropped == 0) {
         call_answer(&l->call, HTTP_NO_CONTENT, NULL, (struct bytes){0});
-    } else {
-        char text[HTTP_ERROR_SIZE];
+        return;
+    }
+    if (counts->refused > 0) {
         (void)snprintf(text, sizeof text, "partial write: %s (%s) dropped=%" PRIu64,
                        counts->reason.text, counts->type_conflict ? conflict_note : invalid_note,
-                       counts->refused);
-        call_fail(&l->call, ERR_INVALID, text, NULL);
+                       dropped);
+    } else { /* InfluxDB's clients know these words too */
+        (void)snprintf(text, sizeof text,
+                       "partial write: points beyond retention policy dropped=%" PRIu64, dropped);
     }
+    call_fail(&l->call, ERR_INVALID, text, NULL);
 }
 
 /* The client has left: what is out may still take effect, but nobody waits for it. */
@@ -229,6 +257,7 @@ static void go_on(struct job *job);
 static void end_batch(struct lines *l)
 {
     l->options.before = *line_batch_counts(l->batch);
+    write_losses_add(&l->losses, &l->batch_losses);
     l->refusals_size = l->refusals.size;
     l->options.end = 0;
     l->rounds = 0;
@@ -260,6 +289,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     struct lines *l = part->lines;
     part->out = false;
     l->parts_out--;
+    write_losses_add(&l->batch_losses, &reply->result.losses);
     if (reply->code != ERR_OK && (l->err.code == ERR_OK || is_outdated(l->err.code))) {
         (void)err_set(&l->err, reply->code, "%s", reply->text);
     }
@@ -439,6 +469,7 @@ static void read_text(struct lines *l)
     }
     l->state = READING;
     l->options.create = tsdb_setting_value(db, "ts.line_protocol.auto_create") != 0;
+    l->fails_for_expired = tsdb_setting_value(db, "ts.line_protocol.partial_write_on_expired") != 0;
     l->options.series_limits = tsdb_series_limits(db);
     catalog_unref(l->catalog);
     l->catalog = tsdb_catalog(db);
@@ -446,6 +477,7 @@ static void read_text(struct lines *l)
     l->access = l->options.before.size == 0 ? tsdb_access(db) : NULL;
     l->change_next = 0;
     l->write_next = 0;
+    l->batch_losses = (struct write_losses){0};
     l->parse_writes = member_may_propose(l->call.member);
     submit_reading(l);
 }

@@ -48,6 +48,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 /* --- the node --- */
 
 struct node_values {
+    uint64_t rows_expired, tags_dropped;
     uint64_t healthy, has_leader, draining, stalled, contradiction;
     uint64_t disk_full, disk_free;
     uint64_t term, commit_index, applied_index, last_index;
@@ -98,6 +99,11 @@ static const struct metric node_metrics[] = {
     {"tidemark_writes_total", METRICS_COUNTER, "Write requests acknowledged.", OF(writes), false},
     {"tidemark_rows_written_total", METRICS_COUNTER, "Rows in acknowledged write requests.",
      OF(rows), false},
+    {"tidemark_rows_expired_on_arrival_total", METRICS_COUNTER,
+     "Written rows that were already older than their table's retention.", OF(rows_expired), false},
+    {"tidemark_tag_values_dropped_total", METRICS_COUNTER,
+     "Written values of non-primary tags that were not stored, because the series existed.",
+     OF(tags_dropped), false},
     {"tidemark_scans_total", METRICS_COUNTER, "Scans served.", OF(reads), false},
     {"tidemark_parts_damaged_total", METRICS_COUNTER, "Corrupt parts found.", OF(parts_found),
      false},
@@ -149,6 +155,8 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .starts = s->start_counter,
         .writes = s->writes,
         .rows = s->rows_written,
+        .rows_expired = s->losses.of[WRITE_LOSS_EXPIRED_ROWS].count,
+        .tags_dropped = s->losses.of[WRITE_LOSS_TAG_VALUES].count,
         .reads = s->reads,
         .parts_found = s->damage.parts_found,
         .parts_refilled = s->damage.parts_refilled,

@@ -155,17 +155,6 @@ static void done_status(void *context, struct bytes status)
     answer(c, ERR_OK, "");
 }
 
-static void checkpoint(struct member *m, struct member_request *r)
-{
-    struct member_status status = member_status(m);
-    if (status.state == MEMBER_RUNNING && status.replica.role != REPLICA_LEADER &&
-        status.replica.leader != 0) {
-        member_propose(m, &(struct command){.kind = COMMAND_CHECKPOINT}, r); /* to the leader */
-    } else {
-        member_checkpoint(m, r);
-    }
-}
-
 static void work_figures(struct job *job)
 {
     struct sql_channel *c = job->context;
@@ -226,7 +215,7 @@ static void ask(struct sql_channel *c)
         }
         break;
     case SQL_REQUEST_CHECKPOINT:
-        checkpoint(m, &c->member_request);
+        member_checkpoint_at_leader(m, &c->member_request);
         break;
     case SQL_REQUEST_CHECKPOINTED: {
         bool durable = member_status(m).checkpoint_index >= r->index_min;

@@ -298,30 +298,6 @@ static enum err_code propose(void *self, enum command_kind kind, struct bytes bo
     return conclude_change(b, &r, in_doubt, e);
 }
 
-/* Setting a value twice is harmless, so it needs no request id. */
-static enum err_code set_setting(void *self, const char *name, const char *value, struct buf *note,
-                                 struct err *e)
-{
-    struct sql_node_backend *b = self;
-    struct buf body = {0};
-    wire_put_str(&body, PB_SET_SETTING_NAME, name);
-    wire_put_str(&body, PB_SET_SETTING_VALUE, value != NULL ? value : "");
-    wire_put_uint(&body, PB_SET_SETTING_RESET, value == NULL ? 1 : 0);
-    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE,
-                            .commit = commit_mode(b),
-                            .command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)}};
-    /* A change of the WAL level waits for a checkpoint, however long that takes. */
-    bool slow = strcmp(name, "ts.wal.wal_level") == 0;
-    b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
-    enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
-    if (code == ERR_OK) {
-        buf_put_bytes(note,
-                      bytes_str(r.reply.text[0] != '\0' ? r.reply.text : settings_note(name)));
-    }
-    buf_deinit(&body);
-    return code;
-}
-
 static enum err_code checkpoint(void *self, struct err *e)
 {
     struct sql_node_backend *b = self;
@@ -338,6 +314,34 @@ static enum err_code checkpoint(void *self, struct err *e)
         code = repeat(b, &r, e);
     }
     return code;
+}
+
+/* Setting a value twice is harmless, so it needs no request id. */
+static enum err_code set_setting(void *self, const char *name, const char *value, struct buf *note,
+                                 struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct buf body = {0};
+    wire_put_str(&body, PB_SET_SETTING_NAME, name);
+    wire_put_str(&body, PB_SET_SETTING_VALUE, value != NULL ? value : "");
+    wire_put_uint(&body, PB_SET_SETTING_RESET, value == NULL ? 1 : 0);
+    struct sql_request r = {.kind = SQL_REQUEST_PROPOSE,
+                            .commit = commit_mode(b),
+                            .command = {.kind = COMMAND_SET_SETTING, .body = buf_bytes(&body)}};
+    /* A change of the WAL level waits for a checkpoint, however long that takes. */
+    bool slow = strcmp(name, "ts.wal.wal_level") == 0;
+    b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
+    enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
+    buf_deinit(&body);
+    if (code != ERR_OK) {
+        return code;
+    }
+    buf_put_bytes(note, bytes_str(r.reply.text));
+    struct err why;
+    if (settings_needs_checkpoint(name) && checkpoint(b, &why) != ERR_OK) {
+        return err_set(e, ERR_UNKNOWN_OUTCOME, SETTINGS_NOT_IN_FORCE ": %s", why.text);
+    }
+    return ERR_OK;
 }
 
 /* --- the rest --- */

@@ -31,7 +31,28 @@ static enum err_code propose(struct sql_transaction *t, enum command_kind kind, 
                              struct err *e)
 {
     struct tsdb_result result;
-    return t->backend->propose(t->backend->self, kind, body, &result, e);
+    enum err_code code = t->backend->propose(t->backend->self, kind, body, &result, e);
+    if (code == ERR_OK) {
+        write_losses_add(&t->losses, &result.losses);
+    }
+    return code;
+}
+
+void sql_transaction_warn_of_losses(struct sql_transaction *t)
+{
+    for (size_t kind = 0; kind < WRITE_LOSS_KIND_COUNT; kind++) {
+        if (t->losses.of[kind].count == 0) {
+            continue;
+        }
+        struct catalog *catalog = t->backend->catalog(t->backend->self);
+        struct buf text = {0};
+        write_losses_describe(&t->losses, (enum write_loss_kind)kind, catalog, &text);
+        catalog_unref(catalog);
+        sql_session_notice(t->session, "WARNING", "01000", "%.*s", (int)text.size,
+                           (const char *)text.data);
+        buf_deinit(&text);
+    }
+    t->losses = (struct write_losses){0};
 }
 
 static bool refuse_version_1(struct sql_context *c)

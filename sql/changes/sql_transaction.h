@@ -96,6 +96,9 @@ struct sql_rerun {
 
 /* The end of a simple query, or a Sync: commits, unless a transaction block is open. */
 bool sql_transaction_finish(struct sql_transaction *t, struct sql_context *c);
+/* Warns of the rows and tag values that the commits since the last call have not kept. One
+ * statement may commit many times, so the session calls this at the end of a request. */
+void sql_transaction_warn_of_losses(struct sql_transaction *t);
 /* The same. After a write conflict it takes a new snapshot and runs the statement again, for up to
  * xact_retry_timeout. */
 bool sql_transaction_finish_or_rerun(struct sql_transaction *t, struct sql_context *c,

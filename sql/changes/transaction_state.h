@@ -75,7 +75,8 @@ struct sql_transaction {
     struct catalog *catalog; /* one reference; NULL: that of the snapshot */
     uint64_t table_id_seen;  /* higher ids are of tables that deferred definitions create */
 
-    struct write_batch batch; /* to check writes */
+    struct write_losses losses; /* of commits that the client has not been warned of */
+    struct write_batch batch;   /* to check writes */
     struct sql_settings settings;
     struct sql_context memory; /* accounts for the steps and the overlays */
     size_t steps_accounted;

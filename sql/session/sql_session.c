@@ -139,6 +139,7 @@ bool sql_request_end(struct sql_request *r)
 {
     struct sql_session *s = r->session;
     bool ok = !sql_failed(&r->context);
+    sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
         sql_session_release_lone(s);
         report(s, "ERROR", &r->context.error, r->text, r->where);

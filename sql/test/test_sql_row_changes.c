@@ -306,6 +306,8 @@ TEST(sql_row_changes, random_statements_in_a_block_equal_those_that_commit_one_b
         struct session_client *single = changes_open(&model);
         use_rule(&f, rules[seed % 3]);
         use_rule(&model, rules[seed % 3]);
+        /* The warning for a tag value comes with the commit, so the block would get it later. */
+        RUN(single, "SET client_min_messages = error");
         for (int i = 0; i < 60; i++) {
             char text[200];
             if (i % 20 == 0) {

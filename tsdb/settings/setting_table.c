@@ -2,6 +2,7 @@
 /* The definitions of all cluster settings: name, type, range, default and description. */
 #include "base/check.h"
 #include "base/limits.h"
+#include "proto/cluster_version.h"
 #include "tsdb/settings/settings.h"
 
 enum { KIB = 1024, FRACTION_ONE = 1000 };
@@ -22,7 +23,7 @@ static const struct setting table[] = {
      .initial = "",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "The shell command that stores one file of the archive. %p is the file's path, and %f is "
          "its name. A node runs it only if it was started with --allow-archive-command."},
@@ -34,7 +35,7 @@ static const struct setting table[] = {
      .unit = "bytes",
      .postgres_unit = "kB",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "The size at which an archive file is completed. A file is also completed at a "
                     "quarter of archive_keep_size."},
     {.name = "archive_keep_size",
@@ -45,7 +46,7 @@ static const struct setting table[] = {
      .unit = "bytes",
      .postgres_unit = "MB",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "How much log every node keeps for archive files that are not stored yet. Beyond "
          "it, the oldest files are given up and the archive gets a gap."},
@@ -55,7 +56,7 @@ static const struct setting table[] = {
      .initial = "off",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "Whether the committed log is archived, for a restore to a point in time."},
     {.name = "archive_timeout",
      .type = SETTING_DURATION,
@@ -65,7 +66,7 @@ static const struct setting table[] = {
      .unit = "ms",
      .postgres_unit = "s",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "How long a change may wait before its archive file is completed. 0 means no limit."},
     {.name = "autovacuum",
@@ -73,7 +74,7 @@ static const struct setting table[] = {
      .initial = "on",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "Whether the leader starts a VACUUM of the tables that have enough deleted or "
                     "replaced rows."},
     {.name = "autovacuum_naptime",
@@ -84,7 +85,7 @@ static const struct setting table[] = {
      .unit = "ms",
      .postgres_unit = "s",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "How often autovacuum looks for such tables."},
     {.name = "autovacuum_vacuum_scale_factor",
      .type = SETTING_FRACTION,
@@ -93,7 +94,7 @@ static const struct setting table[] = {
      .initial = "0.2",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "The share of a table's stored rows that is added to autovacuum_vacuum_threshold."},
     {.name = "autovacuum_vacuum_threshold",
@@ -103,7 +104,7 @@ static const struct setting table[] = {
      .initial = "50",
      .unit = "rows",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "The number of deleted or replaced rows above which autovacuum takes a table."},
     {.name = "checkpoint_completion_target",
      .type = SETTING_FRACTION,
@@ -120,7 +121,7 @@ static const struct setting table[] = {
      .initial = "on",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "Whether a standalone node syncs rows before it acknowledges them, and after "
          "wal_writer_delay. With off, a power failure can lose acknowledged writes at every level. "
@@ -144,7 +145,7 @@ static const struct setting table[] = {
      .initial = "10",
      .unit = "streams",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "How many change streams a node serves at the same time. It never limits Raft peers."},
     {.name = "max_wal_size",
@@ -202,7 +203,7 @@ static const struct setting table[] = {
      .initial = "auto",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "What a commit waits for on a SQL connection that has not set its own value. auto follows "
          "ts.wal.wal_level. On a standalone node, off skips the sync and the other values wait for "
@@ -218,7 +219,7 @@ static const struct setting table[] = {
          "What happens when a row has the same series and timestamp as an existing row. override "
          "replaces the old row, merge replaces only the values that the new row has, and discard "
          "keeps the old row. In tables created by the line protocol, override acts like merge. A "
-         "change starts a checkpoint and applies to rows written after it."},
+         "change returns after a checkpoint, and applies to the rows that are written after that."},
     {.name = "ts.line_protocol.auto_create",
      .type = SETTING_BOOL,
      .initial = "on",
@@ -226,6 +227,14 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "Whether the line protocol creates missing databases, tables, columns and "
                     "tags. When it is off, lines that need them are rejected."},
+    {.name = "ts.line_protocol.partial_write_on_expired",
+     .type = SETTING_BOOL,
+     .initial = "off",
+     .unit = "",
+     .scope = "cluster",
+     .cluster_version = CLUSTER_VERSION_3,
+     .description = "Whether an HTTP write with rows that are older than the retention gets "
+                    "InfluxDB's 400 (partial write) in place of 204. The other rows are stored."},
     {.name = "ts.mem_segment_size.max_limit",
      .type = SETTING_BYTES,
      .min = 1 * MIB,
@@ -271,7 +280,7 @@ static const struct setting table[] = {
      .initial = "20000000",
      .unit = "series",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "The maximum number of series in all tables together. Writes that would add "
                     "more are refused. At cluster version 1 the limit is 1,048,576."},
     {.name = "ts.series.max_per_table",
@@ -281,7 +290,7 @@ static const struct setting table[] = {
      .initial = "0",
      .unit = "series",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "The maximum number of series in each table, so that one table cannot use up "
                     "ts.series.max_count. 0 means no limit."},
     {.name = "ts.series.per_file",
@@ -291,7 +300,7 @@ static const struct setting table[] = {
      .initial = "65536",
      .unit = "series",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "The maximum number of series in one series file. A checkpoint rewrites each "
                     "file in which a series was removed or got other tags, so smaller files make "
                     "that cheaper."},
@@ -372,7 +381,7 @@ static const struct setting table[] = {
      .initial = "replica",
      .unit = "",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description =
          "What the log may be used for besides recovery and Raft. minimal allows nothing else, "
          "replica allows the archive, and logical also allows the change stream. It never limits "
@@ -402,7 +411,7 @@ static const struct setting table[] = {
      .initial = "1000",
      .unit = "rows",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "A DELETE by time and tags logs the old values of up to this many rows. A "
                     "larger one logs only its ranges."},
     {.name = "xact_logged_delete_size",
@@ -413,7 +422,7 @@ static const struct setting table[] = {
      .unit = "bytes",
      .postgres_unit = "MB",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "Once a transaction is this large, a DELETE logs no old values of further "
                     "rows, so that more rows fit. With wal_level = logical it always logs them."},
     {.name = "xact_retry_timeout",
@@ -423,7 +432,7 @@ static const struct setting table[] = {
      .initial = "30s",
      .unit = "ms",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "How long a single statement outside a transaction is run again after write "
                     "conflicts. It then fails with SQLSTATE 40001."},
     {.name = "xact_undo_list_size",
@@ -433,7 +442,7 @@ static const struct setting table[] = {
      .initial = "256",
      .unit = "rows",
      .scope = "cluster",
-     .needs_version_2 = true,
+     .cluster_version = CLUSTER_VERSION_2,
      .description = "How many committed changes pg_stat_undo lists one by one. It adds up the "
                     "older ones by table."},
 };

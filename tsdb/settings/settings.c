@@ -40,11 +40,9 @@ struct settings {
 
 /* --- names --- */
 
-const char *settings_note(const char *name)
+bool settings_needs_checkpoint(const char *name)
 {
-    return strcmp(name, "ts.dedup.rule") == 0
-               ? "it applies to rows written after the next checkpoint, which starts now"
-               : "";
+    return strcmp(name, "ts.dedup.rule") == 0;
 }
 
 const char *settings_type_name(enum setting_type type)
@@ -138,7 +136,7 @@ enum err_code settings_find(struct bytes name, size_t *i, struct err *e)
 
 bool settings_exists_at(const struct setting *s, uint32_t cluster_version)
 {
-    return !s->needs_version_2 || cluster_version >= CLUSTER_VERSION_2;
+    return cluster_version >= s->cluster_version;
 }
 
 enum err_code settings_find_at(struct bytes name, uint32_t cluster_version, size_t *i,
@@ -146,8 +144,8 @@ enum err_code settings_find_at(struct bytes name, uint32_t cluster_version, size
 {
     enum err_code code = settings_find(name, i, e);
     if (code == ERR_OK && !settings_exists_at(settings_at(*i), cluster_version)) {
-        return cluster_version_refuse(e, ERR_NOT_FOUND, CLUSTER_VERSION_2, "the setting %s",
-                                      settings_at(*i)->name);
+        return cluster_version_refuse(e, ERR_NOT_FOUND, settings_at(*i)->cluster_version,
+                                      "the setting %s", settings_at(*i)->name);
     }
     return code;
 }

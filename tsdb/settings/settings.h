@@ -41,13 +41,13 @@ enum { SETTING_VALUE_SIZE = 1024, SETTING_RANGE_SIZE = 160 };
 struct setting {
     const char *name;
     enum setting_type type;
-    int64_t min, max;     /* INT, DURATION, BYTES, FRACTION; both included */
-    const char *choices;  /* ENUM: "auto|manual" */
-    const char *initial;  /* the default, canonical */
-    const char *unit;     /* "", "ms", "rows", ... */
-    const char *scope;    /* "cluster": one value for all nodes */
-    bool restart;         /* takes effect only after a restart */
-    bool needs_version_2; /* release 0.1.0 does not have it */
+    int64_t min, max;         /* INT, DURATION, BYTES, FRACTION; both included */
+    const char *choices;      /* ENUM: "auto|manual" */
+    const char *initial;      /* the default, canonical */
+    const char *unit;         /* "", "ms", "rows", ... */
+    const char *scope;        /* "cluster": one value for all nodes */
+    bool restart;             /* takes effect only after a restart */
+    uint32_t cluster_version; /* the first that has it; 0: all */
     /* DURATION, BYTES: the unit in which PostgreSQL counts it, such as "s" or "MB". NULL: "ms" or "B". */
     const char *postgres_unit;
     const char *description;
@@ -84,8 +84,11 @@ void settings_range(const struct setting *s, char dst[SETTING_RANGE_SIZE]);
 MUST_CHECK enum err_code settings_parse(const struct setting *s, struct bytes text,
                                         char canonical[SETTING_VALUE_SIZE], int64_t *number,
                                         struct err *e);
-/* What the user who changes that setting should know; "": nothing. */
-const char *settings_note(const char *name);
+/* Whether a change of that setting is in force only after the next checkpoint. The node takes one
+ * before it responds, and begins its error with SETTINGS_NOT_IN_FORCE if it cannot. */
+bool settings_needs_checkpoint(const char *name);
+#define SETTINGS_NOT_IN_FORCE                                                                      \
+    "the setting is changed, but is not in force until the next checkpoint"
 
 /* --- values in force --- */
 

@@ -35,8 +35,9 @@ void settings_doc(struct buf *out)
         }
         buf_printf(out, "` | `%s` | %s | %s |\n", s->initial[0] != '\0' ? s->initial : "''",
                    s->scope, s->restart ? "after a restart" : "at once");
-        if (s->needs_version_2) {
-            buf_printf(out, "\nIt needs [cluster version](../upgrading.md) 2.\n");
+        if (s->cluster_version > 0) {
+            buf_printf(out, "\nIt needs [cluster version](../upgrading.md) %u.\n",
+                       (unsigned)s->cluster_version);
         }
     }
 }

@@ -63,6 +63,7 @@ struct progress {
     struct tsdb *db;
     uint64_t index;
     struct transaction_survey *survey;
+    struct write_losses *losses;
     uint64_t step; /* its number, from 1 */
 };
 
@@ -85,6 +86,7 @@ static void apply_write(struct progress *p, struct bytes request)
     enum err_code code = write_batch_read(w, p->db->versions.current->catalog, request, NULL);
     CHECK(code == ERR_OK);
     store_rows(p, w);
+    write_losses_count(p->losses, w, tsdb_commit_time_us(p->db));
     change_capture_insert(p->db, w);
 }
 
@@ -194,9 +196,10 @@ static void apply_all(struct progress *p, struct bytes body)
     }
 }
 
-enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t index, uint64_t *rows,
+enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct tsdb_result *result,
                                 struct err *e)
 {
+    uint64_t index = result->index;
     struct transaction_survey s = {
         .catalog = db->versions.current->catalog,
         .tombstones = db->versions.current->tombstones,
@@ -213,9 +216,9 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t ind
         code = row_insert_check_room(db, s.new_series.count, s.series_size, e);
     }
     if (code == ERR_OK) {
-        struct progress p = {.db = db, .index = index, .survey = &s};
+        struct progress p = {.db = db, .index = index, .survey = &s, .losses = &result->losses};
         apply_all(&p, body);
-        *rows = s.rows;
+        result->rows = s.rows;
     }
     transaction_survey_deinit(&s);
     return code;

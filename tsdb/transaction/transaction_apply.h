@@ -24,10 +24,10 @@ MUST_CHECK enum err_code transaction_check(const struct catalog *catalog, struct
  * miss heartbeats. */
 MUST_CHECK enum err_code transaction_validate(const struct version *v, struct bytes body,
                                               struct tsdb_load *load, struct err *e);
-/* Apply lane. *rows: how many it writes or updates. The errors are those of the single commands, and
+/* Apply lane. Applies it at result->index. Sets the result's losses, and as its rows how many it writes or updates. The errors are those of the single commands, and
  * ERR_STATE of conflicts_check().
  * After an error nothing has changed. */
-MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body, uint64_t index,
-                                           uint64_t *rows, struct err *e);
+MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body,
+                                           struct tsdb_result *result, struct err *e);
 
 #endif

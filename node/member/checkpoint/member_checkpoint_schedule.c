@@ -126,6 +126,17 @@ void member_checkpoint(struct member *m, struct member_request *r)
     }
 }
 
+void member_checkpoint_at_leader(struct member *m, struct member_request *r)
+{
+    struct member_status status = member_status(m);
+    if (status.state == MEMBER_RUNNING && status.replica.role != REPLICA_LEADER &&
+        status.replica.leader != 0) {
+        member_propose(m, &(struct command){.kind = COMMAND_CHECKPOINT}, r);
+    } else {
+        member_checkpoint(m, r);
+    }
+}
+
 void member_schedule_reply(struct member *m, uint64_t index)
 {
     struct member_request *r = m->schedule.requests.first;

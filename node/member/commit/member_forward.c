@@ -202,7 +202,9 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
 {
     struct forwarded *f = (struct forwarded *)r;
     struct buf result = {0};
+    struct buf losses = {0};
     put_result(&result, &reply->result);
+    write_losses_encode(&reply->result.losses, &losses);
     Tidemark__Peer__V1__ForwardAnswer answer;
     tidemark__peer__v1__forward_answer__init(&answer);
     answer.token = f->token;
@@ -212,8 +214,11 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     answer.blocked_ms = reply->blocked_ms;
     answer.result.data = result.data;
     answer.result.len = result.size;
+    answer.losses.data = losses.data;
+    answer.losses.len = losses.size;
     send_answer(f->owner, f->peer, &answer);
     buf_deinit(&result);
+    buf_deinit(&losses);
     mem_free(f);
 }
 
@@ -383,6 +388,7 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
     };
     (void)get_result(bytes_of(a->result.data, a->result.len), &reply.result);
     reply.result.code = reply.code;
+    reply.result.losses = write_losses_decode(bytes_of(a->losses.data, a->losses.len));
     r->done(r, &reply);
 }
 

@@ -542,6 +542,7 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
         if (results->items[i].code == ERR_OK && command_adds_rows(results->items[i].kind)) {
             m->proposer.writes++;
             m->proposer.rows_written += results->items[i].rows;
+            member_losses_note(m, &results->items[i].losses);
         }
         member_reply_result(r, &results->items[i]);
     }

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "node/member/commit/member_intake.h"
+#include "node/member/commit/member_losses.h"
 #include "node/member/commit/member_memory.h"
 #include "node/member/commit/member_split.h"
 #include "node/member/member.h"
@@ -38,6 +39,7 @@ struct member_proposer {
     struct proposal *last;
     uint64_t writes; /* acknowledged since the start */
     uint64_t rows_written;
+    struct member_losses losses;
     struct member_intake intake;
     struct member_memory memory;
     struct member_splitter splitter;

@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Every way of writing reports the rows and tag values that are not kept, also on a follower.
+
+write_losses.py PROGRAMS
+"""
+
+import contextlib
+import os
+import pathlib
+import re
+import sys
+import time
+import unittest
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+from sql_nodes import SqlCluster  # noqa: E402
+
+try:
+    import psycopg
+    from login_client import Grpc, http_ask, http_connect
+except ImportError:
+    psycopg = None
+
+PROGRAMS = sys.argv.pop(1)
+OLD = 1500000000  # seconds since 1970, long before the retention
+
+
+class Losses(unittest.TestCase):
+    COUNT = 3
+
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = cls.enterClassContext(SqlCluster(PROGRAMS, cls.COUNT))
+        cls.node = cls.nodes.followers()[0] if cls.COUNT > 1 else 0
+
+    def setUp(self):
+        self.sql = self.enterContext(psycopg.connect(self.nodes.dsn(self.node), autocommit=True))
+        self.notices = []
+        self.sql.add_notice_handler(
+            lambda notice: self.notices.append(f"{notice.severity}: {notice.message_primary}"))
+        self.sql.execute("CREATE TABLE kiln (ts timestamptz(3) NOT NULL, heat float8) "
+                         "TAGS (id text NOT NULL, shed text) PRIMARY TAGS (id) RETENTIONS 7d")
+        self.addCleanup(self.sql.execute, "DROP TABLE kiln")
+        self.assertEqual(self.warnings("INSERT INTO kiln VALUES (now(), 1, 'k1', 'north')"), [])
+
+    def warnings(self, text):
+        self.notices.clear()
+        self.sql.execute(text)
+        return list(self.notices)
+
+    def metric(self, name):
+        texts = (http_ask(self.nodes, i, "GET /metrics")[1] for i in range(self.COUNT))
+        return sum(int(re.search(rf"^{name} (\d+)", text, re.M)[1]) for text in texts)
+
+    def logged(self, pattern):
+        return [line for i in range(self.COUNT) for line in self.nodes.log_lines(i, 0, pattern)]
+
+    def post(self, lines):
+        with contextlib.closing(http_connect(self.nodes, self.node, "127.0.0.1")) as connection:
+            connection.request("POST", "/write?db=defaultdb&precision=s", lines)
+            response = connection.getresponse()
+            return (response.status, response.getheader("X-Tidemark-Expired-Rows"),
+                    response.getheader("X-Tidemark-Dropped-Tag-Values"), response.read().decode())
+
+    def file(self, name, text):
+        path = os.path.join(self.nodes.folder, name)
+        pathlib.Path(path).write_text(text)
+        return path
+
+    def test_sql_warns_of_expired_rows(self):
+        before = self.metric("tidemark_rows_expired_on_arrival_total")
+        [warning] = self.warnings("INSERT INTO kiln SELECT now() - g * interval '50 hours', g, "
+                                  "'k1' FROM generate_series(1, 5) g")
+        self.assertRegex(warning, '^WARNING: 2 rows are older than the retention.*table "kiln"')
+        self.assertEqual(self.metric("tidemark_rows_expired_on_arrival_total"), before + 2)
+        self.assertTrue(self.logged('rows-expired-on-arrival table="defaultdb.kiln"'))
+
+    def test_a_transaction_warns_once_and_only_of_what_it_commits(self):
+        old = f"INSERT INTO kiln VALUES (to_timestamp({OLD}), 1, 'k%d') ON CONFLICT DO NOTHING"
+        for text in ("BEGIN", old % 2, "SAVEPOINT s", old % 3, "ROLLBACK TO s", old % 4):
+            self.assertEqual(self.warnings(text), [])
+        [warning] = self.warnings("COMMIT")
+        self.assertIn("2 rows are older", warning)
+        self.assertEqual(self.warnings("SELECT 1"), [])
+
+    def test_copy_warns(self):
+        with self.sql.cursor().copy("COPY kiln FROM STDIN CSV") as copy:
+            copy.write("2017-01-01,1,k1,south\n")
+        self.assertEqual([notice[:24] for notice in self.notices],
+                         ["WARNING: 1 row is older ", "WARNING: 1 tag value was"])
+
+    def test_sql_warns_of_a_tag_value_that_is_not_stored(self):
+        before = self.metric("tidemark_tag_values_dropped_total")
+        self.sql.execute("ALTER TABLE kiln ADD TAG fuel text")
+        [warning] = self.warnings("INSERT INTO kiln VALUES (now(), 2, 'k1', 'north', 'gas'), "
+                                  "(now(), 2, 'k2', 'north', 'gas')")
+        self.assertRegex(warning, '^WARNING: 1 tag value was not .*tag "fuel" of table "kiln"')
+        self.assertEqual(self.metric("tidemark_tag_values_dropped_total"), before + 1)
+        self.assertTrue(self.logged('tag-values-not-stored table="defaultdb.kiln"'))
+
+    def test_http_counts_in_headers(self):
+        self.assertEqual(self.post("kiln,id=k1,shed=north heat=1"), (204, None, None, ""))
+        lines = f"kiln,id=k1,shed=south heat=2\nkiln,id=k2 heat=3 {OLD}\nkiln,id=k3 heat=4 {OLD}"
+        self.assertEqual(self.post(lines), (204, "2", "1", ""))
+
+    def test_a_setting_gives_the_partial_write_of_influxdb(self):
+        self.sql.execute("SET CLUSTER SETTING ts.line_protocol.partial_write_on_expired = on")
+        self.addCleanup(self.sql.execute,
+                        "RESET CLUSTER SETTING ts.line_protocol.partial_write_on_expired")
+        status, expired, _, body = self.post(f"kiln,id=k2 heat=3 {OLD}\nkiln,id=k3 heat=4")
+        self.assertEqual((status, expired), (400, "1"))
+        self.assertIn("partial write: points beyond retention policy dropped=1", body)
+        self.assertEqual(self.sql.execute("SELECT heat FROM kiln WHERE id = 'k3'").fetchall(),
+                         [(4,)])
+        self.assertEqual(self.post("kiln,id=k4 heat=4")[0], 204)
+
+    def test_grpc_counts_also_in_the_response_to_a_retry(self):
+        grpc = self.enterContext(Grpc(self.nodes, self.node))
+        grpc.learn(None)
+        request = dict(
+            id=dict(session=grpc.call("OpenSession", None).session, sequence=1),
+            database="defaultdb", table="kiln", tag_names=["id", "shed"],
+            series=[dict(values=[b"k1", b"south"])],
+            columns=[dict(name="ts", int64_values=[1, 2, int(time.time() * 1000)])])
+        for _ in range(2):
+            response = grpc.call("Write", None, **request)
+            self.assertEqual((response.rows, response.expired_rows, response.dropped_tag_values),
+                             (3, 2, 1))
+
+    def test_the_client_warns_even_when_it_is_quiet(self):
+        rows = "ts,heat,id,shed\n2017-01-01,1,k1,south\n"
+        files = {"--table defaultdb.kiln": self.file("k.csv", rows),
+                 "--lines defaultdb": self.file("k.lp", "kiln,id=k1,shed=south heat=1 0\n")}
+        for target, path in files.items():
+            errors = self.nodes.run("--quiet", "import", *target.split(), path).stderr
+            self.assertIn("warning: 1 row is older than the table's retention", errors)
+            self.assertIn("warning: 1 tag value was not stored", errors)
+
+    def test_a_new_dedup_rule_is_in_force_when_its_change_returns(self):
+        setters = (lambda rule: self.sql.execute(f"SET CLUSTER SETTING ts.dedup.rule = '{rule}'"),
+                   lambda rule: self.nodes.run("settings", "set", "ts.dedup.rule", rule))
+        insert = "INSERT INTO kiln VALUES (date_trunc('day', %s::timestamptz), %s, %s)"
+        [[now]] = self.sql.execute("SELECT now()")
+        for number, set_rule in enumerate(setters):
+            key = f"rule{number}"
+            self.sql.execute(insert, [now, 1, key])
+            for heat, rule, kept in ((2, "discard", 1), (3, "override", 3)):
+                set_rule(rule)
+                self.sql.execute(insert, [now, heat, key])
+                rows = self.sql.execute("SELECT heat FROM kiln WHERE id = %s", [key]).fetchall()
+                self.assertEqual(rows, [(kept,)])
+
+
+class StandaloneLosses(Losses):
+    COUNT = 1
+
+
+if __name__ == "__main__":
+    if psycopg is None:
+        print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
+        sys.exit(77)
+    unittest.main()

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/write_losses.h"
+
+#include "tsdb/test/fixture.h"
+
+static struct write_loss last_loss(const struct fixture *f, enum write_loss_kind kind)
+{
+    return f->results.items[0].losses.of[kind];
+}
+
+static const char *describe(struct fixture *f, enum write_loss_kind kind)
+{
+    struct catalog *catalog = tsdb_catalog(f->db);
+    buf_reset(&f->text);
+    write_losses_describe(&f->results.items[0].losses, kind, catalog, &f->text);
+    buf_put_u8(&f->text, 0);
+    catalog_unref(catalog);
+    return (const char *)f->text.data;
+}
+
+TEST(write_losses, rows_below_the_floor_count_as_expired)
+{
+    struct fixture f = fixture_open(false);
+    EXPECT_OK(retain(&f, 1000));
+    EXPECT_OK(put(&f, "a 1 true", "5 1 1 true x"));
+    EXPECT(!write_losses_any(&f.results.items[0].losses));
+    expire(&f, 1010);
+    EXPECT_OK(put(&f, "a 1 true", "8 1 1 true x\n9 1 1 true x\n10 1 1 true x"));
+    EXPECT_UINT(last_loss(&f, WRITE_LOSS_EXPIRED_ROWS).count, 2);
+    EXPECT(strstr(describe(&f, WRITE_LOSS_EXPIRED_ROWS), "(the first: table \"m\")") != NULL);
+    fixture_close(&f);
+}
+
+TEST(write_losses, only_another_value_of_a_tag_is_lost)
+{
+    static const struct {
+        const char *tags;
+        uint64_t lost;
+    } writes[] = {{"a 1 true", 0},  {"a 1 true", 0}, {"a 1 -", 0},
+                  {"a 1 false", 1}, {"b 1 -", 0},    {"b 1 true", 1}};
+    struct fixture f = fixture_open(false);
+    for (size_t i = 0; i < sizeof writes / sizeof writes[0]; i++) {
+        test_context("write %zu", i);
+        EXPECT_OK(put(&f, writes[i].tags, "5 1 1 true x"));
+        EXPECT_UINT(last_loss(&f, WRITE_LOSS_TAG_VALUES).count, writes[i].lost);
+    }
+    EXPECT(strstr(describe(&f, WRITE_LOSS_TAG_VALUES), "(tag \"up\" of table \"m\")") != NULL);
+    fixture_close(&f);
+}
+
+TEST(write_losses, a_sum_keeps_the_first_example_and_survives_its_encoding)
+{
+    struct write_losses sum = {0};
+    struct buf encoded = {0};
+    write_losses_encode(&sum, &encoded);
+    EXPECT_UINT(encoded.size, 0);
+    write_losses_add(&sum, &(struct write_losses){{{0}, {2, 7, 3}}});
+    write_losses_add(&sum, &(struct write_losses){{{300, 8, 0}, {1, 9, 4}}});
+    write_losses_encode(&sum, &encoded);
+    struct write_losses read = write_losses_decode(buf_bytes(&encoded));
+    EXPECT(read.of[0].count == 300 && read.of[0].table_id == 8);
+    EXPECT(read.of[1].count == 3 && read.of[1].table_id == 7 && read.of[1].tag_id == 3);
+    read = write_losses_decode(bytes_of(encoded.data, encoded.size - 1));
+    EXPECT(!write_losses_any(&read));
+    buf_deinit(&encoded);
+}

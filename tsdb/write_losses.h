@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a successful write has brought that the database does not keep, so that the writer can be
+ * told:
+ *
+ *   expired rows   their time is older than the table's retention at the commit time
+ *   tag values     of a tag that is not primary, where the series exists with another value or none
+ *
+ * Losses are no part of the replicated state. They are neither stored nor hashed. */
+#ifndef TIDEMARK_TSDB_WRITE_LOSSES_H
+#define TIDEMARK_TSDB_WRITE_LOSSES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+struct catalog;
+struct table;
+struct write_batch;
+
+enum write_loss_kind { WRITE_LOSS_EXPIRED_ROWS, WRITE_LOSS_TAG_VALUES, WRITE_LOSS_KIND_COUNT };
+
+struct write_loss {
+    uint64_t count;
+    uint64_t table_id; /* of the first one */
+    uint32_t tag_id;   /* the same, of a tag value */
+};
+
+struct write_losses {
+    struct write_loss of[WRITE_LOSS_KIND_COUNT];
+};
+
+/* Apply lane. Adds the losses of a batch whose series exist. With 'commit_time_us' 0, which cluster
+ * version 1 has, only rows below the table's floor count as expired. */
+void write_losses_count(struct write_losses *l, const struct write_batch *w,
+                        uint64_t commit_time_us);
+void write_losses_add(struct write_losses *sum, const struct write_losses *more);
+bool write_losses_any(const struct write_losses *l);
+
+/* The table of the first loss, or NULL if the catalog does not have it. */
+const struct table *write_loss_table(const struct write_loss *loss, const struct catalog *catalog);
+/* Appends a message for the writer: what was lost, why, and what to do. It names the table and the
+ * tag if the catalog has them. */
+void write_losses_describe(const struct write_losses *l, enum write_loss_kind kind,
+                           const struct catalog *catalog, struct buf *out);
+
+/* For the leader's response to a follower. Reading an empty encoding gives no losses. */
+void write_losses_encode(const struct write_losses *l, struct buf *out);
+struct write_losses write_losses_decode(struct bytes encoded);
+
+#endif
