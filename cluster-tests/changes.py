@@ -7,7 +7,6 @@ TIDEMARK_ROUNDS=full kills the leader ten times instead of twice. TIDEMARK_SEED 
 statements of a run.
 """
 
-import datetime
 import itertools
 import json
 import os
@@ -23,6 +22,7 @@ import urllib.request
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+from change_replica import Replica  # noqa: E402
 from nodes import WAIT_SECONDS  # noqa: E402
 from sql_nodes import SqlCluster  # noqa: E402
 
@@ -39,86 +39,6 @@ DEFINITION = ("(ts TIMESTAMPTZ NOT NULL, v BIGINT, s TEXT) "
               "TAGS (host INT NOT NULL, rack INT) PRIMARY TAGS (host)")
 ACTIVE = "SELECT active FROM pg_replication_slots"
 GET = "SELECT lsn, xid, data FROM pg_logical_slot_get_changes(%s, NULL, NULL)"
-
-
-def moment(text):
-    return datetime.datetime.fromisoformat(text)
-
-
-class Replica:
-    """Rebuilds the rows of the tables from their changes, as docs/change-stream.md describes."""
-
-    def __init__(self):
-        self.tables = {}  # name: {series: {"tags": ..., "rows": {time: values}}}
-        self.columns = {}
-        self.kinds = set()
-        self.position = (0, 0)
-        self.in_transaction = False
-
-    def apply(self, change):
-        position = (int(change["lsn"].partition("/")[2], 16), change["seq"])
-        following = (self.position[0], self.position[1] + 1)
-        assert position == following or (position > following and position[1] == 0), change
-        assert self.in_transaction == (change["kind"] != "begin"), change
-        self.position, self.in_transaction = position, change["kind"] != "commit"
-        self.kinds.add(change["kind"])
-        if "table" in change:
-            getattr(self, change["kind"])(change, self.tables.setdefault(change["table"], {}))
-
-    def create_table(self, change, _):
-        self.columns[change["table"]] = [c["name"] for c in change["new"]["columns"][1:]]
-
-    def drop_table(self, change, _):
-        del self.tables[change["table"]]
-
-    def alter_table(self, change, table):
-        self.create_table(change, table)
-        names = {c["id"]: c["name"] for c in change["new"]["columns"]}
-        renamed = {c["name"]: names[c["id"]] for c in change["old"]["columns"] if c["id"] in names}
-        for series in table.values():
-            for time, values in series["rows"].items():
-                series["rows"][time] = {renamed[k]: v for k, v in values.items() if k in renamed}
-
-    def series(self, change, table):
-        return table.setdefault(tuple(change["series"].items()), {"tags": {}, "rows": {}})
-
-    def insert(self, change, table):
-        series, time = self.series(change, table), moment(change["time"])
-        series["tags"] = change["tags"]
-        values = {k: v for k, v in change["new"].items() if v is not None}
-        if change["on_duplicate"] == "merge":
-            values = series["rows"].get(time, {}) | values
-        elif change["on_duplicate"] == "discard":
-            values = series["rows"].get(time, values)
-        series["rows"][time] = values
-
-    def delete(self, change, table):
-        old = self.series(change, table)["rows"].pop(moment(change["time"]))
-        assert old == {k: v for k, v in change["old"].items() if v is not None}, (old, change)
-
-    def update(self, change, table):
-        self.delete(change, table)
-        self.insert(change | {"on_duplicate": "override"}, table)
-
-    def set_tags(self, change, table):
-        self.series(change, table)["tags"] = change["new"]
-
-    def delete_range(self, change, table):
-        first, last = (change[k] and moment(change[k]) for k in ("first", "last"))
-        for series in table.values() if change["series"] is None else [self.series(change, table)]:
-            series["rows"] = {t: values for t, values in series["rows"].items()
-                              if (first and t < first) or (last and t > last)}
-
-    def expire(self, change, table):
-        for series in table.values():
-            series["rows"] = {t: values for t, values in series["rows"].items()
-                              if t >= moment(change["before"])}
-
-    def rows(self, name):
-        return [{"ts": time, **dict.fromkeys(self.columns[name]), **values, **dict(key),
-                 **series["tags"]}
-                for key, series in sorted(self.tables[name].items())
-                for time, values in sorted(series["rows"].items())]
 
 
 class Writer(threading.Thread):
@@ -219,7 +139,8 @@ class Changes(unittest.TestCase):
             replica.apply(change)
         for name in "ab":
             stored = self.sql(f"SELECT * FROM {name} ORDER BY host, ts", rows=psycopg.rows.dict_row)
-            self.assertEqual(replica.rows(name), stored)
+            rows = replica.rows("defaultdb", name)
+            self.assertEqual(sorted(rows, key=lambda row: (row["host"], row["ts"])), stored)
             self.assertTrue(stored)
         return replica.kinds
 

@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Rebuilds the rows of tables from their changes, as docs/reference/change-formats.md describes."""
+
+import dataclasses
+import datetime
+import struct
+
+
+def moment(text):
+    return datetime.datetime.fromisoformat(text)
+
+
+def float32(value):
+    return struct.unpack("f", struct.pack("f", value))[0]
+
+
+def decode(type_name, value):
+    if type_name == "timestamp":
+        return moment(value)
+    return float32(value) if type_name == "float32" and not isinstance(value, str) else value
+
+
+@dataclasses.dataclass
+class Series:
+    tags: dict = dataclasses.field(default_factory=dict)
+    rows: dict = dataclasses.field(default_factory=dict)  # by time
+
+
+class Table:
+    """Has a method for each kind of change. Values are kept by id, and nulls are left out."""
+
+    def __init__(self, definition):
+        self.definition = definition
+        self.series = {}
+
+    def by_id(self, group, values):
+        fields = {field["name"]: field for field in self.definition[group]}
+        return {fields[name]["id"]: decode(fields[name]["type"], value)
+                for name, value in values.items() if value is not None}
+
+    def by_name(self, group, values):
+        return {field["name"]: values.get(field["id"]) for field in self.definition[group]}
+
+    def series_of(self, change):
+        key = frozenset(self.by_id("tags", change["series"]).items())
+        return self.series.setdefault(key, Series())
+
+    def alter_table(self, change):
+        assert change["old"] == self.definition, (self.definition, change)
+        self.definition = change["new"]
+
+    def insert(self, change):
+        series, time = self.series_of(change), moment(change["time"])
+        series.tags = self.by_id("tags", change["tags"])
+        values = self.by_id("columns", change["new"])
+        if change["on_duplicate"] == "merge":
+            values = series.rows.get(time, {}) | values
+        elif change["on_duplicate"] == "discard":
+            values = series.rows.get(time, values)
+        series.rows[time] = values
+
+    def delete(self, change):
+        old = self.series_of(change).rows.pop(moment(change["time"]), None)
+        assert old is not None, ("no such row", change)
+        logged = self.by_id("columns", change["old"])
+        assert self.by_name("columns", old) == self.by_name("columns", logged), (old, change)
+
+    def update(self, change):
+        self.delete(change)
+        self.insert(change | {"on_duplicate": "override"})
+
+    def set_tags(self, change):
+        self.series_of(change).tags = self.by_id("tags", change["new"])
+
+    def delete_range(self, change):
+        first, last = (change[k] and moment(change[k]) for k in ("first", "last"))
+        chosen = self.series.values() if change["series"] is None else [self.series_of(change)]
+        for series in chosen:
+            series.rows = {t: values for t, values in series.rows.items()
+                           if (first and t < first) or (last and t > last)}
+
+    def expire(self, change):
+        for series in self.series.values():
+            series.rows = {t: values for t, values in series.rows.items()
+                           if t >= moment(change["before"])}
+
+    def rows(self):
+        time_id = self.definition["columns"][0]["id"]
+        return [self.by_name("columns", values | {time_id: time})
+                | self.by_name("tags", series.tags | dict(key))
+                for key, series in self.series.items() for time, values in series.rows.items()]
+
+
+class Replica:
+    def __init__(self):
+        self.tables = {}  # by database and name
+        self.kinds = set()
+        self.position = (0, 0)
+        self.in_transaction = False
+
+    def apply(self, change):
+        position = (int(change["lsn"].partition("/")[2], 16), change["seq"])
+        following = (self.position[0], self.position[1] + 1)
+        assert position == following or (position > following and position[1] == 0), change
+        assert self.in_transaction == (change["kind"] != "begin"), change
+        self.position, self.in_transaction = position, change["kind"] != "commit"
+        self.kinds.add(change["kind"])
+        name = (change.get("database"), change.get("table"))
+        if change["kind"] == "create_table":
+            self.tables[name] = Table(change["new"])
+        elif change["kind"] == "drop_table":
+            del self.tables[name]
+        elif "table" in change:
+            getattr(self.tables[name], change["kind"])(change)
+
+    def rows(self, database, table):
+        """Each row is a dictionary of its columns and tags. The rows have no order."""
+        return self.tables[database, table].rows()
