@@ -52,6 +52,10 @@ def ask(connection, text):
         if error.sqlstate is None:
             raise RuntimeError(f"the connection failed in: {text}") from error
         return Answer(error=error.sqlstate, message=error.diag.message_primary)
+    return answer_of(result)
+
+
+def answer_of(result):
     columns = range(result.nfields)
     return Answer([result.fname(c).decode() for c in columns], [result.ftype(c) for c in columns],
                   [tuple(result.get_value(r, c) for c in columns) for r in range(result.ntuples)])

@@ -138,11 +138,11 @@ class Expressions:
             return r.choice(["true", "false", "true", "false", "NULL::bool"])
         if kind == "span":
             return f"interval '{r.randint(-300, 1400)} minutes'"
-        column, sql_type = {
-            "float": ("load", "float8"), "real": ("took", "float8"), "odd": ("ratio", "float8"),
-            "text": (r.choice(["host", "message", "service"]), "text"), "bytes": ("token", "bytea"),
-            "time": ("ts", "timestamptz"), "date": ("ts", "timestamptz::date")}[kind]
-        return f"{literal(self.sample(column))}::{sql_type}"
+        if kind == "date":
+            return f"{self.literal('time')}::date"
+        sql_type = {"float": "float8", "real": "float8", "odd": "float8", "text": "text",
+                    "bytes": "bytea", "time": "timestamptz"}[kind]
+        return f"{literal(self.data.sample(kind))}::{sql_type}"
 
     def leaf(self, kind):
         fitting = [text for text, own in self.columns if own in INCLUDES.get(kind, (kind,))]

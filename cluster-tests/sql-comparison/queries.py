@@ -9,7 +9,7 @@ differ in its last digits, so it appears only in the outermost select list, and 
 import dataclasses
 
 from expressions import WIDTHS, ZONES, Expressions
-from tables import LOGS, METRICS, SITES, TABLES, literal
+from tables import literal
 
 # Templates of expressions.py, with the kind of their result.
 AGGREGATES = [
@@ -71,10 +71,13 @@ class Generator:
         return Expressions(self.data, [column for source in sources for column in source.columns])
 
     def table(self, table=None):
-        table, alias = table or self.rng.choice([METRICS, METRICS, *TABLES]), self.alias()
+        table, alias = table or self.rng.choice(self.data.tables), self.alias()
         return Source(f"{table.name} {alias}",
                       [(f"{alias}.{name}", kind) for name, _, kind in table.all_columns()],
                       [f"{alias}.{name}" for name in table.unique])
+
+    def small_table(self):
+        return self.table(self.rng.choice(self.data.small_tables))
 
     def derived(self, text, kinds):
         alias, names = self.alias(), [f"c{i}" for i in range(len(kinds))]
@@ -123,7 +126,7 @@ class Generator:
         """An equality between two sources, on columns that are likely to match."""
         pairs = [(a, b) for a, kind in left.columns for b, other in right.columns if kind == other]
         alike = [(a, b) for a, b in pairs if a.split(".")[-1] == b.split(".")[-1]
-                 and a.split(".")[-1] in ("ts", "host", "site", "procs", "ratio")]
+                 and a.split(".")[-1] in self.data.join_columns]
         if not pairs:
             return "true"
         return "{} = {}".format(*self.rng.choice(alike if alike and self.chance(0.8) else pairs))
@@ -134,13 +137,16 @@ class Generator:
         kinds = ["text", "int", r.choice(["time", "float", "odd"])]
         rows = ", ".join(f"({', '.join(map(e.literal, kinds))})" for _ in range(r.randint(1, 5)))
         slot = f"date_trunc('hour', {e.literal('time')})"
+        table = self.table()
+        (first, first_kind), (last, last_kind) = table.columns[-2:]
         return self.derived(*r.choice([
             (f"(VALUES {rows})", kinds),
             (f"generate_series({r.randint(-2, 3)}, {r.randint(0, 12)}, 2)", ["int"]),
             (f"generate_series({slot}, {slot} + interval '2 days', interval '8 hours')", ["time"]),
             (f"unnest(ARRAY[{e.literal('text')}, NULL, 'app-1']) WITH ORDINALITY", ["text", "int"]),
-            ("(SELECT host, count(*), max(ts) FROM logs GROUP BY host)", ["text", "int", "time"]),
-            ("(SELECT DISTINCT region, rack FROM metrics)", ["text", "int"])]))
+            (f"(SELECT {last}, count(*), max({table.unique[-1]}) FROM {table.text} GROUP BY 1)",
+             [last_kind, "int", "time"]),
+            (f"(SELECT DISTINCT {first}, {last} FROM {table.text})", [first_kind, last_kind])]))
 
     def lateral(self, left):
         inner = self.table()
@@ -156,12 +162,12 @@ class Generator:
     def join(self, depth):
         r = self.rng
         if self.chance(0.2):
-            return self.lateral(self.small_source() if self.chance(0.6) else self.table(SITES))
-        sides = [self.table(), self.small_source() if self.chance(0.6) else self.table(SITES)]
+            return self.lateral(self.small_source() if self.chance(0.6) else self.small_table())
+        sides = [self.table(), self.small_source() if self.chance(0.6) else self.small_table()]
         on = self.matching(*sides)
         if self.chance(0.2):
-            sides = [self.table(METRICS), self.table(METRICS)]
-            on = f"{sides[0].unique[1]} = {sides[1].unique[1]}"
+            sides = [self.table(), self.table()]
+            on = f"{sides[0].unique[-1]} = {sides[1].unique[-1]}"
         r.shuffle(sides)
         kind = r.choice(["JOIN", "JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"])
         if self.chance(0.5) and on != "true":
@@ -253,10 +259,10 @@ class Generator:
     def summary(self, depth, top):
         """Aggregates of plain columns by tags and buckets, which a scan can compute."""
         r = self.rng
-        table = r.choice([METRICS, METRICS, *TABLES])
+        table = r.choice(self.data.tables)
         source = self.table(table)
-        tags = source.columns[-len(table.tags):]
-        keys = r.sample(tags, r.randint(0, 2))
+        tags = source.columns[1 + len(table.columns):]
+        keys = r.sample(tags, r.randint(0, min(2, len(tags))))
         keys += [self.bucket(source.columns[0][0])] * r.randrange(2)
 
         def result():
@@ -272,8 +278,7 @@ class Generator:
 
     def first_and_last(self, depth, top):
         """No two rows of a group have the same time."""
-        table = self.rng.choice([METRICS, LOGS, SITES])
-        source = self.table(table)
+        source = self.table()
         e = self.over(source)
         time = source.columns[0][0]
         keys = [c for c in source.columns if c[0] in source.unique and c[0] != time]
@@ -342,7 +347,7 @@ class Generator:
 
     def subquery_expression(self, outer):
         r = self.rng
-        inner = self.table(r.choice([SITES, LOGS, METRICS]))
+        inner = self.table()
         e = self.over(inner)
         link = f" AND {self.matching(inner, outer)}" if self.chance(0.6) else ""
         rest = f"FROM {inner.text} WHERE {e.plain_condition()}{link}"
@@ -363,8 +368,7 @@ class Generator:
             (f"cardinality(ARRAY(SELECT {value} {rest}))", "int")])
 
     def with_subqueries(self, depth, top):
-        table = self.rng.choice([LOGS, SITES])
-        source = self.small_source() if self.chance(0.4) else self.table(table)
+        source = self.small_source() if self.chance(0.4) else self.small_table()
         nested = Expressions(self.data, [self.subquery_expression(source)])
         where = f" WHERE {nested.plain_condition()}" if self.chance(0.5) else ""
         return self.select([self.over(source).any(1), self.subquery_expression(source)],
@@ -388,7 +392,9 @@ class Generator:
         name = self.alias()
         if self.chance(0.3):
             kinds, step = ["int", "text"], Expressions(self.data, [("n", "int"), ("s", "text")])
-            definition = (f"RECURSIVE {name} (n, s) AS (SELECT DISTINCT rack, host FROM metrics"
+            table = self.table()
+            start = self.over(table).fill("{int!}::int % 9, {text!}::text")
+            definition = (f"RECURSIVE {name} (n, s) AS (SELECT DISTINCT {start} FROM {table.text}"
                           f" UNION{self.rng.choice(['', ' ALL'])} SELECT n + 2,"
                           f" left({step.make('text', 1)}, 20) FROM {name} WHERE n < 9)")
         else:
@@ -402,7 +408,7 @@ class Generator:
         return dataclasses.replace(query, text=f"WITH {definition} {query.text}")
 
     def expanded(self, depth, top):
-        source = self.table(self.rng.choice([LOGS, SITES]))
+        source = self.small_table()
         e = self.over(source)
         calls = [("generate_series(1, {int!} % 4)", "int"), ("unnest(ARRAY[{int}, {int}])", "int"),
                  ("unnest(string_to_array({text}, ' '))", "text"),
@@ -421,28 +427,34 @@ class Generator:
         width = r.choice(["20 minutes", "1 hour", "150 minutes"])
         start = self.data.time(minutes=r.randint(-200, 1500))
         low, high = literal(start), literal(start + (self.data.time(hours=9) - self.data.start))
-        where = f"ts >= {low} AND ts < {high} AND {r.choice(['procs > 25', 'busy', 'true'])}"
-        value = r.choice(["avg(load)", "max(heat::float8)", "count(fan)::float8"])
+        source = self.table()
+        e, ts, key = self.over(source), source.columns[0][0], source.columns[-1]
+        where = f"{ts} >= {low} AND {ts} < {high} AND " + e.fill(
+            r.choice(["{int!} > 5", "{bool!}", "true"]))
+        value = e.fill(r.choice(["avg({float!})", "max({float!}::float8)",
+                                 "count({int!})::float8"]))
         bounds = r.choice(["", f", {low}, {high}", f", start => {low}, finish => {high}"])
-        own = (f"SELECT host, time_bucket_gapfill('{width}', ts{bounds}) AS b, {value} AS v,"
-               f" locf({value}) AS carried, locf({value}, treat_null_as_missing => true) AS known,"
-               f" interpolate({value}) AS line FROM metrics WHERE {where} GROUP BY 1, 2")
+        own = (f"SELECT {key[0]} AS k, time_bucket_gapfill('{width}', {ts}{bounds}) AS b,"
+               f" {value} AS v, locf({value}) AS carried,"
+               f" locf({value}, treat_null_as_missing => true) AS known,"
+               f" interpolate({value}) AS line FROM {source.text} WHERE {where} GROUP BY 1, 2")
 
         def neighbour(column, test, order):
-            return (f"(SELECT {column} FROM g n WHERE n.host = h.host AND {test}"
-                    f" ORDER BY n.b {order} LIMIT 1)")
+            return (f"(SELECT {column} FROM g n WHERE n.k IS NOT DISTINCT FROM h.k"
+                    f" AND {test} ORDER BY n.b {order} LIMIT 1)")
         before, after = ("n.b < s.b", "DESC"), ("n.b > s.b", "ASC")
         distance = "extract(epoch FROM n.b - s.b)::float8"
         x0, x1, y0, y1 = (neighbour(c, *side) for c in (distance, "v") for side in (before, after))
-        other = (f"WITH g AS (SELECT host, time_bucket('{width}', ts) AS b, {value} AS v"
-                 f" FROM metrics WHERE {where} GROUP BY 1, 2) SELECT h.host, s.b, g.v,"
+        other = (f"WITH g AS (SELECT {key[0]} AS k, time_bucket('{width}', {ts}) AS b,"
+                 f" {value} AS v FROM {source.text} WHERE {where} GROUP BY 1, 2) SELECT h.k, s.b, g.v,"
                  f" {neighbour('v', 'n.b <= s.b', 'DESC')} AS carried,"
                  f" {neighbour('v', 'n.b <= s.b AND v IS NOT NULL', 'DESC')} AS known,"
                  f" CASE WHEN g.b IS NULL THEN ({y0} * {x1} - {y1} * {x0}) / ({x1} - {x0}) ELSE g.v"
-                 f" END AS line FROM (SELECT DISTINCT host FROM g) h CROSS JOIN generate_series("
+                 f" END AS line FROM (SELECT DISTINCT k FROM g) h CROSS JOIN generate_series("
                  f"time_bucket('{width}', timestamptz {low}), timestamptz {high} - interval '1 ms',"
-                 f" '{width}') s (b) LEFT JOIN g ON g.host = h.host AND g.b = s.b")
-        return Query(f"«{own}¦{other}»", ["text", "time", None, None, None, None])
+                 f" '{width}') s (b)"
+                 " LEFT JOIN g ON g.k IS NOT DISTINCT FROM h.k AND g.b = s.b")
+        return Query(f"«{own}¦{other}»", [key[1], "time", None, None, None, None])
 
     def query(self, depth=2, top=True):
         shapes = {self.plain: 22, self.grouped: 20, self.windowed: 14, self.joined: 8,

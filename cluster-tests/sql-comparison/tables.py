@@ -36,10 +36,11 @@ class Table:
     columns: list  # (name, SQL type, kind), without the time
     tags: list
     primary: list
-    unique: list  # the columns that identify a row
+    unique: list  # the columns that identify a row, with the time last
+    time: str = "ts"
 
     def all_columns(self):
-        return [("ts", "timestamptz", "time"), *self.columns, *self.tags]
+        return [(self.time, "timestamptz", "time"), *self.columns, *self.tags]
 
     def definition(self, postgres):
         def listed(columns):
@@ -90,7 +91,14 @@ class Data:
     """Random rows around one start time. 'values' has some values of each column.
 
     A scale above 1 multiplies the metrics and gives most of them to one host.
+
+    The generator of queries works on any object that has 'rng', 'start', time(), 'values',
+    sample() and the following attributes.
     """
+
+    tables = [METRICS, METRICS, *TABLES]
+    small_tables = [SITES, SITES, LOGS]  # for joins and correlated subqueries
+    join_columns = ("ts", "host", "site", "procs", "ratio")
 
     def __init__(self, rng, start=None, scale=1):
         self.rng = rng
@@ -108,6 +116,11 @@ class Data:
 
     def time(self, **offset):
         return self.start + datetime.timedelta(**offset)
+
+    def sample(self, kind):
+        column = {"float": "load", "real": "took", "odd": "ratio", "bytes": "token", "time": "ts",
+                  "text": self.rng.choice(["host", "message", "service"])}[kind]
+        return self.rng.choice(self.values[column])
 
     def metrics_row(self):
         r = self.rng
