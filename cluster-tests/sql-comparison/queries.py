@@ -446,7 +446,8 @@ class Generator:
         distance = "extract(epoch FROM n.b - s.b)::float8"
         x0, x1, y0, y1 = (neighbour(c, *side) for c in (distance, "v") for side in (before, after))
         other = (f"WITH g AS (SELECT {key[0]} AS k, time_bucket('{width}', {ts}) AS b,"
-                 f" {value} AS v FROM {source.text} WHERE {where} GROUP BY 1, 2) SELECT h.k, s.b, g.v,"
+                 f" {value} AS v FROM {source.text} WHERE {where} GROUP BY 1, 2)"
+                 " SELECT h.k, s.b, g.v,"
                  f" {neighbour('v', 'n.b <= s.b', 'DESC')} AS carried,"
                  f" {neighbour('v', 'n.b <= s.b AND v IS NOT NULL', 'DESC')} AS known,"
                  f" CASE WHEN g.b IS NULL THEN ({y0} * {x1} - {y1} * {x0}) / ({x1} - {x0}) ELSE g.v"
