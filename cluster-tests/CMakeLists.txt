@@ -83,6 +83,10 @@ foreach(part Corpus Listed Random)
         "${CMAKE_CURRENT_SOURCE_DIR}/sql-comparison/compare.py" "${CMAKE_BINARY_DIR}/bin" ${part})
     set_tests_properties(${name} PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+# Random tables and histories, compared with PostgreSQL. TIDEMARK_ROUNDS=full plays 300 seeds.
+tidemark_add_ctest(cluster.sql-model sanitized ${SECONDS_MAX} /usr/bin/python3
+    "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 45)
+set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
 # Real PostgreSQL clients. Debian's modules are for its own Python.
 foreach(client psql psycopg asyncpg sqlalchemy jdbc dashboards manual)
     tidemark_add_ctest(cluster.sql-clients.${client} cluster ${SECONDS_MAX} /usr/bin/python3 -B

@@ -105,6 +105,10 @@ class Replica:
         assert self.in_transaction == (change["kind"] != "begin"), change
         self.position, self.in_transaction = position, change["kind"] != "commit"
         self.kinds.add(change["kind"])
+        self.apply_to_tables(change)
+
+    def apply_to_tables(self, change):
+        """For a part of the stream, whose positions have gaps."""
         name = (change.get("database"), change.get("table"))
         if change["kind"] == "create_table":
             self.tables[name] = Table(change["new"])

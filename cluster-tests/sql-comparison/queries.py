@@ -313,10 +313,11 @@ class Generator:
         partition = f"PARTITION BY {', '.join(keys)} " if keys else ""
         key, key_kind = r.choice(source.columns)
         if source.unique and self.chance(0.6):
+            by_series = f"PARTITION BY {', '.join(source.unique[:-1] or source.unique)} "
             if self.chance(0.4):
-                partition = f"PARTITION BY {source.unique[0]} "
+                partition = by_series
             order = self.order([key] * r.randrange(2) + source.unique[::-1])
-            if partition == f"PARTITION BY {source.unique[0]} " and self.chance(0.7):
+            if partition == by_series and self.chance(0.7):
                 order = source.unique[-1] + r.choice(["", "", " DESC"])
             value, kind = e.any(1)
             call, kind = r.choice([

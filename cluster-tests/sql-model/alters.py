@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""ALTER TABLE. An entry of ACTIONS changes a Shape and returns the action for Tidemark and the
+statements for the oracle. It returns None if it does not apply to the table."""
+
+from shapes import COLUMN, PRIMARY, TAG, new_column
+from steps import Define
+
+
+def word(h, column):
+    return h.rng.choice(["", "TAG " if column.is_tag() else "COLUMN "])
+
+
+def add(h, shape):
+    role = h.rng.choice([COLUMN, COLUMN, COLUMN, TAG, TAG, PRIMARY])
+    column = new_column(h, role, not_null=False)
+    if h.free_names and h.chance(0.5):  # the values of a dropped column must not come back
+        column.name = h.free_names.pop()
+        h.note_values(column)
+    if role == PRIMARY:
+        column.choices.append(None)
+    shape.columns.append(column)
+    words = {COLUMN: h.rng.choice(["", "COLUMN "]), TAG: "TAG ", PRIMARY: "PRIMARY TAG "}
+    return (f"ADD {words[role]}{column.name} {shape.own_type(h, column)}",
+            shape.added_in_oracle([column]))
+
+
+def drop(h, shape):
+    candidates = shape.having(TAG) + h.shuffled(shape.having(COLUMN))[1:]
+    if not candidates:
+        return None
+    column = h.rng.choice(candidates)
+    shape.columns.remove(column)
+    h.free_names.append(column.name)
+    return f"DROP {word(h, column)}{column.name}", f"ALTER TABLE {shape.name} DROP {column.name};"
+
+
+def rename(h, shape):
+    column = h.rng.choice(shape.columns)
+    old, column.name = column.name, h.name("r_")
+    h.note_values(column)
+    return (f"RENAME {word(h, column)}{old} TO {column.name}",
+            f"ALTER TABLE {shape.name} RENAME {old} TO {column.name};")
+
+
+def widen(h, shape):
+    candidates = [c for c in shape.columns
+                  if c.type.wider and (c.type.tags_widen or not c.is_tag())]
+    if not candidates:
+        return None
+    column = h.rng.choice(candidates)
+    column.type_name = h.rng.choice(column.type.wider)
+    return (f"ALTER {word(h, column)}{column.name} TYPE {shape.own_type(h, column)}",
+            f"ALTER TABLE {shape.name} ALTER {column.name} TYPE {shape.oracle_type(column)};")
+
+
+ACTIONS = [(3, add), (2, drop), (2, rename), (3, widen)]
+
+
+def alter(h, shape):
+    actions = filter(None, (h.pick(ACTIONS)(h, shape) for _ in range(h.rng.choice([1, 1, 1, 3]))))
+    own, oracle = zip(*(list(actions) or [add(h, shape)]))
+    return [Define(f"ALTER TABLE {shape.name} {', '.join(own)}", " ".join(oracle), shape.name)]
+
+
+def add_at_once(h, shape):
+    """Inside a transaction, ADD takes effect at once, and no ROLLBACK undoes it."""
+    own, oracle = add(h, shape)
+    return [Define(f"ALTER TABLE {shape.name} {own}", oracle, shape.name, survives_rollback=True)]

@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The model test: random tables and histories on three nodes, compared with PostgreSQL."""
+
+import argparse
+import collections
+import os
+import pathlib
+import random
+import signal
+import sys
+import time
+
+sys.dont_write_bytecode = True
+TESTS = pathlib.Path(__file__).resolve().parent.parent
+sys.path[1:1] = map(str, [TESTS / "sql-comparison", TESTS, TESTS.parent / "scripts"])
+SKIPPED = 77
+try:
+    from runner import Difference, Run, Servers, shut_down
+except ModuleNotFoundError as missing:
+    if missing.name != "psycopg":
+        raise
+    print(f"skipped: {missing}; scripts/setup installs it")
+    sys.exit(SKIPPED)
+import postgres  # noqa: E402
+from end_checks import END_CHECKS  # noqa: E402
+from history import steps_of  # noqa: E402
+from shrink import shrink  # noqa: E402
+
+BATCH_SEEDS = 25
+REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, in a long run
+
+
+def parse_arguments():
+    full = os.environ.get("TIDEMARK_ROUNDS") == "full"
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", help="the directory of tidemarkd and tidemark")
+    parser.add_argument("--first", type=int, default=random.randrange(10**9) if full else 1,
+                        help="the first seed (1, or a new one with TIDEMARK_ROUNDS=full)")
+    parser.add_argument("--seeds", type=int, default=300, help="the number of seeds (300)")
+    parser.add_argument("--seconds", type=float, default=float("inf"),
+                        help="start no seed after this time, unless TIDEMARK_ROUNDS=full")
+    parser.add_argument("--failures", type=int, default=1, help="stop after this many (1)")
+    parser.add_argument("--shrink-seconds", type=float, default=120,
+                        help="the time for shortening a failing history (120)")
+    parser.add_argument("--print", action="store_true", help="print the histories, and run nothing")
+    arguments = parser.parse_args()
+    arguments.deadline = float("inf") if full else time.monotonic() + arguments.seconds
+    return arguments
+
+
+class Test:
+    def __init__(self, arguments, servers):
+        self.arguments, self.servers = arguments, servers
+        self.seeds = collections.deque(range(arguments.first, arguments.first + arguments.seeds))
+        self.outcomes = collections.Counter()
+        self.passed = self.failures = 0
+
+    def goes_on(self):
+        in_time = time.monotonic() < self.arguments.deadline or not self.outcomes
+        return self.seeds and in_time and self.failures < self.arguments.failures
+
+    def replay_command(self, first, last):
+        return (f"{sys.executable} {sys.argv[0]} {self.arguments.programs}"
+                f" --first {first} --seeds {last - first + 1}")
+
+    def report(self, run, batch_first, difference, end_check=None):
+        self.failures += 1
+        print(f"\nFAILED: seed {run.seed}, after step {run.played}: {difference}\n"
+              f"To replay it: {self.replay_command(run.seed, run.seed)}\n"
+              f"With the seeds before it on its cluster:"
+              f" {self.replay_command(batch_first, run.seed)}", flush=True)
+        self.servers.replace_cluster()
+        steps, difference = shrink(self.servers, run.seed, run.steps[:run.played], difference,
+                                   end_check, self.arguments.shrink_seconds)
+        print(f"The history, shortened from {run.played} to {len(steps)} steps:", *steps,
+              f"=> {difference}", sep="\n", flush=True)
+
+    def play_batch(self):
+        """The seeds of a batch share a cluster. A failure ends the batch."""
+        self.servers.replace_cluster()
+        first, runs, run, end_check = self.seeds[0], [], None, None
+        try:
+            while len(runs) < BATCH_SEEDS and (not runs or self.goes_on()):
+                seed = self.seeds.popleft()
+                runs.append(run := Run(self.servers, seed, steps_of(seed)))
+                run.play()
+                self.outcomes += run.outcomes
+            for end_check in END_CHECKS:
+                with self.servers.watched(), end_check(self.servers.cluster) as check:
+                    for run in runs:
+                        check(run)
+            end_check = None
+            with self.servers.watched():
+                shut_down(self.servers.cluster)
+        except Difference as difference:
+            self.report(run, first, difference, end_check)
+        except Exception:
+            print(f"The test itself failed in seed {seed}.")
+            raise
+        else:
+            self.passed += len(runs)
+            print(f"seeds {first} to {runs[-1].seed} passed", flush=True)
+
+    def is_meaningful(self):
+        """A generator whose statements both servers refuse would pass without testing much."""
+        return self.passed < BATCH_SEEDS or (
+            self.outcomes["refused statements"] <= REFUSED_MAX * self.outcomes["statements"]
+            and self.outcomes["refused queries"] <= REFUSED_MAX * self.outcomes["queries with rows"]
+            and self.outcomes["compared rows"] > 0)
+
+
+def main():
+    arguments = parse_arguments()
+    if arguments.print:
+        for seed in range(arguments.first, arguments.first + arguments.seeds):
+            print(f"-- seed {seed}", *steps_of(seed), sep="\n")
+        return 0
+    if postgres.program_folder() is None:
+        print("skipped: PostgreSQL is not installed; scripts/setup installs it")
+        return SKIPPED
+    with Servers(arguments.programs) as servers:
+        servers.start_postgres()
+        test = Test(arguments, servers)
+        while test.goes_on():
+            test.play_batch()
+    print(f"{test.passed} seeds passed, {test.failures} failed: {dict(test.outcomes)}")
+    if not test.is_meaningful():
+        print("FAILED: too many statements or queries were refused by both servers")
+        return 1
+    return 0 if test.passed and not test.failures else 1
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    sys.exit(main())

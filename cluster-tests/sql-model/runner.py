@@ -1,0 +1,232 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Plays a history on a cluster and on the oracle, and compares them after every step."""
+
+import collections
+import contextlib
+import itertools
+import re
+import signal
+import urllib.error
+import urllib.request
+
+import answers
+import postgres
+import psycopg
+from history import NODES
+from nodes import WAIT_SECONDS, Failure
+from oracle import Oracle
+from sql_nodes import SqlCluster
+from steps import Control
+
+FLAGS = ["--wal-segment-size=4MiB"]
+SLOT = "model"
+SANITIZER_REPORT = re.compile(r"Sanitizer|runtime error:")
+
+
+class Difference(Exception):
+    """Two differences with the same 'kind' count as the same while a history is shortened."""
+
+    def __init__(self, kind, detail):
+        super().__init__(f"{kind}: {detail}")
+        self.kind = kind
+
+
+def connect(cluster, node, database="defaultdb"):
+    """Waits for a node that is starting."""
+    def attempt():
+        with contextlib.suppress(psycopg.OperationalError):
+            return answers.connect(f"{cluster.dsn(node, database)}?connect_timeout={WAIT_SECONDS}"
+                                   f"&options=-c%20statement_timeout%3D{2 * WAIT_SECONDS}s")
+    return cluster.wait(f"a connection to n{node + 1}", attempt)
+
+
+def succeed(connection, text):
+    answer = answers.ask(connection, text)
+    if answer.error:
+        raise Difference(f"error {answer.error}", f"{answer.message}, in: {text}")
+    return answer
+
+
+def expect_rows(place, own, expected):
+    """Unlike the answers of queries, stored values must be exactly the same."""
+    if own.error or (own.names, own.types) != (expected.names, expected.types):
+        raise Difference(f"other columns {place}", answers.difference(own, expected, False))
+    found, wanted = collections.Counter(own.rows), collections.Counter(expected.rows)
+    if found != wanted:
+        surplus, missing = (sorted(map(answers.show, rows))[:3]
+                            for rows in (found - wanted, wanted - found))
+        raise Difference(f"other rows {place}",
+                         f"{len(own.rows)} rows of {'|'.join(own.names)}, the oracle has"
+                         f" {len(expected.rows)}\n  only Tidemark: {surplus}"
+                         f"\n  only the oracle: {missing}")
+
+
+def expect_no_report(cluster):
+    """A node must neither end by itself nor print a sanitizer's report."""
+    for node, process in enumerate(cluster.processes):
+        with open(cluster.log(node), errors="replace") as file:
+            lines = file.readlines()
+        report = next((i for i, line in enumerate(lines) if SANITIZER_REPORT.search(line)), None)
+        if report is not None:
+            raise Difference("a sanitizer's report", "".join(lines[report:report + 40]))
+        if process is not None and process.poll() is not None:
+            raise Difference("a node ended", f"n{node + 1} with status {process.returncode}:\n"
+                             + "".join(lines[-12:]))
+
+
+def shut_down(cluster):
+    """The leak sanitizer reports only at a clean exit."""
+    for node in range(cluster.count):
+        connect(cluster, node).close()
+    codes = [cluster.stop(node, signal.SIGTERM) for node in range(cluster.count)]
+    expect_no_report(cluster)
+    if any(codes):
+        raise Difference("a shutdown failed", f"the exit codes are {codes}")
+
+
+class Servers(contextlib.ExitStack):
+    """The cluster and the PostgreSQL server that several runs share."""
+
+    def __init__(self, programs):
+        super().__init__()
+        self.programs = programs
+        self.numbers = itertools.count(1)
+        self.cluster = self.postgres = None
+        self.cluster_stack = self.enter_context(contextlib.ExitStack())
+
+    def start_postgres(self):
+        server = self.enter_context(postgres.Postgres({"fsync": "off", "jit": "off"}))
+        self.postgres = self.enter_context(answers.connect(server.dsn))
+        self.postgres.execute(answers.POSTGRES_FUNCTIONS)
+
+    def replace_cluster(self):
+        self.cluster_stack.close()
+        self.cluster = self.cluster_stack.enter_context(SqlCluster(self.programs, NODES, FLAGS))
+        with connect(self.cluster, 0) as connection:
+            succeed(connection, "ALTER SYSTEM SET wal_level = logical")
+            succeed(connection, f"SELECT pg_create_logical_replication_slot('{SLOT}', 'json')")
+        self.changed_settings = set()
+
+    @contextlib.contextmanager
+    def watched(self):
+        """Turns a lost connection or a missed deadline into a Difference that names its cause."""
+        try:
+            yield
+        except (Failure, RuntimeError, OSError, psycopg.OperationalError) as error:
+            with contextlib.suppress(Failure):  # a node closes its connections before it has ended
+                self.cluster.wait("the end of a node", lambda: None, seconds=5)
+            expect_no_report(self.cluster)
+            raise Difference("no answer", repr(error)) from error
+
+
+class Run:
+    """One history in a database of its own. 'tables' has the oracle's rows after play()."""
+
+    def __init__(self, servers, seed, steps):
+        self.servers, self.cluster = servers, servers.cluster
+        self.seed, self.steps = seed, steps
+        self.database = f"seed{seed}_{next(servers.numbers)}"
+        self.oracle = Oracle(servers.postgres)
+        self.own, self.node = None, 0
+        self.played = 0
+        self.unverified = set()
+        self.outcomes = collections.Counter()
+        self.tables = {}
+
+    succeed = staticmethod(succeed)
+
+    def play(self):
+        with self.servers.watched():
+            with connect(self.cluster, 0) as connection:
+                while self.servers.changed_settings:
+                    name = self.servers.changed_settings.pop()
+                    succeed(connection, f"RESET CLUSTER SETTING {name}")
+                succeed(connection, f"CREATE DATABASE {self.database}")
+            self.move_to(0)
+            try:
+                for self.played, step in enumerate(self.steps, 1):
+                    step.play(self)
+                self.end_transaction()
+            finally:
+                self.own.close()
+        self.tables = {name: self.oracle.rows(self.oracle.table(name))
+                       for name in self.oracle.table_names()}
+
+    def connect(self, node):
+        return connect(self.cluster, node, self.database)
+
+    def move_to(self, node):
+        if self.own is not None:
+            self.own.close()
+        self.own, self.node = self.connect(node), node
+
+    def end_transaction(self):
+        if self.oracle.status() != "IDLE":
+            Control("COMMIT").play(self)
+
+    def set_cluster_setting(self, name, value):
+        self.servers.changed_settings.add(name)
+        succeed(self.own, f"SET CLUSTER SETTING {name} = '{value}'")
+        if name == "ts.dedup.rule":
+            self.oracle.connection.execute(f"SET model.rule = {value}")
+
+    def on_both(self, text, send):
+        """send(cursor, text) must give the same result or the same SQLSTATE on both servers."""
+        def outcome(connection, is_oracle):
+            try:
+                return send(connection.cursor(), answers.dialect(text, is_oracle)), None, ""
+            except psycopg.Error as error:
+                if error.sqlstate is None:
+                    raise
+                return None, error.sqlstate, error.diag.message_primary
+        expected, own = outcome(self.oracle.connection, True), outcome(self.own, False)
+        if own[:2] != expected[:2]:
+            raise Difference(f"{own[1] or 'a result'} instead of {expected[1] or 'another result'}",
+                             f"Tidemark: {own[0] or ''}{own[2]};"
+                             f" the oracle: {expected[0] or ''}{expected[2]}")
+        self.outcomes["refused statements" if expected[1] else "statements"] += 1
+
+    def compare_query(self, text, ordered):
+        expected = answers.ask(self.oracle.connection, answers.dialect(text, postgres=True))
+        own = answers.ask(self.own, answers.dialect(text, postgres=False))
+        if found := answers.difference(own, expected, ordered):
+            raise Difference(f"another answer ({own.error}, {expected.error})", found)
+        self.outcomes["refused queries" if expected.error else
+                      "queries with rows" if expected.rows else "queries without rows"] += 1
+
+    def post_lines(self, node, unit, body):
+        """The manual allows sending a request again after 503 and 504."""
+        url = f"http://{self.cluster.https[node]}/write?db={self.database}&precision={unit}"
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def attempt():
+            try:
+                opener.open(url, body.encode(), WAIT_SECONDS).close()
+            except urllib.error.HTTPError as error:
+                if error.code not in (503, 504):
+                    raise Difference(f"status {error.code}", error.read().decode()) from None
+                return False
+            return True
+        self.connect(node).close()
+        self.cluster.wait("the answer to line protocol", attempt)
+        self.outcomes["requests of lines"] += 1
+
+    def changed(self, *names):
+        """Tables are not read inside a transaction, because reading changes how it commits."""
+        self.unverified.update(names)
+        if self.oracle.status() == "INERROR":
+            return
+        for name in sorted(self.unverified):
+            if table := self.oracle.table(name):
+                self.oracle.settle_tags(table, lambda where: succeed(
+                    self.own, f"SELECT 1 FROM {name} WHERE {where} LIMIT 1").rows)
+                if self.oracle.status() == "IDLE":
+                    self.verify(name, table)
+        if self.oracle.status() == "IDLE":
+            self.unverified.clear()
+
+    def verify(self, name, table=None):
+        if table := table or self.oracle.table(name):
+            expected = self.oracle.rows(table)
+            expect_rows("after a step", answers.ask(self.own, f"SELECT * FROM {name}"), expected)
+            self.outcomes["compared rows"] += len(expected.rows)

@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The steps of a history. A step plays itself on a Run, and prints itself as a line of a script.
+
+Steps hold only text and values, so a history stays playable when some of them are left out.
+In a statement, «a¦b» is a for Tidemark and b for the oracle.
+"""
+
+import dataclasses
+import signal
+
+import answers
+
+
+def own(text):
+    return answers.dialect(text, postgres=False)
+
+
+@dataclasses.dataclass
+class Write:
+    text: str
+    table: str
+    parameters: list = None  # one list of values for each execution
+    counted: bool = True
+
+    def send(self, cursor, text):
+        if self.parameters and len(self.parameters) > 1:
+            cursor.executemany(text, self.parameters)
+        else:
+            cursor.execute(text, self.parameters and self.parameters[0])
+        return cursor.rowcount if self.counted else None
+
+    def play(self, run):
+        run.on_both(self.text, self.send)
+        run.changed(self.table)
+
+    def __str__(self):
+        values = [[None if v is None else str(v) for v in row] for row in self.parameters or []]
+        return f"{own(self.text)};" + f" -- with {values}" * bool(values)
+
+
+@dataclasses.dataclass
+class Copy:
+    target: str
+    table: str
+    format: str
+    types: list
+    rows: list
+
+    def text(self):
+        return f"COPY {self.target} FROM STDIN (FORMAT {self.format})"
+
+    def csv(self):
+        def field(value):
+            text = f"\\x{value.hex()}" if isinstance(value, bytes) else str(value)
+            return "" if value is None else '"' + text.replace('"', '""') + '"'
+        return "".join(",".join(map(field, row)) + "\n" for row in self.rows)
+
+    def send(self, cursor, text):
+        with cursor.copy(text) as copy:
+            if self.format == "csv":
+                copy.write(self.csv())
+            else:
+                if self.format == "binary":
+                    copy.set_types(self.types)
+                for row in self.rows:
+                    copy.write_row(row)
+        return cursor.rowcount
+
+    def play(self, run):
+        run.on_both(self.text(), self.send)
+        run.changed(self.table)
+
+    def __str__(self):
+        return f"{own(self.text())}; -- the rows as CSV:\n{self.csv()}\\."
+
+
+@dataclasses.dataclass
+class Lines:
+    body: str
+    unit: str
+    node: int
+    table: str
+    definition: str  # for the oracle: what the request creates
+    insert: str
+
+    def play(self, run):
+        run.end_transaction()
+        if self.definition:
+            run.oracle.define(self.definition, self.table)
+        run.oracle.connection.execute(self.insert)
+        run.post_lines(self.node, self.unit, self.body)
+        run.changed(self.table)
+
+    def __str__(self):
+        return f"-- POST to n{self.node + 1} with precision={self.unit}:\n{self.body.rstrip()}"
+
+
+@dataclasses.dataclass
+class Define:
+    text: str
+    oracle: str
+    table: str
+    survives_rollback: bool = False
+
+    def play(self, run):
+        """The later steps rely on the definition, so a failed transaction must not swallow it."""
+        if run.oracle.status() == "INERROR":
+            Control("ROLLBACK").play(run)
+        run.oracle.define(self.oracle, self.table, self.survives_rollback)
+        run.succeed(run.own, self.text)
+        run.changed(self.table)
+
+    def __str__(self):
+        return f"{self.text};"
+
+
+@dataclasses.dataclass
+class Control:
+    text: str
+
+    def play(self, run):
+        run.on_both(self.text, lambda cursor, text: cursor.execute(text).statusmessage)
+        run.oracle.repeat_lasting_definitions()
+        run.changed()
+
+    def __str__(self):
+        return f"{self.text};"
+
+
+@dataclasses.dataclass
+class Query:
+    text: str
+    ordered: bool
+    push_down: bool
+
+    def play(self, run):
+        if run.oracle.status() != "INERROR":
+            run.succeed(run.own, f"SET push_down = {self.push_down}")
+            run.compare_query(self.text, self.ordered)
+
+    def __str__(self):
+        return f"SET push_down = {self.push_down}; {own(self.text)};"
+
+
+@dataclasses.dataclass
+class Verify:
+    """Outside a transaction, every change is verified without such a step."""
+    table: str
+
+    def play(self, run):
+        if run.oracle.status() != "INERROR":
+            run.verify(self.table)
+
+    def __str__(self):
+        return f"SELECT * FROM {self.table};"
+
+
+@dataclasses.dataclass
+class Aside:
+    """A statement that changes no row, on a second connection. A transaction may be open."""
+    text: str
+    node: int
+
+    def play(self, run):
+        with run.connect(self.node) as connection:
+            run.succeed(connection, self.text)
+        run.changed(*run.oracle.table_names())
+
+    def __str__(self):
+        return f"{self.text}; -- on a second connection, to n{self.node + 1}"
+
+
+@dataclasses.dataclass
+class Setting:
+    name: str
+    value: str
+
+    def play(self, run):
+        run.end_transaction()
+        run.set_cluster_setting(self.name, self.value)
+
+    def __str__(self):
+        return f"SET CLUSTER SETTING {self.name} = '{self.value}';"
+
+
+@dataclasses.dataclass
+class Connect:
+    node: int
+
+    def play(self, run):
+        run.end_transaction()
+        run.move_to(self.node)
+
+    def __str__(self):
+        return f"-- connect to n{self.node + 1}"
+
+
+@dataclasses.dataclass
+class Kill:
+    """An open transaction ends if its node is killed, and goes on otherwise."""
+    nodes: list
+
+    def play(self, run):
+        for node in self.nodes:
+            run.cluster.stop(node, signal.SIGKILL)
+        for node in self.nodes:
+            run.cluster.start(node)
+        if run.node in self.nodes:
+            run.oracle.connection.execute("ROLLBACK")
+            run.oracle.repeat_lasting_definitions()
+            run.move_to(run.node)
+        run.changed(*run.oracle.table_names())
+
+    def __str__(self):
+        return f"-- kill -9 and restart {', '.join(f'n{node + 1}' for node in self.nodes)}"

@@ -1,0 +1,214 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Statements that change rows. Each function takes a History and a Shape, and returns steps."""
+
+import decimal
+import math
+
+from expressions import Expressions
+from queries import Generator, Source
+from shapes import COLUMN, PRIMARY, TAG, TIME, names
+from steps import Copy, Write
+from tables import literal
+
+
+def target(h, shape):
+    """The columns that a statement gives, and how it names them for Tidemark and the oracle."""
+    if h.chance(0.35):
+        columns = shape.in_order()
+        return columns, f"{shape.name}«¦ ({names(columns)})»"
+    columns = h.shuffled([c for c in shape.columns if c.not_null or h.chance(0.8)])
+    return columns, f"{shape.name} ({names(columns)})"
+
+
+def random_rows(h, columns, count=None):
+    count = count or h.rng.choice([1, 1, 2, 3, 5, 12])
+    return [[column.value(h) for column in columns] for _ in range(count)]
+
+
+def spelled(h, column, value, casts):
+    """Statements with only literals take a faster path than those with casts."""
+    if value is None:
+        return h.rng.choice(["NULL", "NULL", "DEFAULT"])
+    if casts and h.chance(0.3):
+        return f"{literal(value)}::{column.type.wire_name()}"
+    is_number = isinstance(value, (int, float, decimal.Decimal)) and math.isfinite(value)
+    return str(value) if is_number and h.chance(0.7) else literal(value)
+
+
+def values_clause(h, columns, rows):
+    casts = h.chance(0.25)
+    return "VALUES " + ", ".join(
+        f"({', '.join(spelled(h, *pair, casts) for pair in zip(columns, row))})" for row in rows)
+
+
+def insert_rows(h, shape, columns, into, rows, ending=""):
+    if h.chance(0.7):
+        return [Write(f"INSERT INTO {into} {values_clause(h, columns, rows)}{ending}", shape.name)]
+    marks = f"({', '.join(h.rng.choice(['%s', '%t', '%b']) for _ in columns)})"
+    ending = ending.replace("%", "%%")
+    if not ending and h.chance(0.4):
+        return [Write(f"INSERT INTO {into} VALUES {marks}", shape.name, rows)]
+    return [Write(f"INSERT INTO {into} VALUES {', '.join([marks] * len(rows))}{ending}",
+                  shape.name, [[value for row in rows for value in row]])]
+
+
+def insert(h, shape, count=None):
+    columns, into = target(h, shape)
+    return insert_rows(h, shape, columns, into, random_rows(h, columns, count))
+
+
+def copy(h, shape, count=None):
+    columns, into = target(h, shape)
+    return [Copy(into, shape.name, h.rng.choice(["text", "csv", "binary"]),
+                 [column.type.wire_name() for column in columns], random_rows(h, columns, count))]
+
+
+def constant(h, column):
+    return f"{literal(column.value(h))}::{column.type.wire_name()}"
+
+
+def new_value(h, column, readable, alike=()):
+    """An expression over 'readable', one of the columns 'alike' as it is, or a constant."""
+    if alike and h.chance(0.4):
+        text = h.rng.choice(alike)
+    elif h.chance(0.7):
+        text = Expressions(h, readable).fill(column.type.assigned)
+    else:
+        return constant(h, column)
+    return f"coalesce({text}, {constant(h, column)})" if column.not_null else text
+
+
+def alike(column, shape, prefix="", roles=(COLUMN, TAG, PRIMARY)):
+    """The columns of 'shape' whose values 'column' can take."""
+    return [prefix + c.name for c in shape.having(*roles) if c.type_name == column.type_name
+            and (not c.extreme or (column.extreme and (c.is_tag() or not column.is_tag())))]
+
+
+def selection(h, columns, source):
+    """The order decides between rows of one key, so it is total."""
+    readable = source.readable("s.")
+
+    def item(column):
+        if column.role == TIME:
+            shift = h.rng.choice(["", "", " + interval '20 minutes'", " - interval '1 day'"])
+            return f"s.{source.key()[-1].name}{shift}"
+        if column.role == PRIMARY and h.chance(0.6):
+            return constant(h, column)
+        return new_value(h, column, readable, alike(column, source, "s."))
+    order = ", ".join(f"s.{c.name}{h.rng.choice(['', ' DESC'])}" for c in h.shuffled(source.key()))
+    return (f"SELECT {', '.join(map(item, columns))} FROM {source.name} s"
+            f" WHERE {Expressions(h, readable).condition()} ORDER BY {order}"
+            f" LIMIT {h.rng.randint(1, 15)}")
+
+
+def insert_select(h, shape):
+    columns, into = target(h, shape)
+    ending = h.rng.choice(["", "", "", " ON CONFLICT DO NOTHING"])
+    return [Write(f"INSERT INTO {into} {selection(h, columns, h.shape())}{ending}", shape.name)]
+
+
+def insert_many(h, shape):
+    """More rows than the operators exchange at once."""
+    shape.large = True
+    columns, into = target(h, shape)
+
+    def item(column):
+        if column.role == TIME:
+            return f"{constant(h, column)} + n * interval '1 minute'"
+        choices = ", ".join(constant(h, column) for _ in range(h.rng.randint(2, 5)))
+        return f"(ARRAY[{choices}])[1 + n % {h.rng.randint(1, 2)}]"
+    return [Write(f"INSERT INTO {into} SELECT {', '.join(map(item, columns))}"
+                  f" FROM generate_series(1, {h.rng.randint(1030, 1300)}) n ORDER BY n",
+                  shape.name)]
+
+
+def conflict_action(h, shape):
+    """A statement that sets a tag may read only tags, in its condition and in the tag's value."""
+    roles = (COLUMN, TAG) if h.chance(0.3) else (COLUMN,)
+    chosen = h.shuffled(shape.having(*roles))[:h.rng.randint(1, 4)]
+    sets_tag = any(column.role == TAG for column in chosen)
+    visible = (TIME, COLUMN, PRIMARY) if sets_tag else (TIME, COLUMN, PRIMARY, TAG)
+    readable = [c for prefix in (f"{shape.name}.", "excluded.")
+                for c in shape.readable(prefix, visible)]
+
+    def value(column):
+        if h.chance(0.5):
+            return f"excluded.{column.name}"
+        if column.role == TAG:
+            return constant(h, column)
+        return new_value(h, column, readable, alike(column, shape, "excluded.", (COLUMN, PRIMARY)))
+    where = not sets_tag and h.chance(0.3)
+    return (f"DO UPDATE SET {', '.join(f'{c.name} = {value(c)}' for c in chosen)}"
+            + (f" WHERE {Expressions(h, readable).condition()}" if where else ""))
+
+
+def upsert(h, shape):
+    columns, into = target(h, shape)
+    rows = random_rows(h, columns)
+    key = h.rng.choice([f"({names(h.shuffled(shape.key()))})"] * 3
+                       + [f"ON CONSTRAINT {shape.name}_pkey"])
+    if h.chance(0.2):
+        return insert_rows(h, shape, columns, into, rows,
+                           f" ON CONFLICT {h.rng.choice(['', key])} DO NOTHING")
+    if h.chance(0.95):  # otherwise, two rows of one key are an error
+        places = [i for i, column in enumerate(columns) if column in shape.key()]
+        rows = list({tuple(row[i] for i in places): row for row in rows}.values())
+    return insert_rows(h, shape, columns, into, rows,
+                       f" ON CONFLICT {key} {conflict_action(h, shape)}")
+
+
+def condition(h, shape, roles=(TIME, COLUMN, TAG, PRIMARY)):
+    readable = shape.readable(f"{shape.name}.", roles)
+    if h.chance(0.25) and shape.having(PRIMARY):
+        column = h.rng.choice(shape.having(PRIMARY))
+        value = column.value(h)
+        return f"{column.name} " + ("IS NULL" if value is None else f"= {literal(value)}")
+    if COLUMN in roles and h.tables and not shape.large and h.chance(0.15):
+        text, kind = Generator(h).subquery_expression(Source(shape.name, readable, []))
+        return text if kind == "bool" else f"{text} IS NOT NULL"
+    return Expressions(h, readable).condition() if readable else "true"
+
+
+def update(h, shape):
+    """A statement that sets a tag may read only tags, in its condition and in the tag's value."""
+    chosen = h.shuffled(shape.having(COLUMN))[:h.rng.randint(1, 3)]
+    roles = (TIME, COLUMN, TAG, PRIMARY)
+    if shape.having(TAG) and h.chance(0.4):
+        chosen = h.shuffled(shape.having(TAG)[h.rng.randrange(2):] or shape.having(TAG)) + (
+            chosen if h.chance(0.3) else [])
+        roles = (TAG, PRIMARY)
+
+    def value(column):
+        visible = roles if column.role == TAG else (TIME, COLUMN, TAG, PRIMARY)
+        return new_value(h, column, shape.readable(roles=visible),
+                         alike(column, shape, roles=visible))
+    changes = ", ".join(f"{column.name} = {value(column)}" for column in chosen)
+    where = f" WHERE {condition(h, shape, roles)}" if h.chance(0.85) else ""
+    return [Write(f"UPDATE {shape.name} SET {changes}{where}", shape.name)]
+
+
+def delete(h, shape):
+    time = shape.key()[-1].name
+    low, high = sorted(h.rng.sample(h.times, 2))
+    period = (f"{time} {h.rng.choice(['>', '>='])} {literal(low)}"
+              f" AND {time} {h.rng.choice(['<', '<='])} {literal(high)}")
+    where = h.rng.choice([period, f"{period} AND {condition(h, shape, (TAG, PRIMARY))}",
+                          f"{period} AND {condition(h, shape)}", condition(h, shape)])
+    return [Write(f"DELETE FROM {shape.name} WHERE {where}", shape.name)]
+
+
+def truncate(h, shape):
+    """The oracle deletes, so that its trigger notes the tags of the series."""
+    return [Write(f"«TRUNCATE¦DELETE FROM» {shape.name}", shape.name, counted=False)]
+
+
+def refused_write(h, shape):
+    """One bad value among good rows. The statement must leave nothing behind."""
+    columns, into = target(h, shape)
+    rows = [[literal(value) for value in row] for row in random_rows(h, columns)]
+    faults = [(i, "NULL") for i, c in enumerate(columns) if c.not_null and c.role != TAG]
+    faults += [(i, c.type.refused) for i, c in enumerate(columns) if c.type.refused]
+    place, fault = h.rng.choice(faults)
+    h.rng.choice(rows)[place] = fault
+    listed = ", ".join(f"({', '.join(row)})" for row in rows)
+    return [Write(f"INSERT INTO {into} VALUES {listed}", shape.name)]
