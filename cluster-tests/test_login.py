@@ -4,6 +4,8 @@
     /usr/bin/python3 -B test_login.py PROGRAMS [unittest arguments]
 """
 
+import concurrent.futures
+import contextlib
 import http.client
 import itertools
 import json
@@ -90,7 +92,9 @@ class Nodes(Cluster):
                               stdin=subprocess.DEVNULL, env=environment or {})
 
     def settle(self):
-        self.run("hash")  # every node has applied all changes
+        """A node that applies the first user during the request asks for a retry."""
+        self.wait("every node to apply all changes",
+                  lambda: self.run("hash", check=False).returncode == 0)
 
     def wait_for_log(self, node, pattern):
         self.wait(pattern, lambda: bool(self.log_lines(node, 0, pattern)))
@@ -239,6 +243,33 @@ class Rights(unittest.TestCase):
         self.assertEqual([re.search('user="(.*)"', line)[1] for line in lines],
                          ["reader", "(unknown)"] * 4)
 
+    def test_a_crowd_of_logins_from_one_address_never_costs_a_write(self):
+        source, count = next(SOURCES), 48
+        links = [http_connect(self.c, self.leader, source) for _ in range(count)]
+        for link in links:
+            self.addCleanup(link.close)
+            link.connect()
+        for guess, link in enumerate(links):  # more than an address may have waiting
+            link.request("GET", "/metrics", headers={"Authorization": basic("reader", str(guess))})
+
+        def write(path):
+            with contextlib.closing(http_connect(self.c, self.leader, source)) as link:
+                link.request("POST", path, "m v=1", {"Authorization": login("admin")})
+                response = link.getresponse()
+                return response.status, response.getheader("Retry-After")
+
+        self.assertEqual(links[-1].getresponse().status, 429)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answers = list(pool.map(write, ("/write?db=crowd", "/api/v2/write?bucket=crowd")))
+        self.assertLessEqual(set(answers), {(503, "1"), (204, None)})
+
+    def test_a_browser_with_a_login_may_use_any_host_name(self):
+        with contextlib.closing(http_connect(self.c, self.follower, next(SOURCES))) as link:
+            link.request("GET", "/api/v1/status", headers={
+                "Host": "proxy.example", "User-Agent": "Mozilla/5.0",
+                "Authorization": login("admin")})
+            self.assertEqual(link.getresponse().status, 200)
+
     def test_a_health_check_without_a_login_gives_only_the_verdict(self):
         done = self.c.run_at(self.follower, "status", "--check", "--local", "--format=json")
         self.assertEqual((done.returncode, json.loads(done.stdout)), (0, {"healthy": True}))
@@ -316,6 +347,9 @@ class CutOff(unittest.TestCase):
 
         self.assertEqual(scan().returncode, 0)
         c.wait("a refusal", is_refused)
+        # The majority may have created this user in the meantime.
+        self.assertEqual([http_ask(c, node, what, login("new"))[0]
+                          for what in ("POST /write?db=d", "GET /metrics")], [503, 401])
         with Grpc(c, node) as g:
             g.learn(login("admin"))
             self.assertEqual(g.code("Scan", login("admin"), database="d", table="m", stale=True),

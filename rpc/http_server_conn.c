@@ -503,8 +503,9 @@ static void sweep(struct net_client *client, uint64_t now_ms)
     }
     bool sending = c->state == HTTP_CONN_BODY || (c->state == HTTP_CONN_HEAD && c->begun);
     if (sending) {
-        refuse(c, (struct http_refusal){HTTP_REQUEST_TIMEOUT, "the request was sent too slowly"},
-               false);
+        bool batch = c->request != NULL && c->request->pass.batch;
+        enum http_status status = batch ? HTTP_UNAVAILABLE : HTTP_REQUEST_TIMEOUT;
+        refuse(c, (struct http_refusal){status, "the request was sent too slowly"}, false);
     } else {
         http_conn_end(c);
     }

@@ -46,6 +46,7 @@ struct guard_pass {
     bool probe;       /* admitted without a login although logins are demanded */
     bool unchecked;   /* it has credentials, which were ignored because there were no users */
     bool stale;       /* it asks for a stale read */
+    bool batch;       /* its client drops data after any 4xx, so a temporary refusal must be 503 */
     char database[GUARD_NAME_SIZE], table[GUARD_NAME_SIZE]; /* that it names */
 };
 

@@ -42,6 +42,7 @@ struct attempt {
     struct login_address address;
     char peer[NET_ADDRESS_TEXT_SIZE];
     const char *interface;
+    bool current; /* the read barrier has succeeded */
     size_t user_size, secret_size;
     uint8_t text[LOGIN_SECRET_SIZE_MAX]; /* the user name, then the secret */
 
@@ -185,8 +186,8 @@ static void start_next(struct login_checker *c)
 
 static void done_read(struct member_request *r, const struct member_reply *reply)
 {
-    (void)reply;
     struct attempt *t = (struct attempt *)r;
+    t->current = reply->code == ERR_OK;
     set_state(t, QUEUED);
     start_next(t->checker);
 }
@@ -241,12 +242,28 @@ void login_checker_tick(struct login_checker *c)
 
 /* --- requests --- */
 
-static enum guard_verdict refuse(struct err *why, enum guard_verdict verdict)
+static enum guard_verdict refuse(const struct guard_request *r, struct err *why,
+                                 enum guard_verdict verdict)
 {
     (void)err_set(why, ERR_PERMISSION, "%s",
                   verdict == GUARD_THROTTLED ? LOGIN_THROTTLED_TEXT
                                              : "login failed: wrong user, password or token");
-    return verdict;
+    return verdict == GUARD_THROTTLED && r->pass->batch ? GUARD_UNAVAILABLE : verdict;
+}
+
+static enum guard_verdict refuse_attempt(const struct guard_request *r, const struct attempt *t,
+                                         struct err *why)
+{
+    if (t->state == THROTTLED) {
+        return refuse(r, why, GUARD_THROTTLED);
+    }
+    if (r->pass->batch && (!t->current || t->access == NULL)) {
+        (void)err_set(why, ERR_UNAVAILABLE,
+                      "this node does not know the login, but has no contact with the leader and "
+                      "may have missed a new user, password or token; retry, or use another node");
+        return GUARD_UNAVAILABLE;
+    }
+    return refuse(r, why, GUARD_UNAUTHENTICATED);
 }
 
 /* The attempt with this digest, or NULL. *count gets the number of attempts of the address. */
@@ -287,10 +304,10 @@ static enum guard_verdict check_password(struct login_checker *c, const struct a
         return GUARD_WAIT;
     }
     if (t != NULL) { /* if it was accepted, the password or token has been changed since */
-        return refuse(why, t->state == THROTTLED ? GUARD_THROTTLED : GUARD_UNAUTHENTICATED);
+        return refuse_attempt(r, t, why);
     }
     if (crowded || c->attempt_count >= LOGIN_ATTEMPTS_MAX) {
-        return refuse(why, GUARD_THROTTLED);
+        return refuse(r, why, GUARD_THROTTLED);
     }
     begin_attempt(c, r, s, &digest);
     return GUARD_WAIT;

@@ -43,7 +43,8 @@ struct login_checker *login_checker_open(const struct login_checker_options *opt
 void login_checker_close(struct login_checker *c); /* no job may be out; NULL is fine */
 
 /* 'a' is the member's current state, and has users. GUARD_ADMIT sets r->pass->actor and *r->login.
- * A refusal is the same for a wrong password and an unknown user. */
+ * A refusal is the same for a wrong password and an unknown user. With r->pass->batch, every refusal
+ * that a retry may overcome is GUARD_UNAVAILABLE. */
 enum guard_verdict login_checker_ask(struct login_checker *c, const struct access *a,
                                      const struct guard_request *r, struct err *why);
 /* Call it a few times a second. */

@@ -32,6 +32,7 @@ struct request_rule {
     bool stale;      /* it always reads without asking the leader */
     bool diagnostic; /* it is also served while the access gate is closed (access_gate.h) */
     bool identifies; /* a node that cannot check logins answers with no more than who it is */
+    bool batch;      /* see struct guard_pass */
     bool metrics;    /* --metrics-without-login opens it */
     /* Without users, Host must be known (known_hosts.h) for every client, not only for browsers. */
     bool always_checks_host;

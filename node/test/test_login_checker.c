@@ -133,11 +133,29 @@ TEST(login_checker, a_flood_cannot_use_the_cache_and_spares_connections_that_hav
     f.login = 0;
     EXPECT_INT(ask(&f, "ann", "one more"), GUARD_THROTTLED);
     EXPECT_INT(ask(&f, "ann", "ann-pw"), GUARD_THROTTLED);
+    f.pass.batch = true;
+    EXPECT_INT(ask(&f, "ann", "ann-pw"), GUARD_UNAVAILABLE);
+    f.pass.batch = false;
     f.login = login;
     EXPECT_INT(ask(&f, "ann", "ann-pw"), GUARD_ADMIT);
     EXPECT_INT(ask(&f, "ann", guess), GUARD_WAIT);
     pass_time(&f, LOGIN_WAIT_MS_MAX + 50);
     EXPECT_INT(f.verdict, GUARD_THROTTLED);
     EXPECT_UINT(login_throttle_failure_count(f.throttle), 30);
+    fixture_close(&f);
+}
+
+TEST(login_checker, a_batch_that_waits_too_long_is_told_to_retry)
+{
+    struct fixture f;
+    fixture_open(&f);
+    f.pass.batch = true;
+    EXPECT_INT(finish(&f, "ann", "wrong"), GUARD_UNAUTHENTICATED);
+    for (unsigned i = 0; i < 30; i++) {
+        login_throttle_failed(f.throttle, f.request.peer, "sql", NULL);
+    }
+    EXPECT_INT(finish(&f, "ann", "ann-pw"), GUARD_WAIT);
+    pass_time(&f, LOGIN_WAIT_MS_MAX + 50);
+    EXPECT_INT(f.verdict, GUARD_UNAVAILABLE);
     fixture_close(&f);
 }

@@ -10,7 +10,7 @@
 struct script {
     struct request_guard guard;
     enum guard_verdict admit, permit, review;
-    bool probe;
+    bool probe, batch;
     unsigned asked;
 };
 
@@ -19,6 +19,7 @@ static enum guard_verdict on_admit(void *context, const struct guard_request *r,
     struct script *s = context;
     s->asked++;
     r->pass->probe = s->probe;
+    r->pass->batch = s->batch;
     *r->login = s->admit == GUARD_ADMIT && !s->probe ? 1 : 0;
     (void)err_set(why, ERR_PERMISSION, "by admit");
     return s->admit;
@@ -205,6 +206,20 @@ TEST(request_guard, a_request_without_a_login_is_refused_before_its_body)
     EXPECT(has_got(f, "HTTP/1.1 401"));
     EXPECT(has_got(f, "WWW-Authenticate: Basic"));
     EXPECT(!has_got(f, "100 Continue"));
+    http_fixture_close(f);
+}
+
+TEST(request_guard, a_batch_that_arrives_too_slowly_is_told_to_retry)
+{
+    struct script s;
+    struct http_fixture *f = http_fixture_with((struct http_server_options){
+        .guard = script_init(&s, GUARD_ADMIT), .login_ms = LONG_MS, .transfer_ms = 20});
+    s.batch = true;
+    http_client_send(f->client,
+                     bytes_str("POST /echo HTTP/1.1\r\nHost: h\r\nContent-Length: 9\r\n\r\nab"));
+    WAIT_FOR(&f->loop, f->client->ended);
+    EXPECT(has_got(f, "HTTP/1.1 503"));
+    EXPECT(has_got(f, "Retry-After: 1"));
     http_fixture_close(f);
 }
 

@@ -77,6 +77,7 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
         return GUARD_FORBIDDEN;
     }
     r->pass->rule = rule;
+    r->pass->batch = rule->batch;
     if (needs_known_host(s, rule, r) &&
         known_hosts_check(s->access.http_hosts, r->host, why) != ERR_OK) {
         return refuse_host(s, why);
