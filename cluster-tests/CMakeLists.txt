@@ -63,6 +63,9 @@ endforeach()
 # TLS on every port.
 tidemark_add_ctest(cluster.tls cluster ${SECONDS_MAX}
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tls.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.tls.certificates cluster ${SECONDS_MAX}
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/certificates.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.tls.certificates PROPERTIES SKIP_RETURN_CODE 77)
 # PostgreSQL's parameters and statistics, and the SQL of the manuals that the design began with.
 foreach(name sql_parameters seeds)
     tidemark_add_ctest(cluster.${name} cluster ${SECONDS_MAX}

@@ -95,7 +95,7 @@ class Certificates(Test):
         node = [f"{PROGRAMS}/tidemarkd", f"--data-dir={self.folder()}", "--listen-http=off",
                 "--listen-sql=off", "--listen-client=127.0.0.1:0", "--listen-peer=127.0.0.1:0"]
         self.expect(run(*node, "--tls-mode=require"), 2, "needs certs-dir")
-        self.expect(run(*node, f"--certs-dir={self.folder()}"), 1, "ca.crt: No such file")
+        self.expect(run(*node, f"--certs-dir={self.folder()}"), 1, "node.crt: No such file")
 
 
 class Ports(Test):
@@ -159,7 +159,7 @@ class Ports(Test):
         yield foreign, "cannot be verified", "UNKNOWN_CA"
         for name, usage, days, own_reason, alert in (
                 ("tidemark-node", "serverAuth,clientAuth", 0, "expired", "CERTIFICATE_EXPIRED"),
-                ("alice", "clientAuth", 1, "not a node's", "UNSUPPORTED_CERTIFICATE")):
+                ("alice", "clientAuth", 1, "serverAuth", "UNSUPPORTED_CERTIFICATE")):
             d = self.folder()
             shutil.copy(self.cluster.ca_file, d)
             (d / "extensions").write_text(f"extendedKeyUsage={usage}\n")

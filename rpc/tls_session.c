@@ -101,7 +101,7 @@ static struct tls_session *open_session(struct tls_context *c, enum tls_protocol
     int rv = pthread_once(&once, make_bio_method);
     CHECK(rv == 0);
     struct tls_session *s = mem_zalloc(sizeof *s);
-    s->ssl = tls_context_new_ssl(c);
+    s->ssl = tls_context_new_ssl(c, protocol == TLS_PEER);
     BIO *bio = BIO_new(bio_method);
     CHECK(bio != NULL);
     BIO_set_data(bio, s);
@@ -176,7 +176,7 @@ static void describe_rejection(struct tls_session *s, long verdict)
         return;
     }
     if (verdict == X509_V_ERR_INVALID_PURPOSE) {
-        text = "it is not a node's certificate";
+        text = "it is not a node's certificate, or its CA may not issue one";
     } else if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
                verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
                verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) {

@@ -189,6 +189,7 @@ static const struct cli_command commands[] = {
          "    node.key   the key of that certificate\n"
          "\n"
          "  Only their owner may read the keys. An existing CA is never replaced.\n"
+         "  If the CA is an intermediate CA, psql and most drivers need its root CA, not ca.crt.\n"
          "\n"
          "  Examples:\n"
          "    tidemark cert create certs --hosts db1,db2,db3,localhost,127.0.0.1\n"

@@ -355,6 +355,11 @@ static enum err_code check_tls(const struct config *c, struct err *e)
     if (c->certs_dir[0] == '\0' && c->sources[config_option_find("tls-mode")] != CONFIG_DEFAULT) {
         return err_set(e, ERR_INVALID, "tls-mode is set, but TLS needs certs-dir");
     }
+    if (c->certs_dir[0] == '\0' && c->server_certs_dir[0] != '\0') {
+        return err_set(e, ERR_INVALID,
+                       "server-certs-dir is set, but TLS needs certs-dir; a standalone node takes "
+                       "its server certificate there");
+    }
     return ERR_OK;
 }
 

@@ -60,6 +60,7 @@ struct config {
     struct config_peers peers;                       /* empty: standalone */
     bool cluster;                                    /* peers were given */
     char certs_dir[IO_PATH_MAX];                     /* "": no TLS */
+    char server_certs_dir[IO_PATH_MAX]; /* "": clients get the certificate of certs_dir */
     enum config_tls_mode tls_mode;
 
     char http_hosts[CONFIG_HOSTS_SIZE];                                   /* separated by commas */

@@ -78,8 +78,14 @@ static const struct config_option options[] = {
              "the default address is in use, the node does not listen on it"},
     {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
      .value_help = "DIR",
-     .help = "turns on TLS for all ports, with the files ca.crt, node.crt and node.key in this "
-             "directory; SIGHUP reloads them"},
+     .help = "turns on TLS for all ports, with ca.crt and node.crt and node.key (or tls.crt and "
+             "tls.key) in this directory; a standalone node needs only an ordinary server "
+             "certificate and its key; changed files are reloaded"},
+    {"server-certs-dir", OPTION_TEXT, FIELD(server_certs_dir), .fallback_help = "none",
+     .value_help = "DIR",
+     .help = "with certs-dir, a separate certificate for the SQL, gRPC and HTTP ports, from any "
+             "CA: tls.crt and tls.key, server.crt and server.key, or fullchain.pem and privkey.pem",
+     .exact_variable = true},
     {"tls-mode", OPTION_CHOICE, FIELD(tls_mode), .choices = tls_modes, .fallback = "require",
      .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
              "in which a running cluster moves to TLS"},

@@ -39,8 +39,8 @@ struct host {
     uv_prepare_t prepare;
     uv_timer_t timer;
     uv_signal_t term, interrupt, hang_up;
-    struct tls_context *tls; /* NULL: no TLS */
-    bool asked_to_stop;      /* by a signal */
+    struct host_tls *tls; /* NULL: no TLS */
+    bool asked_to_stop;   /* by a signal */
     struct storage *storage;
     const struct storage_progress *opening; /* while the directory is opened */
     struct host_notify *notify;
@@ -101,6 +101,7 @@ static void host_dial(void *context, const char *const *addresses, size_t count)
     h->dialed_count = 0;
     for (size_t i = 0; i < count; i++) {
         struct err e;
+        host_tls_expect_peers(h->tls);
         if (peer_net_dial(h->net, addresses[i], &e) != ERR_OK) {
             log_warn(h->options->log, "node", "dial", "address=%s reason=\"%s\"", addresses[i],
                      e.text);
@@ -281,10 +282,20 @@ static void give_back_memory(struct host *h)
     host_submit(h, &h->give_back);
 }
 
+static void watch_certificates(struct host *h)
+{
+    bool ends = h->asked_to_stop || h->stopped || member_state(h->member) >= MEMBER_STOPPING;
+    struct job *job = ends ? NULL : host_tls_tick(h->tls, now_ms(h));
+    if (job != NULL) {
+        host_submit(h, job);
+    }
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct host *h = timer->data;
     give_back_memory(h);
+    watch_certificates(h);
     member_tick(h->member, now_ms(h));
     service_tick(h->service);
     end_if_hung(h);
@@ -342,10 +353,7 @@ static void on_signal(uv_signal_t *handle, int number)
 static void on_hang_up(uv_signal_t *handle, int number)
 {
     (void)number;
-    const struct host *h = handle->data;
-    if (h->tls != NULL) {
-        host_tls_reload(h->tls, h->options->config, h->options->log);
-    }
+    host_tls_reload(((struct host *)handle->data)->tls);
 }
 
 /* --- the end --- */
@@ -504,7 +512,7 @@ static enum err_code open_net(struct host *h, struct err *e)
         .loop = &h->loop,
         .log = h->options->log,
         .listen = c->listen_peer,
-        .tls = h->tls,
+        .tls = host_tls_context(h->tls),
         .seed = io_entropy_u64(h->options->io),
         .events = &net_events,
         .context = h,
@@ -616,7 +624,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .log = h->options->log,
         .io = h->options->io,
         .address = c->listen_client,
-        .tls = h->tls,
+        .tls = host_tls_context(h->tls),
         .message_size_max = c->message_size_max,
         .core_count = uv_available_parallelism(),
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
@@ -718,7 +726,7 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
                                                                .address = options->notify_socket,
                                                                .describe = describe_start,
                                                                .context = h});
-    enum err_code code = host_tls_open(options->config, options->log, &h->tls, e);
+    enum err_code code = host_tls_open(options->config, options->log, options->io, &h->tls, e);
     bool again = false;
     while (code == ERR_OK) {
         code = run_member(h, e);
@@ -728,7 +736,7 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
         }
     }
     *exit_code = again ? 0 : h->exit_code;
-    tls_context_close(h->tls);
+    host_tls_close(h->tls);
     h->tls = NULL;
     if (empty_loop(h)) {
         rv = uv_loop_close(&h->loop);

@@ -135,7 +135,8 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
     bool draining = f->service->draining;
     bool alone = s->state == MEMBER_STANDALONE;
     struct node_values v = {
-        .healthy = readiness_is_healthy(s, draining),
+        .healthy = readiness_is_healthy(s, draining) &&
+                   service_certificate_expiry(f->service).state != CERTIFICATE_EXPIRED,
         .has_leader = alone || s->replica.leader != 0,
         .draining = draining,
         .stalled = s->stalled,
@@ -375,17 +376,33 @@ static void put_outer(struct buf *out, const struct service *s, const struct pro
     put_table(out, outer_metrics, COUNT(outer_metrics), &v);
 }
 
-static void put_certificates(struct buf *out, const struct tls_context *tls)
+static void put_certificates(struct buf *out, const struct service *s)
 {
-    static const char name[] = "tidemark_certificate_expiry_timestamp_seconds";
-    if (tls == NULL) {
+    static const struct {
+        const char *name, *help;
+    } families[] = {
+        {"tidemark_certificate_expiry_timestamp_seconds",
+         "When a loaded certificate expires, since 1970."},
+        {"tidemark_certificate_expiring", "1: a loaded certificate is overdue for renewal."},
+    };
+    if (s->tls == NULL) {
         return;
     }
-    struct tls_node_facts facts = tls_context_facts(tls);
-    metrics_text_family(out, name, METRICS_GAUGE, "When a loaded certificate expires, since 1970.");
-    metrics_text_uint(out, name, (struct metrics_label){"certificate", "node"},
-                      facts.node_expiry_s);
-    metrics_text_uint(out, name, (struct metrics_label){"certificate", "ca"}, facts.ca_expiry_s);
+    struct tls_node_facts facts = tls_context_facts(s->tls);
+    int64_t now_s = io_wall_us(s->io) / 1000000;
+    for (size_t f = 0; f < COUNT(families); f++) {
+        metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
+        for (enum tls_certificate i = 0; i < TLS_CERTIFICATE_COUNT; i++) {
+            struct tls_validity v = facts.validities[i];
+            const uint64_t values[] = {(uint64_t)v.expiry_s,
+                                       certificate_state_of(v, now_s) != CERTIFICATE_VALID};
+            if (v.expiry_s != 0) {
+                metrics_text_uint(out, families[f].name,
+                                  (struct metrics_label){"certificate", certificate_name(i)},
+                                  values[f]);
+            }
+        }
+    }
 }
 
 #define OF_SQL(field) offsetof(struct sql_server_stats, field)
@@ -480,7 +497,7 @@ static void on_figures(struct figures *f)
         put_logs(&text, f);
         put_outer(&text, s, &f->process);
         put_sql(&text, s);
-        put_certificates(&text, s->tls);
+        put_certificates(&text, s);
         put_archive(&text, s->member);
         service_slots_metrics(s, &text);
         service_series_metrics(s, &text);

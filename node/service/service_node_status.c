@@ -324,6 +324,24 @@ static void describe_program(struct arena *a, Tidemark__V1__NodeStatusResponse *
     r->cluster_version_max = CLUSTER_VERSION_MAX;
 }
 
+static char *join_texts(struct arena *a, const char *first, const char *second)
+{
+    char text[2 * ERR_TEXT_SIZE];
+    (void)snprintf(text, sizeof text, "%s%s%s", first,
+                   first[0] != '\0' && second[0] != '\0' ? "; " : "", second);
+    return copy_text(a, text);
+}
+
+static void describe_health(struct arena *a, const struct service *service,
+                            const struct member_status *s, Tidemark__V1__NodeStatusResponse *r)
+{
+    struct certificate_expiry expiry = service_certificate_expiry(service);
+    bool expired = expiry.state == CERTIFICATE_EXPIRED;
+    r->healthy = readiness_is_healthy(s, service->draining) && !expired;
+    r->message = join_texts(a, s->message, expired ? expiry.text : "");
+    r->security_warning = join_texts(a, service_access_warning(service), expiry.text);
+}
+
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a)
 {
     struct service *service = f->service;
@@ -348,11 +366,9 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->memory_bytes = f->process.resident_size;
     r->uptime_ms = (io_monotonic_us(service->io) - service->started_us) / 1000;
     describe_program(a, r);
-    r->message = copy_text(a, s.message);
-    r->healthy = readiness_is_healthy(&s, service->draining);
+    describe_health(a, service, &s, r);
     r->sql_address = copy_text(a, service->sql_address);
     r->has_users = service->access.gate.users_seen;
-    r->security_warning = copy_text(a, service_access_warning(service));
     r->start_counter = s.start_counter;
     r->writes = s.writes;
     r->rows_written = s.rows_written;

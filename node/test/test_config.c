@@ -118,6 +118,7 @@ static const struct sample samples[] = {
      {"absolute_consistency", "skip_any_corrupted_records", "tolerate_corrupted_tail_records"},
      false},
     {"certs-dir", {"a", "b", "c"}, false},
+    {"server-certs-dir", {"a", "b", "c"}, false},
     {"tls-mode", {"optional", "require", "optional"}, false},
     {"admin-password-file", {"a", "b", "c"}, false},
     {"metrics-without-login", {"true", "false", "true"}, true},
@@ -160,7 +161,7 @@ static void check_sources(const struct sample *s, unsigned given)
     if (strcmp(s->name, "peers") == 0) {
         arg(f, "--advertise-peer=h:1");
     }
-    if (strcmp(s->name, "tls-mode") == 0) {
+    if (strcmp(s->name, "tls-mode") == 0 || strcmp(s->name, "server-certs-dir") == 0) {
         arg(f, "--certs-dir=d");
     }
     EXPECT_OK(load(f));
@@ -583,6 +584,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "http-hosts =                      # default (none)\n"
                "listen-sql = 127.0.0.1:26257      # default\n"
                "certs-dir =                       # default (none: no TLS)\n"
+               "server-certs-dir =                # default (none)\n"
                "tls-mode = require                # default\n"
                "admin-password-file =             # default (none)\n"
                "metrics-without-login = false     # default\n"

@@ -113,7 +113,7 @@ static inline struct tls_context *certs_client(const struct certs *c)
 /* Gives a context the certificate of 'c', without the checks of tls_context_reload(). */
 static inline void certs_force(const struct certs *c, struct tls_context *tls)
 {
-    SSL *ssl = tls_context_new_ssl(tls);
+    SSL *ssl = tls_context_new_ssl(tls, true);
     X509 *x = certs_parse(&c->node.certificate);
     EVP_PKEY *key = certs_parse_key(&c->node.key);
     CHECK(SSL_CTX_use_cert_and_key(SSL_get_SSL_CTX(ssl), x, key, NULL, 1) == 1);

@@ -105,6 +105,15 @@ const char *service_access_warning(const struct service *s)
     return x->exposed && open ? no_users : "";
 }
 
+struct certificate_expiry service_certificate_expiry(const struct service *s)
+{
+    struct tls_node_facts facts = {0};
+    if (s->tls != NULL) {
+        facts = tls_context_facts(s->tls);
+    }
+    return certificate_expiry_of(&facts, io_wall_us(s->io) / 1000000);
+}
+
 static void log_warning(struct service *s)
 {
     const char *warning = service_access_warning(s);

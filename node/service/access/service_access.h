@@ -11,6 +11,7 @@
 #define TIDEMARK_NODE_SERVICE_ACCESS_SERVICE_ACCESS_H
 
 #include "node/access/access_gate.h"
+#include "node/access/certificate_expiry.h"
 #include "node/access/login_checker.h"
 #include "node/member/member.h"
 #include "rpc/request_guard.h"
@@ -47,6 +48,9 @@ void service_access_tick(struct service *s);
 struct member_status service_member_status(struct service *s);
 /* What an operator should know about the node's protection. "": nothing. */
 const char *service_access_warning(const struct service *s);
+/* A node with an expired certificate is unhealthy. It stays ready, because its peers' links and
+ * clients that do not verify it still work. */
+struct certificate_expiry service_certificate_expiry(const struct service *s);
 
 /* The callbacks of struct request_guard. Their context is the service. */
 struct request_guard service_guard_of(struct service *s);
