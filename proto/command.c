@@ -2,7 +2,10 @@
 #include "proto/command.h"
 
 #include "base/check.h"
-#include "proto/cluster_version.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "proto/wire.h"
 
 void command_put(struct buf *entry, const struct command *command)
 {
@@ -99,9 +102,44 @@ enum err_code command_read_part(struct bytes body, struct command_part *out, str
                : err_set(e, ERR_CORRUPT, "a part of a large command is malformed");
 }
 
-bool command_adds_rows(enum command_kind kind)
+/* --- the kinds --- */
+
+struct object_fields {
+    uint32_t database_field; /* 0: the body names none */
+    uint32_t table_field;
+    uint32_t outer_field; /* of the message that has those two; 0: the body has them */
+};
+
+struct kind {
+    const char *name;
+    uint32_t cluster_version;
+    unsigned traits;
+    struct object_fields object;
+};
+
+#define KIND(kind, number, name, version, traits, object, ...)                                     \
+    [kind] = {name, version, traits, {COMMAND_COLUMN object}},
+static const struct kind kinds[COMMAND_KIND_COUNT] = {COMMAND_LIST(KIND)};
+
+static const struct kind *kind_of(enum command_kind kind)
 {
-    return kind == COMMAND_WRITE || kind == COMMAND_TRANSACTION;
+    CHECK(kind < COMMAND_KIND_COUNT);
+    return &kinds[kind];
+}
+
+const char *command_name(enum command_kind kind)
+{
+    return kind_of(kind)->name;
+}
+
+uint32_t command_cluster_version(enum command_kind kind)
+{
+    return kind_of(kind)->cluster_version;
+}
+
+bool command_has(enum command_kind kind, enum command_trait trait)
+{
+    return (kind_of(kind)->traits & trait) != 0;
 }
 
 size_t command_size_max(enum command_kind kind)
@@ -110,15 +148,29 @@ size_t command_size_max(enum command_kind kind)
     return kind == COMMAND_WRITE ? (size_t)LIMIT_MESSAGE_SIZE_MAX : (size_t)TRANSACTION_SIZE_MAX;
 }
 
-bool command_is_metadata(enum command_kind kind)
+struct command_object command_read_object(struct bytes body, uint32_t database_field,
+                                          uint32_t table_field)
 {
-    return !command_adds_rows(kind) && kind != COMMAND_DELETE && kind != COMMAND_SET_TAGS &&
-           kind != COMMAND_OPEN_SESSION && kind != COMMAND_CHECKPOINT &&
-           kind != COMMAND_PART && /* only rows are large */
-           kind != COMMAND_PACKED; /* and metadata is not packed */
+    struct command_object o = {bytes_str(""), bytes_str(""), false};
+    struct cursor c = cursor_of(body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == database_field) {
+            o.database = wire_bytes(&c, &f);
+        } else if (f.number == table_field) {
+            o.table = wire_bytes(&c, &f);
+        }
+    }
+    o.bad = c.bad;
+    return o;
 }
 
-uint32_t command_cluster_version(enum command_kind kind)
+struct command_object command_object(const struct command *command)
 {
-    return kind <= COMMAND_CLUSTER_VERSION ? CLUSTER_VERSION_1 : CLUSTER_VERSION_2;
+    struct object_fields fields = kind_of(command->kind)->object;
+    struct bytes body = fields.database_field != 0 ? command->body : (struct bytes){0};
+    if (fields.outer_field != 0) {
+        body = command_read_object(body, fields.outer_field, 0).database;
+    }
+    return command_read_object(body, fields.database_field, fields.table_field);
 }

@@ -27,34 +27,22 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "proto/command_list.h"
 
-enum command_kind {
-    COMMAND_WRITE = 1,           /* tidemark.v1.WriteRequest */
-    COMMAND_OPEN_SESSION = 2,    /* log.v1.OpenSession */
-    COMMAND_SET_SETTING = 3,     /* log.v1.SetSetting */
-    COMMAND_CREATE_DATABASE = 4, /* tidemark.v1.CreateDatabaseRequest */
-    COMMAND_DROP_DATABASE = 5,
-    COMMAND_CREATE_TABLE = 6,
-    COMMAND_DROP_TABLE = 7,
-    COMMAND_CHECKPOINT = 8,       /* log.v1.Checkpoint; alone in its entry */
-    COMMAND_NODE_START = 9,       /* log.v1.NodeStart */
-    COMMAND_CLUSTER_FORMED = 10,  /* log.v1.ClusterFormed */
-    COMMAND_NODE_REMOVED = 11,    /* log.v1.NodeRemoved */
-    COMMAND_PART = 12,            /* a piece of a large one */
-    COMMAND_PACKED = 13,          /* others, compressed */
-    COMMAND_ALTER_TABLE = 14,     /* tidemark.v1.AlterTableRequest */
-    COMMAND_DELETE = 15,          /* tidemark.v1.DeleteRequest */
-    COMMAND_SET_TAGS = 16,        /* tidemark.v1.SetTagsRequest */
-    COMMAND_EXPIRE = 17,          /* log.v1.Expire */
-    COMMAND_CLUSTER_VERSION = 18, /* log.v1.ClusterVersion; alone in its entry */
-    /* Kinds from here on need cluster version 2. */
-    COMMAND_ALTER_DATABASE = 19, /* tidemark.v1.AlterDatabaseRequest */
-    COMMAND_TRANSACTION = 20,    /* log.v1.Transaction (transaction.h) */
-    COMMAND_ACCESS = 21,         /* tsdb/access/access_change.h */
-    COMMAND_ARCHIVE = 22,        /* archive_event.h */
-    COMMAND_SLOT = 23,           /* log.v1.SlotChange */
-    COMMAND_VACUUM = 24,         /* log.v1.Vacuum */
-    COMMAND_KIND_COUNT
+#define COMMAND_ENUMERATOR(kind, number, ...) kind = (number),
+enum command_kind { COMMAND_LIST(COMMAND_ENUMERATOR) COMMAND_KIND_COUNT };
+#undef COMMAND_ENUMERATOR
+
+enum command_trait {
+    /* Clients may ask for it. Only a leader proposes the others, of what it has seen itself. */
+    COMMAND_OF_CLIENT = 1 << 0,
+    COMMAND_ADDS_ROWS = 1 << 1,    /* only such a command may be large */
+    COMMAND_METADATA = 1 << 2,     /* kept in the local WAL at every level, and never packed */
+    COMMAND_STANDS_ALONE = 1 << 3, /* an entry that has it among others is corrupt */
+    /* It may use the disk's reserve: it drops rows, may set a retention, or says how much of the log
+     * is kept. */
+    COMMAND_FREES_SPACE = 1 << 4,
+    COMMAND_MAY_EMPTY_SERIES = 1 << 5, /* afterwards, series without rows may be removable */
 };
 
 struct command {
@@ -109,12 +97,34 @@ void command_put_part(struct buf *entry, const struct command_part *part);
 MUST_CHECK enum err_code command_read_part(struct bytes body, struct command_part *out,
                                            struct err *e);
 
-/* Whether the kind stores rows. Only such a command may be large. */
-bool command_adds_rows(enum command_kind kind);
-size_t command_size_max(enum command_kind kind); /* of the body of a kind that adds rows */
+/* --- the kinds (command_list.h) --- */
 
-bool command_is_metadata(enum command_kind kind); /* kept in the local WAL at every level */
+const char *command_name(enum command_kind kind);
 /* The lowest cluster version (cluster_version.h) at which a command of this kind may be proposed. */
 uint32_t command_cluster_version(enum command_kind kind);
+bool command_has(enum command_kind kind, enum command_trait trait);
+size_t command_size_max(enum command_kind kind); /* of the body of a kind that adds rows */
+
+static inline bool command_adds_rows(enum command_kind kind)
+{
+    return command_has(kind, COMMAND_ADDS_ROWS);
+}
+
+static inline bool command_is_metadata(enum command_kind kind)
+{
+    return command_has(kind, COMMAND_METADATA);
+}
+
+/* What a body concerns; borrowed from it. A name that it does not have is empty. */
+struct command_object {
+    struct bytes database; /* of SET_SETTING: the setting */
+    struct bytes table;
+    bool bad; /* the body is malformed */
+};
+
+struct command_object command_object(const struct command *command);
+/* The same for any message. As for those who apply it, the last of a repeated field counts. */
+struct command_object command_read_object(struct bytes body, uint32_t database_field,
+                                          uint32_t table_field);
 
 #endif

@@ -131,7 +131,7 @@ static enum err_code read_event(const struct settings *settings, struct bytes bo
 {
     enum err_code code = archive_event_read(body, event, e);
     if (code == ERR_OK && event->kind == ARCHIVE_POINT &&
-        settings_value(settings, "wal_level") == SETTING_WAL_MINIMAL) {
+        settings_value(settings, SETTING_KEY_WAL_LEVEL) == SETTING_WAL_MINIMAL) {
         return err_set(e, ERR_STATE, "a restore point needs wal_level replica or logical");
     }
     return code;
@@ -222,9 +222,9 @@ static void follow_settings(struct archive_state *a, struct settings *settings, 
 {
     settings_unref(a->settings);
     a->settings = settings_ref(settings);
-    a->file_size = (uint64_t)settings_value(settings, "archive_file_size");
-    a->keep_size = (uint64_t)settings_value(settings, "archive_keep_size");
-    bool on = settings_value(settings, "archive_mode") != 0;
+    a->file_size = (uint64_t)settings_value(settings, SETTING_KEY_ARCHIVE_FILE_SIZE);
+    a->keep_size = (uint64_t)settings_value(settings, SETTING_KEY_ARCHIVE_KEEP_SIZE);
+    bool on = settings_value(settings, SETTING_KEY_ARCHIVE_MODE) != 0;
     if (on && !a->now.on) {
         turn_on(a, index);
     } else if (!on && a->now.on) {

@@ -5,7 +5,7 @@
 
 #include <stdatomic.h>
 
-#include "tsdb/large_change.h"
+#include "proto/large_change.h"
 #include "tsdb/nodes.h"
 #include "tsdb/sessions.h"
 #include "tsdb/store/write_batch.h"
@@ -63,10 +63,8 @@ struct tsdb {
 
     struct freeze *freeze; /* FROZEN; NULL: LIVE */
     atomic_bool frozen;
-    struct merge *merge;             /* NULL: none */
-    _Atomic uint64_t merge_index;    /* 0: nobody but the checkpoint may touch it */
-    struct settings *limit_settings; /* one reference; what limits_tables was read from */
-    bool limits_tables;              /* ts.series.max_per_table is set */
+    struct merge *merge;          /* NULL: none */
+    _Atomic uint64_t merge_index; /* 0: nobody but the checkpoint may touch it */
     struct write_batch batch;
     struct large_change large;
     struct buf unpacked; /* commands of the entry that is applied, if they were packed */
@@ -75,7 +73,7 @@ struct tsdb {
 /* A new memory table takes the rule that is set then. */
 static inline enum dedup_rule db_dedup_rule(const struct settings *s)
 {
-    return (enum dedup_rule)settings_value(s, "ts.dedup.rule");
+    return (enum dedup_rule)settings_value(s, SETTING_KEY_DEDUP_RULE);
 }
 
 /* The hash of what the state holds besides rows, series, catalog and settings. */
@@ -88,10 +86,9 @@ void db_grow_manifest(struct tsdb *db, uint64_t more);
 void db_put_access(struct tsdb *db, struct access *access);
 /* Series of all tables counted anew (a table is gone). */
 void db_count_series(struct tsdb *db);
-/* Before a command is applied: checks the limit on the series of each table (ERR_FULL), and notes
- * whether the command may leave a series without rows. */
-MUST_CHECK enum err_code db_prepare_series(struct tsdb *db, const struct command *command,
-                                           uint64_t index, struct err *e);
+/* Before a command is applied. ERR_FULL: it would pass the limit on the series of a table. */
+MUST_CHECK enum err_code db_check_table_series(const struct tsdb *db, const struct command *command,
+                                               struct err *e);
 /* Any thread. ERR_FULL: the command adds series, and these have reached their memory budget. */
 MUST_CHECK enum err_code db_check_series_budget(const struct tsdb *db, const struct version *v,
                                                 const struct command *command, struct err *e);

@@ -221,7 +221,6 @@ void tsdb_close(struct tsdb *db)
     nodes_deinit(&db->nodes);
     buf_deinit(&db->configuration);
     buf_deinit(&db->sections);
-    settings_unref(db->limit_settings);
     write_batch_deinit(&db->batch);
     large_change_drop(&db->large);
     buf_deinit(&db->unpacked);
@@ -311,10 +310,10 @@ const char *tsdb_setting(const struct tsdb *db, const char *name)
     return settings_text(db->versions.current->settings, i);
 }
 
-int64_t tsdb_setting_value(struct tsdb *db, const char *name)
+int64_t tsdb_setting_value(struct tsdb *db, enum setting_key key)
 {
     struct version *v = versions_pin(&db->versions);
-    int64_t value = settings_value(v->settings, name);
+    int64_t value = settings_value(v->settings, key);
     version_unpin(v);
     return value;
 }

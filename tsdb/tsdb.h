@@ -35,6 +35,7 @@
 #include "base/log.h"
 #include "io/io.h"
 #include "proto/command.h"
+#include "tsdb/settings/setting_key.h"
 #include "tsdb/write_losses.h"
 
 struct tsdb;
@@ -154,8 +155,8 @@ bool tsdb_cluster_formed(const struct tsdb *db);
 
 /* The canonical text of a setting's value in force. NULL: no such setting. */
 const char *tsdb_setting(const struct tsdb *db, const char *name);
-/* Any thread. As settings_value(): the setting must be in the table. */
-int64_t tsdb_setting_value(struct tsdb *db, const char *name);
+/* Any thread. As settings_value(). */
+int64_t tsdb_setting_value(struct tsdb *db, enum setting_key key);
 
 struct settings;
 struct catalog;

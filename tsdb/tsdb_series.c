@@ -46,27 +46,12 @@ enum err_code db_check_series_budget(const struct tsdb *db, const struct version
     return series_growth_check(&limits, v->catalog, command, e);
 }
 
-/* To find a setting by its name takes longer than to store a row. */
-static bool limits_tables(struct tsdb *db, struct settings *settings)
+enum err_code db_check_table_series(const struct tsdb *db, const struct command *command,
+                                    struct err *e)
 {
-    if (db->limit_settings != settings) {
-        settings_unref(db->limit_settings);
-        db->limit_settings = settings_ref(settings);
-        db->limits_tables = settings_value(settings, "ts.series.max_per_table") != 0;
-    }
-    return db->limits_tables;
-}
-
-enum err_code db_prepare_series(struct tsdb *db, const struct command *command, uint64_t index,
-                                struct err *e)
-{
-    enum command_kind kind = command->kind;
-    if (kind == COMMAND_DELETE || kind == COMMAND_TRANSACTION || kind == COMMAND_EXPIRE ||
-        kind == COMMAND_CLUSTER_VERSION) {
-        atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);
-    }
     const struct version *v = db->versions.current;
-    if (!command_adds_rows(kind) || !limits_tables(db, v->settings)) {
+    if (!command_adds_rows(command->kind) ||
+        settings_value(v->settings, SETTING_KEY_SERIES_MAX_PER_TABLE) == 0) {
         return ERR_OK;
     }
     struct series_limits limits = series_limits_of(v->catalog, v->settings);

@@ -294,7 +294,8 @@ static bool dump_record(void *context, const struct wal_view *v)
     if (has_content) {
         entry_content_read(&d->content, v->payload);
     }
-    logged_changes_read(&d->changes, v->index, has_content ? v->payload : (struct bytes){0});
+    logged_changes_read(&d->changes, v->index, v->term,
+                        has_content ? v->payload : (struct bytes){0});
     d->commit_time_us = has_content ? commit_time_of_entry(v->payload) : 0;
     struct record_filter filter = d->filter;
     filter.table = d->rows ? NULL : filter.table; /* a fragment names no table, its changes do */

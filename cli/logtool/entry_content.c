@@ -9,38 +9,9 @@
 #include "proto/command.h"
 #include "proto/packed.h"
 #include "proto/row_change.h"
-#include "proto/tidemark/v1/admin.pb-c.h"
-#include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/transaction.h"
 
 enum { ITEM_SIZE_MAX = 2 * (LIMIT_SCHEMA_NAME_SIZE_MAX + 1) };
-
-static const char *const kind_names[COMMAND_KIND_COUNT] = {
-    [COMMAND_WRITE] = "write",
-    [COMMAND_OPEN_SESSION] = "open_session",
-    [COMMAND_SET_SETTING] = "set_setting",
-    [COMMAND_CREATE_DATABASE] = "create_database",
-    [COMMAND_ALTER_DATABASE] = "alter_database",
-    [COMMAND_DROP_DATABASE] = "drop_database",
-    [COMMAND_CREATE_TABLE] = "create_table",
-    [COMMAND_DROP_TABLE] = "drop_table",
-    [COMMAND_ALTER_TABLE] = "alter_table",
-    [COMMAND_CHECKPOINT] = "checkpoint",
-    [COMMAND_NODE_START] = "node_start",
-    [COMMAND_CLUSTER_FORMED] = "cluster_formed",
-    [COMMAND_NODE_REMOVED] = "node_removed",
-    [COMMAND_PART] = "part",
-    [COMMAND_PACKED] = "packed",
-    [COMMAND_DELETE] = "delete",
-    [COMMAND_SET_TAGS] = "set_tags",
-    [COMMAND_EXPIRE] = "expire",
-    [COMMAND_CLUSTER_VERSION] = "cluster_version",
-    [COMMAND_TRANSACTION] = "transaction",
-    [COMMAND_SLOT] = "slot",
-    [COMMAND_VACUUM] = "vacuum",
-    [COMMAND_ACCESS] = "access",
-    [COMMAND_ARCHIVE] = "archive",
-};
 
 static const char SEPARATOR[] = ", ";
 
@@ -82,63 +53,22 @@ static void add(struct buf *list, const char *item)
     buf_put(list, item, strlen(item));
 }
 
-static void add_table(struct entry_content *c, const char *database, const char *table)
-{
-    char name[ITEM_SIZE_MAX];
-    (void)snprintf(name, sizeof name, "%s.%s", database, table);
-    add(&c->tables, name);
-}
-
-/* A body that can't be read names no table: what it is was said all the same. */
-static void read_tables(struct entry_content *c, const struct command *command)
-{
-    size_t size = command->body.size;
-    const uint8_t *data = command->body.data;
-    if (command->kind == COMMAND_WRITE) {
-        Tidemark__V1__WriteRequest *write = tidemark__v1__write_request__unpack(NULL, size, data);
-        if (write != NULL) {
-            add_table(c, write->database, write->table);
-            tidemark__v1__write_request__free_unpacked(write, NULL);
-        }
-    } else if (command->kind == COMMAND_DELETE || command->kind == COMMAND_SET_TAGS) {
-        /* A SetTagsRequest names its table in the same fields. */
-        Tidemark__V1__DeleteRequest *delete =
-            tidemark__v1__delete_request__unpack(NULL, size, data);
-        if (delete != NULL) {
-            add_table(c, delete->database, delete->table);
-            tidemark__v1__delete_request__free_unpacked(delete, NULL);
-        }
-    } else if (command->kind == COMMAND_CREATE_TABLE) {
-        Tidemark__V1__CreateTableRequest *create =
-            tidemark__v1__create_table_request__unpack(NULL, size, data);
-        if (create != NULL && create->definition != NULL) {
-            add_table(c, create->definition->database, create->definition->table);
-        }
-        tidemark__v1__create_table_request__free_unpacked(create, NULL);
-    } else if (command->kind == COMMAND_DROP_TABLE) {
-        Tidemark__V1__DropTableRequest *drop =
-            tidemark__v1__drop_table_request__unpack(NULL, size, data);
-        if (drop != NULL) {
-            add_table(c, drop->database, drop->table);
-            tidemark__v1__drop_table_request__free_unpacked(drop, NULL);
-        }
-    } else if (command->kind == COMMAND_ALTER_TABLE) {
-        Tidemark__V1__AlterTableRequest *alter =
-            tidemark__v1__alter_table_request__unpack(NULL, size, data);
-        if (alter != NULL) {
-            add_table(c, alter->database, alter->table);
-            tidemark__v1__alter_table_request__free_unpacked(alter, NULL);
-        }
-    }
-}
-
-static void add_step_table(struct entry_content *c, struct bytes database, struct bytes table)
+static void add_table(struct entry_content *c, struct bytes database, struct bytes table)
 {
     char name[ITEM_SIZE_MAX];
     if (database.size > 0 && table.size > 0) {
         (void)snprintf(name, sizeof name, "%.*s.%.*s", (int)database.size,
                        (const char *)database.data, (int)table.size, (const char *)table.data);
         add(&c->tables, name);
+    }
+}
+
+/* A body that cannot be read names no table. */
+static void read_tables(struct entry_content *c, const struct command *command)
+{
+    struct command_object o = command_object(command);
+    if (!o.bad) {
+        add_table(c, o.database, o.table);
     }
 }
 
@@ -153,11 +83,11 @@ static void read_steps(struct entry_content *c, struct bytes transaction)
             read_tables(c, &(struct command){.kind = COMMAND_WRITE, .body = step.body});
         } else if (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) {
             if (row_change_read(&step, &rows, NULL) == ERR_OK) {
-                add_step_table(c, rows.database, rows.table);
+                add_table(c, rows.database, rows.table);
             }
         } else if (step.kind != STEP_STAMP &&
                    transaction_read_change(step.body, &series, NULL) == ERR_OK) {
-            add_step_table(c, series.database, series.table);
+            add_table(c, series.database, series.table);
         }
     }
 }
@@ -171,7 +101,7 @@ static void add_command(struct entry_content *c, const struct command *command)
         add(&c->commands, text);
         return;
     }
-    add(&c->commands, kind_names[command->kind]);
+    add(&c->commands, command_name(command->kind));
     if (command->kind == COMMAND_TRANSACTION) {
         read_steps(c, command->body);
     }

@@ -19,32 +19,21 @@ enum { SUMMARY_CHANGES_MAX = 4, SUMMARY_TEXT_SIZE_MAX = 200 };
 
 void logged_changes_deinit(struct logged_changes *l)
 {
-    buf_deinit(&l->fragments);
+    large_change_drop(&l->large);
     buf_deinit(&l->unpacked);
 }
 
-static void add_fragment(struct logged_changes *l, struct bytes body)
+static void add_fragment(struct logged_changes *l, uint64_t term, struct bytes body)
 {
     struct command_part part;
-    bool valid = command_read_part(body, &part, NULL) == ERR_OK;
-    bool follows = valid && part.place == l->fragment_next && l->index == l->fragment_index + 1;
-    l->fragment_next = 0;
-    if (!valid || (part.place > 0 && !follows)) {
-        return;
-    }
-    if (part.place == 0) {
-        buf_reset(&l->fragments);
-    }
-    buf_put_bytes(&l->fragments, part.piece);
-    l->fragment_index = l->index;
-    if (part.place + 1 < part.count) {
-        l->fragment_next = part.place + 1;
-    } else {
-        l->commands = buf_bytes(&l->fragments);
+    if (command_read_part(body, &part, NULL) == ERR_OK &&
+        large_change_add(&l->large, &part, l->index, term) == LARGE_WHOLE) {
+        l->commands = buf_bytes(&l->large.bytes);
     }
 }
 
-void logged_changes_read(struct logged_changes *l, uint64_t index, struct bytes payload)
+void logged_changes_read(struct logged_changes *l, uint64_t index, uint64_t term,
+                         struct bytes payload)
 {
     struct cursor c = cursor_of(payload);
     struct command first;
@@ -54,7 +43,7 @@ void logged_changes_read(struct logged_changes *l, uint64_t index, struct bytes 
         return;
     }
     if (first.kind == COMMAND_PART) {
-        add_fragment(l, first.body);
+        add_fragment(l, term, first.body);
     } else if (first.kind != COMMAND_PACKED) {
         l->commands = payload;
     } else if (packed_read(first.body, &l->unpacked, NULL) == ERR_OK) {

@@ -6,7 +6,7 @@
 #ifndef TIDEMARK_CLI_LOGTOOL_LOGGED_CHANGES_H
 #define TIDEMARK_CLI_LOGTOOL_LOGGED_CHANGES_H
 
-#include "base/bytes.h"
+#include "proto/large_change.h"
 
 /* The texts are valid during the visit. Values read as in "usage=0.5, note='a', up=null". */
 struct logged_change {
@@ -24,9 +24,7 @@ typedef bool logged_change_visitor(void *context, const struct logged_change *ch
 
 /* Zeros are ready. */
 struct logged_changes {
-    struct buf fragments;
-    uint64_t fragment_next;  /* 0: none is awaited */
-    uint64_t fragment_index; /* of the last one */
+    struct large_change large;
     struct buf unpacked;
     struct bytes commands; /* of the current entry */
     uint64_t index;
@@ -34,7 +32,8 @@ struct logged_changes {
 
 void logged_changes_deinit(struct logged_changes *l);
 /* The next command entry. Borrows the payload until the next call. */
-void logged_changes_read(struct logged_changes *l, uint64_t index, struct bytes payload);
+void logged_changes_read(struct logged_changes *l, uint64_t index, uint64_t term,
+                         struct bytes payload);
 /* The transaction id of that entry. 0: it commits no rows. */
 uint64_t logged_changes_id(const struct logged_changes *l);
 void logged_changes_visit(const struct logged_changes *l, logged_change_visitor *visitor,

@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     command_put(&entry, &(struct command){.kind = COMMAND_TRANSACTION, .body = {data, size}});
     const struct bytes payloads[] = {{data, size}, buf_bytes(&entry)};
     for (size_t i = 0; i < 2; i++) {
-        logged_changes_read(&l, i + 1, payloads[i]);
+        logged_changes_read(&l, i + 1, 1, payloads[i]);
         (void)logged_changes_id(&l);
         logged_changes_summarize(&l, &text);
     }

@@ -62,12 +62,12 @@ TEST(logged_changes, a_change_shows_its_kind_place_and_values)
     struct logged_changes l = {0};
     struct buf entry = {0};
     put_entry(&entry, 1);
-    logged_changes_read(&l, 9, buf_bytes(&entry));
+    logged_changes_read(&l, 9, 1, buf_bytes(&entry));
     EXPECT_UINT(logged_changes_id(&l), 7);
     expect_summary(&l, UPDATE "; delete_range d.t ('b') at 0..9");
     buf_reset(&entry);
     put_entry(&entry, 5);
-    logged_changes_read(&l, 10, buf_bytes(&entry));
+    logged_changes_read(&l, 10, 1, buf_bytes(&entry));
     expect_summary(&l, UPDATE "; " UPDATE "; " UPDATE "; " UPDATE "; and more (see --rows)");
     logged_changes_deinit(&l);
     buf_deinit(&entry);
@@ -83,9 +83,9 @@ TEST(logged_changes, fragments_count_at_the_last_one_and_only_without_a_gap)
     command_put_part(&fragments[1],
                      &(struct command_part){1, 2, bytes_of(entry.data + 5, entry.size - 5)});
     for (uint64_t index = 11; index <= 12; index++) {
-        logged_changes_read(&l, 10, buf_bytes(&fragments[0]));
+        logged_changes_read(&l, 10, 1, buf_bytes(&fragments[0]));
         expect_summary(&l, "");
-        logged_changes_read(&l, index, buf_bytes(&fragments[1]));
+        logged_changes_read(&l, index, 1, buf_bytes(&fragments[1]));
         expect_summary(&l, index == 11 ? "delete_range d.t ('b') at 0..9" : "");
     }
     logged_changes_deinit(&l);

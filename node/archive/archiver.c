@@ -148,7 +148,7 @@ static void store_next(struct member *m, const struct archive_status *s)
     }
     a->header = h;
     (void)snprintf(a->command, sizeof a->command, "%s",
-                   settings_value_text(m->settings.values, "archive_command"));
+                   settings_value_text(m->settings.values, SETTING_KEY_ARCHIVE_COMMAND));
     struct err e;
     if (check_target(m, &e) != ERR_OK) {
         end_attempt(m, ARCHIVE_COPY_FAILED, e.text);
@@ -172,7 +172,7 @@ static bool is_switch_due(struct member *m, const struct archive_status *s)
         a->changed_number = s->open.number;
         a->changed_ms = m->now_ms;
     }
-    uint64_t timeout_ms = (uint64_t)settings_value(m->settings.values, "archive_timeout");
+    uint64_t timeout_ms = (uint64_t)settings_value(m->settings.values, SETTING_KEY_ARCHIVE_TIMEOUT);
     return s->open_has_changes && s->pending_count == 0 && timeout_ms != 0 &&
            m->now_ms >= a->changed_ms + timeout_ms;
 }
@@ -246,7 +246,8 @@ void archiver_message(const struct member *m, char *dst, size_t size)
     if (!s.on) {
         return;
     }
-    uint64_t keep_size = (uint64_t)settings_value(m->settings.values, "archive_keep_size");
+    uint64_t keep_size =
+        (uint64_t)settings_value(m->settings.values, SETTING_KEY_ARCHIVE_KEEP_SIZE);
     if (s.failure[0] != '\0' || s.held_size > keep_size / BACKLOG_SHARE) {
         (void)snprintf(dst, size,
                        "the archive %s%s; %" PRIu64 " MiB of log are waiting, and beyond %" PRIu64
@@ -288,7 +289,7 @@ enum err_code archiver_allows_command(const struct member *m, const struct comma
             ERR_OK) {
         return ERR_OK;
     }
-    bool on = settings_value(next, "archive_mode") != 0;
+    bool on = settings_value(next, SETTING_KEY_ARCHIVE_MODE) != 0;
     settings_unref(next);
     return on ? err_set(e, ERR_STATE,
                         "archive_mode stays off: a standalone node logs no rows at "

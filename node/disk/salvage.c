@@ -624,7 +624,7 @@ static enum err_code found(struct salvage *s, struct err *e)
     control.cluster_id = hard->cluster_id;
     control.wal_level = WAL_LEVEL_FLUSH;
     control.recovery_mode =
-        (enum wal_recovery_mode)tsdb_setting_value(s->db, "ts.wal.recovery_mode");
+        (enum wal_recovery_mode)tsdb_setting_value(s->db, SETTING_KEY_RECOVERY_MODE);
     control.checkpoint_index = index;
     control.checkpoint_term = s->term;
     control.local_applied = index;

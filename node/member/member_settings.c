@@ -11,21 +11,23 @@ static void follow_settings(struct member *m)
     unsigned heartbeat_ms = s->heartbeat_ms;
     unsigned election_ms = s->election_ms;
     uint64_t interval_ms = s->checkpoint_interval_ms;
-    s->wal_level = (unsigned)settings_value(m->settings.values, "ts.wal.wal_level");
-    s->fsync = settings_value(m->settings.values, "fsync") != 0;
-    s->heartbeat_ms = (unsigned)settings_value(m->settings.values, "raft.heartbeat_interval");
-    s->election_ms = (unsigned)settings_value(m->settings.values, "raft.election_timeout");
+    s->wal_level = (unsigned)settings_value(m->settings.values, SETTING_KEY_TS_WAL_LEVEL);
+    s->fsync = settings_value(m->settings.values, SETTING_KEY_FSYNC) != 0;
+    s->heartbeat_ms =
+        (unsigned)settings_value(m->settings.values, SETTING_KEY_RAFT_HEARTBEAT_INTERVAL);
+    s->election_ms =
+        (unsigned)settings_value(m->settings.values, SETTING_KEY_RAFT_ELECTION_TIMEOUT);
     s->checkpoint_interval_ms =
-        (uint64_t)settings_value(m->settings.values, "ts.wal.checkpoint_interval");
+        (uint64_t)settings_value(m->settings.values, SETTING_KEY_CHECKPOINT_INTERVAL);
     s->completion_target =
-        (unsigned)settings_value(m->settings.values, "checkpoint_completion_target");
-    s->wal_size_max = (uint64_t)settings_value(m->settings.values, "max_wal_size");
-    s->scrub_rate = (uint64_t)settings_value(m->settings.values, "ts.scrub.rate");
-    s->snapshot_rate = (uint64_t)settings_value(m->settings.values, "ts.snapshot.rate");
-    s->slot_size_max = (uint64_t)settings_value(m->settings.values, "max_slot_wal_keep_size");
-    s->segments_kept = (uint64_t)settings_value(m->settings.values, "wal_keep_segments");
-    s->memory_size_max =
-        (uint64_t)settings_value(m->settings.values, "ts.mem_segment_size.max_limit");
+        (unsigned)settings_value(m->settings.values, SETTING_KEY_CHECKPOINT_COMPLETION_TARGET);
+    s->wal_size_max = (uint64_t)settings_value(m->settings.values, SETTING_KEY_MAX_WAL_SIZE);
+    s->scrub_rate = (uint64_t)settings_value(m->settings.values, SETTING_KEY_SCRUB_RATE);
+    s->snapshot_rate = (uint64_t)settings_value(m->settings.values, SETTING_KEY_SNAPSHOT_RATE);
+    s->slot_size_max =
+        (uint64_t)settings_value(m->settings.values, SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE);
+    s->segments_kept = (uint64_t)settings_value(m->settings.values, SETTING_KEY_WAL_KEEP_SEGMENTS);
+    s->memory_size_max = (uint64_t)settings_value(m->settings.values, SETTING_KEY_MEM_SEGMENT_SIZE);
     if (s->memory_size_max > m->options.rows_size_max) {
         s->memory_size_max = m->options.rows_size_max;
     }
@@ -67,7 +69,7 @@ static void mirror_settings(struct member *m)
     enum wal_level level =
         unfinished ? member_control(m)->wal_level : (enum wal_level)m->settings.wal_level;
     enum wal_recovery_mode mode =
-        (enum wal_recovery_mode)settings_value(m->settings.values, "ts.wal.recovery_mode");
+        (enum wal_recovery_mode)settings_value(m->settings.values, SETTING_KEY_RECOVERY_MODE);
     if (member_control(m)->wal_level != level || member_control(m)->recovery_mode != mode) {
         member_set_startup_settings(m, level, mode);
         member_put_control(m);
@@ -103,22 +105,23 @@ static enum err_code check_change(const struct member *m, struct bytes name,
 {
     bool standalone = m->state == MEMBER_STANDALONE;
     bool of_level = bytes_equal(name, bytes_str("ts.wal.wal_level"));
-    int64_t level = settings_value(next, "ts.wal.wal_level");
-    if (settings_value(next, "fsync") == 0 && !standalone &&
+    int64_t level = settings_value(next, SETTING_KEY_TS_WAL_LEVEL);
+    if (settings_value(next, SETTING_KEY_FSYNC) == 0 && !standalone &&
         bytes_equal(name, bytes_str("fsync"))) {
         return err_set(e, ERR_STATE,
                        "fsync = off is refused in a cluster and at ts.wal.wal_level 3, because "
                        "Raft relies on synced logs");
     }
-    if (settings_value(next, "fsync") == 0 && standalone && of_level && level == WAL_LEVEL_BYRL) {
+    if (settings_value(next, SETTING_KEY_FSYNC) == 0 && standalone && of_level &&
+        level == WAL_LEVEL_BYRL) {
         return err_set(e, ERR_STATE, "ts.wal.wal_level 3 needs synced logs: set fsync to on first");
     }
     if (standalone && level == WAL_LEVEL_OFF &&
-        settings_value(next, "synchronous_commit") > SETTING_COMMIT_OFF &&
+        settings_value(next, SETTING_KEY_SYNCHRONOUS_COMMIT) > SETTING_COMMIT_OFF &&
         (of_level || bytes_equal(name, bytes_str("synchronous_commit")))) {
         return err_set(e, ERR_STATE,
                        "synchronous_commit = %s needs a log, and ts.wal.wal_level 0 writes none",
-                       settings_value_text(next, "synchronous_commit"));
+                       settings_value_text(next, SETTING_KEY_SYNCHRONOUS_COMMIT));
     }
     return ERR_OK;
 }

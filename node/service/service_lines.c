@@ -468,8 +468,8 @@ static void read_text(struct lines *l)
         return;
     }
     l->state = READING;
-    l->options.create = tsdb_setting_value(db, "ts.line_protocol.auto_create") != 0;
-    l->fails_for_expired = tsdb_setting_value(db, "ts.line_protocol.partial_write_on_expired") != 0;
+    l->options.create = tsdb_setting_value(db, SETTING_KEY_LINES_AUTO_CREATE) != 0;
+    l->fails_for_expired = tsdb_setting_value(db, SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED) != 0;
     l->options.series_limits = tsdb_series_limits(db);
     catalog_unref(l->catalog);
     l->catalog = tsdb_catalog(db);

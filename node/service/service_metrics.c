@@ -473,7 +473,7 @@ static void put_archive(struct buf *out, const struct member *m)
     struct archive_values v = {.status = archiver_status(m)};
     v.on = v.status.on;
     v.failing = v.status.failure[0] != '\0';
-    v.keep_size = (uint64_t)tsdb_setting_value(db, "archive_keep_size");
+    v.keep_size = (uint64_t)tsdb_setting_value(db, SETTING_KEY_ARCHIVE_KEEP_SIZE);
     put_table(out, archive_metrics, COUNT(archive_metrics), &v);
 }
 

@@ -171,7 +171,8 @@ static enum setting_commit commit_mode(struct sql_node_backend *b)
         return b->commit;
     }
     struct settings *values = b->ops->settings(b->node);
-    enum setting_commit mode = (enum setting_commit)settings_value(values, "synchronous_commit");
+    enum setting_commit mode =
+        (enum setting_commit)settings_value(values, SETTING_KEY_SYNCHRONOUS_COMMIT);
     settings_unref(values);
     return mode;
 }

@@ -146,9 +146,9 @@ static void run_delete(struct sql_execution *x)
         (is_version_1 || series_set_count(plan->table->series) > LISTED_SERIES_MAX);
     find_range(x, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count;
-    bool is_range =
-        is_version_1 || s.has_inexact_time ||
-        x->row_count > (uint64_t)sql_transaction_setting(x->transaction, "xact_logged_delete_rows");
+    bool is_range = is_version_1 || s.has_inexact_time ||
+                    x->row_count > (uint64_t)sql_transaction_setting(
+                                       x->transaction, SETTING_KEY_XACT_LOGGED_DELETE_ROWS);
     if (x->row_count > 0 && is_range) {
         s.change.lasts = buf_bytes(&s.lasts);
         (void)sql_transaction_change(x->transaction, x->context, plan->table, STEP_DELETE, s.change,

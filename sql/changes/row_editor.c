@@ -89,8 +89,9 @@ static void save_room(struct sql_row_editor *r)
     struct sql_execution *x = r->execution;
     if (r->updates || r->keys_only ||
         sql_transaction_size(x->transaction) <
-            (uint64_t)sql_transaction_setting(x->transaction, "xact_logged_delete_size") ||
-        sql_transaction_setting(x->transaction, "wal_level") == SETTING_WAL_LOGICAL) {
+            (uint64_t)sql_transaction_setting(x->transaction,
+                                              SETTING_KEY_XACT_LOGGED_DELETE_SIZE) ||
+        sql_transaction_setting(x->transaction, SETTING_KEY_WAL_LEVEL) == SETTING_WAL_LOGICAL) {
         return;
     }
     r->keys_only = true;

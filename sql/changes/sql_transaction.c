@@ -123,10 +123,10 @@ size_t sql_transaction_size(const struct sql_transaction *t)
     return t->steps.size;
 }
 
-int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name)
+int64_t sql_transaction_setting(const struct sql_transaction *t, enum setting_key key)
 {
     struct settings *settings = t->backend->settings(t->backend->self);
-    int64_t value = settings_value(settings, name);
+    int64_t value = settings_value(settings, key);
     settings_unref(settings);
     return value;
 }
@@ -278,8 +278,8 @@ static void pause_before_retry(const struct sql_transaction *t, uint64_t retry_c
 static bool retry(struct sql_transaction *t, struct sql_context *c, const struct sql_rerun *rerun)
 {
     const struct sql_backend *b = t->backend;
-    uint64_t end_ms =
-        b->monotonic_ms(b->self) + (uint64_t)sql_transaction_setting(t, "xact_retry_timeout");
+    uint64_t end_ms = b->monotonic_ms(b->self) +
+                      (uint64_t)sql_transaction_setting(t, SETTING_KEY_XACT_RETRY_TIMEOUT);
     bool committed = false;
     for (uint64_t count = 0; t->conflicted && b->monotonic_ms(b->self) < end_ms; count++) {
         t->conflicted = false;

@@ -59,7 +59,7 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
 
 size_t sql_transaction_size(const struct sql_transaction *t); /* of its steps */
 /* A cluster setting as the node has it now. */
-int64_t sql_transaction_setting(const struct sql_transaction *t, const char *name);
+int64_t sql_transaction_setting(const struct sql_transaction *t, enum setting_key key);
 /* The id of the transaction (proto/transaction.h); 0: it has none. With 'reserves' it gets one. */
 uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bool reserves);
 /* The index of its snapshot, which it takes if it has none. 0 after an error. */

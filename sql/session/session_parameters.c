@@ -35,10 +35,10 @@ void sql_session_refresh(struct sql_session *s)
     }
 }
 
-static int64_t cluster_value(const struct sql_session *s, const char *name)
+static int64_t cluster_value(const struct sql_session *s, enum setting_key key)
 {
     struct settings *values = s->backend.settings(s->backend.self);
-    int64_t number = settings_value(values, name);
+    int64_t number = settings_value(values, key);
     settings_unref(values);
     return number;
 }
@@ -61,14 +61,14 @@ static enum setting_commit own_commit_mode(const struct sql_session *s)
 static int64_t standalone_level(struct sql_session *s)
 {
     struct sql_progress_figures f;
-    return read_progress(s, &f) && f.standalone ? cluster_value(s, "ts.wal.wal_level") : -1;
+    return read_progress(s, &f) && f.standalone ? cluster_value(s, SETTING_KEY_TS_WAL_LEVEL) : -1;
 }
 
 static const char *show_commit_mode(struct sql_session *s, enum setting_commit mode)
 {
     if (mode == SETTING_COMMIT_AUTO) {
         sql_session_refresh(s);
-        mode = (enum setting_commit)cluster_value(s, commit_name);
+        mode = (enum setting_commit)cluster_value(s, SETTING_KEY_SYNCHRONOUS_COMMIT);
     }
     if (mode == SETTING_COMMIT_AUTO) {
         int64_t level = standalone_level(s);

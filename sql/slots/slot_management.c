@@ -137,7 +137,7 @@ static void fill_slots(struct sql_row *r)
         sql_fail_with(r->context, &e);
         return;
     }
-    int64_t size_max = settings_value(view->version->settings, "max_slot_wal_keep_size");
+    int64_t size_max = settings_value(view->version->settings, SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE);
     for (size_t i = 0; view->slots != NULL && i < view->slots->count; i++) {
         add_slot(r, view->slots, &view->slots->items[i], size_max);
     }

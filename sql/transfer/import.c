@@ -291,7 +291,7 @@ static void warn(const struct importer *im, struct buf *note, struct buf *text)
 static bool may_discard_rows(const struct sql_execution *x)
 {
     struct settings *settings = x->backend->settings(x->backend->self);
-    bool discards = settings_value(settings, "ts.dedup.rule") == DEDUP_DISCARD;
+    bool discards = settings_value(settings, SETTING_KEY_DEDUP_RULE) == DEDUP_DISCARD;
     settings_unref(settings);
     return discards;
 }

@@ -172,7 +172,7 @@ void change_log_trim(struct tsdb *db)
 
 static bool is_logical(const struct settings *s)
 {
-    return settings_value(s, "wal_level") == SETTING_WAL_LOGICAL;
+    return settings_value(s, SETTING_KEY_WAL_LEVEL) == SETTING_WAL_LOGICAL;
 }
 
 enum err_code change_log_change_slot(struct tsdb *db, struct bytes body, uint64_t index,
@@ -247,7 +247,8 @@ void change_log_decode(struct tsdb *db, struct cursor *in)
 
 static uint64_t retained_size_max(const struct tsdb *db)
 {
-    return (uint64_t)settings_value(db->versions.current->settings, "max_slot_wal_keep_size");
+    return (uint64_t)settings_value(db->versions.current->settings,
+                                    SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE);
 }
 
 void change_log_begin(struct tsdb *db, const struct command *command, uint64_t index)

@@ -45,7 +45,8 @@ static void find_gone(struct tsdb *db, struct freeze *f)
 {
     const struct version *v = f->version;
     struct compaction_rules rules;
-    compaction_rules_init(&rules, v->catalog, settings_value(v->settings, "ts.partition_interval"));
+    compaction_rules_init(&rules, v->catalog,
+                          settings_value(v->settings, SETTING_KEY_PARTITION_INTERVAL));
     uint64_t merged = 0; /* bytes */
     uint64_t merged_gone = 0;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {

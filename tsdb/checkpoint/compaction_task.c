@@ -111,7 +111,8 @@ static struct part_choice find_merge(const struct merge_state *s)
     struct part_choice newest = {0};
     struct part_choice worn = {0};
     struct compaction_rules rules;
-    compaction_rules_init(&rules, s->catalog, settings_value(s->settings, "ts.partition_interval"));
+    compaction_rules_init(&rules, s->catalog,
+                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         size_t count = count_usable(s, i);
         struct merge_part *parts = mem_array(count + 1, sizeof *parts);

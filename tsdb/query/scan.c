@@ -29,7 +29,7 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
     }
     s->request.index = v->index;
     batch_builder_init(&s->builder, &s->request);
-    s->batch_rows = (size_t)settings_value(v->version->settings, "ts.scan.batch_size");
+    s->batch_rows = (size_t)settings_value(v->version->settings, SETTING_KEY_SCAN_BATCH_SIZE);
     if (s->request.aggregate_count > 0) {
         s->groups = group_scan_open(v, &s->request);
     } else if (s->request.order != SCAN_BY_SERIES) {

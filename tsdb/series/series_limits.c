@@ -23,8 +23,8 @@ struct series_limits series_limits_of(const struct catalog *c, const struct sett
     struct settings *defaults = settings == NULL ? settings_new() : NULL;
     settings = settings == NULL ? defaults : settings;
     struct series_limits l = {
-        .count_max = (uint64_t)settings_value(settings, "ts.series.max_count"),
-        .table_count_max = (uint64_t)settings_value(settings, "ts.series.max_per_table"),
+        .count_max = (uint64_t)settings_value(settings, SETTING_KEY_SERIES_MAX_COUNT),
+        .table_count_max = (uint64_t)settings_value(settings, SETTING_KEY_SERIES_MAX_PER_TABLE),
     };
     l.size_max = l.count_max * SIZE_PER_SERIES;
     l.size_max = l.size_max > LIMIT_SERIES_SIZE_MAX ? l.size_max : LIMIT_SERIES_SIZE_MAX;

@@ -154,7 +154,7 @@ struct series_plan *series_plan_open(const struct series_plan_state *state)
     }
     compaction_rules_init(&p->tables, v->catalog, 1);
     uint64_t least = count_between(p, 0, state->series_id_next) / FULL_FILES_MAX;
-    p->count_max = (uint64_t)settings_value(v->settings, "ts.series.per_file");
+    p->count_max = (uint64_t)settings_value(v->settings, SETTING_KEY_SERIES_PER_FILE);
     p->count_max = p->count_max > least ? p->count_max : least;
     for (size_t i = v->parts->counts[PART_GROUP_SERIES]; i-- > 0;) {
         add_old_file(p, v->parts->items[PART_GROUP_SERIES][i]);

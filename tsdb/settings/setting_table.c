@@ -17,8 +17,9 @@ enum { KIB = 1024, FRACTION_ONE = 1000 };
 #define DAY (24 * HOUR)
 
 /* Sorted by name (checked by a test). */
-static const struct setting table[] = {
-    {.name = "archive_command",
+static const struct setting table[SETTING_KEY_COUNT] = {
+    {.key = SETTING_KEY_ARCHIVE_COMMAND,
+     .name = "archive_command",
      .type = SETTING_TEXT,
      .initial = "",
      .unit = "",
@@ -27,7 +28,8 @@ static const struct setting table[] = {
      .description =
          "The shell command that stores one file of the archive. %p is the file's path, and %f is "
          "its name. A node runs it only if it was started with --allow-archive-command."},
-    {.name = "archive_file_size",
+    {.key = SETTING_KEY_ARCHIVE_FILE_SIZE,
+     .name = "archive_file_size",
      .type = SETTING_BYTES,
      .min = 64 * KIB,
      .max = GIB,
@@ -38,7 +40,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "The size at which an archive file is completed. A file is also completed at a "
                     "quarter of archive_keep_size."},
-    {.name = "archive_keep_size",
+    {.key = SETTING_KEY_ARCHIVE_KEEP_SIZE,
+     .name = "archive_keep_size",
      .type = SETTING_BYTES,
      .min = 4 * MIB,
      .max = 1024 * GIB,
@@ -50,7 +53,8 @@ static const struct setting table[] = {
      .description =
          "How much log every node keeps for archive files that are not stored yet. Beyond "
          "it, the oldest files are given up and the archive gets a gap."},
-    {.name = "archive_mode",
+    {.key = SETTING_KEY_ARCHIVE_MODE,
+     .name = "archive_mode",
      .type = SETTING_ENUM,
      .choices = "off|on",
      .initial = "off",
@@ -58,7 +62,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
      .description = "Whether the committed log is archived, for a restore to a point in time."},
-    {.name = "archive_timeout",
+    {.key = SETTING_KEY_ARCHIVE_TIMEOUT,
+     .name = "archive_timeout",
      .type = SETTING_DURATION,
      .min = 0,
      .max = 365 * DAY,
@@ -69,7 +74,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description =
          "How long a change may wait before its archive file is completed. 0 means no limit."},
-    {.name = "autovacuum",
+    {.key = SETTING_KEY_AUTOVACUUM,
+     .name = "autovacuum",
      .type = SETTING_BOOL,
      .initial = "on",
      .unit = "",
@@ -77,7 +83,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "Whether the leader starts a VACUUM of the tables that have enough deleted or "
                     "replaced rows."},
-    {.name = "autovacuum_naptime",
+    {.key = SETTING_KEY_AUTOVACUUM_NAPTIME,
+     .name = "autovacuum_naptime",
      .type = SETTING_DURATION,
      .min = SECOND,
      .max = 24 * DAY,
@@ -87,7 +94,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
      .description = "How often autovacuum looks for such tables."},
-    {.name = "autovacuum_vacuum_scale_factor",
+    {.key = SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR,
+     .name = "autovacuum_vacuum_scale_factor",
      .type = SETTING_FRACTION,
      .min = 0,
      .max = FRACTION_ONE,
@@ -97,7 +105,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description =
          "The share of a table's stored rows that is added to autovacuum_vacuum_threshold."},
-    {.name = "autovacuum_vacuum_threshold",
+    {.key = SETTING_KEY_AUTOVACUUM_VACUUM_THRESHOLD,
+     .name = "autovacuum_vacuum_threshold",
      .type = SETTING_INT,
      .min = 0,
      .max = INT32_MAX,
@@ -106,7 +115,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
      .description = "The number of deleted or replaced rows above which autovacuum takes a table."},
-    {.name = "checkpoint_completion_target",
+    {.key = SETTING_KEY_CHECKPOINT_COMPLETION_TARGET,
+     .name = "checkpoint_completion_target",
      .type = SETTING_FRACTION,
      .min = 0,
      .max = FRACTION_ONE,
@@ -116,7 +126,8 @@ static const struct setting table[] = {
      .description = "The fraction of ts.wal.checkpoint_interval over which a checkpoint spreads "
                     "its writes, to leave disk bandwidth for clients. 0 writes at full speed. So "
                     "does a checkpoint that is late or that a request waits for."},
-    {.name = "fsync",
+    {.key = SETTING_KEY_FSYNC,
+     .name = "fsync",
      .type = SETTING_BOOL,
      .initial = "on",
      .unit = "",
@@ -126,7 +137,8 @@ static const struct setting table[] = {
          "Whether a standalone node syncs rows before it acknowledges them, and after "
          "wal_writer_delay. With off, a power failure can lose acknowledged writes at every level. "
          "Definitions and checkpoints are still synced. Level 3 and clusters refuse off."},
-    {.name = "max_slot_wal_keep_size",
+    {.key = SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE,
+     .name = "max_slot_wal_keep_size",
      .type = SETTING_BYTES,
      .min = 0,
      .max = 16 * TIB,
@@ -138,7 +150,8 @@ static const struct setting table[] = {
                     "segments and in addition to the last 1,024 entries. A replica that needs more "
                     "installs a snapshot. 0 retains nothing for replicas. It also bounds the "
                     "changes that a replication slot holds back. A slot that exceeds it is lost."},
-    {.name = "max_wal_senders",
+    {.key = SETTING_KEY_MAX_WAL_SENDERS,
+     .name = "max_wal_senders",
      .type = SETTING_INT,
      .min = 0,
      .max = 262143,
@@ -148,7 +161,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description =
          "How many change streams a node serves at the same time. It never limits Raft peers."},
-    {.name = "max_wal_size",
+    {.key = SETTING_KEY_MAX_WAL_SIZE,
+     .name = "max_wal_size",
      .type = SETTING_BYTES,
      .min = 32 * MIB,
      .max = 16 * TIB,
@@ -160,7 +174,8 @@ static const struct setting table[] = {
          "How much the log may grow between two checkpoints. If the log grows quickly, a "
          "checkpoint starts ahead of schedule. It starts early enough to finish, at the pace set "
          "by checkpoint_completion_target, by the time the log has grown by this amount."},
-    {.name = "min_wal_size",
+    {.key = SETTING_KEY_MIN_WAL_SIZE,
+     .name = "min_wal_size",
      .type = SETTING_BYTES,
      .min = 8 * MIB,
      .max = 16 * TIB,
@@ -170,7 +185,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "Segments that a checkpoint frees are kept for reuse while the log is smaller "
                     "than this. The rest are deleted. It must not exceed max_wal_size."},
-    {.name = "node.replace",
+    {.key = SETTING_KEY_NODE_REPLACE,
+     .name = "node.replace",
      .type = SETTING_ENUM,
      .choices = "auto|manual",
      .initial = "auto",
@@ -179,7 +195,8 @@ static const struct setting table[] = {
      .description = "What happens when a member comes back with an empty data directory. With "
                     "auto, the new node takes over the vote once it has caught up and the old node "
                     "is silent. With manual, it waits for \"tidemark node replace\"."},
-    {.name = "raft.election_timeout",
+    {.key = SETTING_KEY_RAFT_ELECTION_TIMEOUT,
+     .name = "raft.election_timeout",
      .type = SETTING_DURATION,
      .min = 50,
      .max = MINUTE,
@@ -189,7 +206,8 @@ static const struct setting table[] = {
      .description =
          "A follower starts an election when it has not heard from the leader for one to two times "
          "this long. It must be at least three times raft.heartbeat_interval."},
-    {.name = "raft.heartbeat_interval",
+    {.key = SETTING_KEY_RAFT_HEARTBEAT_INTERVAL,
+     .name = "raft.heartbeat_interval",
      .type = SETTING_DURATION,
      .min = 10,
      .max = 20 * SECOND,
@@ -197,7 +215,8 @@ static const struct setting table[] = {
      .unit = "ms",
      .scope = "cluster",
      .description = "How often an idle leader sends a heartbeat to its followers."},
-    {.name = "synchronous_commit",
+    {.key = SETTING_KEY_SYNCHRONOUS_COMMIT,
+     .name = "synchronous_commit",
      .type = SETTING_ENUM,
      .choices = "auto|off|local|remote_write|on|remote_apply",
      .initial = "auto",
@@ -209,7 +228,8 @@ static const struct setting table[] = {
          "ts.wal.wal_level. On a standalone node, off skips the sync and the other values wait for "
          "it. In a cluster every value waits for a majority, and remote_apply also waits until all "
          "reachable voters have applied the commit."},
-    {.name = "ts.dedup.rule",
+    {.key = SETTING_KEY_DEDUP_RULE,
+     .name = "ts.dedup.rule",
      .type = SETTING_ENUM,
      .choices = "override|merge|discard",
      .initial = "override",
@@ -220,14 +240,16 @@ static const struct setting table[] = {
          "replaces the old row, merge replaces only the values that the new row has, and discard "
          "keeps the old row. In tables created by the line protocol, override acts like merge. A "
          "change returns after a checkpoint, and applies to the rows that are written after that."},
-    {.name = "ts.line_protocol.auto_create",
+    {.key = SETTING_KEY_LINES_AUTO_CREATE,
+     .name = "ts.line_protocol.auto_create",
      .type = SETTING_BOOL,
      .initial = "on",
      .unit = "",
      .scope = "cluster",
      .description = "Whether the line protocol creates missing databases, tables, columns and "
                     "tags. When it is off, lines that need them are rejected."},
-    {.name = "ts.line_protocol.partial_write_on_expired",
+    {.key = SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED,
+     .name = "ts.line_protocol.partial_write_on_expired",
      .type = SETTING_BOOL,
      .initial = "off",
      .unit = "",
@@ -235,7 +257,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_3,
      .description = "Whether an HTTP write with rows that are older than the retention gets "
                     "InfluxDB's 400 (partial write) in place of 204. The other rows are stored."},
-    {.name = "ts.mem_segment_size.max_limit",
+    {.key = SETTING_KEY_MEM_SEGMENT_SIZE,
+     .name = "ts.mem_segment_size.max_limit",
      .type = SETTING_BYTES,
      .min = 1 * MIB,
      .max = 16 * TIB,
@@ -245,7 +268,8 @@ static const struct setting table[] = {
      .description =
          "The memory for rows that are not yet in a checkpoint. At half of it, a checkpoint starts "
          "early. At the limit, new writes wait for free memory and are rejected after 10 s."},
-    {.name = "ts.partition_interval",
+    {.key = SETTING_KEY_PARTITION_INTERVAL,
+     .name = "ts.partition_interval",
      .type = SETTING_DURATION,
      .min = MINUTE,
      .max = 36500 * DAY,
@@ -255,7 +279,8 @@ static const struct setting table[] = {
      .description =
          "The time span of one partition. Large parts are not compacted across partitions, so "
          "expiry can delete complete files and a scan of a time range reads few files."},
-    {.name = "ts.scan.batch_size",
+    {.key = SETTING_KEY_SCAN_BATCH_SIZE,
+     .name = "ts.scan.batch_size",
      .type = SETTING_INT,
      .min = 1,
      .max = 65536,
@@ -263,7 +288,8 @@ static const struct setting table[] = {
      .unit = "rows",
      .scope = "cluster",
      .description = "The maximum number of rows in one message of a scan's response."},
-    {.name = "ts.scrub.rate",
+    {.key = SETTING_KEY_SCRUB_RATE,
+     .name = "ts.scrub.rate",
      .type = SETTING_BYTES,
      .min = 0,
      .max = 1 * TIB,
@@ -273,7 +299,8 @@ static const struct setting table[] = {
      .description =
          "How fast each node reads its logs and parts in the background to find corruption, which "
          "it then repairs from the other nodes. 0 turns scrubbing off."},
-    {.name = "ts.series.max_count",
+    {.key = SETTING_KEY_SERIES_MAX_COUNT,
+     .name = "ts.series.max_count",
      .type = SETTING_INT,
      .min = 1,
      .max = LIMIT_SERIES_SETTING_MAX,
@@ -283,7 +310,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "The maximum number of series in all tables together. Writes that would add "
                     "more are refused. At cluster version 1 the limit is 1,048,576."},
-    {.name = "ts.series.max_per_table",
+    {.key = SETTING_KEY_SERIES_MAX_PER_TABLE,
+     .name = "ts.series.max_per_table",
      .type = SETTING_INT,
      .min = 0,
      .max = LIMIT_SERIES_SETTING_MAX,
@@ -293,7 +321,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "The maximum number of series in each table, so that one table cannot use up "
                     "ts.series.max_count. 0 means no limit."},
-    {.name = "ts.series.per_file",
+    {.key = SETTING_KEY_SERIES_PER_FILE,
+     .name = "ts.series.per_file",
      .type = SETTING_INT,
      .min = 2,
      .max = 1 * MIB,
@@ -304,7 +333,8 @@ static const struct setting table[] = {
      .description = "The maximum number of series in one series file. A checkpoint rewrites each "
                     "file in which a series was removed or got other tags, so smaller files make "
                     "that cheaper."},
-    {.name = "ts.snapshot.rate",
+    {.key = SETTING_KEY_SNAPSHOT_RATE,
+     .name = "ts.snapshot.rate",
      .type = SETTING_BYTES,
      .min = 0,
      .max = 1 * TIB,
@@ -313,7 +343,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description =
          "How fast a node sends snapshot files, in total to all receivers. 0 means no limit."},
-    {.name = "ts.wal.checkpoint_interval",
+    {.key = SETTING_KEY_CHECKPOINT_INTERVAL,
+     .name = "ts.wal.checkpoint_interval",
      .type = SETTING_DURATION,
      .min = 1,
      .max = 365 * DAY,
@@ -322,7 +353,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "The time between checkpoints. A checkpoint moves rows from memory to parts, "
                     "so that the log can be truncated. Its other name is checkpoint_timeout."},
-    {.name = "ts.wal.recovery_mode",
+    {.key = SETTING_KEY_RECOVERY_MODE,
+     .name = "ts.wal.recovery_mode",
      .type = SETTING_ENUM,
      .choices = "tolerate_corrupted_tail_records|absolute_consistency|point_in_time_recovery|"
                 "skip_any_corrupted_records",
@@ -335,7 +367,8 @@ static const struct setting table[] = {
          "accepts corruption only at the end. absolute_consistency refuses to start. "
          "point_in_time_recovery keeps only what precedes the corruption. "
          "skip_any_corrupted_records skips the corrupt records."},
-    {.name = "ts.wal.wal_level",
+    {.key = SETTING_KEY_TS_WAL_LEVEL,
+     .name = "ts.wal.wal_level",
      .type = SETTING_INT,
      .min = 0,
      .max = 3,
@@ -347,7 +380,8 @@ static const struct setting table[] = {
          "(sync): when the local WAL is synced. 2 (flush): when the file system has it. 3 (byrl): "
          "when the Raft log is synced. A cluster starts at level 3 and waits for a synced majority "
          "at every level. There, levels 1 and 2 add a local copy."},
-    {.name = "wal_buffers",
+    {.key = SETTING_KEY_WAL_BUFFERS,
+     .name = "wal_buffers",
      .type = SETTING_BYTES,
      .min = 64 * KIB,
      .max = 16 * MIB,
@@ -357,7 +391,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "The maximum size of the records that are batched into one log write. A larger "
                     "record is written alone. The status counts how often the buffer was full."},
-    {.name = "wal_compression",
+    {.key = SETTING_KEY_WAL_COMPRESSION,
+     .name = "wal_compression",
      .type = SETTING_ENUM,
      .choices = "off|lz4|zstd",
      .initial = "off",
@@ -366,7 +401,8 @@ static const struct setting table[] = {
      .description = "How the node that accepts writes compresses their log entry. All nodes store "
                     "and send the compressed form, and can read every choice. An entry that "
                     "shrinks by less than an eighth stays uncompressed."},
-    {.name = "wal_keep_segments",
+    {.key = SETTING_KEY_WAL_KEEP_SEGMENTS,
+     .name = "wal_keep_segments",
      .type = SETTING_INT,
      .min = 0,
      .max = 65536,
@@ -375,7 +411,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description =
          "How many old segments of the Raft log are retained even if no replica needs them."},
-    {.name = "wal_level",
+    {.key = SETTING_KEY_WAL_LEVEL,
+     .name = "wal_level",
      .type = SETTING_ENUM,
      .choices = "minimal|replica|logical",
      .initial = "replica",
@@ -386,7 +423,8 @@ static const struct setting table[] = {
          "What the log may be used for besides recovery and Raft. minimal allows nothing else, "
          "replica allows the archive, and logical also allows the change stream. It never limits "
          "Raft peers, and it is not the same setting as ts.wal.wal_level."},
-    {.name = "wal_sync_method",
+    {.key = SETTING_KEY_WAL_SYNC_METHOD,
+     .name = "wal_sync_method",
      .type = SETTING_ENUM,
      .choices = "fdatasync|fsync|open_datasync|open_sync",
      .initial = "fdatasync",
@@ -395,7 +433,8 @@ static const struct setting table[] = {
      .description = "How log records are made durable. fdatasync and fsync make one call after a "
                     "batch of writes. open_datasync and open_sync write through, as O_DSYNC and "
                     "O_SYNC do. At level flush the local WAL is never written through."},
-    {.name = "wal_writer_delay",
+    {.key = SETTING_KEY_WAL_WRITER_DELAY,
+     .name = "wal_writer_delay",
      .type = SETTING_DURATION,
      .min = 1,
      .max = 10 * SECOND,
@@ -404,7 +443,8 @@ static const struct setting table[] = {
      .scope = "cluster",
      .description = "At level flush, how long after a write the local WAL is synced in the "
                     "background. A power failure can lose the writes of this period."},
-    {.name = "xact_logged_delete_rows",
+    {.key = SETTING_KEY_XACT_LOGGED_DELETE_ROWS,
+     .name = "xact_logged_delete_rows",
      .type = SETTING_INT,
      .min = 0,
      .max = INT32_MAX,
@@ -414,7 +454,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "A DELETE by time and tags logs the old values of up to this many rows. A "
                     "larger one logs only its ranges."},
-    {.name = "xact_logged_delete_size",
+    {.key = SETTING_KEY_XACT_LOGGED_DELETE_SIZE,
+     .name = "xact_logged_delete_size",
      .type = SETTING_BYTES,
      .min = 0,
      .max = GIB,
@@ -425,7 +466,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "Once a transaction is this large, a DELETE logs no old values of further "
                     "rows, so that more rows fit. With wal_level = logical it always logs them."},
-    {.name = "xact_retry_timeout",
+    {.key = SETTING_KEY_XACT_RETRY_TIMEOUT,
+     .name = "xact_retry_timeout",
      .type = SETTING_DURATION,
      .min = 0,
      .max = HOUR,
@@ -435,7 +477,8 @@ static const struct setting table[] = {
      .cluster_version = CLUSTER_VERSION_2,
      .description = "How long a single statement outside a transaction is run again after write "
                     "conflicts. It then fails with SQLSTATE 40001."},
-    {.name = "xact_undo_list_size",
+    {.key = SETTING_KEY_XACT_UNDO_LIST_SIZE,
+     .name = "xact_undo_list_size",
      .type = SETTING_INT,
      .min = 0,
      .max = 4096,
@@ -455,5 +498,6 @@ size_t settings_count(void)
 const struct setting *settings_at(size_t i)
 {
     CHECK(i < settings_count());
+    CHECK(table[i].key == i);
     return &table[i];
 }

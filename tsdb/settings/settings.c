@@ -528,40 +528,32 @@ uint64_t settings_changed(const struct settings *s, size_t i)
     return s->values[i].changed_index;
 }
 
-static const struct value *value_of(const struct settings *s, const char *name)
+int64_t settings_value(const struct settings *s, enum setting_key key)
 {
-    size_t i = 0;
-    enum err_code code = settings_find(bytes_str(name), &i, NULL);
-    CHECK(code == ERR_OK);
-    return &s->values[i];
+    return settings_number(s, key);
 }
 
-int64_t settings_value(const struct settings *s, const char *name)
+const char *settings_value_text(const struct settings *s, enum setting_key key)
 {
-    return value_of(s, name)->number;
-}
-
-const char *settings_value_text(const struct settings *s, const char *name)
-{
-    return value_of(s, name)->text;
+    return settings_text(s, key);
 }
 
 /* What must hold between settings, whichever of them is changed. */
 static enum err_code check_relations(const struct settings *s, struct err *e)
 {
-    int64_t heartbeat = settings_value(s, "raft.heartbeat_interval");
-    int64_t election = settings_value(s, "raft.election_timeout");
+    int64_t heartbeat = settings_value(s, SETTING_KEY_RAFT_HEARTBEAT_INTERVAL);
+    int64_t election = settings_value(s, SETTING_KEY_RAFT_ELECTION_TIMEOUT);
     if (election < 3 * heartbeat) {
         return err_set(e, ERR_RANGE,
                        "raft.election_timeout (%" PRId64 "ms) must be at least three times "
                        "raft.heartbeat_interval (%" PRId64 "ms)",
                        election, heartbeat);
     }
-    if (settings_value(s, "min_wal_size") > settings_value(s, "max_wal_size")) {
+    if (settings_value(s, SETTING_KEY_MIN_WAL_SIZE) > settings_value(s, SETTING_KEY_MAX_WAL_SIZE)) {
         return err_set(e, ERR_RANGE, "min_wal_size must be at most max_wal_size");
     }
-    if (settings_value(s, "archive_mode") != 0 &&
-        settings_value(s, "wal_level") == SETTING_WAL_MINIMAL) {
+    if (settings_value(s, SETTING_KEY_ARCHIVE_MODE) != 0 &&
+        settings_value(s, SETTING_KEY_WAL_LEVEL) == SETTING_WAL_MINIMAL) {
         return err_set(e, ERR_RANGE, "archive_mode = on needs wal_level replica or logical");
     }
     return ERR_OK;

@@ -25,6 +25,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/hash.h"
+#include "tsdb/settings/setting_key.h"
 
 enum setting_type {
     SETTING_INT,
@@ -39,6 +40,7 @@ enum setting_type {
 enum { SETTING_VALUE_SIZE = 1024, SETTING_RANGE_SIZE = 160 };
 
 struct setting {
+    enum setting_key key;
     const char *name;
     enum setting_type type;
     int64_t min, max;         /* INT, DURATION, BYTES, FRACTION; both included */
@@ -117,9 +119,10 @@ MUST_CHECK enum err_code settings_read_change(struct bytes request, struct setti
 const char *settings_text(const struct settings *s, size_t i);
 int64_t settings_number(const struct settings *s, size_t i);   /* ENUM: place among its choices */
 uint64_t settings_changed(const struct settings *s, size_t i); /* index; 0: never */
-/* By name, which must be in the table. */
-int64_t settings_value(const struct settings *s, const char *name);
-const char *settings_value_text(const struct settings *s, const char *name); /* borrows from 's' */
+/* The same for a setting that the code names. */
+int64_t settings_value(const struct settings *s, enum setting_key key);
+const char *settings_value_text(const struct settings *s,
+                                enum setting_key key); /* borrows from 's' */
 
 /* Only what differs from the defaults or was ever changed:
  *   count varint | (name str | value str | changed_index varint) ... */

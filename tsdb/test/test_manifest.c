@@ -46,7 +46,7 @@ TEST(manifest, holds_all_but_the_rows)
     EXPECT_UINT(series_set_count(catalog_table(m.catalog, 0)->series), 2);
     EXPECT_UINT(tombstones_count(m.tombstones), 1);
     EXPECT_UINT(m.series_id_next, 3);
-    EXPECT_INT(settings_value(m.settings, "node.replace"), 1);
+    EXPECT_INT(settings_value(m.settings, SETTING_KEY_NODE_REPLACE), 1);
     EXPECT_UINT(sessions_count(m.sessions), 1);
     EXPECT_UINT(m.nodes.count, 1);
     EXPECT(bytes_equal(buf_bytes(&m.configuration), bytes_str("voters")));

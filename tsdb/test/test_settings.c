@@ -182,7 +182,7 @@ TEST(settings, values_survive_encoding)
         EXPECT_INT(settings_number(decoded, i), settings_number(s, i));
         EXPECT_UINT(settings_changed(decoded, i), settings_changed(s, i));
     }
-    EXPECT_INT(settings_value(decoded, "node.replace"), 1);
+    EXPECT_INT(settings_value(decoded, SETTING_KEY_NODE_REPLACE), 1);
     settings_unref(decoded);
     for (size_t size = 0; size < b.size; size++) {
         c = cursor_of(bytes_of(b.data, size));

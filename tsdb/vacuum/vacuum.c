@@ -146,8 +146,8 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
 void vacuum_note_change(struct version *next, const struct undo_entry *change)
 {
     struct undo_list *before = next->undo;
-    next->undo = undo_list_with(before, change,
-                                (size_t)settings_value(next->settings, "xact_undo_list_size"));
+    next->undo = undo_list_with(
+        before, change, (size_t)settings_value(next->settings, SETTING_KEY_XACT_UNDO_LIST_SIZE));
     undo_list_unref(before);
 }
 
@@ -353,8 +353,10 @@ uint64_t tsdb_held_size(const struct tsdb *db)
 static bool is_due(const struct version *v, const struct table *t)
 {
     uint64_t dead = vacuum_dead_rows(v, t);
-    uint64_t threshold = (uint64_t)settings_value(v->settings, "autovacuum_vacuum_threshold");
-    uint64_t scale = (uint64_t)settings_value(v->settings, "autovacuum_vacuum_scale_factor");
+    uint64_t threshold =
+        (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_THRESHOLD);
+    uint64_t scale =
+        (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR);
     return dead > threshold &&
            (row_marks_count(tombstones_marks(v->tombstones)) > ROW_MARKS_MANY ||
             dead - threshold > vacuum_stored_amount(v->parts, t->id).row_count * scale / ALL);

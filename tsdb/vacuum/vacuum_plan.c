@@ -81,7 +81,8 @@ struct part_choice vacuum_plan_choose(const struct merge_state *s)
         return c;
     }
     struct compaction_rules rules;
-    compaction_rules_init(&rules, s->catalog, settings_value(s->settings, "ts.partition_interval"));
+    compaction_rules_init(&rules, s->catalog,
+                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
     for (unsigned vgroup = 0; vgroup < VGROUP_COUNT && c.count == 0; vgroup++) {
         const struct part_list *l = &s->parts[vgroup];
         for (size_t i = l->count; i-- > 0 && c.count == 0;) {

@@ -222,41 +222,6 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     mem_free(f);
 }
 
-/* What clients can ask a node for; all else only a leader says, of what it has seen itself. */
-static bool is_of_client(enum command_kind kind)
-{
-    switch (kind) {
-    case COMMAND_WRITE:
-    case COMMAND_OPEN_SESSION:
-    case COMMAND_SET_SETTING:
-    case COMMAND_CREATE_DATABASE:
-    case COMMAND_ALTER_DATABASE:
-    case COMMAND_DROP_DATABASE:
-    case COMMAND_CREATE_TABLE:
-    case COMMAND_DROP_TABLE:
-    case COMMAND_ALTER_TABLE:
-    case COMMAND_DELETE:
-    case COMMAND_SET_TAGS:
-    case COMMAND_SLOT:
-    case COMMAND_TRANSACTION:
-    case COMMAND_VACUUM:
-    case COMMAND_ACCESS:
-    case COMMAND_ARCHIVE:
-        return true;
-    case COMMAND_CHECKPOINT:
-    case COMMAND_NODE_START:
-    case COMMAND_CLUSTER_FORMED:
-    case COMMAND_NODE_REMOVED:
-    case COMMAND_PART:
-    case COMMAND_PACKED:
-    case COMMAND_EXPIRE:
-    case COMMAND_CLUSTER_VERSION:
-    case COMMAND_KIND_COUNT:
-        break;
-    }
-    return false;
-}
-
 /* A request whose reply goes to the follower. It frees itself then. */
 static struct member_request *start_forwarded(struct member *m, uint64_t peer_id,
                                               const Tidemark__Peer__V1__Forward *forward)
@@ -283,7 +248,7 @@ static void take_command(struct member *m, struct bytes request, struct buf *own
         member_reply_error(r, ERR_INVALID, "%s", e.text);
     } else if (command.kind == COMMAND_CHECKPOINT) {
         member_checkpoint(m, r); /* a request for one; the body is not used */
-    } else if (!is_of_client(command.kind)) {
+    } else if (!command_has(command.kind, COMMAND_OF_CLIENT)) {
         member_reply_error(
             r, ERR_INVALID,
             "this command cannot be forwarded, because only the leader may propose it");

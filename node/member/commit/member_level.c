@@ -590,7 +590,7 @@ static bool read_target(const struct member *m, const struct command *command, e
             ERR_OK) {
         return false;
     }
-    *to = (enum wal_level)settings_value(next, setting_name);
+    *to = (enum wal_level)settings_value(next, SETTING_KEY_TS_WAL_LEVEL);
     settings_unref(next);
     return true;
 }

@@ -48,16 +48,18 @@ static enum wal_sync_method by_call(enum wal_sync_method method)
 void member_log_follow(struct member *m)
 {
     enum wal_sync_method method =
-        (enum wal_sync_method)settings_value(m->settings.values, "wal_sync_method");
+        (enum wal_sync_method)settings_value(m->settings.values, SETTING_KEY_WAL_SYNC_METHOD);
     bool synced = m->settings.wal_level == WAL_LEVEL_SYNC && m->settings.fsync;
     const struct storage_log_settings next = {
         .sync_method =
             {[STORAGE_RAFT] = method, [STORAGE_LOCAL] = synced ? method : by_call(method)},
-        .buffer_size = (size_t)settings_value(m->settings.values, "wal_buffers"),
-        .size_min = (uint64_t)settings_value(m->settings.values, "min_wal_size"),
+        .buffer_size = (size_t)settings_value(m->settings.values, SETTING_KEY_WAL_BUFFERS),
+        .size_min = (uint64_t)settings_value(m->settings.values, SETTING_KEY_MIN_WAL_SIZE),
     };
-    m->settings.wal_compression = (unsigned)settings_value(m->settings.values, "wal_compression");
-    m->settings.writer_delay_ms = (uint64_t)settings_value(m->settings.values, "wal_writer_delay");
+    m->settings.wal_compression =
+        (unsigned)settings_value(m->settings.values, SETTING_KEY_WAL_COMPRESSION);
+    m->settings.writer_delay_ms =
+        (uint64_t)settings_value(m->settings.values, SETTING_KEY_WAL_WRITER_DELAY);
     const struct storage_log_settings *now = &m->logs.settings;
     if (now->sync_method[STORAGE_RAFT] == next.sync_method[STORAGE_RAFT] &&
         now->sync_method[STORAGE_LOCAL] == next.sync_method[STORAGE_LOCAL] &&

@@ -316,14 +316,6 @@ static bool is_refused(struct member *m, const struct command *command, struct p
     return code != ERR_OK && (is_certain || code == ERR_FULL);
 }
 
-/* The reserve is for these: they drop rows, may set a retention, or say how much of the log is
- * kept. */
-static bool frees_space(enum command_kind kind)
-{
-    return kind == COMMAND_DROP_TABLE || kind == COMMAND_DROP_DATABASE ||
-           kind == COMMAND_ALTER_TABLE || kind == COMMAND_SET_SETTING || kind == COMMAND_SLOT;
-}
-
 /* A checkpoint lists all that there is but rows in one file. With a longer one than may be read,
  * no node could go on, nor start again: what is in memory or on its way now must still fit. */
 static enum err_code check_manifest_size(const struct member *m, struct err *e)
@@ -348,9 +340,9 @@ static void propose_here(struct member *m, const struct command *command, struct
     if (!member_admit_command(m, command, r)) {
         return;
     }
-    bool room =
-        frees_space(command->kind) || (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
-                                       member_disk_space_of_majority(m, &e) == ERR_OK);
+    bool room = command_has(command->kind, COMMAND_FREES_SPACE) ||
+                (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
+                 member_disk_space_of_majority(m, &e) == ERR_OK);
     if (room && command_adds_rows(command->kind)) {
         room = check_manifest_size(m, &e) == ERR_OK;
     }

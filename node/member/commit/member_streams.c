@@ -10,7 +10,7 @@
 enum err_code member_streams_add(struct member *m, struct member_stream *s, void *owner,
                                  struct err *e)
 {
-    int64_t limit = settings_value(m->settings.values, "max_wal_senders");
+    int64_t limit = settings_value(m->settings.values, SETTING_KEY_MAX_WAL_SENDERS);
     if ((int64_t)member_streams_count(m, NULL) >= limit) {
         return err_set(e, ERR_FULL,
                        "the number of change streams on this node would exceed max_wal_senders "

@@ -278,7 +278,7 @@ static void reached(struct member *m, const struct manage *g)
 bool member_manage_replaces_automatically(const struct member *m)
 {
     enum { REPLACE_AUTO = 0 }; /* its place among the choices */
-    return settings_value(m->settings.values, "node.replace") == REPLACE_AUTO;
+    return settings_value(m->settings.values, SETTING_KEY_NODE_REPLACE) == REPLACE_AUTO;
 }
 
 /* The older voter of a newcomer's name that it is to replace. A newcomer that is

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/large_change.h"
+#include "proto/large_change.h"
 
 #include "base/check.h"
 

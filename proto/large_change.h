@@ -12,8 +12,8 @@
  * hashes cover.
  *
  * An embedded value, zero at first. One thread. */
-#ifndef TIDEMARK_TSDB_LARGE_CHANGE_H
-#define TIDEMARK_TSDB_LARGE_CHANGE_H
+#ifndef TIDEMARK_PROTO_LARGE_CHANGE_H
+#define TIDEMARK_PROTO_LARGE_CHANGE_H
 
 #include "proto/command.h"
 

@@ -1,0 +1,413 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/command_handlers.h"
+
+#include "base/check.h"
+#include "proto/cluster_version.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/access/access_change.h"
+#include "tsdb/archive_state.h"
+#include "tsdb/changes/change_capture.h"
+#include "tsdb/changes/change_log.h"
+#include "tsdb/db.h"
+#include "tsdb/row_insert.h"
+#include "tsdb/sections.h"
+#include "tsdb/tag_change.h"
+#include "tsdb/transaction/transaction_apply.h"
+#include "tsdb/tsdb_parsed.h"
+#include "tsdb/vacuum/vacuum.h"
+
+/* --- rows --- */
+
+/* How much the series that the batch would make add to the dictionary. Which of
+ * them are new is found here. */
+static enum err_code find_series(struct tsdb *db, struct write_batch *w, struct err *e)
+{
+    uint64_t count = 0;
+    uint64_t size = 0;
+    for (size_t i = 0; i < w->series_count; i++) {
+        struct write_series *s = &w->series[i];
+        if (i + SERIES_PREFETCH_DISTANCE < w->series_count) {
+            series_set_prefetch(w->table->series, s[SERIES_PREFETCH_DISTANCE].hash);
+        }
+        s->series = s->used ? series_set_find(w->table->series, s->hash, s->key) : NULL;
+        if (s->used && s->series == NULL) {
+            count++;
+            size += s->key.size + s->tags.size;
+        }
+    }
+    return count == 0 ? ERR_OK : row_insert_check_room(db, count, size, e);
+}
+
+static enum err_code apply_write(struct command_run *r, struct err *e)
+{
+    struct tsdb *db = r->db;
+    const struct catalog *catalog = db->versions.current->catalog;
+    struct write_batch *w = parsed_write_batch(r->parsed, catalog, r->command->body);
+    enum err_code code = ERR_OK;
+    db->batch.after_gaps = r->result->index <= db->gaps_until;
+    if (w == NULL) {
+        w = &db->batch;
+        code = write_batch_read(w, catalog, r->command->body, e);
+    }
+    if (code == ERR_OK) {
+        code = find_series(db, w, e);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    row_insert_make_series(db, w, r->result->index);
+    row_insert_store(db, w, r->result->index, 0, w->row_count);
+    write_losses_count(&r->result->losses, w, tsdb_commit_time_us(db));
+    change_capture_insert(db, w);
+    r->result->rows = w->row_count;
+    return ERR_OK;
+}
+
+static enum err_code apply_delete(struct command_run *r, struct err *e)
+{
+    struct versions *versions = &r->db->versions;
+    const struct version *now = versions->current;
+    struct deletion deletion = {.index = r->result->index,
+                                .after_gaps = r->result->index <= r->db->gaps_until};
+    enum err_code code =
+        tombstones_add(now->tombstones, now->catalog, r->command->body, &deletion, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    change_capture_delete_request(r->db, r->command->body, deletion.after_gaps);
+    r->result->rows = deletion.series;
+    struct version v = versions_copy(versions);
+    tombstones_unref(v.tombstones);
+    v.tombstones = deletion.after;
+    if (deletion.series > 0 && tsdb_cluster_version(r->db) >= CLUSTER_VERSION_2) {
+        vacuum_note_change(&v, &(struct undo_entry){.transaction_id = deletion.index,
+                                                    .index = deletion.index,
+                                                    .table_id = deletion.table_id,
+                                                    .series_count = deletion.series,
+                                                    .first = deletion.from,
+                                                    .last = deletion.until});
+    }
+    versions_put(versions, v);
+    return ERR_OK;
+}
+
+static enum err_code apply_tags(struct command_run *r, struct err *e)
+{
+    return tag_change_apply(r->db, r->command->body, r->result->index, &r->result->rows, e);
+}
+
+static enum err_code apply_transaction(struct command_run *r, struct err *e)
+{
+    return transaction_apply(r->db, r->command->body, r->result, e);
+}
+
+static enum err_code apply_vacuum(struct command_run *r, struct err *e)
+{
+    return vacuum_apply(r->db, r->command->body, r->result->index, e);
+}
+
+/* --- sessions, settings, catalog --- */
+
+static enum err_code apply_open_session(struct command_run *r, struct err *e)
+{
+    uint64_t close_session = 0;
+    uint64_t nonce = 0;
+    struct cursor c = cursor_of(r->command->body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_OPEN_SESSION_CLOSE_SESSION) {
+            close_session = wire_uint(&c, &f);
+        } else if (f.number == PB_OPEN_SESSION_NONCE) {
+            nonce = wire_fixed64(&c, &f);
+        }
+    }
+    if (c.bad) {
+        return err_set(e, ERR_INVALID, "the request to open a session is malformed");
+    }
+    r->result->session = sessions_open(r->db->sessions, nonce, close_session, r->result->index);
+    return ERR_OK;
+}
+
+/* The settings after a log.v1.SetSetting. */
+static enum err_code change_setting(const struct version *v, struct bytes request, uint64_t index,
+                                    struct settings **out, struct err *e)
+{
+    *out = NULL;
+    struct setting_change c;
+    size_t i = 0;
+    enum err_code code = settings_read_change(request, &c, e);
+    if (code == ERR_OK) {
+        code = settings_find_at(c.name, catalog_cluster_version(v->catalog), &i, e);
+    }
+    return code == ERR_OK
+               ? settings_change(v->settings, c.name, c.reset ? NULL : &c.value, index, out, e)
+               : code;
+}
+
+static enum err_code apply_set_setting(struct command_run *r, struct err *e)
+{
+    struct settings *changed = NULL;
+    enum err_code code =
+        change_setting(r->db->versions.current, r->command->body, r->result->index, &changed, e);
+    if (code == ERR_OK) {
+        code = change_log_check_settings(r->db, changed, e);
+    }
+    if (code != ERR_OK) {
+        settings_unref(changed);
+        return code;
+    }
+    struct version v = versions_copy(&r->db->versions);
+    settings_unref(v.settings);
+    v.settings = changed;
+    versions_put(&r->db->versions, v);
+    return ERR_OK;
+}
+
+/* The table that lost its floor by a change (alteration.h) and may have rows; NULL: none. */
+static const struct table *find_lost_floor(const struct catalog *before,
+                                           const struct catalog *after)
+{
+    for (size_t i = 0; i < catalog_table_count(before); i++) {
+        const struct table *t = catalog_table(before, i);
+        const struct table *n = t->time_floor == INT64_MIN ? NULL : catalog_version(after, t);
+        if (n != NULL && n->time_floor < t->time_floor && series_set_count(t->series) > 0) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
+static enum err_code apply_catalog(struct command_run *r, struct err *e)
+{
+    const struct version *now = r->db->versions.current;
+    struct catalog *changed = NULL;
+    struct tombstones *expired = NULL; /* NULL: as before */
+    enum err_code code = catalog_change(now->catalog, r->command, r->result->index, &changed, e);
+    const struct table *t = code == ERR_OK ? find_lost_floor(now->catalog, changed) : NULL;
+    if (t != NULL) {
+        code = tombstones_add_expired(now->tombstones, t, r->result->index, &expired, e);
+    }
+    if (code != ERR_OK) {
+        catalog_unref(changed);
+        return code;
+    }
+    struct version v = versions_copy(&r->db->versions);
+    if (expired != NULL) {
+        tombstones_unref(v.tombstones);
+        v.tombstones = expired;
+    }
+    catalog_unref(v.catalog);
+    v.catalog = changed;
+    struct access *remaining = access_without_dropped(v.access, changed);
+    versions_put(&r->db->versions, v);
+    db_count_series(r->db);
+    if (remaining != NULL) {
+        db_put_access(r->db, remaining);
+        sections_update(r->db);
+    }
+    return ERR_OK;
+}
+
+static enum err_code apply_access(struct command_run *r, struct err *e)
+{
+    const struct version *now = r->db->versions.current;
+    struct access *changed = NULL;
+    enum err_code code =
+        access_change_apply(now->access, now->catalog, r->command->body, &changed, e);
+    if (code == ERR_OK) {
+        db_put_access(r->db, changed);
+        sections_update(r->db);
+    }
+    return code;
+}
+
+/* What has expired is gone for all readers that come, at once; its bytes go with checkpoints. */
+static enum err_code apply_expire(struct command_run *r, struct err *e)
+{
+    uint64_t now_ms = 0;
+    struct cursor c = cursor_of(r->command->body);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        now_ms = f.number == PB_EXPIRE_TIME_MS ? wire_uint(&c, &f) : now_ms;
+    }
+    if (c.bad) {
+        return err_set(e, ERR_INVALID, "the time that rows expire at is malformed");
+    }
+    struct catalog *before = r->db->versions.current->catalog;
+    struct catalog *after = catalog_expire(before, now_ms);
+    if (after == before) {
+        catalog_unref(after);
+        return ERR_OK;
+    }
+    struct version v = versions_copy(&r->db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = after;
+    versions_put(&r->db->versions, v);
+    return ERR_OK;
+}
+
+static enum err_code apply_nodes(struct command_run *r, struct err *e)
+{
+    struct nodes *n = &r->db->nodes;
+    enum err_code code = ERR_OK;
+    if (r->command->kind == COMMAND_NODE_START) {
+        code = nodes_start(n, r->command->body, e);
+    } else if (r->command->kind == COMMAND_NODE_REMOVED) {
+        code = nodes_remove(n, r->command->body, e);
+    } else {
+        CHECK(r->command->kind == COMMAND_CLUSTER_FORMED);
+        code = nodes_form(n, r->command->body, e);
+    }
+    db_update_nodes_hash(r->db);
+    return code;
+}
+
+static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
+{
+    struct tsdb *db = r->db;
+    uint32_t version = 0;
+    enum err_code code = cluster_version_read(r->command->body, &version, e);
+    if (code != ERR_OK || version <= tsdb_cluster_version(db)) {
+        return code;
+    }
+    struct version v = versions_copy(&db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = catalog_with_cluster_version(db->versions.current->catalog, version);
+    versions_put(&db->versions, v);
+    atomic_store(&db->cluster_version_index, r->result->index);
+    atomic_store(&db->cluster_version, version);
+    sections_update(db);
+    return ERR_OK;
+}
+
+static enum err_code apply_slot(struct command_run *r, struct err *e)
+{
+    return change_log_change_slot(r->db, r->command->body, r->result->index, &r->result->rows, e);
+}
+
+static enum err_code apply_archive(struct command_run *r, struct err *e)
+{
+    return archive_state_apply(r->db, r->command->body, e);
+}
+
+/* --- before proposing --- */
+
+static uint64_t vgroups_of(const struct write_batch *w)
+{
+    uint64_t vgroups = 0;
+    for (size_t i = 0; i < w->series_count; i++) {
+        vgroups |= w->series[i].used ? UINT64_C(1) << series_vgroup(w->series[i].hash) : 0;
+    }
+    return vgroups;
+}
+
+static enum err_code validate_write(const struct command_check *k, struct err *e)
+{
+    struct bytes body = k->command->body;
+    struct parsed_write **parsed = &k->precheck->write;
+    if (parsed_write_batch(*parsed, k->version->catalog, body) == NULL) {
+        parsed_write_close(*parsed);
+        enum err_code code = parsed_write_open(k->version->catalog, body, parsed, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+    }
+    CHECK(*parsed != NULL);
+    const struct write_batch *w = &(*parsed)->batch;
+    *k->load = (struct tsdb_load){vgroups_of(w), write_batch_memory(w) + body.size};
+    return ERR_OK;
+}
+
+static enum err_code validate_delete(const struct command_check *k, struct err *e)
+{
+    return tombstones_check(k->version->tombstones, k->version->catalog, k->command->body, e);
+}
+
+static enum err_code validate_tags(const struct command_check *k, struct err *e)
+{
+    return tag_change_check(k->version->catalog, k->command->body, e);
+}
+
+static enum err_code validate_transaction(const struct command_check *k, struct err *e)
+{
+    *k->load = k->precheck->load;
+    return k->precheck->is_transaction_valid
+               ? ERR_OK
+               : transaction_validate(k->version, k->command->body, k->load, e);
+}
+
+static enum err_code validate_setting(const struct command_check *k, struct err *e)
+{
+    struct settings *changed = NULL;
+    enum err_code code = change_setting(k->version, k->command->body, 1, &changed, e);
+    settings_unref(changed);
+    return code;
+}
+
+static enum err_code validate_catalog(const struct command_check *k, struct err *e)
+{
+    const struct version *v = k->version;
+    struct catalog *changed = NULL;
+    enum err_code code = catalog_change(v->catalog, k->command, 1, &changed, e);
+    if (code == ERR_OK && find_lost_floor(v->catalog, changed) != NULL) {
+        code = tombstones_check_expired(v->tombstones, e);
+    }
+    catalog_unref(changed);
+    return code;
+}
+
+static enum err_code validate_access(const struct command_check *k, struct err *e)
+{
+    struct access *changed = NULL;
+    enum err_code code =
+        access_change_apply(k->version->access, k->version->catalog, k->command->body, &changed, e);
+    access_unref(changed);
+    return code;
+}
+
+static enum err_code validate_archive(const struct command_check *k, struct err *e)
+{
+    return archive_state_check(k->version->settings, k->command->body, e);
+}
+
+/* Only the proposer makes them. Among other commands they would stop every node. */
+static enum err_code refuse_proposal(const struct command_check *k, struct err *e)
+{
+    (void)k;
+    return err_set(e, ERR_INVALID, "parts and packed commands can't be proposed");
+}
+
+/* --- by kind --- */
+
+struct handlers {
+    enum err_code (*validate)(const struct command_check *k, struct err *e);
+    enum err_code (*apply)(struct command_run *r, struct err *e);
+};
+
+#define HANDLERS(kind, number, name, version, traits, object, rights, validate, apply)             \
+    [kind] = {validate, apply},
+static const struct handlers handlers[COMMAND_KIND_COUNT] = {COMMAND_LIST(HANDLERS)};
+
+enum err_code command_handlers_validate(const struct command_check *k, struct err *e)
+{
+    const struct handlers *h = &handlers[k->command->kind];
+    return h->validate != NULL ? h->validate(k, e) : ERR_OK;
+}
+
+enum err_code command_handlers_apply(struct command_run *r, struct err *e)
+{
+    /* Only a replay that has skipped corrupt records can lack the entry that raised it. */
+    uint32_t needed = command_cluster_version(r->command->kind);
+    if (needed > tsdb_cluster_version(r->db)) {
+        return cluster_version_refuse(e, ERR_STATE, needed, "this command");
+    }
+    if (command_has(r->command->kind, COMMAND_MAY_EMPTY_SERIES)) {
+        atomic_store_explicit(&r->db->emptied_index, r->result->index, memory_order_relaxed);
+    }
+    if (db_check_table_series(r->db, r->command, e) != ERR_OK) {
+        return e->code;
+    }
+    CHECK(handlers[r->command->kind].apply != NULL);
+    return handlers[r->command->kind].apply(r, e);
+}
