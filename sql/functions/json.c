@@ -175,7 +175,7 @@ static bool collect_finish(struct sql_call *call, void *state)
 
 static struct bytes json_argument(const struct sql_call *call)
 {
-    return sql_json_trim(sql_text_arg(call, 0));
+    return json_reader_trim(sql_text_arg(call, 0));
 }
 
 static bool type_of(struct sql_call *call)
@@ -197,7 +197,7 @@ static bool require(struct sql_call *call, uint8_t opening)
 static int64_t count_members(struct bytes value)
 {
     int64_t count = 0;
-    for (struct sql_json_members m = {.text = value}; sql_json_next(&m);) {
+    for (struct json_members m = {.text = value}; json_reader_next(&m);) {
         count++;
     }
     return count;
@@ -235,9 +235,9 @@ static bool return_part(struct sql_call *call, struct bytes part)
 /* A negative index counts from the end. */
 static struct bytes item_of(struct bytes value, int64_t index)
 {
-    struct sql_json_members m = {.text = value};
+    struct json_members m = {.text = value};
     index += index < 0 ? count_members(value) : 0;
-    while (value.data[0] == '[' && sql_json_next(&m)) {
+    while (value.data[0] == '[' && json_reader_next(&m)) {
         if (index-- == 0) {
             return m.value;
         }
@@ -248,10 +248,10 @@ static struct bytes item_of(struct bytes value, int64_t index)
 /* Of members with one key, the last counts. */
 static struct bytes field_of(struct sql_context *c, struct bytes value, struct bytes key)
 {
-    struct sql_json_members m = {.text = value};
+    struct json_members m = {.text = value};
     struct bytes found = bytes_str("");
     struct buf name = {0};
-    while (value.data[0] == '{' && sql_json_next(&m) && sql_json_unquote(c, m.key, &name)) {
+    while (value.data[0] == '{' && json_reader_next(&m) && sql_json_unquote(c, m.key, &name)) {
         found = bytes_equal(buf_bytes(&name), key) ? m.value : found;
         buf_reset(&name);
     }
@@ -295,8 +295,8 @@ static bool expand(struct sql_call *call)
     if (!require(call, (uint8_t)call->function->variant)) {
         return false;
     }
-    struct sql_json_members m = {.text = json_argument(call), .at = (size_t)call->position.integer};
-    call->done = !sql_json_next(&m);
+    struct json_members m = {.text = json_argument(call), .at = (size_t)call->position.integer};
+    call->done = !json_reader_next(&m);
     call->position.integer = (int64_t)m.at;
     if (call->done) {
         return true;

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "base/json_reader.h"
+
+#include <ctype.h>
+#include <utf8proc.h>
+
+struct scanner {
+    struct bytes text;
+    size_t at;
+    size_t depth;
+};
+
+static const char escapes[] = "\"\\/bfnrt";
+
+static uint8_t peek(const struct scanner *s)
+{
+    return s->at < s->text.size ? s->text.data[s->at] : 0;
+}
+
+static bool accept(struct scanner *s, const char *word)
+{
+    size_t size = strlen(word);
+    bool found = size <= s->text.size - s->at && memcmp(s->text.data + s->at, word, size) == 0;
+    s->at += found ? size : 0;
+    return found;
+}
+
+static bool is_blank(uint8_t c)
+{
+    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
+static void skip_blanks(struct scanner *s)
+{
+    while (is_blank(peek(s))) {
+        s->at++;
+    }
+}
+
+static bool accept_token(struct scanner *s, const char *token)
+{
+    skip_blanks(s);
+    return accept(s, token);
+}
+
+static bool skip_digits(struct scanner *s)
+{
+    size_t start = s->at;
+    while (isdigit(peek(s))) {
+        s->at++;
+    }
+    return s->at > start;
+}
+
+static bool skip_number(struct scanner *s)
+{
+    (void)accept(s, "-");
+    if ((!accept(s, "0") && !skip_digits(s)) || (accept(s, ".") && !skip_digits(s))) {
+        return false;
+    }
+    if (!accept(s, "e") && !accept(s, "E")) {
+        return true;
+    }
+    (void)(accept(s, "+") || accept(s, "-"));
+    return skip_digits(s);
+}
+
+/* The four digits after \u; -1: they are not there. */
+static int32_t read_unit(struct scanner *s)
+{
+    int32_t unit = 0;
+    for (int i = 0; i < 4; i++, s->at++) {
+        if (bytes_hex_digit(peek(s)) < 0) {
+            return -1;
+        }
+        unit = (unit * 16) + bytes_hex_digit(peek(s));
+    }
+    return unit;
+}
+
+static bool skip_string(struct scanner *s)
+{
+    if (!accept(s, "\"")) {
+        return false;
+    }
+    for (uint8_t c = peek(s); c >= ' '; c = peek(s)) {
+        s->at++;
+        if (c == '"') {
+            return true;
+        }
+        if (c != '\\') {
+            continue;
+        }
+        if (memchr(escapes, peek(s), sizeof escapes - 1) != NULL) {
+            s->at++;
+        } else if (!accept(s, "u") || read_unit(s) < 0) {
+            return false;
+        }
+    }
+    return false;
+}
+
+static bool skip_scalar(struct scanner *s)
+{
+    return peek(s) == '"'
+               ? skip_string(s)
+               : accept(s, "true") || accept(s, "false") || accept(s, "null") || skip_number(s);
+}
+
+static const char *closing_of(bool object)
+{
+    return object ? "}" : "]";
+}
+
+static bool skip_key(struct scanner *s)
+{
+    skip_blanks(s);
+    return skip_string(s) && accept_token(s, ":");
+}
+
+/* After a value: leaves the arrays and objects that end here. */
+static bool reach_next_member(struct scanner *s, const bool *in_object)
+{
+    for (; s->depth > 0 && !accept_token(s, ","); s->depth--) {
+        if (!accept(s, closing_of(in_object[s->depth - 1]))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool skip_value(struct scanner *s)
+{
+    bool in_object[JSON_READER_DEPTH_MAX];
+    s->depth = 0;
+    do {
+        if (s->depth > 0 && in_object[s->depth - 1] && !skip_key(s)) {
+            return false;
+        }
+        bool object = accept_token(s, "{");
+        bool opens = object || accept(s, "[");
+        if (opens && !accept_token(s, closing_of(object))) {
+            if (++s->depth > JSON_READER_DEPTH_MAX) {
+                return false;
+            }
+            in_object[s->depth - 1] = object;
+        } else if ((!opens && !skip_scalar(s)) || !reach_next_member(s, in_object)) {
+            return false;
+        }
+    } while (s->depth > 0);
+    return true;
+}
+
+enum json_fault json_reader_check(struct bytes text, size_t *offset)
+{
+    struct scanner s = {.text = text};
+    bool whole = skip_value(&s);
+    skip_blanks(&s);
+    *offset = s.at;
+    if (whole && s.at == text.size) {
+        return JSON_FINE;
+    }
+    return s.depth > JSON_READER_DEPTH_MAX ? JSON_TOO_DEEP : JSON_SYNTAX;
+}
+
+struct bytes json_reader_trim(struct bytes text)
+{
+    while (text.size > 0 && is_blank(text.data[0])) {
+        text = bytes_of(text.data + 1, text.size - 1);
+    }
+    while (text.size > 0 && is_blank(text.data[text.size - 1])) {
+        text.size--;
+    }
+    return text;
+}
+
+static struct bytes take_value(struct scanner *s)
+{
+    skip_blanks(s);
+    size_t start = s->at;
+    bool whole = skip_value(s);
+    return bytes_of(s->text.data + start, whole ? s->at - start : 0);
+}
+
+bool json_reader_next(struct json_members *m)
+{
+    struct scanner s = {.text = m->text, .at = m->at};
+    if (!accept_token(&s, ",") && (m->at > 0 || !(accept(&s, "[") || accept(&s, "{")))) {
+        return false;
+    }
+    if (m->text.data[0] == '{') {
+        m->key = take_value(&s);
+        (void)accept_token(&s, ":");
+    }
+    m->value = take_value(&s);
+    m->at = s.at;
+    return m->value.size > 0;
+}
+
+static enum json_fault put_unicode_escape(struct scanner *s, struct buf *out)
+{
+    int32_t character = read_unit(s);
+    if (character >> 10 == 0x36 && accept(s, "\\u")) {
+        int32_t low = read_unit(s);
+        character = low >> 10 == 0x37 ? 0x10000 + ((character & 0x3ff) << 10) + (low & 0x3ff) : -1;
+    }
+    if (character <= 0 || !utf8proc_codepoint_valid(character)) {
+        return character == 0 ? JSON_ZERO : JSON_LONE_SURROGATE;
+    }
+    uint8_t encoded[4];
+    buf_put(out, encoded, (size_t)utf8proc_encode_char(character, encoded));
+    return JSON_FINE;
+}
+
+enum json_fault json_reader_unquote(struct bytes string, struct buf *out)
+{
+    static const uint8_t meanings[] = "\"\\/\b\f\n\r\t";
+    struct scanner s = {.text = string, .at = 1};
+    enum json_fault fault = JSON_FINE;
+    while (fault == JSON_FINE && s.at + 1 < string.size) {
+        uint8_t next = string.data[s.at++];
+        const char *known = next == '\\' ? memchr(escapes, peek(&s), sizeof escapes - 1) : NULL;
+        s.at += next == '\\' ? 1 : 0;
+        if (next != '\\' || known != NULL) {
+            buf_put_u8(out, known != NULL ? meanings[known - escapes] : next);
+        } else {
+            fault = put_unicode_escape(&s, out);
+        }
+    }
+    return fault;
+}
