@@ -132,6 +132,9 @@ set_tests_properties(cluster.export_import PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.sql_users cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_users.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
+# SQL over HTTP.
+tidemark_add_ctest(cluster.sql_http cluster ${SECONDS_MAX}
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/sql_http.py" "${CMAKE_BINARY_DIR}/bin")
 # Replication slots and the change stream.
 tidemark_add_ctest(cluster.changes cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/changes.py" "${CMAKE_BINARY_DIR}/bin")

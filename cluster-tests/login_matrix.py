@@ -92,6 +92,10 @@ ROUTES: list[tuple[str, str, set[str], int]] = [
     ("GET /health", "", ANYONE, 200),
     ("GET /ping", "", ANYONE, 204),
     ("GET /ready", "", ANYONE, 200),
+    ("GET /", "", ANYONE, 302),
+    ("GET /console", "", ANYONE, 302),
+    ("GET /console/*", "", ANYONE, 404),
+    ("POST /api/v1/sql", "{}", USERS, 415),  # sql_users.py has the matrix of statements
     ("GET /metrics", "", USERS, 200),
     ("GET /api/v1/status", "", USERS, 200),
     ("GET /api/v1/nodes", "", USERS, 200),

@@ -4,6 +4,7 @@
     sql_users.py PROGRAMS [unittest arguments]
 """
 
+import itertools
 import os
 import pathlib
 import re
@@ -116,6 +117,25 @@ class Cluster(Nodes):
                 for case in CASES:
                     with self.subTest(node=node, user=user, text=case.text):
                         self.run_case(connection, case, user, node)
+
+    def test_every_statement_gives_the_same_result_over_http(self):
+        for user, case in itertools.product(USERS, CASES):
+            with self.subTest(user=user, text=case.text):
+                self.run_http_case(case, user)
+
+    def run_http_case(self, case, user):
+        prepares = FULL or user in case.allowed or "TABLE" in case.before
+        if prepares:
+            self.assertEqual(attempt(self.admin, case.before), "ok")
+        text = case.text.format(user=user, unique="http")
+        text += "; ROLLBACK" if text.startswith(("BEGIN", "START")) else ""
+        status, body = self.nodes.http_sql(text, self.follower, (user, password(user)),
+                                           database="plant")
+        if prepares:
+            self.assertEqual(attempt(self.admin, case.after.format(user=user)), "ok")
+        result = "0A000" if re.search(r"STDIN|STDOUT", text) else case.result
+        self.assertEqual(body.get("sqlstate", "ok"), result if user in case.allowed else DENIED)
+        self.assertEqual(status, {"ok": 200, DENIED: 403}.get(body.get("sqlstate", "ok"), 400))
 
     def run_case(self, connection, case, user, node):
         # Only a refusal on a table depends on what exists.

@@ -212,6 +212,23 @@ bool http_request_is_cancelled(const struct http_request *r)
     return r->conn == NULL;
 }
 
+void http_request_end_with_input(struct http_request *r)
+{
+    r->ends_with_input = true;
+}
+
+const char *http_request_peer(const struct http_request *r)
+{
+    CHECK(r->conn != NULL);
+    return r->conn->net.conn.peer;
+}
+
+const struct tls_session *http_request_tls(const struct http_request *r)
+{
+    CHECK(r->conn != NULL);
+    return r->conn->net.conn.tls.session;
+}
+
 /* --- the answer --- */
 
 void http_request_put_header(struct http_request *r, const char *name, const char *value)

@@ -82,12 +82,18 @@ static bool is_served_by(const struct http_route *route, const char *method)
            (strcmp(route->method, "GET") == 0 && strcmp(method, "HEAD") == 0);
 }
 
+static bool has_path(const struct http_route *route, const char *path)
+{
+    size_t size = strcspn(route->path, "*");
+    return strncmp(route->path, path, size) == 0 && (route->path[size] == '*' || path[size] == 0);
+}
+
 struct http_refusal http_server_route(const struct http_server *s, struct http_request *r)
 {
     struct buf methods = {0};
     for (size_t i = 0; i < s->route_count && r->route == NULL; i++) {
         const struct http_route *route = s->routes[i];
-        if (strcmp(route->path, r->head.path) != 0) {
+        if (!has_path(route, r->head.path)) {
             continue;
         }
         if (is_served_by(route, r->head.method)) {
@@ -164,6 +170,7 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
     {
         const struct http_conn *c = (const struct http_conn *)client;
         out->answers_open += c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER ? 1 : 0;
+        out->output_size += c->out.size;
     }
 }
 

@@ -50,11 +50,12 @@ struct http_server;
 struct log;
 struct io;
 struct tls_context;
+struct tls_session;
 struct uv_loop_s;
 
 struct http_route {
     const char *method;   /* "POST"; "GET" answers HEAD, too */
-    const char *path;     /* "/write" */
+    const char *path;     /* "/write"; a final '*' stands for any rest */
     size_t body_size_max; /* unpacked; 0: there must be none */
     /* The request is whole. 'body' is valid until the answer. */
     void (*handle)(struct http_request *r, struct bytes body, void *context);
@@ -83,6 +84,7 @@ struct http_server_stats {
     size_t requests_open;       /* not answered by their handlers */
     size_t answers_open;        /* on their way */
     size_t input_size;          /* bytes of bodies held */
+    size_t output_size;         /* bytes of answers held */
     uint64_t connections_taken; /* since the start */
     uint64_t requests_taken;    /* given to a handler */
     uint64_t requests_refused;  /* answered here */
@@ -124,9 +126,16 @@ bool http_request_is_from_browser(const struct http_request *r);
 void http_request_watch(struct http_request *r,
                         void (*cancelled)(struct http_request *r, void *user), void *user);
 bool http_request_is_cancelled(const struct http_request *r);
+/* From now on, a client that ends its sending has left, without the wait of half_closed_ms. */
+void http_request_end_with_input(struct http_request *r);
+/* The client's "address:port", and its TLS session or NULL. The request must not be cancelled. */
+const char *http_request_peer(const struct http_request *r);
+const struct tls_session *http_request_tls(const struct http_request *r);
 
 /* A header of the answer, before it. Copied; a line end in it is a bug. */
 void http_request_put_header(struct http_request *r, const char *name, const char *value);
+/* Adds the headers that go with a refusal of this status. */
+void http_request_put_advice(struct http_request *r, enum http_status status);
 
 /* Ends the request; the pointer is invalid after it. 'type' is the body's, such as
  * "text/plain"; NULL with an empty body. Borrows 'body' for the call. */

@@ -62,7 +62,7 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
     if (a->type != NULL) {
         buf_printf(out, "Content-Type: %s\r\n", a->type);
     }
-    if (a->status != HTTP_NO_CONTENT) {
+    if (a->status != HTTP_NO_CONTENT && a->status != HTTP_NOT_MODIFIED) {
         buf_printf(out, "Content-Length: %zu\r\n", a->body.size);
     }
     if (!c->keep_alive) {
@@ -389,6 +389,10 @@ static void on_input_ended(struct net_conn *net)
 {
     struct http_conn *c = conn_of(net);
     c->input_ended = true;
+    if (c->state == HTTP_CONN_OPEN && c->request->ends_with_input) {
+        http_conn_end(c);
+        return;
+    }
     if (c->state == HTTP_CONN_OPEN) {
         c->due_ms = net_loop_now_ms(&c->server->loop) + c->server->options.half_closed_ms;
     }

@@ -31,6 +31,7 @@ struct http_request {
     struct buf body;
     size_t counted; /* bytes of it in the server's input_size */
     bool open;      /* a handler has it */
+    bool ends_with_input;
     void (*cancelled)(struct http_request *r, void *user);
     void *user;
     struct buf headers;             /* of the answer, as they are sent */
@@ -124,8 +125,6 @@ void http_request_hand_over(struct http_request *r);
 /* Its connection is gone: tells the handler, or frees it if none has it. */
 void http_request_lose(struct http_request *r);
 void http_request_free(struct http_request *r);
-/* Adds the headers that go with a refusal of this status. */
-void http_request_put_advice(struct http_request *r, enum http_status status);
 void http_error_put(struct buf *out, enum http_status status, const char *text);
 
 #endif

@@ -12,6 +12,8 @@ static const struct {
     {HTTP_OK, "OK"},
     {HTTP_CREATED, "Created"},
     {HTTP_NO_CONTENT, "No Content"},
+    {HTTP_FOUND, "Found"},
+    {HTTP_NOT_MODIFIED, "Not Modified"},
     {HTTP_BAD_REQUEST, "Bad Request"},
     {HTTP_UNAUTHORIZED, "Unauthorized"},
     {HTTP_FORBIDDEN, "Forbidden"},

@@ -8,11 +8,17 @@
 The nodes listen on free loopback ports and keep their data in a temporary directory.
 """
 
+import base64
+import contextlib
+import http.client
+import json
 import os
 import shutil
+import ssl
 import subprocess
 import tempfile
 from collections.abc import Sequence
+from typing import Any
 from urllib.parse import quote
 
 from nodes import WAIT_SECONDS, Cluster, Failure
@@ -57,3 +63,37 @@ class SqlCluster(Cluster):
         if done.returncode != 0:
             raise Failure(f"psql: {done.stderr.strip()}")
         return done.stdout.strip()
+
+    def url(self, node: int = 0) -> str:
+        return f"{'https' if self.ca_file else 'http'}://{self.https[node]}"
+
+    def http_post(self, path: str, body: str, node: int = 0,
+                  login: tuple[str, str] | None = None) -> http.client.HTTPConnection:
+        """Sends a request, by default as the admin. The caller reads the response and closes."""
+        headers = {"content-type": "application/json", **self.login_headers()}
+        if login is not None:
+            pair = base64.b64encode(":".join(login).encode()).decode()
+            headers["authorization"] = f"Basic {pair}"
+        connection = http.client.HTTPConnection(self.https[node], timeout=WAIT_SECONDS)
+        if self.ca_file:
+            connection = http.client.HTTPSConnection(
+                self.https[node], timeout=WAIT_SECONDS,
+                context=ssl.create_default_context(cafile=self.ca_file))
+        connection.request("POST", path, body.encode(), headers)
+        return connection
+
+    def http_sql(self, text: str, node: int = 0, login: tuple[str, str] | None = None,
+                 **options: object) -> tuple[int, Any]:
+        """Returns the status and the body of POST /api/v1/sql."""
+        body = json.dumps({"sql": text, **options})
+        with contextlib.closing(self.http_post("/api/v1/sql", body, node, login)) as connection:
+            response = connection.getresponse()
+            return response.status, json.load(response)
+
+    def write_lines(self, database: str, lines: str, node: int = 0) -> None:
+        """Writes line protocol with times in seconds."""
+        path = f"/write?precision=s&db={quote(database, safe='')}"
+        with contextlib.closing(self.http_post(path, lines, node)) as connection:
+            response = connection.getresponse()
+            if response.status != 204:
+                raise Failure(f"write: {response.read().decode()}")

@@ -113,7 +113,7 @@ static size_t add_probes(struct service *s, struct http_route *routes)
     return 5;
 }
 
-static void add_routes(struct service *s)
+static void add_routes(struct service *s, const struct service_options *options)
 {
     struct http_route *routes = mem_array(ROUTES_MAX, sizeof *routes);
     size_t count = 0;
@@ -123,6 +123,11 @@ static void add_routes(struct service *s)
     count += service_metrics_add(s, routes + count);
     count += service_status_routes(s, routes + count);
     count += service_admin_routes(s, routes + count);
+    if (!options->without_console) {
+        count += service_sql_routes(s, routes + count);
+        count += service_console_routes(s, routes + count);
+        service_console_announce(s, options->http_address);
+    }
     CHECK(count <= ROUTES_MAX);
     s->routes = routes;
     http_server_add(s->http, routes, count);
@@ -145,7 +150,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
     };
     enum err_code code = http_server_open(&server, &s->http, e);
     if (code == ERR_OK) {
-        add_routes(s);
+        add_routes(s, options);
         return ERR_OK;
     }
     if (code == ERR_EXISTS && options->http_may_be_taken) {

@@ -18,12 +18,14 @@
  *   service_metrics.c      GET /metrics
  *   service_lines.c        writes in the line protocol
  *   service_sql.c          starting the SQL server (node/sql/)
+ *   console/               the web console, and SQL over HTTP
  *   access/                logins, rights and users
  *   service_query.c        the InfluxQL statements that writing clients send */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <sys/queue.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -43,7 +45,10 @@
 #include "tsdb/tsdb.h"
 
 struct sql_server;
+struct sql_http_call;
 struct watcher;
+
+enum { SERVICE_ADDRESS_SIZE = LIMIT_ADDRESS_SIZE_MAX + 9 };
 
 /* Log figures as they were when somebody last asked. */
 struct log_figures {
@@ -54,6 +59,13 @@ struct log_figures {
     struct wal_stats stats;
     struct wal_position position; /* towards the last checkpoint */
     uint64_t segment_size;
+};
+
+/* The requests of POST /api/v1/sql. */
+struct sql_http_calls {
+    TAILQ_HEAD(, sql_http_call) waiting; /* for a thread, oldest first */
+    size_t waiting_count, running_count;
+    bool starting; /* waiting requests are being started */
 };
 
 struct service {
@@ -70,8 +82,9 @@ struct service {
     struct grpc_method *methods;
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
-    struct sql_server *sql;                       /* NULL: off */
-    char sql_address[LIMIT_ADDRESS_SIZE_MAX + 9]; /* as clients reach it; "": there is no port */
+    struct sql_server *sql;                 /* NULL: off */
+    char sql_address[SERVICE_ADDRESS_SIZE]; /* as clients reach it; "": there is no port */
+    struct sql_http_calls sql_calls;
     struct watcher *watchers;
     struct service_access access;
     struct scan_runner scans;
@@ -185,6 +198,14 @@ bool service_http_is_ready(struct service *s, struct http_request *r);
 size_t service_metrics_add(struct service *s, struct http_route *routes);
 size_t service_status_routes(struct service *s, struct http_route *routes);
 size_t service_admin_routes(struct service *s, struct http_route *routes);
+size_t service_sql_routes(struct service *s, struct http_route *routes);
+size_t service_console_routes(struct service *s, struct http_route *routes);
+/* Adds the headers that confine a response in a browser. */
+void service_console_protect(struct http_request *r);
+void service_console_announce(const struct service *s, const char *listen);
+/* Writes the "host:port" at which clients reach a port that listens on 'listen'. */
+void service_name_address(const struct service *s, const char *listen, uint16_t port,
+                          char dst[SERVICE_ADDRESS_SIZE]);
 
 enum { SERVICE_METHODS_MAX = 64 };
 

@@ -372,6 +372,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->start_counter = s.start_counter;
     r->writes = s.writes;
     r->rows_written = s.rows_written;
+    r->disk_free_bytes = f->disk_free;
     r->reads = s.reads;
     r->last_checkpoint = checkpoint_status(a, &s);
     r->damage = damage_status(a, &s.damage);

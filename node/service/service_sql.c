@@ -13,14 +13,14 @@ static void cluster_status(void *service, void (*done)(void *context, struct byt
 }
 
 /* A wildcard address is shown with the host that the node advertises to gRPC clients. */
-static void name_address(struct service *s, const char *listen)
+void service_name_address(const struct service *s, const char *listen, uint16_t port,
+                          char dst[SERVICE_ADDRESS_SIZE])
 {
     bool wildcard = strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
     const char *host = wildcard ? s->client_address : listen;
     const char *colon = strrchr(host, ':');
     CHECK(colon != NULL);
-    (void)snprintf(s->sql_address, sizeof s->sql_address, "%.*s:%u", (int)(colon - host), host,
-                   sql_server_port(s->sql));
+    (void)snprintf(dst, SERVICE_ADDRESS_SIZE, "%.*s:%u", (int)(colon - host), host, port);
 }
 
 /* Under 'ulimit -v', the stacks must leave most of the address space to allocations. */
@@ -52,7 +52,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
     });
     enum err_code code = sql_server_listen(s->sql, options->sql_address, e);
     if (code == ERR_OK) {
-        name_address(s, options->sql_address);
+        service_name_address(s, options->sql_address, sql_server_port(s->sql), s->sql_address);
         return ERR_OK;
     }
     if (code == ERR_EXISTS && options->sql_may_be_taken) {

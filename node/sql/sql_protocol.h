@@ -31,6 +31,8 @@ struct sql_protocol_counters {
     atomic_bool damage_seen; /* a statement could not read a part */
 };
 
+void sql_protocol_count_error(struct sql_protocol_counters *counters, const char *state);
+
 struct sql_protocol_options {
     int fd;                  /* borrowed */
     struct tls_context *tls; /* borrowed; NULL: no TLS */

@@ -145,6 +145,14 @@ static void complete(void *self, const char *tag)
     (void)flush_if_full(p);
 }
 
+void sql_protocol_count_error(struct sql_protocol_counters *counters, const char *state)
+{
+    counters->errors++;
+    if (strcmp(state, "XX001") == 0 || strcmp(state, "58030") == 0) {
+        counters->damage_seen = true;
+    }
+}
+
 /* A report leaves at once: the client may be waiting after a Flush that an error makes us skip. */
 static void report(void *self, const struct sql_report *r)
 {
@@ -166,10 +174,7 @@ static void report(void *self, const struct sql_report *r)
         out = (struct pg_report){
             .severity = "ERROR", .state = p->failure.state, .message = p->failure.message};
     }
-    p->options.counters->errors++;
-    if (strcmp(r->state, "XX001") == 0 || strcmp(r->state, "58030") == 0) {
-        p->options.counters->damage_seen = true;
-    }
+    sql_protocol_count_error(p->options.counters, r->state);
     pg_put_report(&p->stream.out, PG_ERROR, &out);
     p->failure.state[0] = 0;
     (void)sql_protocol_flush(p);

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "node/sql/sql_gateway.h"
 #include "node/sql/sql_helper_threads.h"
+#include "node/sql/sql_http_query.h"
 #include "node/sql/sql_protocol.h"
 #include "rpc/net_listener.h"
 #include "rpc/pg_message.h"
@@ -48,9 +49,10 @@ static const struct sql_ending client_gone = {"08006", "the client has closed th
 struct connection {
     LIST_ENTRY(connection) entry;
     struct sql_server *server;
-    int fd;
+    int fd; /* -1 with a query */
     uint32_t process_id, secret;
-    struct sql_protocol *protocol;
+    struct sql_protocol *protocol; /* a connection has either this */
+    struct sql_http_query *query;  /* or this, borrowed */
     struct sql_channel channel;
     struct sql_node_backend backend;
     bool admitted; /* counts toward the limit */
@@ -94,6 +96,15 @@ static uint64_t now_ms(const struct sql_server *s)
     return io_monotonic_us(s->options.io) / 1000;
 }
 
+static void end_connection(struct connection *c, const struct sql_ending *why, bool interrupt)
+{
+    if (c->protocol != NULL) {
+        sql_protocol_end(c->protocol, why, interrupt);
+    } else if (interrupt) {
+        sql_http_query_end(c->query, why);
+    }
+}
+
 /* --- on the thread of a connection --- */
 
 static void pause_ms(void *owner, uint64_t ms)
@@ -134,7 +145,7 @@ static void cancel(void *owner, uint32_t process_id, uint32_t secret)
     pthread_mutex_lock(&s->mutex);
     LIST_FOREACH(c, &s->connections, entry)
     {
-        if (c->process_id == process_id && c->secret == secret) {
+        if (c->protocol != NULL && c->process_id == process_id && c->secret == secret) {
             sql_protocol_cancel(c->protocol);
         }
     }
@@ -150,7 +161,9 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
         c = LIST_NEXT(c, entry);
     }
     if (c != NULL && terminate) {
-        sql_protocol_end(c->protocol, &terminated, true);
+        end_connection(c, &terminated, true);
+    } else if (c != NULL && c->query != NULL) {
+        sql_http_query_cancel(c->query);
     } else if (c != NULL) {
         sql_protocol_cancel(c->protocol);
     }
@@ -160,7 +173,9 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
 
 static const char *interruption(void *owner)
 {
-    return sql_protocol_interruption(((struct connection *)owner)->protocol);
+    struct connection *c = owner;
+    return c->query != NULL ? sql_http_query_interruption(c->query)
+                            : sql_protocol_interruption(c->protocol);
 }
 
 static void *run_thread(void *argument)
@@ -168,7 +183,11 @@ static void *run_thread(void *argument)
     struct connection *c = argument;
     struct sql_server *s = c->server;
     c->thread_id = gettid();
-    c->continues = sql_protocol_run(c->protocol);
+    if (c->query != NULL) {
+        sql_http_query_run(c->query);
+    } else {
+        c->continues = sql_protocol_run(c->protocol);
+    }
     c->thread_id = 0;
     pthread_mutex_lock(&s->mutex);
     c->next = s->returned;
@@ -188,10 +207,16 @@ static void remove_connection(struct connection *c)
     pthread_mutex_unlock(&s->mutex);
     s->connection_count--;
     s->admitted_count -= c->admitted ? 1 : 0;
-    sql_protocol_close(c->protocol);
+    struct sql_http_query *query = c->query;
+    if (query == NULL) {
+        sql_protocol_close(c->protocol);
+        (void)close(c->fd);
+    }
     sql_channel_deinit(&c->channel);
-    (void)close(c->fd);
     mem_free(c);
+    if (query != NULL) {
+        sql_http_query_finish(query);
+    }
 }
 
 /* Without waiting: the socket's buffer has room, unless the client has stopped reading. */
@@ -217,7 +242,11 @@ static void start_thread(struct connection *c)
     pthread_attr_destroy(&attributes);
     if (rv != 0) {
         c->server->refused_count++;
-        send_refusal(c->fd, &no_thread);
+        if (c->query != NULL) {
+            sql_http_query_end(c->query, &no_thread);
+        } else {
+            send_refusal(c->fd, &no_thread);
+        }
         remove_connection(c);
     }
 }
@@ -260,9 +289,13 @@ static struct sql_endpoint endpoint_of(int fd, bool of_peer)
     return end;
 }
 
-static void open_protocol(struct connection *c)
+static struct connection *new_connection(struct sql_server *s, int fd)
 {
-    struct sql_server *s = c->server;
+    struct connection *c = mem_zalloc(sizeof *c);
+    c->server = s;
+    c->fd = fd;
+    c->process_id = (uint32_t)(s->accepted_count++ % INT32_MAX) + 1;
+    c->secret = (uint32_t)io_entropy_u64(s->options.io);
     sql_channel_init(&c->channel, &s->gateway);
     c->backend = (struct sql_node_backend){
         .ops = &sql_channel_ops,
@@ -272,10 +305,27 @@ static void open_protocol(struct connection *c)
         .interruption = interruption,
         .owner = c,
     };
+    return c;
+}
+
+static struct sql_backend backend_of(struct connection *c)
+{
+    struct sql_server *s = c->server;
+    struct sql_backend backend = sql_node_backend_calls(&c->backend, &s->memory);
+    backend.helpers = &s->helpers.helpers;
+    backend.external_dir = s->options.external_dir;
+    backend.process_id = (int32_t)c->process_id;
+    backend.activities = s->activities;
+    return backend;
+}
+
+static void open_protocol(struct connection *c)
+{
+    struct sql_server *s = c->server;
     struct sql_protocol_options options = {
         .fd = c->fd,
         .tls = s->options.tls,
-        .backend = sql_node_backend_calls(&c->backend, &s->memory),
+        .backend = backend_of(c),
         .counters = &s->counters,
         .process_id = c->process_id,
         .secret = c->secret,
@@ -287,41 +337,67 @@ static void open_protocol(struct connection *c)
         .admit = admit,
         .cancel = cancel,
     };
-    options.backend.helpers = &s->helpers.helpers;
-    options.backend.external_dir = s->options.external_dir;
-    options.backend.process_id = (int32_t)c->process_id;
-    options.backend.activities = s->activities;
     options.backend.client = endpoint_of(c->fd, true);
     options.backend.server = endpoint_of(c->fd, false);
     c->protocol = sql_protocol_open(&options);
 }
 
-void sql_server_adopt(struct sql_server *s, int fd)
+/* Why the server takes no further connection, or NULL. */
+static const struct sql_ending *judge_newcomer(struct sql_server *s)
 {
     /* Some connections beyond the limit are read far enough to cancel, or to be told why not. */
     size_t spare = (s->options.connections_max / SPARE_SHARE) + 1;
-    bool full = s->connection_count >= s->options.connections_max + spare;
-    if (full || s->drain_ms != 0) {
-        s->refused_count += full ? 1 : 0;
-        send_refusal(fd, full ? &too_many : &shutting_down);
-        (void)close(fd);
-        return;
+    if (s->connection_count >= s->options.connections_max + spare) {
+        s->refused_count++;
+        return &too_many;
     }
-    struct connection *c = mem_zalloc(sizeof *c);
-    c->server = s;
-    c->fd = fd;
-    c->process_id = (uint32_t)(s->accepted_count++ % INT32_MAX) + 1;
-    c->secret = (uint32_t)io_entropy_u64(s->options.io);
-    open_protocol(c);
+    return s->drain_ms != 0 ? &shutting_down : NULL;
+}
+
+static void add_connection(struct connection *c)
+{
+    struct sql_server *s = c->server;
     pthread_mutex_lock(&s->mutex);
     LIST_INSERT_HEAD(&s->connections, c, entry);
     pthread_mutex_unlock(&s->mutex);
     s->connection_count++;
-    sql_gateway_serve(&s->gateway);
     if (!net_timer_is_active(&s->sweep_timer)) {
         net_timer_start(&s->sweep_timer, SWEEP_MS, SWEEP_MS);
     }
     start_thread(c);
+}
+
+void sql_server_adopt(struct sql_server *s, int fd)
+{
+    const struct sql_ending *refusal = judge_newcomer(s);
+    if (refusal != NULL) {
+        send_refusal(fd, refusal);
+        (void)close(fd);
+        return;
+    }
+    struct connection *c = new_connection(s, fd);
+    open_protocol(c);
+    sql_gateway_serve(&s->gateway);
+    add_connection(c);
+}
+
+void sql_server_run(struct sql_server *s, struct sql_http_query *q)
+{
+    const struct sql_ending *refusal = judge_newcomer(s);
+    if (refusal == NULL) {
+        sql_gateway_serve(&s->gateway);
+        refusal = sql_gateway_is_ready(&s->gateway) ? NULL : &starting_up;
+    }
+    if (refusal != NULL) {
+        sql_http_query_end(q, refusal);
+        sql_http_query_finish(q);
+        return;
+    }
+    struct connection *c = new_connection(s, -1);
+    struct sql_backend backend = backend_of(c);
+    c->query = q;
+    c->backend.actor = sql_http_query_attach(q, &backend, &s->counters);
+    add_connection(c);
 }
 
 static void on_incoming(struct net_listener *l, int status)
@@ -334,18 +410,26 @@ static void on_incoming(struct net_listener *l, int status)
 
 /* --- watching --- */
 
+static uint64_t running_ms(struct connection *c, uint64_t now)
+{
+    return c->query != NULL ? sql_http_query_running_ms(c->query, now)
+                            : sql_protocol_watch(c->protocol, now);
+}
+
 static void watch_long_statement(struct connection *c)
 {
     struct pollfd socket = {.fd = c->fd, .events = POLLRDHUP};
     if (c->server->drain_ms == 0 && poll(&socket, 1, 0) > 0) {
-        sql_protocol_end(c->protocol, &client_gone, true);
+        end_connection(c, &client_gone, true);
     }
     id_t id = (id_t)c->thread_id;
     if (!c->demoted && id != 0 && c->channel.state == CHANNEL_IDLE) {
         c->demoted = true;
         (void)setpriority(PRIO_PROCESS, id,
                           getpriority(PRIO_PROCESS, id) + LONG_STATEMENT_NICENESS);
-        sql_protocol_yield(c->protocol);
+        if (c->protocol != NULL) {
+            sql_protocol_yield(c->protocol);
+        }
     }
 }
 
@@ -368,7 +452,7 @@ static void evict_oldest_view(struct sql_server *s, struct member *m)
         }
     }
     if (oldest != NULL) {
-        sql_protocol_end(oldest->protocol, &old_view, true);
+        end_connection(oldest, &old_view, true);
     }
 }
 
@@ -411,14 +495,14 @@ static void on_sweep(void *owner)
     LIST_FOREACH(c, &s->connections, entry)
     {
         sql_channel_sweep(&c->channel);
-        if (crowded) {
+        if (crowded && c->protocol != NULL) {
             sql_protocol_hurry(c->protocol, now);
         }
         if (!running || (s->drain_ms != 0 && now >= s->drain_ms + SQL_LIMIT_DRAIN_MS)) {
-            sql_protocol_end(c->protocol, &shutting_down, true);
+            end_connection(c, &shutting_down, true);
         } else if (overdue && c->channel.view_count > 0) {
-            sql_protocol_end(c->protocol, &blocks_snapshot, true);
-        } else if (sql_protocol_watch(c->protocol, now) >= LONG_STATEMENT_MS) {
+            end_connection(c, &blocks_snapshot, true);
+        } else if (running_ms(c, now) >= LONG_STATEMENT_MS) {
             watch_long_statement(c);
         }
     }
@@ -496,7 +580,7 @@ static void end_connections(struct sql_server *s, bool interrupt)
     struct connection *c;
     LIST_FOREACH(c, &s->connections, entry)
     {
-        sql_protocol_end(c->protocol, &shutting_down, interrupt);
+        end_connection(c, &shutting_down, interrupt);
     }
 }
 

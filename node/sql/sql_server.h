@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves SQL over the PostgreSQL protocol, with one thread for each connection.
+/* Serves SQL over the PostgreSQL protocol, with one thread for each connection. A request over
+ * HTTP counts as a connection for as long as it runs.
  *
  *   open ──► (connections get 57P03) ── start ──► serving ── drain ──► no threads ── close
  *
@@ -16,6 +17,7 @@
 
 struct access_gate;
 struct login_throttle;
+struct sql_http_query;
 struct sql_server;
 struct tls_context;
 struct uv_loop_s;
@@ -48,6 +50,8 @@ uint16_t sql_server_port(const struct sql_server *s); /* 0: it does not listen *
 void sql_server_start(struct sql_server *s, struct member *m);
 /* Takes a connected socket, and serves it. */
 void sql_server_adopt(struct sql_server *s, int fd);
+/* Runs the query on a thread of its own. Its done() may be called before this call returns. */
+void sql_server_run(struct sql_server *s, struct sql_http_query *q);
 
 struct sql_server_stats sql_server_stats(const struct sql_server *s);
 

@@ -122,6 +122,7 @@ static const struct sample samples[] = {
     {"tls-mode", {"optional", "require", "optional"}, false},
     {"admin-password-file", {"a", "b", "c"}, false},
     {"metrics-without-login", {"true", "false", "true"}, true},
+    {"console", {"off", "on", "off"}, false},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
@@ -588,6 +589,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "tls-mode = require                # default\n"
                "admin-password-file =             # default (none)\n"
                "metrics-without-login = false     # default\n"
+               "console = on                      # default\n"
                "wal-segment-size = 16MiB          # default\n"
                "wal-level = flush                 # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"

@@ -272,7 +272,7 @@ static bool send_result(struct sql_request *r, struct sql_portal *portal)
         !client->describe(client->self, &portal->shape)) {
         sql_fail_without_client(&portal->context);
     }
-    return sql_request_adopt(r, portal) && sql_request_send_rows(r, portal, 0);
+    return sql_request_adopt(r, portal) && sql_request_send_rows(r, portal, client->row_limit);
 }
 
 /* The last statement commits before its tag is sent, so that the tag is an acknowledgement. */

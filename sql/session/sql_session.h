@@ -44,7 +44,8 @@ enum sql_copy_input {
 
 /* The callbacks that return bool return false if the client is gone, which fails the statement. */
 struct sql_client {
-    void *self; /* the first argument of each callback */
+    void *self;         /* the first argument of each callback */
+    uint64_t row_limit; /* each result of a simple query ends after so many rows; 0: never */
     /* RowDescription, in a simple query only. */
     bool (*describe)(void *self, const struct sql_shape *shape);
     /* 'count' rows of one vector for each column. 'c' is for sql_format(). */

@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""SQL over HTTP on a real node: the queue, and each way in which a request is interrupted.
+
+    sql_http.py PROGRAMS [unittest arguments]
+"""
+
+import json
+import pathlib
+import select
+import signal
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+from nodes import WAIT_SECONDS  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+THREADS, WAITING = 8, 64  # of node/sql/sql_limits.h
+SLEEP = "SELECT pg_sleep(600)"
+SLEEPERS = f"FROM pg_stat_activity WHERE query = '{SLEEP}'"
+
+
+def response_of(connection):
+    response = connection.getresponse()
+    return response.status, json.load(response)
+
+
+class Requests(unittest.TestCase):
+    def setUp(self):
+        self.node = self.enterContext(SqlCluster(PROGRAMS, tls=True, password="s3cret"))
+
+    def send(self, text, login=None):
+        connection = self.node.http_post("/api/v1/sql", json.dumps({"sql": text}), login=login)
+        self.addCleanup(connection.close)
+        return connection
+
+    def value(self, text):
+        """Goes past the queue of HTTP."""
+        return self.node.run("sql", "--format=csv", "-e", text).stdout.partition("\n")[2].strip()
+
+    def await_sleepers(self, count):
+        self.node.wait(f"{count} running requests",
+                       lambda: self.value(f"SELECT count(*) {SLEEPERS}") == str(count))
+
+    def fill_threads(self):
+        sleepers = [self.send(SLEEP) for _ in range(THREADS)]
+        self.await_sleepers(THREADS)
+        return sleepers
+
+    def test_the_node_logs_the_address_of_the_console(self):
+        self.assertTrue(self.node.log_lines(0, 0, f" console url={self.node.url()}/console/$"))
+
+    def test_a_request_is_a_connection_that_an_admin_sees_and_cancels(self):
+        for function, expected in (("cancel", (400, "57014")), ("terminate", (503, "57P01"))):
+            connection = self.send(SLEEP)
+            self.await_sleepers(1)
+            _, body = self.node.http_sql(
+                f"SELECT usename, application_name, client_addr, pg_{function}_backend(pid), "
+                f"(SELECT bool_and(ssl) FROM pg_stat_ssl) {SLEEPERS}")
+            self.assertEqual(body["rows"], [["admin", "http", "127.0.0.1", "t", "t"]])
+            status, body = response_of(connection)
+            self.assertEqual((status, body["sqlstate"]), expected)
+
+    def test_a_full_queue_refuses_and_clients_that_leave_make_room(self):
+        sleepers = self.fill_threads()
+        waiting = {c.sock: c for c in (self.send("SELECT 1") for _ in range(WAITING + 1))}
+
+        def refused():
+            """A socket is also readable for a message of TLS itself."""
+            for sock in select.select(list(waiting), [], [], 0)[0]:
+                sock.settimeout(0.01)
+                try:
+                    return sock, sock.recv(4096)
+                except TimeoutError:
+                    continue
+                finally:
+                    sock.settimeout(WAIT_SECONDS)
+            return None
+
+        sock, text = self.node.wait("a refusal", refused)
+        self.assertRegex(text.decode(), r"(?s)^HTTP/1.1 503 .*Retry-After.*too many SQL requests")
+        del waiting[sock]
+        waiting.popitem()[1].close()
+        sleepers.pop().close()
+        # The server waits 30 s for other routes' clients that have ended their sending.
+        next(iter(waiting)).settimeout(20)
+        for connection in waiting.values():
+            self.assertEqual(response_of(connection)[1]["rows"], [["1"]])
+        self.await_sleepers(THREADS - 1)
+
+    def test_a_waiting_request_of_a_dropped_user_runs_nothing(self):
+        self.value("CREATE USER brief PASSWORD 'brief'")
+        self.value("GRANT admin TO brief")
+        self.assertEqual(self.node.http_sql("SELECT 1", login=("brief", "brief"))[0], 200)
+        sleepers = self.fill_threads()
+        connection = self.send("CREATE DATABASE late", ("brief", "brief"))
+        self.value("DROP USER brief")
+        sleepers.pop().close()
+        self.assertEqual(response_of(connection)[0], 401)
+        self.assertEqual(self.value("SELECT count(*) FROM pg_database WHERE datname = 'late'"), "0")
+
+    def test_a_shutdown_answers_running_and_waiting_requests(self):
+        requests = [*self.fill_threads(), self.send(SLEEP)]
+        self.await_sleepers(THREADS)
+        self.assertEqual(self.node.stop(0, signal.SIGTERM), 0)
+        self.assertEqual([response_of(c)[0] for c in requests], [503] * len(requests))
+
+
+unittest.main()

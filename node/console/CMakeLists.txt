@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+# Turns the console and its two libraries into C arrays.
+
+set(TIDEMARK_JAVASCRIPT_DIR /usr/share/javascript CACHE PATH
+    "The folder with codemirror/ (version 5) and chart.js/ (version 3)")
+
+set(library_files
+    codemirror/lib/codemirror.js
+    codemirror/lib/codemirror.css
+    codemirror/mode/sql/sql.js
+    codemirror/addon/hint/show-hint.js
+    codemirror/addon/hint/show-hint.css
+    chart.js/chart.min.js)
+list(TRANSFORM library_files PREPEND "${TIDEMARK_JAVASCRIPT_DIR}/")
+foreach(file ${library_files})
+    if(NOT EXISTS "${file}")
+        message(FATAL_ERROR "${file} is missing. The web console needs the packages "
+            "libjs-codemirror and libjs-chart.js: run scripts/setup, or set TIDEMARK_JAVASCRIPT_DIR.")
+    endif()
+endforeach()
+file(GLOB own_files CONFIGURE_DEPENDS *.html *.css *.js *.svg)
+
+add_library(tidemark_console_files STATIC)
+tidemark_own_code(tidemark_console_files)
+foreach(table own_files library_files)
+    set(source "${CMAKE_CURRENT_BINARY_DIR}/console_${table}.c")
+    add_custom_command(OUTPUT "${source}"
+        COMMAND "${CMAKE_COMMAND}" "-DFILES=${${table}}" "-DSOURCE=${source}"
+            -DTABLE=console_${table} -P "${CMAKE_CURRENT_SOURCE_DIR}/embed_files.cmake"
+        DEPENDS ${${table}} embed_files.cmake
+        VERBATIM)
+    target_sources(tidemark_console_files PRIVATE "${source}")
+endforeach()

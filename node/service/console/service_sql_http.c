@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* POST /api/v1/sql: checks the request's head, and gives each request a thread in its turn. */
+#include <stdio.h>
+#include <strings.h>
+
+#include "node/service/service_internal.h"
+#include "node/sql/sql_http_query.h"
+#include "node/sql/sql_limits.h"
+#include "node/sql/sql_server.h"
+#include "rpc/net_address.h"
+#include "rpc/tls_session.h"
+
+static const char json_type[] = "application/json";
+
+struct sql_http_call {
+    TAILQ_ENTRY(sql_http_call) entry;
+    struct service *service;
+    struct http_request *http;
+    struct sql_http_query *query;
+    bool running;
+};
+
+static void leave_queue(struct sql_http_call *c)
+{
+    struct sql_http_calls *calls = &c->service->sql_calls;
+    TAILQ_REMOVE(&calls->waiting, c, entry);
+    calls->waiting_count--;
+}
+
+/* A query that the server refuses is done at once, which leads here again. */
+static void start_waiting(struct service *s)
+{
+    struct sql_http_calls *calls = &s->sql_calls;
+    if (calls->starting) {
+        return;
+    }
+    calls->starting = true;
+    while (calls->waiting_count > 0 && calls->running_count < SQL_LIMIT_HTTP_THREADS) {
+        struct sql_http_call *c = TAILQ_FIRST(&calls->waiting);
+        leave_queue(c);
+        c->running = true;
+        calls->running_count++;
+        sql_server_run(s->sql, c->query);
+    }
+    calls->starting = false;
+}
+
+static void on_done(void *owner, enum http_status status, struct bytes response)
+{
+    struct sql_http_call *c = owner;
+    struct service *s = c->service;
+    bool was_running = c->running;
+    http_request_put_advice(c->http, status);
+    http_request_answer(c->http, status, json_type, response);
+    mem_free(c);
+    if (was_running) {
+        s->sql_calls.running_count--;
+        start_waiting(s);
+    }
+}
+
+static void on_cancelled(struct http_request *r, void *user)
+{
+    struct sql_http_call *c = user;
+    (void)r;
+    sql_http_query_cancel(c->query);
+    if (!c->running) {
+        leave_queue(c);
+        sql_http_query_finish(c->query);
+    }
+}
+
+/* No form can send this type, and a script of another site must first ask for permission. */
+static bool is_json(const char *type)
+{
+    size_t size = sizeof json_type - 1;
+    return type != NULL && strncasecmp(type, json_type, size) == 0 &&
+           (type[size] == '\0' || type[size] == ';' || type[size] == ' ');
+}
+
+static struct http_refusal judge(const struct service *s, const struct http_request *r)
+{
+    if (http_request_parameter(r, "u") != NULL || http_request_parameter(r, "p") != NULL) {
+        return (struct http_refusal){
+            HTTP_BAD_REQUEST,
+            "this route takes no credentials in the URL; send the header Authorization"};
+    }
+    if (!is_json(http_request_header(r, "content-type"))) {
+        return (struct http_refusal){HTTP_UNSUPPORTED_MEDIA_TYPE,
+                                     "this route needs the header Content-Type: application/json"};
+    }
+    if (s->sql == NULL) {
+        return (struct http_refusal){HTTP_FORBIDDEN,
+                                     "SQL is off on this node; start it without --listen-sql off"};
+    }
+    struct http_server_stats stats;
+    http_server_stats(s->http, &stats);
+    if (s->sql_calls.waiting_count == SQL_LIMIT_HTTP_WAITING ||
+        stats.output_size > service_limit(s, LIMIT_ANSWERS_SIZE)) {
+        return (struct http_refusal){
+            HTTP_UNAVAILABLE,
+            "too many SQL requests are in progress; retry later, or use the SQL port"};
+    }
+    return (struct http_refusal){0};
+}
+
+static struct sql_endpoint client_of(const struct http_request *r)
+{
+    struct sql_endpoint client = {0};
+    struct net_address peer;
+    if (net_address_parse(http_request_peer(r), &peer, NULL) == ERR_OK) {
+        (void)snprintf(client.address, sizeof client.address, "%.*s",
+                       (int)sizeof client.address - 1, peer.host);
+        client.port = peer.port;
+    }
+    const struct tls_session *tls = http_request_tls(r);
+    if (tls != NULL) {
+        client.tls_bits = tls_session_describe(tls, &client.tls_version, &client.tls_cipher);
+    }
+    return client;
+}
+
+static void on_sql(struct http_request *r, struct bytes body, void *context)
+{
+    struct service *s = context;
+    service_console_protect(r);
+    http_request_put_header(r, "Cache-Control", "no-store");
+    if (!service_http_is_ready(s, r)) {
+        return;
+    }
+    struct http_refusal refusal = judge(s, r);
+    if (refusal.status != HTTP_NOT_REFUSED) {
+        http_request_refuse(r, refusal.status, refusal.reason);
+        return;
+    }
+    struct sql_http_call *c = mem_zalloc(sizeof *c);
+    c->service = s;
+    c->http = r;
+    c->query = sql_http_query_open(&(struct sql_http_query_options){
+        .body = body,
+        .actor = http_request_pass(r)->actor,
+        .client = client_of(r),
+        .done = on_done,
+        .owner = c,
+    });
+    http_request_watch(r, on_cancelled, c);
+    http_request_end_with_input(r);
+    TAILQ_INSERT_TAIL(&s->sql_calls.waiting, c, entry);
+    s->sql_calls.waiting_count++;
+    start_waiting(s);
+}
+
+size_t service_sql_routes(struct service *s, struct http_route *routes)
+{
+    TAILQ_INIT(&s->sql_calls.waiting);
+    routes[0] = (struct http_route){"POST", "/api/v1/sql", SQL_LIMIT_HTTP_BODY_SIZE, on_sql, s};
+    return 1;
+}

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_http_request.h"
+
+#include <ctype.h>
+
+#include "base/json_reader.h"
+#include "base/utf8.h"
+#include "node/sql/sql_limits.h"
+
+#define EXAMPLE "{\"sql\": \"SELECT 1\"}"
+
+enum key { KEY_SQL, KEY_DATABASE, KEY_LIMIT, KEY_STALE, KEY_READ_ONLY, KEY_UNKNOWN };
+
+static const char *const key_names[] = {"sql", "database", "limit", "stale", "read_only"};
+
+static enum key find_key(struct bytes quoted)
+{
+    struct buf name = {0};
+    enum key key = json_reader_unquote(quoted, &name) == JSON_FINE ? KEY_SQL : KEY_UNKNOWN;
+    while (key < KEY_UNKNOWN && !bytes_equal(buf_bytes(&name), bytes_str(key_names[key]))) {
+        key++;
+    }
+    buf_deinit(&name);
+    return key;
+}
+
+static enum err_code read_text(struct bytes value, struct buf *out, struct err *e)
+{
+    if (value.data[0] != '"') {
+        return err_set(e, ERR_INVALID, "the value must be a string");
+    }
+    return json_reader_unquote(value, out) == JSON_FINE
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "a text cannot hold \\u0000 or half of a surrogate pair");
+}
+
+static enum err_code read_switch(struct bytes value, bool *out, struct err *e)
+{
+    *out = value.data[0] == 't';
+    return *out || value.data[0] == 'f'
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "the value must be true or false");
+}
+
+static enum err_code read_limit(struct bytes value, uint64_t *out, struct err *e)
+{
+    size_t i = 0;
+    for (*out = 0; i < value.size && isdigit(value.data[i]) && *out <= SQL_LIMIT_HTTP_ROWS; i++) {
+        *out = (*out * 10) + (uint64_t)(value.data[i] - '0');
+    }
+    return i == value.size && *out >= 1 && *out <= SQL_LIMIT_HTTP_ROWS
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "the value must be a whole number from 1 to %d",
+                         SQL_LIMIT_HTTP_ROWS);
+}
+
+static enum err_code read_value(enum key key, struct bytes value, struct sql_http_request *out,
+                                struct err *e)
+{
+    if (key == KEY_SQL || key == KEY_DATABASE) {
+        return read_text(value, key == KEY_SQL ? &out->sql : &out->database, e);
+    }
+    return key == KEY_LIMIT
+               ? read_limit(value, &out->row_limit, e)
+               : read_switch(value, key == KEY_STALE ? &out->stale : &out->read_only, e);
+}
+
+static enum err_code read_members(struct bytes object, struct sql_http_request *out, struct err *e)
+{
+    enum { SHOWN_SIZE_MAX = 64 };
+    bool seen[KEY_UNKNOWN] = {false};
+    bool has_sql = false;
+    for (struct json_members m = {.text = object}; json_reader_next(&m);) {
+        enum key key = find_key(m.key);
+        if (key == KEY_UNKNOWN) {
+            return err_set(
+                e, ERR_INVALID,
+                "unknown key %.*s; the keys are sql, database, limit, stale and read_only",
+                (int)(m.key.size < SHOWN_SIZE_MAX ? m.key.size : SHOWN_SIZE_MAX),
+                (const char *)m.key.data);
+        }
+        if (seen[key]) {
+            return err_set(e, ERR_INVALID, "the key \"%s\" is repeated", key_names[key]);
+        }
+        seen[key] = true;
+        bool is_null = m.value.data[0] == 'n';
+        if (!is_null && read_value(key, m.value, out, e) != ERR_OK) {
+            (void)err_wrap(e, "\"%s\"", key_names[key]);
+            return ERR_INVALID;
+        }
+        has_sql = has_sql || (key == KEY_SQL && !is_null);
+    }
+    return has_sql ? ERR_OK : err_set(e, ERR_INVALID, "the key \"sql\" is missing, as in " EXAMPLE);
+}
+
+enum err_code sql_http_request_read(struct bytes body, struct sql_http_request *out, struct err *e)
+{
+    *out = (struct sql_http_request){.row_limit = SQL_LIMIT_HTTP_ROWS};
+    size_t offset = 0;
+    if (!utf8_is_valid(body)) {
+        return err_set(e, ERR_INVALID, "the body is not UTF-8");
+    }
+    if (json_reader_check(body, &offset) != JSON_FINE) {
+        return err_set(e, ERR_INVALID,
+                       "the body is not valid JSON at byte %zu; send an object such as " EXAMPLE,
+                       offset + 1);
+    }
+    struct bytes value = json_reader_trim(body);
+    return value.data[0] == '{'
+               ? read_members(value, out, e)
+               : err_set(e, ERR_INVALID, "the body must be an object such as " EXAMPLE);
+}
+
+void sql_http_request_deinit(struct sql_http_request *r)
+{
+    buf_deinit(&r->sql);
+    buf_deinit(&r->database);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The body of POST /api/v1/sql:
+ *
+ *   {"sql": "SELECT 1", "database": "plant", "limit": 100, "stale": true, "read_only": true}
+ *
+ * Only "sql" is required, and null counts as absent. An unknown or repeated key is refused, so that
+ * a misspelled "read_only" does not run a change. */
+#ifndef TIDEMARK_NODE_SQL_SQL_HTTP_REQUEST_H
+#define TIDEMARK_NODE_SQL_SQL_HTTP_REQUEST_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct sql_http_request {
+    struct buf sql, database; /* UTF-8 without zero bytes */
+    uint64_t row_limit;
+    bool stale, read_only;
+};
+
+/* ERR_INVALID, with a message for the client. '*out' needs its deinit in either case. */
+MUST_CHECK enum err_code sql_http_request_read(struct bytes body, struct sql_http_request *out,
+                                               struct err *e);
+void sql_http_request_deinit(struct sql_http_request *r);
+
+#endif

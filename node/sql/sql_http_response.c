@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sql/sql_http_response.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/json_text.h"
+#include "node/sql/sql_limits.h"
+#include "sql/types/sql_text.h"
+
+/* The first prefix of the SQLSTATE that fits counts. */
+static const struct {
+    const char *prefix;
+    enum http_status status;
+} statuses[] = {
+    {"28", HTTP_UNAUTHORIZED}, {"42501", HTTP_FORBIDDEN},      {"40003", HTTP_DEADLINE},
+    {"40", HTTP_CONFLICT},     {"53", HTTP_UNAVAILABLE},       {"57P", HTTP_UNAVAILABLE},
+    {"72", HTTP_UNAVAILABLE},  {"58030", HTTP_INTERNAL_ERROR}, {"XX", HTTP_INTERNAL_ERROR},
+    {"", HTTP_BAD_REQUEST},
+};
+
+static enum http_status status_of(const char *state)
+{
+    size_t i = 0;
+    while (strncmp(state, statuses[i].prefix, strlen(statuses[i].prefix)) != 0) {
+        i++;
+    }
+    return statuses[i].status;
+}
+
+static void begin_item(struct buf *list)
+{
+    if (list->size > 0) {
+        buf_put_u8(list, ',');
+    }
+}
+
+static void put_item(struct buf *list, const char *text)
+{
+    begin_item(list);
+    json_text_put(list, bytes_str(text));
+}
+
+static void put_member(struct buf *out, const char *key, const char *text)
+{
+    if (text != NULL && text[0] != '\0') {
+        buf_printf(out, ",\"%s\":", key);
+        json_text_put(out, bytes_str(text));
+    }
+}
+
+static void put_notice(struct buf *list, const struct sql_report *notice)
+{
+    begin_item(list);
+    buf_printf(list, "{\"severity\":\"%s\"", notice->severity);
+    put_member(list, "sqlstate", notice->state);
+    put_member(list, "message", notice->message);
+    put_member(list, "hint", notice->hint);
+    buf_put_u8(list, '}');
+}
+
+/* The first three keys are those of every error of the HTTP server. */
+static void set_error(struct sql_http_response *r, const struct sql_report *error)
+{
+    (void)snprintf(r->state, sizeof r->state, "%s", error->state);
+    buf_reset(&r->error);
+    buf_printf(&r->error, "\"error\":");
+    json_text_put(&r->error, bytes_str(error->message));
+    put_member(&r->error, "code", http_status_error_code(status_of(r->state)));
+    put_member(&r->error, "message", error->message);
+    put_member(&r->error, "sqlstate", r->state);
+    put_member(&r->error, "hint", error->hint);
+    put_member(&r->error, "context", error->where);
+    if (error->position != 0) {
+        buf_printf(&r->error, ",\"position\":%" PRIu32, error->position);
+    }
+}
+
+void sql_http_response_fail(struct sql_http_response *r, const char *state, const char *message,
+                            const char *hint)
+{
+    set_error(r, &(struct sql_report){.state = state, .message = message, .hint = hint});
+    r->failed_here = true;
+}
+
+/* --- the callbacks --- */
+
+static bool describe(void *self, const struct sql_shape *shape)
+{
+    struct sql_http_response *r = self;
+    buf_reset(&r->columns);
+    buf_reset(&r->types);
+    buf_reset(&r->rows);
+    r->row_count = 0;
+    r->truncated = false;
+    r->result_count++;
+    for (size_t i = 0; i < shape->column_count; i++) {
+        put_item(&r->columns, shape->columns[i].name);
+        put_item(&r->types, sql_type_name(shape->columns[i].type));
+    }
+    return true;
+}
+
+/* False: the row does not fit. */
+static bool put_row(struct sql_http_response *r, const struct sql_context *c,
+                    const struct sql_shape *shape, const struct sql_vector *columns, size_t row)
+{
+    begin_item(&r->rows);
+    buf_put_u8(&r->rows, '[');
+    for (size_t i = 0; i < shape->column_count; i++) {
+        if (i > 0) {
+            buf_put_u8(&r->rows, ',');
+        }
+        if (sql_is_null(columns[i], row)) {
+            buf_put_bytes(&r->rows, bytes_str("null"));
+            continue;
+        }
+        buf_reset(&r->value);
+        sql_format(c, shape->columns[i].type, columns[i].values[row], &r->value);
+        if (r->rows.size + r->value.size > SQL_LIMIT_HTTP_ROWS_SIZE) {
+            return false;
+        }
+        json_text_put(&r->rows, buf_bytes(&r->value));
+    }
+    buf_put_u8(&r->rows, ']');
+    return r->rows.size <= SQL_LIMIT_HTTP_ROWS_SIZE;
+}
+
+static bool charge(struct sql_http_response *r)
+{
+    size_t growth = r->rows.capacity + r->value.capacity - r->charged_size;
+    if (r->pool == NULL || growth == 0) {
+        return true;
+    }
+    r->charged_size += growth;
+    if (atomic_fetch_add(&r->pool->used, growth) + growth <= r->pool->limit) {
+        return true;
+    }
+    sql_http_response_fail(r, "53200", "out of memory: the node has no room for this result",
+                           "Request fewer rows, or retry later.");
+    return false;
+}
+
+static bool rows(void *self, const struct sql_context *c, const struct sql_shape *shape,
+                 const struct sql_vector *columns, size_t count)
+{
+    struct sql_http_response *r = self;
+    for (size_t row = 0; row < count && !r->truncated; row++) {
+        size_t size = r->rows.size;
+        if (r->row_count < r->row_limit && put_row(r, c, shape, columns, row)) {
+            r->row_count++;
+        } else {
+            r->rows.size = size;
+            r->truncated = true;
+        }
+    }
+    return charge(r);
+}
+
+static void complete(void *self, const char *tag)
+{
+    struct sql_http_response *r = self;
+    if (tag != NULL) {
+        r->command_count++;
+        put_item(&r->commands, tag);
+    }
+}
+
+static void report(void *self, const struct sql_report *message)
+{
+    struct sql_http_response *r = self;
+    if (message->is_error && !r->failed_here) {
+        set_error(r, message);
+    } else if (!message->is_error && ++r->notice_count <= SQL_LIMIT_HTTP_NOTICES) {
+        put_notice(&r->notices, message);
+    }
+}
+
+static void parameter(void *self, const char *name, const char *value)
+{
+    (void)self;
+    (void)name;
+    (void)value;
+}
+
+/* The session calls none of the other callbacks of COPY after this refusal. */
+static bool copy_begin(void *self, bool in, bool binary, size_t column_count)
+{
+    (void)binary;
+    (void)column_count;
+    sql_http_response_fail(
+        self, "0A000", "copying data from or to the client is not supported over HTTP",
+        in ? "Use INSERT, psql or 'tidemark import'." : "Use SELECT, psql or 'tidemark sql'.");
+    return false;
+}
+
+struct sql_client sql_http_response_client(struct sql_http_response *r)
+{
+    return (struct sql_client){
+        .self = r,
+        .row_limit = r->row_limit + 1, /* the extra row shows that the result goes on */
+        .describe = describe,
+        .rows = rows,
+        .complete = complete,
+        .report = report,
+        .parameter = parameter,
+        .copy_begin = copy_begin,
+    };
+}
+
+/* --- the body --- */
+
+static void put_list(struct buf *out, const char *key, const struct buf *items)
+{
+    buf_printf(out, "\"%s\":[", key);
+    buf_put_bytes(out, buf_bytes(items));
+    buf_put_bytes(out, bytes_str("],"));
+}
+
+static void put_omission(struct buf *notices, uint64_t count, const char *what)
+{
+    char text[128];
+    (void)snprintf(text, sizeof text, "the response leaves out %" PRIu64 " %s", count, what);
+    put_notice(notices,
+               &(struct sql_report){.severity = "WARNING", .state = "01000", .message = text});
+}
+
+enum http_status sql_http_response_put(const struct sql_http_response *r, struct buf *out)
+{
+    bool failed = r->state[0] != '\0';
+    struct buf notices = {0};
+    buf_put_bytes(&notices, buf_bytes(&r->notices));
+    if (r->notice_count > SQL_LIMIT_HTTP_NOTICES) {
+        put_omission(&notices, r->notice_count - SQL_LIMIT_HTTP_NOTICES, "of the notices");
+    }
+    buf_put_u8(out, '{');
+    if (failed) {
+        buf_put_bytes(out, buf_bytes(&r->error));
+        buf_put_u8(out, ',');
+    } else {
+        put_list(out, "columns", &r->columns);
+        put_list(out, "types", &r->types);
+        put_list(out, "rows", &r->rows);
+        buf_printf(out, "\"truncated\":%s,", r->truncated ? "true" : "false");
+    }
+    if (!failed && r->result_count > 1) {
+        put_omission(&notices, r->result_count - 1, "of the results, and has only the last one");
+    }
+    put_list(out, "commands", &r->commands);
+    put_list(out, "notices", &notices);
+    out->size--; /* the last comma */
+    buf_put_bytes(out, bytes_str("}\n"));
+    buf_deinit(&notices);
+    return failed ? status_of(r->state) : HTTP_OK;
+}
+
+void sql_http_response_deinit(struct sql_http_response *r)
+{
+    if (r->pool != NULL) {
+        r->pool->used -= r->charged_size;
+    }
+    struct buf *all[] = {&r->columns, &r->types, &r->rows, &r->commands,
+                         &r->notices, &r->value, &r->error};
+    for (size_t i = 0; i < SQL_COUNT(all); i++) {
+        buf_deinit(all[i]);
+    }
+}
