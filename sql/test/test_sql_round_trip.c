@@ -79,7 +79,7 @@ static void put_value(struct random *r, struct sql_row_writer *w, const struct s
                       size_t i)
 {
     const struct table *t = targets->table;
-    size_t index = targets->indexes[i];
+    size_t index = targets->indexes[i].in_storage;
     const struct tag *tag = index >= t->column_count ? &t->tags[index - t->column_count] : NULL;
     enum value_type type = tag != NULL ? tag->type : t->columns[index].type;
     if (index != 0 && (tag == NULL || !tag->not_null) && random_chance(r, 1, 8)) {
