@@ -56,6 +56,20 @@ static size_t count_off(const struct sql_window_call *w, size_t edge, size_t cur
     return offset < count - at ? at + offset : count;
 }
 
+static bool is_nan(struct sql_vector numbers, size_t row)
+{
+    return numbers.values[row].numeric->kind == SQL_NUMERIC_NAN;
+}
+
+/* Infinity minus infinity is a bound that includes all numbers, but not NaN. */
+static int compare_with_endless_bound(bool key_is_nan, bool descending, size_t edge)
+{
+    if (key_is_nan) {
+        return descending ? -1 : 1;
+    }
+    return edge == 0 ? 1 : -1;
+}
+
 /* Compares the key of a row with the current key plus or minus the offset, in the window's order.
  * Numbers are added here, because a sum that overflows is no error in a frame. */
 static int compare_with_bound(const struct sql_partition *p, const struct sql_window_call *w,
@@ -66,6 +80,10 @@ static int compare_with_bound(const struct sql_partition *p, const struct sql_wi
         return key->nulls_first ? -1 : 1;
     }
     if (w->plan->bounds[edge] != NULL) {
+        if (w->plan->bounds[edge]->type == SQL_NUMERIC && is_nan(w->bounds[edge], current) &&
+            !is_nan(p->key, current)) {
+            return compare_with_endless_bound(is_nan(p->key, row), key->descending, edge);
+        }
         return sql_compare_datums(key, sql_datum_at(p->key, row),
                                   sql_datum_at(w->bounds[edge], current));
     }
@@ -82,8 +100,8 @@ static int compare_with_bound(const struct sql_partition *p, const struct sql_wi
         return direction * ((value.integer > bound) - (value.integer < bound));
     }
     double bound = base.real + (sign * offset.real);
-    if (isnan(bound) && !isnan(base.real)) { /* infinity minus infinity includes all numbers */
-        bound = (edge == 0) == key->descending ? INFINITY : -INFINITY;
+    if (isnan(bound) && !isnan(base.real)) {
+        return compare_with_endless_bound(isnan(value.real), key->descending, edge);
     }
     return direction * sql_compare_reals(value.real, bound);
 }

@@ -50,10 +50,11 @@ static void parse_from_for(struct sql_parser *p, struct sql_node *node)
     if (sql_accept(p, "placing")) {
         add_expression(p, node);
     }
-    if (sql_at(p, "similar")) {
-        sql_unsupported(p, "SUBSTRING with SIMILAR");
-    }
-    if (sql_accept(p, "from")) {
+    if (strcmp(node->text, "substring") == 0 && sql_accept(p, "similar")) {
+        add_expression(p, node);
+        sql_expect(p, "escape");
+        add_expression(p, node);
+    } else if (sql_accept(p, "from")) {
         add_expression(p, node);
         if (sql_accept(p, "for")) {
             add_expression(p, node);

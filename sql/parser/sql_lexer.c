@@ -273,10 +273,38 @@ static void put_code_point(struct buf *out, uint32_t code)
         return;
     }
     unsigned more = 1U + (code >= 0x800 ? 1U : 0U) + (code >= 0x10000 ? 1U : 0U);
-    buf_put_u8(out, code > 0x10ffff ? 0xff : (uint8_t)(0xff80U >> more | code >> (6 * more)));
+    buf_put_u8(out, (uint8_t)(0xff80U >> more | code >> (6 * more)));
     while (more-- > 0) {
         buf_put_u8(out, (uint8_t)(0x80 | (code >> (6 * more) & 0x3f)));
     }
+}
+
+/* After \u or \U. */
+static uint32_t read_code_unit(struct lexer *l)
+{
+    size_t size = l->text.data[l->at - 1] == 'u' ? 4 : 8;
+    size_t count = 0;
+    uint32_t code = read_digits(l, 16, size, &count);
+    if (count != size) {
+        fail(l, "22025", "invalid Unicode escape: write \\uXXXX or \\UXXXXXXXX");
+    }
+    return code;
+}
+
+static void lex_unicode_escape(struct lexer *l, struct buf *out)
+{
+    uint32_t code = read_code_unit(l);
+    if (code >> 10 == 0xd800 >> 10 && (at_pair(l, "\\u") || at_pair(l, "\\U"))) {
+        l->at += 2;
+        uint32_t low = read_code_unit(l);
+        code = low >> 10 == 0xdc00 >> 10 ? 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff) : code;
+    }
+    if (code >> 11 == 0xd800 >> 11) {
+        fail(l, "42601", "invalid Unicode surrogate pair");
+    } else if (code == 0 || code > 0x10ffff) {
+        fail(l, "42601", "invalid Unicode escape value");
+    }
+    put_code_point(out, sql_failed(l->arena->context) ? 0 : code);
 }
 
 /* Decodes what follows a backslash. A bad escape leaves a zero byte, which the caller refuses. */
@@ -293,13 +321,7 @@ static void lex_escape(struct lexer *l, struct buf *out)
     if (c == 'x' && bytes_hex_digit(peek(l, 0)) >= 0) {
         buf_put_u8(out, (uint8_t)read_digits(l, 16, 2, &count));
     } else if (c == 'u' || c == 'U') {
-        size_t size = c == 'u' ? 4 : 8;
-        uint32_t code = read_digits(l, 16, size, &count);
-        if (code >> 10 == 0xd800 >> 10 && at_pair(l, "\\u")) {
-            l->at += 2;
-            code = 0x10000 + ((code & 0x3ff) << 10) + (read_digits(l, 16, 4, &count) & 0x3ff);
-        }
-        put_code_point(out, count == size ? code : 0);
+        lex_unicode_escape(l, out);
     } else {
         buf_put_u8(out,
                    is_one_of(c, letters) ? (uint8_t)"\b\f\n\r\t"[strchr(letters, c) - letters] : c);

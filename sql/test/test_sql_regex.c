@@ -45,3 +45,10 @@ TEST(sql_regex, a_long_search_can_be_interrupted)
     }
     sql_fixture_close(&f);
 }
+
+TEST(sql_regex, a_repeated_class_matches_a_long_quoted_text)
+{
+    EXPECT_SQL("SELECT length(substring('\"' || repeat('x', 40000) || '\"' FROM "
+               "'\"([^\"\\\\]*(?:\\\\.[^\"\\\\]*)*)\"'))",
+               "40000");
+}

@@ -19,3 +19,9 @@ TEST(sql_text, values_are_read)
     EXPECT_SQL("SELECT '32768'::int2", "ERROR 22003");
     EXPECT_SQL("SELECT '1x'::float8", "ERROR 22P02");
 }
+
+TEST(sql_text, an_array_of_several_dimensions_is_refused_however_it_is_written)
+{
+    EXPECT_SQL("SELECT '{ { \"x\" , y } }'::text[]", "ERROR 0A000");
+    EXPECT_SQL("SELECT '{{\\x}}'::text[]", "ERROR 0A000");
+}

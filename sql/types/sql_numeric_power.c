@@ -165,7 +165,15 @@ const struct sql_numeric *sql_numeric_root_to(struct sql_arena *a, const struct 
                                               int32_t scale)
 {
     struct sql_arena scratch = {.context = a->context};
-    return finish(a, &scratch, root(&scratch, x, scale + GUARD_DIGITS), scale);
+    const struct sql_numeric *y = root(&scratch, x, scale + GUARD_DIGITS);
+    /* The guard digits can round a root up to the middle between two results. */
+    if (sql_numeric_least_scale(y) == scale + 1 && 2 * (scale + 1) <= DIGITS_MAX) {
+        y = to_scale(&scratch, y, scale + 1);
+        if (sql_numeric_compare(sql_numeric_multiply(&scratch, y, y), x) > 0) {
+            y = sql_numeric_subtract(&scratch, y, sql_numeric_of(&scratch, 1, scale + 1));
+        }
+    }
+    return finish(a, &scratch, y, scale);
 }
 
 const struct sql_numeric *sql_numeric_root(struct sql_arena *a, const struct sql_numeric *x)

@@ -188,29 +188,39 @@ static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes t
     return true;
 }
 
-/* Reads one item up to its separator into 'item'. Returns whether any of it was quoted. */
-static bool read_item(struct bytes text, size_t *at, uint8_t separator, struct buf *item)
+enum item_form { BARE, QUOTED, MALFORMED, NESTED };
+
+static void skip_blanks(struct bytes text, size_t *at, uint8_t separator)
 {
-    bool quoted = false;
-    bool inside = false;
-    size_t kept = 0;
-    while (*at < text.size && isspace(text.data[*at])) {
+    while (*at < text.size && isspace(text.data[*at]) && text.data[*at] != separator) {
         ++*at;
     }
-    for (; *at < text.size && (inside || text.data[*at] != separator); ++*at) {
-        bool escaped = text.data[*at] == '\\' && *at + 1 < text.size;
-        *at += escaped ? 1 : 0;
+}
+
+/* Reads one item up to its separator into 'item'. Quotes must enclose the whole item. */
+static enum item_form read_item(struct bytes text, size_t *at, uint8_t separator, struct buf *item)
+{
+    skip_blanks(text, at, 0);
+    bool inside = *at < text.size && text.data[*at] == '"';
+    enum item_form form = inside ? QUOTED : BARE;
+    size_t kept = 0;
+    for (*at += inside ? 1 : 0; *at < text.size && (inside || text.data[*at] != separator); ++*at) {
         uint8_t c = text.data[*at];
-        quoted |= escaped || c == '"';
-        if (c == '"' && !escaped) {
-            inside = !inside;
-            continue;
+        if (c == '"' && inside) {
+            ++*at;
+            skip_blanks(text, at, separator);
+            return *at == text.size || text.data[*at] == separator ? QUOTED : MALFORMED;
         }
-        buf_put_u8(item, c);
+        bool escaped = c == '\\';
+        if (escaped ? ++*at == text.size : !inside && (c == '"' || c == '{' || c == '}')) {
+            return c == '{' && item->size == 0 ? NESTED : MALFORMED;
+        }
+        form = escaped ? QUOTED : form;
+        buf_put_u8(item, text.data[*at]);
         kept = inside || escaped || !isspace(c) ? item->size : kept;
     }
     item->size = kept;
-    return quoted;
+    return inside || item->size == 0 ? MALFORMED : form;
 }
 
 static bool input_items(struct sql_arena *a, struct bytes text, uint8_t separator,
@@ -221,13 +231,17 @@ static bool input_items(struct sql_arena *a, struct bytes text, uint8_t separato
     for (size_t at = 0; text.size > 0 && at <= text.size && !sql_failed(a->context); at++) {
         buf_reset(&item);
         buf_reserve(&item, 1);
-        bool quoted = read_item(text, &at, separator, &item);
+        enum item_form form = read_item(text, &at, separator, &item);
         size_t i = array->count++;
-        if (!quoted && item.size > 0 && item.data[0] == '{') {
+        if (form == NESTED) {
             sql_fail(a->context, "0A000", "an array of several dimensions is not supported");
-        } else if (!quoted && item.size == 0) {
-            sql_fail(a->context, "22P02", "malformed array literal: an item is empty");
-        } else if (!quoted && item.size == 4 &&
+        } else if (form == MALFORMED) {
+            sql_fail(a->context, "22P02",
+                     "malformed array literal: item %zu is empty, or has a stray brace, quote or "
+                     "backslash",
+                     i + 1);
+            sql_hint(a->context, "Put the whole item in double quotes.");
+        } else if (form == BARE && item.size == 4 &&
                    strncasecmp((const char *)item.data, "null", 4) == 0) {
             array->nulls[i] = 1;
         } else {
@@ -250,7 +264,8 @@ static bool input_array(struct sql_arena *a, enum sql_type type, struct bytes te
         return sql_fail(a->context, "22P02", "malformed array literal: \"%.*s\"", (int)text.size,
                         (const char *)text.data);
     }
-    text = braces ? trim(bytes_of(text.data + 1, text.size - 2)) : text;
+    text = braces ? bytes_of(text.data + 1, text.size - 2) : text;
+    text.size = trim(text).size > 0 ? text.size : 0;
     size_t count_max = 1;
     for (size_t i = 0; i < text.size; i++) {
         count_max += text.data[i] == separator ? 1 : 0;

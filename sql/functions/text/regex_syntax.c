@@ -10,6 +10,21 @@ enum { REPEAT_MAX = 255, CHARACTER_MAX = 0x10ffff, NO_CHARACTER = -1 };
 
 enum preference { NO_PREFERENCE, LONGEST, SHORTEST };
 
+/* The classes of the locale C.UTF-8, which counts the digits of other scripts as letters and has no
+ * no-break space among its spaces. ASCII comes first, because PCRE2 looks it up in a table. */
+#define ALPHANUMERIC "0-9A-Za-z\\p{Alphabetic}\\p{Nd}"
+#define WORD "_" ALPHANUMERIC
+#define SPACE                                                                                      \
+    "\\x{9}-\\x{d} "                                                                               \
+    "\\x{1680}\\x{2000}-\\x{2006}\\x{2008}-\\x{200a}\\x{2028}\\x{2029}\\x{205f}\\x{3000}"
+#define NO_SPACE                                                                                   \
+    "\\x{0}-\\x{8}\\x{e}-\\x{1f}!-\\x{167f}\\x{1681}-\\x{1fff}\\x{2007}\\x{200b}-\\x{2027}"        \
+    "\\x{202a}-\\x{205e}\\x{2060}-\\x{2fff}\\x{3001}-\\x{10ffff}"
+#define AFTER_WORD "(?<=[" WORD "])"
+#define AFTER_NO_WORD "(?<![" WORD "])"
+#define BEFORE_WORD "(?=[" WORD "])"
+#define BEFORE_NO_WORD "(?![" WORD "])"
+
 struct translator {
     struct sql_context *context;
     struct bytes pattern;
@@ -17,7 +32,8 @@ struct translator {
     struct buf *out;
     struct sql_regex_syntax *syntax;
     int depth;
-    int lookarounds; /* that enclose the position; their parentheses capture nothing */
+    int lookarounds;   /* that enclose the position; their parentheses capture nothing */
+    bool has_non_word; /* the current brackets have \W, of which they can list only a part */
 };
 
 static bool invalid(struct translator *t, const char *problem)
@@ -127,9 +143,10 @@ static bool put_shorthand(struct translator *t)
 {
     static const char *const classes[][2] = {
         {"\\d", "0-9"}, {"\\D", "\\x{0}-/:-\\x{10ffff}"},
-        {"\\s", "\\s"}, {"\\S", "\\S"},
-        {"\\w", "\\w"}, {"\\W", "\\W"},
+        {"\\s", SPACE}, {"\\S", NO_SPACE},
+        {"\\w", WORD},  {"\\W", "\\x{0}-/"},
     };
+    t->has_non_word |= peek(t, 0) == '\\' && peek(t, 1) == 'W';
     for (size_t i = 0; i < SQL_COUNT(classes); i++) {
         if (accept(t, classes[i][0])) {
             put(t, classes[i][1]);
@@ -155,11 +172,13 @@ static struct bytes read_bracketed_name(struct translator *t, const char *closin
 static void put_named_class(struct translator *t)
 {
     static const char *const classes[][2] = {
-        {"alnum", "[:alnum:]"},    {"alpha", "[:alpha:]"}, {"ascii", "[:ascii:]"},
-        {"blank", " \\t"},         {"cntrl", "[:cntrl:]"}, {"digit", "0-9"},
-        {"graph", "[:graph:]"},    {"lower", "[:lower:]"}, {"print", "[:print:]"},
-        {"punct", "\\p{P}\\p{S}"}, {"space", "\\s"},       {"upper", "[:upper:]"},
-        {"xdigit", "0-9a-fA-F"},   {"word", "\\w"},
+        {"alnum", ALPHANUMERIC}, {"alpha", "A-Za-z\\p{Alphabetic}"},
+        {"ascii", "[:ascii:]"},  {"blank", " \\t"},
+        {"cntrl", "[:cntrl:]"},  {"digit", "0-9"},
+        {"graph", "[:graph:]"},  {"lower", "a-z\\p{Lowercase}"},
+        {"print", "[:print:]"},  {"punct", "\\p{P}\\p{S}"},
+        {"space", SPACE},        {"upper", "A-Z\\p{Uppercase}\\p{Lt}"},
+        {"xdigit", "0-9a-fA-F"}, {"word", WORD},
     };
     struct bytes name = read_bracketed_name(t, ":]");
     if (has(t, SQL_REGEX_ANY_CASE) &&
@@ -175,6 +194,65 @@ static void put_named_class(struct translator *t)
     invalid(t, "invalid character class");
 }
 
+/* The names that POSIX gives to punctuation and blanks, as in [[.hyphen.]]. */
+static int32_t character_named(struct translator *t, struct bytes name)
+{
+    static const char *const names[] = {/* each after its character */
+                                        "\ttab",
+                                        "\nnewline",
+                                        "\vvertical-tab",
+                                        "\fform-feed",
+                                        "\rcarriage-return",
+                                        " space",
+                                        "!exclamation-mark",
+                                        "\"quotation-mark",
+                                        "#number-sign",
+                                        "$dollar-sign",
+                                        "%percent-sign",
+                                        "&ampersand",
+                                        "'apostrophe",
+                                        "(left-parenthesis",
+                                        ")right-parenthesis",
+                                        "*asterisk",
+                                        "+plus-sign",
+                                        ",comma",
+                                        "-hyphen",
+                                        "-hyphen-minus",
+                                        ".period",
+                                        ".full-stop",
+                                        "/slash",
+                                        "/solidus",
+                                        ":colon",
+                                        ";semicolon",
+                                        "<less-than-sign",
+                                        "=equals-sign",
+                                        ">greater-than-sign",
+                                        "?question-mark",
+                                        "@commercial-at",
+                                        "[left-square-bracket",
+                                        "\\backslash",
+                                        "\\reverse-solidus",
+                                        "]right-square-bracket",
+                                        "^circumflex",
+                                        "^circumflex-accent",
+                                        "_underscore",
+                                        "_low-line",
+                                        "`grave-accent",
+                                        "{left-brace",
+                                        "{left-curly-bracket",
+                                        "|vertical-line",
+                                        "}right-brace",
+                                        "}right-curly-bracket",
+                                        "~tilde"};
+    for (size_t i = 0; i < SQL_COUNT(names); i++) {
+        if (bytes_equal(name, bytes_str(names[i] + 1))) {
+            return names[i][0];
+        }
+    }
+    invalid(t, "invalid collating element");
+    return 0;
+}
+
 /* Reads a character in brackets, or writes a class and returns NO_CHARACTER. */
 static int32_t read_member(struct translator *t)
 {
@@ -186,9 +264,7 @@ static int32_t read_member(struct translator *t)
     if (accept(t, "[.") || accept(t, "[=")) {
         struct bytes name = read_bracketed_name(t, closing);
         size_t at = 0;
-        return sql_char_count(name) == 1 || invalid(t, "invalid collating element")
-                   ? sql_char_next(name, &at)
-                   : 0;
+        return sql_char_count(name) == 1 ? sql_char_next(name, &at) : character_named(t, name);
     }
     if (put_shorthand(t)) {
         return NO_CHARACTER;
@@ -201,9 +277,20 @@ static bool at_range(const struct translator *t)
     return peek(t, 0) == '-' && peek(t, 1) != ']' && t->at + 1 < t->pattern.size;
 }
 
+static void insert(struct translator *t, size_t at, const char *text)
+{
+    size_t size = strlen(text);
+    size_t moved = t->out->size - at;
+    buf_extend(t->out, size);
+    memmove(t->out->data + at + size, t->out->data + at, moved);
+    memcpy(t->out->data + at, text, size); /* NOLINT(bugprone-not-null-terminated-result): bytes */
+}
+
 static void put_brackets(struct translator *t)
 {
+    size_t start = t->out->size;
     bool negated = accept(t, "^");
+    t->has_non_word = false;
     put(t, negated ? "[^" : "[");
     put(t, negated && has(t, SQL_REGEX_NEWLINE_STOPS) ? "\\n" : "");
     for (bool first = true; first || !accept(t, "]"); first = false) {
@@ -227,16 +314,24 @@ static void put_brackets(struct translator *t)
         put_character(t, high > CHARACTER_MAX ? CHARACTER_MAX : high);
     }
     put(t, "]");
+    if (t->has_non_word) {
+        insert(t, start, "(?:" BEFORE_WORD);
+        put(t, negated ? ")" : "|[^" WORD "])");
+    }
 }
 
 /* Writes an item that matches no character. False: there is none. */
 static bool put_constraint(struct translator *t)
 {
     static const char *const constraints[][2] = {
-        {"\\A", "\\A"},         {"\\Z", "\\z"},
-        {"\\y", "\\b"},         {"\\Y", "\\B"},
-        {"\\m", "\\b(?=\\w)"},  {"[[:<:]]", "\\b(?=\\w)"},
-        {"\\M", "\\b(?<=\\w)"}, {"[[:>:]]", "\\b(?<=\\w)"},
+        {"\\A", "\\A"},
+        {"\\Z", "\\z"},
+        {"\\y", "(?:" AFTER_WORD BEFORE_NO_WORD "|" AFTER_NO_WORD BEFORE_WORD ")"},
+        {"\\Y", "(?:" AFTER_WORD BEFORE_WORD "|" AFTER_NO_WORD BEFORE_NO_WORD ")"},
+        {"\\m", AFTER_NO_WORD BEFORE_WORD},
+        {"[[:<:]]", AFTER_NO_WORD BEFORE_WORD},
+        {"\\M", AFTER_WORD BEFORE_NO_WORD},
+        {"[[:>:]]", AFTER_WORD BEFORE_NO_WORD},
     };
     bool lines = has(t, SQL_REGEX_NEWLINE_ANCHORS);
     if (accept(t, "^")) {
@@ -308,10 +403,21 @@ static bool put_lookaround(struct translator *t)
     return false;
 }
 
+/* With the flag x, the blanks from that many bytes ahead. */
+static size_t count_blanks(const struct translator *t, size_t ahead)
+{
+    size_t count = 0;
+    while (has(t, SQL_REGEX_EXPANDED) && isspace(peek(t, ahead + count))) {
+        count++;
+    }
+    return count;
+}
+
 static bool at_quantifier(const struct translator *t)
 {
     uint8_t c = peek(t, 0);
-    return c == '*' || c == '+' || c == '?' || (c == '{' && isdigit(peek(t, 1)));
+    return c == '*' || c == '+' || c == '?' ||
+           (c == '{' && isdigit(peek(t, 1 + count_blanks(t, 1))));
 }
 
 static enum preference put_atom(struct translator *t)
@@ -326,7 +432,9 @@ static enum preference put_atom(struct translator *t)
         put(t, has(t, SQL_REGEX_NEWLINE_STOPS) ? "[^\\n]" : ".");
     } else if (accept(t, "[")) {
         put_brackets(t);
-    } else if (peek(t, 0) == '\\' && peek(t, 1) != 0 && strchr("dDsSwW", peek(t, 1)) != NULL) {
+    } else if (accept(t, "\\W")) {
+        put(t, "[^" WORD "]");
+    } else if (peek(t, 0) == '\\' && peek(t, 1) != 0 && strchr("dDsSw", peek(t, 1)) != NULL) {
         put(t, "[");
         put_shorthand(t);
         put(t, "]");
@@ -341,10 +449,14 @@ static enum preference put_atom(struct translator *t)
 /* After the brace. Returns whether the bound is one number. */
 static bool put_bound(struct translator *t)
 {
+    t->at += count_blanks(t, 0);
     int32_t low = read_digits(t, 10, 1, 9);
+    t->at += count_blanks(t, 0);
     bool exact = !accept(t, ",");
+    t->at += count_blanks(t, 0);
     bool open = !exact && !isdigit(peek(t, 0));
     int32_t high = exact || open ? low : read_digits(t, 10, 1, 9);
+    t->at += count_blanks(t, 0);
     if (!accept(t, "}") || low > high || high > REPEAT_MAX) {
         invalid(t, "invalid repetition count(s)");
     }
@@ -359,11 +471,7 @@ static bool put_bound(struct translator *t)
 /* {1,1}? makes a whole group prefer the shortest match. SIMILAR TO patterns rely on it. */
 static void invert_greed(struct translator *t, size_t start)
 {
-    static const char opening[] = "(?U:";
-    size_t size = t->out->size - start;
-    buf_extend(t->out, sizeof opening - 1);
-    memmove(t->out->data + start + sizeof opening - 1, t->out->data + start, size);
-    memcpy(t->out->data + start, opening, sizeof opening - 1);
+    insert(t, start, "(?U:");
     put(t, ")");
     t->syntax->ambiguous = true;
 }
