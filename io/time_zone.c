@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "io/time_zone.h"
 
+#include <ctype.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <strings.h>
@@ -12,6 +13,7 @@
 enum {
     FILE_SIZE_MAX = 256 * 1024,
     INDEX_SIZE_MAX = 4 * 1024 * 1024,
+    LINK_DEPTH_MAX = 4,
     HOUR_S = 3600,
     OFFSET_MAX_S = 26 * HOUR_S,
     TYPE_SIZE = 6, /* offset i32 | is_dst u8 | abbreviation u8 */
@@ -44,13 +46,6 @@ struct time_zone {
     struct change *changes; /* owned; ascending; the first starts at INT64_MIN */
     size_t count;           /* at least 1 */
     struct rule rule;       /* holds from the last change on */
-};
-
-/* An offset, and the time at which it may change next. */
-struct period {
-    int32_t offset_s;
-    int64_t end_s;
-    struct time_zone_label label;
 };
 
 /* --- the POSIX TZ rule: CET-1CEST,M3.5.0,M10.5.0/3 --- */
@@ -105,20 +100,23 @@ static void set_abbreviation(struct time_zone_label *label, struct bytes text)
 {
     for (size_t i = 0; i < text.size && i + 1 < sizeof label->abbreviation; i++) {
         uint8_t c = text.data[i];
-        if (!is_letter(c) && !is_digit(c) && c != '+' && c != '-') {
+        if (!is_letter(c) && !is_digit(c) && c != '+' && c != '-' && c != ':') {
             break;
         }
         label->abbreviation[i] = (char)c;
     }
 }
 
+/* Of a name such as SystemV/EST, the label has the last part. */
 static bool take_abbreviation(struct cursor *c, struct time_zone_label *label)
 {
     size_t size = c->size;
     bool quoted = take(c, '<');
     struct bytes text = bytes_of(c->data, c->size);
-    while (!c->bad && (quoted ? peek(c) != '>' : is_letter(peek(c)))) {
-        (void)cursor_u8(c);
+    while (!c->bad &&
+           (quoted ? peek(c) != '>'
+                   : is_letter(peek(c)) || peek(c) == '/' || peek(c) == '_' || peek(c) == ' ')) {
+        text = cursor_u8(c) == '/' ? bytes_of(c->data, c->size) : text;
     }
     text.size -= c->size;
     set_abbreviation(label, text);
@@ -147,7 +145,27 @@ static struct rule_day take_rule_day(struct cursor *c)
     return d;
 }
 
-/* The rule stands between two line ends, and may be empty. Its offsets count westwards. */
+/* What follows the name of standard time. Offsets count westwards. */
+static void take_offsets(struct cursor *c, struct rule *rule)
+{
+    rule->standard_s = -take_clock(c, 24);
+    rule->has_summer = take_abbreviation(c, &rule->summer);
+    if (!rule->has_summer) {
+        return;
+    }
+    rule->summer.is_summer = true;
+    rule->summer_s =
+        peek(c) == ',' || c->size == 0 ? rule->standard_s + HOUR_S : -take_clock(c, 24);
+    if (c->size == 0) {
+        rule->start = (struct rule_day){'M', 3, 2, 0, 2 * HOUR_S};
+        rule->end = (struct rule_day){'M', 11, 1, 0, 2 * HOUR_S};
+        return;
+    }
+    rule->start = take_rule_day(c);
+    rule->end = take_rule_day(c);
+}
+
+/* In a file the rule stands between two line ends, and may be empty. */
 static bool take_rule(struct cursor *c, struct rule *rule)
 {
     if (!take(c, '\n')) {
@@ -155,14 +173,7 @@ static bool take_rule(struct cursor *c, struct rule *rule)
     }
     rule->present = take_abbreviation(c, &rule->standard);
     if (rule->present) {
-        rule->standard_s = -take_clock(c, 24);
-        rule->has_summer = take_abbreviation(c, &rule->summer);
-        rule->summer.is_summer = true;
-    }
-    if (rule->has_summer) {
-        rule->summer_s = peek(c) == ',' ? rule->standard_s + HOUR_S : -take_clock(c, 24);
-        rule->start = take_rule_day(c);
-        rule->end = take_rule_day(c);
+        take_offsets(c, rule);
     }
     return !c->bad && take(c, '\n');
 }
@@ -181,14 +192,13 @@ static int64_t rule_local_s(const struct rule_day *d, int64_t year)
     return (first + days) * CALENDAR_DAY_S + d->time_s;
 }
 
-static struct period rule_period(const struct rule *rule, int64_t utc_s)
+static struct time_zone_period rule_period(const struct rule *rule, int64_t utc_s)
 {
-    struct period period = {rule->standard_s, INT64_MAX, rule->standard};
+    struct time_zone_period period = {INT64_MIN, INT64_MAX, rule->standard_s, rule->standard};
     if (!rule->has_summer) {
         return period;
     }
     int64_t year = calendar_date_of(calendar_floor_div(utc_s, CALENDAR_DAY_S)).year;
-    int64_t start_s = INT64_MIN;
     for (int64_t y = year - 1; y <= year + 1; y++) {
         struct change changes[] = {
             {rule_local_s(&rule->start, y) - rule->standard_s, rule->summer_s, rule->summer},
@@ -196,8 +206,8 @@ static struct period rule_period(const struct rule *rule, int64_t utc_s)
         };
         for (size_t i = 0; i < 2; i++) {
             /* On a tie the later year wins: that is how a rule says "summer time all year". */
-            if (changes[i].start_s <= utc_s && changes[i].start_s >= start_s) {
-                start_s = changes[i].start_s;
+            if (changes[i].start_s <= utc_s && changes[i].start_s >= period.start_s) {
+                period.start_s = changes[i].start_s;
                 period.offset_s = changes[i].offset_s;
                 period.label = changes[i].label;
             } else if (changes[i].start_s > utc_s && changes[i].start_s < period.end_s) {
@@ -357,6 +367,99 @@ static enum err_code no_such_zone(struct io *io, const char *name, struct err *e
                    name);
 }
 
+static struct bytes take_until(struct cursor *c, char end)
+{
+    const uint8_t *found = c->size > 0 ? memchr(c->data, end, c->size) : NULL;
+    struct bytes text = cursor_take(c, found != NULL ? (size_t)(found - c->data) : c->size);
+    (void)take(c, end);
+    return text;
+}
+
+/* The file tzdata.zi has a line "Z name ..." for each zone, and "L target name" for each link. */
+struct index_entry {
+    struct bytes name;
+    struct bytes target; /* empty for a zone */
+};
+
+static enum err_code read_index(struct io *io, struct buf *index, struct err *e)
+{
+    return io_read_file(io, TIME_ZONE_DIRECTORY "/tzdata.zi", INDEX_SIZE_MAX, index, e);
+}
+
+static bool take_entry(struct cursor *lines, struct index_entry *out)
+{
+    while (lines->size > 0) {
+        struct cursor line = cursor_of(take_until(lines, '\n'));
+        bool is_link = take(&line, 'L');
+        if ((is_link || take(&line, 'Z')) && take(&line, ' ')) {
+            out->target = is_link ? take_until(&line, ' ') : bytes_str("");
+            out->name = take_until(&line, ' ');
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool find_entry(struct bytes index, struct bytes name, struct index_entry *out)
+{
+    for (struct cursor lines = cursor_of(index); take_entry(&lines, out);) {
+        if (out->name.size == name.size &&
+            strncasecmp((const char *)out->name.data, (const char *)name.data, name.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The directory also holds subdirectories and text files, which are no zones. */
+static bool read_zone_file(struct io *io, const char *path, struct buf *file)
+{
+    struct err ignored = {0};
+    buf_reset(file);
+    return name_is_safe(path + sizeof TIME_ZONE_DIRECTORY) &&
+           io_read_file(io, path, FILE_SIZE_MAX, file, &ignored) == ERR_OK && file->size >= 4 &&
+           memcmp(file->data, "TZif", 4) == 0;
+}
+
+static void set_path(char path[IO_PATH_MAX], struct bytes name)
+{
+    (void)snprintf(path, IO_PATH_MAX, TIME_ZONE_DIRECTORY "/%.*s", (int)name.size,
+                   (const char *)name.data);
+}
+
+/* Debian 13 has the files of old names in another package, but the index still has their links. */
+static bool read_entry(struct io *io, struct bytes index, struct index_entry entry,
+                       struct buf *file)
+{
+    char path[IO_PATH_MAX];
+    for (int depth = 0; depth < LINK_DEPTH_MAX; depth++) {
+        set_path(path, entry.name);
+        if (read_zone_file(io, path, file)) {
+            return true;
+        }
+        if (entry.target.size == 0 || !find_entry(index, entry.target, &entry)) {
+            break;
+        }
+    }
+    return false;
+}
+
+/* Sets 'path' by the name as the index spells it. */
+static bool read_by_index(struct io *io, const char *name, char path[IO_PATH_MAX], struct buf *file)
+{
+    struct buf index = {0};
+    struct index_entry entry;
+    struct err ignored = {0};
+    bool found = read_index(io, &index, &ignored) == ERR_OK &&
+                 find_entry(buf_bytes(&index), bytes_str(name), &entry) &&
+                 read_entry(io, buf_bytes(&index), entry, file);
+    if (found) {
+        set_path(path, entry.name);
+    }
+    buf_deinit(&index);
+    return found;
+}
+
 /* --- the interface --- */
 
 enum err_code time_zone_open(struct io *io, const char *name, struct time_zone **out, struct err *e)
@@ -369,11 +472,9 @@ enum err_code time_zone_open(struct io *io, const char *name, struct time_zone *
     }
     char path[IO_PATH_MAX] = TIME_ZONE_DIRECTORY;
     struct buf file = {0};
-    struct err ignored = {0};
-    /* The directory also holds subdirectories and text files, which are no zones. */
-    bool found = name_is_safe(name) && find_file(io, name, path) &&
-                 io_read_file(io, path, FILE_SIZE_MAX, &file, &ignored) == ERR_OK &&
-                 file.size >= 4 && memcmp(file.data, "TZif", 4) == 0;
+    bool found =
+        name_is_safe(name) && ((find_file(io, name, path) && read_zone_file(io, path, &file)) ||
+                               read_by_index(io, name, path, &file));
     enum err_code code =
         found ? time_zone_parse(path + sizeof TIME_ZONE_DIRECTORY, buf_bytes(&file), out, e)
               : no_such_zone(io, name, e);
@@ -381,49 +482,27 @@ enum err_code time_zone_open(struct io *io, const char *name, struct time_zone *
     return code;
 }
 
-static bool visit_zone(struct io *io, struct bytes word, time_zone_visitor *visit, void *context)
-{
-    char path[IO_PATH_MAX];
-    (void)snprintf(path, sizeof path, TIME_ZONE_DIRECTORY "/%.*s", (int)word.size,
-                   (const char *)word.data);
-    const char *name = path + sizeof TIME_ZONE_DIRECTORY;
-    struct buf file = {0};
-    struct time_zone *z = NULL;
-    struct err ignored = {0};
-    /* Debian 13 has the files of some old names in another package. */
-    bool found = name_is_safe(name) &&
-                 io_read_file(io, path, FILE_SIZE_MAX, &file, &ignored) == ERR_OK &&
-                 time_zone_parse(name, buf_bytes(&file), &z, &ignored) == ERR_OK;
-    bool more = !found || visit(context, z);
-    time_zone_close(z);
-    buf_deinit(&file);
-    return more;
-}
-
-static struct bytes take_until(struct cursor *c, char end)
-{
-    const uint8_t *found = c->size > 0 ? memchr(c->data, end, c->size) : NULL;
-    struct bytes text = cursor_take(c, found != NULL ? (size_t)(found - c->data) : c->size);
-    (void)take(c, end);
-    return text;
-}
-
-/* The file has a line "Z name ..." for each zone, and "L target name" for each link. */
 enum err_code time_zone_each(struct io *io, time_zone_visitor *visit, void *context, struct err *e)
 {
+    struct buf index = {0};
     struct buf file = {0};
-    enum err_code code =
-        io_read_file(io, TIME_ZONE_DIRECTORY "/tzdata.zi", INDEX_SIZE_MAX, &file, e);
-    struct cursor lines = cursor_of(buf_bytes(&file));
-    for (bool more = code == ERR_OK; more && lines.size > 0;) {
-        struct cursor line = cursor_of(take_until(&lines, '\n'));
-        bool is_link = take(&line, 'L');
-        if ((is_link || take(&line, 'Z')) && take(&line, ' ')) {
-            struct bytes first = take_until(&line, ' ');
-            more = visit_zone(io, is_link ? take_until(&line, ' ') : first, visit, context);
+    enum err_code code = read_index(io, &index, e);
+    struct cursor lines = cursor_of(buf_bytes(&index));
+    struct index_entry entry;
+    for (bool more = code == ERR_OK; more && take_entry(&lines, &entry);) {
+        char path[IO_PATH_MAX];
+        struct time_zone *z = NULL;
+        struct err ignored = {0};
+        set_path(path, entry.name);
+        if (read_entry(io, buf_bytes(&index), entry, &file) &&
+            time_zone_parse(path + sizeof TIME_ZONE_DIRECTORY, buf_bytes(&file), &z, &ignored) ==
+                ERR_OK) {
+            more = visit(context, z);
         }
+        time_zone_close(z);
     }
     buf_deinit(&file);
+    buf_deinit(&index);
     return code;
 }
 
@@ -464,6 +543,45 @@ struct time_zone *time_zone_fixed(const char *name, int32_t offset_s)
     return z;
 }
 
+struct time_zone *time_zone_of_rule(const char *text)
+{
+    char name[TIME_ZONE_NAME_SIZE_MAX + 1] = "";
+    size_t size = strlen(text);
+    if (size >= sizeof name) {
+        return NULL;
+    }
+    for (size_t i = 0; i < size; i++) {
+        name[i] = (char)toupper((uint8_t)text[i]);
+    }
+    struct cursor c = cursor_of(bytes_of(name, size));
+    struct rule rule = {.present = true};
+    (void)take_abbreviation(&c, &rule.standard);
+    take_offsets(&c, &rule);
+    if (c.bad || c.size > 0) {
+        return NULL;
+    }
+    struct time_zone *z = make_zone(name, 1);
+    z->changes[0] = (struct change){INT64_MIN, rule.standard_s, rule.standard};
+    z->rule = rule.has_summer ? rule : (struct rule){0};
+    return z;
+}
+
+void time_zone_narrow(struct time_zone *z, const char *abbreviation)
+{
+    (void)snprintf(z->name, sizeof z->name, "%s", abbreviation);
+    size_t count = 0;
+    for (size_t i = 0; i < z->count; i++) {
+        if (strcasecmp(z->changes[i].label.abbreviation, abbreviation) == 0) {
+            z->changes[count++] = z->changes[i];
+        }
+    }
+    if (count > 0) {
+        z->count = count;
+        z->changes[0].start_s = INT64_MIN;
+        z->rule = (struct rule){0};
+    }
+}
+
 void time_zone_close(struct time_zone *z)
 {
     if (z != NULL) {
@@ -477,7 +595,7 @@ const char *time_zone_name(const struct time_zone *z)
     return z->name;
 }
 
-static struct period period_at(const struct time_zone *z, int64_t utc_s)
+static struct time_zone_period period_at(const struct time_zone *z, int64_t utc_s)
 {
     size_t low = 0; /* the last change that is known to be no later than utc_s */
     size_t high = z->count;
@@ -485,13 +603,22 @@ static struct period period_at(const struct time_zone *z, int64_t utc_s)
         size_t middle = low + (high - low) / 2;
         *(z->changes[middle].start_s <= utc_s ? &low : &high) = middle;
     }
-    if (high < z->count) {
-        return (struct period){z->changes[low].offset_s, z->changes[high].start_s,
-                               z->changes[low].label};
+    const struct change *last = &z->changes[low];
+    if (high < z->count || !z->rule.present) {
+        return (struct time_zone_period){last->start_s,
+                                         high < z->count ? z->changes[high].start_s : INT64_MAX,
+                                         last->offset_s, last->label};
     }
-    return z->rule.present
-               ? rule_period(&z->rule, utc_s)
-               : (struct period){z->changes[low].offset_s, INT64_MAX, z->changes[low].label};
+    struct time_zone_period period = rule_period(&z->rule, utc_s);
+    period.start_s = period.start_s > last->start_s ? period.start_s : last->start_s;
+    return period;
+}
+
+struct time_zone_period time_zone_period_at(const struct time_zone *z, int64_t utc_s)
+{
+    CHECK(utc_s >= -TIME_ZONE_SECONDS_MAX);
+    CHECK(utc_s <= TIME_ZONE_SECONDS_MAX);
+    return period_at(z, utc_s);
 }
 
 int32_t time_zone_offset(const struct time_zone *z, int64_t utc_s)
@@ -547,7 +674,7 @@ struct time_zone_utc time_zone_to_utc(const struct time_zone *z, int64_t local_s
     struct time_zone_utc found = {TIME_ZONE_SKIPPED, local_s, local_s};
     int64_t previous_s = INT64_MIN; /* the reading by the previous period's offset */
     for (int64_t start_s = local_s - OFFSET_MAX_S; start_s <= local_s + OFFSET_MAX_S;) {
-        struct period period = period_at(z, start_s);
+        struct time_zone_period period = period_at(z, start_s);
         int64_t utc_s = local_s - period.offset_s;
         bool inside = utc_s >= start_s && utc_s < period.end_s;
         if (inside && found.match == TIME_ZONE_SKIPPED) {

@@ -28,7 +28,8 @@ enum { TIME_ZONE_NAME_SIZE_MAX = 127 };
 struct time_zone;
 
 /* Opens a zone by its IANA name in any letter case ("europe/berlin"). "UTC", "GMT" and
- * "Z" need no file. A name cannot reach a file outside TIME_ZONE_DIRECTORY. The caller
+ * "Z" need no file. An old name without a file, such as "Asia/Calcutta", follows its link
+ * in tzdata.zi. A name cannot reach a file outside TIME_ZONE_DIRECTORY. The caller
  * owns *out. ERR_NOT_FOUND: there is no such zone, or tzdata is not installed. */
 MUST_CHECK enum err_code time_zone_open(struct io *io, const char *name, struct time_zone **out,
                                         struct err *e);
@@ -38,6 +39,13 @@ MUST_CHECK enum err_code time_zone_parse(const char *name, struct bytes file,
                                          struct time_zone **out, struct err *e);
 /* A zone that is always 'offset_s' east of Greenwich, by at most 26 hours. */
 struct time_zone *time_zone_fixed(const char *name, int32_t offset_s);
+/* A zone from a POSIX TZ rule, whose offsets count westwards: "UTC+3", "<+03>-03" or
+ * "CET-1CEST,M3.5.0,M10.5.0/3". Summer time without dates follows today's rule of the United
+ * States. The zone's name is the rule in capitals. NULL: the text is no rule. */
+struct time_zone *time_zone_of_rule(const char *text);
+/* Renames a zone to an abbreviation. If the zone has ever used the abbreviation, it keeps only
+ * the offsets that the abbreviation stood for, each until the next one. */
+void time_zone_narrow(struct time_zone *z, const char *abbreviation);
 void time_zone_close(struct time_zone *z); /* NULL is fine */
 
 /* Borrows the zone for the call. Returns false to stop. */
@@ -57,6 +65,16 @@ struct time_zone_label {
 };
 
 struct time_zone_label time_zone_label(const struct time_zone *z, int64_t utc_s);
+
+/* A span of time without a clock change. The next span may have the same offset. */
+struct time_zone_period {
+    int64_t start_s; /* INT64_MIN: since ever */
+    int64_t end_s;   /* exclusive; INT64_MAX: for ever */
+    int32_t offset_s;
+    struct time_zone_label label;
+};
+
+struct time_zone_period time_zone_period_at(const struct time_zone *z, int64_t utc_s);
 
 /* Whether the offset is the same at all times. */
 bool time_zone_is_fixed(const struct time_zone *z);

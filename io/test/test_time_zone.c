@@ -6,6 +6,7 @@
 
 #include "base/calendar.h"
 #include "io/io_posix.h"
+#include "testkit/fake_disk.h"
 #include "testkit/test.h"
 
 static struct time_zone *zone_of(const char *name)
@@ -143,4 +144,60 @@ TEST(time_zone, labels_come_from_the_table_and_from_the_rule)
         EXPECT(summer.is_summer && !winter.is_summer);
     }
     time_zone_close(zone);
+}
+
+static bool count_zone(void *count, const struct time_zone *z)
+{
+    (void)z;
+    return ++*(int *)count > 0;
+}
+
+TEST(time_zone, an_old_name_without_a_file_follows_its_link)
+{
+    struct fake_disk *disk = fake_disk_create(1);
+    struct io *io = fake_disk_io(disk);
+    struct buf file = {0};
+    struct err e = {0};
+    REQUIRE_OK(io_read_file(io_posix(), TIME_ZONE_DIRECTORY "/Asia/Kolkata", 1 << 20, &file, &e));
+    REQUIRE_OK(io_mkdir(io, "/usr", &e));
+    REQUIRE_OK(io_mkdir(io, "/usr/share", &e));
+    REQUIRE_OK(io_mkdir(io, TIME_ZONE_DIRECTORY, &e));
+    REQUIRE_OK(io_mkdir(io, TIME_ZONE_DIRECTORY "/Asia", &e));
+    REQUIRE_OK(io_replace_file(io, TIME_ZONE_DIRECTORY "/Asia", "Kolkata", buf_bytes(&file), &e));
+    REQUIRE_OK(io_replace_file(io, TIME_ZONE_DIRECTORY, "tzdata.zi",
+                               bytes_str("Z Asia/Kolkata 5:30 - IST\nL Asia/Kolkata Asia/Calcutta\n"
+                                         "L Asia/Calcutta Older\nL Loop Loop\n"),
+                               &e));
+    struct time_zone *zone = NULL;
+    REQUIRE_OK(time_zone_open(io, "asia/calcutta", &zone, &e));
+    EXPECT_STR(time_zone_name(zone), "Asia/Calcutta");
+    EXPECT_INT(time_zone_offset(zone, 0), 19800);
+    time_zone_close(zone);
+    EXPECT_ERR(time_zone_open(io, "Loop", &zone, &e), ERR_NOT_FOUND);
+    int count = 0;
+    EXPECT_OK(time_zone_each(io, count_zone, &count, &e));
+    EXPECT_INT(count, 3);
+    buf_deinit(&file);
+    fake_disk_destroy(disk);
+}
+
+TEST(time_zone, a_rule_gives_the_periods_of_the_zone_that_has_it)
+{
+    struct time_zone *rule = time_zone_of_rule("CET-1CEST,M3.5.0,M10.5.0/3");
+    struct time_zone *berlin = zone_of("Europe/Berlin");
+    REQUIRE(rule != NULL);
+    for (int64_t t = at(2000, 1, 1, 0, 0); t < at(2036, 1, 1, 0, 0); t += 1000003) {
+        struct time_zone_period got = time_zone_period_at(rule, t);
+        struct time_zone_period want = time_zone_period_at(berlin, t);
+        EXPECT_INT(got.start_s, want.start_s);
+        EXPECT_INT(got.end_s, want.end_s);
+        EXPECT_INT(got.offset_s, want.offset_s);
+    }
+    time_zone_close(berlin);
+    time_zone_close(rule);
+    static const char *const wrong[] = {"", "CET", "CET-25", "<+03-03", "A1B,M3.5.0", "A1B,1,2,3"};
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
+        test_context("%s", wrong[i]);
+        EXPECT(time_zone_of_rule(wrong[i]) == NULL);
+    }
 }
