@@ -6,7 +6,7 @@
 #include "base/utf8.h"
 #include "base/version.h"
 #include "sql/session/session_state.h"
-#include "sql/types/sql_time.h"
+#include "sql/session/time_settings.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/parameter.h"
 
@@ -29,15 +29,12 @@ void sql_session_apply_variables(struct sql_session *s)
     sql_session_follow_commit_mode(s);
 
     const char *database = sql_variables_get(v, "database");
-    const char *zone_name = sql_variables_get(v, "TimeZone");
-    const struct time_zone *zone =
-        strcmp(zone_name, "UTC") == 0 ? NULL : sql_zone_find(&s->zones, bytes_str(zone_name));
+    bool times_differ = sql_session_follow_time_settings(s);
     bool push_down_off = !is_on(s, "push_down");
-    if (zone != s->settings.zone || push_down_off != s->settings.push_down_off ||
+    if (times_differ || push_down_off != s->settings.push_down_off ||
         strcmp(database, s->database) != 0) {
         s->epoch++;
     }
-    s->settings.zone = zone;
     s->settings.push_down_off = push_down_off;
     (void)snprintf(s->database, sizeof s->database, "%s", database);
     sql_activity_set_names(s->activity, s->user, database,
@@ -89,6 +86,9 @@ bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *n
         return false;
     }
     bool ok = sql_variables_set(s->variables, c, name, value, scope);
+    if (ok) {
+        sql_session_note_time_setting(s, c, name, value, scope);
+    }
     sql_session_apply_variables(s);
     return ok;
 }

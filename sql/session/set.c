@@ -2,6 +2,7 @@
 /* The statements on a session's settings: SET, RESET, SHOW, USE and DISCARD. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/session/session_state.h"
+#include "sql/types/sql_time.h"
 
 struct assignment {
     const char *name;  /* NULL: all settings */
@@ -63,15 +64,23 @@ static struct assignment *new_assignment(struct sql_parser *p)
     return a;
 }
 
-/* INTERVAL '+05:30' HOUR TO MINUTE counts east, but the name of a fixed zone counts west. */
+/* INTERVAL '+05:30' HOUR TO MINUTE becomes a number of hours. */
 static const char *parse_zone_interval(struct sql_parser *p)
 {
     const char *offset = sql_parse_string(p);
     (void)(sql_accept(p, "hour to minute") || sql_accept(p, "hour"));
-    struct buf name = {0};
-    buf_printf(&name, "UTC%c%s", offset[0] == '-' ? '+' : '-', offset + strspn(offset, "+-"));
-    const char *text = sql_string(p->arena, buf_bytes(&name));
-    buf_deinit(&name);
+    if (offset[strspn(offset, "+-.0123456789")] == 0) {
+        return offset;
+    }
+    struct sql_interval interval = sql_interval_parse(p->arena->context, bytes_str(offset));
+    if (interval.months != 0 || interval.days != 0) {
+        sql_fail(p->arena->context, "22023",
+                 "an interval time zone must not include months or days");
+    }
+    struct buf hours = {0};
+    buf_printf(&hours, "%.6f", (double)interval.micros / 3600e6);
+    const char *text = sql_string(p->arena, buf_bytes(&hours));
+    buf_deinit(&hours);
     return text;
 }
 

@@ -3,7 +3,7 @@
  *
  * The lines of an input are the name of a function and the texts of its arguments. Each entry of
  * that name is called. It succeeds or sets an error, a text result is UTF-8, a json result is JSON,
- * and all memory is returned. */
+ * and all memory is returned. The size of the input chooses DateStyle and IntervalStyle. */
 #include "base/check.h"
 #include "base/utf8.h"
 #include "sql/functions/sql_function.h"
@@ -50,10 +50,14 @@ static void run(struct sql_call *call)
     }
 }
 
-static void call_entry(const struct sql_function *f, const struct bytes *texts, size_t count)
+static void call_entry(const struct sql_function *f, const struct bytes *texts, size_t count,
+                       size_t style)
 {
     int checks = 0;
-    struct sql_settings settings = {.session = &checks, .interrupted = interrupt_soon};
+    struct sql_settings settings = {.session = &checks,
+                                    .interrupted = interrupt_soon,
+                                    .date_order = (enum sql_date_order)(style % 3),
+                                    .interval_style = (enum sql_interval_style)(style % 4)};
     struct sql_context c;
     sql_context_init(&c, &settings, NULL);
     struct sql_arena a = {.context = &c};
@@ -110,7 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (size_t i = 0; count > 1 && (set = sql_function_set_at(i)) != NULL; i++) {
         for (const struct sql_function *f = set->functions; f < set->functions + set->count; f++) {
             if (bytes_equal(bytes_str(f->name), lines[0]) && can_call(f, count - 1)) {
-                call_entry(f, lines + 1, count - 1);
+                call_entry(f, lines + 1, count - 1, size);
             }
         }
     }

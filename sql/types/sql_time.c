@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The calendar, zones and the arithmetic of times. */
+/* The calendar, the arithmetic of times, and their text output. */
 #include "sql/types/sql_time.h"
 
 #include <math.h>
 #include <stdlib.h>
-#include <strings.h>
 
 enum { DAY_FIRST = -2440588, DAY_END = 2933263, DAYS_PER_ERA = 146097, MARCH_OF_YEAR_0 = -719468 };
 
@@ -101,72 +100,6 @@ struct sql_week sql_week_of(int64_t days)
     int64_t thursday = days + 4 - sql_weekday_of(days);
     int64_t year = sql_civil_of((sql_wide)thursday * SQL_DAY).year;
     return (struct sql_week){year, (int)((thursday - sql_days_of(year, 1, 1)) / 7) + 1};
-}
-
-static void release_zone(void *zone)
-{
-    time_zone_close(zone);
-}
-
-static bool zone_has_name(const void *zone, struct bytes name)
-{
-    const char *own = time_zone_name(zone);
-    return strlen(own) == name.size && strncasecmp(own, (const char *)name.data, name.size) == 0;
-}
-
-static struct time_zone *open_fixed_zone(const char *name)
-{
-    static const struct {
-        const char *name;
-        int minutes;
-    } abbreviations[] = {
-        {"hst", -600}, {"akst", -540}, {"akdt", -480}, {"pst", -480}, {"mst", -420},  {"pdt", -420},
-        {"cst", -360}, {"mdt", -360},  {"cdt", -300},  {"est", -300}, {"ast", -240},  {"edt", -240},
-        {"nst", -210}, {"adt", -180},  {"brt", -180},  {"ndt", -150}, {"brst", -120}, {"gmt", 0},
-        {"uct", 0},    {"ut", 0},      {"utc", 0},     {"wet", 0},    {"z", 0},       {"zulu", 0},
-        {"bst", 60},   {"cet", 60},    {"met", 60},    {"mez", 60},   {"wat", 60},    {"cest", 120},
-        {"eet", 120},  {"ist", 120},   {"mest", 120},  {"mesz", 120}, {"sast", 120},  {"eat", 180},
-        {"eest", 180}, {"idt", 180},   {"msk", 180},   {"pkt", 300},  {"npt", 345},   {"ict", 420},
-        {"awst", 480}, {"hkt", 480},   {"myt", 480},   {"pht", 480},  {"sgt", 480},   {"jst", 540},
-        {"kst", 540},  {"acst", 570},  {"aest", 600},  {"acdt", 630}, {"aedt", 660},  {"nzst", 720},
-        {"nzdt", 780},
-    };
-    for (size_t i = 0; i < SQL_COUNT(abbreviations); i++) {
-        if (strcasecmp(name, abbreviations[i].name) == 0) {
-            return time_zone_fixed(name, abbreviations[i].minutes * 60);
-        }
-    }
-    const char *offset = name + strcspn(name, "+-0123456789/");
-    char *end = NULL;
-    long hours = strtol(offset, &end, 10);
-    long minutes = end > offset && *end == ':' ? strtol(end + 1, &end, 10) : 0;
-    if (end == offset || *end != 0 || hours < -24 || hours > 24 || minutes < 0 || minutes > 59) {
-        return NULL;
-    }
-    return time_zone_fixed(name,
-                           (int32_t)(-((hours * 60) + (*offset == '-' ? -minutes : minutes)) * 60));
-}
-
-const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name)
-{
-    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, name);
-    if (zone != NULL) {
-        return zone;
-    }
-    char text[TIME_ZONE_NAME_SIZE_MAX + 1] = "";
-    if (name.size > 0 && name.size < sizeof text) {
-        memcpy(text, name.data, name.size);
-        zone = open_fixed_zone(text);
-    }
-    if (zone == NULL &&
-        (c->settings->io == NULL || time_zone_open(c->settings->io, text, &zone, NULL) != ERR_OK)) {
-        sql_fail(c, "22023", "time zone \"%.*s\" not recognized", (int)name.size,
-                 (const char *)name.data);
-        sql_hint(c, "Use a name such as 'Europe/Berlin'. The table pg_timezone_names lists them.");
-        return NULL;
-    }
-    sql_defer(c, release_zone, zone);
-    return zone;
 }
 
 sql_wide sql_to_local(const struct time_zone *zone, sql_wide utc)
@@ -288,12 +221,8 @@ static inline void put_field(struct buf *out, char separator, int64_t value)
     text[2] = (uint8_t)('0' + ((unsigned)value % 10));
 }
 
-static void print_clock(const struct sql_context *c, int64_t seconds, int64_t fraction,
-                        struct buf *out)
+static inline void print_fraction(const struct sql_context *c, int64_t fraction, struct buf *out)
 {
-    put_digits(out, (uint64_t)seconds / 3600, 2);
-    put_field(out, ':', seconds / 60 % 60);
-    put_field(out, ':', seconds % 60);
     fraction -= c->all_digits ? 0 : fraction % 1000;
     if (fraction == 0) {
         return;
@@ -303,6 +232,15 @@ static void print_clock(const struct sql_context *c, int64_t seconds, int64_t fr
     while (out->data[out->size - 1] == '0') {
         out->size--;
     }
+}
+
+static void print_clock(const struct sql_context *c, int64_t seconds, int64_t fraction,
+                        struct buf *out)
+{
+    put_digits(out, (uint64_t)seconds / 3600, 2);
+    put_field(out, ':', seconds / 60 % 60);
+    put_field(out, ':', seconds % 60);
+    print_fraction(c, fraction, out);
 }
 
 static void print_offset(int64_t offset, struct buf *out)
@@ -344,8 +282,9 @@ void sql_time_print(const struct sql_context *c, enum sql_type type, int64_t val
     }
 }
 
-void sql_interval_print(const struct sql_context *c, const struct sql_interval *interval,
-                        struct buf *out)
+/* 1 year 2 mons -3 days +04:05:06.7 */
+static void print_interval_plain(const struct sql_context *c, const struct sql_interval *interval,
+                                 struct buf *out)
 {
     static const char *const units[] = {"year", "mon", "day"};
     const int32_t counts[] = {interval->months / 12, interval->months % 12, interval->days};
@@ -370,4 +309,111 @@ void sql_interval_print(const struct sql_context *c, const struct sql_interval *
     }
     nanos = nanos < 0 ? -nanos : nanos;
     print_clock(c, (int64_t)(nanos / SQL_SECOND), (int64_t)(nanos % SQL_SECOND), out);
+}
+
+enum { YEARS, MONTHS, DAYS, HOURS, MINUTES, SECONDS, FIELD_COUNT };
+
+/* The seconds are in nanoseconds, without the digits that are not printed. */
+static void split_interval(const struct sql_context *c, const struct sql_interval *interval,
+                           int64_t fields[FIELD_COUNT])
+{
+    fields[YEARS] = interval->months / 12;
+    fields[MONTHS] = interval->months % 12;
+    fields[DAYS] = interval->days;
+    fields[HOURS] = interval->micros / (SQL_HOUR / 1000);
+    fields[MINUTES] = interval->micros / (SQL_MINUTE / 1000) % 60;
+    fields[SECONDS] =
+        (interval->micros % (SQL_MINUTE / 1000) * 1000) + (c->all_digits ? interval->nanos : 0);
+}
+
+static void print_amount(const struct sql_context *c, size_t field, int64_t amount, struct buf *out)
+{
+    int64_t unit = field == SECONDS ? SQL_SECOND : 1;
+    buf_put(out, "-", amount < 0 ? 1 : 0);
+    put_digits(out, (uint64_t)(llabs(amount) / unit), 1);
+    print_fraction(c, llabs(amount) % unit, out);
+}
+
+/* P1Y2M-3DT4H5M6.7S */
+static void print_interval_iso(const struct sql_context *c, const int64_t *fields, struct buf *out)
+{
+    size_t start = out->size;
+    bool has_time = fields[HOURS] != 0 || fields[MINUTES] != 0 || fields[SECONDS] != 0;
+    buf_put_u8(out, 'P');
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        buf_put(out, "T", i == HOURS && has_time ? 1 : 0);
+        if (fields[i] != 0) {
+            print_amount(c, i, fields[i], out);
+            buf_put_u8(out, (uint8_t)"YMDHMS"[i]);
+        }
+    }
+    buf_put_bytes(out, bytes_str(out->size == start + 1 ? "T0S" : ""));
+}
+
+/* @ 1 year 2 mons -3 days 4 hours 5 mins 6.7 secs ago */
+static void print_interval_verbose(const struct sql_context *c, const int64_t *fields,
+                                   struct buf *out)
+{
+    static const char *const units[] = {"year", "mon", "day", "hour", "min", "sec"};
+    int64_t sign = 0; /* of the first field that is not zero */
+    buf_put_u8(out, '@');
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        if (fields[i] == 0) {
+            continue;
+        }
+        sign = sign != 0 ? sign : (fields[i] > 0) - (fields[i] < 0);
+        bool is_one = i == SECONDS ? llabs(fields[i]) == SQL_SECOND : sign * fields[i] == 1;
+        buf_put_u8(out, ' ');
+        print_amount(c, i, sign * fields[i], out);
+        buf_printf(out, " %s%s", units[i], is_one ? "" : "s");
+    }
+    buf_printf(out, "%s%s", sign == 0 ? " 0" : "", sign < 0 ? " ago" : "");
+}
+
+/* The standard has the forms -1-2 and -3 4:05:06.7. Any other interval gets three signs. */
+static void print_interval_standard(const struct sql_context *c, const int64_t *fields,
+                                    struct buf *out)
+{
+    int64_t months = fields[YEARS] | fields[MONTHS]; /* zero, or with their common sign */
+    int64_t days = fields[DAYS];
+    int64_t time = fields[HOURS] | fields[MINUTES] | fields[SECONDS];
+    bool mixed =
+        (months != 0 && (days | time) != 0) || (days < 0 && time > 0) || (days > 0 && time < 0);
+    const char *plus = mixed ? "+" : "";
+    if ((months | days | time) == 0) {
+        buf_put_u8(out, '0');
+    }
+    if (mixed || months != 0) {
+        buf_printf(out, "%s%lld-%lld%s", months < 0 ? "-" : plus, llabs(fields[YEARS]),
+                   llabs(fields[MONTHS]), mixed ? " " : "");
+    }
+    if (mixed || days != 0) {
+        buf_printf(out, "%s%lld ", days < 0 ? "-" : plus, llabs(days));
+    }
+    if ((days | time) != 0) {
+        buf_printf(out, "%s%lld", time < 0 && (mixed || days == 0) ? "-" : plus,
+                   llabs(fields[HOURS]));
+        put_field(out, ':', llabs(fields[MINUTES]));
+        put_field(out, ':', llabs(fields[SECONDS]) / SQL_SECOND);
+        print_fraction(c, llabs(fields[SECONDS]) % SQL_SECOND, out);
+    }
+}
+
+void sql_interval_print(const struct sql_context *c, const struct sql_interval *interval,
+                        struct buf *out)
+{
+    enum sql_interval_style style = c->settings->interval_style;
+    if (style == SQL_INTERVAL_POSTGRES) {
+        print_interval_plain(c, interval, out);
+        return;
+    }
+    int64_t fields[FIELD_COUNT];
+    split_interval(c, interval, fields);
+    if (style == SQL_INTERVAL_ISO_8601) {
+        print_interval_iso(c, fields, out);
+    } else if (style == SQL_INTERVAL_VERBOSE) {
+        print_interval_verbose(c, fields, out);
+    } else {
+        print_interval_standard(c, fields, out);
+    }
 }

@@ -69,9 +69,6 @@ struct sql_week {
 int sql_weekday_of(int64_t days); /* 1 is Monday, 7 is Sunday */
 struct sql_week sql_week_of(int64_t days);
 
-/* Opens a zone for the life of the context: an IANA name, an abbreviation such as CET, or a POSIX
- * offset such as UTC+3, which counts hours west. Fails with 22023 and returns NULL. */
-const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name);
 sql_wide sql_to_local(const struct time_zone *zone, sql_wide utc);
 sql_wide sql_to_utc(const struct time_zone *zone, sql_wide local);
 
@@ -87,7 +84,8 @@ struct sql_interval sql_interval_scale(struct sql_context *c, const struct sql_i
 int64_t sql_time_add(struct sql_context *c, const struct time_zone *zone, int64_t code,
                      const struct sql_interval *interval, int sign);
 
-/* Text input, as PostgreSQL with DateStyle ISO, MDY. 'type' is a date, time or timestamp type. */
+/* Text input, as PostgreSQL with the DateStyle and IntervalStyle of the context's settings.
+ * 'type' is a date, time or timestamp type. */
 int64_t sql_time_parse(struct sql_context *c, enum sql_type type, struct bytes text);
 struct sql_interval sql_interval_parse(struct sql_context *c, struct bytes text);
 void sql_time_print(const struct sql_context *c, enum sql_type type, int64_t value,

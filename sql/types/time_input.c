@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "sql/types/sql_time.h"
+#include "sql/types/sql_zone.h"
 
 struct reader {
     struct sql_context *context;
@@ -13,8 +14,15 @@ struct reader {
     bool out_of_range; /* a field is */
 };
 
+struct date_number {
+    int64_t value;
+    size_t digits;
+};
+
 struct fields {
-    int64_t date[3]; /* year, month, day; -1: not given */
+    struct date_number numbers[3]; /* of the date, as they are written */
+    size_t number_count;
+    int64_t named_month; /* from 1; 0: the month is one of the numbers */
     int64_t time;
     bool only_time; /* the type needs no date */
     bool has_time;
@@ -55,14 +63,14 @@ static int64_t read_number(struct reader *r)
     return value;
 }
 
-/* The digits after a point, in billionths. */
-static int64_t read_fraction(struct reader *r)
+/* The digits after a point, as a part of 'one', which is a power of ten. */
+static inline int64_t read_fraction(struct reader *r, int64_t one)
 {
     int64_t fraction = 0;
     if (!accept(r, '.')) {
         return 0;
     }
-    for (int64_t unit = SQL_SECOND / 10; isdigit(peek(r, 0)); unit /= 10, r->at++) {
+    for (int64_t unit = one / 10; isdigit(peek(r, 0)); unit /= 10, r->at++) {
         fraction += unit * (peek(r, 0) - '0');
     }
     return fraction;
@@ -103,7 +111,7 @@ static sql_wide read_clock(struct reader *r, int64_t hours)
     }
     r->out_of_range |= minutes > 59 || seconds > 60;
     return ((sql_wide)hours * SQL_HOUR) + ((sql_wide)minutes * SQL_MINUTE) +
-           ((sql_wide)seconds * SQL_SECOND) + read_fraction(r);
+           ((sql_wide)seconds * SQL_SECOND) + read_fraction(r, SQL_SECOND);
 }
 
 static void set_time(struct reader *r, struct fields *f, sql_wide time)
@@ -129,27 +137,56 @@ static int64_t month_of(struct bytes word)
     return 0;
 }
 
-static int64_t year_of_two_digits(int64_t year)
+static bool has_date(const struct fields *f)
 {
-    return year + (year < 70 ? 2000 : 1900);
+    return f->number_count + (f->named_month > 0 ? 1 : 0) >= 3;
 }
 
-/* Y-M-D, M-D-Y, Y-Month-D or D-Month-Y, after the first number. */
-static void read_date(struct reader *r, struct fields *f, int64_t first, size_t digits)
+static inline void add_number(struct reader *r, struct fields *f, int64_t value, size_t digits)
 {
-    uint8_t separator = r->text.data[r->at++];
-    bool named = isalpha(peek(r, 0));
-    int64_t second = named ? month_of(read_word(r)) : read_number(r);
-    r->bad |= !accept(r, separator) || f->date[1] >= 0 || (named && second == 0);
-    size_t start = r->at;
-    int64_t third = read_number(r);
-    if (digits <= 2 && r->at - start <= 2) {
-        third = year_of_two_digits(third);
+    if (has_date(f)) {
+        r->bad = true;
+    } else {
+        f->numbers[f->number_count++] = (struct date_number){value, digits};
     }
-    f->date[0] = digits > 2 ? first : third;
-    f->date[1] = digits > 2 || named ? second : first;
-    f->date[2] = named ? first : second;
-    f->date[2] = digits > 2 ? third : f->date[2];
+}
+
+static void set_month(struct reader *r, struct fields *f, int64_t month)
+{
+    bool lacks_year =
+        f->number_count == 2 && f->numbers[0].digits <= 2 && f->numbers[1].digits <= 2;
+    r->bad |= month == 0 || f->named_month > 0 || has_date(f) || lacks_year;
+    f->named_month = month;
+}
+
+/* A date whose fields cannot be mistaken. */
+static void set_date(struct reader *r, struct fields *f, struct sql_civil date, size_t year_digits)
+{
+    r->bad |= f->number_count > 0;
+    set_month(r, f, date.month > 0 ? date.month : INT32_MAX);
+    add_number(r, f, year_digits <= 2 ? date.year + (date.year < 70 ? 2000 : 1900) : date.year, 4);
+    add_number(r, f, date.day, 2);
+}
+
+static bool is_date_separator(uint8_t c)
+{
+    return c == '-' || c == '/' || c == '.';
+}
+
+/* The second and third field of a date such as 2025-02-03, 3/2/25 or Feb-03-2025. */
+static void read_rest_of_date(struct reader *r, struct fields *f)
+{
+    uint8_t separator = peek(r, 0);
+    for (int i = 0; i < 2; i++) {
+        r->bad |= peek(r, 0) != separator;
+        size_t start = r->bad ? r->at : ++r->at;
+        if (isalpha(peek(r, 0))) {
+            set_month(r, f, month_of(read_word(r)));
+        } else {
+            int64_t value = read_number(r);
+            add_number(r, f, value, r->at - start);
+        }
+    }
 }
 
 static void read_numeric_field(struct reader *r, struct fields *f)
@@ -158,26 +195,24 @@ static void read_numeric_field(struct reader *r, struct fields *f)
     int64_t n = read_number(r);
     size_t digits = r->at - start;
     uint8_t next = peek(r, 0);
-    bool has_date = (f->date[0] >= 0 && f->date[2] >= 0) ||
-                    (f->only_time && f->date[1] < 0 && next != '-' && next != '/');
+    bool starts_date = f->number_count == 0 && f->named_month == 0;
+    bool wants_time = has_date(f) || (f->only_time && starts_date && next != '-' && next != '/');
     if (next == ':') {
         set_time(r, f, read_clock(r, n));
-    } else if (has_date && (digits == 6 || digits == 4)) {
+    } else if (wants_time && (digits == 6 || digits == 4)) {
         n *= digits == 4 ? 100 : 1;
         r->out_of_range |= n / 100 % 100 > 59 || n % 100 > 60;
         set_time(r, f,
                  (n / 10000 * SQL_HOUR) + (n / 100 % 100 * SQL_MINUTE) + (n % 100 * SQL_SECOND) +
-                     read_fraction(r));
-    } else if (f->date[1] < 0 && (next == '-' || next == '/' || next == '.')) {
-        read_date(r, f, n, digits);
-    } else if ((digits == 8 || digits == 6) && f->date[1] < 0) {
-        f->date[0] = digits == 8 ? n / 10000 : year_of_two_digits(n / 10000);
-        f->date[1] = n / 100 % 100;
-        f->date[2] = n % 100;
+                     read_fraction(r, SQL_SECOND));
+    } else if (starts_date && is_date_separator(next)) {
+        add_number(r, f, n, digits);
+        read_rest_of_date(r, f);
+    } else if (starts_date && (digits == 8 || digits == 6)) {
+        set_date(r, f, (struct sql_civil){n / 10000, (int)(n / 100 % 100), (int)(n % 100), 0},
+                 digits - 4);
     } else {
-        int64_t *field = &f->date[digits > 2 ? 0 : 2];
-        r->bad |= *field >= 0;
-        *field = n;
+        add_number(r, f, n, digits);
     }
 }
 
@@ -221,10 +256,7 @@ static void set_relative_day(struct reader *r, struct fields *f, int days)
     const struct sql_settings *s = r->context->settings;
     struct sql_civil civil =
         sql_civil_of(sql_to_local(s->zone, sql_time_nanos(s->now)) + ((sql_wide)days * SQL_DAY));
-    r->bad |= f->date[1] >= 0;
-    f->date[0] = civil.year;
-    f->date[1] = civil.month;
-    f->date[2] = civil.day;
+    set_date(r, f, civil, 4);
 }
 
 static void read_word_field(struct reader *r, struct fields *f)
@@ -240,8 +272,10 @@ static void read_word_field(struct reader *r, struct fields *f)
         return;
     }
     if (month_of(word) > 0) {
-        r->bad |= f->date[1] >= 0;
-        f->date[1] = month_of(word);
+        set_month(r, f, month_of(word));
+        if (f->number_count == 0 && is_date_separator(peek(r, 0))) {
+            read_rest_of_date(r, f);
+        }
         return;
     }
     if (is_in(word, " am pm ")) {
@@ -280,22 +314,46 @@ static int64_t value_of_local(struct sql_context *c, enum sql_type type, sql_wid
     return type == SQL_DATE ? sql_date_make(c, days) : sql_time_make(c, local);
 }
 
+/* A first number of three digits or more is the year. Otherwise the session's order decides. */
+static struct sql_civil date_of_fields(struct reader *r, const struct fields *f)
+{
+    enum sql_date_order order = r->context->settings->date_order;
+    const struct date_number *n = f->numbers;
+    bool named = f->named_month > 0;
+    size_t last = named ? 1 : 2;
+    bool year_first = n[0].digits > 2 || (order == SQL_DATE_YMD && (!named || n[1].digits <= 2));
+    bool month_first = !named && !year_first && order == SQL_DATE_MDY;
+    struct date_number year = n[year_first ? 0 : last];
+    int64_t month = named ? f->named_month : n[month_first ? 0 : 1].value;
+    int64_t day = year_first ? n[last].value : n[month_first ? 1 : 0].value;
+    if (year.digits <= 2 && !f->before_christ) {
+        year.value += year.value < 70 ? 2000 : 1900;
+    }
+    r->bad |= !has_date(f);
+    r->out_of_range |= year.value < 1 || year.value > INT32_MAX || month < 1 || month > 12;
+    year.value = f->before_christ ? 1 - year.value : year.value;
+    r->out_of_range =
+        r->out_of_range || day < 1 || (day > 28 && day > sql_days_in_month(year.value, (int)month));
+    return (struct sql_civil){year.value, (int)month, (int)day, 0};
+}
+
 static int64_t value_of_fields(struct reader *r, enum sql_type type, const struct fields *f)
 {
     if (type == SQL_TIME) {
         r->bad |= !f->has_time;
         return report(r, type) ? f->time : 0;
     }
-    int64_t year = f->before_christ ? 1 - f->date[0] : f->date[0];
-    r->bad |= f->date[0] < 0 || f->date[1] < 0 || f->date[2] < 0;
-    r->out_of_range = r->out_of_range || f->date[0] < 1 || f->date[0] > INT32_MAX ||
-                      f->date[1] < 1 || f->date[1] > 12 || f->date[2] < 1 ||
-                      f->date[2] > sql_days_in_month(year, (int)f->date[1]);
+    bool time_is_good = !r->out_of_range;
+    struct sql_civil civil = date_of_fields(r, f);
     if (!report(r, type)) {
+        if (!r->bad && time_is_good && f->number_count == 3 && f->numbers[0].digits <= 2) {
+            sql_hint(r->context, "DateStyle gives the order of day, month and year, as in "
+                                 "SET DateStyle = 'ISO, DMY'.");
+        }
         return 0;
     }
-    sql_wide local = sql_civil_nanos(
-        (struct sql_civil){year, (int)f->date[1], (int)f->date[2], type == SQL_DATE ? 0 : f->time});
+    civil.time = type == SQL_DATE ? 0 : f->time;
+    sql_wide local = sql_civil_nanos(civil);
     if (type != SQL_TIMESTAMPTZ) {
         return value_of_local(r->context, type, local);
     }
@@ -321,7 +379,7 @@ int64_t sql_time_parse(struct sql_context *c, enum sql_type type, struct bytes t
         }
     }
     struct reader r = {.context = c, .text = text};
-    struct fields f = {.date = {-1, -1, -1}, .only_time = type == SQL_TIME};
+    struct fields f = {.only_time = type == SQL_TIME};
     while (more(&r)) {
         uint8_t next = peek(&r, 0);
         if (isdigit(next)) {
@@ -341,8 +399,14 @@ struct span {
     sql_wide months;
     sql_wide days;
     sql_wide nanos;
-    unsigned given; /* a bit for each unit, which may be given only once */
+    unsigned given;  /* a bit for each unit, which may be given only once */
+    bool lacks_unit; /* the last number was taken as days, because hours should follow */
 };
+
+/* The bits of the first three units and of the month. */
+enum { CLOCK_UNITS = 7, HOUR_UNIT = 4, MONTH_UNIT = 32 };
+
+#define AMOUNT_ONE INT64_C(1000000000000000000) /* amounts have 18 decimals */
 
 static const struct unit {
     const char *names;
@@ -365,7 +429,24 @@ static const struct unit {
     {" mil mils millennium millennia ", 12000, 0, 0},
 };
 
-/* 'amount' counts billionths of the unit. */
+/* As in PostgreSQL, a fraction of a minute or more is rounded to microseconds. */
+static sql_wide nanos_of_amount(sql_wide amount, int64_t unit_ns)
+{
+    int64_t step = unit_ns > SQL_SECOND ? 1000 : 1;
+    sql_wide steps = amount % AMOUNT_ONE * (unit_ns / step);
+    if (step > 1) {
+        steps += steps < 0 ? 1 - (AMOUNT_ONE / 2) : (AMOUNT_ONE / 2) - 1;
+    }
+    return (amount / AMOUNT_ONE * unit_ns) + (steps / AMOUNT_ONE * step);
+}
+
+static void mark_given(struct reader *r, struct span *s, unsigned bits)
+{
+    r->bad |= (s->given & bits) != 0 || (s->lacks_unit && (bits & HOUR_UNIT) == 0);
+    s->given |= bits;
+    s->lacks_unit = false;
+}
+
 static void add_amount(struct reader *r, struct span *s, sql_wide amount, struct bytes name)
 {
     const struct unit *unit = units;
@@ -376,19 +457,17 @@ static void add_amount(struct reader *r, struct span *s, sql_wide amount, struct
         r->bad = true;
         return;
     }
-    r->bad |= (s->given >> (unit - units) & 1) != 0;
-    s->given |= 1U << (unit - units);
-    sql_wide months = amount * unit->months;
-    sql_wide days = amount * unit->days;
+    mark_given(r, s, 1U << (unit - units));
+    sql_wide months = amount % AMOUNT_ONE * unit->months;
+    sql_wide days = amount % AMOUNT_ONE * unit->days;
     if (unit->months > 1) {
-        months += months < 0 ? -SQL_SECOND / 2 : SQL_SECOND / 2;
+        months += months < 0 ? -AMOUNT_ONE / 2 : AMOUNT_ONE / 2;
     } else {
-        days += months % SQL_SECOND * 30;
+        days += months * 30;
     }
-    s->months += months / SQL_SECOND;
-    s->days += days / SQL_SECOND;
-    s->nanos += (days % SQL_SECOND * 86400) + (amount / SQL_SECOND * unit->nanos) +
-                (amount % SQL_SECOND * unit->nanos / SQL_SECOND);
+    s->months += (amount / AMOUNT_ONE * unit->months) + (months / AMOUNT_ONE);
+    s->days += (amount / AMOUNT_ONE * unit->days) + (days / AMOUNT_ONE);
+    s->nanos += nanos_of_amount(days % AMOUNT_ONE, SQL_DAY) + nanos_of_amount(amount, unit->nanos);
 }
 
 static sql_wide read_amount(struct reader *r, int *sign)
@@ -396,15 +475,19 @@ static sql_wide read_amount(struct reader *r, int *sign)
     *sign = !accept(r, '+') && accept(r, '-') ? -1 : 1;
     (void)more(r);
     sql_wide whole = peek(r, 0) == '.' ? 0 : read_number(r);
-    return (whole * SQL_SECOND) + read_fraction(r);
+    return (whole * AMOUNT_ONE) + read_fraction(r, AMOUNT_ONE);
 }
 
 /* ISO 8601: P1Y2M3DT4H5M6S. */
 static void read_designated(struct reader *r, struct span *s)
 {
     bool in_time = false;
+    r->bad |= !more(r);
     while (more(r)) {
-        in_time |= accept(r, 't');
+        if (accept(r, 't')) {
+            in_time = true;
+            continue;
+        }
         int sign = 1;
         sql_wide amount = read_amount(r, &sign);
         r->bad |= r->at >= r->text.size;
@@ -412,27 +495,44 @@ static void read_designated(struct reader *r, struct span *s)
             return;
         }
         struct bytes name = bytes_of(r->text.data + r->at++, 1);
+        r->bad |= !is_in(name, in_time ? " h m s " : " y m w d ");
         add_amount(r, s, sign * amount, !in_time && is_in(name, " m ") ? bytes_str("mon") : name);
     }
 }
 
+/* A number without a unit counts seconds at the end, and days before the hours. */
 static void read_quantity(struct reader *r, struct span *s)
 {
     int sign = 1;
     sql_wide amount = read_amount(r, &sign);
     if (peek(r, 0) == ':') {
-        enum { CLOCK_UNITS = 7 }; /* the first three */
-        r->bad |= amount % SQL_SECOND != 0 || (s->given & CLOCK_UNITS) != 0;
-        s->given |= CLOCK_UNITS;
-        s->nanos += sign * read_clock(r, (int64_t)(amount / SQL_SECOND));
+        r->bad |= amount % AMOUNT_ONE != 0;
+        mark_given(r, s, CLOCK_UNITS);
+        s->nanos += sign * read_clock(r, (int64_t)(amount / AMOUNT_ONE));
     } else if (peek(r, 0) == '-' && isdigit(peek(r, 1))) {
         r->at++;
-        s->months += sign * ((amount / SQL_SECOND * 12) + read_number(r));
+        int64_t months = read_number(r);
+        r->bad |= amount % AMOUNT_ONE != 0;
+        r->out_of_range |= months >= 12;
+        mark_given(r, s, MONTH_UNIT);
+        s->months += sign * ((amount / AMOUNT_ONE * 12) + months);
     } else {
         bool followed = more(r);
         struct bytes name = read_word(r);
         add_amount(r, s, sign * amount, name.size > 0 ? name : bytes_str(followed ? "d" : "s"));
+        s->lacks_unit = name.size == 0 && followed;
     }
+}
+
+/* In the SQL standard, a minus at the start applies to all fields unless another has a sign. */
+static bool has_common_minus(const struct reader *r)
+{
+    bool common =
+        r->context->settings->interval_style == SQL_INTERVAL_STANDARD && peek(r, 0) == '-';
+    for (size_t i = 1; common && r->at + i < r->text.size; i++) {
+        common = (peek(r, i) != '-' && peek(r, i) != '+') || isdigit(peek(r, i - 1));
+    }
+    return common;
 }
 
 struct sql_interval sql_interval_parse(struct sql_context *c, struct bytes text)
@@ -441,16 +541,22 @@ struct sql_interval sql_interval_parse(struct sql_context *c, struct bytes text)
     struct span s = {0};
     (void)accept(&r, '@');
     r.bad = !more(&r) || text.size > 256;
-    if (accept(&r, 'p')) {
+    bool negated = has_common_minus(&r) && accept(&r, '-');
+    if (!negated && accept(&r, 'p')) {
         read_designated(&r, &s);
     }
+    bool ago = false;
     while (more(&r)) {
         if (isalpha(peek(&r, 0))) {
             r.bad |= !is_in(read_word(&r), " ago ");
-            s = (struct span){-s.months, -s.days, -s.nanos, s.given};
+            ago = true;
         } else {
             read_quantity(&r, &s);
         }
+    }
+    r.bad |= s.given == 0;
+    if (negated != ago) {
+        s = (struct span){.months = -s.months, .days = -s.days, .nanos = -s.nanos};
     }
     r.out_of_range |= s.months != (int32_t)s.months || s.days != (int32_t)s.days;
     return report(&r, SQL_INTERVAL)

@@ -7,6 +7,7 @@
 #include "sql/functions/sql_cast.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_time.h"
+#include "sql/types/sql_zone.h"
 
 enum { SLEEP_STEP_US = 10000 };
 

@@ -3,6 +3,7 @@
 
 #include "sql/functions/time/sql_time_unit.h"
 #include "sql/types/sql_text.h"
+#include "sql/types/sql_zone.h"
 
 /* The 'variant' of an entry. */
 enum form { WIDTH_FIRST, TIME_FIRST, BIN, TRUNCATE };
@@ -41,27 +42,101 @@ bool sql_bucket_is_fixed(const struct sql_bucket *b)
     return b->months == 0 && b->zone == NULL;
 }
 
-int64_t sql_bucket_start(struct sql_context *c, const struct sql_bucket *b, int64_t code)
+/* A period of a zone, in nanoseconds. */
+struct period {
+    sql_wide start;
+    sql_wide end;
+    sql_wide offset;
+};
+
+static struct period period_at(const struct time_zone *zone, sql_wide utc)
 {
-    if (!sql_time_is_finite(code)) {
-        return code;
-    }
-    sql_wide utc = sql_time_nanos(code);
-    sql_wide local = sql_to_local(b->zone, utc);
+    struct time_zone_period p =
+        time_zone_period_at(zone, (int64_t)sql_floor_divide(utc, SQL_SECOND));
+    return (struct period){(sql_wide)p.start_s * SQL_SECOND, (sql_wide)p.end_s * SQL_SECOND,
+                           (sql_wide)p.offset_s * SQL_SECOND};
+}
+
+/* Whether the clocks jump to or over the start of a bucket when one period follows another. */
+static bool change_starts_bucket(const struct sql_bucket *b, struct period before,
+                                 struct period after)
+{
     sql_wide range[2];
-    local_range(b, local, range);
-    return sql_time_make(c, b->keeps_offset ? utc - (local - range[0])
-                                            : sql_to_utc(b->zone, range[0]));
+    local_range(b, after.start + after.offset, range);
+    return range[0] == after.start + after.offset || range[0] >= after.start + before.offset;
+}
+
+/* The range in UTC of a bucket of less than a day. */
+static void short_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2])
+{
+    struct period first = period_at(b->zone, utc);
+    struct period last = first;
+    sql_wide local[2];
+    local_range(b, utc + first.offset, local);
+    range[0] = local[0] - first.offset;
+    range[1] = local[1] - first.offset;
+    while (range[0] < first.start) {
+        struct period before = period_at(b->zone, first.start - 1);
+        if (change_starts_bucket(b, before, first)) {
+            range[0] = first.start;
+            break;
+        }
+        first = before;
+        local_range(b, first.end - 1 + first.offset, local);
+        range[0] = local[0] - first.offset;
+    }
+    while (range[1] >= last.end) {
+        struct period after = period_at(b->zone, last.end);
+        if (change_starts_bucket(b, last, after)) {
+            range[1] = last.end;
+            break;
+        }
+        last = after;
+        local_range(b, last.start + last.offset, local);
+        range[1] = local[1] - last.offset;
+    }
+}
+
+/* The first time at which the clocks show a local time, or jump over it. */
+static sql_wide time_of_reaching(const struct time_zone *zone, sql_wide local)
+{
+    int64_t seconds = (int64_t)sql_floor_divide(local, SQL_SECOND);
+    struct time_zone_utc utc = time_zone_to_utc(zone, seconds);
+    return utc.match == TIME_ZONE_SKIPPED
+               ? (sql_wide)time_zone_period_at(zone, utc.before_s).start_s * SQL_SECOND
+               : local + ((sql_wide)(utc.before_s - seconds) * SQL_SECOND);
+}
+
+/* The range in UTC of a bucket of a day or more. */
+static void long_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2])
+{
+    sql_wide local[2];
+    local_range(b, sql_to_local(b->zone, utc), local);
+    range[0] = time_of_reaching(b->zone, local[0]);
+    range[1] = time_of_reaching(b->zone, local[1]);
+    while (range[1] <= utc) { /* the clocks went back after the next bucket had started */
+        local_range(b, local[1], local);
+        range[0] = range[1];
+        range[1] = time_of_reaching(b->zone, local[1]);
+    }
+}
+
+static inline void utc_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2])
+{
+    if (b->zone == NULL) {
+        local_range(b, utc, range);
+    } else if (b->months == 0 && b->width < SQL_DAY) {
+        short_range(b, utc, range);
+    } else {
+        long_range(b, utc, range);
+    }
 }
 
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code)
 {
-    sql_wide utc = sql_time_nanos(code);
-    sql_wide local = sql_to_local(b->zone, utc);
     sql_wide range[2];
-    local_range(b, local, range);
-    return sql_time_make(c, b->keeps_offset ? utc + (range[1] - local)
-                                            : sql_to_utc(b->zone, range[1]));
+    utc_range(b, sql_time_nanos(code), range);
+    return sql_time_make(c, range[1]);
 }
 
 static const struct time_zone *unless_utc(const struct time_zone *zone)
@@ -83,7 +158,6 @@ static bool describe_truncation(struct sql_context *c, const struct sql_function
     if (unit <= SQL_UNIT_WEEK) {
         b->width = sql_time_unit_length(unit);
         b->origin = MONDAY_2000_01_03;
-        b->keeps_offset = unit < SQL_UNIT_DAY;
     } else {
         b->months = sql_time_unit_length(unit);
         b->month_origin = unit >= SQL_UNIT_CENTURY ? 12 : 0;
@@ -152,8 +226,8 @@ bool sql_bucket_of_call(struct sql_context *c, const struct sql_function *f,
 }
 
 /* Times mostly come in order, so most are in the bucket of the time before them. */
-static void bucket_in_utc(struct sql_context *c, const struct sql_bucket *b,
-                          const union sql_value *times, size_t count, union sql_value *results)
+static void bucket_times(struct sql_context *c, const struct sql_bucket *b,
+                         const union sql_value *times, size_t count, union sql_value *results)
 {
     int64_t start = 0;
     int64_t end = 0;
@@ -163,7 +237,7 @@ static void bucket_in_utc(struct sql_context *c, const struct sql_bucket *b,
             start = end = code;
             if (sql_time_is_finite(code)) {
                 sql_wide range[2];
-                local_range(b, sql_time_nanos(code), range);
+                utc_range(b, sql_time_nanos(code), range);
                 start = sql_time_make(c, range[0]);
                 end = sql_time_clamp(range[1]);
             }
@@ -172,8 +246,9 @@ static void bucket_in_utc(struct sql_context *c, const struct sql_bucket *b,
     }
 }
 
-static void bucket_in_zone(struct sql_context *c, const struct sql_bucket *b,
-                           const union sql_value *times, size_t count, union sql_value *results)
+/* As PostgreSQL: below a day, the start has the UTC offset of the time itself. */
+static void truncate_in_zone(struct sql_context *c, const struct sql_bucket *b,
+                             const union sql_value *times, size_t count, union sql_value *results)
 {
     sql_wide range[2] = {0, 0};
     sql_wide offset = 0;
@@ -189,7 +264,9 @@ static void bucket_in_zone(struct sql_context *c, const struct sql_bucket *b,
         if (local < range[0] || local >= range[1] || local - utc != offset) {
             local_range(b, local, range);
             offset = local - utc;
-            start = sql_bucket_start(c, b, code);
+            start = sql_time_make(c, b->months == 0 && b->width < SQL_DAY
+                                         ? range[0] - offset
+                                         : sql_to_utc(b->zone, range[0]));
         }
         results[i].integer = start;
     }
@@ -210,7 +287,7 @@ static bool bucket_kernel(struct sql_call *call, const union sql_value *const *a
         if (!sql_bucket_of_call(call->context, call->function, row, &b)) {
             return false;
         }
-        (b.zone == NULL ? bucket_in_utc : bucket_in_zone)(
+        (b.zone != NULL && call->function->variant == TRUNCATE ? truncate_in_zone : bucket_times)(
             call->context, &b, args[time_index] + first, end - first, results + first);
     }
     return !sql_failed(call->context);

@@ -2,7 +2,12 @@
 /* Time buckets: the common form of time_bucket(), date_bin() and date_trunc() of a timestamp.
  *
  * A bucket has a fixed width or a number of calendar months. Buckets are counted from an origin, in
- * the local time of a zone. Times are the codes of sql_time.h. */
+ * the local time of a zone. Times are the codes of sql_time.h.
+ *
+ * If the clocks show the start of a bucket twice, a bucket of less than a day starts both times,
+ * and a longer one starts the first time. If the clocks skip the start, the bucket starts at the
+ * clock change. So the buckets cover all time in order, and none starts after a time in it.
+ * Only date_trunc() differs at clock changes, where it follows PostgreSQL. */
 #ifndef TIDEMARK_SQL_FUNCTIONS_TIME_SQL_BUCKET_H
 #define TIDEMARK_SQL_FUNCTIONS_TIME_SQL_BUCKET_H
 
@@ -15,9 +20,6 @@ struct sql_bucket {
     int64_t months;
     int64_t month_origin;         /* months since January of the year 0 */
     const struct time_zone *zone; /* NULL: UTC */
-    /* The start has the UTC offset of the time itself. Thus date_trunc('hour', t) tells the two
-     * hours apart that the clock shows twice. */
-    bool keeps_offset;
 };
 
 /* The position of the timestamp among the arguments of an entry of the registry, or -1 if the
@@ -30,9 +32,7 @@ bool sql_bucket_of_call(struct sql_context *c, const struct sql_function *f,
 
 /* Whether the start of the bucket of each time t is t - (t - origin) mod width. */
 bool sql_bucket_is_fixed(const struct sql_bucket *b);
-/* The start of the bucket of a time. An infinite time stays as it is. */
-int64_t sql_bucket_start(struct sql_context *c, const struct sql_bucket *b, int64_t code);
-/* The first start of a bucket after a finite time. */
+/* The first start of a bucket after a finite time. The buckets are not those of date_trunc(). */
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code);
 
 #endif

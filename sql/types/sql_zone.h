@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds a time zone by what SQL may call it, in any letter case:
+ *
+ *   an IANA name       Europe/Berlin
+ *   an abbreviation    CEST, a fixed offset; or MSK, whose offset has changed over the years
+ *   a POSIX rule       UTC+3, which counts hours west; CET-1CEST,M3.5.0,M10.5.0/3
+ *
+ * CET, EET, MET and WET are both names and abbreviations. As the zone of a session they have summer
+ * time. Everywhere else they are fixed offsets. An unknown zone fails with 22023 and gives NULL. */
+#ifndef TIDEMARK_SQL_TYPES_SQL_ZONE_H
+#define TIDEMARK_SQL_TYPES_SQL_ZONE_H
+
+#include "sql/types/sql_time.h"
+
+/* Opens the zone of a value or of an argument, for the life of the context. */
+const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name);
+/* The same for the setting TimeZone. A context serves only one of these two functions. */
+const struct time_zone *sql_zone_find_for_session(struct sql_context *c, const char *name);
+/* The caller owns the zone. 'abbreviated' may be NULL. It is set if the name is only an
+ * abbreviation, and not one of UTC. */
+struct time_zone *sql_zone_open_for_session(struct sql_context *c, const char *name,
+                                            bool *abbreviated);
+bool sql_zone_is_abbreviation(const char *name);
+
+#endif
