@@ -5,9 +5,11 @@
  * atomic_copy off, each batch of rows is committed as it is complete, and the size has no limit. */
 #include <inttypes.h>
 
+#include "csv/csv_name.h"
 #include "sql/changes/sql_transaction.h"
 #include "sql/session/sql_session.h"
 #include "sql/statements/copy_statement.h"
+#include "sql/statements/sql_date_trial.h"
 #include "sql/types/sql_binary.h"
 
 enum { BATCH_SIZE = 3 * LIMIT_MIB, QUOTED_SIZE_MAX = 100 };
@@ -18,6 +20,9 @@ struct copy_in {
     struct sql_copy_reader reader;
     struct sql_row_writer *writer;
     bool awaits_header;
+    bool watches_dates;      /* nothing has shown the order of day and month yet */
+    uint64_t ambiguous_line; /* the first with a date that fits both orders; 0: none */
+    struct sql_date_trial trial;
     bool forces_nulls;  /* FORCE_NULL or FORCE_NOT_NULL names a column */
     const char *column; /* of the error, or NULL */
     bool in_batches;
@@ -121,18 +126,59 @@ static bool commit_batch(struct copy_in *in)
     return true;
 }
 
+/* The first line is the header, even if it is empty. The row after empty lines is therefore data,
+ * unless it names the columns. */
+static bool is_header(const struct copy_in *in)
+{
+    const struct sql_copy_reader *r = &in->reader;
+    const struct sql_targets *targets = &in->plan->targets;
+    bool names_columns = r->field_count == targets->count;
+    for (size_t i = 0; names_columns && i < targets->count; i++) {
+        names_columns = csv_name_equal(r->fields[i].text, bytes_str(targets->columns[i].name));
+    }
+    return r->empty_count == 0 || in->plan->header == COPY_MATCHING_HEADER || names_columns;
+}
+
+/* After a row was written. A file that starts with an ISO date is not examined further. */
+static void watch_dates(struct copy_in *in)
+{
+    struct bytes text;
+    enum sql_date_reading reading =
+        sql_date_trial_read(&in->trial, &in->plan->targets, in->reader.fields, &text);
+    if (reading == SQL_DATES_AMBIGUOUS && in->ambiguous_line == 0) {
+        in->ambiguous_line = in->reader.line;
+    }
+    in->watches_dates = reading != SQL_DATES_MONTH_FIRST &&
+                        (reading != SQL_DATES_YEAR_FIRST || in->ambiguous_line > 0);
+}
+
+static void warn_of_dates(const struct copy_in *in)
+{
+    if (in->watches_dates && in->ambiguous_line > 0 && !sql_failed(in->x->context)) {
+        sql_session_notice(in->x->session, "WARNING", "01000",
+                           "the dates were read month first, but they also fit day first, as in "
+                           "line %" PRIu64
+                           ". Choose with SET DateStyle = 'ISO, MDY' or 'ISO, DMY'.",
+                           in->ambiguous_line);
+    }
+}
+
 static void write_rows(struct copy_in *in)
 {
     bool ok = sql_continue(in->x->context);
     while (ok && sql_copy_reader_next(&in->reader)) {
-        if (in->awaits_header) {
-            in->awaits_header = false;
+        bool skipped = in->awaits_header && is_header(in);
+        in->awaits_header = false;
+        if (skipped) {
             ok = in->plan->header != COPY_MATCHING_HEADER || match_header(in);
             continue;
         }
         ok = write_row(in) && (!in->in_batches ||
                                sql_row_writer_size(in->writer) - in->size_committed < BATCH_SIZE ||
                                commit_batch(in));
+        if (ok && in->watches_dates) {
+            watch_dates(in);
+        }
     }
 }
 
@@ -140,6 +186,9 @@ static void read_data(struct copy_in *in, const struct sql_client *client)
 {
     struct sql_context *c = in->x->context;
     enum sql_copy_input input = SQL_COPY_DATA;
+    in->watches_dates =
+        in->plan->format.encoding != SQL_COPY_BINARY && !sql_date_order_is_stated(c->settings);
+    sql_date_trial_init(&in->trial, c->settings);
     while (input == SQL_COPY_DATA && !sql_failed(c)) {
         struct bytes data = bytes_str("");
         input = client->copy_read(client->self, &data);
@@ -155,6 +204,8 @@ static void read_data(struct copy_in *in, const struct sql_client *client)
         write_rows(in);
     }
     (void)(sql_row_writer_finish(in->writer) && in->in_batches && commit_batch(in));
+    sql_date_trial_deinit(&in->trial);
+    warn_of_dates(in);
 }
 
 static void explain_error(struct copy_in *in)

@@ -209,6 +209,7 @@ static enum outcome split_line(struct sql_copy_reader *r, uint8_t *line, size_t 
         return STOPPED;
     }
     if (size == 0) {
+        r->empty_count++;
         return SKIPPED;
     }
     r->is_ascii = false;

@@ -41,6 +41,7 @@ struct sql_copy_reader {
     uint64_t line;    /* on which the row or the error begins, from 1; in binary data, the row */
     struct bytes raw; /* of a file: the row as it is written, without its line end */
     bool is_ascii;    /* true: the row has only the bytes 1 to 127; false: not known */
+    uint64_t empty_count; /* the empty lines that were skipped so far */
 
     bool of_file; /* the caller may set it before the first feed */
 

@@ -332,6 +332,19 @@ static void report(const struct importer *im, bool reads_all)
     buf_deinit(&note);
 }
 
+static void fail_if_all_rejected(const struct importer *im)
+{
+    struct sql_context *c = im->x->context;
+    if (im->reject_count == 0 || im->accepted_count > 0) {
+        return;
+    }
+    sql_fail(c, im->first_cause.state, "every row was rejected, the first of %" PRIu64 " with: %s",
+             im->reject_count, im->first_cause.message);
+    sql_hint(c, "%s",
+             im->first_cause.hint[0] != 0 ? im->first_cause.hint
+                                          : "Check the delimiter and the order of the columns.");
+}
+
 static void run_import(struct sql_execution *x)
 {
     const struct import_tree *tree = x->tree;
@@ -351,6 +364,7 @@ static void run_import(struct sql_execution *x)
         read_urls(&im, tree);
     }
     transfer_output_close(&im.rejects);
+    fail_if_all_rejected(&im);
     report(&im, !transfer_has(&im.options, TRANSFER_META_ONLY) &&
                     (tree->from_client || tree->paths.count == 1));
 }

@@ -32,7 +32,10 @@ struct import_file {
     struct csv_decoder *decoder;
     struct csv_charset *charset; /* NULL: UTF-8 */
     struct sql_copy_reader reader;
-    uint64_t skip_count; /* rows that are still to be skipped */
+    struct import_row row; /* the current one, of the reader or of 'dates' */
+    struct import_dates dates;
+    uint64_t skip_count; /* rows at the start that are skipped, empty ones included */
+    uint64_t seen_count; /* rows so far, without empty lines */
     bool awaits_header;
     struct sql_targets targets;
     enum value_type *exact_types; /* for each target that exact_text_read() serves; else 0 */
@@ -95,6 +98,7 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
     sql_context_init(&f->context, im->x->context->settings, im->x->context->catalog);
     f->context.target_rights = im->x->context->target_rights;
     f->arena.context = &f->context;
+    import_dates_init(&f->dates, &f->context);
     f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
     f->awaits_header = true;
     const char *charset = transfer_charset(&im->options);
@@ -156,14 +160,14 @@ static void flush_rejects(struct import_file *f)
 static void note_reject(struct import_file *f, const char *column)
 {
     size_t start = f->rejects.size;
-    buf_printf(&f->rejects, "# %s, line %" PRIu64 "%s%s: %s", f->name, f->reader.line,
+    buf_printf(&f->rejects, "# %s, line %" PRIu64 "%s%s: %s", f->name, f->row.line,
                column != NULL ? ", column " : "", column != NULL ? column : "",
                f->context.error.message);
     for (size_t i = start; i < f->rejects.size; i++) {
         f->rejects.data[i] = f->rejects.data[i] < ' ' ? ' ' : f->rejects.data[i];
     }
     buf_put_u8(&f->rejects, '\n');
-    buf_put_bytes(&f->rejects, f->reader.raw);
+    buf_put_bytes(&f->rejects, f->row.raw);
     buf_put_u8(&f->rejects, '\n');
     if (f->rejects.size >= EXPORT_PIECE_SIZE) {
         flush_rejects(f);
@@ -179,6 +183,12 @@ static void reject(struct import_file *f, size_t put_count, const char *column)
         return;
     }
     sql_row_writer_drop_row(f->writer, put_count);
+    if (!import_dates_check_reject(&f->dates, &f->targets, &f->row)) {
+        return;
+    }
+    if (im->reject_count == 0) {
+        im->first_cause = *error;
+    }
     bool limited = transfer_has(&im->options, TRANSFER_REJECTED_ROWS);
     uint64_t limit = transfer_number(&im->options, TRANSFER_REJECTED_ROWS,
                                      im->accepted_count == 0 ? HOPELESS_ROW_COUNT : UINT64_MAX);
@@ -259,19 +269,19 @@ static bool is_blank(const struct sql_copy_reader *r)
 
 static bool is_data(struct import_file *f)
 {
+    f->seen_count++;
     if (is_blank(&f->reader)) {
         return false;
     }
     bool is_header = f->awaits_header && take_header(f);
-    bool skipped = f->skip_count > 0;
-    f->skip_count -= skipped ? 1 : 0;
+    bool skipped = f->seen_count + f->reader.empty_count <= f->skip_count;
     f->awaits_header = f->awaits_header && skipped && !is_header;
     return !is_header && !skipped;
 }
 
 static inline bool put_field(struct import_file *f, size_t i)
 {
-    const struct sql_copy_field *field = &f->reader.fields[i];
+    const struct sql_copy_field *field = &f->row.fields[i];
     uint64_t word = 0;
     if (field->null) {
         return sql_row_writer_put_null(f->writer, i);
@@ -280,8 +290,8 @@ static inline bool put_field(struct import_file *f, size_t i)
         exact_text_read(f->exact_types[i], f->targets.table->precision, field->text, &word)) {
         return sql_row_writer_put_word(f->writer, i, word);
     }
-    if (!f->reader.is_ascii && !sql_copy_field_is_valid(&f->context, field->text,
-                                                        f->targets.columns[i].type == SQL_TEXT)) {
+    if (!f->row.is_ascii && !sql_copy_field_is_valid(&f->context, field->text,
+                                                     f->targets.columns[i].type == SQL_TEXT)) {
         return false;
     }
     return sql_row_writer_put_text(f->writer, i, field->text);
@@ -289,7 +299,7 @@ static inline bool put_field(struct import_file *f, size_t i)
 
 static void fail_field_count(struct import_file *f)
 {
-    const struct sql_copy_reader *r = &f->reader;
+    const struct import_row *r = &f->row;
     const char *advice = "";
     if (r->field_count == 1 && memchr(r->raw.data, '\t', r->raw.size) != NULL) {
         advice = "; it may need the option delimiter = '\\t'";
@@ -304,12 +314,12 @@ static void store_row(struct import_file *f)
 {
     size_t count = f->targets.count;
     f->table->rows_read++;
-    if (f->reader.field_count != count) {
+    if (f->row.field_count != count) {
         fail_field_count(f);
         reject(f, 0, NULL);
         return;
     }
-    if (f->reader.raw.size >= LARGE_ROW_SIZE && !sql_row_writer_finish(f->writer)) {
+    if (f->row.raw.size >= LARGE_ROW_SIZE && !sql_row_writer_finish(f->writer)) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
@@ -321,11 +331,36 @@ static void store_row(struct import_file *f)
     f->importer->accepted_count += sql_row_writer_end_row(f->writer) ? 1 : 0;
 }
 
+static void store_held_rows(struct import_file *f)
+{
+    struct import_dates *d = &f->dates;
+    if (d->state != IMPORT_DATES_HOLDING) {
+        return;
+    }
+    f->row = *(const struct import_row *)d->held.items[0]; /* for the place of an error */
+    bool decided = import_dates_decide(d);
+    for (uint32_t i = 0; decided && i < d->held.count && is_running(f); i++) {
+        f->row = *(const struct import_row *)d->held.items[i];
+        store_row(f);
+    }
+}
+
 static void read_rows(struct import_file *f)
 {
-    while (is_running(f) && sql_copy_reader_next(&f->reader)) {
-        if (is_data(f)) {
+    const struct sql_copy_reader *r = &f->reader;
+    while (is_running(f)) {
+        bool found = sql_copy_reader_next(&f->reader);
+        f->row = (struct import_row){r->fields, r->field_count, r->line, r->raw, r->is_ascii};
+        if (!found) {
+            return;
+        }
+        if (!is_data(f)) {
+            continue;
+        }
+        if (!import_dates_hold(&f->dates, &f->targets, &f->row)) {
             store_row(f);
+        } else if (is_running(f) && import_dates_are_full(&f->dates)) {
+            store_held_rows(f);
         }
     }
 }
@@ -380,8 +415,8 @@ static void explain_error(const struct import_file *f)
     struct sql_execution *x = f->importer->x;
     struct buf where = {0};
     buf_printf(&where, "IMPORT %s", f->name);
-    if (f->reader.line > 0) {
-        buf_printf(&where, ", line %" PRIu64, f->reader.line);
+    if (f->row.line > 0) {
+        buf_printf(&where, ", line %" PRIu64, f->row.line);
     }
     buf_printf(&where, "; rows stored: %" PRIu64, f->importer->row_count);
     x->where = sql_string(x->arena, buf_bytes(&where));
@@ -400,6 +435,9 @@ void import_file_close(struct import_file *f)
     if (is_running(f)) {
         take_text(f, bytes_str(""));
     }
+    if (is_running(f)) {
+        store_held_rows(f);
+    }
     (void)(is_running(f) && sql_row_writer_finish(f->writer));
     pass_error(f);
     flush_rejects(f);
@@ -415,6 +453,7 @@ void import_file_close(struct import_file *f)
     csv_charset_close(f->charset);
     csv_decoder_close(f->decoder);
     buf_deinit(&f->rejects);
+    import_dates_deinit(&f->dates);
     sql_arena_deinit(&f->arena);
     sql_context_deinit(&f->context);
     mem_free(f);

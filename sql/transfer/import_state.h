@@ -4,12 +4,14 @@
  *   import.c               takes the pieces from files or from the client, and finds their table
  *   import_definitions.c   runs meta.sql
  *   import_rows.c          stores the rows of one CSV file, and rejects the bad ones
+ *   import_dates.c         finds out whether the dates of a file may be read month first
  *
  * Each write request is committed by itself, so an import needs no memory for its size. An import
  * that fails keeps its tables and the rows that it has stored. */
 #ifndef TIDEMARK_SQL_TRANSFER_IMPORT_STATE_H
 #define TIDEMARK_SQL_TRANSFER_IMPORT_STATE_H
 
+#include "sql/statements/sql_date_trial.h"
 #include "sql/transfer/transfer.h"
 
 enum import_scope { IMPORT_DATABASE, IMPORT_TABLE, IMPORT_INTO, IMPORT_UNKNOWN };
@@ -44,6 +46,7 @@ struct importer {
     uint64_t row_count; /* committed */
     uint64_t accepted_count;
     uint64_t reject_count;
+    struct sql_error first_cause; /* of a rejected row */
 };
 
 /* --- import_definitions.c --- */
@@ -51,6 +54,50 @@ struct importer {
 /* Takes the dialect from the comments of meta.sql. Unless the tables are known already, it also
  * completes the scope and the tables, and creates them. 'text' is empty if there is no meta.sql. */
 bool import_define(struct importer *im, struct bytes text);
+
+/* --- import_dates.c --- */
+
+/* A row of a file. */
+struct import_row {
+    struct sql_copy_field *fields; /* as many as the row has, or as the table takes */
+    size_t field_count;
+    uint64_t line;
+    struct bytes raw;
+    bool is_ascii;
+};
+
+/* Unless the session states the order of day and month, 03/02/2025 proves nothing. From the first
+ * date that depends on the order, the rows of a file are held back. They are stored if some dates
+ * can only be month first, and none can only be day first. Otherwise the import fails.
+ *
+ *   WATCHING ── such a date ──► HOLDING ── the file ends, or the limit ──► MONTH_FIRST */
+struct import_dates {
+    enum {
+        IMPORT_DATES_STATED,
+        IMPORT_DATES_WATCHING,
+        IMPORT_DATES_HOLDING,
+        IMPORT_DATES_MONTH_FIRST
+    } state;
+    struct sql_context *context; /* takes the error */
+    struct sql_date_trial trial;
+    bool has_proof;     /* of month first */
+    struct bytes first; /* the date of the first held row */
+    struct sql_arena arena;
+    struct sql_list held; /* struct import_row */
+    size_t held_size;
+};
+
+void import_dates_init(struct import_dates *d, struct sql_context *c);
+void import_dates_deinit(struct import_dates *d);
+/* Whether the row was copied to 'held', or has failed the import. */
+bool import_dates_hold(struct import_dates *d, const struct sql_targets *targets,
+                       const struct import_row *row);
+bool import_dates_are_full(const struct import_dates *d);
+/* Ends the holding. True: the caller stores the held rows. False: the import has failed. */
+bool import_dates_decide(struct import_dates *d);
+/* Fails the import if a rejected row has a date that can only be day first. */
+bool import_dates_check_reject(struct import_dates *d, const struct sql_targets *targets,
+                               const struct import_row *row);
 
 /* --- import_rows.c --- */
 
