@@ -17,6 +17,12 @@ struct row_key {
     int64_t time;
 };
 
+/* The last proposed row, in the order of the statement, that has set the tags of a series. */
+struct tag_setter {
+    struct bytes series;
+    uint64_t row;
+};
+
 /* A row as SQL values. Both arrays are in storage order. */
 struct full_row {
     struct sql_datum *datums;
@@ -32,8 +38,10 @@ struct sql_upsert {
     struct sql_tag_encoder tags;
     struct row_lookup *lookup;
     struct write_batch batch;
-    struct index_map seen; /* of struct row_key: the rows of the statement so far */
-    size_t seen_accounted;
+    struct index_map seen;    /* of struct row_key: the rows of the statement so far */
+    struct index_map setters; /* of struct tag_setter */
+    size_t maps_accounted;
+    uint64_t row_first;           /* the number of the batch's first row in the statement */
     struct sql_arena scratch;     /* for one row */
     struct sql_datum *parameters; /* of the plan's query; the next two point into it */
     struct full_row stored;
@@ -157,8 +165,27 @@ static bool add_tag_step(struct sql_upsert *u, struct row_key key, struct buf *b
                                   STEP_SET_TAGS, (struct series_change){0}, body);
 }
 
+static bool is_same_series(const void *item, const void *key)
+{
+    return bytes_equal(((const struct tag_setter *)item)->series, *(const struct bytes *)key);
+}
+
+/* The last row of the statement decides a series' tags, but the rows are taken in sorted order. */
+static bool claim_tags(struct sql_upsert *u, struct bytes series, uint64_t row)
+{
+    uint64_t hash = hash64(series);
+    struct tag_setter *setter = index_map_find(&u->setters, hash, is_same_series, &series);
+    if (setter == NULL) {
+        setter = sql_new(u->execution->arena, 1, sizeof *setter);
+        setter->series = series;
+        index_map_put(&u->setters, hash, setter);
+    }
+    setter->row = row > setter->row ? row : setter->row;
+    return setter->row == row;
+}
+
 /* After one change of tags, even the value in the view may be a change. */
-static bool update_tags(struct sql_upsert *u, struct row_key key)
+static bool update_tags(struct sql_upsert *u, struct row_key key, uint64_t row)
 {
     const struct sql_targets *assigned = &u->plan->assigned;
     struct buf body = {0};
@@ -168,7 +195,8 @@ static bool update_tags(struct sql_upsert *u, struct row_key key)
         struct table_field field = table_field(u->table, index);
         if (field.is_key) {
             ok = is_unchanged(u, index) || refuse_key(u, field.name);
-        } else if (field.is_tag && (u->has_tag_changes || !is_unchanged(u, index))) {
+        } else if (field.is_tag && claim_tags(u, key.series, row) &&
+                   (u->has_tag_changes || !is_unchanged(u, index))) {
             u->has_tag_changes = true;
             ok = sql_tag_encoder_put(&u->tags, field.place, type_at(u->updated, index),
                                      *datum_at(u->updated, index), &body);
@@ -194,7 +222,8 @@ static bool shows_through(const struct sql_upsert *u)
            (clears && row_lookup_may_use_rule(view, u->table, DEDUP_MERGE));
 }
 
-static bool update_row(struct sql_upsert *u, struct row_key key, const struct found_row *found)
+static bool update_row(struct sql_upsert *u, struct row_key key, uint64_t row,
+                       const struct found_row *found)
 {
     read_stored(u, found);
     if (!evaluate(u)) {
@@ -203,7 +232,7 @@ static bool update_row(struct sql_upsert *u, struct row_key key, const struct fo
     /* Cluster version 1 can commit only plain writes. */
     bool writes = catalog_cluster_version(u->execution->context->catalog) < CLUSTER_VERSION_2 &&
                   !shows_through(u);
-    return update_tags(u, key) &&
+    return update_tags(u, key, row) &&
            write_row(u, writes ? u->writer : sql_row_editor_writer(u->editor), u->updated);
 }
 
@@ -247,8 +276,8 @@ static size_t list_rows(struct sql_upsert *u, struct sql_sorted_row *out)
             break;
         }
     }
-    sql_account(x->context, u->seen_accounted, u->seen.size);
-    u->seen_accounted = u->seen.size;
+    sql_account(x->context, u->maps_accounted, u->seen.size + u->setters.size);
+    u->maps_accounted = u->seen.size + u->setters.size;
     sql_sort_batch_rows(out, count);
     return count;
 }
@@ -266,7 +295,8 @@ static bool take_row(struct sql_upsert *u, const struct sql_sorted_row *row)
     }
     sql_arena_reset(&u->scratch);
     read_proposed(u, row->row);
-    return found.rows != NULL ? update_row(u, key, &found) : write_row(u, u->writer, u->proposed);
+    return found.rows != NULL ? update_row(u, key, u->row_first + row->row, &found)
+                              : write_row(u, u->writer, u->proposed);
 }
 
 static bool take_request(void *upsert, struct bytes request)
@@ -283,6 +313,7 @@ static bool take_request(void *upsert, struct bytes request)
         (void)take_row(u, &rows[i]);
     }
     mem_free(rows);
+    u->row_first += u->batch.row_count;
     return !sql_failed(c);
 }
 
@@ -334,7 +365,8 @@ uint64_t sql_upsert_close(struct sql_upsert *u)
     row_lookup_close(u->lookup);
     write_batch_deinit(&u->batch);
     index_map_deinit(&u->seen);
-    sql_account(u->execution->context, u->seen_accounted, 0);
+    index_map_deinit(&u->setters);
+    sql_account(u->execution->context, u->maps_accounted, 0);
     sql_arena_deinit(&u->scratch);
     return count;
 }

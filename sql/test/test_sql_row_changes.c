@@ -222,6 +222,16 @@ TEST(sql_row_changes, on_conflict_counts_and_takes_effect_under_every_dedup_rule
     }
 }
 
+TEST(sql_row_changes, the_last_conflicting_row_of_a_statement_decides_the_tags)
+{
+    struct changes f;
+    struct session_client *c = open_filled(&f);
+    RUN(c, "INSERT INTO a VALUES (3, 0, 'x', 'q'), (1, 0, 'y', 'p'), (4, 0, 'x', 'r'), "
+           "(2, 0, 'y', 's'), (1, 0, 'x', 'q'), (3, 0, 'y', 'p')" UPSERT "site = excluded.site");
+    EXPECT_RUN(c, "SELECT DISTINCT host, site FROM a WHERE host < 'z' ORDER BY 1", "x|q\ny|p");
+    changes_close(&f);
+}
+
 TEST(sql_row_changes, on_conflict_has_the_errors_of_postgresql)
 {
     struct changes f;
