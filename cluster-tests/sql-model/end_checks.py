@@ -116,4 +116,11 @@ def export_and_import(cluster):
     yield check
 
 
-END_CHECKS = [every_node, change_stream, restored_backup, export_and_import]
+@contextlib.contextmanager
+def clean_shutdown(cluster):
+    """It concerns all runs together, and must be the last entry."""
+    shut_down(cluster)
+    yield lambda run: None
+
+
+END_CHECKS = [every_node, change_stream, restored_backup, export_and_import, clean_shutdown]

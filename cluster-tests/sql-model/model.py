@@ -3,6 +3,7 @@
 
 import argparse
 import collections
+import logging
 import os
 import pathlib
 import random
@@ -15,7 +16,7 @@ TESTS = pathlib.Path(__file__).resolve().parent.parent
 sys.path[1:1] = map(str, [TESTS / "sql-comparison", TESTS, TESTS.parent / "scripts"])
 SKIPPED = 77
 try:
-    from runner import Difference, Run, Servers, shut_down
+    from runner import Difference, Run, Servers
 except ModuleNotFoundError as missing:
     if missing.name != "psycopg":
         raise
@@ -89,9 +90,6 @@ class Test:
                 with self.servers.watched(), end_check(self.servers.cluster) as check:
                     for run in runs:
                         check(run)
-            end_check = None
-            with self.servers.watched():
-                shut_down(self.servers.cluster)
         except Difference as difference:
             self.report(run, first, difference, end_check)
         except Exception:
@@ -99,7 +97,7 @@ class Test:
             raise
         else:
             self.passed += len(runs)
-            print(f"seeds {first} to {runs[-1].seed} passed", flush=True)
+            print(f"seeds {first} to {seed} passed", flush=True)
 
     def is_meaningful(self):
         """A generator whose statements both servers refuse would pass without testing much."""
@@ -110,6 +108,7 @@ class Test:
 
 
 def main():
+    logging.getLogger("psycopg").setLevel(logging.ERROR)  # it warns of each refused executemany()
     arguments = parse_arguments()
     if arguments.print:
         for seed in range(arguments.first, arguments.first + arguments.seeds):

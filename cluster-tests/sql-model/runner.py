@@ -92,6 +92,7 @@ class Servers(contextlib.ExitStack):
         self.programs = programs
         self.numbers = itertools.count(1)
         self.cluster = self.postgres = None
+        self.changed_settings = set()
         self.cluster_stack = self.enter_context(contextlib.ExitStack())
 
     def start_postgres(self):
@@ -160,6 +161,14 @@ class Run:
             self.own.close()
         self.own, self.node = self.connect(node), node
 
+    def kill_and_restart(self, nodes):
+        expect_no_report(self.cluster)
+        for node in nodes:
+            self.cluster.stop(node, signal.SIGKILL)
+        for node in nodes:
+            self.cluster.start(node)
+        self.outcomes["kills"] += 1
+
     def end_transaction(self):
         if self.oracle.status() != "IDLE":
             Control("COMMIT").play(self)
@@ -182,8 +191,8 @@ class Run:
         expected, own = outcome(self.oracle.connection, True), outcome(self.own, False)
         if own[:2] != expected[:2]:
             raise Difference(f"{own[1] or 'a result'} instead of {expected[1] or 'another result'}",
-                             f"Tidemark: {own[0] or ''}{own[2]};"
-                             f" the oracle: {expected[0] or ''}{expected[2]}")
+                             f"Tidemark: {own[2] or own[0]};"
+                             f" the oracle: {expected[2] or expected[0]}")
         self.outcomes["refused statements" if expected[1] else "statements"] += 1
 
     def compare_query(self, text, ordered):

@@ -4,14 +4,12 @@
 import time
 
 import psycopg
-from runner import Difference, Run, expect_no_report
+from runner import Difference, Run
 
 
 def try_steps(servers, seed, steps, end_check):
     """Returns the Difference that the steps lead to, or None."""
-    try:
-        expect_no_report(servers.cluster)
-    except Difference:
+    if any(process is None or process.poll() is not None for process in servers.cluster.processes):
         servers.replace_cluster()
     run = Run(servers, seed, steps)
     try:

@@ -6,7 +6,6 @@ In a statement, «a¦b» is a for Tidemark and b for the oracle.
 """
 
 import dataclasses
-import signal
 
 import answers
 
@@ -201,10 +200,7 @@ class Kill:
     nodes: list
 
     def play(self, run):
-        for node in self.nodes:
-            run.cluster.stop(node, signal.SIGKILL)
-        for node in self.nodes:
-            run.cluster.start(node)
+        run.kill_and_restart(self.nodes)
         if run.node in self.nodes:
             run.oracle.connection.execute("ROLLBACK")
             run.oracle.repeat_lasting_definitions()

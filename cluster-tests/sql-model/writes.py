@@ -103,7 +103,8 @@ def selection(h, columns, source):
 
 def insert_select(h, shape):
     columns, into = target(h, shape)
-    ending = h.rng.choice(["", "", "", " ON CONFLICT DO NOTHING"])
+    ending = h.rng.choice(["", "", "", " ON CONFLICT DO NOTHING",
+                           f" ON CONFLICT ({names(shape.key())}) {conflict_action(h, shape)}"])
     return [Write(f"INSERT INTO {into} {selection(h, columns, h.shape())}{ending}", shape.name)]
 
 
@@ -117,8 +118,9 @@ def insert_many(h, shape):
             return f"{constant(h, column)} + n * interval '1 minute'"
         choices = ", ".join(constant(h, column) for _ in range(h.rng.randint(2, 5)))
         return f"(ARRAY[{choices}])[1 + n % {h.rng.randint(1, 2)}]"
+    ending = h.rng.choice(["", f" ON CONFLICT ({names(shape.key())}) {conflict_action(h, shape)}"])
     return [Write(f"INSERT INTO {into} SELECT {', '.join(map(item, columns))}"
-                  f" FROM generate_series(1, {h.rng.randint(1030, 1300)}) n ORDER BY n",
+                  f" FROM generate_series(0, {h.rng.randint(1030, 1300)}) n ORDER BY n{ending}",
                   shape.name)]
 
 
