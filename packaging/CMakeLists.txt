@@ -44,4 +44,6 @@ if(TIDEMARK_TESTS AND NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     tidemark_add_ctest(check.installed_files check 120
         /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/test/test_installed_files.py"
         "${CMAKE_BINARY_DIR}")
+    tidemark_add_ctest(check.maintainer_scripts check 120
+        /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/test/test_maintainer_scripts.py")
 endif()
