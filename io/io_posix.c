@@ -477,7 +477,9 @@ static enum err_code posix_space(struct io *io, const char *path, uint64_t *free
     if (statvfs(path, &st) != 0) {
         return fail(e, path, "statvfs");
     }
-    *free_size = (uint64_t)st.f_bavail * (uint64_t)st.f_frsize;
+    /* ramfs, and FUSE without statfs, report no size at all. A full one still fails its writes. */
+    const uint64_t unknown_size = UINT64_C(1) << 50; /* leaves room for sums */
+    *free_size = st.f_blocks == 0 ? unknown_size : (uint64_t)st.f_bavail * (uint64_t)st.f_frsize;
     return ERR_OK;
 }
 

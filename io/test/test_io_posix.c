@@ -534,6 +534,13 @@ TEST(io_posix, free_space_is_what_the_file_system_says)
     fixture_close(&f);
 }
 
+TEST(io_posix, a_file_system_without_a_size_is_not_full)
+{
+    uint64_t space = 0;
+    EXPECT_OK(io_space(io_posix(), "/proc", &space, NULL)); /* it reports zeros, as ramfs does */
+    EXPECT(space > UINT64_C(1) << 40);
+}
+
 TEST(io_posix, clocks_run_and_entropy_differs)
 {
     struct io *io = io_posix();
