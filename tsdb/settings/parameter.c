@@ -104,13 +104,16 @@ static const char *translate_amount(const struct parameter *p, const char *text,
 /* PostgreSQL's enums with the choices on and off also take the other Boolean words. */
 static const char *translate_word(const struct parameter *p, const char *text)
 {
-    static const char *const words[] = {"false", "true", "no", "yes", "0", "1", "f", "t"};
+    static const char *const words[] = {"false", "true", "no", "yes", "0",
+                                        "1",     "f",    "t",  "off", "on"};
     const struct setting *s = p->setting;
-    bool is_switch =
-        s->type == SETTING_BOOL || (s->type == SETTING_ENUM && strstr(s->choices, "|on") != NULL);
+    bool compression = strcmp(p->name, "wal_compression") == 0;
+    const char *on = compression ? "lz4" : "on";
+    bool is_switch = compression || s->type == SETTING_BOOL ||
+                     (s->type == SETTING_ENUM && strstr(s->choices, "|on") != NULL);
     for (size_t i = 0; is_switch && i < sizeof words / sizeof words[0]; i++) {
         if (strcasecmp(text, words[i]) == 0) {
-            return i % 2 == 0 ? "off" : "on";
+            return i % 2 == 0 ? "off" : on;
         }
     }
     return text;

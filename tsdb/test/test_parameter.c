@@ -35,6 +35,8 @@ TEST(parameter, values_are_read_in_the_units_of_postgresql)
         {"wal_buffers", "-1", "default"},
         {"max_slot_wal_keep_size", "-1", "16TiB"},
         {"archive_mode", "true", "on"},
+        {"wal_compression", "on", "lz4"},
+        {"wal_compression", "false", "off"},
         {"synchronous_commit", "0", "off"},
         {"wal_keep_segments", "1", "1"},
         {"archive_command", "true", "true"},
