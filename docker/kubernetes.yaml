@@ -84,7 +84,7 @@ spec:
     metadata:
       labels: *labels
     spec:
-      # Longer than drain-limit (30 s), so that a stop is never a kill.
+      # Longer than preStop and drain-limit (30 s) together, so that a stop is never a kill.
       terminationGracePeriodSeconds: 60
       # The services would add TIDEMARK_* variables that are not options.
       enableServiceLinks: false
@@ -146,6 +146,10 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # New connections still arrive while Kubernetes takes the pod out of the service.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           resources:
             requests: {cpu: "1", memory: 4Gi}
             limits: {memory: 4Gi}
