@@ -55,15 +55,16 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value }} committed entries left to apply"
           description: The node is slower than the write load. Check its CPU and its disk.
 
+      # A node reports the term 0 while it starts.
       - alert: TidemarkFrequentElections
-        expr: changes(tidemark_raft_term[1h]) > 5
+        expr: changes((tidemark_raft_term > 0)[1h:]) > 5
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} saw at least {{ $value }} elections in one hour"
           description: Each election pauses writes. Check the network and the disk latency.
 
       - alert: TidemarkRestarting
-        expr: changes(tidemark_starts_total[30m]) > 2
+        expr: changes(process_start_time_seconds{job="tidemark"}[30m]) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes"
@@ -77,26 +78,38 @@ groups:
           summary: The disk of {{ $labels.instance }} is full
           description: Writes are rejected or checkpoints wait. Free space or enlarge the volume.
 
+      # The short range ends the alert when the growth has stopped, as after an import.
       - alert: TidemarkDiskFilling
-        expr: predict_linear(tidemark_disk_free_bytes[6h], 24 * 3600) < 0
+        expr: >-
+          predict_linear(tidemark_disk_free_bytes[6h], 24 * 3600) < 0
+          and predict_linear(tidemark_disk_free_bytes[1h], 24 * 3600) < 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within a day
           description: Enlarge the volume, shorten a retention or delete rows.
 
+      # The threshold is the bound of a bucket. Inside a bucket, the quantile is only a guess.
       - alert: TidemarkSlowDisk
-        expr: histogram_quantile(0.99, rate(tidemark_log_sync_seconds_bucket[5m])) > 0.1
+        expr: histogram_quantile(0.99, rate(tidemark_log_sync_seconds_bucket[5m])) > 0.131072
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Syncs of the {{ $labels.log }} log on {{ $labels.instance }} are slow"
-          description: One sync in a hundred takes more than 100 ms. Commits wait for syncs.
+          description: One sync in a hundred takes more than 131 ms. Commits wait for syncs.
 
+      # increase() misses what a node finds before its first scrape, and most corruption is found at
+      # startup. So a count above 0 also fires if its series or its process is new.
       - alert: TidemarkCorruptionFound
         expr: >-
           increase(tidemark_log_holes_found_total[1h]) > 0
           or increase(tidemark_parts_damaged_total[1h]) > 0
+          or (tidemark_log_holes_found_total > 0
+              unless last_over_time(tidemark_log_holes_found_total[1d] offset 1h))
+          or (tidemark_parts_damaged_total > 0
+              unless last_over_time(tidemark_parts_damaged_total[1d] offset 1h))
+          or ((tidemark_log_holes_found_total > 0 or tidemark_parts_damaged_total > 0)
+              and on (job, instance) time() - process_start_time_seconds < 3600)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} found corrupt data"
@@ -114,8 +127,9 @@ groups:
 
       - alert: TidemarkArchiveFailing
         expr: >-
-          tidemark_archive_failing == 1
-          or tidemark_archive_waiting_bytes > tidemark_archive_keep_bytes / 2
+          (tidemark_archive_failing == 1
+           or tidemark_archive_waiting_bytes > tidemark_archive_keep_bytes / 2)
+          unless tidemark_archive_on == 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -124,7 +138,7 @@ groups:
             Run tidemark status for the reason. Beyond archive_keep_size the archive gets a gap.
 
       - alert: TidemarkArchiveGap
-        expr: changes(tidemark_archive_gap_timestamp_seconds[1h]) > 0
+        expr: time() - (tidemark_archive_gap_timestamp_seconds > 0) < 3600
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports a gap in the archive"
@@ -149,15 +163,18 @@ groups:
           description: SHOW CARDINALITY names the tables and tags. See docs/series.md.
 
       - alert: TidemarkFileLimit
-        expr: process_open_fds{job="tidemark"} / process_max_fds{job="tidemark"} > 0.8
+        expr: process_open_fds{job="tidemark"} / (process_max_fds{job="tidemark"} > 0) > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files"
           description: Raise the limit of open files, which is LimitNOFILE under systemd.
 
+      # The node knows when the renewal of a short-lived certificate is not overdue yet.
       - alert: TidemarkCertificateExpiring
-        expr: tidemark_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >-
+          tidemark_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+          unless tidemark_certificate_expiring == 0
         labels: {severity: warning}
         annotations:
           summary: >-

@@ -73,22 +73,25 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkApplyLag", instance="bad"}', value: 1}
 
-  # Many elections, but not one jump of the term.
+  # Many elections, but not one jump of the term, and not the 0 of a node that starts.
   - interval: 1m
     input_series:
       - {series: 'tidemark_raft_term{instance="bad"}', values: 1+1x10}
       - {series: 'tidemark_raft_term{instance="good"}', values: 1x4 40x5}
+      - {series: 'tidemark_raft_term{instance="upgraded"}', values: 1 0 2 2 0 3 0 4x3}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="TidemarkFrequentElections", instance="bad"}', value: 1}
 
-  # Repeated restarts, but not one.
+  # Repeated restarts, but not one, and not the checkpoints that release 0.2.0 counts as starts.
   - interval: 1m
     input_series:
-      - {series: 'tidemark_starts_total{instance="bad"}', values: 7+1x5}
-      - {series: 'tidemark_starts_total{instance="good"}', values: 7 7 8x3}
+      - {series: 'process_start_time_seconds{job="tidemark", instance="bad"}', values: 0+60x5}
+      - {series: 'process_start_time_seconds{job="tidemark", instance="good"}', values: 7 7 100x3}
+      - {series: 'tidemark_starts_total{job="tidemark", instance="good"}', values: 7+1x5}
+      - {series: 'process_start_time_seconds{job="other", instance="other"}', values: 0+60x5}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -106,44 +109,57 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkDiskFull", instance="bad"}', value: 1}
 
-  # Free space that lasts for hours, but not for a week.
+  # Free space that lasts for hours, but not for a week, and not after one large import.
   - interval: 1m
     input_series:
       - {series: 'tidemark_disk_free_bytes{instance="bad"}', values: 10000-10x70}
       - {series: 'tidemark_disk_free_bytes{instance="good"}', values: 10000-1x70}
+      - {series: 'tidemark_disk_free_bytes{instance="imported"}', values: 10000x3 5000x70}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 70m
         exp_samples:
           - {labels: '{alertname="TidemarkDiskFilling", instance="bad"}', value: 1}
 
-  # A tenth of the syncs is slow, but not a thousandth.
+  # A tenth of the syncs is slow, but not a thousandth, and not all of them in the bucket below.
   - interval: 1m
     input_series:
-      - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="0.065536"}', values: 0+900x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="0.131072"}', values: 0+900x15}
       - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="0.524288"}', values: 0+1000x15}
       - {series: 'tidemark_log_sync_seconds_bucket{instance="bad", le="+Inf"}', values: 0+1000x15}
-      - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="0.065536"}', values: 0+999x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="0.131072"}', values: 0+999x15}
       - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="0.524288"}', values: 0+1000x15}
       - {series: 'tidemark_log_sync_seconds_bucket{instance="good", le="+Inf"}', values: 0+1000x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="fair", le="0.065536"}', values: 0x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="fair", le="0.131072"}', values: 0+1000x15}
+      - {series: 'tidemark_log_sync_seconds_bucket{instance="fair", le="+Inf"}', values: 0+1000x15}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="TidemarkSlowDisk", instance="bad"}', value: 1}
 
-  # New corruption of a log or a part, but not old corruption.
+  # New corruption of a log or a part, also if it is found at a start. Old corruption is no alert,
+  # even if the scrapes of an hour ago failed.
   - interval: 1m
     input_series:
-      - {series: 'tidemark_log_holes_found_total{instance="bad"}', values: 0 0 2 2}
-      - {series: 'tidemark_parts_damaged_total{instance="worse"}', values: 0 0 1 1}
-      - {series: 'tidemark_parts_damaged_total{instance="good"}', values: 4x3}
+      - {series: 'tidemark_log_holes_found_total{instance="bad", log="raft"}', values: 0x80 2x10}
+      - {series: 'tidemark_parts_damaged_total{instance="worse"}', values: 0x80 1x10}
+      - {series: 'tidemark_log_holes_found_total{instance="new-log", log="raft"}', values: _x80 3x10}
+      - {series: 'tidemark_parts_damaged_total{instance="new-part"}', values: _x80 3x10}
+      - {series: 'tidemark_parts_damaged_total{instance="again"}', values: 1x90}
+      - {series: 'process_start_time_seconds{instance="again"}', values: 0x80 4800x10}
+      - {series: 'tidemark_parts_damaged_total{instance="good"}', values: 4x10 _x30 4x50}
+      - {series: 'process_start_time_seconds{instance="good"}', values: 0x90}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 3m
+        eval_time: 85m
         exp_samples:
           - {labels: '{alertname="TidemarkCorruptionFound", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkCorruptionFound", instance="worse"}', value: 1}
+          - {labels: '{alertname="TidemarkCorruptionFound", instance="new-log"}', value: 1}
+          - {labels: '{alertname="TidemarkCorruptionFound", instance="new-part"}', value: 1}
+          - {labels: '{alertname="TidemarkCorruptionFound", instance="again"}', value: 1}
 
   # Corruption that stays, but not a repair in progress.
   - interval: 1m
@@ -158,21 +174,33 @@ tests:
           - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkCorruptionUnrepaired", instance="worse"}', value: 1}
 
-  # An archive that fails, one that falls behind, and one with a new gap. An old gap is no alert.
+  # An archive that fails and one that falls behind, but not one that was turned off.
   - interval: 1m
     input_series:
       - {series: 'tidemark_archive_failing{instance="bad"}', values: 1x4}
       - {series: 'tidemark_archive_failing{instance="good"}', values: 1 0x3}
       - {series: 'tidemark_archive_waiting_bytes{instance="slow"}', values: 600x4}
       - {series: 'tidemark_archive_keep_bytes{instance="slow"}', values: 1000x4}
-      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="worse"}', values: 0 0 77x2}
-      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="good"}', values: 77x4}
+      - {series: 'tidemark_archive_failing{instance="off"}', values: 1x4}
+      - {series: 'tidemark_archive_on{instance="off"}', values: 0x4}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 4m
         exp_samples:
           - {labels: '{alertname="TidemarkArchiveFailing", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkArchiveFailing", instance="slow"}', value: 1}
+
+  # A new gap, also in a new series, but not an old gap that a new member has just learned of.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="bad"}', values: 0x80 4800x10}
+      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="worse"}', values: _x82 4800x10}
+      - {series: 'tidemark_archive_gap_timestamp_seconds{instance="good"}', values: 0x80 77x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 85m
+        exp_samples:
+          - {labels: '{alertname="TidemarkArchiveGap", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkArchiveGap", instance="worse"}', value: 1}
 
   # A replication slot that has lost changes.
@@ -209,17 +237,21 @@ tests:
       - {series: 'process_max_fds{job="tidemark", instance="bad"}', values: 1024x6}
       - {series: 'process_open_fds{job="tidemark", instance="good"}', values: 500x6}
       - {series: 'process_max_fds{job="tidemark", instance="good"}', values: 1024x6}
+      - {series: 'process_open_fds{job="tidemark", instance="unknown"}', values: 500x6}
+      - {series: 'process_max_fds{job="tidemark", instance="unknown"}', values: 0x6}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 6m
         exp_samples:
           - {labels: '{alertname="TidemarkFileLimit", instance="bad"}', value: 1}
 
-  # Certificates with 29 and 31 days left.
+  # Certificates with 29 and 31 days left, and one of 90 days that is about to be renewed.
   - interval: 1m
     input_series:
       - {series: 'tidemark_certificate_expiry_timestamp_seconds{instance="bad"}', values: 2505600x2}
       - {series: 'tidemark_certificate_expiry_timestamp_seconds{instance="good"}', values: 2678400x2}
+      - {series: 'tidemark_certificate_expiry_timestamp_seconds{instance="short"}', values: 2505600x2}
+      - {series: 'tidemark_certificate_expiring{instance="short"}', values: 0x2}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 2m

@@ -48,7 +48,7 @@ def run(*command, **options):
 
 def selectors_of(query):
     """(metric, label matchers) for each name in PromQL that is no function, label or operator."""
-    query = re.sub(r"\[.*?\]| by \(.*?\) ", "", query)
+    query = re.sub(r"\[.*?\]| by \(.*?\) | on \(.*?\)| offset \w+", "", query)
     found = re.findall(r"\b([a-z_]\w*)\b(?!\()(?:\{(.*?)\})?", query)
     return [(name, matchers) for name, matchers in found if name not in ("or", "and", "unless")]
 
@@ -176,6 +176,13 @@ class Kubernetes(unittest.TestCase):
         for address in ("tidemark", options["advertise-client"], *options["peers"].split(",")):
             self.assertIn("does match", run("openssl", "x509", "-in", secrets["tls"] / "node.crt",
                                             "-noout", "-checkhost", address.split(":")[0]))
+
+    def test_a_pod_serves_until_it_has_left_the_service_and_then_has_time_to_drain(self):
+        program, seconds = CONTAINER["lifecycle"]["preStop"]["exec"]["command"]
+        self.assertEqual(program, "sleep")
+        drain = int(options_of("tidemark-0")["drain-limit"].removesuffix("s"))
+        self.assertLess(int(seconds) + drain,
+                        STATEFUL_SET["spec"]["template"]["spec"]["terminationGracePeriodSeconds"])
 
     def test_the_image_has_the_version_of_the_programs(self):
         version = run(PROGRAMS / "tidemarkd", "--version").split()[1]

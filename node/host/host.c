@@ -15,6 +15,7 @@
 #include "base/scram.h"
 #include "base/version.h"
 #include "io/secret_file.h"
+#include "node/disk/start_count.h"
 #include "node/disk/storage.h"
 #include "node/host/host_lanes.h"
 #include "node/host/host_notify.h"
@@ -42,6 +43,7 @@ struct host {
     struct host_tls *tls; /* NULL: no TLS */
     bool asked_to_stop;   /* by a signal */
     struct storage *storage;
+    uint64_t start_count;                   /* of the directory */
     const struct storage_progress *opening; /* while the directory is opened */
     struct host_notify *notify;
     struct host_lanes *lanes;
@@ -438,6 +440,10 @@ static void work_opening(void *context)
         .progress = &o->progress,
     };
     o->code = storage_open(&storage, &o->host->storage, &o->err);
+    if (o->code == ERR_OK) { /* release 0.2.0 reported the start counter, so go on from there */
+        o->host->start_count = start_count_raise(options->io, c->data_dir,
+                                                 storage_hard(o->host->storage)->start_counter);
+    }
     int rv = uv_async_send(&o->ended);
     CHECK(rv == 0);
 }
@@ -696,6 +702,7 @@ static enum err_code run_member(struct host *h, struct err *e)
     h->dialed_count = 0;
     open_turns(h);
     open_member(h, &ops);
+    service_set_start_count(h->service, h->start_count);
     service_start(h->service, h->member);
     if (h->asked_to_stop) {
         begin_stop(h);

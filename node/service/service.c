@@ -125,6 +125,11 @@ void service_opening(struct service *s, const struct storage_progress *progress)
     s->opening = progress;
 }
 
+void service_set_start_count(struct service *s, uint64_t count)
+{
+    s->start_count = count;
+}
+
 void service_start(struct service *s, struct member *m)
 {
     CHECK(s->member == NULL);

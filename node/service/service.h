@@ -55,6 +55,7 @@ MUST_CHECK enum err_code service_open(const struct service_options *options, str
  * is. NULL: no longer. */
 struct storage_progress;
 void service_opening(struct service *s, const struct storage_progress *progress);
+void service_set_start_count(struct service *s, uint64_t count); /* node/disk/start_count.h */
 /* The member is there. */
 void service_start(struct service *s, struct member *m);
 uint16_t service_port(const struct service *s);

@@ -93,6 +93,7 @@ struct service {
     bool hashing;         /* a state hash is being computed */
     uint64_t memory_size; /* that this process may use; 0: unknown */
     uint64_t started_us, started_wall_us;
+    uint64_t start_count;
     uint64_t start; /* random, of this process; not 0 */
     bool draining;
 };

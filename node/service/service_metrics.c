@@ -153,7 +153,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .checkpoint_size = s->checkpoint_bytes,
         .wal_level = s->wal_level,
         .cluster_version = s->cluster_version,
-        .starts = s->start_counter,
+        .starts = f->service->start_count,
         .writes = s->writes,
         .rows = s->rows_written,
         .rows_expired = s->losses.of[WRITE_LOSS_EXPIRED_ROWS].count,
