@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/buf_watch.h"
 #include "base/check.h"
 #include "base/mem.h"
 
@@ -37,8 +38,18 @@ int bytes_hex_digit(uint8_t c)
     return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
+static _Thread_local const struct buf_watcher *thread_watcher;
+
+void buf_watch(const struct buf_watcher *watcher)
+{
+    thread_watcher = watcher;
+}
+
 void buf_deinit(struct buf *b)
 {
+    if (thread_watcher != NULL) {
+        thread_watcher->ends(b);
+    }
     mem_free(b->data);
     *b = (struct buf){0};
 }
@@ -48,11 +59,25 @@ void buf_reset(struct buf *b)
     b->size = 0;
 }
 
+/* Not inlined, so that the common path of its callers stays short. */
+__attribute__((noinline)) static void grow(struct buf *b, size_t more)
+{
+    CHECK(more <= SIZE_MAX / 4 - b->size);
+    size_t capacity = b->capacity > 0 ? b->capacity : 8;
+    while (capacity < b->size + more) {
+        capacity *= 2;
+    }
+    if (thread_watcher != NULL) {
+        thread_watcher->grows(b, capacity);
+    }
+    b->data = mem_resize(b->data, capacity);
+    b->capacity = capacity;
+}
+
 void buf_reserve(struct buf *b, size_t more)
 {
     if (more > b->capacity - b->size) {
-        CHECK(more <= SIZE_MAX / 4 - b->size);
-        b->data = mem_grow(b->data, &b->capacity, b->size + more, 1);
+        grow(b, more);
     }
 }
 

@@ -4,6 +4,8 @@
 #include <ctype.h>
 #include <utf8proc.h>
 
+#include "base/work_meter.h"
+
 struct scanner {
     struct bytes text;
     size_t at;
@@ -133,7 +135,10 @@ static bool skip_value(struct scanner *s)
 {
     bool in_object[JSON_READER_DEPTH_MAX];
     s->depth = 0;
+    size_t charged = s->at;
     do {
+        work_meter_charge(1 + s->at - charged);
+        charged = s->at;
         if (s->depth > 0 && in_object[s->depth - 1] && !skip_key(s)) {
             return false;
         }
@@ -148,6 +153,7 @@ static bool skip_value(struct scanner *s)
             return false;
         }
     } while (s->depth > 0);
+    work_meter_charge(s->at - charged);
     return true;
 }
 
@@ -165,12 +171,14 @@ enum json_fault json_reader_check(struct bytes text, size_t *offset)
 
 struct bytes json_reader_trim(struct bytes text)
 {
+    size_t size = text.size;
     while (text.size > 0 && is_blank(text.data[0])) {
         text = bytes_of(text.data + 1, text.size - 1);
     }
     while (text.size > 0 && is_blank(text.data[text.size - 1])) {
         text.size--;
     }
+    work_meter_charge(size - text.size);
     return text;
 }
 
@@ -219,6 +227,7 @@ enum json_fault json_reader_unquote(struct bytes string, struct buf *out)
     enum json_fault fault = JSON_FINE;
     while (fault == JSON_FINE && s.at + 1 < string.size) {
         uint8_t next = string.data[s.at++];
+        work_meter_charge(1);
         const char *known = next == '\\' ? memchr(escapes, peek(&s), sizeof escapes - 1) : NULL;
         s.at += next == '\\' ? 1 : 0;
         if (next != '\\' || known != NULL) {

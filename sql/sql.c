@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "sql/binder/binder.h"
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 #include "sql/planner/sql_optimizer.h"
 #include "tsdb/view.h"
@@ -88,8 +89,9 @@ static struct sql_result bind_statement(struct sql_binder *b)
     return result;
 }
 
-const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement *statement,
-                                 const struct sql_bind_options *options)
+static const struct sql_query *bind_query(struct sql_arena *a,
+                                          const struct sql_statement *statement,
+                                          const struct sql_bind_options *options)
 {
     static const struct sql_bind_options defaults = {0};
     static const struct sql_column plan_column = {"QUERY PLAN", SQL_TEXT, -1};
@@ -122,6 +124,26 @@ const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement
     };
     p->arena = NULL;
     return sql_failed(a->context) ? NULL : query;
+}
+
+struct binding {
+    struct sql_arena *arena;
+    const struct sql_statement *statement;
+    const struct sql_bind_options *options;
+    const struct sql_query *query;
+};
+
+static void run_binding(void *argument)
+{
+    struct binding *job = argument;
+    job->query = bind_query(job->arena, job->statement, job->options);
+}
+
+const struct sql_query *sql_bind(struct sql_arena *a, const struct sql_statement *statement,
+                                 const struct sql_bind_options *options)
+{
+    struct binding job = {a, statement, options, NULL};
+    return sql_guard_run(a->context, run_binding, &job) ? job.query : NULL;
 }
 
 bool sql_query_is_current(const struct sql_query *query, const struct catalog *catalog)
@@ -186,7 +208,7 @@ static bool next_plan_lines(struct sql_cursor *cursor, struct sql_batch *out)
     return out->row_count > 0 && !sql_failed(cursor->run.context);
 }
 
-bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
+static bool next_batch(struct sql_cursor *cursor, struct sql_batch *out)
 {
     const struct sql_program *p = cursor->run.program;
     if (p->explain) {
@@ -197,6 +219,29 @@ bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
         cursor->vectors[i] = cursor->run.columns[sql_expr_at(p->outputs, i)->id];
     }
     return out->row_count > 0;
+}
+
+struct fetching {
+    struct sql_cursor *cursor;
+    struct sql_batch *batch;
+    bool found;
+};
+
+static void run_fetching(void *argument)
+{
+    struct fetching *job = argument;
+    job->found = next_batch(job->cursor, job->batch);
+}
+
+bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
+{
+    struct sql_context *c = cursor->run.context;
+    struct fetching job = {cursor, out, false};
+    /* Operators that were left in the middle can only be closed. */
+    if (sql_failed(c) || !sql_guard_run(c, run_fetching, &job)) {
+        *out = (struct sql_batch){0, cursor->vectors};
+    }
+    return job.found;
 }
 
 void sql_cursor_close(struct sql_cursor *cursor)

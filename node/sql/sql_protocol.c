@@ -98,6 +98,9 @@ bool sql_protocol_flush(struct sql_protocol *p)
     p->stalled_ms = 0;
     p->output_closed = p->output_closed || !pg_stream_flush(&p->stream);
     buf_reset(&p->stream.out);
+    if (p->stream.out.capacity > LIMIT_MIB) {
+        buf_deinit(&p->stream.out); /* no limit counts what an idle connection holds */
+    }
     return !p->output_closed;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "node/sql/sql_protocol_state.h"
+#include "sql/core/sql_guard.h"
 #include "sql/types/sql_binary.h"
 #include "sql/types/sql_digits.h"
 #include "sql/types/sql_text.h"
@@ -118,19 +119,47 @@ static bool put_row(struct buf *out, const struct sql_context *c, const struct s
     return true;
 }
 
+struct sending {
+    struct sql_protocol *protocol;
+    const struct sql_context *context;
+    const struct sql_shape *shape;
+    const struct sql_vector *columns;
+    size_t count;
+    size_t whole_size; /* of the output, without the row that is being written */
+    bool sent;
+};
+
+static void send_rows(void *argument)
+{
+    struct sending *job = argument;
+    struct sql_protocol *p = job->protocol;
+    struct buf *out = &p->stream.out;
+    for (size_t row = 0; row < job->count && job->sent; row++) {
+        job->whole_size = out->size;
+        if (!put_row(out, job->context, job->shape, job->columns, row)) {
+            job->sent = refuse_large_row(p);
+        } else if (out->size >= PG_STREAM_BUFFER_SIZE) {
+            size_t size = out->size;
+            bool was_paused = sql_guard_pause();
+            job->sent = sql_protocol_flush(p);
+            sql_guard_resume(was_paused);
+            job->whole_size = 0;
+            sql_charge(size);
+        }
+    }
+}
+
+/* The text of a row may be far larger than its values, so it counts as the statement's memory. */
 static bool rows(void *self, const struct sql_context *c, const struct sql_shape *shape,
                  const struct sql_vector *columns, size_t count)
 {
     struct sql_protocol *p = self;
-    for (size_t row = 0; row < count; row++) {
-        if (!put_row(&p->stream.out, c, shape, columns, row)) {
-            return refuse_large_row(p);
-        }
-        if (!flush_if_full(p)) {
-            return false;
-        }
+    struct sending job = {p, c, shape, columns, count, .sent = true};
+    if (!sql_guard_run((struct sql_context *)(uintptr_t)c, send_rows, &job)) {
+        p->stream.out.size = job.whole_size;
+        return false;
     }
-    return true;
+    return job.sent;
 }
 
 static void complete(void *self, const char *tag)

@@ -2,6 +2,7 @@
 /* Finds the columns that names refer to, and derives the names of result columns. */
 #include "base/suggestion.h"
 #include "sql/binder/binder.h"
+#include "sql/core/sql_guard.h"
 
 static bool same(const char *a, const char *b)
 {
@@ -10,6 +11,7 @@ static bool same(const char *a, const char *b)
 
 static bool matches(const struct sql_name *n, const char *table, const char *name)
 {
+    sql_charge(SQL_WORK_STEP);
     return (name == NULL ? !n->is_system : same(n->name, name)) &&
            (table != NULL ? same(n->table, table) : !n->needs_table);
 }

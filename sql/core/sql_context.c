@@ -27,6 +27,9 @@ void sql_context_deinit(struct sql_context *c)
         cleanup->release(cleanup->object);
         mem_free(cleanup);
     }
+    if (c->abandoned) {
+        sql_free_blocks(c);
+    }
 }
 
 void sql_defer(struct sql_context *c, void (*release)(void *object), void *object)
@@ -134,118 +137,20 @@ uint32_t sql_error_character(const struct sql_error *error, struct bytes text)
     return character;
 }
 
-bool sql_continue(struct sql_context *c)
+bool sql_interrupted(struct sql_context *c)
 {
-    if (sql_failed(c)) {
-        return false;
-    }
     const struct sql_settings *s = c->settings;
     const char *reason = s->interrupted != NULL ? s->interrupted(s->session) : NULL;
-    return reason == NULL || sql_fail(c, "57014", "%s", reason);
+    return reason != NULL && !sql_fail(c, "57014", "%s", reason);
+}
+
+bool sql_continue(struct sql_context *c)
+{
+    return !sql_failed(c) && !sql_interrupted(c);
 }
 
 bool sql_check_size(struct sql_context *c, uint64_t size)
 {
     return size <= SQL_LIMIT_VALUE_SIZE ||
            sql_fail(c, "54000", "a value may have at most %d bytes", SQL_LIMIT_VALUE_SIZE);
-}
-
-void sql_account(struct sql_context *c, size_t before, size_t after)
-{
-    struct sql_memory_pool *pool = c->settings->pool;
-    if (after <= before) {
-        c->memory_used -= before - after;
-        if (pool != NULL) {
-            atomic_fetch_sub(&pool->used, before - after);
-        }
-        return;
-    }
-    size_t more = after - before;
-    size_t limit =
-        c->settings->memory_limit > 0 ? c->settings->memory_limit : SQL_LIMIT_STATEMENT_MEMORY;
-    c->memory_used += more;
-    c->memory_peak = c->memory_used > c->memory_peak ? c->memory_used : c->memory_peak;
-    if (pool != NULL && atomic_fetch_add(&pool->used, more) + more > pool->limit) {
-        sql_fail(c, "53200", "out of memory: all statements together may use %zu MiB",
-                 pool->limit >> 20);
-        sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
-    }
-    if (c->memory_used > limit) {
-        sql_fail(c, "53200", "out of memory: one statement may use %zu MiB", limit >> 20);
-        sql_hint(c, "Select a shorter time range, or fewer groups or columns.");
-    }
-}
-
-void *sql_resize(struct sql_context *c, void *block, size_t before, size_t after)
-{
-    sql_account(c, before, after);
-    if (after == 0) {
-        mem_free(block);
-        return NULL;
-    }
-    return mem_resize(block, after);
-}
-
-void sql_arena_deinit(struct sql_arena *a)
-{
-    if (a->arena.size > 0) {
-        sql_account(a->context, a->arena.size, 0);
-    }
-    arena_deinit(&a->arena);
-    a->arena = (struct arena){0};
-}
-
-void sql_arena_reset(struct sql_arena *a)
-{
-    size_t before = a->arena.size;
-    arena_reset(&a->arena);
-    if (a->arena.size != before) {
-        sql_account(a->context, before, a->arena.size);
-    }
-}
-
-void *sql_take(struct sql_arena *a, size_t size)
-{
-    size_t before = a->arena.size;
-    void *piece = arena_take(&a->arena, size > 0 ? size : 1);
-    if (a->arena.size != before) {
-        sql_account(a->context, before, a->arena.size);
-    }
-    return piece;
-}
-
-void *sql_new(struct sql_arena *a, size_t count, size_t item_size)
-{
-    CHECK(item_size == 0 || count <= SIZE_MAX / item_size);
-    return memset(sql_take(a, count * item_size), 0, count * item_size);
-}
-
-char *sql_string(struct sql_arena *a, struct bytes text)
-{
-    char *copy = sql_take(a, text.size + 1);
-    if (text.size > 0) {
-        memcpy(copy, text.data, text.size);
-    }
-    copy[text.size] = 0;
-    return copy;
-}
-
-void sql_list_add(struct sql_arena *a, struct sql_list *list, void *item)
-{
-    if (list->count >= list->capacity) {
-        list->capacity = list->count < 2 ? 2 : list->count * 2;
-        void **items = sql_take(a, list->capacity * sizeof *items);
-        if (list->count > 0) {
-            memcpy(items, list->items, list->count * sizeof *items);
-        }
-        list->items = items;
-    }
-    list->items[list->count++] = item;
-}
-
-void sql_list_extend(struct sql_arena *a, struct sql_list *list, struct sql_list more)
-{
-    for (uint32_t i = 0; i < more.count; i++) {
-        sql_list_add(a, list, more.items[i]);
-    }
 }

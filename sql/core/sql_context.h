@@ -2,11 +2,11 @@
 /* What every stage of a statement shares: session settings, the first error and the memory account.
  *
  * Errors are sticky. The first sql_fail() is kept and later calls are ignored, so a stage may
- * continue with harmless placeholder values and test sql_failed() where it is convenient. Every
- * loop whose length depends on data tests sql_continue().
+ * continue with harmless placeholder values and test sql_failed() where it is convenient.
  *
- * Allocation never returns NULL. An allocation that passes the limit succeeds and fails the
- * statement with SQLSTATE 53200. Check a size that a user controls with sql_check_size() first.
+ * Allocation never returns NULL. One that does not fit fails the statement with SQLSTATE 53200 and
+ * leaves the running guard (sql_guard.h) without taking the memory. Outside a guard it succeeds.
+ * Code there must test sql_continue() in every loop whose length depends on data.
  *
  * A context and its arenas belong to one thread at a time. */
 #ifndef TIDEMARK_SQL_CORE_SQL_CONTEXT_H
@@ -19,9 +19,9 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/mem.h"
 #include "proto/actor.h"
 #include "sql/limits.h"
-#include "tsdb/core/arena.h"
 
 #define SQL_COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -107,6 +107,7 @@ struct sql_settings {
                         bool local);
 };
 
+struct sql_block;
 struct sql_cleanup;
 
 struct sql_context {
@@ -121,6 +122,8 @@ struct sql_context {
     unsigned target_rights;     /* of the statement's kind (sql/access/rights_table.h) */
     uint32_t own_scan_position; /* see sql_allow_own_scan() */
     struct sql_cleanup *cleanups;
+    struct sql_block *blocks; /* all memory of its arenas and of sql_resize() */
+    bool abandoned;           /* a guard was left, so some blocks may have lost their owners */
 };
 
 void sql_context_init(struct sql_context *c, const struct sql_settings *settings,
@@ -153,20 +156,32 @@ static inline bool sql_failed(const struct sql_context *c)
 
 /* False after an error, and when the session interrupts the statement. */
 bool sql_continue(struct sql_context *c);
+/* Whether the session interrupts the statement, which then fails. Also after another error. */
+bool sql_interrupted(struct sql_context *c);
 
 /* --- memory --- */
 
 /* Fails with 54000 if one value of that size is too large. */
 bool sql_check_size(struct sql_context *c, uint64_t size);
-/* Records that something which held 'before' bytes now holds 'after' bytes. */
+/* Counts memory that the caller is about to take. If it does not fit, nothing is counted and the
+ * statement fails. sql_account() gives it back. */
+bool sql_claim(struct sql_context *c, size_t size);
+/* Records that something which held 'before' bytes now holds 'after' bytes. Never leaves a guard. */
 void sql_account(struct sql_context *c, size_t before, size_t after);
-/* Resizes an accounted block. 'after' 0 frees it. */
-void *sql_resize(struct sql_context *c, void *block, size_t before, size_t after);
+/* Allocates or resizes an accounted block, to be given to sql_free(). */
+void *sql_resize(struct sql_context *c, void *block, size_t size);
+/* The same, but outside a guard it returns NULL if the size does not fit, and the block stays. */
+void *sql_try_resize(struct sql_context *c, void *block, size_t size);
+void sql_free(struct sql_context *c, void *block); /* NULL is fine */
+void sql_free_blocks(struct sql_context *c);       /* for sql_context_deinit() */
 
 /* Accounted memory that is released all at once. Starts as {.context = c}. */
 struct sql_arena {
     struct sql_context *context;
-    struct arena arena;
+    struct sql_block *newest;
+    size_t room;       /* bytes left at the end of the newest block */
+    size_t size;       /* bytes held, all blocks */
+    size_t block_size; /* of the next block */
 };
 
 void sql_arena_deinit(struct sql_arena *a);

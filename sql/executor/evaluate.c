@@ -2,6 +2,7 @@
 /* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
  * rows that the earlier ones leave open, so that a guarded division does not fail. */
 #include "base/check.h"
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 /* A vector under construction. */
@@ -38,6 +39,26 @@ void sql_invocation_init(struct sql_invocation *v, struct sql_operator *op,
                                 .nulls = v->nulls,
                                 .result_type = e->type,
                                 .modifier = e->modifier};
+    v->has_long_args = false;
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        v->has_long_args |= sql_type_storage(v->call.types[i]) == SQL_AS_TEXT ||
+                            sql_type_storage(v->call.types[i]) == SQL_AS_ARRAY;
+    }
+}
+
+void sql_invocation_charge(const struct sql_invocation *v)
+{
+    size_t work = SQL_WORK_STEP;
+    for (size_t i = 0; i < v->call.count; i++) {
+        enum sql_storage storage =
+            v->nulls[i] == 0 ? sql_type_storage(v->call.types[i]) : SQL_AS_INTEGER;
+        if (storage == SQL_AS_TEXT) {
+            work += v->args[i].text->size;
+        } else if (storage == SQL_AS_ARRAY) {
+            work += v->args[i].array->count;
+        }
+    }
+    sql_charge(work);
 }
 
 bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args, size_t row)
@@ -49,7 +70,26 @@ bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args
         any_null |= v->nulls[i] != 0;
     }
     v->call.result_null = false;
+    if (v->has_long_args) {
+        sql_invocation_charge(v);
+    }
     return !any_null || (v->call.function->flags & SQL_CALLED_ON_NULL) != 0;
+}
+
+/* Such functions may call the node, which cannot be left in the middle. */
+static bool call_paused(struct sql_call *call)
+{
+    bool was_paused = sql_guard_pause();
+    bool ok = call->function->call(call);
+    sql_guard_resume(was_paused);
+    return ok;
+}
+
+bool sql_call_function(struct sql_call *call)
+{
+    return (call->function->flags & (SQL_VOLATILE | SQL_READS_CATALOG)) != 0
+               ? call_paused(call)
+               : call->function->call(call);
 }
 
 struct sql_datum sql_invoke(struct sql_invocation *v)
@@ -60,8 +100,8 @@ struct sql_datum sql_invoke(struct sql_invocation *v)
     for (size_t i = 0; f->call == NULL && i < v->call.count && i < SQL_SIGNATURE_SIZE; i++) {
         columns[i] = &v->args[i];
     }
-    bool ok =
-        f->call != NULL ? f->call(&v->call) : f->kernel(&v->call, columns, 1, &v->call.result);
+    bool ok = f->call != NULL ? sql_call_function(&v->call)
+                              : f->kernel(&v->call, columns, 1, &v->call.result);
     return (struct sql_datum){v->call.result, !ok || v->call.result_null};
 }
 

@@ -148,12 +148,17 @@ struct sql_invocation {
     struct sql_call call;
     union sql_value *args;
     uint8_t *nulls;
+    bool has_long_args; /* texts or arrays, whose lengths say how long a call takes */
 };
 
 void sql_invocation_init(struct sql_invocation *v, struct sql_operator *op,
                          const struct sql_expr *e, struct sql_arena *arena);
 /* False: an argument is null, and the function is not to be called. */
 bool sql_invocation_load(struct sql_invocation *v, const struct sql_vector *args, size_t row);
+/* Charges a call with the current arguments as work (sql_guard.h). Loading them does that. */
+void sql_invocation_charge(const struct sql_invocation *v);
+/* Calls function->call(), with the guard paused if the function needs that. */
+bool sql_call_function(struct sql_call *call);
 /* Calls a scalar function for the loaded arguments. */
 struct sql_datum sql_invoke(struct sql_invocation *v);
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A hash table with open addressing that numbers the distinct rows of some key columns. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 void sql_key_table_deinit(struct sql_key_table *t)
 {
-    if (t->entries != NULL) {
-        sql_resize(t->keys.arena.context, t->entries, t->capacity * sizeof *t->entries, 0);
-    }
+    sql_free(t->keys.arena.context, t->entries);
     sql_rows_deinit(&t->keys);
     *t = (struct sql_key_table){0};
 }
@@ -14,6 +13,7 @@ void sql_key_table_deinit(struct sql_key_table *t)
 void sql_key_table_clear(struct sql_key_table *t)
 {
     if (t->entries != NULL) {
+        sql_charge(t->capacity);
         memset(t->entries, 0, t->capacity * sizeof *t->entries);
         sql_clear_rows(&t->keys);
     }
@@ -22,9 +22,8 @@ void sql_key_table_clear(struct sql_key_table *t)
 static void grow(struct sql_key_table *t)
 {
     size_t capacity = t->capacity > 0 ? 2 * t->capacity : 16;
-    uint64_t *entries =
-        memset(sql_resize(t->keys.arena.context, NULL, 0, capacity * sizeof *entries), 0,
-               capacity * sizeof *entries);
+    uint64_t *entries = memset(sql_resize(t->keys.arena.context, NULL, capacity * sizeof *entries),
+                               0, capacity * sizeof *entries);
     for (size_t i = 0; i < t->capacity; i++) {
         size_t at = (t->entries[i] >> 32) & (capacity - 1);
         while (t->entries[i] != 0 && entries[at] != 0) {
@@ -32,7 +31,7 @@ static void grow(struct sql_key_table *t)
         }
         entries[at] |= t->entries[i];
     }
-    sql_resize(t->keys.arena.context, t->entries, t->capacity * sizeof *entries, 0);
+    sql_free(t->keys.arena.context, t->entries);
     t->entries = entries;
     t->capacity = capacity;
 }

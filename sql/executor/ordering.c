@@ -7,6 +7,7 @@
  * merge sort. Input that is in order already costs one pass for each key. */
 #include <math.h>
 
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 enum {
@@ -64,9 +65,7 @@ static void merge_sort(const struct sql_ordering *o, uint32_t *rows, size_t coun
     }
     size_t half = count / 2;
     merge_sort(o, rows, half, spare);
-    if (count >= CHECK_COUNT_MIN && !sql_continue(o->rows->arena.context)) {
-        return;
-    }
+    sql_charge(count * o->keys.count);
     merge_sort(o, rows + half, count - half, spare);
     if (sql_compare_rows(o, rows[half - 1], rows[half]) <= 0) {
         return;
@@ -223,6 +222,7 @@ static void sort_range(const struct round *round, struct range r)
         sort_range(&next_key, parts[key->nulls_first ? 0 : 1]);
         r = parts[key->nulls_first ? 1 : 0];
     }
+    sql_charge(r.count * SQL_WORK_STEP);
     uint64_t flip = key->descending ? UINT64_MAX : 0;
     make_codes(round, r, flip);
     sort_codes(o->rows->arena.context, r);
@@ -245,11 +245,11 @@ void sql_sort_rows(const struct sql_ordering *o, uint32_t *rows, size_t count)
         return;
     }
     size_t size = count * ((2 * sizeof(uint64_t)) + sizeof *rows);
-    uint64_t *codes = sql_resize(c, NULL, 0, size);
+    uint64_t *codes = sql_resize(c, NULL, size);
     sort_range(
         &(struct round){.ordering = *o},
         (struct range){rows, (uint32_t *)(codes + (2 * count)), codes, codes + count, count});
-    sql_resize(c, codes, size, 0);
+    sql_free(c, codes);
 }
 
 void sql_add_key_values(struct sql_arena *a, struct sql_list *list, struct sql_list keys)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Evaluates ANY and ALL over arrays, which also serve IN with a list or a subquery. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 enum { SEARCH_COUNT_MIN = 8 };
@@ -43,6 +44,7 @@ static enum truth test(const struct sql_expr *e, struct sql_invocation *v, enum 
         v->args[0] = left;
         v->args[1] = item;
         v->call.result_null = false;
+        sql_invocation_charge(v);
         struct sql_datum result = sql_invoke(v);
         return result.null ? MAYBE : (enum truth)(result.value.integer != 0);
     }
@@ -57,6 +59,7 @@ static enum truth scan_items(const struct sql_expr *e, struct sql_invocation *v,
 {
     enum truth decisive = e->kind == SQL_EXPR_ANY ? YES : NO;
     enum truth result = e->kind == SQL_EXPR_ANY ? NO : YES;
+    sql_charge(array->count);
     for (size_t i = 0; i < array->count && result != decisive; i++) {
         enum truth t = left.null || array->nulls[i] != 0
                            ? MAYBE

@@ -30,8 +30,7 @@ static uint32_t *find_keys(struct match *m, const struct sql_vector *rows, size_
     sql_key_table_find(&m->keys, rows, count, add, numbers);
     if (m->keys.keys.count > m->capacity) {
         size_t capacity = 2 * m->keys.keys.count;
-        m->counts = sql_resize(m->op.run->context, m->counts, m->capacity * sizeof *m->counts,
-                               capacity * sizeof *m->counts);
+        m->counts = sql_resize(m->op.run->context, m->counts, capacity * sizeof *m->counts);
         memset(m->counts + m->capacity, 0, (capacity - m->capacity) * sizeof *m->counts);
         m->capacity = capacity;
     }
@@ -96,7 +95,7 @@ static size_t match_next(struct sql_operator *op)
 static void match_close(struct sql_operator *op)
 {
     struct match *m = (struct match *)op;
-    sql_resize(op->run->context, m->counts, m->capacity * sizeof *m->counts, 0);
+    sql_free(op->run->context, m->counts);
     sql_key_table_deinit(&m->keys);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The operators that create rows: VALUES, virtual tables and set-returning functions. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 struct stored_source {
@@ -36,7 +37,9 @@ static size_t virtual_next(struct sql_operator *op)
     struct stored_source *s = (struct stored_source *)op;
     if (!op->started) {
         sql_rows_init_for(op, &s->rows, op->plan->defined);
+        bool was_paused = sql_guard_pause(); /* some tables are read under a lock of the node */
         sql_virtual_fill(&op->scratch, op->plan->virtual, &s->rows);
+        sql_guard_resume(was_paused);
     }
     return sql_emit_defined(op, &s->rows, &s->position);
 }
@@ -120,7 +123,7 @@ static bool generate(struct expand *x, struct generator *g, size_t place)
     call->arena = x->index == 0 ? &x->input.scratch : &x->op.scratch;
     call->index = x->index;
     call->result_null = false;
-    if (!call->done && !call->function->call(call)) {
+    if (!call->done && !sql_call_function(call)) {
         call->done = true;
     }
     g->nulls[place] = call->done || call->result_null;

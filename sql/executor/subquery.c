@@ -2,6 +2,7 @@
 /* Evaluates subqueries in expressions, by running their plans once for each outer row.
  *
  * Outer rows often repeat their arguments, such as a tag. A small cache keeps recent results. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
 enum { CACHE_ENTRY_COUNT = 4096, CACHE_SIZE_MAX = 4 * 1024 * 1024 };
@@ -50,15 +51,23 @@ static struct sql_datum read_array(struct sql_operator *op, const struct sql_sub
     return datum;
 }
 
+static void close_root(void *root)
+{
+    sql_operator_close(root);
+}
+
 static struct sql_datum run_subquery(struct sql_operator *op, const struct sql_subquery *q)
 {
     struct sql_operator *root = sql_operator_open(op->run, q->plan);
+    struct sql_undo undo = {.release = close_root, .object = root};
+    sql_undo_push(&undo);
     struct sql_datum datum = {0};
     if (q->kind == SQL_SUBQUERY_EXISTS) {
         datum.value.integer = sql_pull(root) > 0;
     } else {
         datum = q->kind == SQL_SUBQUERY_SCALAR ? read_scalar(op, q, root) : read_array(op, q, root);
     }
+    sql_undo_pop(&undo);
     sql_operator_close(root);
     return datum;
 }
@@ -106,7 +115,7 @@ static struct sql_datum run_cached(struct sql_operator *op, const struct sql_exp
     if (found || cache->size > CACHE_SIZE_MAX || sql_failed(run->context)) {
         return result;
     }
-    size_t before = run->arena.arena.size;
+    size_t before = run->arena.size;
     *entry = sql_take(&run->arena, (slots.count + 1) * sizeof **entry);
     for (uint32_t i = 0; i <= slots.count; i++) {
         const struct sql_expr *source = i < slots.count ? slots.items[i] : e;
@@ -114,7 +123,7 @@ static struct sql_datum run_cached(struct sql_operator *op, const struct sql_exp
         datum.value = datum.null ? datum.value : sql_copy(&run->arena, source->type, datum.value);
         (*entry)[i] = datum;
     }
-    cache->size += run->arena.arena.size - before;
+    cache->size += run->arena.size - before;
     return result;
 }
 

@@ -5,9 +5,8 @@
  * because subtracting the rows that leave would change the rounding of floats. */
 #include <math.h>
 
+#include "sql/core/sql_guard.h"
 #include "sql/executor/partition.h"
-
-enum { CHECK_ROWS_MIN = 16384 }; /* a longer frame is preceded by a check for cancellation */
 
 typedef struct sql_datum row_function(const struct sql_partition *p, struct sql_window_call *w,
                                       size_t row);
@@ -192,9 +191,7 @@ static void step_rows(struct sql_window_call *w, struct sql_span rows)
 {
     const struct sql_function *f = w->plan->call->function;
     struct sql_call *call = &w->invocation.call;
-    if (rows.end - rows.start >= CHECK_ROWS_MIN && !sql_continue(call->context)) {
-        return;
-    }
+    sql_charge(rows.end - rows.start);
     call->arena = &w->state_arena;
     if (f->aggregate->step_many != NULL && call->count <= 1 && w->plan->filter == NULL) {
         step_runs(w, f->aggregate, rows);

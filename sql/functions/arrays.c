@@ -2,6 +2,7 @@
 /* The functions and operators of arrays. */
 #include <inttypes.h>
 
+#include "sql/core/sql_guard.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_text.h"
 
@@ -173,15 +174,15 @@ static bool array_fill(struct sql_call *call)
 }
 
 /* How many items of 'items' are in 'array'. A null is in no array. */
-static size_t count_common(struct sql_call *call, const struct sql_array *items,
-                           const struct sql_array *array)
+static size_t count_common(const struct sql_array *items, const struct sql_array *array)
 {
     size_t count = 0;
-    for (size_t i = 0; i < items->count && sql_keep_going(call, i + 1); i++) {
+    for (size_t i = 0; i < items->count; i++) {
         size_t j = 0;
         while (items->nulls[i] == 0 && j < array->count && !item_is(array, j, item_at(items, i))) {
             j++;
         }
+        sql_charge(j);
         count += items->nulls[i] == 0 && j < array->count ? 1 : 0;
     }
     return count;
@@ -192,13 +193,12 @@ static bool contains(struct sql_call *call)
 {
     const struct sql_array *inner = call->args[call->function->variant].array;
     const struct sql_array *outer = call->args[1 - call->function->variant].array;
-    return sql_return_integer(call, count_common(call, inner, outer) == inner->count);
+    return sql_return_integer(call, count_common(inner, outer) == inner->count);
 }
 
 static bool overlaps(struct sql_call *call)
 {
-    return sql_return_integer(call,
-                              count_common(call, call->args[0].array, call->args[1].array) > 0);
+    return sql_return_integer(call, count_common(call->args[0].array, call->args[1].array) > 0);
 }
 
 static bool array_to_string(struct sql_call *call)

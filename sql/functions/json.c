@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "sql/core/sql_guard.h"
 #include "sql/functions/sql_space.h"
 #include "sql/types/sql_json.h"
 #include "sql/types/sql_text.h"
@@ -18,6 +19,7 @@ static void put_string(struct buf *out, struct bytes text)
     static const char special[] = "\"\\\b\f\n\r\t";
     put(out, "\"");
     for (size_t i = 0; i < text.size; i++) {
+        sql_charge(1);
         const char *found = memchr(special, text.data[i], sizeof special - 1);
         if (found != NULL) {
             buf_printf(out, "\\%c", "\"\\bfnrt"[found - special]);

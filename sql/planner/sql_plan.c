@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/planner/sql_plan.h"
 
+#include "sql/core/sql_guard.h"
+
 enum { SUBSTITUTE_SIZE_MAX = 64 };
 
 struct sql_list sql_list_of(struct sql_program *p, void *first, void *second)
@@ -111,6 +113,7 @@ static bool constants_equal(const struct sql_expr *a, const struct sql_expr *b)
 
 bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b)
 {
+    sql_charge(SQL_WORK_STEP);
     if (a == b) {
         return true;
     }

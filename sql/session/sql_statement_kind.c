@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/session/sql_statement_kind.h"
 
+#include "sql/core/sql_guard.h"
 #include "sql/session/session_state.h"
 
 static const struct sql_statement_set *const sets[] = {
@@ -136,14 +137,26 @@ const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
     return parsed;
 }
 
-bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out)
+struct parsing {
+    struct sql_arena *arena;
+    struct bytes text;
+    struct sql_list *statements;
+};
+
+static void parse_statements(void *argument)
 {
+    const struct parsing *job = argument;
     struct sql_parser p;
-    sql_parser_init(&p, a, text);
-    while (p.token.kind != SQL_TOKEN_END && !sql_failed(a->context)) {
+    sql_parser_init(&p, job->arena, job->text);
+    while (p.token.kind != SQL_TOKEN_END && !sql_failed(job->arena->context)) {
         if (!sql_accept(&p, ";")) {
-            sql_list_add(a, out, (void *)(uintptr_t)sql_parse_statement(&p));
+            sql_list_add(job->arena, job->statements, (void *)(uintptr_t)sql_parse_statement(&p));
         }
     }
-    return !sql_failed(a->context);
+}
+
+bool sql_parse_statements(struct sql_arena *a, struct bytes text, struct sql_list *out)
+{
+    return sql_guard_run(a->context, parse_statements, &(struct parsing){a, text, out}) &&
+           !sql_failed(a->context);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs COPY TO STDOUT. Each row is one message, because drivers rely on that. Text and CSV have
  * times with all their digits. */
+#include "sql/core/sql_guard.h"
 #include "sql/session/sql_session.h"
 #include "sql/statements/copy_statement.h"
 #include "sql/types/sql_binary.h"
@@ -13,6 +14,7 @@ struct copy_out {
     struct sql_context printing; /* casts in the query must not get all digits */
     struct buf row;
     struct buf value;
+    struct sql_batch batch;
     bool special[256]; /* the bytes that need an escape or quotes */
 };
 
@@ -102,7 +104,10 @@ static void put_binary_row(struct copy_out *out, const struct sql_vector *column
 
 static bool send_row(struct copy_out *out)
 {
+    sql_charge(out->row.size);
+    bool was_paused = sql_guard_pause();
     bool sent = out->client->copy_write(out->client->self, buf_bytes(&out->row));
+    sql_guard_resume(was_paused);
     buf_reset(&out->row);
     return sent || sql_fail_without_client(out->x->context);
 }
@@ -140,6 +145,16 @@ static void mark_special(struct copy_out *out)
     out->special[f->quote] |= csv;
 }
 
+static void send_batch(void *argument)
+{
+    struct copy_out *out = argument;
+    bool binary = out->plan->format.encoding == SQL_COPY_BINARY;
+    for (size_t row = 0; row < out->batch.row_count && !sql_failed(out->x->context); row++) {
+        (binary ? put_binary_row : put_text_row)(out, out->batch.columns, row);
+        send_row(out);
+    }
+}
+
 void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan)
 {
     struct copy_out out = {.x = x, .plan = plan, .client = sql_session_client(x->session)};
@@ -150,14 +165,9 @@ void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan)
     mark_special(&out);
     begin(&out);
     struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, x->parameters);
-    struct sql_batch batch;
-    while (!sql_failed(x->context) && sql_cursor_next(cursor, &batch) &&
-           sql_execution_check_rights(x)) {
-        for (size_t row = 0; row < batch.row_count && !sql_failed(x->context); row++) {
-            (binary ? put_binary_row : put_text_row)(&out, batch.columns, row);
-            send_row(&out);
-        }
-        x->row_count += batch.row_count;
+    while (sql_cursor_next(cursor, &out.batch) && sql_execution_check_rights(x) &&
+           sql_guard_run(x->context, send_batch, &out)) {
+        x->row_count += out.batch.row_count;
     }
     sql_cursor_close(cursor);
     if (binary && !sql_failed(x->context)) {

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "sql/core/sql_guard.h"
 
 enum {
     BASE = 1000000000,
@@ -121,6 +122,7 @@ static const struct sql_numeric *overflow(struct sql_arena *a)
 static const struct sql_numeric *store(struct sql_arena *a, struct work *w, int32_t scale,
                                        bool negative)
 {
+    sql_charge((size_t)w->count * w->count); /* as of the product or quotient that it may be */
     if (scale > DIGITS_MAX) {
         shift_down(w, scale - DIGITS_MAX, SQL_ROUND_HALF_AWAY, negative);
         scale = DIGITS_MAX;

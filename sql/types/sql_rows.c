@@ -5,22 +5,10 @@ void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_typ
                    size_t width)
 {
     *r = (struct sql_rows){.arena = {.context = c}, .width = width};
-    r->columns = sql_resize(c, NULL, 0, (width + 1) * sizeof *r->columns);
+    r->columns = sql_resize(c, NULL, (width + 1) * sizeof *r->columns);
     for (size_t i = 0; i < width; i++) {
         r->columns[i] = (struct sql_rows_column){.type = types[i]};
     }
-}
-
-static void set_capacity(struct sql_rows *r, size_t capacity)
-{
-    for (size_t i = 0; i < r->width; i++) {
-        struct sql_rows_column *column = &r->columns[i];
-        column->values =
-            sql_resize(r->arena.context, column->values, r->capacity * sizeof *column->values,
-                       capacity * sizeof *column->values);
-        column->nulls = sql_resize(r->arena.context, column->nulls, r->capacity, capacity);
-    }
-    r->capacity = capacity;
 }
 
 void sql_rows_deinit(struct sql_rows *r)
@@ -28,20 +16,42 @@ void sql_rows_deinit(struct sql_rows *r)
     if (r->columns == NULL) {
         return;
     }
-    set_capacity(r, 0);
-    sql_resize(r->arena.context, r->columns, (r->width + 1) * sizeof *r->columns, 0);
+    for (size_t i = 0; i < r->width; i++) {
+        sql_free(r->arena.context, r->columns[i].values);
+        sql_free(r->arena.context, r->columns[i].nulls);
+    }
+    sql_free(r->arena.context, r->columns);
     sql_arena_deinit(&r->arena);
     *r = (struct sql_rows){0};
 }
 
-static void reserve(struct sql_rows *r, size_t more)
+static bool set_capacity(struct sql_rows *r, size_t capacity)
 {
-    if (r->count + more > r->capacity) {
-        set_capacity(r, r->count + more + (r->count / 2) + 8);
+    struct sql_context *c = r->arena.context;
+    for (size_t i = 0; i < r->width; i++) {
+        struct sql_rows_column *column = &r->columns[i];
+        union sql_value *values = sql_try_resize(c, column->values, capacity * sizeof *values);
+        if (values == NULL) {
+            return false;
+        }
+        column->values = values;
+        uint8_t *nulls = sql_try_resize(c, column->nulls, capacity);
+        if (nulls == NULL) {
+            return false;
+        }
+        column->nulls = nulls;
     }
+    r->capacity = capacity;
+    return true;
+}
+
+/* False outside a guard, if the statement has no memory for the rows. */
+static bool reserve(struct sql_rows *r, size_t more)
+{
     if (r->count + more > INT32_MAX) {
         sql_fail(r->arena.context, "54000", "too many rows to hold in memory");
     }
+    return r->count + more <= r->capacity || set_capacity(r, r->count + more + (r->count / 2) + 8);
 }
 
 static void append_column(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
@@ -75,10 +85,9 @@ static void append_column(struct sql_rows *r, struct sql_rows_column *column, st
 void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
                      const uint32_t *selection, size_t count)
 {
-    if (count == 0) {
+    if (count == 0 || !reserve(r, count)) {
         return;
     }
-    reserve(r, count);
     for (size_t i = 0; i < r->width; i++) {
         append_column(r, &r->columns[i], vectors[i], selection, count);
     }
@@ -87,7 +96,9 @@ void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
 
 void sql_rows_add(struct sql_rows *r, const struct sql_datum *row)
 {
-    reserve(r, 1);
+    if (!reserve(r, 1)) {
+        return;
+    }
     for (size_t i = 0; i < r->width; i++) {
         uint8_t null = row[i].null;
         append_column(r, &r->columns[i], (struct sql_vector){&row[i].value, &null}, NULL, 1);

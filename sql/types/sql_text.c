@@ -10,6 +10,7 @@
 
 #include "base/lsn.h"
 #include "sql/catalog/sql_catalog.h"
+#include "sql/core/sql_guard.h"
 #include "sql/types/sql_digits.h"
 #include "sql/types/sql_json.h"
 #include "sql/types/sql_time.h"
@@ -371,6 +372,7 @@ static void format_item(struct bytes item, bool in_record, struct buf *out)
     bool quote = item.size == 0 || (!in_record && item.size == 4 &&
                                     strncasecmp((const char *)item.data, "null", 4) == 0);
     for (size_t i = 0; i < item.size; i++) {
+        sql_charge(1);
         quote |= isspace(item.data[i]) ||
                  strchr(in_record ? "(),\"\\" : "{},\"\\", item.data[i]) != NULL;
     }
@@ -401,6 +403,7 @@ static void format_array(const struct sql_context *c, enum sql_type type,
     buf_put(out, brackets, vector ? 0 : 1);
     /* Nested records double their quotes at each level, so the size needs a bound. */
     for (size_t i = 0; i < array->count && item.size <= SQL_LIMIT_VALUE_SIZE; i++) {
+        sql_charge(SQL_WORK_STEP);
         buf_put(out, vector ? " " : ",", i > 0 ? 1 : 0);
         if (array->nulls[i] != 0) {
             buf_put(out, "NULL", record ? 0 : 4);

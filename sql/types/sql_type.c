@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "sql/core/sql_guard.h"
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_time.h"
 
@@ -163,6 +164,7 @@ static enum sql_type item_type(const struct sql_array *array, size_t i)
 
 static int compare_arrays(const struct sql_array *a, const struct sql_array *b)
 {
+    sql_charge(a->count);
     for (size_t i = 0; i < a->count && i < b->count; i++) {
         int order = a->nulls[i] - b->nulls[i];
         if (order == 0 && item_type(a, i) != item_type(b, i)) {
@@ -180,16 +182,19 @@ static int compare_arrays(const struct sql_array *a, const struct sql_array *b)
 
 int sql_compare(enum sql_type type, union sql_value a, union sql_value b)
 {
+    sql_charge(SQL_WORK_STEP);
     switch (sql_type_storage(type)) {
     case SQL_AS_INTEGER:
         return (a.integer > b.integer) - (a.integer < b.integer);
     case SQL_AS_REAL:
         return sql_compare_reals(a.real, b.real);
     case SQL_AS_TEXT: {
+        sql_charge(a.text->size);
         int order = a.text == b.text ? 0 : bytes_compare(*a.text, *b.text);
         return (order > 0) - (order < 0);
     }
     case SQL_AS_NUMERIC:
+        sql_charge(a.numeric->count + b.numeric->count);
         return sql_numeric_compare(a.numeric, b.numeric);
     case SQL_AS_INTERVAL: {
         sql_wide x = sql_interval_span(a.interval);
@@ -210,12 +215,14 @@ static uint64_t mix(uint64_t word)
 
 uint64_t sql_hash(enum sql_type type, union sql_value value)
 {
+    sql_charge(SQL_WORK_STEP);
     switch (sql_type_storage(type)) {
     case SQL_AS_INTEGER:
         return mix((uint64_t)value.integer);
     case SQL_AS_REAL:
         return isnan(value.real) || value.real == 0 ? 0 : mix((uint64_t)value.integer);
     case SQL_AS_TEXT:
+        sql_charge(value.text->size);
         return hash64(*value.text);
     case SQL_AS_NUMERIC:
         return mix(sql_numeric_hash(value.numeric));
@@ -225,6 +232,7 @@ uint64_t sql_hash(enum sql_type type, union sql_value value)
         break;
     }
     uint64_t hash = 0;
+    sql_charge(value.array->count);
     for (size_t i = 0; i < value.array->count; i++) {
         hash = mix(hash + (value.array->nulls[i] != 0
                                ? 1
@@ -244,8 +252,11 @@ static const struct sql_array *copy_array(struct sql_arena *a, const struct sql_
     }
     for (size_t i = 0; i < array->count; i++) {
         copy->nulls[i] = array->nulls[i];
+        /* Items may share one large value. Outside a guard, only this test ends the copying. */
         if (array->nulls[i] == 0) {
-            copy->values[i] = sql_copy(a, item_type(array, i), array->values[i]);
+            copy->values[i] = sql_failed(a->context)
+                                  ? array->values[i]
+                                  : sql_copy(a, item_type(array, i), array->values[i]);
         }
     }
     return copy;

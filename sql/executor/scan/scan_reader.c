@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Fetches the batches of a scan, and converts their words to SQL values. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/catalog/series.h"
 
@@ -23,9 +24,11 @@ void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct
         r->fetch_size = size < FETCH_SIZE_MAX ? size : FETCH_SIZE_MAX;
     }
     struct err e;
+    bool was_paused = sql_guard_pause();
     if (tsdb_scan_open_query(op->run->view, query, &r->scan, &e) != ERR_OK) {
         sql_fail_with(op->run->context, &e);
     }
+    sql_guard_resume(was_paused);
 }
 
 void sql_reader_close(struct sql_reader *r)
@@ -69,16 +72,23 @@ static bool read_ahead(struct sql_reader *r)
     return true;
 }
 
+static bool read_batch(struct sql_reader *r)
+{
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    bool ok =
+        read_ahead(r) && (tsdb_scan_next_batch(r->scan, r->fetch_size, &r->batch, &e) == ERR_OK ||
+                          sql_fail_with(r->op->run->context, &e));
+    sql_guard_resume(was_paused);
+    return ok;
+}
+
 static bool fetch(struct sql_reader *r)
 {
     struct sql_context *c = r->op->run->context;
-    struct err e;
     if (r->scan == NULL || (r->batch != NULL && r->batch->done) || !sql_continue(c) ||
-        !read_ahead(r)) {
+        !read_batch(r)) {
         return false;
-    }
-    if (tsdb_scan_next_batch(r->scan, r->fetch_size, &r->batch, &e) != ERR_OK) {
-        return sql_fail_with(c, &e);
     }
     const struct scan_batch *b = r->batch;
     r->first = 0;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Selects and sorts the series of a scan, by evaluating SQL expressions over their tags. */
+#include "sql/core/sql_guard.h"
 #include "sql/executor/scan/scans.h"
 
 struct lister {
@@ -62,6 +63,11 @@ static void add_batch(struct lister *l, struct sql_reader *r)
     sql_rows_append(&l->found, vectors, NULL, s.count);
 }
 
+static void close_reader(void *reader)
+{
+    sql_reader_close(reader);
+}
+
 static void find(struct lister *l, struct tsdb_query query)
 {
     struct sql_operator *op = l->op;
@@ -73,10 +79,13 @@ static void find(struct lister *l, struct tsdb_query query)
     query.series_only = !l->may_fail;
     struct sql_reader reader;
     sql_reader_open(&reader, op, &query);
+    struct sql_undo undo = {.release = close_reader, .object = &reader};
+    sql_undo_push(&undo);
     while (sql_reader_next(&reader) > 0 && !sql_failed(op->run->context)) {
         add_batch(l, &reader);
         sql_arena_reset(&op->scratch);
     }
+    sql_undo_pop(&undo);
     sql_reader_close(&reader);
 }
 

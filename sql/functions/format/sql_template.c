@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/functions/format/sql_template.h"
 
+#include "sql/core/sql_guard.h"
 #include "sql/functions/text/sql_chars.h"
 
 static const struct sql_keyword time_keywords[] = {
@@ -124,6 +125,7 @@ bool sql_template_next(struct sql_template *t, const struct sql_keyword *keyword
 {
     *item = (struct sql_template_item){0};
     do {
+        sql_charge(SQL_WORK_STEP);
         if (!t->quoted &&
             (keywords == time_keywords ? read_keyword_of_time : read_keyword)(t, keywords, item)) {
             return true;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* LIKE and ILIKE, and the conversion of SIMILAR TO patterns to regular expressions. */
+#include "sql/core/sql_guard.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
 
 enum { NEGATED = 1, ANY_CASE = 2 };
+enum { RETRY_WORK = WORK_METER_PERIOD / 512 }; /* it includes the search for a candidate */
 
 struct match {
     struct bytes text;
@@ -49,7 +51,7 @@ static bool matches(struct sql_call *call, struct match m)
 {
     size_t retry_pattern = 0;
     size_t retry_text = 0;
-    for (size_t retries = 1; m.text_at < m.text.size;) {
+    while (m.text_at < m.text.size) {
         if (m.pattern_at < m.pattern.size && m.pattern.data[m.pattern_at] == '%') {
             retry_pattern = ++m.pattern_at;
             if (m.pattern_at == m.pattern.size) {
@@ -57,9 +59,10 @@ static bool matches(struct sql_call *call, struct match m)
             }
             retry_text = m.text_at = next_candidate(&m, m.text_at);
         } else if (m.pattern_at == m.pattern.size || !match_item(call, &m)) {
-            if (retry_pattern == 0 || !sql_keep_going(call, retries++)) {
+            if (retry_pattern == 0 || sql_failed(call->context)) {
                 return false;
             }
+            sql_charge(RETRY_WORK + m.pattern_at - retry_pattern);
             m.pattern_at = retry_pattern;
             retry_text = m.text_at =
                 next_candidate(&m, m.bytewise ? retry_text + 1 : sql_char_end(m.text, retry_text));

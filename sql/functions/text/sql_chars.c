@@ -6,11 +6,14 @@
 #include <strings.h>
 #include <utf8proc.h>
 
+#include "sql/core/sql_guard.h"
+
 enum { SHARP_S = 0xdf, REPLACEMENT = 0xfffd };
 
 size_t sql_char_count(struct bytes text)
 {
     size_t count = 0;
+    sql_charge(text.size);
     for (size_t i = 0; i < text.size; i++) {
         count += (text.data[i] & 0xc0) != 0x80 ? 1 : 0;
     }
@@ -23,6 +26,7 @@ size_t sql_char_offset(struct bytes text, int64_t count)
     for (; count > 0 && at < text.size; count--) {
         at = sql_char_end(text, at);
     }
+    sql_charge(at);
     return at;
 }
 
@@ -42,6 +46,7 @@ int32_t sql_char_next(struct bytes text, size_t *at)
 void sql_char_put(struct buf *out, int32_t character)
 {
     uint8_t encoded[4];
+    sql_charge(SQL_WORK_STEP);
     buf_put(out, encoded, (size_t)utf8proc_encode_char(character, encoded));
 }
 
@@ -81,6 +86,8 @@ size_t sql_chars_find(struct bytes text, size_t from, struct bytes needle)
         return from;
     }
     const uint8_t *found = memmem(text.data + from, text.size - from, needle.data, needle.size);
+    sql_charge(SQL_WORK_STEP + needle.size +
+               (found != NULL ? (size_t)(found - text.data) : text.size) - from);
     return found != NULL ? (size_t)(found - text.data) : SQL_NOT_FOUND;
 }
 

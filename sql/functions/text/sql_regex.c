@@ -4,51 +4,55 @@
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include <pcre2.h>
 
-#include "base/mem.h"
+#include "sql/core/sql_guard.h"
 #include "sql/functions/text/sql_chars.h"
 
 enum {
     CACHE_SIZE = 8,         /* patterns of one site, as in x ~ ANY (...) */
     WORKSPACE_COUNT = 8000, /* integers for the states of the automaton */
-    ATTEMPTS_PER_CHECK = 16,
+    /* A step of backtracking may read the whole text. Up to this product of steps and bytes, and
+     * up to this size for the automaton, a match from one starting point runs without a callout. */
+    UNWATCHED_WORK = 16 * 1024 * 1024,
+    UNWATCHED_STEPS_MIN = 1000,
+    UNWATCHED_AUTOMATON_SIZE = 256,
+    REFUSED_SIZE_MIN = 2 * 1024 * 1024, /* above the match data of the most groups */
     CALLOUT_START = 1,
     CALLOUT_END = 2,
 };
 
 struct sql_regex {
     struct sql_context *context;
+    pcre2_general_context *memory; /* borrowed from the cache */
     struct buf pattern;
-    unsigned options; /* as the caller gave them */
+    struct buf source; /* the pattern in PCRE2's syntax */
+    unsigned options;  /* as the caller gave them */
     struct sql_regex_syntax syntax;
-    pcre2_code *code; /* NULL: this entry of the cache is free */
+    pcre2_code *code;    /* NULL: this entry of the cache is free */
+    pcre2_code *watched; /* the same with a callout at every item; NULL until a match is long */
+    bool has_tried_watching;
     pcre2_match_data *match;
     pcre2_match_context *limits;
     size_t end_wanted; /* backtracking rejects a match with another end; SQL_NOT_FOUND: any */
-    uint64_t attempts;
+    size_t position;   /* in the text, at the last callout */
+    size_t work;       /* since the last check for an interruption */
 };
 
 struct cache {
+    struct sql_context *context;
     pcre2_general_context *memory;
     struct sql_regex entries[CACHE_SIZE];
     size_t replaced;
 };
 
-/* Each block starts with its size, so that the statement's account can be kept. */
+/* PCRE2 runs with the guard paused. It reports a refusal of the large blocks that it matches in. */
 static void *allocate(size_t size, void *context)
 {
-    max_align_t *block = sql_resize(context, NULL, 0, sizeof *block + size);
-    memcpy(block, &size, sizeof size);
-    return block + 1;
+    return (size >= REFUSED_SIZE_MIN ? sql_try_resize : sql_resize)(context, NULL, size);
 }
 
 static void release(void *data, void *context)
 {
-    if (data != NULL) {
-        max_align_t *block = (max_align_t *)data - 1;
-        size_t size = 0;
-        memcpy(&size, block, sizeof size);
-        sql_resize(context, block, sizeof *block + size, 0);
-    }
+    sql_free(context, data);
 }
 
 static void clear(struct sql_regex *r)
@@ -56,7 +60,9 @@ static void clear(struct sql_regex *r)
     pcre2_match_context_free(r->limits);
     pcre2_match_data_free(r->match);
     pcre2_code_free(r->code);
+    pcre2_code_free(r->watched);
     buf_deinit(&r->pattern);
+    buf_deinit(&r->source);
     *r = (struct sql_regex){0};
 }
 
@@ -67,7 +73,7 @@ static void release_cache(void *object)
         clear(&cache->entries[i]);
     }
     pcre2_general_context_free(cache->memory);
-    mem_free(cache);
+    sql_free(cache->context, cache);
 }
 
 /* PCRE2 goes on after 0, backtracks after a positive result and stops after a negative one. */
@@ -77,9 +83,15 @@ static int callout(pcre2_callout_block *block, void *object)
     if (block->callout_number == CALLOUT_END) {
         return r->end_wanted != SQL_NOT_FOUND && block->current_position != r->end_wanted;
     }
-    return ++r->attempts % ATTEMPTS_PER_CHECK != 0 || sql_continue(r->context)
-               ? 0
-               : PCRE2_ERROR_CALLOUT;
+    size_t at = block->current_position;
+    r->work += block->callout_number == CALLOUT_START ? WORK_METER_PERIOD / 16 : SQL_WORK_STEP;
+    r->work += at > r->position ? at - r->position : r->position - at;
+    r->position = at;
+    if (r->work < WORK_METER_PERIOD) {
+        return 0;
+    }
+    r->work = 0;
+    return sql_continue(r->context) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
 static bool fail(struct sql_context *c, const char *state, const char *what, int code)
@@ -89,32 +101,54 @@ static bool fail(struct sql_context *c, const char *state, const char *what, int
     return sql_fail(c, state, "regular expression is %s: %s", what, (const char *)reason);
 }
 
-static void compile(struct sql_regex *r, struct bytes source, pcre2_general_context *memory)
+static pcre2_code *compile_with(const struct sql_regex *r, uint32_t options, int *code)
 {
-    uint32_t options = PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL;
+    options |= PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL;
     options |= (r->syntax.options & SQL_REGEX_ANY_CASE) != 0 ? PCRE2_CASELESS : 0;
     options |= r->syntax.shortest ? PCRE2_NO_AUTO_POSSESS : 0;
-    int code = 0;
     size_t offset = 0;
-    pcre2_compile_context *context = pcre2_compile_context_create(memory);
-    r->code = pcre2_compile(source.data, source.size, options, &code, &offset, context);
+    pcre2_compile_context *context = pcre2_compile_context_create(r->memory);
+    pcre2_code *result =
+        pcre2_compile(r->source.data, r->source.size, options, code, &offset, context);
     pcre2_compile_context_free(context);
+    return result;
+}
+
+static void compile(struct sql_regex *r)
+{
+    int code = 0;
+    r->code = compile_with(r, 0, &code);
     if (r->code == NULL) {
         fail(r->context, "0A000", "not supported", code);
         return;
     }
-    r->match = pcre2_match_data_create((uint32_t)r->syntax.group_count + 1, memory);
-    r->limits = pcre2_match_context_create(memory);
+    r->match = pcre2_match_data_create((uint32_t)r->syntax.group_count + 1, r->memory);
+    r->limits = pcre2_match_context_create(r->memory);
     pcre2_set_heap_limit(r->limits, SQL_LIMIT_REGEX_MEMORY / 1024);
     pcre2_set_callout(r->limits, callout, r);
+}
+
+/* The callouts can make a pattern too large for PCRE2. It then runs without them. */
+static const pcre2_code *watched_code(struct sql_regex *r)
+{
+    int code = 0;
+    if (!r->has_tried_watching) {
+        r->has_tried_watching = true;
+        r->watched = compile_with(r, PCRE2_AUTO_CALLOUT, &code);
+    }
+    return r->watched != NULL ? r->watched : r->code;
 }
 
 struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsigned options)
 {
     struct cache *cache = call->site->cache;
     if (cache == NULL) {
-        cache = call->site->cache = mem_zalloc(sizeof *cache);
+        cache = memset(sql_resize(call->context, NULL, sizeof *cache), 0, sizeof *cache);
+        call->site->cache = cache;
+        cache->context = call->context;
+        bool was_paused = sql_guard_pause();
         cache->memory = pcre2_general_context_create(allocate, release, call->context);
+        sql_guard_resume(was_paused);
         sql_defer(call->context, release_cache, cache);
     }
     for (struct sql_regex *r = cache->entries; r < cache->entries + CACHE_SIZE; r++) {
@@ -125,16 +159,18 @@ struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsi
     }
     struct sql_regex *r = &cache->entries[cache->replaced++ % CACHE_SIZE];
     clear(r);
-    *r = (struct sql_regex){
-        .context = call->context, .options = options, .syntax = {.options = options}};
-    struct buf source = {0};
-    buf_printf(&source, "(?C%d)(?:", CALLOUT_START);
-    if (sql_regex_translate(call->context, pattern, &r->syntax, &source)) {
-        buf_printf(&source, ")(?C%d)", CALLOUT_END);
+    *r = (struct sql_regex){.context = call->context,
+                            .memory = cache->memory,
+                            .options = options,
+                            .syntax = {.options = options}};
+    buf_printf(&r->source, "(?C%d)(?:", CALLOUT_START);
+    if (sql_regex_translate(call->context, pattern, &r->syntax, &r->source)) {
+        buf_printf(&r->source, ")(?C%d)", CALLOUT_END);
         buf_put_bytes(&r->pattern, pattern);
-        compile(r, buf_bytes(&source), cache->memory);
+        bool was_paused = sql_guard_pause();
+        compile(r);
+        sql_guard_resume(was_paused);
     }
-    buf_deinit(&source);
     return r->code != NULL ? r : NULL;
 }
 
@@ -150,21 +186,46 @@ static const uint8_t *data_of(struct bytes text)
 
 static int backtrack(struct sql_regex *r, struct bytes text, size_t from, size_t end)
 {
+    uint32_t options = PCRE2_NO_UTF_CHECK | (end != SQL_NOT_FOUND ? PCRE2_ANCHORED : 0);
+    size_t steps = UNWATCHED_WORK / (text.size - from + 1);
+    int result = PCRE2_ERROR_MATCHLIMIT;
+    sql_charge(SQL_WORK_STEP);
+    bool was_paused = sql_guard_pause();
     r->end_wanted = end;
-    pcre2_set_match_limit(r->limits, SQL_LIMIT_REGEX_STEPS);
-    return pcre2_match(r->code, data_of(text), text.size, from,
-                       PCRE2_NO_UTF_CHECK | (end != SQL_NOT_FOUND ? PCRE2_ANCHORED : 0), r->match,
-                       r->limits);
+    r->position = from;
+    if (steps >= UNWATCHED_STEPS_MIN) {
+        pcre2_set_match_limit(r->limits, steps < SQL_LIMIT_REGEX_STEPS ? (uint32_t)steps
+                                                                       : SQL_LIMIT_REGEX_STEPS);
+        result = pcre2_match(r->code, data_of(text), text.size, from, options, r->match, r->limits);
+    }
+    if (result == PCRE2_ERROR_MATCHLIMIT && steps < SQL_LIMIT_REGEX_STEPS) {
+        pcre2_set_match_limit(r->limits, SQL_LIMIT_REGEX_STEPS);
+        result = pcre2_match(watched_code(r), data_of(text), text.size, from, options, r->match,
+                             r->limits);
+    }
+    sql_guard_resume(was_paused);
+    return result;
 }
 
 static int run_automaton(struct sql_regex *r, struct bytes text, size_t from, uint32_t options)
 {
     int workspace[WORKSPACE_COUNT];
+    int result = PCRE2_ERROR_DFA_WSSIZE;
+    bool was_paused = sql_guard_pause();
+    options |= PCRE2_NO_UTF_CHECK;
     r->end_wanted = SQL_NOT_FOUND;
     /* Here the limit counts starting points, which the callout already makes interruptible. */
     pcre2_set_match_limit(r->limits, UINT32_MAX);
-    return pcre2_dfa_match(r->code, data_of(text), text.size, from, PCRE2_NO_UTF_CHECK | options,
-                           r->match, r->limits, workspace, WORKSPACE_COUNT);
+    if (text.size - from > UNWATCHED_AUTOMATON_SIZE) {
+        result = pcre2_dfa_match(watched_code(r), data_of(text), text.size, from, options, r->match,
+                                 r->limits, workspace, WORKSPACE_COUNT);
+    }
+    if (result == PCRE2_ERROR_DFA_WSSIZE) { /* a short text, or callouts made too many states */
+        result = pcre2_dfa_match(r->code, data_of(text), text.size, from, options, r->match,
+                                 r->limits, workspace, WORKSPACE_COUNT);
+    }
+    sql_guard_resume(was_paused);
+    return result;
 }
 
 static bool needs_automaton(const struct sql_regex *r, int result)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Functions that measure, search, cut and join strings. Those that also take bytea count bytes in
  * place of characters. */
+#include "sql/core/sql_guard.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
@@ -185,8 +186,7 @@ static bool trim(struct sql_call *call)
     size_t end = text.size;
     while ((call->function->variant & LEFT) != 0 && first < end) {
         size_t next = counts_bytes(call) ? first + 1 : sql_char_end(text, first);
-        if (sql_chars_find(set, 0, sql_part(text, first, next)) == SQL_NOT_FOUND ||
-            !sql_keep_going(call, first)) {
+        if (sql_chars_find(set, 0, sql_part(text, first, next)) == SQL_NOT_FOUND) {
             break;
         }
         first = next;
@@ -196,8 +196,7 @@ static bool trim(struct sql_call *call)
         while (!counts_bytes(call) && last > first && (text.data[last] & 0xc0) == 0x80) {
             last--;
         }
-        if (sql_chars_find(set, 0, sql_part(text, last, end)) == SQL_NOT_FOUND ||
-            !sql_keep_going(call, end)) {
+        if (sql_chars_find(set, 0, sql_part(text, last, end)) == SQL_NOT_FOUND) {
             break;
         }
         end = last;
@@ -246,7 +245,7 @@ static bool translate(struct sql_call *call)
     struct bytes from = sql_text_arg(call, 1);
     struct bytes to = sql_text_arg(call, 2);
     struct buf out = {0};
-    for (size_t at = 0, n = 1; at < text.size && sql_keep_going(call, n); n++) {
+    for (size_t at = 0; at < text.size;) {
         struct bytes character = sql_part(text, at, sql_char_end(text, at));
         size_t found = sql_chars_find(from, 0, character);
         at += character.size;
@@ -254,6 +253,7 @@ static bool translate(struct sql_call *call)
             size_t first = sql_char_offset(to, length_of(call, sql_part(from, 0, found)));
             character = sql_part(to, first, first < to.size ? sql_char_end(to, first) : first);
         }
+        sql_charge(SQL_WORK_STEP);
         buf_put_bytes(&out, character);
     }
     return sql_return_buf(call, &out);

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The memory of a context (sql_context.h): its account, its blocks, and the arenas in them. */
+#include "base/check.h"
+#include "base/mem.h"
+#include "sql/core/sql_guard.h"
+
+enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024 };
+
+/* Precedes the data of every allocation. */
+struct sql_block {
+    struct sql_block *previous; /* in the list of the context */
+    struct sql_block *next;
+    struct sql_block *older; /* of the same arena */
+    size_t size;             /* with this header */
+};
+
+_Static_assert(sizeof(struct sql_block) % sizeof(max_align_t) == 0, "the data is aligned");
+
+/* --- the account --- */
+
+static void add_used(struct sql_context *c, size_t size)
+{
+    c->memory_used += size;
+    c->memory_peak = c->memory_used > c->memory_peak ? c->memory_used : c->memory_peak;
+}
+
+static bool take_from_pool(struct sql_memory_pool *pool, size_t size)
+{
+    size_t used = atomic_load(&pool->used);
+    do {
+        if (used > pool->limit || size > pool->limit - used) {
+            return false;
+        }
+    } while (!atomic_compare_exchange_weak(&pool->used, &used, used + size));
+    return true;
+}
+
+bool sql_claim(struct sql_context *c, size_t size)
+{
+    struct sql_memory_pool *pool = c->settings->pool;
+    size_t limit =
+        c->settings->memory_limit > 0 ? c->settings->memory_limit : SQL_LIMIT_STATEMENT_MEMORY;
+    if (c->memory_used > limit || size > limit - c->memory_used) {
+        sql_fail(c, "53200", "out of memory: one statement may use %zu MiB", limit >> 20);
+        sql_hint(c, "Select a shorter time range, or fewer groups or columns.");
+        return false;
+    }
+    if (pool != NULL && !take_from_pool(pool, size)) {
+        sql_fail(c, "53200", "out of memory: all statements together may use %zu MiB",
+                 pool->limit >> 20);
+        sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
+        return false;
+    }
+    add_used(c, size);
+    return true;
+}
+
+/* Counts memory that is taken although it does not fit. */
+static void overdraw(struct sql_context *c, size_t size)
+{
+    if (c->settings->pool != NULL) {
+        atomic_fetch_add(&c->settings->pool->used, size);
+    }
+    add_used(c, size);
+}
+
+void sql_account(struct sql_context *c, size_t before, size_t after)
+{
+    if (after > before && !sql_claim(c, after - before)) {
+        overdraw(c, after - before);
+    } else if (after < before) {
+        c->memory_used -= before - after;
+        if (c->settings->pool != NULL) {
+            atomic_fetch_sub(&c->settings->pool->used, before - after);
+        }
+    }
+}
+
+static void claim_or_leave(struct sql_context *c, size_t size)
+{
+    if (!sql_claim(c, size)) {
+        sql_guard_leave(c);
+        overdraw(c, size);
+    }
+}
+
+/* --- blocks --- */
+
+static void link_block(struct sql_context *c, struct sql_block *b, size_t size)
+{
+    *b = (struct sql_block){.next = c->blocks, .size = size};
+    if (c->blocks != NULL) {
+        c->blocks->previous = b;
+    }
+    c->blocks = b;
+}
+
+static void unlink_block(struct sql_context *c, struct sql_block *b)
+{
+    struct sql_block **link = b->previous != NULL ? &b->previous->next : &c->blocks;
+    CHECK(*link == b);
+    *link = b->next;
+    if (b->next != NULL) {
+        b->next->previous = b->previous;
+    }
+}
+
+static void free_block(struct sql_context *c, struct sql_block *b)
+{
+    unlink_block(c, b);
+    sql_account(c, b->size, 0);
+    mem_free(b);
+}
+
+void sql_free_blocks(struct sql_context *c)
+{
+    while (c->blocks != NULL) {
+        free_block(c, c->blocks);
+    }
+}
+
+static void *resize(struct sql_context *c, void *data, size_t size, bool may_refuse)
+{
+    struct sql_block *b = data != NULL ? (struct sql_block *)data - 1 : NULL;
+    size_t before = b != NULL ? b->size : 0;
+    CHECK(size <= SIZE_MAX / 2);
+    size += sizeof *b;
+    if (size <= before) {
+        sql_account(c, before, size);
+    } else if (!may_refuse) {
+        claim_or_leave(c, size - before);
+    } else if (!sql_claim(c, size - before)) {
+        sql_guard_leave(c);
+        return NULL;
+    }
+    if (b != NULL) {
+        unlink_block(c, b);
+    }
+    b = mem_resize(b, size);
+    link_block(c, b, size);
+    return b + 1;
+}
+
+void *sql_resize(struct sql_context *c, void *block, size_t size)
+{
+    return resize(c, block, size, false);
+}
+
+void *sql_try_resize(struct sql_context *c, void *block, size_t size)
+{
+    return resize(c, block, size, true);
+}
+
+void sql_free(struct sql_context *c, void *block)
+{
+    if (block != NULL) {
+        free_block(c, (struct sql_block *)block - 1);
+    }
+}
+
+/* --- arenas --- */
+
+static void free_from(struct sql_context *c, struct sql_block *b)
+{
+    while (b != NULL) {
+        struct sql_block *older = b->older;
+        free_block(c, b);
+        b = older;
+    }
+}
+
+void sql_arena_deinit(struct sql_arena *a)
+{
+    free_from(a->context, a->newest);
+    *a = (struct sql_arena){.context = a->context};
+}
+
+void sql_arena_reset(struct sql_arena *a)
+{
+    struct sql_block *b = a->newest;
+    if (b != NULL) {
+        free_from(a->context, b->older);
+        b->older = NULL;
+        a->room = b->size - sizeof *b;
+        a->size = b->size;
+    }
+}
+
+static void add_block(struct sql_arena *a, size_t room_min)
+{
+    size_t usual = a->block_size > 0 ? a->block_size : ARENA_BLOCK_SIZE_FIRST;
+    size_t size = sizeof(struct sql_block) + room_min;
+    size = usual > size ? usual : size;
+    claim_or_leave(a->context, size);
+    struct sql_block *b = size == MEM_LARGE_SIZE ? mem_large(size) : mem_alloc(size);
+    link_block(a->context, b, size);
+    b->older = a->newest;
+    a->newest = b;
+    a->room = size - sizeof *b;
+    a->size += size;
+    a->block_size = usual < MEM_LARGE_SIZE ? 2 * usual : usual;
+}
+
+void *sql_take(struct sql_arena *a, size_t size)
+{
+    CHECK(size <= SIZE_MAX / 4);
+    size = size > 0 ? (size + ALIGNMENT - 1) & ~(size_t)(ALIGNMENT - 1) : ALIGNMENT;
+    sql_charge(SQL_WORK_STEP + size);
+    if (a->room < size) {
+        add_block(a, size);
+    }
+    void *piece = (uint8_t *)a->newest + (a->newest->size - a->room);
+    a->room -= size;
+    return piece;
+}
+
+void *sql_new(struct sql_arena *a, size_t count, size_t item_size)
+{
+    CHECK(item_size == 0 || count <= SIZE_MAX / item_size);
+    return memset(sql_take(a, count * item_size), 0, count * item_size);
+}
+
+char *sql_string(struct sql_arena *a, struct bytes text)
+{
+    char *copy = sql_take(a, text.size + 1);
+    if (text.size > 0) {
+        memcpy(copy, text.data, text.size);
+    }
+    copy[text.size] = 0;
+    return copy;
+}
+
+void sql_list_add(struct sql_arena *a, struct sql_list *list, void *item)
+{
+    if (list->count >= list->capacity) {
+        list->capacity = list->count < 2 ? 2 : list->count * 2;
+        void **items = sql_take(a, list->capacity * sizeof *items);
+        if (list->count > 0) {
+            memcpy(items, list->items, list->count * sizeof *items);
+        }
+        list->items = items;
+    }
+    list->items[list->count++] = item;
+}
+
+void sql_list_extend(struct sql_arena *a, struct sql_list *list, struct sql_list more)
+{
+    for (uint32_t i = 0; i < more.count; i++) {
+        sql_list_add(a, list, more.items[i]);
+    }
+}
