@@ -405,6 +405,7 @@ static enum err_code run(struct import *m, struct err *e)
     }
     m->started_ms = cluster_now_ms(m->cli->cluster);
     code = read_all(m, e);
+    code = code == ERR_OK ? import_rejects_check_stored(&m->rejects, m->progress.rows, e) : code;
     struct err closing = {0};
     if (import_rejects_close(&m->rejects, &closing) != ERR_OK && code == ERR_OK) {
         code = err_set(e, closing.code, "%s", closing.text);

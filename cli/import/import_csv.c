@@ -408,7 +408,7 @@ static enum err_code pump(struct import *m, struct err *e)
         return err_set(e, fault.code, "%s; rows stored before this error: %" PRIu64, fault.text,
                        stored);
     }
-    return ERR_OK;
+    return import_rejects_check_stored(&m->rejects, stored, e);
 }
 
 /* --- the whole import --- */

@@ -135,3 +135,13 @@ const char *import_progress_text(const struct import_progress *p, char dst[IMPOR
                    grouped(p->rows, rows), grouped(per_second, rate), retries);
     return dst;
 }
+
+enum err_code import_rejects_check_stored(const struct import_rejects *r, uint64_t stored_count,
+                                          struct err *e)
+{
+    return r->count == 0 || stored_count > 0 ? ERR_OK
+                                             : err_set(e, ERR_INVALID,
+                                                       "every row was rejected (%" PRIu64
+                                                       " in all); correct the file or the flags",
+                                                       r->count);
+}

@@ -31,6 +31,9 @@ MUST_CHECK enum err_code import_rejects_open(struct import_rejects *r, const cha
                                              uint64_t count_max, FILE *err, struct err *e);
 /* ERR_IO: the file could not be written whole. Once, also for a struct of zeros. */
 MUST_CHECK enum err_code import_rejects_close(struct import_rejects *r, struct err *e);
+/* At the end of an import. ERR_INVALID: it has rejected rows and stored none. */
+MUST_CHECK enum err_code import_rejects_check_stored(const struct import_rejects *r,
+                                                     uint64_t stored_count, struct err *e);
 /* False: that was one too many. */
 bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *reason);
 

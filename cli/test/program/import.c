@@ -357,3 +357,21 @@ TEST(program_import, gives_up_when_nothing_is_acknowledged)
     fake_close(f);
     program_remove_files();
 }
+
+TEST(program_import, an_import_that_rejects_every_row_fails)
+{
+    struct fake *f = fake_open(1, false);
+    fake_table(f, "db", "t", "v:int64", "host:string:primary");
+    fake_start(f);
+    const struct ran *r = RUN(fake_endpoints(f), "import", "--table", "db.t", "--max-rejects", "9",
+                              program_file("ts,v,host\n2024-01-01,one,a\n2024-01-02,two,a\n"));
+    EXPECT_INT(r->code, 1);
+    EXPECT_CONTAINS(r->err, "every row was rejected (2 in all)");
+    r = RUN(fake_endpoints(f), "import", "--lines", "db", "--max-rejects", "9",
+            program_file("cpu,host=a v=\n"));
+    EXPECT_INT(r->code, 1);
+    EXPECT_CONTAINS(r->err, "every row was rejected (1 in all)");
+    fake_stop(f);
+    fake_close(f);
+    program_remove_files();
+}
