@@ -21,6 +21,7 @@ struct backup_store {
     struct file *lock;
     Tidemark__V1__BackupDescription *previous; /* owned; NULL: none */
     const Tidemark__V1__BackupDescription *next;
+    bool *is_checked; /* for each file of 'next': it was hashed as it arrived */
 
     struct file *partial; /* being written; NULL: none */
     uint64_t position;    /* of that file in 'next' */
@@ -124,6 +125,7 @@ void backup_store_close(struct backup_store *s)
     if (s != NULL) {
         close_partial(s);
         file_close(s->lock);
+        mem_free(s->is_checked);
         backup_description_free(s->previous);
         mem_free(s);
     }
@@ -189,6 +191,8 @@ enum err_code backup_store_begin(struct backup_store *s, const Tidemark__V1__Bac
         *present += size <= d->files[i]->size ? size : 0;
     }
     s->next = d;
+    mem_free(s->is_checked);
+    s->is_checked = mem_zalloc(d->n_files * sizeof *s->is_checked);
     return ERR_OK;
 }
 
@@ -232,6 +236,7 @@ static enum err_code end_partial(struct backup_store *s, const Tidemark__V1__Bac
         return code;
     }
     if (strcmp(hash, f->hash) == 0) {
+        s->is_checked[s->position] = true;
         return io_rename(s->io, from, to, e);
     }
     code = io_unlink(s->io, from, e);
@@ -290,6 +295,36 @@ static enum err_code remove_obsolete(struct backup_store *s, struct err *e)
     return code;
 }
 
+/* Reads the parts that earlier runs have left, and removes those that are corrupt. */
+static enum err_code check_kept(struct backup_store *s, struct err *e)
+{
+    size_t corrupt_count = 0;
+    struct err last;
+    for (size_t i = 0; i < s->next->n_files; i++) {
+        const Tidemark__V1__BackupFile *f = s->next->files[i];
+        char path[IO_PATH_MAX];
+        struct err why;
+        enum err_code code =
+            s->is_checked[i] ? ERR_OK : backup_store_verify(s->io, s->dir, f, &why);
+        if (code == ERR_CORRUPT) {
+            corrupt_count++;
+            last = why;
+            code = path_of(s, f->name, "", path, &why);
+            code = code == ERR_OK ? io_unlink(s->io, path, &why) : code;
+        }
+        if (code != ERR_OK) {
+            return err_set(e, ERR_IO,
+                           "cannot check a part of the earlier backup: %s; delete %s "
+                           "and run the command again",
+                           why.text, f->name);
+        }
+    }
+    return corrupt_count == 0
+               ? ERR_OK
+               : err_set(e, ERR_NOT_FOUND, "removed %zu corrupt %s of the earlier backup (%s)",
+                         corrupt_count, corrupt_count == 1 ? "part" : "parts", last.text);
+}
+
 enum err_code backup_store_finish(struct backup_store *s, struct err *e)
 {
     if (s->next == NULL) {
@@ -301,9 +336,13 @@ enum err_code backup_store_finish(struct backup_store *s, struct err *e)
             return err_set(e, ERR_CORRUPT, "the node did not send all of %s", f->name);
         }
     }
+    enum err_code code = check_kept(s, e);
+    if (code != ERR_OK) {
+        return code;
+    }
     struct buf file = {0};
     backup_description_encode(s->next, &file);
-    enum err_code code = io_sync_dir(s->io, s->files_dir, e);
+    code = io_sync_dir(s->io, s->files_dir, e);
     if (code == ERR_OK) {
         code = io_replace_file(s->io, s->dir, BACKUP_DESCRIPTION_NAME, buf_bytes(&file), e);
     }

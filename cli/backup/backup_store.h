@@ -33,7 +33,9 @@ MUST_CHECK enum err_code backup_store_begin(struct backup_store *s,
  * is then removed. */
 MUST_CHECK enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t offset,
                                           struct bytes data, struct err *e);
-/* Makes the new backup the one of this directory. ERR_CORRUPT: a file is missing. */
+/* Checks the parts that were kept, and makes the new backup the one of this directory.
+ * ERR_CORRUPT: a file is missing. ERR_NOT_FOUND: kept parts were corrupt and are now removed, so
+ * another attempt copies them. */
 MUST_CHECK enum err_code backup_store_finish(struct backup_store *s, struct err *e);
 
 /* --- reading --- */

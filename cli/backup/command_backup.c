@@ -158,10 +158,14 @@ static enum err_code copy_checkpoint(struct copy *c, uint64_t index_min, struct 
     for (unsigned attempts = 1;; attempts++) {
         enum err_code code = attempt(c, index_min, e);
         bool broke = c->first != NULL && (code == ERR_UNAVAILABLE || code == ERR_DEADLINE);
-        if ((!broke && code != ERR_CORRUPT) || attempts == ATTEMPTS_MAX) {
+        bool lacks_parts = c->first != NULL && code == ERR_NOT_FOUND; /* no fault of the node */
+        if ((!broke && !lacks_parts && code != ERR_CORRUPT) || attempts == ATTEMPTS_MAX) {
             return code;
         }
         cli_note(cli, "%s%s; retrying", cli->progress ? "\r\x1b[K" : "", e->text);
+        if (lacks_parts) {
+            continue;
+        }
         struct endpoint_list *endpoints = cluster_endpoints(cli->cluster);
         endpoint_list_failed(endpoints, endpoints->current, NULL);
         cluster_wait(cli->cluster, RETRY_PAUSE_MS);
@@ -277,9 +281,11 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .arguments_are_files = true,
      .summary = "copy a consistent checkpoint of the running cluster into a directory",
-     .details = "  The backup has every write that was acknowledged before the command began. An\n"
-                "  interrupted backup resumes. A later run into the same DIR copies only new\n"
-                "  files, and replaces the old backup when the new one is complete.",
+     .details =
+         "  The backup has every write that was acknowledged before the command began. An\n"
+         "  interrupted backup resumes. A later run into the same DIR checks the files\n"
+         "  that it keeps, copies the new and the corrupt ones, and replaces the old backup\n"
+         "  when the new one is complete.",
      .flags = backup_flags,
      .flag_count = sizeof backup_flags / sizeof backup_flags[0],
      .run = run_backup},

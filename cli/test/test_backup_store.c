@@ -6,6 +6,7 @@
 
 #include "io/content_hash.h"
 #include "testkit/fake_disk.h"
+#include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
 
 enum { FILES = 3, FILE_SIZE = 1500, PIECE_SIZE = 600 };
@@ -168,5 +169,24 @@ TEST(backup_store, a_file_that_arrives_corrupt_is_not_kept)
     s.data[1][700] ^= 1U;
     EXPECT_OK(run(io, &s, &copied, &e));
     EXPECT_UINT(copied, (uint64_t)2 * FILE_SIZE);
+    fake_disk_destroy(disk);
+}
+
+TEST(backup_store, a_kept_part_that_is_corrupt_is_copied_again)
+{
+    struct fake_disk *disk = fake_disk_create(1);
+    struct io *io = fake_disk_io(disk);
+    struct source s;
+    struct err e;
+    uint64_t copied = 0;
+    make_source(&s, 1);
+    REQUIRE_OK(run(io, &s, &copied, &e));
+    fake_disk_flip_bit(disk, "/b/tsdb/part-1", 0, 0);
+    fake_disk_flip_bit(disk, "/b/tsdb/part-2", FILE_SIZE - 1, 7);
+    EXPECT_ERR(run(io, &s, &copied, &e), ERR_NOT_FOUND);
+    EXPECT_CONTAINS(e.text, "2 corrupt parts");
+    EXPECT_OK(run(io, &s, &copied, &e));
+    EXPECT_UINT(copied, (uint64_t)3 * FILE_SIZE);
+    EXPECT_UINT(verified_index(io), 1);
     fake_disk_destroy(disk);
 }
