@@ -237,6 +237,35 @@ class Changes(unittest.TestCase):
         self.sql("SET CLUSTER SETTING ts.wal.wal_level = 0")
         self.refused("55000", create, "t")
 
+    def test_sql_takes_the_options_of_test_decoding_and_gives_bytes(self):
+        self.start(1)
+        self.sql("SELECT pg_create_logical_replication_slot('t', 'test_decoding')")
+        self.sql("INSERT INTO a VALUES ('2026-01-01Z', 1, 'ü', 1, NULL)")
+        call = "SELECT data FROM pg_logical_slot_{}_changes('t', NULL, NULL{})".format
+        plain = self.sql(call("peek", ""))
+        for name in ("skip-empty-xacts", "only-local", "include-rewrites", "stream-changes"):
+            for value in ("0", "Yes"):
+                self.assertEqual(self.sql(call("peek", f", '{name}', '{value}'")), plain)
+        for values, first in ((("OFF", "of", "n", "False"), ("BEGIN",)), (("T", "y"), plain[0])):
+            for value in values:
+                self.assertEqual(self.sql(call("peek", f", 'include-xids', '{value}'"))[0], first)
+        timed = self.sql(call("peek", ", 'include-timestamp', 'on'"))
+        self.assertEqual(timed[:-1], plain[:-1])
+        commit, time = timed[-1][0].removesuffix(")").split(" (at ")
+        self.assertEqual(commit, plain[-1][0])
+        self.assertEqual(self.sql(f"SELECT now() - '{time}'::timestamptz BETWEEN '0' AND '5 min'"),
+                         [(True,)])
+        for options, state, named in ((", 'pretty-print', '1'", "22023", '"pretty-print"'),
+                                      (", 'only-local', 'o'", "22023", '"only-local"'),
+                                      (", 'force-binary', '1'", "0A000", '"force-binary"')):
+            with self.assertRaisesRegex(psycopg.Error, named) as refusal:
+                self.sql(call("get", options))
+            self.assertEqual(refusal.exception.sqlstate, state)
+        encoded = [(data.encode(),) for data, in plain]
+        self.assertEqual(self.sql(call("peek_binary", "")), encoded)
+        self.assertEqual(self.sql(call("get_binary", ", 'force-binary', '1'")), encoded)
+        self.assertEqual(self.sql(call("peek", "")), [])
+
     def test_streams_and_slots_keep_their_limits(self):
         self.start(1)
         self.sql("ALTER SYSTEM SET max_wal_senders = 1")

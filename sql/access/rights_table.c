@@ -139,7 +139,9 @@ static const struct sql_rule functions[] = {
     {"pg_create_logical_replication_slot", ADMIN("create slots")},
     {"pg_drop_replication_slot", ADMIN("drop slots")},
     {"pg_replication_slot_advance", ADMIN("advance slots")},
+    {"pg_logical_slot_get_binary_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_get_changes", ADMIN("read the change stream")},
+    {"pg_logical_slot_peek_binary_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_peek_changes", ADMIN("read the change stream")},
 };
 

@@ -1,16 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* pg_logical_slot_get_changes() and pg_logical_slot_peek_changes().
+/* pg_logical_slot_get_changes() and pg_logical_slot_peek_changes(), and their binary forms.
  *
- * Both stream their rows from one view, so memory stays flat. To get changes, a first pass finds
+ * All stream their rows from one view, so memory stays flat. To get changes, a first pass finds
  * the last LSN and proves that the changes can be read. The slot is then advanced, unless another
  * consumer has moved it. Only after that does the second pass return rows. */
 #include "base/mem.h"
 #include "sql/slots/slot_calls.h"
+#include "sql/types/sql_text.h"
+#include "sql/types/sql_time.h"
 #include "tsdb/changes/change_reader.h"
 #include "tsdb/changes/change_text.h"
 
-enum { PEEK, GET };
+enum { GET = 1, BINARY = 2 }; /* the bits of a function's variant */
 enum { FIRST_OPTION = 3 };
+
+/* The options of PostgreSQL's test_decoding. Those after FORCE_BINARY have no effect, because the
+ * stream has no empty, foreign or unfinished transactions and no rewrites. */
+enum { INCLUDE_XIDS, INCLUDE_TIMESTAMP, FORCE_BINARY, OPTION_COUNT = 7 };
+static const char *const option_names[OPTION_COUNT] = {
+    "include-xids", "include-timestamp", "force-binary",  "skip-empty-xacts",
+    "only-local",   "include-rewrites",  "stream-changes"};
 
 /* One call. It ends with its last row, or else with the statement. */
 struct reading {
@@ -21,7 +30,7 @@ struct reading {
     uint64_t count_max; /* reached at the end of an LSN at the earliest */
     uint64_t count;
     uint64_t last_lsn;
-    bool without_xids;
+    bool options[OPTION_COUNT];
     struct buf text;
 };
 
@@ -42,31 +51,46 @@ static void free_reading(void *object)
     mem_free(object);
 }
 
-static bool is_any_of(struct bytes text, const char *a, const char *b, const char *c)
+static bool read_option(struct sql_call *call, struct bytes name, struct bytes text,
+                        struct reading *r)
 {
-    return bytes_equal(text, bytes_str(a)) || bytes_equal(text, bytes_str(b)) ||
-           bytes_equal(text, bytes_str(c));
+    struct sql_context *c = call->context;
+    size_t i = 0;
+    while (i < OPTION_COUNT && !bytes_equal(name, bytes_str(option_names[i]))) {
+        i++;
+    }
+    if (i == OPTION_COUNT) {
+        sql_fail(c, "22023", "option \"%.*s\" = \"%.*s\" is unknown", (int)name.size,
+                 (const char *)name.data, (int)text.size, (const char *)text.data);
+        sql_hint(c, "The options are those of test_decoding, such as include-xids, "
+                    "include-timestamp and skip-empty-xacts.");
+        return false;
+    }
+    union sql_value value;
+    if (!sql_input(call->arena, SQL_BOOL, text, &value)) {
+        c->error = (struct sql_error){0};
+        return sql_fail(c, "22023", "option \"%s\" needs a Boolean value, not \"%.*s\"",
+                        option_names[i], (int)text.size, (const char *)text.data);
+    }
+    r->options[i] = value.integer != 0;
+    return true;
 }
 
 static bool read_options(struct sql_call *call, struct reading *r)
 {
+    r->options[INCLUDE_XIDS] = true;
     for (size_t i = FIRST_OPTION; i < call->count; i += 2) {
         if (i + 1 == call->count || call->nulls[i] != 0 || call->nulls[i + 1] != 0) {
             return sql_fail(call->context, "22023", "options must be pairs of a name and a value");
         }
-        struct bytes value = sql_text_arg(call, i + 1);
-        bool off = is_any_of(value, "0", "off", "false");
-        bool xids = bytes_equal(sql_text_arg(call, i), bytes_str("include-xids"));
-        bool empty = bytes_equal(sql_text_arg(call, i), bytes_str("skip-empty-xacts"));
-        if ((!xids && !empty) || (!(xids && off) && !is_any_of(value, "1", "on", "true"))) {
-            sql_fail(call->context, "22023", "option %zu is not supported", (i - 1) / 2);
-            sql_hint(call->context, "The options are 'include-xids' with 'on' or 'off', and "
-                                    "'skip-empty-xacts' with 'on'.");
+        if (!read_option(call, sql_text_arg(call, i), sql_text_arg(call, i + 1), r)) {
             return false;
         }
-        r->without_xids = xids ? off : r->without_xids;
     }
-    return true;
+    return !r->options[FORCE_BINARY] || (call->function->variant & BINARY) != 0 ||
+           sql_fail(call->context, "0A000",
+                    "option \"force-binary\" needs pg_logical_slot_get_binary_changes() or "
+                    "pg_logical_slot_peek_binary_changes()");
 }
 
 static bool start_pass(struct sql_call *call, struct reading *r)
@@ -131,7 +155,7 @@ static bool begin_reading(struct sql_call *call, struct reading *r)
         (b->sync != NULL && b->sync(b->self, &e) != ERR_OK)) {
         return sql_fail_with(c, &e);
     }
-    return start_pass(call, r) && (call->function->variant == PEEK || consume(call, r));
+    return start_pass(call, r) && ((call->function->variant & GET) == 0 || consume(call, r));
 }
 
 static bool read_changes(struct sql_call *call)
@@ -150,10 +174,16 @@ static bool read_changes(struct sql_call *call)
     }
     enum slot_plugin plugin = change_reader_slot(r->reader)->plugin;
     buf_reset(&r->text);
-    if (r->without_xids && plugin == SLOT_PLUGIN_TEST_DECODING && c->kind <= CHANGE_COMMIT) {
+    bool is_test_decoding = plugin == SLOT_PLUGIN_TEST_DECODING;
+    if (is_test_decoding && !r->options[INCLUDE_XIDS] && c->kind <= CHANGE_COMMIT) {
         buf_put_bytes(&r->text, bytes_str(c->kind == CHANGE_BEGIN ? "BEGIN" : "COMMIT"));
     } else {
         change_text_put(&r->text, c, plugin);
+    }
+    if (is_test_decoding && r->options[INCLUDE_TIMESTAMP] && c->kind == CHANGE_COMMIT) {
+        buf_printf(&r->text, " (at ");
+        sql_time_print(call->context, SQL_TIMESTAMPTZ, (int64_t)c->commit_time_us * 1000, &r->text);
+        buf_printf(&r->text, ")");
     }
     call->row[0] = (struct sql_datum){.value = sql_integer((int64_t)c->lsn)};
     call->row[1] = (struct sql_datum){.value = sql_integer((int64_t)c->xid)};
@@ -161,28 +191,32 @@ static bool read_changes(struct sql_call *call)
     return true;
 }
 
-static const struct sql_column columns[] = {
+static const struct sql_column binary_columns[] = {
+    {"lsn", SQL_LSN, -1}, {"xid", SQL_INT8, -1}, {"data", SQL_BYTEA, -1}, {NULL, SQL_NONE, -1}};
+static const struct sql_column text_columns[] = {
     {"lsn", SQL_LSN, -1}, {"xid", SQL_INT8, -1}, {"data", SQL_TEXT, -1}, {NULL, SQL_NONE, -1}};
 
 enum { FLAGS = SQL_RETURNS_SET | SQL_VOLATILE | SQL_CALLED_ON_NULL };
 
-#define READER(name, manner)                                                                       \
+#define READER(name, manner, result)                                                               \
     {name,                                                                                         \
      SQL_RECORD,                                                                                   \
      {SQL_NAME, SQL_LSN, SQL_INT4},                                                                \
      read_changes,                                                                                 \
      FLAGS,                                                                                        \
      .variant = (manner),                                                                          \
-     .columns = columns,                                                                           \
+     .columns = (result),                                                                          \
      .parameters = "slot_name,upto_lsn=7FFFFFFF/FFFFFFFF,upto_nchanges=0"},                        \
     {                                                                                              \
         name, SQL_RECORD, {SQL_NAME, SQL_LSN, SQL_INT4, SQL_TEXT}, read_changes,                   \
-            FLAGS | SQL_VARIADIC, .variant = (manner), .columns = columns                          \
+            FLAGS | SQL_VARIADIC, .variant = (manner), .columns = (result)                         \
     }
 
 static const struct sql_function functions[] = {
-    READER("pg_logical_slot_get_changes", GET),
-    READER("pg_logical_slot_peek_changes", PEEK),
+    READER("pg_logical_slot_get_changes", GET, text_columns),
+    READER("pg_logical_slot_peek_changes", 0, text_columns),
+    READER("pg_logical_slot_get_binary_changes", GET | BINARY, binary_columns),
+    READER("pg_logical_slot_peek_binary_changes", BINARY, binary_columns),
 };
 
 const struct sql_function_set sql_change_functions = {functions, SQL_COUNT(functions)};
