@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -50,6 +51,17 @@ def await_archive(cluster, node=0):
     lsn = cluster.psql("SELECT pg_switch_wal()", node)
     stored = f"SELECT last_archived_lsn >= '{lsn}' FROM pg_stat_archiver"
     cluster.wait("the archive", lambda: cluster.psql(stored, node) == "t")
+
+
+def documented_command(directory):
+    """The archive_command that the manual gives, for another directory."""
+    manual = pathlib.Path(__file__).parent.parent / "docs" / "archive.md"
+    command, = re.findall(r"ALTER SYSTEM SET archive_command = ('[^']*');", manual.read_text())
+    return "ALTER SYSTEM SET archive_command = " + command.replace("/vault/metrics", str(directory))
+
+
+def file_name(cluster, number, timeline=1):
+    return f"{timeline:08X}{number:016X}-{cluster.status()['cluster_id']}"
 
 
 def metric(cluster, name, node=0):
@@ -219,8 +231,9 @@ class Archive(unittest.TestCase):
         cluster.run("node", "transfer", "n2")
         (self.folder / "ok").touch()
         await_archive(cluster, 1)
-        self.assertTrue(cluster.log_lines(1, 0, "archived file=000000010000000000000001 "))
-        copies = [path.read_bytes() for path in self.folder.glob("a/000000010000000000000001.*")]
+        first = file_name(cluster, 1)
+        self.assertTrue(cluster.log_lines(1, 0, f"archived file={first} "))
+        copies = [path.read_bytes() for path in self.folder.glob(f"a/{first}.*")]
         self.assertGreater(len(copies), 1)
         self.assertEqual(len(set(copies)), 1)
 
@@ -245,28 +258,114 @@ class Archive(unittest.TestCase):
             node.psql("SELECT pg_drop_replication_slot('s')")
             self.assertIn("--target-name 'x' is not in", self.refusal(fetch, "--target-name=x"))
 
+            second = file_name(node, 2)
             archive.rename(self.folder / "away")
             node.run("settings", "set", "archive_keep_size", "4MiB")
             write(node, 0, 1500, size=1000)
             node.wait("a failure", lambda: metric(node, "tidemark_archive_failing") == 1)
             self.assertIn("No such file", node.nodes()["n1"]["message"])
             self.assertEqual(node.psql("SELECT failed_count > 0, last_failed_wal, gap_count "
-                                       "FROM sys_stat_archiver"), "t|000000010000000000000002|0")
+                                       "FROM sys_stat_archiver"), f"t|{second}|0")
             write(node, 1500, 6000, size=1000)
             self.assertEqual(metric(node, "tidemark_archive_gaps_total"), 1)
             (self.folder / "away").rename(archive)
             await_archive(node)
             self.assertTrue(node.log_lines(0, 0, "archive-gap"))
             for source in (fetch, f"--archive={archive}"):
-                self.assertIn("gap: file 000000010000000000000002", self.refusal(source))
+                self.assertIn(f"gap: file {second}", self.refusal(source))
             listed = node.run("archive", "list", str(archive), check=False)
             self.assertEqual(listed.returncode, 1)
-            self.assertIn("000000010000000000000002,missing", listed.stdout)
+            self.assertIn(f"{second},missing", listed.stdout)
             node.run("backup", self.backup)
             write(node, 7500, 1)
             await_archive(node)
             with self.restored(fetch) as restored:
                 self.assertEqual(rows_of(restored), rows_of(node))
+
+    def test_a_target_xid_has_the_definitions_that_waited_for_the_commit(self):
+        archive = f"--archive={self.folder}/a"
+        with SqlCluster(PROGRAMS, flags=[f"--archive-dir={self.folder}/a"]) as node:
+            node.psql("ALTER SYSTEM SET archive_mode = on")
+            for table in ("t", "a", "b", "c"):
+                node.psql(f"CREATE TABLE {table} (ts timestamptz PRIMARY KEY, v int, w int)")
+            node.run("backup", self.backup)
+            row = "INSERT INTO t (ts, v) VALUES (to_timestamp({0}), {0})".format
+            xids = [node.psql(f"BEGIN; SELECT txid_current(); {statements}; COMMIT")
+                    for statements in (f"{row(1)}; DROP TABLE a; ALTER TABLE t DROP w",
+                                       f"DROP TABLE b; {row(2)}", "DROP TABLE c")]
+            node.psql(row(3))
+            await_archive(node)
+        for xid, wanted in zip(xids, ("1|b,c,t|2", "2|c,t|2", "2|t|2")):
+            with self.restored(archive, "--target-xid", xid) as restored:
+                self.assertEqual(restored.psql(
+                    "SELECT (SELECT max(v) FROM t), string_agg(DISTINCT table_name, ','), "
+                    "count(*) FILTER (WHERE table_name = 't') FROM information_schema.columns "
+                    "WHERE table_schema = 'public'"), wanted)
+
+    def test_siblings_share_a_vault_by_the_documented_command_and_are_followed(self):
+        vault = self.folder / "vault"
+        vault.mkdir()
+        flags = [*SMALL_LOGS, "--allow-archive-command"]
+        with SqlCluster(PROGRAMS, flags=flags) as node:
+            node.psql(documented_command(vault) + "; ALTER SYSTEM SET archive_mode = on")
+            node.run("backup", self.backup)
+            write(node, 0, 1)
+            foreign = vault / file_name(node, 1)
+            foreign.write_text("other content")
+            node.psql("SELECT pg_switch_wal()")
+            node.wait("a failure", lambda: "differ" in archive_of(node, 0)["failure"])
+            self.assertEqual(foreign.read_text(), "other content")
+            foreign.unlink()
+            # The command stores the file and then fails, so the node repeats it.
+            node.psql(documented_command(vault)[:-1] + "; exit 7'")
+            node.wait("the copy", lambda: "exit code 7" in archive_of(node, 0)["failure"])
+            self.assertTrue(foreign.exists())
+            node.psql(documented_command(vault))
+            await_archive(node)
+
+        siblings = [self.restored(f"--archive={vault}") for _ in range(2)]
+        rows = {}
+        for count, sibling in enumerate(siblings, 1):
+            sibling.flags = flags
+            with sibling:
+                write(sibling, 10, count)
+                sibling.psql("ALTER SYSTEM SET archive_mode = on")
+                write(sibling, 20, count)
+                await_archive(sibling)
+                self.assertEqual(archive_of(sibling, 0)["failures"], 0)
+                rows["2-" + sibling.status()["cluster_id"]] = rows_of(sibling)
+        self.assertEqual(list(vault.glob(".*")), [])
+        node.run("archive", "list", str(vault))
+        plain = restore(self.backup, self.folder / "plain", f"--archive={vault}")
+        self.assertIn("several clusters have timeline 2",
+                      self.refusal(f"--archive={vault}", "--target-timeline=latest"))
+        fetch = f"--restore-command=cp {vault}/%f %p"
+        self.assertIn("cannot list", self.refusal(fetch, "--target-timeline=latest"))
+        for (timeline, wanted), source in zip(rows.items(), (fetch, f"--archive={vault}")):
+            self.assertIn(f"--target-timeline {timeline} follows it", plain.stdout)
+            with self.restored(source, "--target-timeline", timeline) as restored:
+                self.assertEqual(rows_of(restored), wanted)
+
+    def test_a_new_leader_reports_that_the_shared_directory_has_vanished(self):
+        archive = self.folder / "a"
+        with SqlCluster(PROGRAMS, 3, [*SMALL_LOGS, f"--archive-dir={archive}"]) as cluster:
+            cluster.run("settings", "set", "archive_mode", "on")
+            await_archive(cluster)
+            other = cluster.followers()[0]
+            cluster.wait("the follower's look at the directory",
+                         pathlib.Path(cluster.data(other), "archive-place").exists)
+            cluster.run("node", "transfer", f"n{other + 1}")
+            archive.rename(self.folder / "away")
+            cluster.psql("SELECT pg_create_restore_point('b')")
+            cluster.wait("a failure", lambda: metric(cluster, "tidemark_archive_failing") == 1)
+            message = cluster.nodes()["n1"]["message"]
+            self.assertEqual(cluster.psql("SELECT failed_count > 0 FROM pg_stat_archiver"), "t")
+            self.assertTrue(any(cluster.log_lines(i, 0, "archive-failed .* is gone")
+                                for i in range(3)))
+            archive.mkdir()
+            pathlib.Path(re.search(r"because (\S+) is missing", message)[1]).touch()
+            await_archive(cluster)
+            self.assertEqual(metric(cluster, "tidemark_archive_failing"), 0)
 
 
 if __name__ == "__main__":

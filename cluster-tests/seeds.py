@@ -361,7 +361,7 @@ class Seeds:
 
     def archived_files(self):
         return sorted(name for name in os.listdir(self.archive)
-                      if re.fullmatch("[0-9A-F]{24}", name))
+                      if re.fullmatch("[0-9A-F]{24}-[0-9a-f]{16}", name))
 
     def archive_a_file(self):
         count = len(self.archived_files())

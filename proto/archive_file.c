@@ -10,50 +10,82 @@
 
 enum {
     MAGIC = 0x52414d54, /* "TMAR" */
-    FORMAT = 1,
+    FORMAT_PLAIN = 1,
+    FORMAT_WITH_CLUSTER = 2,
+    FORMAT_AT = 8,
     CHECKED_FROM = 8,
     TIMELINE_DIGITS = 8,
-    NAME_DIGITS = 24,
+    NUMBER_DIGITS = 16,
+    CLUSTER_DIGITS = 16,
+    BASE_SHIFT = 32,
     CHAINED_SIZE = 24, /* of a record's header */
     WINDOW_SIZE = 2 * LIMIT_ENTRY_SIZE_MAX,
 };
 
 static const char gap_suffix[] = ".gap";
 
-const char *archive_name(uint32_t timeline, uint64_t number, bool is_gap,
-                         char dst[ARCHIVE_NAME_SIZE])
+const char *archive_name(const struct archive_header *h, char dst[ARCHIVE_NAME_SIZE])
 {
-    (void)snprintf(dst, ARCHIVE_NAME_SIZE, "%08" PRIX32 "%016" PRIX64 "%s", timeline, number,
-                   is_gap ? gap_suffix : "");
+    char cluster[CLUSTER_DIGITS + 2] = "";
+    if (h->names_cluster) {
+        (void)snprintf(cluster, sizeof cluster, "-%016" PRIx64, h->cluster_id);
+    }
+    (void)snprintf(dst, ARCHIVE_NAME_SIZE, "%08" PRIX32 "%016" PRIX64 "%s%s", h->timeline,
+                   h->range.number, cluster, h->is_gap ? gap_suffix : "");
     return dst;
 }
 
+static uint64_t take_hex(struct cursor *in, size_t digits)
+{
+    uint64_t value = 0;
+    for (size_t i = 0; i < digits; i++) {
+        value = value << 4 | ((unsigned)bytes_hex_digit(cursor_u8(in)) & 0xf);
+    }
+    return value;
+}
+
+/* A name is valid if printing what was read gives it again. */
 bool archive_name_parse(const char *name, struct archive_header *out)
 {
-    *out = (struct archive_header){0};
-    if (strspn(name, "0123456789ABCDEF") != NAME_DIGITS) {
-        return false;
+    struct cursor in = cursor_of(bytes_str(name));
+    *out = (struct archive_header){.timeline = (uint32_t)take_hex(&in, TIMELINE_DIGITS)};
+    out->range.number = take_hex(&in, NUMBER_DIGITS);
+    out->names_cluster = in.size > CLUSTER_DIGITS;
+    if (out->names_cluster) {
+        (void)cursor_u8(&in);
+        out->cluster_id = take_hex(&in, CLUSTER_DIGITS);
     }
-    for (size_t i = 0; i < NAME_DIGITS; i++) {
-        unsigned digit = (unsigned)bytes_hex_digit((uint8_t)name[i]);
-        if (i < TIMELINE_DIGITS) {
-            out->timeline = out->timeline << 4 | digit;
-        } else {
-            out->range.number = out->range.number << 4 | digit;
-        }
-    }
-    out->is_gap = strcmp(name + NAME_DIGITS, gap_suffix) == 0;
-    return out->is_gap || name[NAME_DIGITS] == '\0';
+    out->is_gap = in.size > 0;
+    char again[ARCHIVE_NAME_SIZE];
+    return strcmp(archive_name(out, again), name) == 0;
+}
+
+/* The highest bit stays free, so that no number overflows. */
+uint64_t archive_number_base(uint64_t cluster_id)
+{
+    return (cluster_id % INT32_MAX + 1) << BASE_SHIFT;
+}
+
+bool archive_name_is_akin(const struct archive_header *a, const struct archive_header *b)
+{
+    return a->timeline == b->timeline &&
+           a->range.number >> BASE_SHIFT == b->range.number >> BASE_SHIFT &&
+           (!a->names_cluster || !b->names_cluster || a->cluster_id == b->cluster_id);
 }
 
 /* --- the header --- */
+
+size_t archive_header_size(const struct archive_header *h)
+{
+    return h->names_cluster ? ARCHIVE_HEADER_SIZE_MAX : ARCHIVE_HEADER_SIZE_MIN;
+}
 
 void archive_header_encode(const struct archive_header *h, struct buf *out)
 {
     size_t start = out->size;
     buf_put_u32(out, MAGIC);
     buf_put_u32(out, 0);
-    buf_put_u16(out, FORMAT);
+    buf_put_u16(out, h->names_cluster ? FORMAT_WITH_CLUSTER : FORMAT_PLAIN);
     buf_put_u16(out, h->is_gap ? 1 : 0);
     buf_put_u32(out, h->timeline);
     buf_put_u64(out, h->cluster_id);
@@ -65,23 +97,35 @@ void archive_header_encode(const struct archive_header *h, struct buf *out)
     buf_put_u64(out, h->range.time_last_us);
     buf_put_u32(out, h->range.chain_before);
     buf_put_u32(out, h->range.chain);
-    CHECK(out->size - start == ARCHIVE_HEADER_SIZE);
+    if (h->names_cluster) {
+        buf_put_u32(out, h->origin.timeline);
+        buf_put_u64(out, h->origin.cluster_id);
+        buf_put_u64(out, h->origin.index);
+        buf_put_u32(out, h->origin.chain);
+        buf_put_u32(out, h->origin.is_continuous ? 1 : 0);
+    }
+    size_t size = archive_header_size(h);
+    CHECK(out->size - start == size);
     uint8_t *header = out->data + start;
-    bytes_put_u32(header + 4, crc32c(0, header + CHECKED_FROM, ARCHIVE_HEADER_SIZE - CHECKED_FROM));
+    bytes_put_u32(header + 4, crc32c(0, header + CHECKED_FROM, size - CHECKED_FROM));
 }
 
 enum err_code archive_header_decode(struct bytes bytes, struct archive_header *out, struct err *e)
 {
     struct cursor in = cursor_of(bytes);
-    if (bytes.size < ARCHIVE_HEADER_SIZE || cursor_u32(&in) != MAGIC) {
+    *out = (struct archive_header){0};
+    out->names_cluster = bytes.size >= ARCHIVE_HEADER_SIZE_MIN &&
+                         bytes_get_u16(bytes.data + FORMAT_AT) > FORMAT_PLAIN;
+    size_t size = archive_header_size(out);
+    if (bytes.size < size || cursor_u32(&in) != MAGIC) {
         return err_set(e, ERR_CORRUPT, "it does not begin with the header of an archive file");
     }
     uint32_t crc = cursor_u32(&in);
-    if (crc != crc32c(0, in.data, ARCHIVE_HEADER_SIZE - CHECKED_FROM)) {
+    if (crc != crc32c(0, in.data, size - CHECKED_FROM)) {
         return err_set(e, ERR_CORRUPT, "checksum mismatch in its header");
     }
     unsigned format = cursor_u16(&in);
-    if (format != FORMAT) {
+    if (format != FORMAT_PLAIN && format != FORMAT_WITH_CLUSTER) {
         return err_set(e, ERR_UNSUPPORTED, "it has format %u; run a newer program", format);
     }
     out->is_gap = cursor_u16(&in) != 0;
@@ -95,6 +139,16 @@ enum err_code archive_header_decode(struct bytes bytes, struct archive_header *o
     out->range.time_last_us = cursor_u64(&in);
     out->range.chain_before = cursor_u32(&in);
     out->range.chain = cursor_u32(&in);
+    if (out->names_cluster) {
+        out->origin.timeline = cursor_u32(&in);
+        out->origin.cluster_id = cursor_u64(&in);
+        out->origin.index = cursor_u64(&in);
+        out->origin.chain = cursor_u32(&in);
+        out->origin.is_continuous = cursor_u32(&in) != 0;
+    }
+    if (out->origin.timeline != 0 && out->origin.timeline >= out->timeline) {
+        return err_set(e, ERR_CORRUPT, "its origin is not an earlier timeline");
+    }
     return out->range.index_first > 0 ? ERR_OK
                                       : err_set(e, ERR_CORRUPT, "its header has no first entry");
 }
@@ -208,7 +262,7 @@ enum err_code archive_reader_start(struct archive_reader *r, struct err *e)
         code = archive_header_decode(buf_bytes(&r->window), &r->header, e);
     }
     if (code == ERR_OK) {
-        r->window_used = ARCHIVE_HEADER_SIZE;
+        r->window_used = archive_header_size(&r->header);
         r->seen = (struct archive_range){.index_last = r->header.range.index_first - 1,
                                          .chain = r->header.range.chain_before};
     }

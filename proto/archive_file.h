@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One file of the archive: the committed command entries of a range of log indexes.
  *
- *   name:    timeline (8 hex digits) | number (16 hex digits); numbers start at 1 in each timeline
- *   file:    header[80] | record | record | ...
+ *   name:    timeline (8 hex digits) | number (16 hex digits) | "-" | cluster id (16 hex digits)
+ *   file:    header[108] | record | record | ...
  *   header:  magic "TMAR" | crc32c u32, of the rest of the header | format u16 | is_gap u16 |
  *            timeline u32 | cluster_id u64 | number u64 | index_first u64 | index_last u64 |
- *            count u64 | size u64 | time_last_us u64 | chain_before u32 | chain u32
+ *            count u64 | size u64 | time_last_us u64 | chain_before u32 | chain u32 | origin
+ *   origin:  timeline u32 | cluster_id u64 | index u64 | chain u32 | is_continuous u32
  *   record:  index u64 | term u64 | size u32 | crc32c u32, of the payload | chain u32 | payload
  *
  * All numbers are little-endian. A record's chain is the crc32c of its first 24 bytes, continued
  * from the chain of the record before it, also across files. So a chain identifies a history.
  * Barriers and configurations have no record. Nothing in a file depends on the node that wrote it.
+ *
+ * That is format 2, of cluster version 3. Format 1 is that of cluster version 2. Its name ends after
+ * the number, and its header of 80 bytes has no origin. One timeline can have files of both.
  *
  * NAME.gap has only a header. It says that the file NAME, and maybe later ones, will never come. */
 #ifndef TIDEMARK_PROTO_ARCHIVE_FILE_H
@@ -19,7 +23,12 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-enum { ARCHIVE_HEADER_SIZE = 80, ARCHIVE_RECORD_HEADER_SIZE = 28, ARCHIVE_NAME_SIZE = 32 };
+enum {
+    ARCHIVE_HEADER_SIZE_MIN = 80,
+    ARCHIVE_HEADER_SIZE_MAX = 108,
+    ARCHIVE_RECORD_HEADER_SIZE = 28,
+    ARCHIVE_NAME_SIZE = 48,
+};
 
 /* The content of a file. The replicated state knows it before the file is written. */
 struct archive_range {
@@ -33,10 +42,28 @@ struct archive_range {
     uint32_t chain; /* of the last record */
 };
 
+/* The last entry that a restored cluster has of the timeline that it was restored from. */
+struct archive_origin {
+    uint32_t timeline; /* 0: none is recorded */
+    uint64_t cluster_id;
+    uint64_t index;
+    uint32_t chain;
+    bool is_continuous; /* the archive of the restored cluster begins with its first entry */
+};
+
+/* The history of one cluster. Clusters that were restored from one backup can share a number. */
+struct archive_timeline {
+    uint32_t number;
+    uint64_t cluster_id;
+    struct archive_origin origin;
+};
+
 struct archive_header {
     uint64_t cluster_id;
     uint32_t timeline;
-    bool is_gap; /* then the range has only number and index_first */
+    bool names_cluster; /* format 2 */
+    bool is_gap;        /* then the range has only number and index_first */
+    struct archive_origin origin;
     struct archive_range range;
 };
 
@@ -48,11 +75,16 @@ struct archive_record {
 };
 
 /* Returns dst. */
-const char *archive_name(uint32_t timeline, uint64_t number, bool is_gap,
-                         char dst[ARCHIVE_NAME_SIZE]);
-/* Sets timeline, is_gap and range.number. False: archive_name() makes no such name. */
+const char *archive_name(const struct archive_header *h, char dst[ARCHIVE_NAME_SIZE]);
+/* Sets the fields that a name has, and zeros the others. False: archive_name() makes no such name. */
 bool archive_name_parse(const char *name, struct archive_header *out);
+/* Names of format 1 lack the cluster id. A cluster that is restored at cluster version 2 therefore
+ * numbers its files from this base on. All other timelines have the base 0. */
+uint64_t archive_number_base(uint64_t cluster_id);
+/* Whether the names of two files may be those of one timeline of one cluster. */
+bool archive_name_is_akin(const struct archive_header *a, const struct archive_header *b);
 
+size_t archive_header_size(const struct archive_header *h);
 void archive_header_encode(const struct archive_header *h, struct buf *out);
 /* ERR_CORRUPT. ERR_UNSUPPORTED: a newer format. */
 MUST_CHECK enum err_code archive_header_decode(struct bytes bytes, struct archive_header *out,

@@ -166,6 +166,7 @@ void transaction_put_stamp(struct buf *transaction, const struct stamp *stamp)
     wire_put_uint(&body, PB_STAMP_ID, stamp->id);
     wire_put_uint(&body, PB_STAMP_SNAPSHOT, stamp->snapshot);
     wire_put_uint(&body, PB_STAMP_BEGINS, stamp->begins ? 1 : 0);
+    wire_put_uint(&body, PB_STAMP_CONTINUES, stamp->continues ? 1 : 0);
     transaction_put_step(transaction, &(struct step){STEP_STAMP, buf_bytes(&body)});
     buf_deinit(&body);
 }
@@ -182,6 +183,8 @@ enum err_code transaction_read_stamp(struct bytes body, struct stamp *out, struc
             out->snapshot = wire_uint(&c, &f);
         } else if (f.number == PB_STAMP_BEGINS) {
             out->begins = wire_bool(&c, &f);
+        } else if (f.number == PB_STAMP_CONTINUES) {
+            out->continues = wire_bool(&c, &f);
         } else {
             c.bad = true;
         }
@@ -206,12 +209,24 @@ bool transaction_find_stamp(struct bytes transaction, struct stamp *out)
     return false;
 }
 
+static uint64_t id_of(const struct stamp *stamp, uint64_t index)
+{
+    if (stamp->begins) {
+        return 0;
+    }
+    return stamp->id != 0 ? stamp->id : index;
+}
+
 uint64_t transaction_id(struct bytes transaction, uint64_t index)
 {
     struct stamp stamp;
     (void)transaction_find_stamp(transaction, &stamp);
-    if (stamp.begins) {
-        return 0;
-    }
-    return stamp.id != 0 ? stamp.id : index;
+    return id_of(&stamp, index);
+}
+
+uint64_t transaction_id_completed(struct bytes transaction, uint64_t index)
+{
+    struct stamp stamp;
+    (void)transaction_find_stamp(transaction, &stamp);
+    return stamp.continues ? 0 : id_of(&stamp, index);
 }

@@ -11,6 +11,9 @@
  * transaction has asked for its id earlier. It then proposes a stamp that "begins", takes the
  * index of that entry, and names it in the stamp of its commit.
  *
+ * Deferred definitions are commands of their own. If they follow the steps, the stamp says from
+ * cluster version 3 on that the transaction "continues". A lone stamp with its id then ends it.
+ *
  * Readers refuse fields that they do not know. A later release can therefore add a kind of step or
  * a condition without the risk that an older node ignores it. Reading borrows from the body. */
 #ifndef TIDEMARK_PROTO_TRANSACTION_H
@@ -50,6 +53,7 @@ struct stamp {
     uint64_t id;       /* 0: the index of its entry */
     uint64_t snapshot; /* index; 0: the transaction has read nothing, and has no conflicts */
     bool begins;       /* it only reserves an id */
+    bool continues;    /* a later stamp completes it */
 };
 
 void transaction_put_step(struct buf *transaction, const struct step *step);
@@ -79,5 +83,7 @@ MUST_CHECK enum err_code transaction_read_stamp(struct bytes body, struct stamp 
 bool transaction_find_stamp(struct bytes transaction, struct stamp *out);
 /* The id of the transaction that is applied at 'index'. 0: it only reserves an id. */
 uint64_t transaction_id(struct bytes transaction, uint64_t index);
+/* The same, but also 0 if the transaction continues. */
+uint64_t transaction_id_completed(struct bytes transaction, uint64_t index);
 
 #endif

@@ -110,11 +110,11 @@ void archivist_check_step(struct node *n)
         return;
     }
     struct archive_status s = archiver_status(n->member);
+    const struct archive_header next = archive_state_header(&s, s.next.number);
     char name[ARCHIVE_NAME_SIZE];
     char path[IO_PATH_MAX];
     if (s.next.number != 0 && s.next.number != a->looked_at[n->number] &&
-        io_join(path, WORLD_ARCHIVE_DIR, archive_name(1, s.next.number, false, name), NULL) ==
-            ERR_OK &&
+        io_join(path, WORLD_ARCHIVE_DIR, archive_name(&next, name), NULL) == ERR_OK &&
         fake_disk_has(n->disk, path)) {
         a->looked_at[n->number] = s.next.number;
         compare_file(n, path, s.next.number);

@@ -72,7 +72,7 @@ static void apply_command(struct tsdb *db, const struct command *command,
         (void)snprintf(result->text, sizeof result->text, "%s", e.text);
     } else {
         result->transaction_id = command->kind == COMMAND_TRANSACTION
-                                     ? transaction_id(command->body, result->index)
+                                     ? transaction_id_completed(command->body, result->index)
                                      : result->index;
     }
     if (verdict == SESSION_NEW) {

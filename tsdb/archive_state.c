@@ -6,10 +6,13 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/db.h"
 
 /* What a record takes in a log beyond its size in a file. */
 enum { LOG_RECORD_EXTRA_SIZE = 72 };
+
+enum { LEVEL_RAFT = 3 }; /* of ts.wal.wal_level */
 
 struct archive_state {
     pthread_mutex_t mutex; /* the apply lane holds it to change 'now' or 'pending' */
@@ -63,11 +66,23 @@ struct archive_status archive_state_status(const struct tsdb *db)
     if (s.pending_count > 0) {
         s.next = a->pending[0];
     }
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_3) {
+        s.plain_last = UINT64_MAX;
+    }
     unlock(a);
-    if (s.on) {
+    if (s.on || s.holds) {
         s.held_index = s.pending_count > 0 ? s.next.index_first : s.open.index_first;
     }
     return s;
+}
+
+struct archive_header archive_state_header(const struct archive_status *s, uint64_t number)
+{
+    return (struct archive_header){.cluster_id = s->cluster_id,
+                                   .timeline = s->timeline,
+                                   .names_cluster = number > s->plain_last,
+                                   .origin = s->origin,
+                                   .range.number = number};
 }
 
 /* --- pending files --- */
@@ -203,6 +218,12 @@ enum err_code archive_state_apply(struct tsdb *db, struct bytes body, struct err
 static void turn_on(struct archive_state *a, uint64_t index)
 {
     a->now.on = true;
+    if (a->now.holds) {
+        /* A file of their own, because the nodes that have joined since may lack them. */
+        a->now.holds = false;
+        a->seal_wanted = true;
+        return;
+    }
     a->now.open.number += a->now.open.number == 0 ? 1 : 0;
     a->now.open.index_first = index;
     a->now.open.index_last = index - 1;
@@ -218,6 +239,27 @@ static void turn_off(struct archive_state *a)
     a->now.failure[0] = '\0';
 }
 
+static void stop_holding(struct archive_state *a)
+{
+    a->now.holds = false;
+    a->now.origin.is_continuous = false;
+    a->now.open = (struct archive_range){0};
+}
+
+static bool is_changed(const struct settings *settings, enum setting_key key, uint64_t index)
+{
+    return settings_changed(settings, key) == index;
+}
+
+/* A restored node has level 2. Only the step to Raft is sure to keep the rows in its logs. */
+static bool ends_holding(const struct settings *settings, uint64_t index)
+{
+    return is_changed(settings, SETTING_KEY_ARCHIVE_MODE, index) ||
+           settings_value(settings, SETTING_KEY_WAL_LEVEL) == SETTING_WAL_MINIMAL ||
+           (is_changed(settings, SETTING_KEY_TS_WAL_LEVEL, index) &&
+            settings_value(settings, SETTING_KEY_TS_WAL_LEVEL) != LEVEL_RAFT);
+}
+
 static void follow_settings(struct archive_state *a, struct settings *settings, uint64_t index)
 {
     settings_unref(a->settings);
@@ -229,12 +271,11 @@ static void follow_settings(struct archive_state *a, struct settings *settings, 
         turn_on(a, index);
     } else if (!on && a->now.on) {
         turn_off(a);
+    } else if (a->now.holds && ends_holding(settings, index)) {
+        stop_holding(a);
     }
     /* The log of the level before is needed until its last entries are stored. */
-    size_t level = 0;
-    enum err_code code = settings_find(bytes_str("ts.wal.wal_level"), &level, NULL);
-    CHECK(code == ERR_OK);
-    a->seal_wanted = a->seal_wanted || settings_changed(settings, level) == index;
+    a->seal_wanted = a->seal_wanted || is_changed(settings, SETTING_KEY_TS_WAL_LEVEL, index);
 }
 
 /* Else archive_timeout would make files of the reports about files for ever. */
@@ -247,14 +288,27 @@ static bool is_upkeep(const struct tsdb_results *results)
     return kind == COMMAND_ARCHIVE || kind == COMMAND_CHECKPOINT || kind == COMMAND_NODE_START;
 }
 
+/* Several files fit within the bound, or the first one would exceed it at once. */
+static bool is_largest(const struct archive_state *a)
+{
+    return log_size_of(&a->now.open) >= a->keep_size / 4;
+}
+
+static void hold_record(struct archive_state *a, const struct archive_record *record)
+{
+    archive_range_add(&a->now.open, record, NULL);
+    if (is_largest(a)) {
+        stop_holding(a);
+    }
+}
+
 static void add_record(struct archive_state *a, const struct archive_record *record,
                        uint64_t time_us)
 {
     struct archive_range *open = &a->now.open;
     archive_range_add(open, record, NULL);
     open->time_last_us = time_us;
-    /* Several files fit within the bound, or the first one would exceed it at once. */
-    bool full = open->size >= a->file_size || log_size_of(open) >= a->keep_size / 4;
+    bool full = open->size >= a->file_size || is_largest(a);
     a->now.open_has_changes = a->now.open_has_changes || a->seal_wanted;
     if (full && a->now.pending_count == ARCHIVE_PENDING_MAX &&
         a->now.held_size + log_size_of(open) > a->keep_size) {
@@ -277,24 +331,54 @@ void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry
         follow_settings(a, db->versions.current->settings, entry->index);
         unlock(a);
     }
-    if (a->now.on) {
+    if (a->now.on || (a->now.holds && entry->index >= a->now.open.index_first)) {
         struct archive_record record = *entry;
         record.crc = crc32c_bytes(entry->payload);
         lock(a);
-        a->now.open_has_changes = a->now.open_has_changes || !is_upkeep(results);
-        add_record(a, &record, tsdb_commit_time_us(db));
+        if (a->now.holds) {
+            hold_record(a, &record);
+        } else {
+            a->now.open_has_changes = a->now.open_has_changes || !is_upkeep(results);
+            add_record(a, &record, tsdb_commit_time_us(db));
+        }
         unlock(a);
     }
     a->seal_wanted = false;
 }
 
-void archive_state_begin_timeline(struct tsdb *db, uint32_t timeline)
+/* The raising entry ends the last file of format 1. A restore by release 0.2.0 thus meets that
+ * entry and refuses it, and does not take the change of names for the end of the archive. */
+void archive_state_raise_version(struct tsdb *db, uint32_t version)
+{
+    struct archive_state *a = db->archive;
+    if (tsdb_cluster_version(db) >= CLUSTER_VERSION_3 || version < CLUSTER_VERSION_3) {
+        return;
+    }
+    lock(a);
+    uint64_t open = a->now.open.number;
+    a->now.plain_last = a->now.on || open == 0 ? open : open - 1;
+    unlock(a);
+    a->seal_wanted = true;
+}
+
+void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline *timeline,
+                                  uint64_t index_first)
 {
     struct archive_state *a = db->archive;
     CHECK(!a->now.on);
-    CHECK(timeline > 0);
+    CHECK(timeline->number > timeline->origin.timeline);
+    struct archive_status s = {.timeline = timeline->number};
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_3) {
+        s.open.number = archive_number_base(timeline->cluster_id) + 1;
+    } else {
+        s.origin = timeline->origin;
+        s.holds = s.origin.is_continuous;
+    }
+    if (s.holds) {
+        s.open = archive_range_after(&(struct archive_range){.index_last = index_first - 1});
+    }
     lock(a);
-    a->now = (struct archive_status){.timeline = timeline};
+    a->now = s;
     unlock(a);
 }
 
@@ -336,6 +420,29 @@ static void list_counters(struct archive_status *s, uint64_t *counters[COUNTERS]
     memcpy((void *)counters, (const void *)all, sizeof all);
 }
 
+static void put_version_3(struct buf *out, const struct archive_status *s)
+{
+    buf_put_varint(out, s->plain_last);
+    buf_put_varint(out, s->holds ? 1 : 0);
+    buf_put_varint(out, s->origin.timeline);
+    buf_put_varint(out, s->origin.cluster_id);
+    buf_put_varint(out, s->origin.index);
+    buf_put_varint(out, s->origin.chain);
+    buf_put_varint(out, s->origin.is_continuous ? 1 : 0);
+}
+
+static void read_version_3(struct cursor *in, struct archive_status *s)
+{
+    s->plain_last = cursor_varint(in);
+    s->holds = cursor_varint(in) != 0;
+    s->origin.timeline = (uint32_t)cursor_varint(in);
+    s->origin.cluster_id = cursor_varint(in);
+    s->origin.index = cursor_varint(in);
+    s->origin.chain = (uint32_t)cursor_varint(in);
+    s->origin.is_continuous = cursor_varint(in) != 0;
+    in->bad = in->bad || (s->holds && s->on) || s->origin.timeline >= s->timeline;
+}
+
 void archive_state_encode(const struct tsdb *db, struct buf *out)
 {
     struct archive_status s = db->archive->now;
@@ -355,6 +462,9 @@ void archive_state_encode(const struct tsdb *db, struct buf *out)
     buf_put_varint(out, s.pending_count);
     for (size_t i = 0; i < s.pending_count; i++) {
         put_range(out, &db->archive->pending[i]);
+    }
+    if (tsdb_cluster_version(db) >= CLUSTER_VERSION_3) {
+        put_version_3(out, &s);
     }
 }
 
@@ -377,5 +487,8 @@ void archive_state_decode(struct tsdb *db, struct cursor *in)
     for (uint64_t i = 0; i < count && !in->bad; i++) {
         struct archive_range r = read_range(in);
         push_pending(a, &r);
+    }
+    if (tsdb_cluster_version(db) >= CLUSTER_VERSION_3) {
+        read_version_3(in, &a->now);
     }
 }

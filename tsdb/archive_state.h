@@ -9,6 +9,11 @@
  * While archive_mode is on, every command entry joins the open file. Turning it off drops the open
  * and the pending files. A number is never used again, and the first dropped one gets a gap marker.
  *
+ * A restored cluster starts with archive_mode off. From cluster version 3 on, it *holds* its first
+ * entries in the open file if its origin was archived. They become its first file when the archive
+ * is turned on, so a later restore can follow its timeline. It gives them up when the file reaches
+ * its largest size, when archive_mode is set to off, or when the log may lose entries.
+ *
  * Threads: the apply lane, except where a function says otherwise. */
 #ifndef TIDEMARK_TSDB_ARCHIVE_STATE_H
 #define TIDEMARK_TSDB_ARCHIVE_STATE_H
@@ -39,7 +44,10 @@ struct archive_gaps {
 
 struct archive_status {
     bool on;
+    bool holds; /* it is off, and the open file has all entries of a restored cluster */
     uint32_t timeline;
+    struct archive_origin origin;
+    uint64_t plain_last;       /* the files up to this number have format 1 */
     struct archive_range open; /* number 0: the archive was never on */
     bool open_has_changes;     /* more than the cluster's own upkeep */
     uint64_t stored_index;     /* the last entry of the last stored file */
@@ -53,6 +61,8 @@ struct archive_status {
     uint64_t pending_count;
     uint64_t held_size;  /* bytes of log that the pending files take */
     uint64_t held_index; /* the first entry that the logs must keep; 0: none */
+
+    uint64_t cluster_id; /* not part of the state: the caller sets it, for archive_state_header() */
 };
 
 struct archive_state *archive_state_open(void);
@@ -60,6 +70,8 @@ void archive_state_close(struct archive_state *a); /* NULL is fine */
 
 /* Any thread. */
 struct archive_status archive_state_status(const struct tsdb *db);
+/* The header of a file of this cluster, which gives its name. Its range has only the number. */
+struct archive_header archive_state_header(const struct archive_status *s, uint64_t number);
 
 /* An ARCHIVE command, before it is proposed and when it is applied. ERR_INVALID. ERR_STATE: a
  * restore point at wal_level minimal. */
@@ -69,8 +81,12 @@ MUST_CHECK enum err_code archive_state_apply(struct tsdb *db, struct bytes body,
 /* After the commands of each entry were applied with these results. */
 void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry,
                              const struct tsdb_results *results);
-/* For a restore or a salvage, once archive_mode is off: forgets the old cluster's archive. */
-void archive_state_begin_timeline(struct tsdb *db, uint32_t timeline);
+/* Before the cluster version rises to 'version'. */
+void archive_state_raise_version(struct tsdb *db, uint32_t version);
+/* For a restore or a salvage, once archive_mode is off: forgets the old cluster's archive. If the
+ * origin is continuous, the entries from 'index_first' on are held. */
+void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline *timeline,
+                                  uint64_t index_first);
 
 /* The codec of its section (sections.h). */
 void archive_state_encode(const struct tsdb *db, struct buf *out);

@@ -271,6 +271,7 @@ static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
     if (code != ERR_OK || version <= tsdb_cluster_version(db)) {
         return code;
     }
+    archive_state_raise_version(db, version);
     struct version v = versions_copy(&db->versions);
     catalog_unref(v.catalog);
     v.catalog = catalog_with_cluster_version(db->versions.current->catalog, version);

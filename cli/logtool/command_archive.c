@@ -19,7 +19,8 @@ enum { DIRS_MAX = 32 };
 struct archive_item {
     char name[ARCHIVE_NAME_SIZE];
     struct archive_header named;
-    size_t dir; /* the position of its argument */
+    uint64_t cluster_id; /* also if the name lacks it; 0: unknown */
+    size_t dir;          /* the position of its argument */
 };
 
 struct walk {
@@ -39,8 +40,43 @@ static int compare_items(const void *a, const void *b)
 {
     const struct archive_item *x = a;
     const struct archive_item *y = b;
+    /* The files of one cluster stay together. Its names without a cluster id come first. */
+    if (x->named.timeline == y->named.timeline && x->cluster_id != y->cluster_id) {
+        return x->cluster_id < y->cluster_id ? -1 : 1;
+    }
     int order = strcmp(x->name, y->name);
     return order != 0 ? order : (x->dir > y->dir) - (x->dir < y->dir);
+}
+
+/* 0: the header cannot be read. */
+static uint64_t read_cluster_id(const struct walk *w, const struct archive_item *item)
+{
+    char path[IO_PATH_MAX];
+    uint8_t bytes[ARCHIVE_HEADER_SIZE_MAX];
+    size_t size = 0;
+    struct file *file = NULL;
+    struct archive_header h;
+    bool good = io_join(path, cli_argument(w->cli, item->dir), item->name, NULL) == ERR_OK &&
+                io_open(io_posix(), path, IO_READ, &file, NULL) == ERR_OK &&
+                file_read_at(file, 0, bytes, sizeof bytes, &size, NULL) == ERR_OK &&
+                archive_header_decode(bytes_of(bytes, size), &h, NULL) == ERR_OK;
+    file_close(file);
+    return good ? h.cluster_id : 0;
+}
+
+/* All plain names of one timeline count as one cluster's: the first whose header is intact. */
+static void assign_clusters(struct walk *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        const struct archive_item *first = &w->items[i];
+        uint64_t id = first->cluster_id == 0 ? read_cluster_id(w, first) : 0;
+        for (size_t k = 0; k < w->count && id != 0; k++) {
+            struct archive_item *item = &w->items[k];
+            if (item->cluster_id == 0 && archive_name_is_akin(&item->named, &first->named)) {
+                item->cluster_id = id;
+            }
+        }
+    }
 }
 
 static enum err_code find_files(struct walk *w, struct err *e)
@@ -55,6 +91,7 @@ static enum err_code find_files(struct walk *w, struct err *e)
         for (size_t i = 0; i < count; i++) {
             struct archive_item item = {.dir = dir};
             if (archive_name_parse(names[i].name, &item.named)) {
+                item.cluster_id = item.named.cluster_id;
                 memcpy(item.name, names[i].name, strlen(names[i].name) + 1);
                 w->items = mem_grow(w->items, &w->capacity, w->count + 1, sizeof item);
                 w->items[w->count++] = item;
@@ -65,6 +102,7 @@ static enum err_code find_files(struct walk *w, struct err *e)
     if (w->count == 0) {
         return err_set(e, ERR_NOT_FOUND, "%s has no archive file", cli_argument(w->cli, 0));
     }
+    assign_clusters(w);
     qsort(w->items, w->count, sizeof *w->items, compare_items);
     return ERR_OK;
 }
@@ -120,7 +158,7 @@ static void list_file(struct walk *w, const char *path, const char *state,
     }
     record_uint(w->writer, h->range.index_first);
     record_uint(w->writer, h->range.index_last);
-    record_uint(w->writer, ARCHIVE_HEADER_SIZE + h->range.size);
+    record_uint(w->writer, archive_header_size(h) + h->range.size);
     put_time(w->writer, h->range.time_last_us);
 }
 
@@ -142,8 +180,7 @@ static enum err_code check_file(struct walk *w, const struct archive_item *item,
     w->reader.context = file;
     code = code == ERR_OK ? archive_reader_start(&w->reader, e) : code;
     const struct archive_header *h = &w->reader.header;
-    if (code == ERR_OK &&
-        strcmp(archive_name(h->timeline, h->range.number, h->is_gap, name), item->name) != 0) {
+    if (code == ERR_OK && strcmp(archive_name(h, name), item->name) != 0) {
         code = err_set(e, ERR_CORRUPT, "it is a copy of %s", name);
     }
     for (bool more = true; code == ERR_OK && more && !w->cli->out.failed;) {
@@ -161,12 +198,15 @@ static enum err_code check_file(struct walk *w, const struct archive_item *item,
 static void check_sequence(struct walk *w, const struct archive_item *before,
                            const struct archive_item *item)
 {
-    if (before == NULL || before->named.timeline != item->named.timeline ||
+    if (before == NULL || before->cluster_id != item->cluster_id ||
+        !archive_name_is_akin(&before->named, &item->named) ||
         item->named.range.number <= before->named.range.number + 1) {
         return;
     }
     char name[ARCHIVE_NAME_SIZE];
-    (void)archive_name(item->named.timeline, before->named.range.number + 1, false, name);
+    struct archive_header missing = before->named;
+    missing.range.number++;
+    (void)archive_name(&missing, name);
     list_file(w, name, "missing", NULL);
     cli_note(w->cli, "gap: the files from %s to the one before %s are missing", name, item->name);
     w->problems++;

@@ -78,7 +78,7 @@ static enum step write_piece(struct archive_copy *c)
         return TARGET_FAILED;
     }
     enum err_code code = c->peer_id == 0
-                             ? wal_span_read(c->target.io, &c->span, add_entry, c, &c->err)
+                             ? wal_span_read(c->target.place.io, &c->span, add_entry, c, &c->err)
                              : add_records(c, &c->err);
     if (code != ERR_OK) {
         return c->step == TARGET_FAILED ? TARGET_FAILED : blame_source(code);

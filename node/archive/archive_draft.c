@@ -31,7 +31,7 @@ struct archive_draft {
 
 static bool has_dir(const struct archive_draft *d)
 {
-    return d->target.dir[0] != '\0';
+    return d->target.place.dir[0] != '\0';
 }
 
 /* A crash during a command leaves its file behind. */
@@ -39,13 +39,13 @@ static void empty_own_dir(const struct archive_draft *d)
 {
     struct io_name *names = NULL;
     size_t count = 0;
-    if (io_list(d->target.io, d->dir, &names, &count, NULL) != ERR_OK) {
+    if (io_list(d->target.place.io, d->dir, &names, &count, NULL) != ERR_OK) {
         return;
     }
     for (size_t i = 0; i < count; i++) {
         char path[IO_PATH_MAX];
         if (io_join(path, d->dir, names[i].name, NULL) == ERR_OK &&
-            io_unlink(d->target.io, path, NULL) != ERR_OK) {
+            io_unlink(d->target.place.io, path, NULL) != ERR_OK) {
             break;
         }
     }
@@ -56,36 +56,30 @@ static enum err_code choose_paths(struct archive_draft *d, struct err *e)
 {
     char draft_name[ARCHIVE_NAME_SIZE];
     (void)snprintf(draft_name, sizeof draft_name, ".partial-%016" PRIx64, d->target.node_id);
-    (void)archive_name(d->header.timeline, d->header.range.number, d->header.is_gap, d->name);
-    (void)snprintf(d->dir, sizeof d->dir, "%s", d->target.dir);
+    (void)archive_name(&d->header, d->name);
+    (void)snprintf(d->dir, sizeof d->dir, "%s", d->target.place.dir);
     enum err_code code =
-        has_dir(d) ? ERR_OK : io_join(d->dir, d->target.data_dir, "archive-outgoing", e);
+        has_dir(d) ? ERR_OK : io_join(d->dir, d->target.place.data_dir, "archive-outgoing", e);
     if (code == ERR_OK) {
         code = io_join(d->draft_path, d->dir, draft_name, e);
     }
     return code == ERR_OK ? io_join(d->path, d->dir, d->name, e) : code;
 }
 
-/* Network file systems may not sync directories. */
-static enum err_code unless_unsupported(enum err_code code)
+static enum err_code prepare_own_dir(const struct archive_draft *d, struct err *e)
 {
-    return code == ERR_UNSUPPORTED ? ERR_OK : code;
+    enum err_code code = io_mkdir(d->target.place.io, d->dir, e);
+    empty_own_dir(d);
+    return code == ERR_EXISTS ? ERR_OK : code;
 }
 
 static enum err_code create(struct archive_draft *d, struct err *e)
 {
-    struct io *io = d->target.io;
-    enum err_code code = io_mkdir(io, d->dir, e);
+    enum err_code code =
+        has_dir(d) ? archive_place_check(&d->target.place, e) : prepare_own_dir(d, e);
     if (code == ERR_OK) {
-        code = unless_unsupported(io_sync_parent(io, d->dir, e));
+        code = io_open(d->target.place.io, d->draft_path, IO_WRITE | IO_CREATE, &d->file, e);
     }
-    if (code != ERR_OK && code != ERR_EXISTS) {
-        return code;
-    }
-    if (!has_dir(d)) {
-        empty_own_dir(d);
-    }
-    code = io_open(io, d->draft_path, IO_WRITE | IO_CREATE, &d->file, e);
     return code == ERR_OK ? file_resize(d->file, 0, e) : code;
 }
 
@@ -166,13 +160,13 @@ enum err_code archive_draft_add(struct archive_draft *d, const struct archive_re
 static enum err_code check_replaceable(const struct archive_draft *d, struct err *e)
 {
     struct file *file = NULL;
-    enum err_code code = io_open(d->target.io, d->path, IO_READ, &file, e);
+    enum err_code code = io_open(d->target.place.io, d->path, IO_READ, &file, e);
     if (code != ERR_OK) {
         return code == ERR_NOT_FOUND ? ERR_OK : code;
     }
-    uint8_t found[ARCHIVE_HEADER_SIZE];
+    uint8_t found[ARCHIVE_HEADER_SIZE_MAX];
     size_t size = 0;
-    code = file_read_at(file, 0, found, sizeof found, &size, e);
+    code = file_read_at(file, 0, found, archive_header_size(&d->header), &size, e);
     file_close(file);
     struct buf own = {0};
     archive_header_encode(&d->header, &own);
@@ -192,9 +186,9 @@ static enum err_code publish(struct archive_draft *d, struct err *e)
         code = check_replaceable(d, e);
     }
     if (code == ERR_OK) {
-        code = io_rename(d->target.io, d->draft_path, d->path, e);
+        code = io_rename(d->target.place.io, d->draft_path, d->path, e);
     }
-    return code == ERR_OK ? unless_unsupported(io_sync_dir(d->target.io, d->dir, e)) : code;
+    return code == ERR_OK ? archive_place_sync(&d->target.place, e) : code;
 }
 
 enum err_code archive_draft_store(struct archive_draft *d, struct err *e)
@@ -202,7 +196,8 @@ enum err_code archive_draft_store(struct archive_draft *d, struct err *e)
     CHECK(d->header.is_gap || archive_range_is_complete(&d->made, &d->header.range));
     enum err_code code = write_out(d, e);
     if (code == ERR_OK) {
-        code = has_dir(d) ? publish(d, e) : io_rename(d->target.io, d->draft_path, d->path, e);
+        code =
+            has_dir(d) ? publish(d, e) : io_rename(d->target.place.io, d->draft_path, d->path, e);
     }
     if (code != ERR_OK || d->target.command[0] == '\0') {
         return code;
@@ -225,7 +220,7 @@ void archive_draft_close(struct archive_draft *d)
     if (d->file != NULL) {
         file_forget(d->file, 0, d->written); /* nobody will read it soon */
         file_close(d->file);
-        enum err_code code = io_unlink(d->target.io, d->draft_path, NULL);
+        enum err_code code = io_unlink(d->target.place.io, d->draft_path, NULL);
         if (code == ERR_NOT_FOUND && !has_dir(d)) {
             empty_own_dir(d);
         }

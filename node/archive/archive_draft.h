@@ -2,27 +2,25 @@
 /* Writes one archive file (proto/archive_file.h) and stores it: in a directory, through a shell
  * command, or both. A file appears in the directory only when it is complete and synced.
  *
- * Without a directory, the file for the command is in DATA_DIR/archive/ while the command runs.
+ * Without a directory, the file for the command is in DATA_DIR/archive-outgoing/ while it runs.
  * Every call may wait for a slow disk. One thread at a time. */
 #ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVE_DRAFT_H
 #define TIDEMARK_NODE_ARCHIVE_ARCHIVE_DRAFT_H
 
-#include "io/io.h"
+#include "node/archive/archive_place.h"
 #include "proto/archive_file.h"
 
 /* Borrowed until the draft is closed. */
 struct archive_target {
-    struct io *io;
-    const char *data_dir;
-    const char *dir;         /* "": none; made if it is missing */
-    const char *command;     /* "": none */
-    uint64_t node_id;        /* names the unfinished file, since nodes may share the directory */
-    const atomic_bool *stop; /* kills the command; may be NULL */
+    struct archive_place place; /* its 'dir' may be "": none */
+    const char *command;        /* "": none */
+    uint64_t node_id;           /* names the unfinished file, since nodes may share the directory */
+    const atomic_bool *stop;    /* kills the command; may be NULL */
 };
 
 struct archive_draft;
 
-/* On success the caller owns *out. */
+/* On success the caller owns *out. The errors of archive_place_check() apply too. */
 MUST_CHECK enum err_code archive_draft_open(const struct archive_target *target,
                                             const struct archive_header *header,
                                             struct archive_draft **out, struct err *e);

@@ -18,9 +18,12 @@ struct replay {
     struct archive_header wanted; /* cluster, timeline and number of the next file */
     char name[ARCHIVE_NAME_SIZE];
     uint64_t number_first;
-    uint64_t index;   /* the history is known up to this entry ... */
-    uint32_t chain;   /* ... where it has this chain */
-    uint64_t time_us; /* ... and this commit time */
+    uint64_t plain_last; /* of the backup's timeline, if it has cluster version 3; else 0 */
+    struct archive_history history;
+    size_t followed_count; /* of the history's way */
+    uint64_t index;        /* the history is known up to this entry ... */
+    uint32_t chain;        /* ... where it has this chain */
+    uint64_t time_us;      /* ... and this commit time */
     bool reached;
     bool state_failed; /* the error is not the file's */
     struct archive_replay_progress progress;
@@ -42,6 +45,17 @@ static const char *print_time(uint64_t time_us, char dst[ARCHIVE_REPLAY_TIME_SIZ
                    (unsigned)date.year % 1000000, date.month % 100, date.day % 100, of_day / 3600,
                    of_day / 60 % 60, of_day % 60, (unsigned)(time_us % 1000000));
     return dst;
+}
+
+/* The timeline that is to be followed next; NULL: this is the last. */
+static const struct archive_timeline *next_timeline(const struct replay *r)
+{
+    return r->followed_count < r->history.way_count ? &r->history.way[r->followed_count] : NULL;
+}
+
+static bool is_at_origin(const struct replay *r)
+{
+    return next_timeline(r) != NULL && r->index >= next_timeline(r)->origin.index;
 }
 
 /* --- records --- */
@@ -70,7 +84,7 @@ static bool is_target(const struct restore_target *t, const struct archive_recor
 static enum err_code take_record(struct replay *r, const struct archive_record *record,
                                  uint32_t chain_before, struct err *e)
 {
-    if (r->reached || record->index <= r->index) {
+    if (r->reached || is_at_origin(r) || record->index <= r->index) {
         return ERR_OK;
     }
     if (chain_before != r->chain) {
@@ -105,7 +119,7 @@ static enum err_code check_header(const struct replay *r, struct err *e)
                        "it is of cluster %016" PRIx64 ", and the backup of cluster %016" PRIx64,
                        h->cluster_id, r->wanted.cluster_id);
     }
-    if (strcmp(archive_name(h->timeline, h->range.number, h->is_gap, name), r->name) != 0) {
+    if (strcmp(archive_name(h, name), r->name) != 0) {
         return err_set(e, ERR_INVALID, "it is a copy of %s", name);
     }
     if (h->range.index_first > r->index + 1) {
@@ -192,6 +206,13 @@ static enum err_code judge_end(struct replay *r, struct err *e)
                        "--target-lsn %s (%s)",
                        r->name, later, lsn, time);
     }
+    if (next_timeline(r) != NULL) {
+        return err_set(e, ERR_NOT_FOUND,
+                       "the archive has a gap: file %s is missing, so timeline %" PRIu32
+                       " ends at LSN %s (%s), before the origin of timeline %" PRIu32
+                       "; add the --archive that has it, or use a later backup",
+                       r->name, r->wanted.timeline, lsn, time, next_timeline(r)->number);
+    }
     if (t->kind != RESTORE_TO_END) {
         return err_set(e, ERR_RANGE,
                        "%s '%s' is not in the archive after the backup: the archive ends at LSN %s "
@@ -199,12 +220,13 @@ static enum err_code judge_end(struct replay *r, struct err *e)
                        "retry",
                        target_flags[t->kind], t->text, lsn, time, r->name);
     }
-    return r->progress.files > 0
+    return r->wanted.range.number > r->number_first
                ? ERR_OK
                : err_set(e, ERR_NOT_FOUND,
-                         "the archive does not have %s, the first file after the backup (%s); to "
+                         "the archive does not have %s, the first file %s (%s); to "
                          "restore only the backup, name no archive",
-                         r->name, missing.text);
+                         r->name, r->followed_count == 0 ? "after the backup" : "of its timeline",
+                         missing.text);
 }
 
 static void note_progress(struct replay *r)
@@ -215,20 +237,54 @@ static void note_progress(struct replay *r)
 
 static enum err_code replay_files(struct replay *r, struct err *e)
 {
-    for (; !r->reached; r->wanted.range.number++) {
-        (void)archive_name(r->wanted.timeline, r->wanted.range.number, false, r->name);
+    for (; !r->reached && !is_at_origin(r); r->wanted.range.number++) {
+        /* The file with the entry that raises the version is the last one with a plain name. */
+        r->wanted.names_cluster = tsdb_cluster_version(r->db) >= CLUSTER_VERSION_3 &&
+                                  r->wanted.range.number > r->plain_last;
+        (void)archive_name(&r->wanted, r->name);
         enum err_code code = replay_file(r, e);
         if (code != ERR_OK) {
             return code == ERR_NOT_FOUND ? judge_end(r, e) : code;
         }
         r->progress.files++;
-        r->progress.size += ARCHIVE_HEADER_SIZE + r->reader.header.range.size;
+        r->progress.size += archive_header_size(&r->reader.header) + r->reader.header.range.size;
         note_progress(r);
         if (r->options->progress != NULL) {
             r->options->progress(r->options->context, &r->progress);
         }
     }
     return ERR_OK;
+}
+
+static enum err_code follow_timeline(struct replay *r, struct err *e)
+{
+    const struct archive_timeline *t = next_timeline(r);
+    if (r->index != t->origin.index || r->chain != t->origin.chain) {
+        return err_set(e, ERR_INVALID,
+                       "timeline %" PRIu32 " continues another history than the backup's",
+                       t->number);
+    }
+    enum err_code code = salvage_start_timeline(r->salvage, t, e);
+    const struct restore_target *target = &r->options->target;
+    r->followed_count++;
+    r->wanted = (struct archive_header){
+        .cluster_id = t->cluster_id, .timeline = t->number, .range.number = 1};
+    r->number_first = 1;
+    r->plain_last = 0;
+    r->index = tsdb_applied_index(r->db);
+    r->chain = 0;
+    r->reached = target->kind == RESTORE_TO_LSN && target->number <= r->index;
+    return code;
+}
+
+static enum err_code replay_timelines(struct replay *r, struct err *e)
+{
+    enum err_code code = replay_files(r, e);
+    while (code == ERR_OK && !r->reached && next_timeline(r) != NULL) {
+        code = follow_timeline(r, e);
+        code = code == ERR_OK ? replay_files(r, e) : code;
+    }
+    return code;
 }
 
 static enum err_code check_start(const struct replay *r, struct err *e)
@@ -252,6 +308,7 @@ static enum err_code check_start(const struct replay *r, struct err *e)
 }
 
 enum err_code archive_replay(const struct archive_replay_options *options, struct salvage *s,
+                             struct archive_timeline *next, struct buf *notes,
                              struct archive_replay_progress *out, struct err *e)
 {
     struct tsdb *db = salvage_state(s);
@@ -261,10 +318,12 @@ enum err_code archive_replay(const struct archive_replay_options *options, struc
         .options = options,
         .salvage = s,
         .db = db,
-        .wanted = {.cluster_id = options->cluster_id,
+        .wanted = {.cluster_id = next->origin.cluster_id,
                    .timeline = start.timeline,
                    .range.number = number},
         .number_first = number,
+        .plain_last = tsdb_cluster_version(db) >= CLUSTER_VERSION_3 ? start.plain_last : 0,
+        .history = {.shelf = &options->shelf, .backup = next->origin},
         .index = tsdb_applied_index(db),
         .chain = start.open.chain,
         .time_us = tsdb_commit_time_us(db),
@@ -273,9 +332,20 @@ enum err_code archive_replay(const struct archive_replay_options *options, struc
     note_progress(&r);
     struct err why;
     enum err_code code = check_start(&r, &why);
-    if (code == ERR_OK) {
-        code = replay_files(&r, &why);
+    code = code == ERR_OK ? archive_history_choose(&r.history, &options->timeline, &why) : code;
+    code = code == ERR_OK ? replay_timelines(&r, &why) : code;
+    archive_history_describe(&r.history, r.followed_count, notes);
+    if (code == ERR_OK && options->target.kind == RESTORE_TO_XID &&
+        tsdb_cluster_version(db) < CLUSTER_VERSION_3) {
+        buf_printf(notes, "note: at cluster version 2, definitions that waited for the commit may "
+                          "follow the target; 'tidemark archive dump' shows them\n");
     }
+    next->origin = (struct archive_origin){.timeline = r.wanted.timeline,
+                                           .cluster_id = r.wanted.cluster_id,
+                                           .index = r.index,
+                                           .chain = r.chain};
+    next->number = next->number > r.wanted.timeline ? next->number : r.wanted.timeline + 1;
+    archive_history_deinit(&r.history);
     archive_reader_deinit(&r.reader);
     *out = r.progress;
     return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why.text);

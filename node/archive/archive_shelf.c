@@ -50,10 +50,34 @@ enum err_code archive_shelf_open(const struct archive_shelf *s, size_t place, co
     return code == ERR_OK ? io_open(s->io, out->label, IO_READ, &out->file, e) : code;
 }
 
-/* Calls 'visit' for each name of an archive file in the directories. */
-static enum err_code list(const struct archive_shelf *s,
-                          void (*visit)(void *context, const struct archive_header *named),
-                          void *context, struct err *e)
+enum err_code archive_shelf_read_header(const struct archive_shelf *s,
+                                        const struct archive_header *named,
+                                        struct archive_header *out, struct err *e)
+{
+    char name[ARCHIVE_NAME_SIZE];
+    char found[ARCHIVE_NAME_SIZE];
+    (void)archive_name(named, name);
+    for (size_t place = 0; place < archive_shelf_places(s); place++) {
+        struct archive_shelf_file copy;
+        uint8_t bytes[ARCHIVE_HEADER_SIZE_MAX];
+        size_t size = 0;
+        enum err_code code = archive_shelf_open(s, place, name, &copy, e);
+        if (code != ERR_OK && code != ERR_NOT_FOUND && place == s->dir_count) {
+            return code;
+        }
+        code = code == ERR_OK ? file_read_at(copy.file, 0, bytes, sizeof bytes, &size, e) : code;
+        file_close(copy.file);
+        if (code == ERR_OK && archive_header_decode(bytes_of(bytes, size), out, e) == ERR_OK &&
+            strcmp(archive_name(out, found), name) == 0) {
+            return ERR_OK;
+        }
+    }
+    return err_set(e, ERR_NOT_FOUND, "the archive has no usable copy of %s", name);
+}
+
+enum err_code archive_shelf_list(const struct archive_shelf *s,
+                                 void (*visit)(void *context, const struct archive_header *named),
+                                 void *context, struct err *e)
 {
     for (size_t i = 0; i < s->dir_count; i++) {
         struct io_name *names = NULL;
@@ -79,7 +103,7 @@ static enum err_code ask_command(const struct archive_shelf *s, const struct arc
 {
     char name[ARCHIVE_NAME_SIZE];
     struct file *file = NULL;
-    (void)archive_name(named->timeline, named->range.number, named->is_gap, name);
+    (void)archive_name(named, name);
     enum err_code code = s->command != NULL ? fetch(s, name, &file, e) : ERR_NOT_FOUND;
     file_close(file);
     *has = code == ERR_OK;
@@ -97,10 +121,13 @@ struct later {
 static void note_later(void *context, const struct archive_header *named)
 {
     struct later *l = context;
+    uint64_t plain_last = l->missing->names_cluster ? l->missing->range.number - 1 : UINT64_MAX;
     uint64_t min = named->is_gap ? l->marker_min : l->missing->range.number + 1;
-    if (l->name[0] == '\0' && named->timeline == l->missing->timeline &&
-        named->range.number >= min) {
-        (void)archive_name(named->timeline, named->range.number, named->is_gap, l->name);
+    if (l->name[0] == '\0' && archive_name_is_akin(named, l->missing) &&
+        named->range.number >= min &&
+        (named->names_cluster ? named->cluster_id == l->missing->cluster_id
+                              : named->range.number <= plain_last)) {
+        (void)archive_name(named, l->name);
     }
 }
 
@@ -112,13 +139,19 @@ enum err_code archive_shelf_find_later(const struct archive_shelf *s,
     uint64_t number = missing->range.number;
     struct later l = {missing, number > number_first ? number - 1 : number, name};
     name[0] = '\0';
-    enum err_code code = list(s, note_later, &l, e);
+    enum err_code code = archive_shelf_list(s, note_later, &l, e);
     for (uint64_t n = l.marker_min;
          n <= number + LATER_FILES_ASKED && code == ERR_OK && name[0] == '\0'; n++) {
-        struct archive_header named = {
-            .timeline = missing->timeline, .is_gap = n <= number, .range.number = n};
+        struct archive_header named = *missing;
+        named.is_gap = n <= number;
+        named.range.number = n;
         bool has = false;
         code = ask_command(s, &named, &has, e);
+        /* The names may have changed between that file and the missing one. */
+        if (code == ERR_OK && !has && (missing->names_cluster ? n < number : n > number)) {
+            named.names_cluster = !named.names_cluster;
+            code = ask_command(s, &named, &has, e);
+        }
         if (has) {
             note_later(&l, &named);
         }
@@ -139,13 +172,13 @@ static void note_timeline(void *context, const struct archive_header *named)
 enum err_code archive_shelf_check(const struct archive_shelf *s, struct err *e)
 {
     uint32_t timeline = 0;
-    return list(s, note_timeline, &timeline, e);
+    return archive_shelf_list(s, note_timeline, &timeline, e);
 }
 
 enum err_code archive_shelf_free_timeline(const struct archive_shelf *s, uint32_t *timeline,
                                           struct err *e)
 {
-    enum err_code code = list(s, note_timeline, timeline, e);
+    enum err_code code = archive_shelf_list(s, note_timeline, timeline, e);
     bool has = true;
     for (int i = 0; i < TIMELINES_ASKED_MAX && code == ERR_OK && has; i++) {
         struct archive_header named = {.timeline = *timeline, .is_gap = true, .range.number = 1};

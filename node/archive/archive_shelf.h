@@ -33,7 +33,17 @@ MUST_CHECK enum err_code archive_shelf_check(const struct archive_shelf *s, stru
 MUST_CHECK enum err_code archive_shelf_open(const struct archive_shelf *s, size_t place,
                                             const char *name, struct archive_shelf_file *out,
                                             struct err *e);
-/* The file 'number' is missing. Sets 'name' to a gap marker or a later file, which shows that the
+/* Calls 'visit' for each name of an archive file in the directories, with the fields of the name. */
+MUST_CHECK enum err_code archive_shelf_list(const struct archive_shelf *s,
+                                            void (*visit)(void *context,
+                                                          const struct archive_header *named),
+                                            void *context, struct err *e);
+/* The header of the first usable copy of a file. ERR_NOT_FOUND: there is none. Other errors are
+ * those of a command that could not answer. */
+MUST_CHECK enum err_code archive_shelf_read_header(const struct archive_shelf *s,
+                                                   const struct archive_header *named,
+                                                   struct archive_header *out, struct err *e);
+/* A file is missing. Sets 'name' to a gap marker or a later file, which shows that the
  * archive does not end there, or to "". 'number_first' is the first file of the restore. */
 MUST_CHECK enum err_code archive_shelf_find_later(const struct archive_shelf *s,
                                                   const struct archive_header *missing,

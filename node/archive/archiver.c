@@ -12,6 +12,7 @@
 enum {
     PAUSE_MS_MIN = 1000, /* before the same file is tried again; doubles with each failure */
     PAUSE_MS_MAX = 30000,
+    PLACE_CHECK_MS = 10 * 60 * 1000,
     BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
 };
 
@@ -30,6 +31,7 @@ struct archiver {
     uint64_t changed_number; /* the open file that was seen with changes ... */
     uint64_t changed_ms;     /* ... first at this time */
     uint64_t gaps_logged;
+    uint64_t place_check_ms; /* when the next is due; UINT64_MAX: one is running */
 };
 
 struct archiver *archiver_open(const struct member_options *options)
@@ -50,7 +52,12 @@ void archiver_close(struct archiver *a)
 
 struct archive_status archiver_status(const struct member *m)
 {
-    return m->db != NULL ? archive_state_status(m->db) : (struct archive_status){0};
+    if (m->db == NULL) {
+        return (struct archive_status){0};
+    }
+    struct archive_status s = archive_state_status(m->db);
+    s.cluster_id = member_hard(m)->cluster_id;
+    return s;
 }
 
 /* --- reporting --- */
@@ -95,7 +102,7 @@ static void end_attempt(struct member *m, enum archive_outcome outcome, const ch
     struct archiver *a = m->archiver;
     const struct archive_header *h = &a->header;
     char name[ARCHIVE_NAME_SIZE];
-    (void)archive_name(h->timeline, h->range.number, h->is_gap, name);
+    (void)archive_name(h, name);
     uint64_t pause_ms = next_pause_ms(a, outcome);
     a->retry_ms = m->now_ms + pause_ms;
     a->pause_ms = outcome == ARCHIVE_COPY_FAILED ? pause_ms : 0;
@@ -110,6 +117,56 @@ static void end_attempt(struct member *m, enum archive_outcome outcome, const ch
     }
     archive_copy_close(a->copy);
     a->copy = NULL;
+}
+
+/* --- the directory --- */
+
+static struct archive_place place_of(const struct member *m, const struct archive_status *s)
+{
+    return (struct archive_place){.io = storage_io(m->storage),
+                                  .log = m->log,
+                                  .data_dir = storage_dir(m->storage),
+                                  .dir = m->archiver->dir,
+                                  .cluster_id = s->cluster_id,
+                                  .has_stored = s->stats.stored_count > 0};
+}
+
+struct place_job {
+    struct job job;
+    struct member *member;
+    struct archive_place place;
+};
+
+static void work_place(struct job *job)
+{
+    /* The node reports an error when it has a file to store. */
+    enum err_code code = archive_place_check(&((struct place_job *)job)->place, NULL);
+    (void)code;
+}
+
+static void done_place(struct job *job)
+{
+    struct place_job *j = (struct place_job *)job;
+    if (member_job_ended(j->member, job)) {
+        j->member->archiver->place_check_ms = j->member->now_ms + PLACE_CHECK_MS;
+    }
+    mem_free(j);
+}
+
+/* A follower must have seen the directory, to miss it when it leads. While the archive fails, a
+ * new node must not mark a shared directory that the others miss. */
+static void check_place(struct member *m, const struct archive_status *s)
+{
+    struct archiver *a = m->archiver;
+    if (!s->on || a->dir[0] == '\0' || s->failure[0] != '\0' || m->now_ms < a->place_check_ms ||
+        m->level != NULL || member_is_draining(m)) {
+        return;
+    }
+    struct place_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->place = place_of(m, s);
+    a->place_check_ms = UINT64_MAX;
+    member_submit(m, &j->job, LANE_ARCHIVE, work_place, done_place);
 }
 
 /* --- starting a copy --- */
@@ -135,13 +192,11 @@ static enum err_code check_target(const struct member *m, struct err *e)
 static void store_next(struct member *m, const struct archive_status *s)
 {
     struct archiver *a = m->archiver;
-    struct archive_header h = {
-        .cluster_id = member_hard(m)->cluster_id, .timeline = s->timeline, .range = s->next};
-    if (s->marker_number != 0) {
-        h.is_gap = true;
-        h.range =
-            (struct archive_range){.number = s->marker_number, .index_first = s->marker_index};
-    }
+    const struct archive_range gap = {.number = s->marker_number, .index_first = s->marker_index};
+    const struct archive_range *range = gap.number != 0 ? &gap : &s->next;
+    struct archive_header h = archive_state_header(s, range->number);
+    h.is_gap = gap.number != 0;
+    h.range = *range;
     bool again = h.range.number == a->header.range.number && h.is_gap == a->header.is_gap;
     if (h.range.number == 0 || (again && m->now_ms < a->retry_ms)) {
         return;
@@ -154,12 +209,11 @@ static void store_next(struct member *m, const struct archive_status *s)
         end_attempt(m, ARCHIVE_COPY_FAILED, e.text);
         return;
     }
-    const struct archive_target target = {.io = storage_io(m->storage),
-                                          .data_dir = storage_dir(m->storage),
-                                          .dir = a->dir,
-                                          .command = a->command,
-                                          .node_id = member_hard(m)->directory_id,
-                                          .stop = &m->stop.closed};
+    struct archive_target target = {.place = place_of(m, s),
+                                    .command = a->command,
+                                    .node_id = member_hard(m)->directory_id,
+                                    .stop = &m->stop.closed};
+    target.place.may_start_over = !target.place.has_stored; /* only the leader is sure of that */
     a->copy = archive_copy_start(m, &target, &h, end_attempt);
 }
 
@@ -205,6 +259,7 @@ void archiver_tick(struct member *m)
     }
     struct archive_status s = archiver_status(m);
     log_gap(m, &s.gaps);
+    check_place(m, &s);
     bool switch_due = s.on && is_switch_due(m, &s);
     if (!s.on || a->copy != NULL || !may_start(m)) {
         return;

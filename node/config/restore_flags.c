@@ -5,7 +5,7 @@
 #include "proto/archive_event.h"
 #include "sql/types/sql_time.h"
 
-enum { FLAG_ARCHIVE, FLAG_COMMAND };
+enum { FLAG_ARCHIVE, FLAG_COMMAND, FLAG_TIMELINE };
 
 static const struct restore_flag flags[] = {
     [FLAG_ARCHIVE] = {"archive", "DIR",
@@ -15,6 +15,10 @@ static const struct restore_flag flags[] = {
                       "a shell command that copies the archive file %f to %p, and fails if there "
                       "is none",
                       RESTORE_TO_END},
+    [FLAG_TIMELINE] = {"target-timeline", "TIMELINE",
+                       "follow a cluster that was restored earlier: latest, N or N-CLUSTER; by "
+                       "default current, the timeline of the backup",
+                       RESTORE_TO_END},
     {"target-time", "TIME",
      "keep what was committed up to this time, such as '2026-03-01 14:30:00+01'; UTC by default",
      RESTORE_TO_TIME},
@@ -97,6 +101,13 @@ static enum err_code set_flag(const struct restore_flag *flag, const char *text,
                            "'cp /archive/%%f %%p'");
         }
         shelf->command = text;
+    } else if (flag == &flags[FLAG_TIMELINE]) {
+        if (!archive_timeline_parse(text, &o->timeline)) {
+            return err_set(e, ERR_INVALID,
+                           "--target-timeline: '%.100s' is not current, latest, a number, or a "
+                           "number with a cluster id such as 2-5f0c3a9e11d2b874",
+                           text);
+        }
     } else {
         return set_target(flag, text, o, e);
     }
@@ -143,7 +154,9 @@ enum err_code restore_flags_take(int *argc, const char **argv, struct archive_re
         }
     }
     *argc = kept;
-    if (out->target.kind != RESTORE_TO_END && archive_shelf_places(&out->shelf) == 0) {
+    bool has_target =
+        out->target.kind != RESTORE_TO_END || out->timeline.is_latest || out->timeline.number != 0;
+    if (has_target && archive_shelf_places(&out->shelf) == 0) {
         return err_set(e, ERR_INVALID, "a target needs --archive DIR or --restore-command COMMAND");
     }
     return ERR_OK;

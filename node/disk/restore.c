@@ -31,16 +31,17 @@ static enum err_code describe(const struct salvage_options *o,
 struct replay {
     struct archive_replay_options options;
     struct archive_replay_progress done;
+    struct buf *text;
     bool failed;
 };
 
-static enum err_code replay_archive(void *context, struct salvage *s, uint32_t *timeline,
+static enum err_code replay_archive(void *context, struct salvage *s, struct archive_timeline *next,
                                     struct err *e)
 {
     struct replay *r = context;
-    enum err_code code = archive_replay(&r->options, s, &r->done, e);
+    enum err_code code = archive_replay(&r->options, s, next, r->text, &r->done, e);
     if (code == ERR_OK) {
-        code = archive_shelf_free_timeline(&r->options.shelf, timeline, e);
+        code = archive_shelf_free_timeline(&r->options.shelf, &next->number, e);
     }
     r->failed = code != ERR_OK;
     return code;
@@ -74,7 +75,7 @@ static enum err_code restore(const struct salvage_options *options, struct repla
     strict.until = d->index;
     strict.strict = true;
     strict.timeline = d->timeline + 1;
-    replay->options.cluster_id = d->cluster_id;
+    strict.cluster_id = d->cluster_id;
     if (archive_shelf_places(&replay->options.shelf) > 0) {
         strict.replay = replay_archive;
         strict.replay_context = replay;
@@ -101,7 +102,7 @@ enum err_code restore_run(const struct salvage_options *options,
                           const struct archive_replay_options *archive, struct buf *text,
                           struct err *e)
 {
-    struct replay replay = {0};
+    struct replay replay = {.text = text};
     if (archive != NULL) {
         replay.options = *archive;
     }

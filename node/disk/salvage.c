@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "io/io_twin.h"
 #include "node/disk/storage.h"
+#include "node/disk/timeline_start.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -373,17 +374,6 @@ static enum err_code write_checkpoint(struct salvage *s, struct err *e)
     return code == ERR_OK ? tsdb_clean(s->db, &keep, 1, e) : code;
 }
 
-/* An own entry on top. */
-static enum err_code apply_own(struct salvage *s, enum command_kind kind, struct bytes body,
-                               struct err *e)
-{
-    const struct command command = {.kind = kind, .body = body};
-    buf_reset(&s->entry);
-    command_put(&s->entry, &command);
-    return tsdb_apply(s->db, tsdb_applied_index(s->db) + 1, s->term, buf_bytes(&s->entry),
-                      &s->results, e);
-}
-
 static bool is_checkpoint(struct bytes payload)
 {
     return payload.size > 0 && payload.data[0] == COMMAND_CHECKPOINT;
@@ -538,75 +528,32 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
 
 /* --- the new node --- */
 
-/* The consumers of the old cluster may have seen changes that the new one lacks. */
-static enum err_code drop_slots(struct salvage *s, struct err *e)
-{
-    if (!change_log_has_slots(s->db)) {
-        return ERR_OK;
-    }
-    struct buf body = {0};
-    slot_change_put(&body, &(struct slot_change){.action = SLOT_DROP_ALL});
-    enum err_code code = apply_own(s, COMMAND_SLOT, buf_bytes(&body), e);
-    CHECK(code != ERR_OK || s->results.items[0].code == ERR_OK);
-    buf_deinit(&body);
-    return code;
-}
-
-static enum err_code apply_setting(struct salvage *s, const char *name, const char *value,
-                                   struct err *e)
-{
-    struct buf body = {0};
-    wire_put_str(&body, PB_SET_SETTING_NAME, name);
-    wire_put_str(&body, PB_SET_SETTING_VALUE, value);
-    enum err_code code = apply_own(s, COMMAND_SET_SETTING, buf_bytes(&body), e);
-    CHECK(code != ERR_OK || s->results.items[0].code == ERR_OK);
-    buf_deinit(&body);
-    return code;
-}
-
-/* The new cluster must not write into the archive of the old one, nor use its file names. */
-static enum err_code leave_archive(struct salvage *s, struct err *e)
-{
-    if (tsdb_cluster_version(s->db) < CLUSTER_VERSION_2) {
-        return ERR_OK;
-    }
-    enum err_code code =
-        archive_state_status(s->db).on ? apply_setting(s, "archive_mode", "off", e) : ERR_OK;
-    if (code == ERR_OK) {
-        archive_state_begin_timeline(s->db, s->figures->timeline);
-    }
-    return code;
-}
-
-static enum err_code choose_timeline_and_replay(struct salvage *s, struct err *e)
+static enum err_code choose_timeline_and_replay(struct salvage *s, struct archive_timeline *next,
+                                                struct err *e)
 {
     const struct salvage_options *o = s->options;
-    uint32_t next = archive_state_status(s->db).timeline + 1;
-    s->figures->timeline = next > o->timeline ? next : o->timeline;
+    const struct archive_status old = archive_state_status(s->db);
+    next->number = old.timeline < o->timeline ? o->timeline : old.timeline + 1;
+    next->cluster_id = io_entropy_u64(o->io);
+    next->cluster_id += next->cluster_id == 0;
+    if (o->cluster_id != 0) {
+        next->origin = (struct archive_origin){.timeline = old.timeline,
+                                               .cluster_id = o->cluster_id,
+                                               .index = tsdb_applied_index(s->db),
+                                               .chain = old.open.chain};
+    }
     if (o->replay == NULL) {
         return ERR_OK;
     }
     tsdb_expect_gaps(s->db, 0);
-    return o->replay(o->replay_context, s, &s->figures->timeline, e);
+    return o->replay(o->replay_context, s, next, e);
 }
 
-/* Its own settings, and a checkpoint of everything: it has nothing to replay. */
-static enum err_code finish_state(struct salvage *s, struct err *e)
+enum err_code salvage_start_timeline(struct salvage *s, const struct archive_timeline *t,
+                                     struct err *e)
 {
     s->term += s->term == 0;
-    enum err_code code = apply_setting(s, "ts.wal.wal_level", "2", e);
-    if (code == ERR_OK) {
-        code = leave_archive(s, e);
-    }
-    struct buf body = {0};
-    wire_put_uint(&body, PB_CHECKPOINT_MERGE_GOES_ON, s->options->strict ? 1 : 0); /* in the node */
-    if (code == ERR_OK) {
-        code = drop_slots(s, e);
-    }
-    if (code == ERR_OK) {
-        code = apply_own(s, COMMAND_CHECKPOINT, buf_bytes(&body), e);
-    }
-    buf_deinit(&body);
+    enum err_code code = timeline_start(s->db, s->term, t, s->options->strict, e);
     return code == ERR_OK ? write_checkpoint(s, e) : code;
 }
 
@@ -618,8 +565,7 @@ static enum err_code found(struct salvage *s, struct err *e)
     struct control control = *storage_control(s->storage);
     const struct control_era era = {
         .log = CONTROL_LOG_LOCAL, .index_first = index + 1, .term_first = s->term};
-    hard->cluster_id = io_entropy_u64(s->options->io);
-    hard->cluster_id += hard->cluster_id == 0;
+    hard->cluster_id = s->figures->cluster_id;
     hard->term = s->term;
     control.cluster_id = hard->cluster_id;
     control.wal_level = WAL_LEVEL_FLUSH;
@@ -628,7 +574,6 @@ static enum err_code found(struct salvage *s, struct err *e)
     control.checkpoint_index = index;
     control.checkpoint_term = s->term;
     control.local_applied = index;
-    s->figures->cluster_id = hard->cluster_id;
     s->figures->directory_id = hard->directory_id;
     enum err_code code = control_add_era(&control, &era, e);
     if (code == ERR_OK) {
@@ -720,11 +665,14 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
     if (code == ERR_OK) {
         code = apply_entries(s, e);
     }
+    struct archive_timeline next = {0};
     if (code == ERR_OK) {
-        code = choose_timeline_and_replay(s, e);
+        code = choose_timeline_and_replay(s, &next, e);
     }
     if (code == ERR_OK) {
-        code = finish_state(s, e);
+        s->figures->timeline = next.number;
+        s->figures->cluster_id = next.cluster_id;
+        code = salvage_start_timeline(s, &next, e);
     }
     if (code == ERR_OK && s->options->timeline != 0) {
         struct control control = *storage_control(s->storage);

@@ -26,6 +26,7 @@
 #include "base/log.h"
 #include "io/io.h"
 
+struct archive_timeline;
 struct salvage;
 struct tsdb;
 struct tsdb_results;
@@ -41,13 +42,15 @@ struct salvage_options {
     uint64_t until; /* the last entry that counts, also for the checkpoint; 0: all do */
     /* For a restore: the checkpoint at 'until' must be intact, or the result is ERR_CORRUPT. */
     bool strict;
-    uint32_t timeline; /* of the new cluster; 0: the first */
+    uint32_t timeline;   /* of the new cluster; 0: the first */
+    uint64_t cluster_id; /* of a backup, which becomes the origin of that timeline; 0: none */
     /* Called as the parts are copied, with their bytes. May be NULL. */
     void (*progress)(void *context, uint64_t done, uint64_t size);
     void *context;
-    /* For a restore: applies more entries after the checkpoint with salvage_apply(), and may raise
-     * the new timeline. May be NULL. */
-    enum err_code (*replay)(void *context, struct salvage *s, uint32_t *timeline, struct err *e);
+    /* For a restore: applies more entries after the checkpoint with salvage_apply(), moves the
+     * origin of the new timeline along, and may raise its number. May be NULL. */
+    enum err_code (*replay)(void *context, struct salvage *s, struct archive_timeline *next,
+                            struct err *e);
     void *replay_context;
 };
 
@@ -78,5 +81,8 @@ struct tsdb *salvage_state(const struct salvage *s);
 /* Applies the next committed command entry. *results is borrowed until the next call. */
 MUST_CHECK enum err_code salvage_apply(struct salvage *s, const struct wal_entry *entry,
                                        const struct tsdb_results **results, struct err *e);
+/* Applies the entries with which an earlier restore has started that timeline. */
+MUST_CHECK enum err_code salvage_start_timeline(struct salvage *s, const struct archive_timeline *t,
+                                                struct err *e);
 
 #endif

@@ -269,26 +269,27 @@ static Tidemark__V1__StorageStatus *storage_status(struct arena *a, struct tsdb 
     return r;
 }
 
-static char *archive_file_name(struct arena *a, uint32_t timeline, uint64_t number)
+static char *archive_file_name(struct arena *a, const struct archive_status *s, uint64_t number)
 {
+    const struct archive_header h = archive_state_header(s, number);
     char name[ARCHIVE_NAME_SIZE];
-    return copy_text(a, number == 0 ? "" : archive_name(timeline, number, false, name));
+    return copy_text(a, number == 0 ? "" : archive_name(&h, name));
 }
 
 static Tidemark__V1__ArchiveStatus *archive_status(struct arena *a, const struct member *m)
 {
     struct archive_status s = archiver_status(m);
-    if (s.open.number == 0) {
+    if (s.open.index_first == 0 || s.holds) { /* it was never on */
         return NULL;
     }
     Tidemark__V1__ArchiveStatus *r = arena_take(a, sizeof *r);
     tidemark__v1__archive_status__init(r);
     r->on = s.on;
-    r->open_file = archive_file_name(a, s.timeline, s.on ? s.open.number : 0);
+    r->open_file = archive_file_name(a, &s, s.on ? s.open.number : 0);
     r->files_waiting = s.pending_count;
     r->bytes_waiting = s.held_size;
     r->files_stored = s.stats.stored_count;
-    r->last_file = archive_file_name(a, s.timeline, s.stats.stored_number);
+    r->last_file = archive_file_name(a, &s, s.stats.stored_number);
     r->last_index = s.stored_index;
     r->last_time_ms = s.stats.stored_us / 1000;
     r->failures = s.stats.failed_count;

@@ -68,15 +68,21 @@ static inline void solo_back_up(struct solo *s)
 }
 
 /* The backup has the row of time 1. */
-static inline void solo_open_archiving(struct solo *s, unsigned level)
+static inline void solo_open_archiving_at(struct solo *s, unsigned level, uint32_t version)
 {
-    solo_open(s, (struct solo_options){
-                     .wal_level = level, .cluster_version_new = 2, .archive_dir = "/archive"});
+    solo_open(s, (struct solo_options){.wal_level = level,
+                                       .cluster_version_new = version,
+                                       .archive_dir = "/archive"});
     solo_run(s, 1500);
     EXPECT_OK(solo_set(s, "checkpoint_completion_target", "0"));
     EXPECT_OK(solo_set(s, "archive_mode", "on"));
     solo_fill(s, 1);
     solo_back_up(s);
+}
+
+static inline void solo_open_archiving(struct solo *s, unsigned level)
+{
+    solo_open_archiving_at(s, level, 2);
 }
 
 /* A restore point, which completes the open file. The archiver has not run yet. */

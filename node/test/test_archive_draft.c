@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/archive/archive_draft.h"
 
+#include <stdio.h>
+
 #include "base/crc32c.h"
 #include "io/io_posix.h"
 #include "testkit/fake_disk.h"
@@ -9,12 +11,14 @@
 #include "testkit/test.h"
 
 static const char path[] = "/a/000000010000000000000007";
-enum { FILE_SIZE = ARCHIVE_HEADER_SIZE + ARCHIVE_RECORD_HEADER_SIZE + 3 };
+enum { FILE_SIZE = ARCHIVE_HEADER_SIZE_MIN + ARCHIVE_RECORD_HEADER_SIZE + 3 };
 
 static enum err_code store(struct fake_disk *disk, const char *payload)
 {
     const struct archive_target target = {
-        .io = fake_disk_io(disk), .dir = "/a", .command = "", .node_id = 1};
+        .place = {.io = fake_disk_io(disk), .data_dir = "/", .dir = "/a"},
+        .command = "",
+        .node_id = 1};
     const struct archive_record record = {1, 1, crc32c_bytes(bytes_str(payload)),
                                           bytes_str(payload)};
     struct archive_header header = {.timeline = 1, .range = {.number = 7, .index_first = 1}};
@@ -64,8 +68,12 @@ TEST(archive_draft, a_file_of_several_windows_has_all_its_bytes)
     }
     struct scratch_dir dir;
     scratch_dir_init(&dir);
+    char data_dir[IO_PATH_MAX];
+    (void)snprintf(data_dir, sizeof data_dir, "%s", scratch_dir_path(&dir, "."));
     const struct archive_target target = {
-        .io = io_posix(), .dir = scratch_dir_path(&dir, "a"), .command = "", .node_id = 1};
+        .place = {.io = io_posix(), .data_dir = data_dir, .dir = scratch_dir_path(&dir, "a")},
+        .command = "",
+        .node_id = 1};
     struct archive_record record = {0, 1, 0, bytes_of(payload, sizeof payload)};
     struct archive_header header = {.timeline = 1, .range = {.number = 7, .index_first = 1}};
     struct buf records = {0};
@@ -82,8 +90,8 @@ TEST(archive_draft, a_file_of_several_windows_has_all_its_bytes)
     struct buf file = {0};
     REQUIRE_OK(
         io_read_file(io_posix(), scratch_dir_path(&dir, path + 1), 2 * records.size, &file, NULL));
-    REQUIRE(file.size == ARCHIVE_HEADER_SIZE + records.size);
-    EXPECT(memcmp(file.data + ARCHIVE_HEADER_SIZE, records.data, records.size) == 0);
+    REQUIRE(file.size == ARCHIVE_HEADER_SIZE_MIN + records.size);
+    EXPECT(memcmp(file.data + ARCHIVE_HEADER_SIZE_MIN, records.data, records.size) == 0);
     buf_deinit(&file);
     buf_deinit(&records);
     scratch_dir_deinit(&dir);

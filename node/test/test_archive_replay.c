@@ -153,3 +153,32 @@ TEST(archive_replay, parts_are_compacted_as_they_were_whenever_the_backup_was_ma
         solo_close(&s);
     }
 }
+
+TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
+{
+    struct solo s;
+    struct solo_ask ask;
+    struct err e;
+    solo_open_archiving(&s, 2);
+    solo_break_archive(&s); /* files of version 2 are still waiting at version 3 */
+    EXPECT_OK(solo_write(&s, 2));
+    solo_point(&s, "p");
+    EXPECT_OK(solo_write(&s, 3));
+    member_finalize(s.member, solo_request(&ask));
+    solo_run(&s, 1000);
+    EXPECT_OK(solo_write(&s, 4));
+    solo_point(&s, "q");
+    solo_checkpoint(&s);
+    solo_crash(&s, false);
+    solo_start(&s);
+    solo_mend_archive(&s);
+    EXPECT_UINT(archiver_status(s.member).stats.stored_number, 3);
+    EXPECT(fake_disk_has(s.disk, SECOND_FILE));
+    EXPECT(!fake_disk_has(s.disk, "/archive/000000010000000000000003"));
+    EXPECT_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 4);
+    EXPECT_UINT(member_status(s.member).cluster_version, 3);
+    fake_disk_remove(s.disk, SECOND_FILE);
+    EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
+    EXPECT_CONTAINS(e.text, "although 000000010000000000000003-");
+    solo_close(&s);
+}

@@ -35,3 +35,26 @@ TEST(archive_shelf, later_files_markers_and_timelines_are_found_in_all_directori
     EXPECT_UINT(timeline, 5);
     fake_disk_destroy(disk);
 }
+
+TEST(archive_shelf, the_files_of_other_clusters_are_no_sign_of_a_gap)
+{
+    static const char *const others[] = {"000000020000000000000009-00000000000000bb",
+                                         "000000020000000000000009", "000000020000000700000001"};
+    struct fake_disk *disk = fake_disk_create(1);
+    struct io *io = fake_disk_io(disk);
+    const struct archive_shelf s = {.dirs = {"/"}, .dir_count = 1, .io = io};
+    struct archive_header missing = {
+        .timeline = 2, .cluster_id = 0xaa, .names_cluster = true, .range.number = 3};
+    char name[ARCHIVE_NAME_SIZE];
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+        REQUIRE_OK(io_replace_file(io, "/", others[i], bytes_str("x"), NULL));
+    }
+    EXPECT_OK(archive_shelf_find_later(&s, &missing, 1, name, NULL));
+    EXPECT_STR(name, "");
+    static const char own[] = "000000020000000000000004-00000000000000aa";
+    REQUIRE_OK(io_replace_file(io, "/", own, bytes_str("x"), NULL));
+    missing.names_cluster = false; /* the last file before a finalization */
+    EXPECT_OK(archive_shelf_find_later(&s, &missing, 1, name, NULL));
+    EXPECT_STR(name, own);
+    fake_disk_destroy(disk);
+}

@@ -48,6 +48,9 @@ TEST(restore_flags, wrong_usage_is_explained)
         {"--target-lsn", "0/", "is not an LSN"},
         {"--target-name", NULL, "needs a value"},
         {"--target-name=a", "--target-xid=1", "at most one target"},
+        {"--target-timeline", "0", "is not current, latest"},
+        {"--target-timeline", "4294967296", "is not current, latest"},
+        {"--target-timeline", "2-abc", "is not current, latest"},
         {"--restore-command", "cp %f .", "with %f and %p"},
         {"--archive-dir", "d", "with --archive DIR"},
     };

@@ -62,12 +62,19 @@ static enum err_code read_all(struct bytes file, size_t *count)
     return code;
 }
 
-TEST(archive_file, a_name_has_24_digits_and_reads_back)
+TEST(archive_file, names_of_both_formats_read_back)
 {
     char name[ARCHIVE_NAME_SIZE];
     struct archive_header h;
-    EXPECT_STR(archive_name(2, 0x1AB, false, name), "0000000200000000000001AB");
-    EXPECT(archive_name_parse(archive_name(UINT32_MAX, UINT64_MAX - 1, true, name), &h));
+    h = (struct archive_header){.timeline = 2, .cluster_id = 0xc1, .range.number = 0x1AB};
+    EXPECT_STR(archive_name(&h, name), "0000000200000000000001AB");
+    h.names_cluster = true;
+    EXPECT_STR(archive_name(&h, name), "0000000200000000000001AB-00000000000000c1");
+    EXPECT(archive_name_parse("0000000200000000000001AB-f0000000000000c2.gap", &h));
+    EXPECT(h.is_gap && h.names_cluster);
+    EXPECT_UINT(h.cluster_id, UINT64_C(0xf0000000000000c2));
+    EXPECT(archive_name_parse("FFFFFFFFFFFFFFFFFFFFFFFE.gap", &h));
+    EXPECT(!h.names_cluster);
     EXPECT(h.is_gap);
     EXPECT_UINT(h.timeline, UINT32_MAX);
     EXPECT_UINT(h.range.number, UINT64_MAX - 1);
@@ -76,6 +83,9 @@ TEST(archive_file, a_name_has_24_digits_and_reads_back)
                                          "0000000200000000000001ABC",
                                          "0000000200000000000001ab",
                                          "0000000200000000000001AB.tmp",
+                                         "0000000200000000000001AB-00000000000000C1",
+                                         "0000000200000000000001AB-00000000000000c",
+                                         "0000000200000000000001AB-00000000000000c1.tmp",
                                          ".partial-0000000000000001"};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         EXPECT(!archive_name_parse(others[i], &h));
@@ -86,7 +96,7 @@ TEST(archive_file, the_header_has_the_documented_layout)
 {
     struct buf file = {0};
     make_file(2, 5, &file);
-    EXPECT_UINT(file.size, ARCHIVE_HEADER_SIZE + 2 * (ARCHIVE_RECORD_HEADER_SIZE + 5));
+    EXPECT_UINT(file.size, ARCHIVE_HEADER_SIZE_MIN + 2 * (ARCHIVE_RECORD_HEADER_SIZE + 5));
     EXPECT(bytes_equal(bytes_of(file.data, 4), bytes_str("TMAR")));
     EXPECT_UINT(bytes_get_u32(file.data + 12), 2);
     static const uint64_t numbers[] = {77, 5, 9, 12, 2, 66, 0};
@@ -132,10 +142,36 @@ TEST(archive_file, a_record_that_is_left_out_breaks_the_chain)
     struct buf file = {0};
     size_t count = 0;
     make_file(3, 4, &file);
-    uint8_t *second = file.data + ARCHIVE_HEADER_SIZE + RECORD_SIZE;
+    uint8_t *second = file.data + ARCHIVE_HEADER_SIZE_MIN + RECORD_SIZE;
     memmove(second, second + RECORD_SIZE, RECORD_SIZE);
     EXPECT_ERR(read_all(buf_bytes(&file), &count), ERR_CORRUPT);
     EXPECT_UINT(count, 1);
+    buf_deinit(&file);
+}
+
+TEST(archive_file, format_2_has_a_checked_origin)
+{
+    struct archive_header h = {.timeline = 3,
+                               .names_cluster = true,
+                               .origin = {2, 77, 900, 5, true},
+                               .range.index_first = 1};
+    struct buf file = {0};
+    archive_header_encode(&h, &file);
+    REQUIRE(file.size == ARCHIVE_HEADER_SIZE_MAX);
+    EXPECT_UINT(bytes_get_u64(file.data + ARCHIVE_HEADER_SIZE_MIN + 12), 900);
+    for (size_t i = 0; i < file.size; i++) {
+        file.data[i] ^= 1;
+        EXPECT_ERR(archive_header_decode(buf_bytes(&file), &h, NULL), ERR_CORRUPT);
+        file.data[i] ^= 1;
+        EXPECT_ERR(archive_header_decode(bytes_of(file.data, i), &h, NULL), ERR_CORRUPT);
+    }
+    EXPECT_OK(archive_header_decode(buf_bytes(&file), &h, NULL));
+    EXPECT(h.origin.timeline == 2 && h.origin.cluster_id == 77 && h.origin.index == 900);
+    EXPECT(h.origin.chain == 5 && h.origin.is_continuous);
+    h.timeline = 2; /* its own origin */
+    buf_reset(&file);
+    archive_header_encode(&h, &file);
+    EXPECT_ERR(archive_header_decode(buf_bytes(&file), &h, NULL), ERR_CORRUPT);
     buf_deinit(&file);
 }
 
@@ -144,11 +180,11 @@ TEST(archive_file, a_newer_format_is_refused_as_such)
     struct buf file = {0};
     struct archive_header h;
     struct err e;
-    make_file(0, 0, &file);
-    file.data[8] = 2;
-    bytes_put_u32(file.data + 4, crc32c(0, file.data + 8, ARCHIVE_HEADER_SIZE - 8));
+    archive_header_encode(&(struct archive_header){.names_cluster = true}, &file);
+    file.data[8] = 3;
+    bytes_put_u32(file.data + 4, crc32c(0, file.data + 8, file.size - 8));
     EXPECT_ERR(archive_header_decode(buf_bytes(&file), &h, &e), ERR_UNSUPPORTED);
-    EXPECT_CONTAINS(e.text, "format 2");
+    EXPECT_CONTAINS(e.text, "format 3");
     buf_deinit(&file);
 }
 
@@ -245,7 +281,7 @@ TEST(archive_file, a_record_that_claims_more_than_the_window_allocates_nothing)
     struct buf file = {0};
     size_t count = 0;
     make_file(5, LIMIT_ENTRY_SIZE_MAX, &file);
-    bytes_put_u32(file.data + ARCHIVE_HEADER_SIZE + 16, UINT32_MAX);
+    bytes_put_u32(file.data + ARCHIVE_HEADER_SIZE_MIN + 16, UINT32_MAX);
     EXPECT_ERR(read_all(buf_bytes(&file), &count), ERR_CORRUPT);
     EXPECT_UINT(count, 0);
     buf_deinit(&file);
@@ -290,5 +326,47 @@ TEST(archive_file, a_failed_read_is_not_taken_for_corruption_or_the_end)
     EXPECT_OK(archive_reader_next(&r, &record, &more, NULL));
     EXPECT_UINT(record.index, 10);
     archive_reader_deinit(&r);
+    buf_deinit(&file);
+}
+
+TEST(archive_file, plain_names_of_restored_clusters_differ_by_their_base)
+{
+    static const uint64_t ids[] = {1, 2, INT32_MAX, UINT64_MAX};
+    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+        uint64_t base = archive_number_base(ids[i]);
+        const struct archive_header first = {.timeline = 2, .range.number = base + 1};
+        struct archive_header other = {.timeline = 2, .range.number = 1};
+        EXPECT(base <= INT64_MAX);
+        EXPECT(!archive_name_is_akin(&first, &other));
+        other.range.number = archive_number_base(ids[i] - 1) + 1;
+        EXPECT(!archive_name_is_akin(&first, &other));
+        other.range.number = base + UINT32_MAX;
+        EXPECT(archive_name_is_akin(&first, &other));
+        other.timeline = 3;
+        EXPECT(!archive_name_is_akin(&first, &other));
+    }
+}
+
+TEST(archive_file, the_records_are_the_same_in_both_formats)
+{
+    struct buf plain = {0};
+    struct buf file = {0};
+    struct archive_header h;
+    size_t count = 0;
+    make_file(3, 7, &plain);
+    REQUIRE_OK(archive_header_decode(buf_bytes(&plain), &h, NULL));
+    EXPECT(!h.names_cluster);
+    EXPECT_UINT(h.origin.timeline, 0);
+    h.names_cluster = true;
+    archive_header_encode(&h, &file);
+    EXPECT_UINT(bytes_get_u16(plain.data + 8), 1);
+    EXPECT_UINT(bytes_get_u16(file.data + 8), 2);
+    buf_put(&file, plain.data + ARCHIVE_HEADER_SIZE_MIN, plain.size - ARCHIVE_HEADER_SIZE_MIN);
+    EXPECT_OK(read_all(buf_bytes(&file), &count));
+    EXPECT_UINT(count, 3);
+    for (size_t size = 0; size < file.size; size++) {
+        EXPECT_ERR(read_all(bytes_of(file.data, size), &count), ERR_CORRUPT);
+    }
+    buf_deinit(&plain);
     buf_deinit(&file);
 }

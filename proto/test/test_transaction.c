@@ -280,3 +280,25 @@ TEST(transaction, a_delete_carries_the_number_of_its_rows)
     EXPECT_UINT(change.row_count, 12);
     buf_deinit(&body);
 }
+
+TEST(transaction, one_that_continues_has_its_id_but_is_not_completed)
+{
+    static const struct {
+        struct stamp stamp;
+        uint64_t id, completed;
+    } cases[] = {
+        {{.id = 5, .continues = true}, 5, 0},
+        {{.continues = true}, 9, 0},
+        {{.id = 5}, 5, 5},
+        {{.snapshot = 3}, 9, 9},
+        {{.begins = true}, 0, 0},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct buf body = {0};
+        test_context("case %zu", i);
+        transaction_put_stamp(&body, &cases[i].stamp);
+        EXPECT_UINT(transaction_id(buf_bytes(&body), 9), cases[i].id);
+        EXPECT_UINT(transaction_id_completed(buf_bytes(&body), 9), cases[i].completed);
+        buf_deinit(&body);
+    }
+}

@@ -107,13 +107,37 @@ static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c)
     return code == ERR_OK || (conflicts ? fail_conflict(t, c, &e) : fail_commit(c, &e));
 }
 
+/* Whether definitions follow the rows, and the log can say so. A restore to the transaction's id
+ * then goes on until propose_end(). */
+static bool continues(const struct sql_transaction *t)
+{
+    return t->now.deferred_count > 0 && t->now.rows_first &&
+           catalog_cluster_version(t->deferred[0].catalog) >= CLUSTER_VERSION_3;
+}
+
+/* The changes are committed whether or not this succeeds. */
+static void propose_end(struct sql_transaction *t)
+{
+    struct buf body = {0};
+    struct err e;
+    transaction_put_stamp(&body, &(struct stamp){.id = t->id});
+    (void)propose(t, COMMAND_TRANSACTION, buf_bytes(&body), &e);
+    buf_deinit(&body);
+}
+
 static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e)
 {
     size_t size = t->steps.size;
     uint64_t snapshot = sql_transaction_may_conflict(t) ? tsdb_view_index(t->snapshot->view) : 0;
-    transaction_put_stamp(&t->steps, &(struct stamp){.id = t->id, .snapshot = snapshot});
-    enum err_code code = propose(t, COMMAND_TRANSACTION, buf_bytes(&t->steps), e);
+    const struct stamp stamp = {.id = t->id, .snapshot = snapshot, .continues = continues(t)};
+    struct tsdb_result result = {0};
+    transaction_put_stamp(&t->steps, &stamp);
+    enum err_code code = t->backend->propose(t->backend->self, COMMAND_TRANSACTION,
+                                             buf_bytes(&t->steps), &result, e);
     t->steps.size = size;
+    if (code == ERR_OK && stamp.continues && t->id == 0) {
+        t->id = result.index;
+    }
     return code;
 }
 
@@ -147,7 +171,8 @@ static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
     if (steps.size == 0 && t->id == 0) {
         return true;
     }
-    bool needs_stamp = t->id != 0 || t->now.has_changes || sql_transaction_may_conflict(t);
+    bool needs_stamp =
+        t->id != 0 || t->now.has_changes || sql_transaction_may_conflict(t) || continues(t);
     if (needs_stamp && !is_version_1(t)) {
         return sql_transaction_may_conflict(t)
                    ? propose_checked(t, c)
@@ -232,10 +257,15 @@ static bool propose_all(struct sql_transaction *t, struct sql_context *c)
     if (rows_first ? !propose_rows(t, c) : t->steps.size > 0 && !check_rows(t, c)) {
         return false;
     }
-    for (size_t i = 0; i < count; i++) {
-        if (!propose_definition(t, c, &t->deferred[i])) {
-            return fail_in_part(c, rows_first, i);
-        }
+    size_t done = 0;
+    while (done < count && propose_definition(t, c, &t->deferred[done])) {
+        done++;
+    }
+    if (continues(t) && t->id != 0) {
+        propose_end(t);
+    }
+    if (done < count) {
+        return fail_in_part(c, rows_first, done);
     }
     return rows_first || propose_rows(t, c) || fail_in_part(c, false, count);
 }

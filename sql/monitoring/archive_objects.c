@@ -61,10 +61,12 @@ const struct sql_function_set sql_archive_functions = {functions, SQL_COUNT(func
 
 /* --- pg_stat_archiver --- */
 
-static void set_file(struct sql_row *r, const char *column, uint32_t timeline, uint64_t number)
+static void set_file(struct sql_row *r, const char *column, const struct archive_status *s,
+                     uint64_t number)
 {
+    const struct archive_header h = archive_state_header(s, number);
     char name[ARCHIVE_NAME_SIZE];
-    sql_row_text(r, column, number == 0 ? NULL : archive_name(timeline, number, false, name));
+    sql_row_text(r, column, number == 0 ? NULL : archive_name(&h, name));
 }
 
 static void set_time(struct sql_row *r, const char *column, uint64_t time_us)
@@ -81,10 +83,10 @@ static void fill_archiver(struct sql_row *r)
         return;
     }
     sql_row_integer(r, "archived_count", (int64_t)s.stats.stored_count);
-    set_file(r, "last_archived_wal", s.timeline, s.stats.stored_number);
+    set_file(r, "last_archived_wal", &s, s.stats.stored_number);
     set_time(r, "last_archived_time", s.stats.stored_us);
     sql_row_integer(r, "failed_count", (int64_t)s.stats.failed_count);
-    set_file(r, "last_failed_wal", s.timeline, s.stats.failed_number);
+    set_file(r, "last_failed_wal", &s, s.stats.failed_number);
     set_time(r, "last_failed_time", s.stats.failed_us);
     if (s.stored_index != 0) {
         sql_row_integer(r, "last_archived_lsn", (int64_t)s.stored_index);

@@ -244,7 +244,7 @@ static void name(struct member *m, struct checkpoint_job *c)
     c->control = *member_control(m);
     c->slot_segments = m->settings.slot_size_max / member_control(m)->segment_size;
     c->kept_segments = m->settings.segments_kept;
-    c->archived = m->state == MEMBER_STANDALONE && archiver_status(m).on;
+    c->archived = m->state == MEMBER_STANDALONE && archiver_status(m).held_index != 0;
     member_submit(m, &c->job, LANE_LOG, work_name, done_name);
 }
 

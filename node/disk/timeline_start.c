@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/disk/timeline_start.h"
+
+#include "base/check.h"
+#include "proto/cluster_version.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "tsdb/archive_state.h"
+#include "tsdb/changes/change_log.h"
+
+struct start {
+    struct tsdb *db;
+    uint64_t term;
+    struct buf body; /* of the next command */
+};
+
+static enum err_code apply(struct start *s, enum command_kind kind, struct err *e)
+{
+    struct buf entry = {0};
+    struct tsdb_results results = {0};
+    command_put(&entry, &(struct command){.kind = kind, .body = buf_bytes(&s->body)});
+    enum err_code code =
+        tsdb_apply(s->db, tsdb_applied_index(s->db) + 1, s->term, buf_bytes(&entry), &results, e);
+    CHECK(code != ERR_OK || results.items[0].code == ERR_OK);
+    tsdb_results_deinit(&results);
+    buf_deinit(&entry);
+    buf_reset(&s->body);
+    return code;
+}
+
+static enum err_code apply_setting(struct start *s, const char *name, const char *value,
+                                   struct err *e)
+{
+    wire_put_str(&s->body, PB_SET_SETTING_NAME, name);
+    wire_put_str(&s->body, PB_SET_SETTING_VALUE, value);
+    return apply(s, COMMAND_SET_SETTING, e);
+}
+
+enum err_code timeline_start(struct tsdb *db, uint64_t term,
+                             const struct archive_timeline *timeline, bool merge_goes_on,
+                             struct err *e)
+{
+    struct start s = {.db = db, .term = term};
+    const struct archive_status old = archive_state_status(db);
+    struct archive_timeline next = *timeline;
+    next.origin.is_continuous = next.origin.timeline != 0 && (old.on || old.holds);
+    enum err_code code = apply_setting(&s, "ts.wal.wal_level", "2", e);
+    /* The new cluster archives only where its operator tells it to. */
+    if (code == ERR_OK && old.on) {
+        code = apply_setting(&s, "archive_mode", "off", e);
+    }
+    /* The consumers of the old cluster may have seen changes that the new one lacks. */
+    if (code == ERR_OK && change_log_has_slots(db)) {
+        slot_change_put(&s.body, &(struct slot_change){.action = SLOT_DROP_ALL});
+        code = apply(&s, COMMAND_SLOT, e);
+    }
+    if (code == ERR_OK && tsdb_cluster_version(db) >= CLUSTER_VERSION_2) {
+        uint64_t checkpoint_index = tsdb_applied_index(db) + 1;
+        archive_state_begin_timeline(db, &next, checkpoint_index + 1);
+    }
+    if (code == ERR_OK) {
+        wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, merge_goes_on ? 1 : 0);
+        code = apply(&s, COMMAND_CHECKPOINT, e);
+    }
+    buf_deinit(&s.body);
+    return code;
+}

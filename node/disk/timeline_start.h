@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The entries that turn the state of an old cluster into that of a new one, in a restore or a
+ * salvage: WAL level 2, no archive, no slots, and a checkpoint.
+ *
+ * These entries are in no log and no archive. A restore that follows the timeline applies them
+ * again. They are therefore part of the archive's format, and must depend on the state alone. */
+#ifndef TIDEMARK_NODE_DISK_TIMELINE_START_H
+#define TIDEMARK_NODE_DISK_TIMELINE_START_H
+
+#include "proto/archive_file.h"
+#include "tsdb/tsdb.h"
+
+/* On success the state is frozen, and the caller writes the checkpoint. 'merge_goes_on' leaves a
+ * running compaction to the new node. The state decides whether the origin is continuous. */
+MUST_CHECK enum err_code timeline_start(struct tsdb *db, uint64_t term,
+                                        const struct archive_timeline *timeline, bool merge_goes_on,
+                                        struct err *e);
+
+#endif
