@@ -42,6 +42,12 @@ tidemark_add_ctest(cluster.upgrade cluster ${SECONDS_MAX} cluster_upgrade)
 set_tests_properties(cluster.upgrade PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 add_dependencies(cluster_upgrade tidemarkd tidemark)
+# The same from release 0.2.0, with users, a slot, row marks, a backup and an archive.
+tidemark_add_ctest(cluster.upgrade.0_2 cluster ${SECONDS_MAX}
+    ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/upgrade_0_2.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.upgrade.0_2 PROPERTIES
+    RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 "${CMAKE_SOURCE_DIR}/scripts/demo.py" "${CMAKE_BINARY_DIR}/bin")
