@@ -345,6 +345,10 @@ class Archive(unittest.TestCase):
             self.assertIn(f"--target-timeline {timeline} follows it", plain.stdout)
             with self.restored(source, "--target-timeline", timeline) as restored:
                 self.assertEqual(rows_of(restored), wanted)
+            report = restore(self.backup, self.folder / timeline, source,
+                             f"--target-timeline={timeline}").stdout
+            self.assertRegex(report,
+                             f"(?s)followed timeline {timeline} .* of cluster {timeline[2:]}")
 
     def test_a_new_leader_reports_that_the_shared_directory_has_vanished(self):
         archive = self.folder / "a"

@@ -221,7 +221,9 @@ static void turn_on(struct archive_state *a, uint64_t index)
     if (a->now.holds) {
         /* A file of their own, because the nodes that have joined since may lack them. */
         a->now.holds = false;
-        a->seal_wanted = true;
+        if (a->now.open.count > 0) {
+            seal(a);
+        }
         return;
     }
     a->now.open.number += a->now.open.number == 0 ? 1 : 0;
@@ -294,9 +296,11 @@ static bool is_largest(const struct archive_state *a)
     return log_size_of(&a->now.open) >= a->keep_size / 4;
 }
 
-static void hold_record(struct archive_state *a, const struct archive_record *record)
+static void hold_record(struct archive_state *a, const struct archive_record *record,
+                        uint64_t time_us)
 {
     archive_range_add(&a->now.open, record, NULL);
+    a->now.open.time_last_us = time_us;
     if (is_largest(a)) {
         stop_holding(a);
     }
@@ -336,7 +340,7 @@ void archive_state_add_entry(struct tsdb *db, const struct archive_record *entry
         record.crc = crc32c_bytes(entry->payload);
         lock(a);
         if (a->now.holds) {
-            hold_record(a, &record);
+            hold_record(a, &record, tsdb_commit_time_us(db));
         } else {
             a->now.open_has_changes = a->now.open_has_changes || !is_upkeep(results);
             add_record(a, &record, tsdb_commit_time_us(db));

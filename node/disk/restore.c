@@ -31,6 +31,7 @@ static enum err_code describe(const struct salvage_options *o,
 struct replay {
     struct archive_replay_options options;
     struct archive_replay_progress done;
+    uint64_t cluster_id; /* whose state the result has */
     struct buf *text;
     bool failed;
 };
@@ -43,6 +44,7 @@ static enum err_code replay_archive(void *context, struct salvage *s, struct arc
     if (code == ERR_OK) {
         code = archive_shelf_free_timeline(&r->options.shelf, &next->number, e);
     }
+    r->cluster_id = next->origin.cluster_id;
     r->failed = code != ERR_OK;
     return code;
 }
@@ -58,7 +60,7 @@ static void report(const struct salvage_options *o, const Tidemark__V1__BackupDe
     buf_printf(text,
                "restored entry %" PRIu64 " of cluster %016" PRIx64 " into %s: cluster %016" PRIx64
                ", timeline %" PRIu32 "\n",
-               r->done.files > 0 ? r->done.index : d->index, d->cluster_id, o->to, f->cluster_id,
+               r->done.files > 0 ? r->done.index : d->index, r->cluster_id, o->to, f->cluster_id,
                f->timeline);
 }
 
@@ -76,6 +78,7 @@ static enum err_code restore(const struct salvage_options *options, struct repla
     strict.strict = true;
     strict.timeline = d->timeline + 1;
     strict.cluster_id = d->cluster_id;
+    replay->cluster_id = d->cluster_id;
     if (archive_shelf_places(&replay->options.shelf) > 0) {
         strict.replay = replay_archive;
         strict.replay_context = replay;
