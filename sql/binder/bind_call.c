@@ -87,6 +87,9 @@ static void check_placement(struct sql_binder *b, const struct sql_block *block,
 struct sql_expr *sql_collect_call(struct sql_binder *b, struct sql_scope *scope,
                                   struct sql_plan_call *call, enum sql_trait kind)
 {
+    if (call->call->kind != SQL_EXPR_CALL) {
+        return call->call; /* the placeholder of an error */
+    }
     struct sql_block *block = scope->block;
     struct sql_list *list = kind == SQL_HAS_AGGREGATE ? &block->aggregates : &block->windows;
     list = kind == SQL_HAS_SET ? &block->sets : list;
@@ -325,7 +328,8 @@ struct sql_expr *sql_bind_call(struct sql_binder *b, struct sql_scope *scope,
     if ((f->flags & SQL_ORDERED_SET) != 0) {
         leave_order_to_aggregate(b, &call);
     }
-    if (f->aggregate == NULL && (f->flags & (SQL_WINDOW_ONLY | SQL_RETURNS_SET)) == 0) {
+    if (sql_failed(b->context) ||
+        (f->aggregate == NULL && (f->flags & (SQL_WINDOW_ONLY | SQL_RETURNS_SET)) == 0)) {
         return call.call;
     }
     if (clauses->filter != NULL) {

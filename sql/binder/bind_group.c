@@ -9,6 +9,9 @@ struct key_binder {
     struct sql_plan *plan;
     struct sql_list targets;
     struct sql_list labels;
+    /* With grouping sets, two equal items of the select list are two keys: a set may have only one
+     * of them. By item: the column of its key, or NULL. Without grouping sets the array is NULL. */
+    struct sql_expr **item_keys;
 };
 
 /* A grouping set is a list of key columns, and the result of an item is a list of such lists. */
@@ -32,19 +35,26 @@ static struct sql_list set_at(struct sql_list sets, size_t index)
     return *(struct sql_list *)sets.items[index];
 }
 
-/* Returns the index of the key, which may exist already. */
-static size_t add_key(struct key_binder *k, struct sql_expr *value)
+static struct sql_expr *define_key(struct key_binder *k, struct sql_expr *value)
 {
     struct sql_binder *b = k->binder;
-    size_t index = sql_expr_find(k->plan->values, value);
-    if (index == SIZE_MAX) {
-        index = k->plan->values.count;
-        sql_list_add(b->arena, &k->plan->values, value);
-        sql_plan_define(b->program, k->plan,
-                        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->name : "key",
-                        value->type);
+    sql_list_add(b->arena, &k->plan->values, value);
+    return sql_plan_define(
+        b->program, k->plan,
+        value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, value)->name : "key", value->type);
+}
+
+/* Returns the column of the key, which may exist already. 'item' is its place in the select list.
+ * An expression, with SIZE_MAX, stands for the first equal item. */
+static struct sql_expr *add_key(struct key_binder *k, struct sql_expr *value, size_t item)
+{
+    item = item == SIZE_MAX && k->item_keys != NULL ? sql_expr_find(k->targets, value) : item;
+    if (k->item_keys != NULL && item != SIZE_MAX) {
+        k->item_keys[item] = k->item_keys[item] != NULL ? k->item_keys[item] : define_key(k, value);
+        return k->item_keys[item];
     }
-    return index;
+    size_t index = sql_expr_find(k->plan->values, value);
+    return index != SIZE_MAX ? k->plan->defined.items[index] : define_key(k, value);
 }
 
 static void bind_keys(struct key_binder *k, const struct sql_node *node, struct sql_list *keys)
@@ -77,8 +87,7 @@ static void bind_keys(struct key_binder *k, const struct sql_node *node, struct 
                     SQL_LIMIT_COLUMNS);
         return;
     }
-    size_t index = add_key(k, value);
-    sql_list_add(b->arena, keys, k->plan->defined.items[index]);
+    sql_list_add(b->arena, keys, add_key(k, value, target));
 }
 
 static struct sql_list bind_item(struct key_binder *k, const struct sql_node *node)
@@ -121,7 +130,7 @@ static void add_dependent_keys(struct key_binder *k, const struct sql_plan *from
     if (from->kind == SQL_PLAN_VIRTUAL && sql_virtual_has_key(from->virtual) &&
         sql_expr_find(k->plan->values, from->defined.items[0]) != SIZE_MAX) {
         for (uint32_t i = 1; i < from->defined.count; i++) {
-            (void)add_key(k, from->defined.items[i]);
+            (void)add_key(k, from->defined.items[i], SIZE_MAX);
         }
     }
 }
@@ -149,13 +158,36 @@ static void check_direct_arguments(struct sql_grouping *g)
     }
 }
 
+static bool has_grouping_sets(struct sql_list group)
+{
+    for (uint32_t i = 0; i < group.count; i++) {
+        if (((const struct sql_node *)group.items[i])->kind == SQL_NODE_GROUPING) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* sql_regroup() could not tell the keys of equal items apart. */
+static void replace_items_by_keys(const struct key_binder *k)
+{
+    for (uint32_t i = 0; k->item_keys != NULL && i < k->targets.count; i++) {
+        if (k->item_keys[i] != NULL) {
+            k->targets.items[i] = k->item_keys[i];
+        }
+    }
+}
+
 struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *scope,
                                       struct sql_plan *input, struct sql_list targets,
                                       struct sql_list labels)
 {
     struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_AGGREGATE, input, NULL);
-    struct key_binder k = {b, scope, plan, targets, labels};
     struct sql_list group = scope->block->select->group;
+    struct key_binder k = {
+        b,      scope,
+        plan,   targets,
+        labels, has_grouping_sets(group) ? sql_new(b->arena, targets.count, sizeof(void *)) : NULL};
     struct sql_list sets = {0};
     add_set(&k, &sets, sets, sets);
     scope->block->allowed = SQL_HAS_SET;
@@ -174,6 +206,7 @@ struct sql_grouping sql_bind_grouping(struct sql_binder *b, struct sql_scope *sc
     if (sets.count == 1) {
         add_dependent_keys(&k, input);
     }
+    replace_items_by_keys(&k);
     for (uint32_t i = sets.count; sets.count > 1 && i-- > 0;) {
         bool *present = sql_new(b->arena, plan->values.count, sizeof *present);
         for (uint32_t j = 0; j < set_at(sets, i).count; j++) {

@@ -84,12 +84,16 @@ static struct sql_result bind_recursive(struct sql_binder *b, struct sql_scope *
     struct sql_result right = sql_bind_select(b, scope, select->right);
     b->repeat_level--;
     if (entry->working_references == 0) {
-        return sql_bind_tail(b, scope, select,
-                             sql_combine(b, select, SQL_PLAN_APPEND, left, right));
+        struct sql_result plain =
+            sql_bind_tail(b, scope, select, sql_combine(b, select, SQL_PLAN_APPEND, left, right));
+        if (entry->working_references == 0) { /* a subquery of the tail may have added one */
+            return plain;
+        }
     }
     if (select->order.count > 0 || select->limit != NULL || select->offset != NULL) {
         sql_fail_at(b->context, select->position, "0A000",
                     "ORDER BY and LIMIT in a recursive query are not supported");
+        return left;
     }
     if (b->program->plan_count <= SQL_LIMIT_PLAN_NODES) {
         check_recursion(b, right.plan, entry);

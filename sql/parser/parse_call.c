@@ -118,7 +118,12 @@ static void parse_arguments(struct sql_parser *p, struct sql_node *node,
 
 static void parse_clauses(struct sql_parser *p, struct sql_call_clauses *clauses)
 {
+    uint32_t position = p->token.position;
     if (clauses->order.count == 0 && sql_accept(p, "within group (")) {
+        if (clauses->distinct) {
+            sql_fail_at(p->arena->context, position, "42601",
+                        "cannot use DISTINCT with WITHIN GROUP");
+        }
         sql_expect(p, "order by");
         clauses->order = sql_parse_order(p);
         clauses->within_group = true;
