@@ -6,6 +6,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 #include "sql/planner/sql_optimizer.h"
+#include "sql/planner/sql_plan_check.h"
 #include "tsdb/view.h"
 
 static void parse_explain(struct sql_parser *p, struct sql_statement *s)
@@ -107,6 +108,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     p->root = result.plan;
     p->outputs = result.columns;
     sql_optimize(p);
+    sql_plan_check(p, b.parameters, b.parameter_count);
     struct sql_column *columns = sql_new(a, p->outputs.count, sizeof *columns);
     for (uint32_t i = 0; i < p->outputs.count; i++) {
         const struct sql_expr *column = p->outputs.items[i];

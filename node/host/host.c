@@ -639,6 +639,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .sql_address = strcmp(c->listen_sql, "off") == 0 ? NULL : c->listen_sql,
         .external_dir = strcmp(c->external_dir, "off") == 0 ? NULL : c->external_dir,
         .sql_may_be_taken = !c->listen_sql_given,
+        .sql_memory_size = c->test_sql_memory,
         .name = c->name,
         .client_address = c->advertise_client,
         .data_dir = c->data_dir,

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/version.h"
+#include "io/fatal_signal.h"
 #include "node/config/restore_flags.h"
 #include "node/disk/restore.h"
 #include "node/disk/salvage.h"
@@ -93,6 +94,7 @@ static int run(const struct config *config, struct io *io, const char *notify_so
     struct host_options options = {
         .config = config, .log = &log, .io = io, .notify_socket = notify_socket};
     ignore_signals();
+    fatal_signal_install(&log);
     raise_file_limit();
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);

@@ -40,11 +40,13 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
     }
     s->sql = sql_server_open(&(struct sql_server_options){
         .loop = options->loop,
+        .log = s->log,
         .io = s->io,
         .tls = options->tls,
         .external_dir = options->external_dir,
         .connections_max = connections_max(s),
-        .memory_size_max = service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
+        .memory_size_max = options->sql_memory_size != 0 ? options->sql_memory_size
+                                                         : service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .cluster_status = cluster_status,
         .owner = s,
         .throttle = s->access.throttle,

@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "base/check.h"
+#include "io/fatal_signal.h"
 
 enum { ROUND_HELPERS_MAX = 8 };
 
@@ -11,12 +12,14 @@ struct round {
     void (*job)(void *argument, size_t index);
     void *argument;
     size_t count;
+    const char *statement; /* the kind, for the log of a crash */
     atomic_size_t next;
 };
 
 static void *work(void *argument)
 {
     struct round *r = argument;
+    fatal_signal_set_statement(r->statement);
     for (size_t i = r->next++; i < r->count; i = r->next++) {
         r->job(r->argument, i);
     }
@@ -36,7 +39,8 @@ static void run(void *threads, size_t count, void (*job)(void *argument, size_t 
                 void *argument)
 {
     struct sql_helper_threads *t = threads;
-    struct round r = {.job = job, .argument = argument, .count = count};
+    struct round r = {
+        .job = job, .argument = argument, .count = count, .statement = fatal_signal_statement()};
     pthread_t helpers[ROUND_HELPERS_MAX];
     size_t started = 0;
     while (started + 1 < count && started < ROUND_HELPERS_MAX &&

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/fatal_signal.h"
 #include "node/sql/sql_gateway.h"
 #include "node/sql/sql_helper_threads.h"
 #include "node/sql/sql_http_query.h"
@@ -183,11 +184,13 @@ static void *run_thread(void *argument)
     struct connection *c = argument;
     struct sql_server *s = c->server;
     c->thread_id = gettid();
+    void *signal_stack = fatal_signal_stack_open();
     if (c->query != NULL) {
         sql_http_query_run(c->query);
     } else {
         c->continues = sql_protocol_run(c->protocol);
     }
+    fatal_signal_stack_close(signal_stack);
     c->thread_id = 0;
     pthread_mutex_lock(&s->mutex);
     c->next = s->returned;
@@ -312,6 +315,7 @@ static struct sql_backend backend_of(struct connection *c)
 {
     struct sql_server *s = c->server;
     struct sql_backend backend = sql_node_backend_calls(&c->backend, &s->memory);
+    backend.log = s->options.log;
     backend.helpers = &s->helpers.helpers;
     backend.external_dir = s->options.external_dir;
     backend.process_id = (int32_t)c->process_id;

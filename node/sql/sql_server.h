@@ -24,6 +24,7 @@ struct uv_loop_s;
 
 struct sql_server_options {
     struct uv_loop_s *loop;
+    const struct log *log;
     struct io *io;
     struct tls_context *tls;  /* borrowed; NULL: no TLS */
     const char *external_dir; /* borrowed; NULL: EXPORT and IMPORT may use no files */

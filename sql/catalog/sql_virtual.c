@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "sql/catalog/sql_catalog.h"
+#include "sql/core/sql_check.h"
 #include "sql/types/sql_text.h"
 
 static const struct sql_virtual_set *const sets[] = {
@@ -97,7 +98,9 @@ void sql_virtual_fill(struct sql_arena *scratch, const struct sql_virtual_table 
         return;
     }
     size_t count = sql_virtual_width(v);
-    CHECK(rows->width == count + 1);
+    if (!SQL_CHECK(scratch->context, rows->width == count + 1)) {
+        return;
+    }
     struct sql_datum *defaults = sql_new(scratch, count, sizeof *defaults);
     struct sql_row r = {.arena = scratch,
                         .context = scratch->context,
@@ -128,8 +131,10 @@ void sql_row_value(struct sql_row *r, const char *column, union sql_value value)
 
 void sql_row_integer(struct sql_row *r, const char *column, int64_t value)
 {
-    CHECK(sql_type_storage(r->columns[find_column(r, column)].type) == SQL_AS_INTEGER);
-    sql_row_value(r, column, sql_integer(value));
+    enum sql_type type = r->columns[find_column(r, column)].type;
+    if (SQL_CHECK(r->context, sql_type_storage(type) == SQL_AS_INTEGER)) {
+        sql_row_value(r, column, sql_integer(value));
+    }
 }
 
 static void set_input(struct sql_row *r, const char *column, struct bytes text)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
  * rows that the earlier ones leave open, so that a guarded division does not fail. */
-#include "base/check.h"
+#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 
@@ -95,7 +95,9 @@ bool sql_call_function(struct sql_call *call)
 struct sql_datum sql_invoke(struct sql_invocation *v)
 {
     const struct sql_function *f = v->call.function;
-    CHECK(f->call != NULL || f->kernel != NULL);
+    if (!SQL_CHECK(v->call.context, f->call != NULL || f->kernel != NULL)) {
+        return (struct sql_datum){.null = true};
+    }
     const union sql_value *columns[SQL_SIGNATURE_SIZE];
     for (size_t i = 0; f->call == NULL && i < v->call.count && i < SQL_SIGNATURE_SIZE; i++) {
         columns[i] = &v->args[i];

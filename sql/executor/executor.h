@@ -30,6 +30,12 @@ struct sql_counts {
     uint64_t series; /* that a scan has listed */
 };
 
+/* What a vector holds, according to the code that stored it. */
+struct sql_vector_shape {
+    enum sql_type type;
+    size_t count;
+};
+
 /* One execution of a program. */
 struct sql_run {
     struct sql_context *context;
@@ -38,6 +44,7 @@ struct sql_run {
     const struct sql_datum *parameters;
     struct sql_arena arena;
     struct sql_vector *columns;      /* by column id */
+    struct sql_vector_shape *shapes; /* the same */
     struct sql_datum *slots;         /* by outer slot */
     struct sql_expr_state *states;   /* by site */
     struct sql_counts *counts;       /* by plan id */
@@ -106,10 +113,7 @@ enum sql_type *sql_types_of(struct sql_arena *a, struct sql_list list);
 void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sql_list list);
 /* Removes the rows and keeps their capacity. */
 void sql_clear_rows(struct sql_rows *rows);
-/* Stores the selected rows of vectors[i] as columns[i]. */
-void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
-                       const struct sql_vector *vectors, const uint32_t *selection, size_t count);
-/* The same for the first columns of stored rows. */
+/* Outputs the selected rows of the first columns of stored rows. */
 void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struct sql_rows *rows,
                    const uint32_t *selection, size_t count);
 /* Outputs a copy of the next batch of rows, whose columns are plan->defined, and advances. */
@@ -161,6 +165,33 @@ void sql_invocation_charge(const struct sql_invocation *v);
 bool sql_call_function(struct sql_call *call);
 /* Calls a scalar function for the loaded arguments. */
 struct sql_datum sql_invoke(struct sql_invocation *v);
+
+/* --- batch.c. An operator stores its vectors only through these functions. --- */
+
+/* Stores a vector that has at least 'count' values of that type. */
+static inline void sql_emit(struct sql_operator *op, const struct sql_expr *column,
+                            struct sql_vector v, enum sql_type type, size_t count)
+{
+    op->run->columns[column->id] = v;
+    op->run->shapes[column->id] = (struct sql_vector_shape){type, count};
+}
+
+/* Stores the selected rows of vectors[i] as columns[i]. The vectors are results of expressions,
+ * whose types sql_plan_check() has compared with those of the columns. */
+void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
+                       const struct sql_vector *vectors, const uint32_t *selection, size_t count);
+/* Stores column 'index' of 'rows' from the row 'first' on, without a copy. */
+void sql_emit_stored(struct sql_operator *op, const struct sql_expr *column,
+                     const struct sql_rows *rows, size_t index, size_t first);
+/* Stores a copy of some rows of that column. They may be in any order, and may be SQL_NO_ROW. */
+void sql_emit_gathered(struct sql_operator *op, const struct sql_expr *column,
+                       const struct sql_rows *rows, size_t index, struct sql_selection s);
+/* Removes the first rows from the current vectors of the columns. */
+void sql_skip_rows(struct sql_operator *op, struct sql_list columns, size_t count);
+/* sql_pull() calls these around each batch. The check fails the statement unless each output column
+ * has got a vector of its type and of 'count' rows since the beginning. */
+void sql_batch_begin(struct sql_operator *op);
+bool sql_batch_check(const struct sql_operator *op, size_t count);
 
 /* --- key_table.c: numbers the distinct rows, from 0. Nulls equal each other. --- */
 

@@ -146,13 +146,16 @@ static size_t gap_fill_next(struct sql_operator *op)
     }
     size_t bucket = g->groups.keys.count;
     for (uint32_t i = 0; i < g->stored.count; i++) {
-        op->run->columns[sql_expr_at(g->stored, i)->id] =
-            i == bucket ? (struct sql_vector){buckets, nulls}
-                        : sql_gather(&op->scratch, sql_rows_vector(&g->rows, i, 0),
-                                     i < bucket ? groups : rows, count);
+        if (i == bucket) {
+            sql_emit(op, g->stored.items[i], (struct sql_vector){buckets, nulls},
+                     g->bucket.call.result_type, count);
+        } else {
+            sql_emit_gathered(op, g->stored.items[i], &g->rows, i,
+                              (struct sql_selection){i < bucket ? groups : rows, count});
+        }
     }
     if (op->plan->counter != NULL) {
-        op->run->columns[op->plan->counter->id] = (struct sql_vector){real, NULL};
+        sql_emit(op, op->plan->counter, (struct sql_vector){real, NULL}, SQL_BOOL, count);
     }
     return count;
 }

@@ -262,11 +262,7 @@ static bool starts_cluster(const struct grouping *g, const struct sql_vector *ke
 /* Keeps the rows of the input batch from 'first' on for the next load. */
 static void postpone(struct grouping *g, size_t first, size_t count)
 {
-    struct sql_list columns = g->op.plan->left->columns;
-    for (uint32_t i = 0; i < columns.count; i++) {
-        struct sql_vector *v = &g->op.run->columns[sql_expr_at(columns, i)->id];
-        *v = (struct sql_vector){v->values + first, v->nulls != NULL ? v->nulls + first : NULL};
-    }
+    sql_skip_rows(&g->op, g->op.plan->left->columns, first);
     g->postponed = count - first;
 }
 
@@ -352,7 +348,8 @@ static void emit_results(struct grouping *g, struct accumulator *a, size_t count
         values[i] = call->result;
         nulls[i] = call->result_null;
     }
-    op->run->columns[sql_expr_at(a->plan->results, 0)->id] = (struct sql_vector){values, nulls};
+    sql_emit(op, a->plan->results.items[0], (struct sql_vector){values, nulls}, call->result_type,
+             count);
 }
 
 static size_t grouping_next(struct sql_operator *op)
@@ -367,12 +364,10 @@ static size_t grouping_next(struct sql_operator *op)
     }
     size_t count = sql_batch_size(g->blocks.count - g->position);
     for (uint32_t i = 0; i < plan->values.count; i++) {
-        op->run->columns[sql_expr_at(plan->defined, i)->id] =
-            sql_rows_vector(&g->groups.keys, i, g->position);
+        sql_emit_stored(op, plan->defined.items[i], &g->groups.keys, i, g->position);
     }
     if (plan->counter != NULL) {
-        op->run->columns[plan->counter->id] =
-            sql_rows_vector(&g->groups.keys, plan->values.count, g->position);
+        sql_emit_stored(op, plan->counter, &g->groups.keys, plan->values.count, g->position);
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         emit_results(g, &g->accumulators[i], count);

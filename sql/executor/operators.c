@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The life of operators, and the helpers that they share. */
-#include "base/check.h"
 #include "base/mem.h"
 #include "sql/executor/executor.h"
 
@@ -26,6 +25,7 @@ void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_p
                             .parameters = parameters,
                             .arena = {.context = c}};
     run->columns = sql_new(&run->arena, program->infos.count, sizeof *run->columns);
+    run->shapes = sql_new(&run->arena, program->infos.count, sizeof *run->shapes);
     run->slots = sql_new(&run->arena, program->slot_count, sizeof *run->slots);
     run->states = sql_new(&run->arena, program->site_count, sizeof *run->states);
     run->counts = sql_new(&run->arena, program->plan_count, sizeof *run->counts);
@@ -65,9 +65,9 @@ size_t sql_pull(struct sql_operator *op)
         return 0;
     }
     sql_arena_reset(&op->scratch);
+    sql_batch_begin(op);
     size_t count = types[op->plan->kind]->next(op);
-    CHECK(count <= SQL_LIMIT_BATCH_ROWS);
-    count = sql_failed(op->run->context) ? 0 : count;
+    count = count > 0 && !sql_failed(op->run->context) && sql_batch_check(op, count) ? count : 0;
     op->started = true;
     op->ended = count == 0;
     op->run->counts[op->plan->id].rows += count;
@@ -109,21 +109,11 @@ void sql_rows_init_for(struct sql_operator *op, struct sql_rows *rows, struct sq
     sql_rows_init(rows, op->run->context, sql_types_of(&op->scratch, list), list.count);
 }
 
-void sql_emit_selected(struct sql_operator *op, struct sql_list columns,
-                       const struct sql_vector *vectors, const uint32_t *selection, size_t count)
-{
-    for (uint32_t i = 0; i < columns.count; i++) {
-        op->run->columns[sql_expr_at(columns, i)->id] =
-            selection != NULL ? sql_gather(&op->scratch, vectors[i], selection, count) : vectors[i];
-    }
-}
-
 void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struct sql_rows *rows,
                    const uint32_t *selection, size_t count)
 {
     for (uint32_t i = 0; i < columns.count; i++) {
-        op->run->columns[sql_expr_at(columns, i)->id] =
-            sql_gather(&op->scratch, sql_rows_vector(rows, i, 0), selection, count);
+        sql_emit_gathered(op, columns.items[i], rows, i, (struct sql_selection){selection, count});
     }
 }
 
@@ -146,9 +136,8 @@ size_t sql_emit_defined(struct sql_operator *op, const struct sql_rows *rows, si
     *position += count;
     for (uint32_t i = 0; i < op->plan->columns.count; i++) {
         const struct sql_expr *column = op->plan->columns.items[i];
-        op->run->columns[column->id] = sql_gather(
-            &op->scratch, sql_rows_vector(rows, sql_info(op->run->program, column)->source, 0),
-            selection, count);
+        sql_emit_gathered(op, column, rows, sql_info(op->run->program, column)->source,
+                          (struct sql_selection){selection, count});
     }
     return count;
 }

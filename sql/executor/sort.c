@@ -96,8 +96,8 @@ static size_t sort_next(struct sql_operator *op)
     for (uint32_t i = 0; i < s->stored.count; i++) {
         const struct sql_expr *e = s->stored.items[i];
         if (e->kind == SQL_EXPR_COLUMN) {
-            op->run->columns[e->id] = sql_gather(&op->scratch, sql_rows_vector(&s->rows, i, 0),
-                                                 s->order + s->position, count);
+            sql_emit_gathered(op, e, &s->rows, i,
+                              (struct sql_selection){s->order + s->position, count});
         }
     }
     s->position += count;

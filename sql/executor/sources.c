@@ -23,7 +23,8 @@ static size_t values_next(struct sql_operator *op)
             values[row] = datum.value;
             nulls[row] = datum.null;
         }
-        op->run->columns[sql_expr_at(plan->defined, i)->id] = (struct sql_vector){values, nulls};
+        const struct sql_expr *column = plan->defined.items[i];
+        sql_emit(op, column, (struct sql_vector){values, nulls}, column->type, count);
     }
     s->position += count;
     return count;
@@ -141,9 +142,6 @@ static size_t expand_rows(struct expand *x)
         struct generator *g = &x->generators[i];
         g->values = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *g->values);
         g->nulls = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS);
-        op->run
-            ->columns[sql_expr_at(((const struct sql_plan_call *)plan->calls.items[i])->results, 0)
-                          ->id] = (struct sql_vector){g->values, g->nulls};
     }
     size_t count = 0;
     while (count < SQL_LIMIT_BATCH_ROWS && x->row < x->count && !sql_failed(op->run->context)) {
@@ -157,8 +155,14 @@ static size_t expand_rows(struct expand *x)
         count += any ? 1 : 0;
         x->row += any ? 0 : 1;
     }
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        const struct sql_plan_call *call = plan->calls.items[i];
+        const struct generator *g = &x->generators[i];
+        sql_emit(op, call->results.items[0], (struct sql_vector){g->values, g->nulls},
+                 call->call->type, count);
+    }
     if (plan->counter != NULL) {
-        op->run->columns[plan->counter->id] = (struct sql_vector){numbers, NULL};
+        sql_emit(op, plan->counter, (struct sql_vector){numbers, NULL}, SQL_INT8, count);
     }
     sql_emit_selected(op, plan->left->columns, x->passed, rows, count);
     return count;

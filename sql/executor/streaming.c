@@ -140,11 +140,8 @@ static size_t limit_next(struct sql_operator *op)
         size_t end = l->end - l->seen < count ? l->end - l->seen : count;
         l->seen += count;
         l->full = ties ? l->seen > l->end : l->seen >= l->end;
-        for (uint32_t i = 0; first < end && i < op->plan->columns.count; i++) {
-            struct sql_vector *v = &op->run->columns[sql_expr_at(op->plan->columns, i)->id];
-            *v = (struct sql_vector){v->values + first, v->nulls != NULL ? v->nulls + first : NULL};
-        }
         if (first < end) {
+            sql_skip_rows(op, op->plan->columns, first);
             return end - first;
         }
     }

@@ -241,8 +241,8 @@ static size_t window_next(struct sql_operator *op)
     }
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         if (w->output_columns[i] != SIZE_MAX) {
-            op->run->columns[sql_expr_at(plan->columns, i)->id] =
-                sql_rows_vector(&w->rows, w->output_columns[i], w->position);
+            sql_emit_stored(op, plan->columns.items[i], &w->rows, w->output_columns[i],
+                            w->position);
         }
     }
     size_t size = sql_batch_size(w->rows.count - w->position);
@@ -262,8 +262,8 @@ static size_t window_next(struct sql_operator *op)
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         const struct sql_window_call *c = &w->calls[i];
-        op->run->columns[sql_expr_at(c->plan->results, 0)->id] =
-            (struct sql_vector){c->values, memchr(c->nulls, 1, count) != NULL ? c->nulls : NULL};
+        struct sql_vector v = {c->values, memchr(c->nulls, 1, count) != NULL ? c->nulls : NULL};
+        sql_emit(op, c->plan->results.items[0], v, c->plan->call->type, count);
     }
     return count;
 }

@@ -4,7 +4,7 @@
 #include <float.h>
 #include <math.h>
 
-#include "base/check.h"
+#include "sql/core/sql_check.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
@@ -205,8 +205,8 @@ bool sql_cast_is_free(enum sql_type from, enum sql_type to)
 bool sql_cast(struct sql_arena *a, enum sql_type from, enum sql_type to, union sql_value *value)
 {
     struct conversion c = find(from, to);
-    CHECK(c.level != SQL_CAST_NEVER);
-    return c.convert == NULL || c.convert(a, from, to, value);
+    return SQL_CHECK(a->context, c.level != SQL_CAST_NEVER) &&
+           (c.convert == NULL || c.convert(a, from, to, value));
 }
 
 static bool limit_numeric(struct sql_arena *a, int32_t modifier, union sql_value *value)

@@ -191,6 +191,7 @@ static bool may_be_outdated(const struct sql_error *error)
 bool sql_prepared_bind(struct sql_session *s, struct sql_context *c, struct sql_prepared *p,
                        const struct tsdb_view *view)
 {
+    sql_note_statement(p->parsed);
     sql_session_follow_rights(s);
     struct catalog *catalog = view != NULL
                                   ? catalog_ref((struct catalog *)(uintptr_t)sql_view_catalog(view))

@@ -252,6 +252,9 @@ bool sql_session_admit(struct sql_session *s, struct sql_context *c,
 /* Waits until this node has every acknowledged change. With 'stale' it returns at once. */
 bool sql_session_catch_up(struct sql_session *s, struct sql_context *c, bool stale);
 
+/* Names the kind that this thread works on, for the log of a crash. 'parsed' may be NULL. */
+void sql_note_statement(const struct sql_parsed *parsed);
+
 extern const struct sql_statement_kind sql_query_kind; /* query.c */
 extern const struct sql_statement_kind sql_explain_kind;
 

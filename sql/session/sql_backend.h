@@ -8,6 +8,7 @@
 #ifndef TIDEMARK_SQL_SESSION_SQL_BACKEND_H
 #define TIDEMARK_SQL_SESSION_SQL_BACKEND_H
 
+#include "base/log.h"
 #include "sql/core/sql_activity.h"
 #include "tsdb/tsdb.h"
 
@@ -19,6 +20,7 @@ enum sql_confirmation {
 
 struct sql_backend {
     void *self;                        /* the first argument of each call */
+    const struct log *log;             /* may be NULL */
     struct io *io;                     /* reads time zones; may be NULL */
     struct sql_memory_pool *pool;      /* of all sessions of the node; may be NULL */
     const struct sql_helpers *helpers; /* may be NULL */

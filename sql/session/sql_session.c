@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "io/fatal_signal.h"
+#include "sql/core/sql_check.h"
 #include "sql/session/session_state.h"
 #include "tsdb/access/access.h"
 
@@ -135,6 +137,15 @@ void sql_request_announce(const struct sql_request *r)
         s, r->text, s->transaction_has_time ? s->backend.now_ns(s->backend.self) : s->settings.now);
 }
 
+static void log_internal_error(const struct sql_session *s, const struct sql_error *error)
+{
+    if (strcmp(error->state, SQL_STATE_INTERNAL) == 0) {
+        const char *kind = fatal_signal_statement();
+        log_error(s->backend.log, "sql", "internal-error", "statement=\"%s\" reason=\"%s\"",
+                  kind != NULL ? kind : "none", error->message);
+    }
+}
+
 bool sql_request_end(struct sql_request *r)
 {
     struct sql_session *s = r->session;
@@ -142,6 +153,7 @@ bool sql_request_end(struct sql_request *r)
     sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
         sql_session_release_lone(s);
+        log_internal_error(s, &r->context.error);
         report(s, "ERROR", &r->context.error, r->text, r->where);
         sql_transaction_fail(s->transaction);
         if (sql_transaction_status(s->transaction) == 'I') {
@@ -150,6 +162,7 @@ bool sql_request_end(struct sql_request *r)
     }
     sql_context_deinit(&r->context);
     sql_portal_sweep(s);
+    fatal_signal_set_statement(NULL);
     s->deadline_ms = 0;
     sql_activity_end(s->activity, sql_session_status(s), s->backend.now_ns(s->backend.self));
     if (s->variables_reported != s->variables_applied) {

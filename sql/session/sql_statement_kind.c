@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/session/sql_statement_kind.h"
 
+#include "io/fatal_signal.h"
 #include "sql/core/sql_guard.h"
 #include "sql/session/session_state.h"
 
@@ -113,6 +114,15 @@ static const struct sql_statement_kind *accept_kind(struct sql_parser *p)
     return best;
 }
 
+void sql_note_statement(const struct sql_parsed *parsed)
+{
+    const char *words = parsed != NULL ? parsed->kind->words : NULL;
+    if (words != NULL && words[0] == 0) {
+        words = parsed->kind == &sql_explain_kind ? "explain" : "select";
+    }
+    fatal_signal_set_statement(words);
+}
+
 const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
 {
     struct sql_parsed *parsed = sql_new(p->arena, 1, sizeof *parsed);
@@ -123,6 +133,7 @@ const struct sql_parsed *sql_parse_statement(struct sql_parser *p)
         refuse(p);
         return NULL;
     }
+    sql_note_statement(parsed);
     if (parsed->kind->parse != NULL) {
         parsed->tree = parsed->kind->parse(p);
     }

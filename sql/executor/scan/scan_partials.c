@@ -65,7 +65,7 @@ static void emit(struct sql_reader *r, const struct sql_expr *column, const unio
                  const uint8_t *nulls)
 {
     if (column != NULL) {
-        r->op->run->columns[column->id] = (struct sql_vector){values, nulls};
+        sql_emit(r->op, column, (struct sql_vector){values, nulls}, column->type, r->count);
     }
 }
 

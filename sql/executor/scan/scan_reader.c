@@ -188,7 +188,7 @@ static struct sql_vector read_tags(struct sql_reader *r, size_t index)
     return (struct sql_vector){values, any_null ? nulls : NULL};
 }
 
-struct sql_vector sql_reader_tag(struct sql_reader *r, size_t index)
+static struct sql_vector tag_of_rows(struct sql_reader *r, size_t index)
 {
     if (r->tags[index].values == NULL) {
         r->tags[index] = read_tags(r, index);
@@ -201,4 +201,17 @@ struct sql_vector sql_reader_tag(struct sql_reader *r, size_t index)
     return memcmp(series, series + 1, (r->count - 1) * sizeof *series) == 0
                ? sql_repeat(&r->op->scratch, sql_datum_at(r->tags[index], series[0]), r->count)
                : sql_gather(&r->op->scratch, r->tags[index], series, r->count);
+}
+
+void sql_reader_emit_column(struct sql_reader *r, const struct sql_expr *column, size_t index)
+{
+    sql_emit(r->op, column, sql_reader_column(r, index),
+             sql_type_of_stored(r->batch->columns[index].type), r->count);
+}
+
+void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, size_t index)
+{
+    const struct scan_batch *b = r->batch;
+    sql_emit(r->op, column, tag_of_rows(r, index),
+             sql_type_of_stored(b->table->tags[b->tag_positions[index]].type), r->count);
 }

@@ -46,8 +46,8 @@ static void add_batch(struct lister *l, struct sql_reader *r)
     struct sql_list order = op->plan->order;
     for (uint32_t i = 0; i < l->tags.count; i++) {
         const struct sql_expr *tag = l->tags.items[i];
-        op->run->columns[tag->id] = sql_reader_tag(r, sql_info(op->run->program, tag)->source -
-                                                          op->plan->scan.table->column_count);
+        sql_reader_emit_tag(
+            r, tag, sql_info(op->run->program, tag)->source - op->plan->scan.table->column_count);
     }
     struct sql_selection s = sql_eval_conditions(op, op->plan->conditions, r->count);
     struct sql_vector *vectors = sql_take(&op->scratch, (order.count + 1) * sizeof *vectors);

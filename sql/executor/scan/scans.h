@@ -36,7 +36,8 @@ void sql_reader_close(struct sql_reader *r); /* one of zeros is fine */
 size_t sql_reader_next(struct sql_reader *r);
 /* Of the current rows. 'index' is a position among the columns or the tags of the batch. */
 struct sql_vector sql_reader_column(struct sql_reader *r, size_t index);
-struct sql_vector sql_reader_tag(struct sql_reader *r, size_t index);
+void sql_reader_emit_column(struct sql_reader *r, const struct sql_expr *column, size_t index);
+void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, size_t index);
 /* Converts one stored word for each current row. It may return the words themselves. */
 const union sql_value *sql_reader_values(struct sql_reader *r, enum value_type type,
                                          const uint64_t *words);

@@ -112,9 +112,9 @@ static void emit_columns(struct table_scan *s)
         const struct sql_expr *column = op->plan->columns.items[i];
         size_t source = sql_info(op->run->program, column)->source;
         if (source < scan->table->column_count) {
-            op->run->columns[column->id] = sql_reader_column(&s->reader, s->places[source]);
+            sql_reader_emit_column(&s->reader, column, s->places[source]);
         } else if (source != SIZE_MAX) {
-            op->run->columns[column->id] = sql_reader_tag(&s->reader, s->places[source]);
+            sql_reader_emit_tag(&s->reader, column, s->places[source]);
         }
     }
     for (uint32_t i = 0; i < scan->aggregates.count; i++) {

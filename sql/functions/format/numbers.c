@@ -4,7 +4,7 @@
 #include <float.h>
 #include <math.h>
 
-#include "base/check.h"
+#include "sql/core/sql_check.h"
 #include "sql/functions/format/sql_template.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
@@ -96,7 +96,9 @@ static bool read_layout(struct sql_call *call, struct layout *l)
             continue;
         }
         int key = item.keyword->id;
-        CHECK(key >= 0);
+        if (!SQL_CHECK(call->context, key >= 0)) {
+            return false;
+        }
         if ((l->keys & conflicts_of(key)) != 0) {
             return sql_fail(call->context, "42601",
                             "\"%s\" conflicts with an earlier part of the template",
