@@ -2,79 +2,17 @@
 #include "base/scram.h"
 
 #include <inttypes.h>
-#include <utf8proc.h>
-
-#include "base/mem.h"
 
 static const char PREFIX[] = SCRAM_MECHANISM "$";
 
-/* --- SASLprep (RFC 4013) --- */
-
-static bool maps_to_nothing(utf8proc_int32_t c)
-{
-    return c == 0xAD || c == 0x34F || c == 0x1806 || (c >= 0x180B && c <= 0x180D) || c == 0x200C ||
-           c == 0x200D || c == 0x2060 || (c >= 0xFE00 && c <= 0xFE0F) || c == 0xFEFF;
-}
-
-/* The RFC also prohibits what Unicode 3.2 had not assigned. The emoji stand for that here. */
-static bool is_prohibited(utf8proc_int32_t c)
-{
-    utf8proc_category_t category = utf8proc_category(c);
-    return category == UTF8PROC_CATEGORY_CC || category == UTF8PROC_CATEGORY_CF ||
-           category == UTF8PROC_CATEGORY_CN || category == UTF8PROC_CATEGORY_CO ||
-           category == UTF8PROC_CATEGORY_ZL || category == UTF8PROC_CATEGORY_ZP ||
-           (c >= 0x1F000 && c <= 0x1FFFF);
-}
-
-static bool map_characters(struct bytes password, struct buf *mapped)
-{
-    for (size_t at = 0; at < password.size;) {
-        utf8proc_int32_t c = 0;
-        utf8proc_ssize_t size =
-            utf8proc_iterate(password.data + at, (utf8proc_ssize_t)(password.size - at), &c);
-        if (size <= 0) {
-            return false;
-        }
-        if (c == 0x200B || utf8proc_category(c) == UTF8PROC_CATEGORY_ZS) {
-            buf_put_u8(mapped, ' ');
-        } else if (!maps_to_nothing(c)) {
-            if (is_prohibited(c)) {
-                return false;
-            }
-            buf_put(mapped, password.data + at, (size_t)size);
-        }
-        at += (size_t)size;
-    }
-    return mapped->size > 0;
-}
-
-static struct secret_hash salt_password(struct bytes password, const struct scram_verifier *v)
-{
-    enum { EXPANSION_MAX = 18 }; /* characters into which NFKC turns one */
-    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are flags */
-    const utf8proc_option_t nfkc = UTF8PROC_STABLE | UTF8PROC_COMPOSE | UTF8PROC_COMPAT;
-    size_t capacity = (password.size * EXPANSION_MAX) + 1;
-    utf8proc_int32_t *normal = mem_array(capacity, sizeof *normal);
-    struct buf mapped = {0};
-    utf8proc_ssize_t size = 0;
-    if (map_characters(password, &mapped)) {
-        size = utf8proc_decompose(mapped.data, (utf8proc_ssize_t)mapped.size, normal,
-                                  (utf8proc_ssize_t)capacity, nfkc);
-        size = size > 0 && (size_t)size < capacity ? utf8proc_reencode(normal, size, nfkc) : 0;
-    }
-    struct secret_hash salted = secret_pbkdf2(size > 0 ? bytes_of(normal, (size_t)size) : password,
-                                              bytes_of(v->salt, v->salt_size), v->iterations);
-    secret_wipe(normal, capacity * sizeof *normal);
-    mem_free(normal);
-    secret_wipe(mapped.data, mapped.size);
-    buf_deinit(&mapped);
-    return salted;
-}
-
 /* Sets the keys of 'v' from its salt and iterations. Returns the client key. */
-static struct secret_hash derive_keys(struct bytes password, struct scram_verifier *v)
+static struct secret_hash derive_keys(struct bytes password, enum saslprep_rules rules,
+                                      struct scram_verifier *v)
 {
-    struct secret_hash salted = salt_password(password, v);
+    struct buf prepared = saslprep(password, rules);
+    struct secret_hash salted =
+        secret_pbkdf2(buf_bytes(&prepared), bytes_of(v->salt, v->salt_size), v->iterations);
+    saslprep_release(&prepared);
     struct secret_hash client_key = secret_hmac(secret_bytes(&salted), bytes_str("Client Key"));
     v->stored_key = secret_sha256(secret_bytes(&client_key));
     v->server_key = secret_hmac(secret_bytes(&salted), bytes_str("Server Key"));
@@ -164,18 +102,23 @@ enum err_code scram_verifier_make(struct bytes password, struct scram_verifier *
     }
     *out = (struct scram_verifier){.iterations = SCRAM_ITERATIONS, .salt_size = SCRAM_SALT_SIZE};
     secret_random(out->salt, out->salt_size);
-    (void)derive_keys(password, out);
+    (void)derive_keys(password, SASLPREP_STANDARD, out);
     return ERR_OK;
+}
+
+static bool matches(const struct scram_verifier *v, struct bytes password,
+                    enum saslprep_rules rules)
+{
+    struct scram_verifier other = *v;
+    (void)derive_keys(password, rules, &other);
+    return secret_equal(secret_bytes(&other.stored_key), secret_bytes(&v->stored_key));
 }
 
 bool scram_verifier_accepts(const struct scram_verifier *v, struct bytes password)
 {
-    if (password.size > SCRAM_PASSWORD_SIZE_MAX) {
-        return false;
-    }
-    struct scram_verifier other = *v;
-    (void)derive_keys(password, &other);
-    return secret_equal(secret_bytes(&other.stored_key), secret_bytes(&v->stored_key));
+    return password.size <= SCRAM_PASSWORD_SIZE_MAX &&
+           (matches(v, password, SASLPREP_STANDARD) ||
+            (saslprep_rules_differ(password) && matches(v, password, SASLPREP_LEGACY)));
 }
 
 struct scram_verifier scram_verifier_mock(const struct secret_hash *seed, struct bytes name)
@@ -353,7 +296,7 @@ enum err_code scram_client_final(struct scram *s, struct bytes password, struct 
     buf_put_bytes(&s->transcript, server_first);
     buf_put_u8(&s->transcript, ',');
     buf_put(&s->transcript, out->data + start, out->size - start);
-    struct secret_hash client_key = derive_keys(password, v);
+    struct secret_hash client_key = derive_keys(password, s->rules, v);
     struct secret_hash proof = mask(s, client_key);
     secret_wipe(&client_key, sizeof client_key);
     buf_printf(out, ",p=");

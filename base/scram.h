@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/saslprep.h"
 #include "base/secret.h"
 
 #define SCRAM_MECHANISM "SCRAM-SHA-256"
@@ -39,6 +40,7 @@ struct scram_verifier {
  * a client can hash a password itself. ERR_INVALID, ERR_RANGE; no message quotes the password. */
 MUST_CHECK enum err_code scram_verifier_make(struct bytes password, struct scram_verifier *out,
                                              struct err *e);
+/* Also if the verifier was made with SASLPREP_LEGACY. */
 bool scram_verifier_accepts(const struct scram_verifier *v, struct bytes password);
 /* A verifier for a user that does not exist. It accepts no password, takes as long as a real one,
  * and has the same salt whenever 'seed' and 'name' are the same. */
@@ -55,9 +57,10 @@ MUST_CHECK enum err_code scram_verifier_read(struct bytes text, struct scram_ver
 /* The state of either side. It starts as zeros. */
 struct scram {
     struct scram_verifier verifier;
-    struct buf nonce;      /* a test may set its own part before the first step */
-    struct buf transcript; /* the AuthMessage so far */
-    char binding;          /* the client's flag: 'n' or 'y' */
+    struct buf nonce;          /* a test may set its own part before the first step */
+    struct buf transcript;     /* the AuthMessage so far */
+    char binding;              /* the client's flag: 'n' or 'y' */
+    enum saslprep_rules rules; /* a client may set them before the first step */
 };
 
 void scram_deinit(struct scram *s);
