@@ -146,6 +146,11 @@ static void host_status(void *context, uint64_t peer_id, uint64_t token)
     service_status_asked(((struct host *)context)->service, peer_id, token);
 }
 
+static bool host_cancel_statement(void *context, uint32_t process_id, uint32_t secret)
+{
+    return service_cancel_statement(((struct host *)context)->service, process_id, secret);
+}
+
 static bool host_has_calls(void *context)
 {
     return service_has_calls(((struct host *)context)->service);
@@ -589,6 +594,7 @@ static const struct member_host member_ops = {
     .hello_changed = host_hello_changed,
     .disconnect = host_disconnect,
     .status = host_status,
+    .cancel_statement = host_cancel_statement,
     .settings_changed = host_settings_changed,
     .has_calls = host_has_calls,
     .stopped = host_stopped,

@@ -18,3 +18,21 @@ bool member_has_joined_before(const struct member *m)
     return m->state == MEMBER_STANDALONE || alone ||
            (own->start_counter > 1 && nodes_find(&m->peers.nodes, own->directory_id) != NULL);
 }
+
+bool member_is_cut_off(const struct member *m)
+{
+    if (m->state == MEMBER_STANDALONE) {
+        return false;
+    }
+    if (m->now_ms >= m->forwarder.leader_seen_ms + MEMBER_CUT_OFF_MS) {
+        return true;
+    }
+    if (m->replica == NULL || member_is_leader(m)) {
+        return false;
+    }
+    /* A node that does not vote starts no election, so it may still name its last leader. */
+    uint64_t leader = replica_status(m->replica).leader;
+    bool lost =
+        leader != 0 && !member_peer_connected(m, leader) && member_age_ms(m) >= MEMBER_CUT_OFF_MS;
+    return lost || configuration_find(&m->configuration, member_hard(m)->directory_id) == NULL;
+}

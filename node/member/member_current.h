@@ -7,10 +7,15 @@
 
 struct member;
 
+enum { MEMBER_CUT_OFF_MS = 5000 }; /* far longer than an election takes */
+
 /* At some moment since Raft last started, the member had applied all that was committed. For a
  * standalone node: it has replayed its log. */
 bool member_has_caught_up(const struct member *m);
 /* The node has no peers, or it was restarted with a state that already lists it as a member. */
 bool member_has_joined_before(const struct member *m);
+/* The node cannot pass writes to a leader: it is not a member, or it has had no leader for
+ * MEMBER_CUT_OFF_MS. */
+bool member_is_cut_off(const struct member *m);
 
 #endif

@@ -666,6 +666,12 @@ static void take_message(struct member *m, uint64_t peer_id,
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_ANSWER:
         member_take_status_response(m, p->status_answer);
         break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_REQUEST:
+        member_take_cancel(m, peer_id, p->cancel_request);
+        break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE:
+        member_take_cancel_response(m, p->cancel_response);
+        break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO:
         take_hello(m, peer_id, bytes_of(p->hello.data, p->hello.len));
         break;

@@ -235,6 +235,7 @@ static const struct {
     {offsetof(struct member, proposer.memory.waiting), false},
     {offsetof(struct member, proposer.splitter.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},
+    {offsetof(struct member, forwarder.cancels), false},
     {offsetof(struct member, leadership.transfers), true},
 };
 

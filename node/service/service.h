@@ -64,6 +64,7 @@ uint16_t service_http_port(const struct service *s); /* 0: off */
 uint16_t service_sql_port(const struct service *s);  /* 0: off */
 
 void service_status_asked(struct service *s, uint64_t peer_id, uint64_t token);
+bool service_cancel_statement(struct service *s, uint32_t process_id, uint32_t secret);
 void service_peer_up(struct service *s, uint64_t peer_id);
 /* Ends the calls whose rights were revoked. The host calls it after it has taken finished jobs and
  * before their done(), so that nothing that was read after a revocation is sent. */

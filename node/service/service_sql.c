@@ -64,3 +64,8 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
     }
     return err_wrap(e, "sql");
 }
+
+bool service_cancel_statement(struct service *s, uint32_t process_id, uint32_t secret)
+{
+    return s->sql != NULL && sql_server_cancel(s->sql, process_id, secret);
+}

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "node/access/access_gate.h"
+#include "node/member/member_current.h"
 #include "node/sql/sql_node_figures.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
@@ -136,6 +137,9 @@ static void done_member(struct member_request *member_request, const struct memb
     struct sql_channel *c = (struct sql_channel *)member_request;
     struct sql_request *r = c->request;
     note_state(c->gateway);
+    if (c->gateway->cut_off) {
+        sql_gateway_watch(c->gateway); /* a statement that a new leader has served must see that */
+    }
     r->index = reply->index;
     r->result = reply->result;
     if (reply->code == ERR_OK && r->kind == SQL_REQUEST_PIN) {
@@ -234,6 +238,9 @@ static void ask(struct sql_channel *c)
     case SQL_REQUEST_FIGURES:
         read_figures(c);
         break;
+    case SQL_REQUEST_CANCEL:
+        member_forward_cancel(m, r->process_id, r->secret, &c->member_request);
+        break;
     }
 }
 
@@ -280,6 +287,11 @@ void sql_gateway_serve(struct sql_gateway *g)
         next = c->next;
         ask(c);
     }
+}
+
+void sql_gateway_watch(struct sql_gateway *g)
+{
+    g->cut_off = g->member != NULL && member_is_cut_off(g->member);
 }
 
 static const char stopping[] = "the node is stopping";
@@ -408,6 +420,11 @@ static bool is_standalone(void *node)
     return ((struct sql_channel *)node)->gateway->standalone;
 }
 
+static bool is_cut_off(void *node)
+{
+    return ((struct sql_channel *)node)->gateway->cut_off;
+}
+
 const struct sql_node_ops sql_channel_ops = {
     .call = call,
     .pause = pause_ms,
@@ -415,5 +432,6 @@ const struct sql_node_ops sql_channel_ops = {
     .catalog = published_catalog,
     .settings = published_settings,
     .is_standalone = is_standalone,
+    .is_cut_off = is_cut_off,
     .access = published_access,
 };

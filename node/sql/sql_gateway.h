@@ -52,6 +52,7 @@ struct sql_gateway {
     uint64_t published_index;
     atomic_size_t views_closed; /* of which the member has not been told */
     atomic_bool standalone;
+    atomic_bool cut_off; /* member_is_cut_off() */
 
     pthread_mutex_t mutex; /* guards the rest */
     bool closed;
@@ -67,6 +68,8 @@ void sql_gateway_init(struct sql_gateway *g, struct net_wake *wake,
 void sql_gateway_deinit(struct sql_gateway *g);
 /* Starts the queued requests, and publishes what the member has applied. */
 void sql_gateway_serve(struct sql_gateway *g);
+/* Publishes whether the node is cut off. Call it several times a second. */
+void sql_gateway_watch(struct sql_gateway *g);
 /* Refuses the queued requests and all later ones with ERR_CANCELLED. */
 void sql_gateway_close(struct sql_gateway *g);
 /* Any thread. Whether a catalog has been published. It then stays so. */

@@ -402,6 +402,20 @@ static enum err_code read_figures(void *self, unsigned kind, void *figures, stru
     return repeat(self, &r, e);
 }
 
+void sql_node_backend_forward_cancel(struct sql_node_backend *b, uint32_t process_id,
+                                     uint32_t secret)
+{
+    struct sql_request r = {.kind = SQL_REQUEST_CANCEL, .process_id = process_id, .secret = secret};
+    b->deadline_ms = monotonic_ms(b) + SQL_LIMIT_CANCEL_MS;
+    attempt(b, &r);
+}
+
+static bool is_cut_off(void *self)
+{
+    struct sql_node_backend *b = self;
+    return b->ops->is_cut_off != NULL && b->ops->is_cut_off(b->node);
+}
+
 static int64_t now_ns(void *self)
 {
     return io_wall_us(((struct sql_node_backend *)self)->io) * 1000;
@@ -444,6 +458,7 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .settings = current_settings,
         .access = current_access,
         .confirm = confirm,
+        .is_cut_off = is_cut_off,
         .pin = pin,
         .unpin = unpin,
         .propose = propose,

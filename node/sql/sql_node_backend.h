@@ -29,6 +29,7 @@ enum sql_request_kind {
     SQL_REQUEST_SYNC,
     SQL_REQUEST_CONFIRM, /* publishes the users, and may ask the access gate */
     SQL_REQUEST_FIGURES, /* sql_node_figures.h */
+    SQL_REQUEST_CANCEL,  /* member_forward_cancel() */
 };
 
 /* One attempt. */
@@ -44,6 +45,7 @@ struct sql_request {
     struct buf *status;
     unsigned figures_kind;
     void *figures;
+    uint32_t process_id, secret;
     bool (*gives_up)(void *caller); /* asked while there is no answer */
     void *caller;
 
@@ -61,6 +63,7 @@ struct sql_node_ops {
     struct catalog *(*catalog)(void *node);
     struct settings *(*settings)(void *node);
     bool (*is_standalone)(void *node);
+    bool (*is_cut_off)(void *node);                                   /* may be NULL */
     struct access *(*access)(void *node, const struct access *known); /* may be NULL */
 };
 
@@ -94,5 +97,8 @@ struct sql_node_backend {
 
 /* The calls of 'b', which the result borrows. */
 struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql_memory_pool *pool);
+/* Passes a cancel request to the other nodes, and waits for them for up to SQL_LIMIT_CANCEL_MS. */
+void sql_node_backend_forward_cancel(struct sql_node_backend *b, uint32_t process_id,
+                                     uint32_t secret);
 
 #endif

@@ -139,18 +139,31 @@ static const struct sql_ending *admit(void *owner)
     return NULL;
 }
 
-static void cancel(void *owner, uint32_t process_id, uint32_t secret)
+bool sql_server_cancel(struct sql_server *s, uint32_t process_id, uint32_t secret)
 {
-    struct sql_server *s = ((struct connection *)owner)->server;
+    bool found = false;
     struct connection *c;
     pthread_mutex_lock(&s->mutex);
     LIST_FOREACH(c, &s->connections, entry)
     {
         if (c->protocol != NULL && c->process_id == process_id && c->secret == secret) {
             sql_protocol_cancel(c->protocol);
+            found = true;
         }
     }
     pthread_mutex_unlock(&s->mutex);
+    return found;
+}
+
+/* A load balancer may send the request to any node. The client waits for this connection to close
+ * before its next statement, so the connection stays open until the request has arrived. */
+static void cancel(void *owner, uint32_t process_id, uint32_t secret)
+{
+    struct connection *c = owner;
+    if (!sql_server_cancel(c->server, process_id, secret) &&
+        sql_gateway_is_ready(&c->server->gateway)) {
+        sql_node_backend_forward_cancel(&c->backend, process_id, secret);
+    }
 }
 
 static bool signal_connection(void *owner, int32_t process_id, bool terminate)
@@ -319,6 +332,7 @@ static struct sql_backend backend_of(struct connection *c)
     backend.helpers = &s->helpers.helpers;
     backend.external_dir = s->options.external_dir;
     backend.process_id = (int32_t)c->process_id;
+    backend.connections_max = s->options.connections_max;
     backend.activities = s->activities;
     return backend;
 }
@@ -365,6 +379,7 @@ static void add_connection(struct connection *c)
     LIST_INSERT_HEAD(&s->connections, c, entry);
     pthread_mutex_unlock(&s->mutex);
     s->connection_count++;
+    sql_gateway_watch(&s->gateway);
     if (!net_timer_is_active(&s->sweep_timer)) {
         net_timer_start(&s->sweep_timer, SWEEP_MS, SWEEP_MS);
     }
@@ -490,6 +505,7 @@ static void on_sweep(void *owner)
     struct sql_server *s = owner;
     bool running = s->gateway.member == NULL || watch_member(s, s->gateway.member);
     sql_gateway_serve(&s->gateway);
+    sql_gateway_watch(&s->gateway);
     uint64_t now = now_ms(s);
     bool overdue = is_install_overdue(s, now);
     /* Clients without a login must not keep the users out. */

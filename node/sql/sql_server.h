@@ -54,6 +54,9 @@ void sql_server_adopt(struct sql_server *s, int fd);
 /* Runs the query on a thread of its own. Its done() may be called before this call returns. */
 void sql_server_run(struct sql_server *s, struct sql_http_query *q);
 
+/* Cancels the statement of the connection with that key. False: this node has no such connection. */
+bool sql_server_cancel(struct sql_server *s, uint32_t process_id, uint32_t secret);
+
 struct sql_server_stats sql_server_stats(const struct sql_server *s);
 
 /* Accepts no more connections, and ends the others with SQLSTATE 57P01. A running statement has

@@ -10,6 +10,8 @@ TEST(member_current, a_node_that_waits_for_its_peers_has_not_caught_up)
     solo_run(&s, 2000);
     EXPECT(!member_has_caught_up(s.member));
     EXPECT(!member_has_joined_before(s.member));
+    solo_run(&s, MEMBER_CUT_OFF_MS);
+    EXPECT(member_is_cut_off(s.member));
     solo_close(&s);
 }
 
@@ -21,6 +23,8 @@ TEST(member_current, a_node_alone_catches_up_by_itself)
         solo_run(&s, 2000);
         EXPECT(member_has_caught_up(s.member));
         EXPECT(member_has_joined_before(s.member));
+        solo_run(&s, MEMBER_CUT_OFF_MS);
+        EXPECT(!member_is_cut_off(s.member));
         solo_close(&s);
     }
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests that one node hands to another: there may be no room for them on the way, and they
  * may be none that a node hands over. */
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "node/test/solo.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "proto/tidemark/peer/v1/raft.pb-c.h"
 #include "proto/wire.h"
@@ -239,5 +241,58 @@ TEST(member_forward, what_no_client_can_ask_for_is_refused)
         EXPECT_UINT(answered_code(&s), ERR_INVALID);
     }
     buf_deinit(&id);
+    solo_close(&s);
+}
+
+TEST(member_forward, a_node_that_has_just_lost_its_leader_is_not_cut_off)
+{
+    struct solo s;
+    open_with_peer(&s);
+    EXPECT(!member_is_cut_off(s.member));
+    follow_peer(&s);
+    member_peer_down(s.member, PEER);
+    EXPECT(!member_is_cut_off(s.member));
+    solo_close(&s);
+}
+
+static void answer_cancel(struct solo *s, uint64_t peer_id, uint64_t token, bool found)
+{
+    Tidemark__Peer__V1__CancelResponse response;
+    tidemark__peer__v1__cancel_response__init(&response);
+    response.token = token;
+    response.found = found;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE;
+    message.cancel_response = &response;
+    solo_say(s, peer_id, &message);
+}
+
+TEST(member_forward, a_cancel_request_awaits_only_the_peers_that_know_it)
+{
+    static struct solo_ask asks[MEMBER_CANCELS_MAX + 1];
+    struct solo s;
+    open_with_peer(&s);
+    size_t sent_count = s.sent_count;
+    member_forward_cancel(s.member, 1, 2, solo_request(&asks[0]));
+    EXPECT(asks[0].answered);
+    EXPECT_UINT(s.sent_count, sent_count);
+
+    solo_connect(&s, PEER + 1, "n3");
+    member_peer(s.member, PEER)->cluster_version_max = CLUSTER_VERSION_3;
+    member_peer(s.member, PEER + 1)->cluster_version_max = CLUSTER_VERSION_3;
+    for (size_t i = 0; i <= MEMBER_CANCELS_MAX; i++) {
+        member_forward_cancel(s.member, 1, 2, solo_request(&asks[i]));
+        EXPECT(asks[i].answered == (i == MEMBER_CANCELS_MAX));
+    }
+    EXPECT_ERR(asks[MEMBER_CANCELS_MAX].reply.code, ERR_FULL);
+    answer_cancel(&s, PEER, asks[0].request.token, true);
+    answer_cancel(&s, PEER, asks[1].request.token, false);
+    EXPECT(asks[0].answered && !asks[1].answered);
+    answer_cancel(&s, PEER + 1, asks[1].request.token, false);
+    EXPECT(asks[1].answered);
+    for (size_t i = 2; i < MEMBER_CANCELS_MAX; i++) {
+        member_cancel(s.member, &asks[i].request);
+    }
     solo_close(&s);
 }

@@ -26,6 +26,7 @@ struct sql_backend {
     const struct sql_helpers *helpers; /* may be NULL */
     const char *external_dir;          /* of EXPORT and IMPORT; may be NULL */
     int32_t process_id;                /* as the client knows it from BackendKeyData */
+    size_t connections_max;            /* of the node */
 
     struct sql_activities *activities;  /* where the session shows what it does; may be NULL */
     struct sql_endpoint client, server; /* of the connection */
@@ -43,6 +44,9 @@ struct sql_backend {
     struct access *(*access)(void *self, const struct access *known);
     /* Afterwards access() has all that this node had applied at the call. It needs no leader. */
     enum err_code (*confirm)(void *self, enum sql_confirmation what, struct err *e);
+    /* Whether the node was removed or has had no leader for some seconds. It does not wait. May be
+     * NULL. */
+    bool (*is_cut_off)(void *self);
 
     /* Pins a view that has every change acknowledged before the call, or with 'stale' a view of
      * what this node has applied. Afterwards catalog() and settings() are at least as new. */

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sends commands and reads to the leader and status requests to any peer, and
- * serves the same requests from other nodes. */
+/* Sends commands and reads to the leader, and status and cancel requests to any
+ * peer. Serves the same requests from other nodes. */
 #include "node/member/commit/member_forward.h"
 
 #include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
 /* --- handing requests to the leader --- */
@@ -407,6 +408,70 @@ void member_take_status_response(struct member *m, const Tidemark__Peer__V1__Sta
         struct member_reply reply = {
             .text = "", .leader = "", .data = bytes_of(a->status.data, a->status.len)};
         r->done(r, &reply);
+    }
+}
+
+/* --- cancel requests of SQL clients --- */
+
+/* Older programs ignore the request, so their response must not be awaited. */
+static bool takes_cancels(const struct member *m, const struct peer *p)
+{
+    return p->connected && p->cluster_id != 0 && p->cluster_id == member_hard(m)->cluster_id &&
+           p->cluster_version_max > CLUSTER_VERSION_2;
+}
+
+void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secret,
+                           struct member_request *r)
+{
+    member_start_request(m, r);
+    if (m->forwarder.cancels.count == MEMBER_CANCELS_MAX) {
+        member_reply_error(r, ERR_FULL, "too many cancel requests are open");
+        return;
+    }
+    r->token = member_next_token(m);
+    r->index = 0;
+    Tidemark__Peer__V1__CancelRequest request;
+    tidemark__peer__v1__cancel_request__init(&request);
+    request.token = r->token;
+    request.process_id = process_id;
+    request.secret = secret;
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_REQUEST;
+    message.cancel_request = &request;
+    for (size_t i = 0; i < m->peers.count && !member_is_ending(m); i++) {
+        const struct peer *p = &m->peers.items[i];
+        r->index += takes_cancels(m, p) && member_send_message(m, p->id, &message) ? 1 : 0;
+    }
+    if (r->index > 0) {
+        request_list_push(&m->forwarder.cancels, r);
+    } else {
+        member_reply_ok(r, 0);
+    }
+}
+
+void member_take_cancel(struct member *m, uint64_t peer_id,
+                        const Tidemark__Peer__V1__CancelRequest *request)
+{
+    Tidemark__Peer__V1__CancelResponse response;
+    tidemark__peer__v1__cancel_response__init(&response);
+    response.token = request->token;
+    response.found =
+        m->host.cancel_statement != NULL &&
+        m->host.cancel_statement(m->host.context, request->process_id, request->secret);
+    Tidemark__Peer__V1__PeerMessage message;
+    tidemark__peer__v1__peer_message__init(&message);
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE;
+    message.cancel_response = &response;
+    member_send_message(m, peer_id, &message);
+}
+
+void member_take_cancel_response(struct member *m, const Tidemark__Peer__V1__CancelResponse *a)
+{
+    struct member_request *r = request_list_find(&m->forwarder.cancels, a->token);
+    if (r != NULL && (a->found || --r->index == 0)) {
+        request_list_remove(&m->forwarder.cancels, r);
+        member_reply_ok(r, 0);
     }
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Forwards commands and reads from a follower to the leader, and status
- * requests to any peer. */
+ * requests and cancel requests to any peer. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_FORWARD_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_FORWARD_H
 
@@ -11,12 +11,15 @@
 #include "node/member/member_request.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
+enum { MEMBER_CANCELS_MAX = 64 }; /* cancel requests that wait for their responses */
+
 struct member_forwarder {
     struct request_list commands; /* sent to the leader */
     struct request_list held;     /* commands that wait while the leader is overdue */
     uint64_t held_until_ms;
     bool releasing;                      /* the held commands are being proposed again */
     struct request_list status_requests; /* sent to peers */
+    struct request_list cancels;         /* their index counts the missing responses */
     struct member_uploads uploads;       /* received in part from followers */
     uint64_t leader_seen_ms;             /* when a leader was last known */
 };
@@ -32,6 +35,9 @@ void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
 void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
 void member_take_status_response(struct member *m, const Tidemark__Peer__V1__StatusAnswer *a);
+void member_take_cancel(struct member *m, uint64_t peer_id,
+                        const Tidemark__Peer__V1__CancelRequest *request);
+void member_take_cancel_response(struct member *m, const Tidemark__Peer__V1__CancelResponse *a);
 /* Releases held commands. Fails forwarded requests once there has been no leader for a while. */
 void member_leader_tick(struct member *m);
 /* Fails the requests sent to an earlier leader, which may never respond. */
