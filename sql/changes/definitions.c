@@ -88,11 +88,32 @@ static bool breaks_steps(struct sql_transaction *t, const struct sql_definition 
     return breaks;
 }
 
+/* The backend cannot tell such a limit from a full queue, so it would retry for a while. */
+static bool exceeds_catalog(struct sql_transaction *t, const struct sql_definition *d,
+                            struct err *refusal)
+{
+    struct err e = {0};
+    struct catalog *after = predict(t, d, &e);
+    bool exceeds = after == NULL && e.code == ERR_FULL;
+    catalog_unref(after);
+    if (exceeds) {
+        *refusal = e;
+    }
+    return exceeds;
+}
+
 static bool define_now(struct sql_transaction *t, struct sql_context *c,
                        const struct sql_definition *d, struct err *refusal)
 {
+    bool creates = d->kind == COMMAND_CREATE_TABLE || d->kind == COMMAND_CREATE_DATABASE;
+    if (creates && exceeds_catalog(t, d, refusal)) {
+        return false;
+    }
     struct tsdb_result result;
     enum err_code code = t->backend->propose(t->backend->self, d->kind, d->body, &result, refusal);
+    if (code == ERR_FULL && d->kind == COMMAND_ALTER_TABLE && exceeds_catalog(t, d, refusal)) {
+        return false;
+    }
     if (code != ERR_OK) {
         bool by_state = code == ERR_INVALID || code == ERR_NOT_FOUND || code == ERR_EXISTS ||
                         code == ERR_RANGE || code == ERR_STATE;
