@@ -97,7 +97,7 @@ tidemark_add_ctest(cluster.sql-model sanitized ${SECONDS_MAX} /usr/bin/python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 45)
 set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
 # Real PostgreSQL clients. Debian's modules are for its own Python.
-foreach(client psql psycopg asyncpg sqlalchemy jdbc dashboards manual)
+foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual)
     tidemark_add_ctest(cluster.sql-clients.${client} cluster ${SECONDS_MAX} /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/sql-clients/test_${client}.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.sql-clients.${client} PROPERTIES SKIP_RETURN_CODE 77)

@@ -6,6 +6,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
 #include "sql/planner/sql_optimizer.h"
+#include "sql/planner/sql_origins.h"
 #include "sql/planner/sql_plan_check.h"
 #include "tsdb/view.h"
 
@@ -107,6 +108,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     struct sql_result result = bind_statement(&b);
     p->root = result.plan;
     p->outputs = result.columns;
+    const struct sql_origin *origins = p->explain ? NULL : sql_origins_find(p);
     sql_optimize(p);
     sql_plan_check(p, b.parameters, b.parameter_count);
     struct sql_column *columns = sql_new(a, p->outputs.count, sizeof *columns);
@@ -117,6 +119,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     struct sql_query *query = sql_take(a, sizeof *query);
     *query = (struct sql_query){
         .columns = p->explain ? &plan_column : columns,
+        .origins = origins,
         .column_count = p->explain ? 1 : p->outputs.count,
         .parameter_types = b.parameters,
         .parameter_count = b.parameter_count,

@@ -35,6 +35,7 @@ bool sql_connection_take_report(struct sql_connection *c, struct pg_message m)
                   report.where[0] != 0 ? ": " : "", report.message, report.state,
                   report.hint[0] != 0 ? ". " : "", report.hint);
     c->failure_position = report.position;
+    c->password_refused = strcmp(report.state, "28P01") == 0;
     return true;
 }
 
@@ -101,6 +102,21 @@ static bool take_authentication(struct sql_connection *c, struct cursor in)
 
 /* --- statements --- */
 
+/* The commands send and print UTF-8, which another client_encoding would silently corrupt. */
+static bool check_parameter(struct sql_connection *c, struct cursor in)
+{
+    bool is_encoding = strcmp(pg_take_string(&in), "client_encoding") == 0;
+    const char *value = pg_take_string(&in);
+    if (!is_encoding || strcmp(value, "UTF8") == 0 || strcmp(value, "SQL_ASCII") == 0) {
+        return true;
+    }
+    (void)err_set(&c->failure, ERR_INVALID,
+                  "cannot use the client_encoding %s, because this command speaks only UTF-8: "
+                  "remove the SET, or run the script with psql",
+                  value);
+    return false;
+}
+
 static bool take_message(struct sql_connection *c, struct pg_message m)
 {
     switch (m.type) {
@@ -109,6 +125,8 @@ static bool take_message(struct sql_connection *c, struct pg_message m)
         return sql_connection_take_report(c, m);
     case PG_AUTHENTICATION:
         return take_authentication(c, cursor_of(m.body));
+    case PG_PARAMETER_STATUS:
+        return check_parameter(c, cursor_of(m.body)) && c->take(c->owner, m);
     case PG_READY:
         c->status = (char)(m.body.size == 1 ? m.body.data[0] : 0);
         return m.body.size == 1 && c->login_step == PG_AUTHENTICATION_OK;
@@ -209,6 +227,20 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
     return code;
 }
 
+/* A password that release 0.2.0 has stored may need that release's SASLprep. */
+static enum err_code log_in_at(struct sql_connection *c, const char *address, uint64_t timeout_ms,
+                               bool *answered, struct err *e)
+{
+    c->password_refused = false;
+    c->scram.rules = SASLPREP_STANDARD;
+    enum err_code code = connect_to(c, address, timeout_ms, answered, e);
+    if (c->password_refused && saslprep_rules_differ(bytes_str(c->cli->credentials.password))) {
+        c->scram.rules = SASLPREP_LEGACY;
+        code = connect_to(c, address, timeout_ms, answered, e);
+    }
+    return code;
+}
+
 enum err_code sql_connection_open(struct sql_connection *c, struct cluster *cluster, struct err *e)
 {
     const struct endpoint_list *endpoints = cluster_endpoints(cluster);
@@ -218,8 +250,8 @@ enum err_code sql_connection_open(struct sql_connection *c, struct cluster *clus
         bool answered = false;
         for (size_t i = 0; i < endpoints->given; i++) {
             enum err_code code =
-                connect_to(c, endpoints->addresses[i],
-                           hurry ? ENDPOINT_TIMEOUT_MS : c->cli->timeout_ms, &answered, e);
+                log_in_at(c, endpoints->addresses[i],
+                          hurry ? ENDPOINT_TIMEOUT_MS : c->cli->timeout_ms, &answered, e);
             if (code == ERR_OK || code == ERR_INVALID) {
                 return code;
             }

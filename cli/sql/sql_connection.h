@@ -23,6 +23,7 @@ struct sql_connection {
     bool connected;
     struct scram scram;
     uint32_t login_step;       /* the last enum pg_authentication of the server */
+    bool password_refused;     /* the last error is 28P01 */
     char status;               /* of the transaction, as in ReadyForQuery */
     struct err failure;        /* the first of the statement; the owner may set it too */
     uint32_t failure_position; /* set by an error of the server: as in struct pg_report */

@@ -16,6 +16,7 @@ public class JdbcClient {
             write(c, "plain");
             fail(c);
             copy(c);
+            convert(c);
         }
         try (Connection c = DriverManager.getConnection(
                 arguments[0] + "&reWriteBatchedInserts=true")) {
@@ -81,8 +82,26 @@ public class JdbcClient {
             ResultSetMetaData m = s.getMetaData();
             print("result", m.getColumnName(1) + " " + m.getColumnTypeName(1) + " "
                   + m.getColumnClassName(3) + " " + m.isAutoIncrement(3));
+            print("origins", m.getTableName(1) + " " + m.isNullable(1) + " " + m.isNullable(2) + " ["
+                  + m.getTableName(7) + "] " + m.isNullable(7));
         }
         print("prepared", results);
+    }
+
+    static void convert(Connection c) throws SQLException {
+        try (PreparedStatement s = c.prepareStatement("SELECT ? || ''")) {
+            s.setObject(1, new UUID(1, 255));
+            print("parameter", s.getParameterMetaData().getParameterTypeName(1));
+            ResultSet r = s.executeQuery();
+            r.next();
+            print("uuid", r.getString(1));
+        }
+        try (CallableStatement s = c.prepareCall("{? = call upper(?)}")) {
+            s.registerOutParameter(1, Types.VARCHAR);
+            s.setString(2, "abc");
+            s.execute();
+            print("called", s.getString(1));
+        }
     }
 
     static void write(Connection c, String host) throws SQLException {

@@ -5,7 +5,9 @@ import concurrent.futures
 import datetime
 import decimal
 import io
+import ipaddress
 import threading
+import uuid
 
 import harness
 from harness import COLUMNS, ROWS, SELECT, at, new_rows
@@ -219,6 +221,53 @@ class Psycopg3(harness.ClientTest):
         with psycopg.connect(self.dsn, target_session_attrs="read-write") as connection:
             self.assertEqual(connection.execute("SELECT pg_backend_pid()").fetchall(),
                              [(connection.info.backend_pid,)])
+
+
+class Conversions(harness.ClientTest):
+    def connect(self, **more):
+        return self.enterContext(psycopg.connect(self.dsn, autocommit=True, **more))
+
+    def test_uuids_and_addresses_go_into_text_columns(self):
+        connection = self.connect()
+        key = uuid.uuid4()
+        values = {key: str(key), ipaddress.ip_address("10.1.2.3"): "10.1.2.3/32",
+                  ipaddress.ip_interface("2001:db8::1/64"): "2001:db8::1/64",
+                  ipaddress.ip_network("10.0.0.0/8"): "10.0.0.0/8"}
+        for value, text in values.items():
+            for second, form in enumerate(["%t", "%b"]):
+                connection.execute(f"INSERT INTO readings (ts, host) VALUES (%s, {form})",
+                                   [at(second), value])
+            for form in "%t", "%b":
+                found = connection.execute(f"SELECT host FROM readings WHERE host = ANY({form})",
+                                           [[value]])
+                self.assertEqual(found.fetchall(), [(text,)] * 2)
+
+    def test_texts_are_converted_in_every_format(self):
+        connection = self.connect(client_encoding="WIN1252")
+        for form, binary in ("%t", False), ("%b", True):
+            row = connection.execute(
+                f"SELECT {form}::text AS é, {form}::text[], {form}::bytea, ascii({form}), 1.5",
+                ["a€", ["ü", None, "", "Ÿ"], b"\x81\xe9", "€"], binary=binary)
+            self.assertEqual(row.fetchone(), ("a€", ["ü", None, "", "Ÿ"], b"\x81\xe9", 0x20ac, 1.5))
+            self.assertEqual(row.description[0].name, "é")
+        record = connection.execute("SELECT ROW(1, 'é'::text, ARRAY['€'])", binary=True)
+        self.assertEqual(record.fetchone(), ((1, "é", ["€"]),))
+        cursor = connection.cursor()
+        with cursor.copy("COPY readings (ts, host) FROM STDIN (FORMAT binary)") as copy:
+            copy.write_row((at(0), "Œ"))
+        self.assertEqual(self.query("SELECT max(host) FROM readings"), "Œ")
+        with cursor.copy("COPY (SELECT max(host) FROM readings) TO STDOUT (FORMAT binary)") as copy:
+            copy.set_types(["text"])
+            self.assertEqual(list(copy.rows()), [("Œ",)])
+
+    def test_a_character_without_equivalent_fails_only_its_statement(self):
+        self.query('ALTER TABLE readings ADD "Ω" int4')
+        connection = self.connect(client_encoding="LATIN1")
+        for query in "SELECT chr(8364)", "SELECT * FROM readings":
+            for binary in False, True:
+                with self.assertRaises(psycopg.errors.UntranslatableCharacter):
+                    connection.execute(query, binary=binary)
+        self.assertEqual(connection.execute("SELECT chr(233)").fetchone(), ("é",))
 
 
 if __name__ == "__main__":

@@ -222,7 +222,10 @@ static bool on_describe(struct sql_protocol *p, struct bytes body)
         }
         pg_end(out, mark);
     }
-    sql_responses_describe(p, &description.shape);
+    if (!sql_responses_describe(p, &description.shape)) {
+        sql_session_fail(p->session, p->failure.state, p->failure.message);
+        return false;
+    }
     return true;
 }
 

@@ -21,10 +21,11 @@ struct sql_protocol {
     struct sql_protocol_options options;
     enum protocol_state state;
     struct pg_stream stream;
-    size_t input_size;   /* of a large message, as counted in the memory pool */
-    uint64_t stalled_ms; /* in which the client has not read, during one flush */
-    bool output_closed;  /* the client is gone, or has been sent a FATAL error */
-    struct buf scratch;  /* arrays that a request is decoded into */
+    size_t input_size;    /* of a large message, as counted in the memory pool */
+    uint64_t stalled_ms;  /* in which the client has not read, during one flush */
+    bool output_closed;   /* the client is gone, or has been sent a FATAL error */
+    bool login_confirmed; /* AuthenticationOk was sent */
+    struct buf scratch;   /* arrays that a request is decoded into */
     /* Why a callback has failed the statement. It replaces the session's error. */
     struct sql_error failure;
 
@@ -56,8 +57,9 @@ struct sql_session *sql_startup_run(struct sql_protocol *p);
 bool sql_login_run(struct sql_protocol *p, struct sql_startup_parameter *parameters, size_t *count,
                    char name[LIMIT_NAME_SIZE_MAX + 1]);
 
+/* The first message of its session comes after AuthenticationOk. */
 struct sql_client sql_responses_client(struct sql_protocol *p);
-/* RowDescription or NoData. */
-void sql_responses_describe(struct sql_protocol *p, const struct sql_shape *shape);
+/* RowDescription or NoData. False: nothing was sent, and p->failure says why. */
+bool sql_responses_describe(struct sql_protocol *p, const struct sql_shape *shape);
 
 #endif

@@ -2,11 +2,16 @@
 /* The callbacks of a session (struct sql_client), as messages of the protocol. */
 #include <stdio.h>
 
+#include "base/check.h"
 #include "node/sql/sql_protocol_state.h"
 #include "sql/core/sql_guard.h"
+#include "sql/session/sql_encoding.h"
+#include "sql/sql.h"
 #include "sql/types/sql_binary.h"
 #include "sql/types/sql_digits.h"
 #include "sql/types/sql_text.h"
+
+enum { HEADER_SIZE = 5 }; /* of a message: its type and its size */
 
 static bool is_binary(const struct sql_shape *shape, size_t column)
 {
@@ -18,35 +23,131 @@ static bool flush_if_full(struct sql_protocol *p)
     return p->stream.out.size < PG_STREAM_BUFFER_SIZE || sql_protocol_flush(p);
 }
 
-void sql_responses_describe(struct sql_protocol *p, const struct sql_shape *shape)
+/* --- the client's encoding --- */
+
+/* NULL: texts need no conversion. That is so until the session has started. */
+static const struct sql_encoding *encoding_of(const struct sql_protocol *p)
+{
+    return p->session != NULL ? sql_session_encoding(p->session) : NULL;
+}
+
+/* Moves the output from 'start' on into 'copy'. */
+static void take_back(struct sql_protocol *p, size_t start, struct buf *copy)
 {
     struct buf *out = &p->stream.out;
+    buf_put(copy, out->data + start, out->size - start);
+    out->size = start;
+}
+
+static bool refuse_character(struct sql_protocol *p, size_t message_start, const struct err *e)
+{
+    p->stream.out.size = message_start;
+    p->failure = (struct sql_error){.state = SQL_ENCODING_STATE};
+    (void)snprintf(p->failure.message, sizeof p->failure.message, "%.*s",
+                   (int)sizeof p->failure.message - 1, e->text);
+    return false;
+}
+
+/* Converts the last message, which begins at 'start' and holds nothing but texts. */
+static void convert_message(struct sql_protocol *p, size_t start)
+{
+    if (encoding_of(p) == NULL) {
+        return;
+    }
+    struct buf *out = &p->stream.out;
+    struct buf body = {0};
+    take_back(p, start + HEADER_SIZE, &body);
+    enum err_code code =
+        sql_encoding_convert(encoding_of(p), SQL_FROM_UTF8_LOSSY, buf_bytes(&body), out, NULL);
+    CHECK(code == ERR_OK);
+    pg_store_u32(out->data + start + 1, (uint32_t)(out->size - start - 1));
+    buf_deinit(&body);
+}
+
+/* Converts the last message, which is a DataRow that begins at 'start'. */
+static bool convert_row(struct sql_protocol *p, const struct sql_shape *shape, size_t start)
+{
+    struct buf *out = &p->stream.out;
+    struct buf values = {0};
+    take_back(p, start + HEADER_SIZE + 2, &values);
+    struct cursor in = cursor_of(buf_bytes(&values));
+    struct err e;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < shape->column_count && code == ERR_OK; i++) {
+        struct bytes value = pg_take_value(&in);
+        pg_put_u32(out, UINT32_MAX);
+        size_t value_start = out->size;
+        if (value.data != NULL) {
+            enum sql_type type = is_binary(shape, i) ? shape->columns[i].type : SQL_TEXT;
+            code = sql_encoding_convert_binary(encoding_of(p), SQL_FROM_UTF8, type, value, out, &e);
+            pg_store_u32(out->data + value_start - 4, (uint32_t)(out->size - value_start));
+        }
+    }
+    pg_store_u32(out->data + start + 1, (uint32_t)(out->size - start - 1));
+    buf_deinit(&values);
+    return code == ERR_OK || refuse_character(p, start, &e);
+}
+
+/* --- messages that may be the first of a session --- */
+
+static void confirm_login(struct sql_protocol *p)
+{
+    if (!p->login_confirmed) {
+        p->login_confirmed = true;
+        size_t mark = pg_begin(&p->stream.out, PG_AUTHENTICATION);
+        pg_put_u32(&p->stream.out, PG_AUTHENTICATION_OK);
+        pg_end(&p->stream.out, mark);
+    }
+}
+
+static void put_report(struct sql_protocol *p, uint8_t type, const struct pg_report *report)
+{
+    /* After 57P03, libpq tries its next host only if the login was not confirmed. */
+    if (strcmp(report->state, "57P03") != 0) {
+        confirm_login(p);
+    }
+    size_t start = p->stream.out.size;
+    pg_put_report(&p->stream.out, type, report);
+    convert_message(p, start);
+}
+
+/* --- results --- */
+
+bool sql_responses_describe(struct sql_protocol *p, const struct sql_shape *shape)
+{
+    struct buf *out = &p->stream.out;
+    size_t start = out->size;
     if (!shape->returns_rows) {
         pg_end(out, pg_begin(out, PG_NO_DATA));
-        return;
+        return true;
     }
     size_t mark = pg_begin(out, PG_ROW_DESCRIPTION);
     pg_put_u16(out, (uint16_t)shape->column_count);
     for (size_t i = 0; i < shape->column_count; i++) {
         const struct sql_column *column = &shape->columns[i];
-        pg_put_string(out, column->name);
-        pg_put_u32(out, 0); /* the table and column that it comes from: none */
-        pg_put_u16(out, 0);
+        struct err e;
+        if (encoding_of(p) == NULL) {
+            buf_put_bytes(out, bytes_str(column->name));
+        } else if (sql_encoding_convert(encoding_of(p), SQL_FROM_UTF8, bytes_str(column->name), out,
+                                        &e) != ERR_OK) {
+            return refuse_character(p, start, &e);
+        }
+        buf_put_u8(out, 0);
+        pg_put_u32(out, shape->origins != NULL ? shape->origins[i].table_oid : 0);
+        pg_put_u16(out, shape->origins != NULL ? shape->origins[i].attribute : 0);
         pg_put_u32(out, sql_type_oid(column->type));
         pg_put_u16(out, (uint16_t)sql_type_size(column->type));
         pg_put_u32(out, (uint32_t)(column->modifier > 0 ? column->modifier : -1));
         pg_put_u16(out, is_binary(shape, i) ? 1 : 0);
     }
     pg_end(out, mark);
+    return true;
 }
 
 static bool describe(void *self, const struct sql_shape *shape)
 {
     struct sql_protocol *p = self;
-    if (shape->returns_rows) {
-        sql_responses_describe(p, shape);
-    }
-    return !p->output_closed;
+    return (!shape->returns_rows || sql_responses_describe(p, shape)) && !p->output_closed;
 }
 
 static bool refuse_large_row(struct sql_protocol *p)
@@ -134,10 +235,13 @@ static void send_rows(void *argument)
     struct sending *job = argument;
     struct sql_protocol *p = job->protocol;
     struct buf *out = &p->stream.out;
+    bool converts = encoding_of(p) != NULL;
     for (size_t row = 0; row < job->count && job->sent; row++) {
         job->whole_size = out->size;
         if (!put_row(out, job->context, job->shape, job->columns, row)) {
             job->sent = refuse_large_row(p);
+        } else if (converts && !convert_row(p, job->shape, job->whole_size)) {
+            job->sent = false;
         } else if (out->size >= PG_STREAM_BUFFER_SIZE) {
             size_t size = out->size;
             bool was_paused = sql_guard_pause();
@@ -189,7 +293,7 @@ static void report(void *self, const struct sql_report *r)
     struct pg_report out = {r->severity, r->state,   r->message, r->hint,
                             r->where,    r->routine, r->position};
     if (!r->is_error) {
-        pg_put_report(&p->stream.out, PG_NOTICE, &out);
+        put_report(p, PG_NOTICE, &out);
         (void)sql_protocol_flush(p);
         return;
     }
@@ -204,7 +308,7 @@ static void report(void *self, const struct sql_report *r)
             .severity = "ERROR", .state = p->failure.state, .message = p->failure.message};
     }
     sql_protocol_count_error(p->options.counters, r->state);
-    pg_put_report(&p->stream.out, PG_ERROR, &out);
+    put_report(p, PG_ERROR, &out);
     p->failure.state[0] = 0;
     (void)sql_protocol_flush(p);
     p->output_closed |= strcmp(r->severity, "FATAL") == 0;
@@ -213,10 +317,13 @@ static void report(void *self, const struct sql_report *r)
 static void parameter(void *self, const char *name, const char *value)
 {
     struct buf *out = &((struct sql_protocol *)self)->stream.out;
+    confirm_login(self);
+    size_t start = out->size;
     size_t mark = pg_begin(out, PG_PARAMETER_STATUS);
     pg_put_string(out, name);
     pg_put_string(out, value);
     pg_end(out, mark);
+    convert_message(self, start);
 }
 
 /* --- COPY --- */
@@ -277,6 +384,7 @@ struct sql_client sql_responses_client(struct sql_protocol *p)
 {
     return (struct sql_client){
         .self = p,
+        .converts = true,
         .describe = describe,
         .rows = rows,
         .complete = complete,

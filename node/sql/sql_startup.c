@@ -49,13 +49,10 @@ static struct sql_session *
 open_session(struct sql_protocol *p, const struct sql_startup_parameter *parameters, size_t count)
 {
     struct buf *out = &p->stream.out;
-    size_t mark = pg_begin(out, PG_AUTHENTICATION);
-    pg_put_u32(out, PG_AUTHENTICATION_OK);
-    pg_end(out, mark);
     struct sql_client client = sql_responses_client(p);
     struct sql_session *session = sql_session_open(&p->options.backend, &client, parameters, count);
     if (session != NULL) {
-        mark = pg_begin(out, PG_BACKEND_KEY);
+        size_t mark = pg_begin(out, PG_BACKEND_KEY);
         pg_put_u32(out, p->options.process_id);
         pg_put_u32(out, p->options.secret);
         pg_end(out, mark);

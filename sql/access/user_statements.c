@@ -54,13 +54,15 @@ struct user_statement {
     const char *password; /* NULL: none is given */
     enum admin_option admin;
     bool lenient;
+    bool says_login;      /* by LOGIN, or by CREATE USER */
+    uint32_t admin_right; /* the position of CREATEDB or CREATEROLE; 0: neither is given */
 };
 
 /* These say what every user is anyway. */
 static bool accept_default_option(struct sql_parser *p)
 {
-    static const char *const options[] = {"login",       "inherit",      "nocreatedb",
-                                          "nobypassrls", "nocreaterole", "noreplication"};
+    static const char *const options[] = {"inherit", "nocreatedb", "nobypassrls", "nocreaterole",
+                                          "noreplication"};
     for (size_t i = 0; i < SQL_COUNT(options); i++) {
         if (sql_accept(p, options[i])) {
             return true;
@@ -79,9 +81,20 @@ static void parse_options(struct sql_parser *p, struct user_statement *u)
             u->admin = ADMIN_ON;
         } else if (sql_accept(p, "nosuperuser")) {
             u->admin = ADMIN_OFF;
+        } else if (sql_accept(p, "login")) {
+            u->says_login = true;
+        } else if (sql_accept(p, "createdb") || sql_accept(p, "createrole")) {
+            u->admin_right = p->previous_end;
+        } else if (sql_at(p, "nologin")) {
+            sql_unsupported(p, "a role that cannot log in");
         } else if (!accept_default_option(p)) {
             sql_syntax_error(p);
         }
+    }
+    if (u->admin_right != 0 && u->admin != ADMIN_ON) {
+        sql_fail_at(p->arena->context, u->admin_right, "0A000",
+                    "only an admin can create databases and users");
+        sql_hint(p->arena->context, "Add SUPERUSER, or leave out CREATEDB and CREATEROLE.");
     }
 }
 
@@ -107,13 +120,15 @@ static struct user_statement *parse_user(struct sql_parser *p, bool lenient)
     return hide_token(p, u);
 }
 
-static void *parse_create(struct sql_parser *p)
+static void *parse_create_role(struct sql_parser *p)
 {
-    struct user_statement *u = parse_user(p, sql_accept(p, "if not exists"));
-    if (u->password == NULL) {
-        sql_fail_at(p->arena->context, p->token.position, "42601", "a user needs a password");
-        sql_hint(p->arena->context, "Write CREATE USER name PASSWORD 'text'.");
-    }
+    return parse_user(p, sql_accept(p, "if not exists"));
+}
+
+static void *parse_create_user(struct sql_parser *p)
+{
+    struct user_statement *u = parse_create_role(p);
+    u->says_login = true;
     return u;
 }
 
@@ -154,6 +169,41 @@ static bool has_user(const struct sql_execution *x, const char *name)
     return sql_has_users(s) && access_find_user(s->access, bytes_str(name)) != NULL;
 }
 
+/* A user without a password gets a verifier that accepts none. The first user needs a password,
+ * because nobody else could log in to set one. */
+static bool make_first_verifier(struct sql_context *c, const struct user_statement *u,
+                                struct scram_verifier *out)
+{
+    if (u->password != NULL) {
+        return hash_password(c, u->password, out);
+    }
+    if (!sql_has_users(c->settings)) {
+        sql_fail(c, "42601", "the first user needs a password");
+        sql_hint(c, "Write CREATE USER name PASSWORD 'text', or run createuser --pwprompt.");
+        return false;
+    }
+    struct secret_hash seed;
+    secret_random(&seed, sizeof seed);
+    *out = scram_verifier_mock(&seed, bytes_str(""));
+    return true;
+}
+
+static void tell_login(struct sql_execution *x, const struct user_statement *u)
+{
+    const char *name = u->names.items[0];
+    if (u->password == NULL) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "user \"%s\" has no password, and cannot log in until it gets a "
+                           "password or a token",
+                           name);
+    } else if (!u->says_login) {
+        sql_session_notice(x->session, "NOTICE", "00000",
+                           "role \"%s\" can log in with its password, although LOGIN is not "
+                           "given: every role is a user",
+                           name);
+    }
+}
+
 static void run_create(struct sql_execution *x)
 {
     const struct user_statement *u = x->tree;
@@ -161,7 +211,7 @@ static void run_create(struct sql_execution *x)
     struct access_change change = {
         .operation = ACCESS_CREATE_USER, .admin = u->admin == ADMIN_ON, .lenient = u->lenient};
     if (sql_execution_newest_catalog(x, false) == NULL ||
-        !hash_password(x->context, u->password, &change.verifier)) {
+        !make_first_verifier(x->context, u, &change.verifier)) {
         return;
     }
     bool first = !sql_has_users(x->context->settings);
@@ -170,6 +220,9 @@ static void run_create(struct sql_execution *x)
     sql_put_access_change(x, change, name, &body);
     if (!sql_change_access(x, &body)) {
         return;
+    }
+    if (!existed) {
+        tell_login(x, u);
     }
     if (first) {
         sql_session_notice(x->session, "NOTICE", "00000",
@@ -277,8 +330,8 @@ static void run_drop_token(struct sql_execution *x)
 }
 
 static const struct sql_statement_kind kinds[] = {
-    {"create user", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create, NULL, run_create},
-    {"create role", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create, NULL, run_create},
+    {"create user", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create_user, NULL, run_create},
+    {"create role", "CREATE ROLE", SQL_STATEMENT_WRITES, parse_create_role, NULL, run_create},
     {"alter user", "ALTER ROLE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
     {"alter role", "ALTER ROLE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
     {"drop user", "DROP ROLE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},

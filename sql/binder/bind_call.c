@@ -197,10 +197,15 @@ static struct sql_expr *resolve_call(struct sql_binder *b, struct sql_scope *sco
             names = names != NULL
                         ? names
                         : sql_new(b->arena, node->args.count + order.count + 1, sizeof *names);
-            names[i] = arg->text;
+            names[args.count] = arg->text;
             arg = arg->args.items[0];
         }
-        sql_list_add(b->arena, &args, sql_bind_expression(b, scope, arg));
+        struct sql_expr *value = sql_bind_expression(b, scope, arg);
+        /* JDBC passes the result of {? = call f(?)} as a parameter of type void. */
+        if (value->kind != SQL_EXPR_PARAMETER || value->type != SQL_VOID || node->call != NULL ||
+            names != NULL) {
+            sql_list_add(b->arena, &args, value);
+        }
     }
     for (uint32_t i = 0; node->call != NULL && node->call->within_group && i < order.count; i++) {
         sql_list_add(b->arena, &args, ((struct sql_sort_key *)order.items[i])->value);

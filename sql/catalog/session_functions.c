@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The system functions that describe the server and the session. */
-#include <strings.h>
-
 #include "base/version.h"
 #include "sql/access/sql_role.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/functions/sql_function.h"
 #include "sql/parser/sql_lexer.h"
+#include "sql/session/sql_encoding.h"
 
-enum { ENCODING_UTF8 = 6 };
 enum fact { VERSION, USER, DATABASE, SCHEMA, ENCODING, EMPTY };
 
 static bool fact(struct sql_call *call)
@@ -92,14 +90,34 @@ static bool user_by_id(struct sql_call *call)
 
 static bool encoding_to_char(struct sql_call *call)
 {
-    return sql_return_text(call, bytes_str(call->args[0].integer == ENCODING_UTF8 ? "UTF8" : ""));
+    const struct sql_encoding *encoding = sql_encoding_of_number(call->args[0].integer);
+    return sql_return_text(call, bytes_str(encoding != NULL ? encoding->name : ""));
 }
 
 static bool char_to_encoding(struct sql_call *call)
 {
-    const char *name = sql_string(call->arena, *call->args[0].text);
-    call->result.integer =
-        strcasecmp(name, "UTF8") == 0 || strcasecmp(name, "UTF-8") == 0 ? ENCODING_UTF8 : -1;
+    const struct sql_encoding *encoding = sql_encoding_find(*call->args[0].text);
+    call->result.integer = encoding != NULL ? encoding->number : -1;
+    return true;
+}
+
+/* Outside a session, a query has the default. */
+static const char *setting_or(const struct sql_call *call, const char *name, const char *otherwise)
+{
+    const struct sql_settings *s = call->context->settings;
+    const char *value = s->setting != NULL ? s->setting(s->session, name) : NULL;
+    return value != NULL ? value : otherwise;
+}
+
+static bool client_encoding(struct sql_call *call)
+{
+    return sql_return_text(call, bytes_str(setting_or(call, "client_encoding", "UTF8")));
+}
+
+/* Drivers ask this to find a server that takes writes. */
+static bool is_in_recovery(struct sql_call *call)
+{
+    call->result.integer = strcmp(setting_or(call, "in_hot_standby", "off"), "on") == 0;
     return true;
 }
 
@@ -151,13 +169,12 @@ static const struct sql_function functions[] = {
      keywords,
      SQL_RETURNS_SET,
      .columns = keyword_columns},
-    {"pg_client_encoding", SQL_NAME, {SQL_NONE}, fact, .variant = ENCODING},
+    {"pg_client_encoding", SQL_NAME, {SQL_NONE}, .call = client_encoding},
     {"getdatabaseencoding", SQL_NAME, {SQL_NONE}, fact, .variant = ENCODING},
     {"pg_encoding_to_char", SQL_NAME, {SQL_INT4}, .call = encoding_to_char},
     {"pg_char_to_encoding", SQL_INT4, {SQL_NAME}, .call = char_to_encoding},
     {"pg_tablespace_location", SQL_TEXT, {SQL_OID}, fact, .variant = EMPTY},
-    /* Drivers ask this to find a server that takes writes, and every node does. */
-    {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, return_variant, .variant = false},
+    {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, .call = is_in_recovery},
     {"pg_my_temp_schema", SQL_OID, {SQL_NONE}, return_variant, .variant = 0},
     {"pg_is_other_temp_schema", SQL_BOOL, {SQL_OID}, return_variant, .variant = false},
     {"pg_advisory_lock", SQL_VOID, {SQL_INT8}, advisory_lock, .flags = SQL_VOLATILE},

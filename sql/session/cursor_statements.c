@@ -123,7 +123,7 @@ static void bind_fetch(struct sql_binding *b)
     const struct cursor_statement *t = b->tree;
     const struct sql_portal *cursor = need_query_cursor(b->session, b->arena->context, t->name);
     if (cursor != NULL) {
-        sql_binding_copy_columns(b, cursor->shape.columns, cursor->shape.column_count);
+        sql_binding_copy_columns(b, &cursor->bound->binding);
     }
 }
 

@@ -4,6 +4,8 @@
 
 #include "base/mem.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_encoding.h"
+#include "sql/session/sql_foreign_types.h"
 #include "sql/types/sql_binary.h"
 #include "sql/types/sql_text.h"
 
@@ -13,6 +15,7 @@ static enum sql_type *declared_types(struct sql_context *c, const uint32_t *oids
     sql_defer(c, mem_free, types);
     for (size_t i = 0; i < count; i++) {
         types[i] = oids[i] != 0 ? sql_type_of_oid(oids[i]) : SQL_UNKNOWN;
+        types[i] = types[i] != SQL_NONE ? types[i] : sql_foreign_type(oids[i]);
         if (types[i] == SQL_NONE) {
             sql_fail(c, "0A000", "parameter $%zu has the type with OID %u, which is not supported",
                      i + 1, oids[i]);
@@ -23,7 +26,7 @@ static enum sql_type *declared_types(struct sql_context *c, const uint32_t *oids
 }
 
 static void prepare(struct sql_request *r, const char *name, struct sql_script *script,
-                    const enum sql_type *types, size_t type_count)
+                    const enum sql_type *types, const uint32_t *oids, size_t type_count)
 {
     struct sql_context *c = &r->context;
     if (script->statements.count > 1) {
@@ -35,6 +38,11 @@ static void prepare(struct sql_request *r, const char *name, struct sql_script *
     struct sql_prepared *p = sql_prepared_new(script, parsed, types, type_count);
     if (sql_session_admit(r->session, c, parsed) && sql_prepared_bind(r->session, c, p, NULL)) {
         sql_prepared_add(r->session, c, name, p);
+        for (size_t i = 0; i < type_count && i < p->parameter_count; i++) {
+            if (sql_foreign_type(oids[i]) != SQL_NONE) {
+                p->parameter_oids[i] = oids[i];
+            }
+        }
     }
     sql_prepared_unref(p);
 }
@@ -44,33 +52,49 @@ bool sql_session_parse(struct sql_session *s, const char *name, struct bytes tex
 {
     struct sql_request r;
     sql_request_begin(&r, s);
-    r.text = text;
     if (name[0] == 0) {
         sql_prepared_remove(s, name);
     }
     const enum sql_type *types = declared_types(&r.context, type_oids, type_count);
     struct sql_script *script =
-        sql_failed(&r.context) ? NULL : sql_script_parse(s, &r.context, text);
+        sql_request_take_text(&r, text) ? sql_script_parse(s, &r.context, r.text) : NULL;
     if (script != NULL) {
-        prepare(&r, name, script, types, type_count);
+        prepare(&r, name, script, types, type_oids, type_count);
         sql_script_unref(script);
     }
     return sql_request_end(&r);
 }
 
-static void read_argument(struct sql_portal *portal, size_t index, struct sql_argument argument)
+static void read_value(struct sql_portal *portal, size_t index, struct sql_argument argument,
+                       union sql_value *out)
 {
     enum sql_type type = portal->prepared->parameter_types[index];
+    uint32_t oid = portal->prepared->parameter_oids[index];
+    const struct sql_encoding *encoding = portal->execution.session->encoding;
+    if (oid != sql_type_oid(type)) {
+        sql_foreign_input(&portal->arena, oid, argument.data, argument.binary, out);
+        return;
+    }
+    if (encoding != NULL &&
+        !sql_encoding_import(&portal->arena, encoding, argument.binary ? type : SQL_NONE,
+                             &argument.data)) {
+        return;
+    }
+    if (argument.binary) {
+        sql_binary_input(&portal->arena, type, argument.data, out);
+    } else if (sql_check_encoding(&portal->context, argument.data)) {
+        sql_input(&portal->arena, type, argument.data, out);
+    }
+}
+
+static void read_argument(struct sql_portal *portal, size_t index, struct sql_argument argument)
+{
     struct sql_datum *datum = &portal->parameters[index];
     datum->null = argument.null;
     if (argument.null) {
         return;
     }
-    if (argument.binary) {
-        sql_binary_input(&portal->arena, type, argument.data, &datum->value);
-    } else if (sql_check_encoding(&portal->context, argument.data)) {
-        sql_input(&portal->arena, type, argument.data, &datum->value);
-    }
+    read_value(portal, index, argument, &datum->value);
     if (sql_failed(&portal->context)) {
         char where[32];
         (void)snprintf(where, sizeof where, "parameter $%zu", index + 1);
@@ -152,7 +176,7 @@ bool sql_session_describe_statement(struct sql_session *s, const char *name,
     if (p != NULL) {
         const struct sql_binding *b = &p->bound->binding;
         *out = (struct sql_description){
-            .shape = {b->columns != NULL, b->columns, b->column_count, NULL},
+            .shape = {b->columns != NULL, b->columns, b->column_count, NULL, b->origins},
             .parameter_oids = p->parameter_oids,
             .parameter_count = p->parameter_count};
     }

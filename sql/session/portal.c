@@ -17,6 +17,7 @@ static void adopt_plan(struct sql_portal *portal)
     portal->context.catalog = bound->catalog;
     portal->shape.returns_rows = bound->binding.columns != NULL;
     portal->shape.columns = bound->binding.columns;
+    portal->shape.origins = bound->binding.origins;
     portal->shape.column_count = bound->binding.column_count;
 }
 
@@ -150,6 +151,11 @@ bool sql_execution_may_write(struct sql_execution *x)
     return !sql_transaction_is_read_only(x->transaction) ||
            sql_fail(x->context, "25006", "cannot execute %.*s in a read-only transaction",
                     (int)strcspn(x->tag, "0") - (strchr(x->tag, '0') != NULL ? 1 : 0), x->tag);
+}
+
+const struct sql_encoding *sql_execution_encoding(const struct sql_execution *x)
+{
+    return x->session->encoding;
 }
 
 bool sql_portal_start(struct sql_portal *portal)

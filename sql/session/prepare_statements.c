@@ -95,7 +95,7 @@ static void bind_execute(struct sql_binding *b)
     if (p == NULL) {
         return;
     }
-    sql_binding_copy_columns(b, p->bound->binding.columns, p->bound->binding.column_count);
+    sql_binding_copy_columns(b, &p->bound->binding);
     struct sql_column *targets = sql_new(b->arena, p->parameter_count, sizeof *targets);
     for (size_t i = 0; i < p->parameter_count; i++) {
         targets[i] = (struct sql_column){"parameter", p->parameter_types[i], -1};

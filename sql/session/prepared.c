@@ -107,10 +107,16 @@ const struct sql_query *sql_binding_statement(struct sql_binding *b,
     return query;
 }
 
-void sql_binding_copy_columns(struct sql_binding *b, const struct sql_column *columns, size_t count)
+void sql_binding_copy_columns(struct sql_binding *b, const struct sql_binding *from)
 {
+    const struct sql_column *columns = from->columns;
+    size_t count = from->column_count;
     if (columns == NULL) {
         return;
+    }
+    if (from->origins != NULL) {
+        size_t size = count * sizeof *from->origins;
+        b->origins = memcpy(sql_take(b->arena, size), from->origins, size);
     }
     struct sql_column *copy = sql_new(b->arena, count, sizeof *copy);
     for (size_t i = 0; i < count; i++) {

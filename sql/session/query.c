@@ -13,6 +13,7 @@ static void bind_query(struct sql_binding *b)
     if (query != NULL) {
         b->plan = query;
         b->columns = query->columns;
+        b->origins = query->origins;
         b->column_count = query->column_count;
     }
 }

@@ -148,7 +148,11 @@ static const char *show_cluster_setting(struct sql_session *s, const struct para
 const char *sql_session_setting(struct sql_session *s, const char *name)
 {
     if (strcasecmp(name, "transaction_read_only") == 0) {
-        return sql_transaction_is_read_only(s->transaction) ? "on" : "off";
+        return sql_transaction_is_read_only(s->transaction) || sql_session_follow_node(s) ? "on"
+                                                                                          : "off";
+    }
+    if (strcasecmp(name, "in_hot_standby") == 0) {
+        return sql_session_follow_node(s) ? "on" : "off";
     }
     if (strcasecmp(name, commit_name) == 0) {
         return show_commit_mode(s, own_commit_mode(s));

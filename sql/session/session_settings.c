@@ -6,7 +6,9 @@
 #include "base/utf8.h"
 #include "base/version.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_encoding.h"
 #include "sql/session/time_settings.h"
+#include "sql/session/variable_definitions.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/parameter.h"
 
@@ -27,6 +29,9 @@ void sql_session_apply_variables(struct sql_session *s)
     s->idle_transaction_timeout_ms = sql_variables_get_ms(v, "idle_in_transaction_session_timeout");
     s->stale_reads = is_on(s, "stale_reads");
     sql_session_follow_commit_mode(s);
+    const struct sql_encoding *encoding =
+        sql_encoding_find(bytes_str(sql_variables_get(v, "client_encoding")));
+    s->encoding = encoding->converts ? encoding : NULL;
 
     const char *database = sql_variables_get(v, "database");
     bool times_differ = sql_session_follow_time_settings(s);
@@ -41,6 +46,25 @@ void sql_session_apply_variables(struct sql_session *s)
                            sql_variables_get(v, "application_name"));
 }
 
+static void set_by_server(struct sql_session *s, const char *name, const char *value)
+{
+    struct sql_context c;
+    sql_context_init(&c, &s->settings, NULL);
+    sql_variables_set(s->variables, &c, name, value, SQL_VARIABLE_SERVER);
+    sql_context_deinit(&c);
+}
+
+bool sql_session_follow_node(struct sql_session *s)
+{
+    bool cut_off = s->backend.is_cut_off != NULL && s->backend.is_cut_off(s->backend.self);
+    if (cut_off != s->cut_off) {
+        s->cut_off = cut_off;
+        set_by_server(s, "in_hot_standby", cut_off ? "on" : "off");
+        sql_session_apply_variables(s);
+    }
+    return cut_off;
+}
+
 static bool has_database(const struct sql_session *s, const char *name)
 {
     struct catalog *catalog = s->backend.catalog(s->backend.self);
@@ -49,10 +73,23 @@ static bool has_database(const struct sql_session *s, const char *name)
     return found;
 }
 
+/* A node that is cut off refuses at once, so that the client goes on to its next host. */
+static bool find_database(struct sql_session *s, struct sql_context *c, const char *name)
+{
+    if (strcmp(name, SQL_DEFAULT_DATABASE) == 0 || has_database(s, name)) {
+        return true;
+    }
+    if (!s->stale_reads && sql_session_follow_node(s)) {
+        sql_fail(c, "57P03", "cannot look up database \"%.255s\": this node has no leader", name);
+        sql_hint(c, "Connect to another node, or to the database " SQL_DEFAULT_DATABASE ".");
+        return false;
+    }
+    return sql_session_catch_up(s, c, s->stale_reads) && has_database(s, name);
+}
+
 static bool check_database(struct sql_session *s, struct sql_context *c, const char *name)
 {
-    if (strcmp(name, SQL_DEFAULT_DATABASE) == 0 || has_database(s, name) ||
-        (sql_session_catch_up(s, c, s->stale_reads) && has_database(s, name))) {
+    if (find_database(s, c, name)) {
         return true;
     }
     sql_fail(c, "3D000", "database \"%.255s\" does not exist", name);
@@ -72,10 +109,20 @@ static bool check_not_cluster_setting(struct sql_context *c, const char *name)
     return false;
 }
 
+static bool check_encoding(const struct sql_session *s, struct sql_context *c, const char *name)
+{
+    const struct sql_encoding *encoding = sql_encoding_find(bytes_str(name));
+    return encoding == NULL || !encoding->converts || s->client.converts ||
+           sql_fail(c, "0A000", "this connection supports only the client_encoding UTF8");
+}
+
 bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *name,
                      const char *value, enum sql_variable_scope scope)
 {
     if (value != NULL && strcasecmp(name, "database") == 0 && !check_database(s, c, value)) {
+        return false;
+    }
+    if (value != NULL && strcasecmp(name, "client_encoding") == 0 && !check_encoding(s, c, value)) {
         return false;
     }
     /* SET ts.wal.wal_level = 1 must not pass as a setting of the application. */
@@ -140,7 +187,10 @@ static void apply_parameter(struct sql_session *s, struct sql_context *c,
     if (strcmp(p.name, "options") == 0) {
         apply_options(s, c, p.value);
     } else if (strcmp(p.name, "replication") == 0) {
-        sql_fail(c, "0A000", "replication connections are not supported");
+        const char *word = sql_variable_switch_word(p.value);
+        if (word == NULL || strcmp(word, "off") != 0) {
+            sql_fail(c, "0A000", "replication connections are not supported");
+        }
     } else if (strcmp(p.name, "user") != 0 && strcmp(p.name, "database") != 0) {
         sql_session_set(s, c, p.name, p.value, SQL_VARIABLE_STARTUP);
     }
@@ -174,6 +224,14 @@ static const char *parameter_value(const struct sql_startup_parameter *parameter
     return "";
 }
 
+/* Clients that are given no database ask for the one named after the user. PostgreSQL's tools ask
+ * for one of the other two. */
+static bool is_default_of_clients(const char *database, const char *user)
+{
+    return strcmp(database, user) == 0 || strcmp(database, "postgres") == 0 ||
+           strcmp(database, "template1") == 0;
+}
+
 bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                            const struct sql_startup_parameter *parameters, size_t count)
 {
@@ -198,18 +256,18 @@ bool sql_session_configure(struct sql_session *s, struct sql_context *c,
                         SQL_LIMIT_NAME_SIZE);
     }
     (void)snprintf(s->user, sizeof s->user, "%s", user);
-    sql_variables_set(s->variables, c, "session_authorization", user, SQL_VARIABLE_SERVER);
-    sql_variables_set(s->variables, c, "server_version", "15.0 (Tidemark " TIDEMARK_VERSION ")",
-                      SQL_VARIABLE_SERVER);
+    char connections_max[sizeof "18446744073709551615"];
+    (void)snprintf(connections_max, sizeof connections_max, "%zu", s->backend.connections_max);
+    set_by_server(s, "max_connections", connections_max);
+    set_by_server(s, "session_authorization", user);
+    set_by_server(s, "server_version", "15.0 (Tidemark " TIDEMARK_VERSION ")");
     sql_session_apply_variables(s);
     sql_session_check_login(s, c);
     for (size_t i = 0; i < count && !sql_failed(c); i++) {
         apply_parameter(s, c, parameters[i]);
     }
-    /* Clients that are given no database ask for the one named after the user. */
-    bool implied =
-        database[0] == 0 || (strcmp(database, user) == 0 && !has_database(s, user) &&
-                             sql_session_catch_up(s, c, s->stale_reads) && !has_database(s, user));
+    bool implied = database[0] == 0 || (!sql_failed(c) && is_default_of_clients(database, user) &&
+                                        !find_database(s, c, database));
     return !sql_failed(c) &&
            (implied || sql_session_set(s, c, "database", database, SQL_VARIABLE_STARTUP));
 }

@@ -110,6 +110,8 @@ struct sql_session {
     uint64_t statement_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t idle_transaction_timeout_ms;
+    const struct sql_encoding *encoding; /* of the client; NULL: texts need no conversion */
+    bool cut_off;                        /* as in_hot_standby has it */
     bool stale_reads;
     bool refreshed; /* the running statement has called sql_session_refresh() */
     bool transaction_writes;
@@ -134,9 +136,8 @@ struct sql_script *sql_script_parse(struct sql_session *s, struct sql_context *c
 void sql_script_unref(struct sql_script *script);
 void sql_bound_unref(struct sql_bound *bound); /* NULL is fine */
 
-/* Gives a statement the result of another one, whose plan it may outlive. 'columns' may be NULL. */
-void sql_binding_copy_columns(struct sql_binding *b, const struct sql_column *columns,
-                              size_t count);
+/* Gives a statement the result of another one, whose plan it may outlive. */
+void sql_binding_copy_columns(struct sql_binding *b, const struct sql_binding *from);
 
 /* One reference, the caller's. */
 struct sql_prepared *sql_prepared_new(struct sql_script *script, const struct sql_parsed *parsed,
@@ -184,6 +185,8 @@ bool sql_session_set(struct sql_session *s, struct sql_context *c, const char *n
                      const char *value, enum sql_variable_scope scope);
 /* Brings the fields of the session in line with its variables. */
 void sql_session_apply_variables(struct sql_session *s);
+/* Brings in_hot_standby in line with the node, and returns it. */
+bool sql_session_follow_node(struct sql_session *s);
 
 /* --- session_parameters.c --- */
 
@@ -236,6 +239,8 @@ struct sql_request {
 };
 
 void sql_request_begin(struct sql_request *r, struct sql_session *s);
+/* Sets r->text to a statement text of the client, in UTF-8. It is valid until the request ends. */
+bool sql_request_take_text(struct sql_request *r, struct bytes text);
 /* Shows r->text in pg_stat_activity, as running until the request ends. */
 void sql_request_announce(const struct sql_request *r);
 /* Takes over the error of a portal, and closes it. True: it has none. */

@@ -8,6 +8,7 @@
 #include "io/fatal_signal.h"
 #include "sql/core/sql_check.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_encoding.h"
 #include "tsdb/access/access.h"
 
 static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
@@ -130,6 +131,25 @@ void sql_request_begin(struct sql_request *r, struct sql_session *s)
     start_timer(s);
 }
 
+static void release_arena(void *arena)
+{
+    sql_arena_deinit(arena);
+    mem_free(arena);
+}
+
+bool sql_request_take_text(struct sql_request *r, struct bytes text)
+{
+    const struct sql_encoding *encoding = r->session->encoding;
+    if (encoding != NULL) {
+        struct sql_arena *arena = mem_zalloc(sizeof *arena);
+        arena->context = &r->context;
+        sql_defer(&r->context, release_arena, arena);
+        sql_encoding_import(arena, encoding, SQL_NONE, &text);
+    }
+    r->text = text;
+    return !sql_failed(&r->context);
+}
+
 void sql_request_announce(const struct sql_request *r)
 {
     const struct sql_session *s = r->session;
@@ -165,6 +185,7 @@ bool sql_request_end(struct sql_request *r)
     fatal_signal_set_statement(NULL);
     s->deadline_ms = 0;
     sql_activity_end(s->activity, sql_session_status(s), s->backend.now_ns(s->backend.self));
+    sql_session_follow_node(s);
     if (s->variables_reported != s->variables_applied) {
         s->variables_reported = s->variables_applied;
         sql_variables_report(s->variables, s->client.parameter, s->client.self);
@@ -274,6 +295,11 @@ char sql_session_status(const struct sql_session *s)
     return sql_transaction_status(s->transaction);
 }
 
+const struct sql_encoding *sql_session_encoding(const struct sql_session *s)
+{
+    return s->encoding;
+}
+
 static bool send_result(struct sql_request *r, struct sql_portal *portal)
 {
     const struct sql_client *client = &r->session->client;
@@ -328,8 +354,8 @@ bool sql_session_query(struct sql_session *s, struct bytes text)
     sql_session_close_portal(s, "");
     sql_session_close_statement(s, "");
     sql_request_begin(&r, s);
-    r.text = text;
-    struct sql_script *script = sql_script_parse(s, &r.context, text);
+    struct sql_script *script =
+        sql_request_take_text(&r, text) ? sql_script_parse(s, &r.context, r.text) : NULL;
     if (script == NULL) {
         return sql_request_end(&r);
     }

@@ -14,6 +14,8 @@
 #include "sql/session/sql_backend.h"
 #include "sql/types/sql_type.h"
 
+struct sql_encoding;
+struct sql_origin;
 struct sql_session;
 
 /* An error or a notice. Texts that are absent are empty, never NULL. */
@@ -33,7 +35,8 @@ struct sql_shape {
     bool returns_rows; /* false: NoData */
     const struct sql_column *columns;
     size_t column_count;
-    const bool *binary; /* for each column; NULL: all are text */
+    const bool *binary;               /* for each column; NULL: all are text */
+    const struct sql_origin *origins; /* for each column (sql/sql.h); may be NULL */
 };
 
 enum sql_copy_input {
@@ -46,6 +49,9 @@ enum sql_copy_input {
 struct sql_client {
     void *self;         /* the first argument of each callback */
     uint64_t row_limit; /* each result of a simple query ends after so many rows; 0: never */
+    /* The callbacks convert what they send to sql_session_encoding(). The session converts what the
+     * client sends, and the data of COPY. False: client_encoding can only be UTF-8. */
+    bool converts;
     /* RowDescription, in a simple query only. */
     bool (*describe)(void *self, const struct sql_shape *shape);
     /* 'count' rows of one vector for each column. 'c' is for sql_format(). */
@@ -79,6 +85,8 @@ void sql_session_close(struct sql_session *s); /* rolls back; NULL is fine */
 
 /* For ReadyForQuery: 'I' idle, 'T' in a transaction block, 'E' in a failed one. */
 char sql_session_status(const struct sql_session *s);
+/* The client_encoding (sql_encoding.h). NULL: texts need no conversion. */
+const struct sql_encoding *sql_session_encoding(const struct sql_session *s);
 
 /* --- the simple protocol --- */
 

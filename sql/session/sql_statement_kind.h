@@ -14,6 +14,7 @@
 #define SQL_DEFAULT_DATABASE "defaultdb"
 
 struct sql_client;
+struct sql_encoding;
 struct sql_session;
 struct sql_transaction;
 
@@ -26,6 +27,7 @@ struct sql_binding {
     const enum sql_type *parameter_types;
     size_t parameter_count;
     const struct sql_column *columns; /* of the result; NULL: the statement returns no rows */
+    const struct sql_origin *origins; /* of the columns; may be NULL */
     size_t column_count;
     bool needs_view; /* the run gets a view, and the plan is bound to that view's catalog */
     const void *plan;
@@ -143,6 +145,8 @@ const char *sql_parse_setting_value(struct sql_parser *p, bool of_names);
 /* --- the session --- */
 
 const struct sql_client *sql_session_client(const struct sql_session *s);
+/* The client_encoding. NULL: texts need no conversion. */
+const struct sql_encoding *sql_execution_encoding(const struct sql_execution *x);
 /* Fails after a callback of the client has returned false. */
 bool sql_fail_without_client(struct sql_context *c);
 /* Sends a message of severity "NOTICE" or "WARNING". */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The definitions of the session settings. Internal to sql_variables.c. */
+/* The definitions of the session settings. Internal to this folder. */
 #ifndef TIDEMARK_SQL_SESSION_VARIABLE_DEFINITIONS_H
 #define TIDEMARK_SQL_SESSION_VARIABLE_DEFINITIONS_H
 
@@ -18,6 +18,8 @@ struct sql_variable_definition {
 
 /* NULL after the last. */
 const struct sql_variable_definition *sql_variable_definition_at(size_t index);
+/* "on" or "off"; NULL: the text is no Boolean value. */
+const char *sql_variable_switch_word(const char *text);
 /* Reads a timeout such as "250", "1.5s" or "2 min". False: the text is none. */
 bool sql_variable_read_ms(const char *text, uint64_t *ms);
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table of session settings, and the checks of their values. */
-#include <ctype.h>
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
 
+#include "sql/session/sql_encoding.h"
 #include "sql/session/time_settings.h"
 #include "sql/session/variable_definitions.h"
 
@@ -66,8 +66,7 @@ static bool read_choice(struct sql_context *c, const struct sql_variable_definit
     return put_choice(d, text, out) || unsupported(c, d, text);
 }
 
-/* "on" or "off"; NULL: the text is no Boolean value. */
-static const char *switch_word(const char *text)
+const char *sql_variable_switch_word(const char *text)
 {
     static const char *const words[] = {"off", "on", "false", "true", "no",
                                         "yes", "0",  "1",     "f",    "t"};
@@ -82,7 +81,7 @@ static const char *switch_word(const char *text)
 static bool read_bool(struct sql_context *c, const struct sql_variable_definition *d,
                       const char *text, struct buf *out)
 {
-    const char *word = switch_word(text);
+    const char *word = sql_variable_switch_word(text);
     return word != NULL
                ? (d->choices != NULL ? read_choice : read_text)(c, d, word, out)
                : sql_fail(c, "22023", "parameter \"%s\" requires a Boolean value", d->name);
@@ -92,7 +91,7 @@ static bool read_bool(struct sql_context *c, const struct sql_variable_definitio
 static bool read_mode(struct sql_context *c, const struct sql_variable_definition *d,
                       const char *text, struct buf *out)
 {
-    const char *word = switch_word(text);
+    const char *word = sql_variable_switch_word(text);
     if (put_choice(d, word != NULL ? word : text, out)) {
         return true;
     }
@@ -153,16 +152,14 @@ static bool read_timeout(struct sql_context *c, const struct sql_variable_defini
 static bool read_encoding(struct sql_context *c, const struct sql_variable_definition *d,
                           const char *text, struct buf *out)
 {
-    char letters[16] = "";
-    for (size_t i = 0, size = 0; text[i] != 0 && size + 1 < sizeof letters; i++) {
-        if (isalnum((uint8_t)text[i])) {
-            letters[size++] = text[i];
-        }
+    const struct sql_encoding *encoding = sql_encoding_find(bytes_str(text));
+    if (encoding != NULL) {
+        return read_text(c, d, encoding->name, out);
     }
-    if (strcasecmp(letters, "utf8") == 0 || strcasecmp(letters, "unicode") == 0) {
-        return read_text(c, d, "UTF8", out);
-    }
-    return read_choice(c, d, text, out);
+    sql_fail(c, "0A000", "the client_encoding \"%.100s\" is not supported", text);
+    sql_hint(c, "The encodings are " SQL_ENCODING_NAMES
+                ". psql takes its encoding from PGCLIENTENCODING, or else from the locale.");
+    return false;
 }
 
 #define ISOLATION_LEVELS "read uncommitted|read committed|repeatable read"
@@ -172,10 +169,11 @@ static const struct sql_variable_definition definitions[] = {
     {"application_name", "", read_label, NULL, true, "The name of the client program."},
     {"atomic_copy", "on", read_bool, NULL, false,
      "Whether COPY FROM is one transaction. If off, it commits in batches and has no size limit."},
+    {"backslash_quote", "safe_encoding", read_mode, "safe_encoding|on|off", false, NO_EFFECT},
     {"bytea_output", "hex", read_choice, "hex", false, "The output format of bytea."},
     {"check_function_bodies", "on", read_bool, NULL, false, NO_EFFECT},
-    {"client_encoding", "UTF8", read_encoding, "UTF8|SQL_ASCII", true,
-     "The client's character set."},
+    {"client_connection_check_interval", "0", read_timeout, NULL, false, NO_EFFECT},
+    {"client_encoding", "UTF8", read_encoding, NULL, true, "The client's character set."},
     {"client_min_messages", "notice", read_choice,
      "debug5|debug4|debug3|debug2|debug1|debug|log|info|notice|warning|error", false,
      "The lowest level of the messages that the client gets."},
@@ -185,26 +183,44 @@ static const struct sql_variable_definition definitions[] = {
      "Whether COPY and IMPORT take the order MDY as chosen. SET DateStyle turns it on."},
     {"DateStyle", "ISO, MDY", sql_variable_read_date_style, NULL, true,
      "The output format of dates, and the order of day, month and year in input."},
+    {"default_statistics_target", "100", read_integer, NULL, false, NO_EFFECT},
     {"default_table_access_method", "heap", read_text, NULL, false, NO_EFFECT},
     {"default_tablespace", "", read_text, NULL, false, NO_EFFECT},
+    {"default_text_search_config", "pg_catalog.simple", read_text, NULL, false, NO_EFFECT},
     {"default_transaction_deferrable", "off", read_bool, NULL, false, NO_EFFECT},
     {"default_transaction_isolation", "repeatable read", read_choice, ISOLATION_LEVELS, false,
      "Every transaction reads one snapshot, whatever the level."},
     {"default_transaction_read_only", "off", read_bool, NULL, true,
      "Whether new transactions refuse changes."},
+    {"default_with_oids", "off", read_bool, "off", false, NO_EFFECT},
+    {"effective_cache_size", "4GB", read_text, NULL, false, NO_EFFECT},
+    {"enable_bitmapscan", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_hashagg", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_hashjoin", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_indexonlyscan", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_indexscan", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_material", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_mergejoin", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_nestloop", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_seqscan", "on", read_bool, NULL, false, NO_EFFECT},
+    {"enable_sort", "on", read_bool, NULL, false, NO_EFFECT},
     {"escape_string_warning", "on", read_bool, NULL, false, NO_EFFECT},
     {"extra_float_digits", "1", read_integer, NULL, false,
      "Floats always have the shortest exact form, whatever the value."},
+    {"from_collapse_limit", "8", read_integer, NULL, false, NO_EFFECT},
+    {"geqo", "on", read_bool, NULL, false, NO_EFFECT},
     {"idle_in_transaction_session_timeout", "10min", read_timeout, NULL, false,
      "Ends a session that is idle for this long in a transaction block."},
     {"idle_session_timeout", "0", read_timeout, NULL, false,
      "Ends a session that is idle for this long outside a transaction block."},
-    {"in_hot_standby", "off", NULL, NULL, true, "Every node accepts writes."},
+    {"in_hot_standby", "off", NULL, NULL, true,
+     "Whether this node was removed or has had no leader for some seconds."},
     {"integer_datetimes", "on", NULL, NULL, true, "Binary times are integers."},
     {"IntervalStyle", "postgres", read_choice, SQL_INTERVAL_STYLES, true,
      "The format of intervals."},
     {"is_superuser", "on", NULL, NULL, true, "Whether the user is an admin."},
     {"jit", "off", read_bool, NULL, false, NO_EFFECT},
+    {"join_collapse_limit", "8", read_integer, NULL, false, NO_EFFECT},
     {"lc_collate", "C", NULL, NULL, false, "Text is ordered by code point."},
     {"lc_ctype", "C.UTF-8", NULL, NULL, false, "Letter case follows Unicode."},
     {"lc_messages", "C", read_text, NULL, false, NO_EFFECT},
@@ -212,13 +228,18 @@ static const struct sql_variable_definition definitions[] = {
     {"lc_numeric", "C", read_text, NULL, false, NO_EFFECT},
     {"lc_time", "C", read_text, NULL, false, NO_EFFECT},
     {"lock_timeout", "0", read_timeout, NULL, false, NO_EFFECT},
+    {"maintenance_work_mem", "64MB", read_text, NULL, false, NO_EFFECT},
+    {"max_connections", "", NULL, NULL, false, "The SQL connections that this node accepts."},
     {"max_identifier_length", "255", NULL, NULL, false, "The bytes that a name may have."},
     {"max_index_keys", "32", NULL, NULL, false, "Reported for compatibility."},
     {"max_parallel_workers_per_gather", "0", read_integer, NULL, false, NO_EFFECT},
     {"password_encryption", "scram-sha-256", read_choice, "scram-sha-256", false,
      "How a client should hash a password before it sends ALTER USER."},
+    {"plan_cache_mode", "auto", read_mode, "auto|force_generic_plan|force_custom_plan", false,
+     NO_EFFECT},
     {"push_down", "on", read_bool, NULL, false,
      "Whether storage evaluates conditions and aggregates. Answers are the same without it."},
+    {"random_page_cost", "4", read_text, NULL, false, NO_EFFECT},
     {"row_security", "on", read_bool, NULL, false, NO_EFFECT},
     {"search_path", "\"$user\", public", read_text, NULL, false,
      "Stored tables are always found in the schema public, whatever the value."},
@@ -226,22 +247,30 @@ static const struct sql_variable_definition definitions[] = {
     {"server_version", "15.0", NULL, NULL, true, "The PostgreSQL version that clients may expect."},
     {"server_version_num", "150000", NULL, NULL, false, "That version as an integer."},
     {"session_authorization", "", NULL, NULL, true, "The user of the session."},
+    {"ssl_renegotiation_limit", "0", read_integer, NULL, false, NO_EFFECT},
     {"stale_reads", "off", read_bool, NULL, false,
      "Whether queries read what this node has applied, without asking a quorum."},
     {"standard_conforming_strings", "on", read_bool, "on", true,
      "A backslash in a plain string is an ordinary character."},
     {"statement_timeout", "0", read_timeout, NULL, false,
      "Cancels a statement that takes longer than this."},
+    {"synchronize_seqscans", "on", read_bool, NULL, false, NO_EFFECT},
     {"synchronous_commit", "auto", read_mode, "auto|off|local|remote_write|on|remote_apply", false,
      "What a commit waits for. The default is the cluster setting of the same name."},
+    {"tcp_keepalives_count", "0", read_integer, NULL, false, NO_EFFECT},
+    {"tcp_keepalives_idle", "0", read_text, NULL, false, NO_EFFECT},
+    {"tcp_keepalives_interval", "0", read_text, NULL, false, NO_EFFECT},
+    {"tcp_user_timeout", "0", read_timeout, NULL, false, NO_EFFECT},
+    {"temp_buffers", "8MB", read_text, NULL, false, NO_EFFECT},
     {"TimeZone", "UTC", sql_variable_read_zone, NULL, true,
      "The zone in which times are read and printed."},
     {"transaction_deferrable", "off", NULL, NULL, false, "Reported for compatibility."},
     {"transaction_isolation", "repeatable read", NULL, NULL, false,
      "Every transaction reads one snapshot."},
     {"transaction_read_only", "off", NULL, NULL, false,
-     "Whether the current transaction refuses changes."},
+     "Whether the current transaction refuses changes, or in_hot_standby is on."},
     {"transaction_timeout", "0", read_choice, "0", false, NO_EFFECT},
+    {"vacuum_cost_delay", "0", read_timeout, NULL, false, NO_EFFECT},
     {"wal_segment_size", "", NULL, NULL, false, "The size of a log segment on this node."},
     {"work_mem", "4MB", read_text, NULL, false, NO_EFFECT},
     {"xmloption", "content", read_text, NULL, false, NO_EFFECT},

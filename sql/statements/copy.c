@@ -37,6 +37,7 @@ struct copy {
     struct option_value options[OPTION_COUNT];
     struct sql_copy_format format;
     enum copy_header header;
+    const struct sql_encoding *encoding;
 };
 
 static struct option_value *give(struct sql_parser *p, struct copy *copy, enum option option,
@@ -140,8 +141,8 @@ static size_t choose(struct sql_context *c, const struct copy *copy, enum option
         }
     }
     if (value->text != NULL) {
-        sql_fail_at(c, value->position, option == ENCODING ? "0A000" : "22023",
-                    "COPY %s \"%.40s\" is not supported", option_names[option], value->text);
+        sql_fail_at(c, value->position, "22023", "COPY %s \"%.40s\" is not supported",
+                    option_names[option], value->text);
     }
     return 0;
 }
@@ -201,13 +202,25 @@ static void refuse_ambiguous(struct sql_context *c, const struct sql_copy_format
     }
 }
 
+static const struct sql_encoding *find_encoding(struct sql_context *c,
+                                                const struct option_value *value)
+{
+    const struct sql_encoding *encoding =
+        value->text != NULL ? sql_encoding_find(bytes_str(value->text)) : NULL;
+    if (value->text != NULL && encoding == NULL) {
+        sql_fail_at(c, value->position, "0A000", "COPY encoding \"%.40s\" is not supported",
+                    value->text);
+        sql_hint(c, "The encodings are " SQL_ENCODING_NAMES ". Convert other data with iconv.");
+    }
+    return encoding;
+}
+
 static void settle_format(struct sql_context *c, struct copy *copy)
 {
     static const char *const formats[] = {"text", "csv", "binary", NULL};
     static const char *const headers[] = {"true", "on", "1", "false", "off", "0", "match", NULL};
     static const enum copy_header header_kinds[] = {COPY_HEADER, COPY_NO_HEADER,
                                                     COPY_MATCHING_HEADER};
-    static const char *const encodings[] = {"utf8", "utf-8", "unicode", NULL};
     struct sql_copy_format *f = &copy->format;
     f->encoding = (enum sql_copy_encoding)choose(c, copy, FORMAT, formats);
     bool csv = f->encoding == SQL_COPY_CSV;
@@ -219,7 +232,7 @@ static void settle_format(struct sql_context *c, struct copy *copy)
     if (copy->options[HEADER].position != 0) {
         copy->header = header_kinds[choose(c, copy, HEADER, headers) / 3];
     }
-    choose(c, copy, ENCODING, encodings);
+    copy->encoding = find_encoding(c, &copy->options[ENCODING]);
     refuse_misplaced(c, copy);
     refuse_ambiguous(c, f);
 }
@@ -303,6 +316,7 @@ static void bind_copy(struct sql_binding *b)
     struct copy_plan *plan = sql_new(b->arena, 1, sizeof *plan);
     plan->format = copy->format;
     plan->header = copy->header;
+    plan->encoding = copy->encoding;
     b->plan = plan;
     if (copy->in) {
         sql_targets_bind(b->arena, copy->table, copy->columns, &plan->targets);
@@ -315,6 +329,16 @@ static void bind_copy(struct sql_binding *b)
     for (size_t i = 0; i < COPY_FORCE_COUNT && columns != NULL; i++) {
         plan->forced[i] = bind_forced(b->arena, copy, (enum option)i, columns, count);
     }
+}
+
+/* As in PostgreSQL, the texts of binary data always have the client's encoding. */
+const struct sql_encoding *sql_copy_encoding(const struct sql_execution *x,
+                                             const struct copy_plan *plan)
+{
+    if (plan->encoding == NULL || plan->format.encoding == SQL_COPY_BINARY) {
+        return sql_execution_encoding(x);
+    }
+    return plan->encoding->converts ? plan->encoding : NULL;
 }
 
 static void run_copy(struct sql_execution *x)

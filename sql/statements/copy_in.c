@@ -19,6 +19,7 @@ struct copy_in {
     const struct copy_plan *plan;
     struct sql_copy_reader reader;
     struct sql_row_writer *writer;
+    const struct sql_encoding *encoding; /* NULL: the data needs no conversion */
     bool awaits_header;
     bool watches_dates;      /* nothing has shown the order of day and month yet */
     uint64_t ambiguous_line; /* the first with a date that fits both orders; 0: none */
@@ -84,7 +85,9 @@ static bool put_binary(struct copy_in *in, size_t index, struct bytes data)
 {
     enum sql_type type = in->plan->targets.columns[index].type;
     union sql_value value;
-    return sql_binary_input(sql_row_writer_scratch(in->writer), type, data, &value) &&
+    struct sql_arena *scratch = sql_row_writer_scratch(in->writer);
+    return (in->encoding == NULL || sql_encoding_import(scratch, in->encoding, type, &data)) &&
+           sql_binary_input(scratch, type, data, &value) &&
            sql_row_writer_put(in->writer, index, type, value);
 }
 
@@ -182,6 +185,24 @@ static void write_rows(struct copy_in *in)
     }
 }
 
+/* The rows before a byte that is no character are read first, so that the error names its line. */
+static void feed(struct copy_in *in, struct bytes data)
+{
+    if (in->encoding == NULL || in->plan->format.encoding == SQL_COPY_BINARY) {
+        sql_copy_reader_feed(&in->reader, data);
+        return;
+    }
+    struct buf converted = {0};
+    struct err e;
+    enum err_code code = sql_encoding_convert(in->encoding, SQL_TO_UTF8, data, &converted, &e);
+    sql_copy_reader_feed(&in->reader, buf_bytes(&converted));
+    buf_deinit(&converted);
+    if (code != ERR_OK) {
+        write_rows(in);
+        (void)(in->reader.finished || sql_fail(in->x->context, SQL_ENCODING_STATE, "%s", e.text));
+    }
+}
+
 static void read_data(struct copy_in *in, const struct sql_client *client)
 {
     struct sql_context *c = in->x->context;
@@ -193,7 +214,7 @@ static void read_data(struct copy_in *in, const struct sql_client *client)
         struct bytes data = bytes_str("");
         input = client->copy_read(client->self, &data);
         if (input == SQL_COPY_DATA) {
-            sql_copy_reader_feed(&in->reader, data);
+            feed(in, data);
         } else if (input == SQL_COPY_DONE) {
             sql_copy_reader_end(&in->reader);
         } else if (sql_continue(c)) {
@@ -235,6 +256,7 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
 {
     const struct sql_client *client = sql_session_client(x->session);
     struct copy_in in = {.x = x, .plan = plan, .awaits_header = plan->header != COPY_NO_HEADER};
+    in.encoding = sql_copy_encoding(x, plan);
     in.in_batches = strcmp(sql_session_setting(x->session, "atomic_copy"), "off") == 0 &&
                     sql_transaction_status(x->transaction) == 'I';
     for (size_t i = 0; i < plan->targets.count; i++) {

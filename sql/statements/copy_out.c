@@ -11,7 +11,8 @@ struct copy_out {
     struct sql_execution *x;
     const struct copy_plan *plan;
     const struct sql_client *client;
-    struct sql_context printing; /* casts in the query must not get all digits */
+    struct sql_context printing;         /* casts in the query must not get all digits */
+    const struct sql_encoding *encoding; /* NULL: the data needs no conversion */
     struct buf row;
     struct buf value;
     struct sql_batch batch;
@@ -87,6 +88,21 @@ static void put_text_row(struct copy_out *out, const struct sql_vector *columns,
     buf_put_u8(&out->row, '\n');
 }
 
+/* Converts the end of the row, from 'start' on, which is a value of that type in binary form. */
+static bool convert(struct copy_out *out, size_t start, enum sql_type type)
+{
+    struct err e;
+    buf_reset(&out->value);
+    if (sql_encoding_convert_binary(out->encoding, SQL_FROM_UTF8, type,
+                                    bytes_of(out->row.data + start, out->row.size - start),
+                                    &out->value, &e) != ERR_OK) {
+        return sql_fail(out->x->context, SQL_ENCODING_STATE, "%s", e.text);
+    }
+    out->row.size = start;
+    buf_put_bytes(&out->row, buf_bytes(&out->value));
+    return true;
+}
+
 static void put_binary_row(struct copy_out *out, const struct sql_vector *columns, size_t row)
 {
     const struct sql_query *query = out->plan->query;
@@ -96,6 +112,7 @@ static void put_binary_row(struct copy_out *out, const struct sql_vector *column
         size_t start = out->row.size;
         if (!sql_is_null(columns[i], row)) {
             sql_binary_format(query->columns[i].type, columns[i].values[row], &out->row);
+            (void)(out->encoding == NULL || convert(out, start, query->columns[i].type));
             bytes_put_u32(out->row.data + start - 4,
                           __builtin_bswap32((uint32_t)(out->row.size - start)));
         }
@@ -104,6 +121,12 @@ static void put_binary_row(struct copy_out *out, const struct sql_vector *column
 
 static bool send_row(struct copy_out *out)
 {
+    if (out->encoding != NULL && out->plan->format.encoding != SQL_COPY_BINARY) {
+        convert(out, 0, SQL_TEXT);
+    }
+    if (sql_failed(out->x->context)) {
+        return false;
+    }
     sql_charge(out->row.size);
     bool was_paused = sql_guard_pause();
     bool sent = out->client->copy_write(out->client->self, buf_bytes(&out->row));
@@ -161,6 +184,7 @@ void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan)
     bool binary = plan->format.encoding == SQL_COPY_BINARY;
     sql_context_init(&out.printing, x->context->settings, x->context->catalog);
     out.printing.all_digits = true;
+    out.encoding = sql_copy_encoding(x, plan);
     buf_reserve(&out.row, 1);
     mark_special(&out);
     begin(&out);

@@ -3,6 +3,7 @@
 #ifndef TIDEMARK_SQL_STATEMENTS_COPY_STATEMENT_H
 #define TIDEMARK_SQL_STATEMENTS_COPY_STATEMENT_H
 
+#include "sql/session/sql_encoding.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_copy_reader.h"
 #include "sql/statements/sql_row_writer.h"
@@ -13,11 +14,15 @@ enum copy_force { COPY_FORCE_QUOTE, COPY_FORCE_NOT_NULL, COPY_FORCE_NULL, COPY_F
 struct copy_plan {
     struct sql_copy_format format;
     enum copy_header header;
+    const struct sql_encoding *encoding;  /* of the option ENCODING; NULL: the client's */
     const bool *forced[COPY_FORCE_COUNT]; /* for each column */
     struct sql_targets targets;           /* COPY FROM */
     const struct sql_query *query;        /* COPY TO */
 };
 
+/* The encoding of the data. NULL: it needs no conversion. */
+const struct sql_encoding *sql_copy_encoding(const struct sql_execution *x,
+                                             const struct copy_plan *plan);
 void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan);
 void sql_copy_out(struct sql_execution *x, const struct copy_plan *plan);
 

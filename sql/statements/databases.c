@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CREATE, ALTER and DROP DATABASE. The default database is stored only once it is needed, but to
  * these statements it always exists. */
-#include <strings.h>
-
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "sql/session/sql_encoding.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -34,8 +33,17 @@ static bool parse_clause(struct sql_parser *p, struct database_change *d)
     }
     if (sql_accept(p, "encoding")) {
         sql_accept(p, "=");
-        if (strcasecmp(p->token.text, "utf8") != 0 && strcasecmp(p->token.text, "utf-8") != 0) {
+        if (sql_encoding_find(bytes_str(p->token.text)) != sql_encoding_find(bytes_str("UTF8"))) {
             sql_unsupported(p, "an encoding other than UTF8");
+        }
+        sql_advance(p);
+        return true;
+    }
+    if (sql_accept(p, "template")) {
+        sql_accept(p, "=");
+        /* PostgreSQL's own templates are empty, as every new database is here. */
+        if (strcmp(p->token.text, "template0") != 0 && strcmp(p->token.text, "template1") != 0) {
+            sql_unsupported(p, "a template other than template0 and template1");
         }
         sql_advance(p);
         return true;
@@ -182,7 +190,8 @@ static void run_drop(struct sql_execution *x)
     }
     if (!d->cascade && has_tables(catalog, d->name)) {
         sql_fail(x->context, "2BP01", "cannot drop database \"%s\" because it has tables", d->name);
-        sql_hint(x->context, "Use DROP DATABASE ... CASCADE to drop the tables too.");
+        sql_hint(x->context,
+                 "Use DROP DATABASE ... CASCADE, or dropdb --force, to drop the tables too.");
         return;
     }
     bool dropped = false;

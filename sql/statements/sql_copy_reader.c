@@ -224,7 +224,7 @@ static enum outcome split_line(struct sql_copy_reader *r, uint8_t *line, size_t 
     }
     for (size_t i = 0; !r->of_file && i < r->field_count && i < r->width; i++) {
         if (!sql_check_encoding(r->context, r->fields[i].text)) {
-            sql_hint(r->context, "Convert the data to UTF-8, for example with iconv.");
+            sql_hint(r->context, "Give COPY the option ENCODING, or convert the data to UTF-8.");
             return STOPPED;
         }
     }

@@ -36,9 +36,11 @@ TEST(access_statements, users_are_created_changed_and_dropped)
     EXPECT_RUN(&f.root, "CREATE USER ann PASSWORD 'x'", "ERROR 42710");
     EXPECT_RUN(&f.root, "CREATE USER IF NOT EXISTS ann PASSWORD 'x'", "NOTICE 42710\nCREATE ROLE");
     EXPECT(has_password(&f, "ann", "a"));
-    EXPECT_RUN(&f.root, "CREATE USER bob", "ERROR 42601");
+    EXPECT_RUN(&f.root, "CREATE USER bob", "NOTICE 00000\nCREATE ROLE");
+    EXPECT(!has_password(&f, "bob", ""));
+    EXPECT_RUN(&f.root, "DROP USER bob", "DROP ROLE");
     EXPECT_RUN(&f.root, "CREATE USER bob PASSWORD ''", "ERROR 22023");
-    EXPECT_RUN(&f.root, "CREATE ROLE \"Bo\" SUPERUSER PASSWORD 'b'", "CREATE ROLE");
+    EXPECT_RUN(&f.root, "CREATE ROLE \"Bo\" SUPERUSER PASSWORD 'b'", "NOTICE 00000\nCREATE ROLE");
     EXPECT_RUN(&f.root, "SHOW USERS", "Bo|t\nann|f\nroot|t");
     EXPECT_RUN(&f.ann, "SHOW USERS; ALTER USER CURRENT_USER PASSWORD 'it''s'", "ann|f\nALTER ROLE");
     EXPECT_RUN(&f.ann, "ALTER USER ann PASSWORD 'x' SUPERUSER", DENIED);

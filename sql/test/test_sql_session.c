@@ -169,7 +169,7 @@ TEST(sql_session, the_startup_message_chooses_the_database_and_the_settings)
     expect_startup(&node, "database", "tester", "SHOW database", "defaultdb");
     expect_startup(&node, "database", "nope", "", "FATAL 3D000");
     expect_startup(&node, "client_encoding", "'utf-8'", "SHOW client_encoding", "UTF8");
-    expect_startup(&node, "client_encoding", "LATIN1", "", "FATAL 0A000");
+    expect_startup(&node, "client_encoding", "EUC_JP", "", "FATAL 0A000");
     expect_startup(&node, "options", "-c statement-timeout=5000 --application_name=a\\ b",
                    "RESET ALL; SHOW statement_timeout; SHOW application_name", "RESET\n5s\na b");
     expect_startup(&node, "options", "-x", "", "FATAL 42601");

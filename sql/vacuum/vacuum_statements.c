@@ -55,6 +55,19 @@ static bool *accept_option(struct sql_parser *p, struct vacuum_tree *v, bool *ig
     return sql_accept(p, "freeze") ? ignored : NULL;
 }
 
+/* Options of PostgreSQL that only have a form in parentheses, and have nothing to do here. */
+static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree *v)
+{
+    static const char *const options[] = {"disable_page_skipping", "index_cleanup", "truncate",
+                                          "process_toast", "parallel"};
+    for (size_t i = 0; i < SQL_COUNT(options) && v->order.vacuums; i++) {
+        if (sql_accept(p, options[i])) {
+            return true;
+        }
+    }
+    return sql_accept(p, "skip_locked");
+}
+
 static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
 {
     bool ignored = false;
@@ -66,7 +79,7 @@ static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
         return;
     }
     do {
-        flag = sql_accept(p, "skip_locked") ? &ignored : accept_option(p, v, &ignored);
+        flag = accept_ignored_option(p, v) ? &ignored : accept_option(p, v, &ignored);
         if (flag == NULL) {
             sql_syntax_error(p);
             sql_hint(p->arena->context, "The options are %s.",
@@ -188,8 +201,10 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     }
     for (uint32_t i = 0; i < v->tables.count; i++) {
         struct sql_targets all;
-        if (sql_targets_bind(x->arena, *(const struct sql_table_name *)v->tables.items[i],
-                             (struct sql_list){0}, &all)) {
+        struct sql_table_name name = *(const struct sql_table_name *)v->tables.items[i];
+        /* vacuumdb also names the system catalogs, which store nothing. */
+        bool is_catalog = sql_class_of_name(x->context, name, &k) && k.virtual != NULL;
+        if (!is_catalog && sql_targets_bind(x->arena, name, (struct sql_list){0}, &all)) {
             add_visit(x, view, all.table, &visits);
         }
     }
@@ -359,7 +374,8 @@ static void run(struct sql_execution *x)
     }
     struct sql_list visits = list_visits(x, view);
     x->backend->unpin(x->backend->self, view);
-    uint64_t index = sql_failed(x->context) ? 0 : propose(x, visits);
+    bool only_catalogs = v->tables.count > 0 && visits.count == 0;
+    uint64_t index = sql_failed(x->context) || only_catalogs ? 0 : propose(x, visits);
     for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
         const struct visit *visit = visits.items[i];
         sql_session_notice(x->session, "INFO", "00000",

@@ -6,6 +6,7 @@
 #include "base/openssl.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
+#include "sql/session/sql_encoding.h"
 #include "sql/types/sql_binary.h"
 #include "sql/types/sql_text.h"
 
@@ -129,25 +130,21 @@ static bool decode(struct sql_call *call)
 static bool convert(struct sql_call *call)
 {
     struct bytes data = sql_text_arg(call, 0);
-    struct bytes name = sql_text_arg(call, 1);
+    const struct sql_encoding *encoding = sql_encoding_find(sql_text_arg(call, 1));
     bool to_text = call->result_type == SQL_TEXT;
-    if (sql_chars_are(name, "UTF8") || sql_chars_are(name, "UTF-8")) {
+    if (encoding == NULL) {
+        return fail_encoding(call, SQL_ENCODING_NAMES);
+    }
+    if (!encoding->converts) {
         return (!to_text || sql_check_encoding(call->context, data)) && sql_return_part(call, data);
     }
-    if (!sql_chars_are(name, "LATIN1") && !sql_chars_are(name, "ISO-8859-1")) {
-        return fail_encoding(call, "UTF8 and LATIN1");
-    }
     struct buf out = {0};
-    for (size_t at = 0; at < data.size && !sql_failed(call->context);) {
-        int32_t character = to_text ? data.data[at++] : sql_char_next(data, &at);
-        if (character == 0 || character > UINT8_MAX) {
-            sql_fail(call->context, character == 0 ? "22021" : "22P05",
-                     "the character U+%04X cannot be converted", (unsigned)character);
-        } else if (to_text) {
-            sql_char_put(&out, character);
-        } else {
-            buf_put_u8(&out, (uint8_t)character);
-        }
+    struct err e;
+    if (sql_encoding_convert(encoding, to_text ? SQL_TO_UTF8 : SQL_FROM_UTF8, data, &out, &e) !=
+        ERR_OK) {
+        sql_fail(call->context, SQL_ENCODING_STATE, "%s", e.text);
+    } else if (to_text) {
+        sql_check_encoding(call->context, buf_bytes(&out));
     }
     return sql_return_buf(call, &out);
 }

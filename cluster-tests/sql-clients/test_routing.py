@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Clients that know several nodes: they find one that works, and cancel through any of them."""
+
+import concurrent.futures
+import os
+import shutil
+import signal
+import socket
+import struct
+
+import harness
+
+harness.need_modules("psycopg")
+import psycopg  # noqa: E402
+
+DRIVER = "/usr/share/java/postgresql.jar"
+STATE = "SELECT pg_is_in_recovery(), current_setting('transaction_read_only')"
+CANCEL_CODE = 80877102
+
+
+class Routing(harness.ClientTest):
+    def connect(self, *ports, **more):
+        connection = psycopg.connect(host=",".join(["127.0.0.1"] * len(ports)),
+                                     port=",".join(map(str, ports)), user="root", autocommit=True,
+                                     **{"dbname": "defaultdb", **more})
+        self.addCleanup(connection.close)
+        return connection
+
+    def open_socket(self, port):
+        return self.enterContext(socket.create_connection(("127.0.0.1", port),
+                                                          harness.WAIT_SECONDS))
+
+    def cancel(self, port, key):
+        """Returns when the node has closed the connection, as libpq does."""
+        connection = self.open_socket(port)
+        connection.sendall(struct.pack(">ii", 16, CANCEL_CODE) + key)
+        self.assertEqual(connection.recv(1), b"")
+
+    def sleepers(self):
+        return self.query("SELECT count(*) FROM pg_stat_activity WHERE state = 'active' "
+                          "AND query LIKE 'SELECT pg_sleep%'")
+
+    def test_a_cancel_request_reaches_its_statement_through_every_node(self):
+        # The relay stands for a load balancer, which sends each connection to some node.
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(harness.WAIT_SECONDS)
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(4))
+
+        def pump(source, sink):
+            while data := source.recv(65536):
+                sink.sendall(data)
+            sink.shutdown(socket.SHUT_WR)
+
+        def relay_session():
+            near, far = self.enterContext(listener.accept()[0]), self.open_socket(self.port)
+            pool.submit(pump, near, far)
+            pool.submit(pump, far, near)
+
+        def relay_cancel(port):
+            with listener.accept()[0] as near:
+                key = near.recv(16, socket.MSG_WAITALL)[8:]
+                self.cancel(port, key[:7] + bytes([key[7] ^ 1]))
+                self.assertEqual(self.sleepers(), "1")
+                self.cancel(port, key)
+
+        pool.submit(relay_session)
+        connection = self.connect(listener.getsockname()[1], sslmode="disable",
+                                  gssencmode="disable")
+        for port in self.cluster.sql_ports:
+            sleep = pool.submit(connection.execute, f"SELECT pg_sleep({harness.WAIT_SECONDS})")
+            self.cluster.wait("the statement", lambda: self.sleepers() == "1")
+            relayed = pool.submit(relay_cancel, port)
+            connection.cancel()
+            relayed.result()
+            self.assertIsInstance(sleep.exception(), psycopg.errors.QueryCanceled)
+            self.assertEqual(connection.execute("SELECT 1").fetchone(), (1,))
+
+    def test_a_node_without_a_leader_is_read_only_until_one_is_back(self):
+        connection = self.connect(self.port, dbname=self.database)
+        others = [p for i, p in enumerate(self.cluster.processes) if i != self.node]
+        for process in others:
+            process.send_signal(signal.SIGSTOP)
+            self.addCleanup(process.send_signal, signal.SIGCONT)
+        self.cluster.wait("read-only", lambda: connection.execute(STATE).fetchone() == (True, "on"))
+        self.assertEqual(connection.info.parameter_status("in_hot_standby"), "on")
+        with self.assertRaisesRegex(psycopg.OperationalError, "session is read-only"):
+            self.connect(self.port, target_session_attrs="read-write")
+        stale = self.connect(self.port, dbname=self.database, options="-c stale_reads=on")
+        self.assertEqual(stale.execute("SELECT count(*) FROM readings").fetchone(), (4,))
+        for process in others:
+            process.send_signal(signal.SIGCONT)
+        connection.execute("INSERT INTO readings (ts, host) VALUES (now(), 'back')")
+        self.cluster.wait("read-write", lambda: not connection.execute(STATE).fetchone()[0])
+        self.assertEqual(connection.info.parameter_status("in_hot_standby"), "off")
+        self.connect(self.port, target_session_attrs="read-write")
+
+    def test_clients_skip_a_removed_node(self):
+        nodes = self.enterContext(harness.SqlCluster(self.cluster.programs, count=3))
+        removed, other = nodes.followers()
+        ports = nodes.sql_ports[removed], nodes.sql_ports[other]
+        connection = self.connect(*ports, target_session_attrs="read-write")
+        self.assertEqual(connection.info.port, ports[0])
+        nodes.run("node", "remove", f"n{removed + 1}")
+        nodes.wait("read-only", lambda: connection.execute(STATE).fetchone()[0])
+        for wish in "read-write", "primary":
+            self.assertEqual(self.connect(*ports, target_session_attrs=wish).info.port, ports[1])
+        self.assertEqual(self.connect(*ports, dbname="root").info.port, ports[1])
+        with self.subTest("JDBC"):
+            if not os.path.exists(DRIVER) or not shutil.which("javac"):
+                self.skipTest("the JDBC driver is not installed (scripts/setup --clients)")
+            url = (f"jdbc:postgresql://127.0.0.1:{ports[0]},127.0.0.1:{ports[1]}/defaultdb"
+                   "?user=root&targetServerType=primary")
+            done = self.run_program("java", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp",
+                                    DRIVER, harness.HERE / "JdbcLogin.java",
+                                    "SELECT inet_server_port()", url)
+            self.assertEqual(done.stdout, f"{ports[1]}\n")
+
+
+if __name__ == "__main__":
+    harness.main()

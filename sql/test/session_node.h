@@ -1,0 +1,180 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The node of session_fixture.h: a tsdb on a fake disk, and the calls of a backend on it. */
+#ifndef TIDEMARK_SQL_TEST_SESSION_NODE_H
+#define TIDEMARK_SQL_TEST_SESSION_NODE_H
+
+#include "sql/session/sql_session.h"
+#include "tsdb/access/access.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/test/fixture.h"
+#include "tsdb/vacuum/vacuum.h"
+
+struct session_node {
+    struct fixture store;
+    struct sql_memory_pool pool;
+    int64_t now_ns;
+    uint64_t monotonic_ms;
+    uint64_t tick_ms;     /* added to monotonic_ms by each reading */
+    size_t barrier_count; /* pins that were not stale */
+    size_t proposal_count;
+    size_t pinned_count;      /* views that are pinned now */
+    enum err_code failure;    /* of the next proposal, which then has no effect */
+    struct catalog *lagging;  /* owned; what catalog() returns until the next barrier */
+    const char *external_dir; /* of sessions that connect later; may be NULL */
+    struct buf status;        /* the answer of cluster_status() */
+    bool cut_off;
+    struct sql_activities *activities;      /* borrowed, for later connections; may be NULL */
+    void (*before_proposal)(void *context); /* called once; may be NULL */
+    void *context;
+};
+
+static int64_t session_node_now(void *self)
+{
+    return ((struct session_node *)self)->now_ns;
+}
+
+static uint64_t session_node_monotonic(void *self)
+{
+    struct session_node *n = self;
+    return n->monotonic_ms += n->tick_ms;
+}
+
+/* Meanwhile a node takes the checkpoints of a vacuum. */
+static void session_node_pause(void *self, uint64_t ms)
+{
+    struct session_node *n = self;
+    n->monotonic_ms += ms;
+    if (tsdb_vacuum_is_running(n->store.db)) {
+        EXPECT_OK(checkpoint(&n->store, NULL));
+    }
+}
+
+static struct catalog *session_node_catalog(void *self)
+{
+    struct session_node *n = self;
+    return n->lagging != NULL ? catalog_ref(n->lagging) : tsdb_catalog(n->store.db);
+}
+
+static struct settings *session_node_settings(void *self)
+{
+    return tsdb_settings(((struct session_node *)self)->store.db);
+}
+
+static struct access *session_node_access(void *self, const struct access *known)
+{
+    struct access *a = tsdb_access(((struct session_node *)self)->store.db);
+    if (a == known) {
+        access_unref(a);
+        return NULL;
+    }
+    return a;
+}
+
+/* The session logs in as the user of its parameters, if there is such a user. */
+static struct actor session_node_actor(struct session_node *n,
+                                       const struct sql_startup_parameter *parameters, size_t count)
+{
+    struct actor actor = {0};
+    struct access *a = tsdb_access(n->store.db);
+    for (size_t i = 0; i < count; i++) {
+        const struct access_user *u = access_find_user(a, bytes_str(parameters[i].value));
+        actor.user = u != NULL && strcmp(parameters[i].name, "user") == 0 ? u->id : actor.user;
+    }
+    access_unref(a);
+    return actor;
+}
+
+static enum err_code session_node_pin(void *self, bool stale, struct tsdb_view **out, struct err *e)
+{
+    struct session_node *n = self;
+    (void)e;
+    n->barrier_count += stale ? 0 : 1;
+    n->pinned_count++;
+    catalog_unref(n->lagging);
+    n->lagging = NULL;
+    *out = tsdb_view_pin(n->store.db);
+    return ERR_OK;
+}
+
+static void session_node_unpin(void *self, struct tsdb_view *view)
+{
+    ((struct session_node *)self)->pinned_count--;
+    tsdb_view_unpin(view);
+}
+
+static enum err_code session_node_result(struct session_node *n, enum err_code code, struct err *e)
+{
+    return code == ERR_OK ? code : err_set(e, code, "%s", n->store.result.text);
+}
+
+static enum err_code session_node_propose(void *self, enum command_kind kind, struct bytes body,
+                                          struct tsdb_result *out, struct err *e)
+{
+    struct session_node *n = self;
+    void (*before)(void *context) = n->before_proposal;
+    n->before_proposal = NULL;
+    if (before != NULL) {
+        before(n->context);
+    }
+    enum err_code code = n->failure;
+    n->failure = ERR_OK;
+    n->proposal_count++;
+    if (code != ERR_OK) {
+        return err_set(e, code, "injected");
+    }
+    code = apply_body(&n->store, kind, body);
+    *out = n->store.result;
+    return session_node_result(n, code, e);
+}
+
+static enum err_code session_node_set(void *self, const char *name, const char *value,
+                                      struct buf *note, struct err *e)
+{
+    struct session_node *n = self;
+    (void)note;
+    return session_node_result(n, set_setting(&n->store, name, value), e);
+}
+
+static enum err_code session_node_checkpoint(void *self, struct err *e)
+{
+    struct session_node *n = self;
+    return session_node_result(n, checkpoint(&n->store, NULL), e);
+}
+
+static enum err_code session_node_status(void *self, struct buf *answer, struct err *e)
+{
+    (void)e;
+    buf_put_bytes(answer, buf_bytes(&((struct session_node *)self)->status));
+    return ERR_OK;
+}
+
+static bool session_node_is_cut_off(void *self)
+{
+    return ((struct session_node *)self)->cut_off;
+}
+
+UNUSED_OK static void session_node_open_at(struct session_node *n, uint32_t cluster_version)
+{
+    *n = (struct session_node){.store = fixture_open(false),
+                               .pool = {.limit = SIZE_MAX},
+                               .now_ns = INT64_C(1704164645000000000)};
+    if (cluster_version > 1) {
+        EXPECT_OK(raise_cluster_version(&n->store, cluster_version));
+    }
+}
+
+UNUSED_OK static void session_node_open(struct session_node *n)
+{
+    session_node_open_at(n, 2);
+}
+
+UNUSED_OK static void session_node_close(struct session_node *n)
+{
+    EXPECT_UINT(n->pinned_count, 0);
+    EXPECT_UINT(atomic_load(&n->pool.used), 0);
+    catalog_unref(n->lagging);
+    buf_deinit(&n->status);
+    fixture_close(&n->store);
+}
+
+#endif
