@@ -4,6 +4,7 @@
 - A row with the key of another row replaces it, is merged into it or is discarded.
 - A tag that is not primary belongs to its series. The first row sets it, and an update changes it
   in all rows.
+- ON CONFLICT DO UPDATE refuses two proposed rows of one key, even if its WHERE skips the first.
 - A series without rows keeps its tags until a checkpoint removes it, and nobody knows when that
   happens. The table "former" therefore lists the tags that such a series may have when it gets
   rows again, and settle_tags() accepts Tidemark's choice among them.
@@ -22,6 +23,8 @@ SCHEMA = """
 DROP SCHEMA IF EXISTS model CASCADE; CREATE SCHEMA model; SET search_path = model, public;
 SET model.rule = override;
 CREATE TABLE former (relation oid, series jsonb, tags jsonb, UNIQUE (relation, series, tags));
+CREATE TABLE proposed (statement timestamptz, series jsonb, at timestamptz,
+                       UNIQUE (statement, series, at));
 """
 TRIGGERS = """
 ALTER TABLE {table} ADD CONSTRAINT {table}_pkey UNIQUE NULLS NOT DISTINCT ({key});
@@ -37,6 +40,10 @@ BEGIN
         NEW := OLD;
     ELSIF {lacks_value} THEN
         RETURN NEW;
+    ELSIF current_query() LIKE '% DO UPDATE %' THEN
+        INSERT INTO proposed VALUES (statement_timestamp(), {series}, NEW.{time})
+            ON CONFLICT DO NOTHING;
+        IF NOT FOUND THEN RAISE cardinality_violation; END IF;
     END IF;
     SELECT * INTO stored FROM {table} t WHERE {same_series} LIMIT 1;
     IF NOT FOUND THEN
@@ -99,7 +106,7 @@ class Table:
         same_series = " AND ".join(
             ["true", *(f"t.{c} IS NOT DISTINCT FROM NEW.{c}" for c in self.names("primary"))])
         return (TRIGGERS + TAG_TRIGGERS * bool(tags)).format(
-            table=self.name, key=", ".join([time, *self.names("primary")]),
+            table=self.name, time=time, key=", ".join([time, *self.names("primary")]),
             same_series=same_series, same_row=f"t.{time} = NEW.{time} AND {same_series}",
             lacks_value=" OR ".join(f"NEW.{c} IS NULL" for _, c, _, need in self.columns if need),
             series=self.as_json("NEW", "primary"), tags=self.as_json("NEW", "tag"),
@@ -133,7 +140,7 @@ class Oracle:
             return []
         return [name for name, in self.connection.execute(
             "SELECT relname FROM pg_class WHERE relnamespace = 'model'::regnamespace"
-            " AND relkind = 'r' AND relname <> 'former' ORDER BY 1")]
+            " AND relkind = 'r' AND relname NOT IN ('former', 'proposed') ORDER BY 1")]
 
     def table(self, name):
         rows = self.connection.execute(DESCRIPTION, [name]).fetchall()
