@@ -50,7 +50,7 @@ set_tests_properties(cluster.upgrade.0_2 PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
-    python3 "${CMAKE_SOURCE_DIR}/scripts/demo.py" "${CMAKE_BINARY_DIR}/bin")
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/demo_keep.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.demo PROPERTIES RESOURCE_LOCK cluster COST 1000)
 # What InfluxDB's users send, and generated lines compared with InfluxDB itself.
 foreach(part Inputs Comparison)
@@ -138,7 +138,10 @@ set_tests_properties(cluster.export_import PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.sql_users cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_users.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql_users PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
-# SQL over HTTP.
+# The web console in Chromium, and SQL over HTTP.
+tidemark_add_ctest(cluster.console cluster ${SECONDS_MAX}
+    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/console.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.console PROPERTIES RESOURCE_LOCK cluster SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.sql_http cluster ${SECONDS_MAX}
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/sql_http.py" "${CMAKE_BINARY_DIR}/bin")
 # Replication slots and the change stream.

@@ -5,6 +5,7 @@
 #
 # Clients on this machine: tidemark --endpoints 127.0.0.1:7070,127.0.0.1:7080,127.0.0.1:7090
 #                          psql postgresql://root@127.0.0.1:26257,127.0.0.1:26258,127.0.0.1:26259/defaultdb
+# The web console:         http://127.0.0.1:8080/console/ (n2: 8081, n3: 8082)
 # No "name:" and no "start_interval:", which docker-compose 1.29 does not know.
 
 x-environment: &environment

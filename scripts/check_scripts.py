@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lints scripts: shellcheck for shell, flake8 for Python, and mypy for Python that is not a test.
+"""Lints scripts: shellcheck for shell, flake8 for Python, mypy for Python that is not a test, and
+eslint for JavaScript.
 
 The files listed in scripts/unlinted.txt are exempt.
 """
 
+import os
 import pathlib
 import re
 import shutil
@@ -19,6 +21,10 @@ FLAKE8 = ["flake8", "--isolated", "--max-line-length=100"]
 MYPY = ["mypy", "--config-file=", "--cache-dir=build/mypy", "--scripts-are-modules",
         "--disallow-untyped-defs", "--ignore-missing-imports", "--follow-imports=silent",
         "--no-error-summary"]
+ESLINT_RULES = "node/console/.eslintrc.yaml"
+ESLINT = ["eslint", "--no-eslintrc", f"--config={ESLINT_RULES}", "--format=unix", "--no-color"]
+# Only Debian's own build of Node.js looks for Debian's modules by itself.
+ENVIRONMENT = {"NODE_PATH": "/usr/share/nodejs"}
 FOUND = re.compile(r"^(\S+?):(\d+):(?:\d+:)? (.*)$", re.MULTILINE)
 
 
@@ -28,6 +34,8 @@ def check(tree: Tree) -> None:
     shell = [file for file in tree.text_files() if is_shell(file)]
     lint_each(tree, SHELLCHECK, [file for file in shell if file.path not in exempt])
     lint_each(tree, FLAKE8, [file for file in python if file.path not in exempt])
+    lint_each(tree, ESLINT, [file for file in tree.text_files() if file.suffix == ".js"],
+              text_of(tree, ESLINT_RULES))
     typed = [file for file in python if file.path not in exempt and not is_test(file)]
     for folder in sorted({file.parts[:-1] for file in typed}):
         check_types(tree, [file for file in typed if file.parts[:-1] == folder],
@@ -62,10 +70,10 @@ def is_installed(tree: Tree, tool: str) -> bool:
     return True
 
 
-def lint_each(tree: Tree, command: list[str], files: list[File]) -> None:
+def lint_each(tree: Tree, command: list[str], files: list[File], *rules: str) -> None:
     """Runs a tool that judges each file by itself on the files that it has not passed yet."""
     if files and is_installed(tree, command[0]):
-        passed = Passed(*command)
+        passed = Passed(*command, *rules)
         files = passed.missing(files)
         if files:
             passed.add_files(files, failed=run_tool(tree, command, files))
@@ -84,12 +92,12 @@ def run_tool(tree: Tree, command: list[str], files: list[File]) -> set[str]:
     """Reports the findings and returns the paths that did not pass."""
     paths = [file.path for file in files]
     run = subprocess.run([*command, *paths], cwd=tree.root, capture_output=True, text=True,
-                         check=False)
+                         check=False, env={**os.environ, **ENVIRONMENT})
     if run.returncode == 0:
         return set()
     failed = set()
     for found in FOUND.finditer(run.stdout):
-        path = str(pathlib.PurePosixPath(found[1]))
+        path = str(pathlib.PurePosixPath(found[1])).removeprefix(f"{tree.root}/")
         failed.add(path)
         tree.report(path, int(found[2]), command[0], found[3])
     if not failed:

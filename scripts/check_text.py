@@ -16,7 +16,8 @@ ARCHIVE = re.compile(
     r"|(?:archive|security|ports)[.]ubuntu[.]com)\b", re.IGNORECASE)
 MACHINE_PATH = re.compile(r"(?<![\w.$}])/(?:home|wo" r"rk|Users)/[\w.]+")
 LICENCE = "SPDX-License-Identifier: Apache-2.0"
-LICENSED_SUFFIXES = {".c", ".h", ".in", ".proto", ".cmake", ".py", ".sh", ".toml", ".yaml", ".yml"}
+LICENSED_SUFFIXES = {".c", ".h", ".in", ".proto", ".cmake", ".py", ".sh", ".toml", ".yaml", ".yml",
+                     ".js", ".css", ".html"}
 LICENSED_NAMES = {"CMakeLists.txt", "Dockerfile", ".clang-format", ".clang-tidy", ".gitignore"}
 
 

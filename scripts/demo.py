@@ -14,6 +14,7 @@ import sys
 import tempfile
 from datetime import datetime, timedelta, timezone
 
+import demo_load
 from nodes import WAIT_SECONDS, Cluster, Failure
 
 TABLE = "demo.rows"
@@ -263,6 +264,14 @@ def show(cluster, path):
     say(f"{found} rows are there, nothing was lost")
 
 
+def keep(cluster):
+    step("the nodes keep running with a live load; Ctrl-C stops them and removes their data")
+    for i, process in enumerate(cluster.processes):
+        say(f"n{i + 1}, process {process.pid}: http://{cluster.https[i]}/console/")
+    say(f"psql postgresql://root@127.0.0.1:{cluster.sql_ports[0]}/{demo_load.DATABASE}")
+    demo_load.run(cluster.https)
+
+
 def interrupted(number, _frame):
     for each in ENDS:
         signal.signal(each, signal.SIG_IGN)  # while it cleans up
@@ -273,12 +282,14 @@ def main():
     for number in ENDS:
         if signal.getsignal(number) != signal.SIG_IGN:  # nohup
             signal.signal(number, interrupted)
-    programs = sys.argv[1]
+    programs, *files = (argument for argument in sys.argv[1:] if argument != "--keep")
     folder = tempfile.mkdtemp(prefix="tidemark-demo-")
     cluster = Cluster(programs, folder)
     code = 0
     try:
-        show(cluster, sys.argv[2] if len(sys.argv) > 2 else make_rows(f"{folder}/rows.csv"))
+        show(cluster, files[0] if files else make_rows(f"{folder}/rows.csv"))
+        if "--keep" in sys.argv:
+            keep(cluster)
     except (Failure, OSError, ValueError, subprocess.TimeoutExpired) as e:
         print(f"demo: {e}", file=sys.stderr)
         code = 1

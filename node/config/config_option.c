@@ -80,7 +80,8 @@ static const struct config_option options[] = {
              "addresses, localhost and the advertised hosts",
      .exact_variable = true},
     {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
-     .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql'; if "
+     .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql' and "
+             "SQL over HTTP; if "
              "the default address is in use, the node does not listen on it"},
     {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
      .value_help = "DIR",

@@ -3,6 +3,9 @@
 
 set(TIDEMARK_JAVASCRIPT_DIR /usr/share/javascript CACHE PATH
     "The folder with codemirror/ (version 5) and chart.js/ (version 3)")
+set(TIDEMARK_JAVASCRIPT_NOTICES
+    /usr/share/doc/libjs-codemirror/copyright /usr/share/doc/libjs-chart.js/copyright
+    CACHE STRING "The files with the licence notices of both libraries")
 
 set(library_files
     codemirror/lib/codemirror.js
@@ -12,12 +15,20 @@ set(library_files
     codemirror/addon/hint/show-hint.css
     chart.js/chart.min.js)
 list(TRANSFORM library_files PREPEND "${TIDEMARK_JAVASCRIPT_DIR}/")
-foreach(file ${library_files})
+foreach(file ${library_files} ${TIDEMARK_JAVASCRIPT_NOTICES})
     if(NOT EXISTS "${file}")
         message(FATAL_ERROR "${file} is missing. The web console needs the packages "
-            "libjs-codemirror and libjs-chart.js: run scripts/setup, or set TIDEMARK_JAVASCRIPT_DIR.")
+            "libjs-codemirror and libjs-chart.js: run scripts/setup, or set TIDEMARK_JAVASCRIPT_DIR "
+            "and TIDEMARK_JAVASCRIPT_NOTICES.")
     endif()
 endforeach()
+
+# The notices must accompany every copy of the libraries, so the program has them too.
+set(notices "${CMAKE_CURRENT_BINARY_DIR}/notices.txt")
+add_custom_command(OUTPUT "${notices}"
+    COMMAND "${CMAKE_COMMAND}" -E cat ${TIDEMARK_JAVASCRIPT_NOTICES} > "${notices}"
+    DEPENDS ${TIDEMARK_JAVASCRIPT_NOTICES} VERBATIM)
+list(APPEND library_files "${notices}")
 file(GLOB own_files CONFIGURE_DEPENDS *.html *.css *.js *.svg)
 
 add_library(tidemark_console_files STATIC)

@@ -4,6 +4,7 @@
 set(type.html "text/html; charset=utf-8")
 set(type.css "text/css; charset=utf-8")
 set(type.js "text/javascript; charset=utf-8")
+set(type.txt "text/plain; charset=utf-8")
 set(type.svg "image/svg+xml")
 
 string(REPEAT "." 64 line)

@@ -1,0 +1,422 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The web console in Chromium: on a standalone node, and on three nodes with TLS and users.
+
+    console.py PROGRAMS [unittest arguments]
+
+A script error or a violation of the content security policy fails a test. With
+TIDEMARK_SCREENSHOTS=DIR, each page and state is saved there in light, dark and a phone's width.
+"""
+
+import csv
+import io
+import json
+import os
+import pathlib
+import signal
+import sys
+import time
+import unittest
+from urllib.parse import urlencode
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
+import browser  # noqa: E402
+import demo_load  # noqa: E402
+from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, RELEASE, TAB  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+
+if not browser.is_installed():
+    print("skipped: chromium or chromium-driver is not installed")
+    sys.exit(77)
+
+PROGRAMS = sys.argv.pop(1)
+SCREENSHOTS = os.environ.get("TIDEMARK_SCREENSHOTS")
+PASSWORD = "sécret:<b>"
+LONG_AGO = range(1500000000, 1500007200, 5)
+SLEEP = "SELECT pg_sleep(600)"
+EDITOR = "document.querySelector('.CodeMirror').CodeMirror"
+CHART = "Chart.getChart(document.querySelector('#chart canvas'))"
+
+page = browser.Browser()
+
+
+def setUpModule():
+    unittest.enterModuleContext(page)
+
+
+def name(text):
+    return '"' + text.replace('"', '""') + '"'
+
+
+def literal(text):
+    return "'" + text.replace("'", "''") + "'"
+
+
+def shoot(state):
+    if SCREENSHOTS:
+        for look, size, scheme in (("dark", LAPTOP, "dark"), ("phone", PHONE, "light"),
+                                   ("light", LAPTOP, "light")):
+            page.emulate(size, scheme)
+            page.screenshot(pathlib.Path(SCREENSHOTS, f"{state}-{look}.png"))
+
+
+def editor_text():
+    return page.script(f"return {EDITOR}.getValue()")
+
+
+def run(text, control="#run"):
+    page.find(".CodeMirror")
+    page.script(f"{EDITOR}.setValue(arguments[0])", text)
+    page.click(control)
+
+
+def await_idle():
+    page.find(".workspace:not(.busy)")
+
+
+def go_to(title):
+    page.click("#navigation a", title)
+
+
+def log_in(user, password):
+    page.click("#login-user")
+    page.press(f"{CONTROL}a{RELEASE}{user}{TAB}")
+    page.press(password + ENTER)
+
+
+def download():
+    page.click("#download")
+    return list(csv.reader(io.StringIO(page.take_download("result.csv").decode(), newline="")))
+
+
+class Console(unittest.TestCase):
+    node = 0
+
+    def sql(self, text, **options):
+        status, body = self.nodes.http_sql(text, self.node, **options)
+        self.assertEqual(status, 200, body)
+        return body["rows"]
+
+    def open(self, fragment=""):
+        page.open(f"{self.nodes.url(self.node)}/console/{fragment}")
+
+    def tearDown(self):
+        self.assertEqual(page.take_problems(), [])
+        origins = page.script("return performance.getEntriesByType('resource')"
+                              ".map(entry => new URL(entry.name).origin)")
+        self.assertLessEqual(set(origins), {page.script("return location.origin")})
+        page.call("POST", "/url", url="about:blank")
+
+
+class Journey:
+    """What must work with and without users. Each test starts on the Query page."""
+
+    def await_sleepers(self, count):
+        text = f"SELECT count(*) FROM pg_stat_activity WHERE query = '{SLEEP}'"
+        self.nodes.wait(f"{count} slow statements", lambda: self.sql(text) == [[str(count)]])
+
+    def test_a_click_charts_old_rows_and_zooming_asks_for_finer_buckets(self):
+        page.click("#tree .name", "cpu")
+        page.find("#chart .legend button")
+        self.assertEqual(page.texts("#chart .legend button"), demo_load.HOSTS)
+        self.assertIn("time_bucket('10 seconds'", editor_text())
+        self.assertEqual(page.script(f"return {CHART}.data.datasets[0].data.at(-1).x"),
+                         (LONG_AGO[-1] - 5) * 1000)
+        shoot("chart")
+        page.drag("#chart canvas", -30, 30)
+        page.wait("a finer bucket", lambda: "time_bucket('1 second'" in editor_text())
+        await_idle()
+        self.assertEqual(page.script(f"const [a, b] = {CHART}.data.datasets[0].data; "
+                                     "return b.x - a.x"), LONG_AGO.step * 1000)
+        page.click("#chart-reset")
+        page.wait("the newest hour", lambda: "time_bucket('10 seconds'" in editor_text())
+
+    def test_a_wrong_query_is_marked_and_a_right_one_can_be_downloaded(self):
+        run("SELECT '😀',\n  usgae FROM cpu")
+        page.find("#messages .bad", "At line 2, column 3 · SQLSTATE 42703")
+        self.assertEqual(page.texts(".fault"), ["usgae"])
+        shoot("error")
+        run("SELECT host, count(*), 9007199254740993 AS big, -1.5 AS minus, NULL AS nothing\n"
+            "FROM cpu GROUP BY 1 ORDER BY 1 LIMIT 1")
+        page.find("#summary", "1 row in")
+        row = ["api-1", str(len(LONG_AGO)), "9007199254740993", "-1.5"]
+        self.assertEqual(page.texts("#grid td"), [*row, "null"])
+        self.assertEqual(page.texts(".fault, #chart-card"), [])
+        self.assertEqual(download(), [["host", "count", "big", "minus", "nothing"], [*row, ""]])
+
+    def test_cancel_stops_a_slow_statement_on_the_node(self):
+        run(SLEEP)
+        self.await_sleepers(1)
+        shoot("running")
+        page.click("#cancel")
+        page.find("#messages", "Cancelled")
+        self.await_sleepers(0)
+
+    def test_the_activity_page_cancels_the_statement_of_another_client(self):
+        other = self.nodes.http_post("/api/v1/sql", json.dumps({"sql": SLEEP}), self.node)
+        self.addCleanup(other.close)
+        self.await_sleepers(1)
+        go_to("Activity")
+        page.find("#connections tr", SLEEP)
+        page.find("#statements td", "pg_stat_activity")
+        shoot("activity")
+        page.click("#connections button", "Cancel")
+        self.assertEqual(json.load(other.getresponse())["sqlstate"], "57014")
+
+
+class Standalone(Journey, Console):
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = cls.enterClassContext(SqlCluster(PROGRAMS))
+        cls.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO))
+
+    def setUp(self):
+        self.open()
+        page.find("#welcome", "Choose a table")
+
+    def test_the_keyboard_completes_runs_and_leaves_the_editor(self):
+        page.script(f"{EDITOR}.focus()")
+        page.press("SELECT count(*) FROM requests WHERE late")
+        page.find(".CodeMirror-hint", "latency_ms")
+        shoot("completion")
+        page.press(f"{ENTER} > 0{CONTROL}{ENTER}")
+        page.find("#grid td", str(len(LONG_AGO) * len(demo_load.HOSTS)))
+        page.press(TAB)
+        page.press(TAB)
+        page.press(ENTER)
+        page.find("#grid td", "Scan on requests")
+
+    def test_a_large_result_says_that_it_is_cut_off(self):
+        run("SELECT to_timestamp(n) AS t, (n % 150)::text, n FROM generate_series(1, 20000) n")
+        page.find("#messages", "cut off after 10,000 rows")
+        page.find("#messages", "100 of 150 lines")
+        shoot("truncated")
+        self.assertEqual(len(download()), 10001)
+
+    def test_tables_of_every_shape_have_a_chart_or_say_why_not(self):
+        self.addCleanup(self.sql, "DROP DATABASE shapes CASCADE")
+        self.sql("CREATE DATABASE shapes")
+        tagged = "(ts timestamptz NOT NULL, v uint64) TAGS (k int4 NOT NULL) PRIMARY TAGS (k)"
+        self.sql(f"CREATE TABLE bare {tagged}; CREATE TABLE crowd {tagged}; "
+                 f"CREATE TABLE public.pg_class {tagged}; "
+                 "CREATE TABLE notes (ts timestamptz, note text, PRIMARY KEY (ts))",
+                 database="shapes")
+        self.sql("INSERT INTO crowd SELECT now(), n, n FROM generate_series(1, 500) n; "
+                 "INSERT INTO public.pg_class SELECT now() - n * interval '30 days', n, n % 2 "
+                 "FROM generate_series(1, 50) n; INSERT INTO notes VALUES (now(), 'a')",
+                 database="shapes")
+        page.click("#tree-refresh")
+        for table, lines, points in (("crowd", ["avg", "max", "min"], 1), ("notes", ["count"], 1),
+                                     ("pg_class", ["0", "1"], 25)):
+            page.click("#tree .name", table)
+            page.find("#chart-title", table)
+            self.assertEqual(page.texts("#chart .legend button"), lines)
+            self.assertEqual(page.script(f"return {CHART}.data.datasets[0].data.length"), points)
+        page.click("#tree .name", "bare")
+        page.find("#messages", "has no rows")
+
+    def test_the_tables_page_shows_sizes_and_definitions_and_leads_to_the_chart(self):
+        go_to("Tables")
+        page.click("#databases .expander", "cpu")
+        page.find("#databases pre", "PRIMARY TAGS (host)")
+        self.assertRegex("|".join(page.texts("#databases tbody tr:first-child > td")),
+                         r"^cpu\|5,760\|[\d.]+ KiB\|4\|host · 4 values\|for ever")
+        shoot("tables")
+        page.click("#databases button", "Chart")
+        page.find("#chart-title", "cpu")
+
+    def test_markup_and_formulas_stay_text(self):
+        def hostile(kind):
+            quotes = "" if kind == "db" else "'\""  # a database's name cannot have them
+            return f"=<img src=x class=hit>{quotes}{kind}\u202e"
+
+        def shown(kind):
+            return hostile(kind).replace("\u202e", "\\u202e")
+
+        database, table, ts, number, text, tag = (
+            name(hostile(kind)) for kind in ("db", "table", "time", "number", "text", "tag"))
+        self.sql(f"CREATE DATABASE {database}")
+        self.addCleanup(self.sql, f"DROP DATABASE {database} CASCADE")
+        self.sql(f"CREATE TABLE {table} ({ts} timestamptz NOT NULL, {number} float8, {text} text) "
+                 f"TAGS ({tag} text NOT NULL) PRIMARY TAGS ({tag})", database=hostile("db"))
+        formulas = [hostile("value"), "+1", "-1", "@a", "\t=1", "\r=1", " =1", "＝1"]
+        self.sql(f"INSERT INTO {table} VALUES " + ", ".join(
+            f"({i}, {i}, {literal(value)}, {literal(hostile('series'))})"
+            for i, value in enumerate([*formulas, 'a,"b"\n;=1'])), database=hostile("db"))
+        other = self.nodes.http_post("/api/v1/sql", json.dumps({
+            "sql": f"SET application_name = '<img class=hit>'; {SLEEP} AS {name(hostile('query'))}",
+            "database": hostile("db")}))
+        self.addCleanup(other.close)
+
+        page.click("#tree-refresh")
+        page.find("#tree summary", shown("db"))
+        page.click("#tree .toggle[aria-label*=img]")
+        page.find("#tree .columns li", shown("tag"))
+        page.click("#tree .name", shown("table"))
+        page.find("#chart .legend button", shown("series"))
+        page.find("#chart-title", shown("table"))
+        page.find("#chart-value", shown("number"))
+        page.find("#grid th", shown("time"))
+        shoot("hostile")
+        run(f"SELECT {text} FROM {table} ORDER BY {ts}")
+        page.find("#grid td", shown("value"))
+        self.assertEqual(download(), [*([f"'{value}"] for value in [hostile("text"), *formulas]),
+                                      ['a,"b"\n;=1']])
+        page.script(f"{EDITOR}.setValue(''); {EDITOR}.focus(); {EDITOR}.showHint()")
+        page.find(".CodeMirror-hint", shown("table"))
+        run(f"DROP TABLE IF EXISTS {name(hostile('notice'))}; SELECT {name(hostile('error'))}")
+        page.find("#messages .bad", shown("error"))
+        page.find("#messages", shown("notice"))
+        self.assertEqual(page.script("return document.querySelectorAll('.hit').length"), 0)
+        go_to("Tables")
+        page.find("#databases h2", shown("db"))
+        page.click("#databases .expander", shown("table"))
+        page.find("#databases pre", "<img src=x")
+        page.find("#databases .definition td", shown("tag"))
+        go_to("Activity")
+        page.find("#connections td", "query\\u202e")
+        page.find("#connections td", "<img class=hit>")
+        self.assertEqual(page.script("return document.querySelectorAll('.hit').length"), 0)
+        self.assertNotIn("\u202e", page.script("return document.body.textContent"))
+
+    def test_a_link_a_form_and_another_host_run_nothing(self):
+        drop = "DROP TABLE cpu"
+        self.open("#query?" + urlencode({"sql": drop, "database": "fleet", "run": "true"}))
+        page.find("#messages", "has not run")
+        page.find("#tree .name", "cpu")
+        self.assertEqual(editor_text(), drop)
+        run(f"SELECT 1; {drop}", "#explain")
+        page.find("#messages .bad", "read-only")
+        self.assertEqual(page.take_problems(), [])
+
+        # A page without the console's policy sends JSON as a form of the type text/plain.
+        other = self.nodes.url().replace("127.0.0.1", OTHER_HOST)
+        for origin, refusal in ((other, "cross-site"), (self.nodes.url(), "Content-Type")):
+            page.open(f"{origin}/livez")
+            page.script("""
+                const make = (tag, keys) => Object.assign(document.createElement(tag), keys);
+                const form = make('form', {method: 'POST', enctype: 'text/plain',
+                                           action: arguments[0]});
+                form.append(make('input', {name: '{"sql": "DROP TABLE fleet.cpu --', value: '"}'}));
+                document.body.appendChild(form).submit();""", f"{self.nodes.url()}/api/v1/sql")
+            page.find("pre", refusal)
+        page.open(f"{other}/console/")
+        page.find("pre", "--http-hosts")
+        page.take_problems()  # these pages are not the console
+        self.assertIn(["cpu", None], self.sql("SHOW TABLES FROM fleet"))
+
+
+class EmptyNode(Console):
+    def test_the_guide_leads_to_a_chart_and_each_page_says_when_the_node_is_gone(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS))
+        self.open("#tables")
+        page.find("#databases", "no tables yet")
+        shoot("tables-empty")
+        go_to("Query")
+        page.find("#welcome", f"curl '{self.nodes.url()}/write?db=demo'")
+        shoot("query-empty")
+        page.click("#welcome button")
+        page.find("#messages", "has not run")
+        page.click("#run")
+        page.find("#messages .good", "INSERT 0 120")
+        page.click("#tree .name", "cpu")
+        page.find("#chart .legend button", "web2")
+        go_to("Cluster")
+        page.find("#health", "n1 is a standalone node")
+        self.assertRegex(page.texts("#nodes dl")[0], r"Disk free[\d.]+ [MGT]iB")
+        shoot("standalone")
+
+        self.nodes.stop(0, signal.SIGKILL)
+        for title, place in (("Cluster", "#health"), ("Tables", "#databases"),
+                             ("Activity", "#activity-messages"), ("Query", "#tree")):
+            go_to(title)
+            page.find(f"{place} .bad", "The node does not answer")
+            shoot(f"{title.lower()}-failed")
+        self.nodes.start_all()
+        page.click("#tree button", "Try again")
+        page.find("#tree .name", "cpu")
+
+
+class Secured(Journey, Console):
+    @classmethod
+    def setUpClass(cls):
+        cls.nodes = cls.enterClassContext(SqlCluster(
+            PROGRAMS, 3, ["--tls-mode=optional"], tls=True, password=PASSWORD))
+        cls.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO))
+
+    def setUp(self):
+        self.node = self.nodes.followers()[0]
+        self.open()
+        log_in("admin", PASSWORD)
+        page.find("#welcome", "Choose a table")
+
+    def test_no_secret_outlives_the_page(self):
+        run("SELECT 'kept'")
+        page.find("#grid td", "kept")
+        run("CREATE USER viewer PassWord 'hidden'; GRANT SELECT ON TABLE fleet.memory TO viewer")
+        page.find("#messages .good")
+        stored = page.script("return JSON.stringify([sessionStorage, localStorage, location.href])")
+        self.assertIn("kept", stored)
+        self.assertNotRegex(stored, "hidden|sécret|Basic")
+        self.assertEqual(page.call("GET", "/cookie"), [])
+        self.open()
+        log_in("viewer", "wrong")
+        page.find("#login-error", "is wrong")
+        self.assertEqual(page.texts("#login-insecure"), [])
+        shoot("login")
+        log_in("viewer", "hidden")
+        page.find("#history", "kept")
+        page.find("#tree .name")
+        self.assertEqual(page.texts("#tree .name"), ["memory"])
+        page.click("#tree .name")
+        page.find("#chart .legend button")
+        go_to("Tables")
+        page.find("#databases .expander", "memory")
+        go_to("Cluster")
+        self.sql("DROP USER viewer")
+        page.find("#login-error", "asks for a new login")
+
+        page.click("#login-switch")
+        page.press(self.sql("CREATE TOKEN console")[0][-1] + ENTER)
+        page.click("#log-out")
+        page.find("#login-user")
+        self.assertEqual(page.script("return sessionStorage.length"), 0)
+
+    def test_the_login_warns_without_tls_beyond_loopback(self):
+        page.open(f"http://{self.nodes.https[0].replace('127.0.0.1', OTHER_HOST)}/console/")
+        page.find("#login-insecure", "no TLS")
+        shoot("login-insecure")
+        # The browser also warns of a password field on such a page.
+        self.assertEqual([text for text in page.take_problems() if "password" not in text], [])
+
+    def test_the_cluster_page_shows_writes_a_killed_leader_and_the_loss_of_the_majority(self):
+        go_to("Cluster")
+        page.find("#health", "Healthy")
+        page.find("#rate", "0")
+        self.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO[:500]), self.node)
+        page.wait("the write rate", lambda: page.texts("#rate") != ["0"])
+        shoot("cluster")
+        leader = self.nodes.leader()
+        if leader == self.node:  # an election has happened meanwhile
+            self.nodes.run("node", "transfer", f"n{(leader + 1) % 3 + 1}")
+            leader = (leader + 1) % 3
+        third = 3 - leader - self.node
+        self.addCleanup(self.nodes.wait, "a healthy cluster", self.nodes.healthy)
+        self.addCleanup(self.nodes.start, leader)
+        self.nodes.stop(leader, signal.SIGKILL)
+        killed = time.monotonic()
+        page.find("#health", f"Unreachable: n{leader + 1}")
+        self.assertLess(time.monotonic() - killed, 5)
+        page.find("#health", "leads, and 2 of 3 nodes answer")
+        shoot("cluster-degraded")
+
+        self.addCleanup(self.nodes.start, third)
+        self.nodes.stop(third, signal.SIGKILL)
+        page.find("#health", "No leader")
+        self.open("#cluster")
+        log_in("admin", PASSWORD)
+        page.find("#health", "No leader")
+        self.assertEqual(page.texts("#nodes .badge.bad"), ["unreachable"] * 2)
+        shoot("cluster-no-leader")
+
+
+unittest.main()

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Activity page: pg_stat_activity and pg_stat_statements of this node.
+import { isAbort, poll, read, readRecords } from './api.js';
+import { quoteText } from './catalog.js';
+import { announce, blank, button, byId, element, failure, fill, loading, table, tableRow } from './dom.js';
+import { SECOND, clip, count, duration } from './format.js';
+
+const CONNECTIONS = `SELECT pid, usename, datname, application_name, client_addr, state, query, query_start,
+  extract(epoch FROM now() - state_change) * 1000 AS ms
+FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() ORDER BY pid`;
+const STATEMENTS = `SELECT query, usename, calls, total_time, mean_time, rows
+FROM pg_stat_statements WHERE userid IS NOT NULL ORDER BY total_time DESC LIMIT 20`;
+
+const CONNECTION_COLUMNS = [['PID', 'number'], ['User'], ['Database'], ['Client'], ['State'], ['For', 'number'],
+  ['Statement', 'statement'], [element('span.unseen', 'Actions')]];
+const STATEMENT_COLUMNS = [['Statement', 'statement'], ['User'], ['Calls', 'number'], ['Total', 'number'],
+  ['Mean', 'number'], ['Rows', 'number']];
+const TIME_CELL = 5;
+
+let rowsByKey = new Map();
+
+const oneLine = sql => clip((sql || '').replace(/[ \t\n]+/g, ' '), 400);
+
+// The connection may have begun another statement since the page was drawn.
+async function cancel(connection, control) {
+  control.disabled = true;
+  try {
+    await read(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+WHERE pid = ${Number(connection.pid)} AND query_start::text = ${quoteText(connection.query_start)}`);
+  } catch (error) {
+    control.replaceWith(failure('Not cancelled', error));
+  }
+}
+
+function connectionRow(connection) {
+  const isActive = connection.state === 'active';
+  const tone = isActive ? 'accent' : connection.state === 'idle' ? '' : 'warn';
+  return tableRow(CONNECTION_COLUMNS, [
+    connection.pid, connection.usename, connection.datname,
+    [connection.client_addr, element('span.muted', ` ${connection.application_name || ''}`)],
+    element(`span.badge.${tone}`, connection.state), '', oneLine(connection.query),
+    isActive && connection.query_start && button('danger', 'Cancel', event => cancel(connection, event.currentTarget)),
+  ]);
+}
+
+// Puts the rows into the parent's table. Rows that stay are not moved, so they keep the focus.
+function updateTable(parent, columns, rows, emptyText) {
+  if (rows.length === 0) {
+    fill(parent, blank(emptyText));
+    return;
+  }
+  const body = parent.querySelector('tbody') || fill(parent, table(parent.id, columns, [])).querySelector('tbody');
+  const wanted = new Set(rows);
+  [...body.rows].filter(row => !wanted.has(row)).forEach(row => row.remove());
+  rows.forEach((row, i) => body.rows[i] === row || body.insertBefore(row, body.rows[i] || null));
+}
+
+function drawConnections(connections) {
+  rowsByKey = new Map(connections.map(connection => {
+    const key = [connection.pid, connection.state, connection.query_start].join();
+    const row = rowsByKey.get(key) || connectionRow(connection);
+    fill(row.cells[TIME_CELL], duration(Math.max(Number(connection.ms), 0)));
+    return [key, row];
+  }));
+  updateTable(byId('connections'), CONNECTION_COLUMNS, [...rowsByKey.values()],
+    'No other SQL client is connected. Each node lists only its own.');
+}
+
+function drawStatements(statements) {
+  updateTable(byId('statements'), STATEMENT_COLUMNS, statements.map(each => tableRow(STATEMENT_COLUMNS, [
+    oneLine(each.query), each.usename, count(each.calls), duration(Number(each.total_time)),
+    duration(Number(each.mean_time)), count(each.rows),
+  ])), 'No statement has run yet.');
+}
+
+async function refresh(signal) {
+  try {
+    drawConnections(await readRecords(CONNECTIONS, { signal }));
+    drawStatements(await readRecords(STATEMENTS, { signal }));
+    announce(byId('activity-messages'), null);
+  } catch (error) {
+    if (!isAbort(error)) {
+      announce(byId('activity-messages'), failure('The activity is not available', error));
+      for (const id of ['connections', 'statements']) {
+        fill(byId(id), blank('The console keeps asking.'));
+      }
+    }
+  }
+}
+
+export function show(signal) {
+  for (const id of ['connections', 'statements']) {
+    fill(byId(id), loading('Loading…'));
+  }
+  poll(signal, 2 * SECOND, () => refresh(signal));
+}

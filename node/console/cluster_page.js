@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Cluster page. It reads only /api/v1/nodes, which needs no leader.
+import { getStatus, poll } from './api.js';
+import { announce, blank, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
+import { MINUTE, SECOND, compareNames, count, counted, duration, size } from './format.js';
+import { Plot } from './plot.js';
+
+const RATE_SPAN_MIN = MINUTE / 2, RATE_SPAN_MAX = 5 * MINUTE;
+const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '', unreachable: 'bad' };
+
+let plot = null;
+let counters = new Map(); // of a node's id: its last status
+let rates = [];
+
+const isUp = node => node.role !== 'unreachable';
+const sum = numbers => numbers.reduce((a, b) => a + b, 0);
+
+// A leader that was cut off may not know yet that a later term has begun.
+function leaderOf(nodes) {
+  const term = Math.max(...nodes.map(node => node.term));
+  return nodes.find(node => node.role === 'standalone' || (node.role === 'leader' && node.term === term));
+}
+
+function health({ nodes, healthy }) {
+  const leader = leaderOf(nodes);
+  const down = nodes.filter(node => !isUp(node)).map(node => node.self.name);
+  const missing = down.length > 0 && `Unreachable: ${down.join(', ')}. Check the process and its network.`;
+  if (!leader) {
+    return notice('bad', 'No leader', 'Writes wait until a majority of the voters has elected one.', missing);
+  }
+  const summary = leader.role === 'standalone' ? `${leader.self.name} is a standalone node.`
+    : `${leader.self.name} leads, and ${nodes.length - down.length} of ${counted(nodes.length, 'node')} answer.`;
+  return healthy && !missing ? notice('good', 'Healthy', summary)
+    : notice('warn', 'Degraded', summary, missing || 'The warnings of the nodes say why.');
+}
+
+function warningsOf(node) {
+  return [...new Set([
+    node.message,
+    ...node.logs.map(log => log.waiting),
+    node.archive && node.archive.failure && `The archive fails: ${node.archive.failure}`,
+    node.security_warning,
+  ])].filter(Boolean);
+}
+
+function nodeCard(node, committed) {
+  const { name, kind, client_address: address } = node.self;
+  const tone = node.role in ROLE_TONES ? ROLE_TONES[node.role] : 'warn';
+  const facts = isUp(node) && [
+    ['Lag', counted(Math.max(committed - node.applied_index, 0), 'entry', 'entries')],
+    ['Disk used', size((node.storage ? node.storage.bytes : 0) +
+      sum(node.logs.map(log => (log.segments + log.segments_recycled) * log.segment_size)))],
+    ['Disk free', node.disk_free_bytes ? size(node.disk_free_bytes) : 'unknown'],
+    ['Memory', size(node.memory_bytes)],
+    ['Uptime', duration(node.uptime_ms)],
+    ['Version', node.version],
+  ];
+  return element('div.card',
+    element('div.row.head', element('h2', name), element(`span.badge.${tone}`, node.role),
+      kind && kind !== 'voter' && kind !== node.role && element('span.badge', kind), element('span.muted.end', address)),
+    facts ? element('dl', facts.map(([term, value]) => element('div', element('dt', term), element('dd', value))))
+      : notice('bad', '', 'This node does not answer. Start it again, and it catches up by itself.'),
+    facts && warningsOf(node).map(warning => notice('warn', '', warning)));
+}
+
+// Returns triples of what was damaged, how much is done, and how much is left.
+function repairsOf({ logs, damage, snapshot }) {
+  return [
+    ...logs.flatMap(log => [
+      [log.holes_found, `Corrupt records in the ${log.name} log`,
+        `${count(log.holes_filled)} repaired, ${count(log.holes_dropped)} dropped`, log.holes],
+      [log.labels_found, `Corrupt headers in the ${log.name} log`,
+        `${count(log.labels_repaired)} repaired`, log.labels_found - log.labels_repaired],
+    ]),
+    damage ? [damage.parts_found, 'Corrupt data files',
+      `${count(damage.parts_refilled)} repaired, ${count(damage.parts_dropped)} no longer needed`, damage.parts_waiting] : [],
+    snapshot ? [1, `Snapshot from ${snapshot.from}`, `${size(snapshot.bytes_done)} copied`, snapshot.files - snapshot.files_done] : [],
+  ].filter(([found]) => found > 0).map(([, ...repair]) => repair);
+}
+
+function repairTable(nodes) {
+  const columns = [['Node'], ['State'], ['Subject'], ['Progress']];
+  const rows = nodes.flatMap(node => repairsOf(node).map(([subject, done, left]) => tableRow(columns, [
+    node.self.name, left > 0 ? element('span.badge.warn', `${count(left)} left`) : element('span.badge.good', 'done'), subject, done,
+  ])));
+  return rows.length > 0 ? table('Repairs', columns, rows) : blank('No node has found any corruption.');
+}
+
+// A node counts the rows that it has acknowledged, and starts again from 0 after a restart.
+function drawRate(nodes) {
+  const now = Date.now();
+  const parts = nodes.flatMap(node => {
+    const old = counters.get(node.self.id);
+    const continues = old && old.start_counter === node.start_counter && node.uptime_ms > old.uptime_ms;
+    return continues ? [(node.rows_written - old.rows_written) * SECOND / (node.uptime_ms - old.uptime_ms)] : [];
+  });
+  counters = new Map(nodes.map(node => [node.self.id, node]));
+  rates = rates.filter(point => point.x > now - RATE_SPAN_MAX);
+  if (parts.length > 0) {
+    rates.push({ x: now, y: Math.round(sum(parts)) });
+  }
+  fill(byId('rate'), parts.length > 0 && count(sum(parts)));
+  plot = plot || new Plot(byId('rate-chart'), { label: 'Rows written per second', empty: 'Measuring…', isRate: true });
+  plot.show(rates.length > 0 ? [{ label: 'rows per second', points: rates }] : [],
+    { from: Math.min(now - RATE_SPAN_MIN, ...rates.map(point => point.x)), to: now });
+}
+
+async function refresh(signal) {
+  const cluster = await getStatus('nodes').catch(error => ({ error }));
+  if (signal.aborted) {
+    return;
+  }
+  byId('cluster-details').classList.toggle('outdated', Boolean(cluster.error));
+  if (cluster.error) {
+    announce(byId('health'), failure('The status is not available', cluster.error));
+    return;
+  }
+  const nodes = [...cluster.nodes].sort((a, b) => compareNames(a.self.name, b.self.name));
+  const committed = Math.max(...nodes.map(node => node.commit_index));
+  announce(byId('health'), health({ ...cluster, nodes }));
+  byId('cluster-details').hidden = false;
+  fill(byId('nodes'), nodes.map(node => nodeCard(node, committed)));
+  fill(byId('repairs'), repairTable(nodes));
+  drawRate(nodes.filter(isUp));
+}
+
+export function show(signal) {
+  fill(byId('health'), loading('Asking the nodes…'));
+  poll(signal, SECOND, () => refresh(signal));
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// Builds the page. Names, values and errors are hostile, so a string only ever becomes a text node.
+
+// Control characters, and those that are invisible or change the direction of text.
+// eslint-disable-next-line no-control-regex
+export const HIDDEN_CHARACTERS = /[\0-\x1f\x7f-\x9f\xad\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
+const SHORT_ESCAPES = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
+
+export function visible(text) {
+  return text.replace(HIDDEN_CHARACTERS,
+    c => SHORT_ESCAPES[c] || `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
+export const byId = id => document.getElementById(id);
+
+// Replaces the children. Empty ones (null, false, '') are left out.
+export function fill(parent, ...children) {
+  const fragment = document.createDocumentFragment();
+  for (const child of children.flat().filter(Boolean)) {
+    fragment.append(typeof child === 'string' ? visible(child) : child);
+  }
+  parent.replaceChildren(fragment);
+  return parent;
+}
+
+// 'kind' is a tag name with classes, such as 'p.notice.bad'.
+export function element(kind, ...children) {
+  const [tag, ...classes] = kind.split('.');
+  const node = document.createElement(tag);
+  node.classList.add(...classes.filter(Boolean));
+  return fill(node, ...children);
+}
+
+export function button(classes, label, onClick) {
+  const node = element(`button.${classes}`, label);
+  node.addEventListener('click', onClick);
+  return node;
+}
+
+// A button that shows and hides 'target'. 'load' gives the target's content each time it opens.
+export function expander(classes, label, target, load) {
+  const node = button(classes, label, async () => {
+    target.hidden = !target.hidden;
+    node.setAttribute('aria-expanded', !target.hidden);
+    if (!target.hidden) {
+      const content = target.querySelector('td') || target;
+      fill(content, loading('Loading…'));
+      fill(content, await load().catch(error => failure('The table could not be read', error)));
+    }
+  });
+  target.hidden = true;
+  node.setAttribute('aria-expanded', false);
+  return node;
+}
+
+// 'choices' are pairs of a value and its label.
+export function setOptions(select, choices, chosen) {
+  fill(select, choices.map(([value, label]) => Object.assign(element('option', label), { value })));
+  select.value = chosen;
+}
+
+export const codeBlock = text =>
+  element('pre.block', text.split('\n').flatMap(line => [line, document.createTextNode('\n')]));
+export const blank = text => element('p.blank', text);
+export const loading = text => element('p.loading', text);
+export const notice = (tone, title, ...lines) =>
+  element(`div.notice.${tone}`, title && element('strong', title), lines.map(line => line && element('p', line)));
+
+export const failure = (title, error, retry) =>
+  notice('bad', title, error.message, error.hint, retry && button('', 'Try again', retry));
+
+// Leaves an equal message alone, so that a screen reader does not repeat it.
+export function announce(parent, message) {
+  if (parent.textContent !== (message ? message.textContent : '')) {
+    fill(parent, message);
+  }
+}
+
+// 'columns' are pairs of a heading and the class of the column's cells.
+export const tableRow = (columns, cells) =>
+  element('tr', cells.map((cell, i) => element(`td.${columns[i][1] || ''}`, cell)));
+
+export function table(label, columns, rows) {
+  const head = element('tr', columns.map(([title, kind]) => element(`th.${kind || ''}`, title)));
+  const node = element('div.scroll', element('table', element('thead', head), element('tbody', rows)));
+  node.tabIndex = 0;
+  node.setAttribute('role', 'region');
+  node.setAttribute('aria-label', label);
+  return node;
+}
