@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "io/time_zone.h"
 
-#include <ctype.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <strings.h>
@@ -551,7 +550,7 @@ struct time_zone *time_zone_of_rule(const char *text)
         return NULL;
     }
     for (size_t i = 0; i < size; i++) {
-        name[i] = (char)toupper((uint8_t)text[i]);
+        name[i] = (char)(is_letter((uint8_t)text[i]) ? text[i] & ~0x20 : text[i]);
     }
     struct cursor c = cursor_of(bytes_of(name, size));
     struct rule rule = {.present = true};

@@ -198,30 +198,43 @@ static void skip_blanks(struct bytes text, size_t *at, uint8_t separator)
     }
 }
 
+/* From the opening quote to the separator. */
+static enum item_form read_quoted_item(struct bytes text, size_t *at, uint8_t separator,
+                                       struct buf *item)
+{
+    for (++*at; *at < text.size && text.data[*at] != '"'; ++*at) {
+        *at += text.data[*at] == '\\' && *at + 1 < text.size ? 1 : 0;
+        buf_put_u8(item, text.data[*at]);
+    }
+    if (*at == text.size) {
+        return MALFORMED;
+    }
+    ++*at;
+    skip_blanks(text, at, separator);
+    return *at == text.size || text.data[*at] == separator ? QUOTED : MALFORMED;
+}
+
 /* Reads one item up to its separator into 'item'. Quotes must enclose the whole item. */
 static enum item_form read_item(struct bytes text, size_t *at, uint8_t separator, struct buf *item)
 {
     skip_blanks(text, at, 0);
-    bool inside = *at < text.size && text.data[*at] == '"';
-    enum item_form form = inside ? QUOTED : BARE;
+    if (*at < text.size && text.data[*at] == '"') {
+        return read_quoted_item(text, at, separator, item);
+    }
+    enum item_form form = BARE;
     size_t kept = 0;
-    for (*at += inside ? 1 : 0; *at < text.size && (inside || text.data[*at] != separator); ++*at) {
+    for (; *at < text.size && text.data[*at] != separator; ++*at) {
         uint8_t c = text.data[*at];
-        if (c == '"' && inside) {
-            ++*at;
-            skip_blanks(text, at, separator);
-            return *at == text.size || text.data[*at] == separator ? QUOTED : MALFORMED;
-        }
         bool escaped = c == '\\';
-        if (escaped ? ++*at == text.size : !inside && (c == '"' || c == '{' || c == '}')) {
+        if (escaped ? ++*at == text.size : c == '"' || c == '{' || c == '}') {
             return c == '{' && item->size == 0 ? NESTED : MALFORMED;
         }
         form = escaped ? QUOTED : form;
         buf_put_u8(item, text.data[*at]);
-        kept = inside || escaped || !isspace(c) ? item->size : kept;
+        kept = !isspace(c) ? item->size : kept;
     }
     item->size = kept;
-    return inside || item->size == 0 ? MALFORMED : form;
+    return item->size == 0 ? MALFORMED : form;
 }
 
 static bool input_items(struct sql_arena *a, struct bytes text, uint8_t separator,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/types/sql_zone.h"
 
-#include <ctype.h>
 #include <strings.h>
 
 /* Where an abbreviation has several meanings, it has the one that it has in PostgreSQL. */
@@ -118,7 +117,7 @@ static struct time_zone *open_abbreviated(const struct sql_context *c, const cha
     }
     char capitals[TIME_ZONE_NAME_SIZE_MAX + 1] = "";
     for (size_t i = 0; name[i] != 0; i++) {
-        capitals[i] = (char)toupper((uint8_t)name[i]);
+        capitals[i] = (char)(name[i] & ~0x20); /* an abbreviation has only letters */
     }
     struct time_zone *zone = found->place != NULL ? open_named(c, found->place) : NULL;
     if (zone == NULL) {
