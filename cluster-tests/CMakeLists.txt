@@ -96,6 +96,10 @@ endforeach()
 tidemark_add_ctest(cluster.sql-model sanitized ${SECONDS_MAX} /usr/bin/python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 45)
 set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
+# Statements from pieces of valid ones, for a minute. TIDEMARK_ROUNDS=full runs a million.
+tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
+    "${CMAKE_CURRENT_SOURCE_DIR}/sql-splice/splice.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.sql-splice PROPERTIES RUN_SERIAL ON)
 # Real PostgreSQL clients. Debian's modules are for its own Python.
 foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual)
     tidemark_add_ctest(cluster.sql-clients.${client} cluster ${SECONDS_MAX} /usr/bin/python3 -B

@@ -1,0 +1,145 @@
+-- SPDX-License-Identifier: Apache-2.0
+-- Valid statements over the tables of schema.py, one a line. See README.md.
+
+-- Changes of rows
+INSERT INTO t (ts, k, v) VALUES ('2025-03-29 21:00', 'a', 1), ('2025-03-29 22:00', 'b', DEFAULT)
+INSERT INTO t (k, g, ts, v) VALUES ($1, $2, $3, $4)
+INSERT INTO t (ts, k, v) SELECT ts + interval '1 hour', host, procs FROM metrics WHERE load > 3
+INSERT INTO t (ts, k, v) SELECT max(ts), service, count(*) FROM logs GROUP BY service ON CONFLICT (ts, k) DO UPDATE SET v = t.v + excluded.v WHERE excluded.v > 0
+INSERT INTO mixed (ts, k, dev, i2, i4, i8, u8, f4, f8, b, s, raw, seen) VALUES (now(), 'a', 1, 2, 3, 4, 5, 1.5, 2.5, true, 'text', '\x01', '2025-01-01')
+INSERT INTO mixed (k, dev, ts, big, mark, weight) VALUES ('z', 9, 1743278400000, 18446744073709551615, 'ab', 0.5)
+INSERT INTO mixed SELECT * FROM mixed WHERE i4 > 2
+INSERT INTO mixed AS o (ts, k, dev, s, u8) SELECT ts, k, dev, upper(s), u8 + 1 FROM mixed ON CONFLICT (ts, k, dev) DO UPDATE SET s = o.s || excluded.s, (f8, i2) = (o.f4, 1)
+INSERT INTO sites (ts, site, rain) VALUES ('2025-03-29 20:47', 7, 1.5) ON CONFLICT DO NOTHING
+INSERT INTO logs (ts, host, service, level) SELECT now() + n * interval '1 second', 'a', 'api', 'info' FROM generate_series(1, 5) n
+INSERT INTO readings (ts, dev, note) WITH q AS (SELECT ts, dev FROM readings ORDER BY ts DESC LIMIT 3) SELECT ts, dev + 1, 'copy' FROM q
+UPDATE metrics SET load = load * 2, busy = NOT busy WHERE host = 'a' AND ts > '2025-03-29 22:00'
+UPDATE metrics AS o SET (procs, fan) = (o.fan, DEFAULT) WHERE o.sent IN (SELECT status FROM logs)
+UPDATE metrics SET region = 'west', rack = 4 WHERE host IN ('a', 'app-1')
+UPDATE mixed SET s = (SELECT max(message) FROM logs WHERE status = i4), u8 = i8, seen = ts WHERE b
+UPDATE mixed SET big = dev, mark = NULL, weight = 2.5 WHERE k LIKE 'a%'
+UPDATE logs SET level = left(message, 3), token = token || '\x00'::bytea WHERE took BETWEEN 1 AND 9
+UPDATE readings SET v = v + 1 WHERE dev = 7 AND ts < '2025-04-01'
+UPDATE t SET v = $1 WHERE k = $2
+DELETE FROM metrics WHERE ts >= '2025-03-30 01:00' AND ts < '2025-03-30 02:00' AND host = 'a'
+DELETE FROM mixed o WHERE EXISTS (SELECT 1 FROM sites WHERE visitors = o.i4 AND rain > 100) OR f8 IS NULL
+DELETE FROM logs WHERE message ~ '^x' AND status <> ALL (ARRAY[1, 2])
+DELETE FROM t WHERE v = ANY ($1)
+TRUNCATE TABLE t, cpu
+
+-- COPY, EXPORT and IMPORT
+COPY mixed FROM STDIN
+COPY mixed (ts, k, dev, u8, raw, f4) FROM STDIN WITH (FORMAT csv, HEADER false, DELIMITER ',', NULL 'a', QUOTE '"', ESCAPE '\')
+COPY logs (host, service, ts, message) FROM STDIN CSV HEADER
+COPY sites FROM STDIN (FORMAT binary)
+COPY mixed TO STDOUT (FORMAT csv, HEADER true, FORCE_QUOTE *)
+COPY metrics (host, ts, load) TO STDOUT WITH DELIMITER AS '|' NULL AS 'none'
+COPY (SELECT k, sum(u8) FROM mixed GROUP BY k) TO STDOUT (FORMAT binary)
+EXPORT INTO CSV "nodelocal://1/one" FROM TABLE mixed WITH column_name, chunk_rows = 5, delimiter = ';', nullas = 'none'
+EXPORT INTO CSV "nodelocal://1/two" FROM DATABASE other WITH meta_only
+EXPORT INTO CSV "nodelocal://1/one/query" FROM SELECT host, avg(load) FROM metrics GROUP BY host
+EXPORT INTO CSV STDOUT FROM TABLE logs WITH data_only, enclosed = '"', escaped = '\', charset = 'GBK'
+IMPORT INTO mixed CSV DATA ("nodelocal://1/monday") WITH rejected_rows = 3, skip = 1
+IMPORT INTO t (ts, v, k) CSV DATA ("nodelocal://1/monday", "nodelocal://1/one") WITH nullif = 'a', delimiter = ','
+IMPORT TABLE CREATE USING "nodelocal://1/monday/meta.sql" CSV DATA ("nodelocal://1/monday") WITH into_db = 'other'
+IMPORT DATABASE CSV DATA ("nodelocal://1/all") WITH meta_only, into_db = 'n'
+IMPORT FROM STDIN INTO mixed
+
+-- Definitions
+DROP TABLE IF EXISTS n; CREATE TABLE n (ts timestamptz(3) NOT NULL, v uint64, s varchar(4) NULL, raw varbytes(2)) TAGS (k int2 NOT NULL, g nchar(3)) PRIMARY TAGS (k) RETENTIONS 36500d; INSERT INTO n (ts, k, v, s) VALUES (now(), 1, 2, 'a'); SELECT * FROM n
+DROP TABLE IF EXISTS n; CREATE TABLE n (v real, k text, ts timestamp, dev bigint, CONSTRAINT key PRIMARY KEY (k, ts, dev)) TAGS (g bool) WITH (joins_rows); INSERT INTO n VALUES (1.5, 'a', now(), 1, true) ON CONFLICT DO NOTHING; SHOW CREATE TABLE n
+CREATE TABLE IF NOT EXISTS other.n (ts timestamptz PRIMARY KEY, v double precision DEFAULT NULL)
+ALTER TABLE t ADD COLUMN IF NOT EXISTS s text, ADD TAG rack int4; SELECT * FROM t
+ALTER TABLE t ADD PRIMARY TAG dev text; UPDATE t SET v = 1
+ALTER TABLE mixed DROP COLUMN i4, DROP TAG IF EXISTS mark; SELECT * FROM mixed
+ALTER TABLE mixed ALTER COLUMN i2 TYPE int8, ALTER f4 SET DATA TYPE float8, ALTER TAG k TYPE varchar(20); SELECT min(i2), sum(f4) FROM mixed GROUP BY k
+ALTER TABLE IF EXISTS sites RENAME COLUMN rain TO v
+ALTER TABLE cpu SET RETENTIONS = 30d
+CREATE DATABASE IF NOT EXISTS n RETENTIONS 7d POLICY weekly
+DROP TABLE IF EXISTS n, other.n, other.mixed CASCADE
+SHOW COLUMNS FROM mixed
+SHOW CARDINALITY FROM logs
+SHOW TABLES FROM other
+
+-- Sessions, cursors and transactions
+SET TIME ZONE 'Australia/Lord_Howe'
+SET SESSION TimeZone TO '-2.5'
+SET DateStyle = 'ISO, DMY'
+SET LOCAL push_down = off
+SET extra_float_digits = 3
+SET search_path = pg_catalog, public
+SET stale_reads = on
+SET atomic_copy = off
+SET client_min_messages TO warning
+SET synchronous_commit = 'local'
+SHOW ALL
+RESET TimeZone
+SELECT set_config('TimeZone', 'Asia/Kolkata', true), current_setting('DateStyle'), now()::text
+ALTER SYSTEM SET checkpoint_timeout = '10min'
+SET CLUSTER SETTING ts.scan.batch_size = 3
+SET CLUSTER SETTING ts.dedup.rule = 'merge'
+SET CLUSTER SETTING xact_logged_delete_rows = 1
+EXECUTE p (3)
+PREPARE q (text, int8) AS UPDATE t SET v = $2 WHERE k = $1; EXECUTE q ('a', 1 + 1); DEALLOCATE q
+PREPARE q AS SELECT $1::int + i4, $2 FROM mixed; ALTER TABLE mixed ADD COLUMN v int4; EXECUTE q (1, 'a')
+FETCH FORWARD 1030 FROM c
+MOVE ALL IN c
+FETCH NEXT FROM c; CLOSE c
+BEGIN; DECLARE d BINARY NO SCROLL CURSOR FOR SELECT ts, sum(v) OVER (ORDER BY ts) FROM t; FETCH 2 FROM d; DELETE FROM t WHERE v = 7; FETCH ALL FROM d; ROLLBACK
+BEGIN ISOLATION LEVEL REPEATABLE READ, READ WRITE
+BEGIN; INSERT INTO t (ts, k, v) VALUES (now(), 'n', 1); SAVEPOINT s; UPDATE t SET v = v + 1; ROLLBACK TO SAVEPOINT s; SELECT k, max(v) FROM t GROUP BY k; COMMIT AND CHAIN
+BEGIN; TRUNCATE mixed; INSERT INTO mixed (ts, k, dev) VALUES (now(), 'a', 7); SELECT DISTINCT ON (k) * FROM mixed ORDER BY k, ts DESC; ROLLBACK
+BEGIN; UPDATE metrics SET rack = 9 WHERE host = 'a'; DELETE FROM metrics WHERE load < 5; SELECT rack, count(*), last(load, ts) FROM metrics GROUP BY rack; ROLLBACK
+ROLLBACK TO s
+
+-- Users, slots and maintenance
+CREATE USER IF NOT EXISTS n WITH PASSWORD 'secret' NOSUPERUSER
+GRANT SELECT, INSERT ON TABLE metrics, logs TO reader, n
+REVOKE ALL PRIVILEGES ON DATABASE plant FROM reader
+CREATE TOKEN n FOR reader
+SHOW GRANTS FOR reader
+SELECT has_table_privilege('reader', 'metrics', 'SELECT'), rolname FROM pg_roles
+SELECT * FROM pg_create_logical_replication_slot('second', 'test_decoding')
+SELECT lsn, xid, data FROM pg_logical_slot_get_changes('mirror', NULL, 20)
+SELECT count(*) FROM pg_logical_slot_peek_changes('second', pg_current_wal_lsn(), 5, 'include-xids', 'off')
+SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) FROM pg_replication_slots
+SELECT pg_drop_replication_slot('second')
+VACUUM (VERBOSE, ANALYZE) mixed, t
+VACUUM FULL logs
+ANALYZE metrics (load, host)
+
+-- Catalogs
+SELECT c.relname, a.attname, format_type(a.atttypid, a.atttypmod), col_description(c.oid, a.attnum) FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid WHERE c.oid = 'mixed'::regclass
+SELECT pg_get_indexdef(indexrelid), indkey[0], unnest(indkey), pg_relation_size(indrelid) FROM pg_index
+SELECT conname, pg_get_constraintdef(oid), conkey FROM pg_constraint
+SELECT * FROM information_schema.key_column_usage WHERE table_name = 'logs'
+SELECT * FROM pg_stat_activity a, pg_stat_wal w, pg_stat_archiver r
+SELECT * FROM pg_stat_user_tables FULL JOIN pg_stat_undo ON true
+SELECT name, setting FROM pg_settings WHERE name LIKE 'wal%'
+SELECT (pg_control_checkpoint()).*, typname FROM pg_type WHERE oid = 16
+
+-- Queries
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 5) SELECT n FROM r
+WITH RECURSIVE r (v, s) AS (SELECT v, k FROM t UNION SELECT r.v / 2, s FROM r JOIN t ON t.v = r.v) SELECT * FROM r ORDER BY v LIMIT 9
+WITH RECURSIVE a (n) AS (VALUES (1) UNION VALUES (2)), b (n) AS (SELECT n FROM a UNION ALL SELECT b.n + a.n FROM a, b WHERE b.n < 4) SELECT (SELECT max(n) FROM b), n FROM a
+WITH a AS MATERIALIZED (SELECT k, v FROM t), b AS (SELECT k FROM a WHERE v > 1) SELECT k, (WITH c AS (SELECT v FROM a WHERE a.k = b.k) SELECT count(*) FROM c x, c y) FROM b
+SELECT v FROM t ORDER BY (SELECT max(procs) FROM metrics WHERE host = k) LIMIT (SELECT count(*) FROM sites) OFFSET (SELECT 1)
+SELECT k, v FROM t ORDER BY v DESC NULLS LAST OFFSET 1 ROWS FETCH FIRST 2 ROWS WITH TIES
+SELECT k, percentile_cont(0.5) WITHIN GROUP (ORDER BY f8), percentile_disc(ARRAY[0.1, 0.9]) WITHIN GROUP (ORDER BY s DESC), mode() WITHIN GROUP (ORDER BY i4) FILTER (WHERE b) FROM mixed GROUP BY k
+SELECT rank(3) WITHIN GROUP (ORDER BY i4 DESC), string_agg(DISTINCT s, ',' ORDER BY s DESC), array_agg(u8 ORDER BY ts DESC, k), count(DISTINCT raw) FROM mixed
+SELECT k, dev, grouping(k, dev), sum(u8), avg(i2), min(seen) FROM mixed GROUP BY GROUPING SETS ((k, dev), ROLLUP (k), ()) HAVING count(*) > 1
+SELECT first(f8), last(s), last_row(u8), firstts(i4), twa(ts, f8), last(*) FROM mixed GROUP BY k
+SELECT time_bucket_gapfill('2 hours', ts) AS slot, k, locf(max(s)), interpolate(avg(f8)), interpolate(min(i4), 'prev') FROM mixed WHERE ts >= '2025-03-29 18:00' AND ts < '2025-03-30 12:00' GROUP BY slot, k
+SELECT time_bucket_gapfill(3, i4, 0, 20), locf(sum(u8), 0, true), count(*) FROM mixed GROUP BY 1 ORDER BY 1 DESC
+SELECT time_bucket('1 day', ts, 'Europe/Berlin') AS day, dev, sum(v), max(note), first(v, ts) FROM readings WHERE g <> 'x' GROUP BY day, dev ORDER BY dev, day LIMIT 5
+SELECT sum(f8) OVER w, nth_value(s, 2) OVER w, ntile(3) OVER (PARTITION BY k), lead(u8, 2, 0) OVER (ORDER BY ts) FROM mixed WINDOW w AS (PARTITION BY b ORDER BY u8 RANGE BETWEEN 2 PRECEDING AND 3 FOLLOWING EXCLUDE TIES)
+SELECT array_agg(v) FILTER (WHERE v > 2) OVER (ORDER BY k GROUPS BETWEEN 1 PRECEDING AND CURRENT ROW), sum(sum(v)) OVER (ORDER BY k ROWS UNBOUNDED PRECEDING) FROM t GROUP BY k, v
+SELECT * FROM (SELECT *, row_number() OVER (PARTITION BY k, dev ORDER BY ts DESC) AS n FROM mixed) r WHERE n = 1
+SELECT v, lag(note) OVER (PARTITION BY dev ORDER BY ts) FROM readings ORDER BY ts DESC LIMIT 3 OFFSET 1024
+SELECT k, generate_series(1, v), unnest(ARRAY[k, g]) FROM t GROUP BY 1, 2, g ORDER BY 2
+SELECT * FROM t, ROWS FROM (generate_series(1, v), regexp_split_to_table(k, '')) WITH ORDINALITY f (a, b, n) WHERE n < 3
+SELECT e.key, e.value, (json_each(to_json(t))).key FROM t, json_each(row_to_json(t)) e
+SELECT (k, v) IN (SELECT host, procs FROM metrics), (v, ts) < (3, now()), ROW(k, g) IS NULL, v > ALL (SELECT status FROM logs WHERE host = k) FROM t
+SELECT a.k, l.total FROM mixed a LEFT JOIN LATERAL (SELECT sum(a.i4 + v) AS total FROM t WHERE t.k = a.k GROUP BY g ORDER BY 1 LIMIT 1) l ON l.total > a.i2
+SELECT k, (SELECT max(mixed.f8) FROM sites LIMIT 1) FROM mixed GROUP BY k
+SELECT * FROM mixed WHERE big IN (0, 3) AND mark >= '\x00' AND weight < 2.5 AND u8 > 1 AND seen <= '2025-03-30' AND s IS NOT NULL AND k = ANY ('{a,b}') ORDER BY dev DESC, ts
