@@ -156,9 +156,9 @@ class Oracle:
             self.lasting.append((statements, name))
 
     def repeat_lasting_definitions(self):
-        if self.status() != "INERROR":
-            for statements, name in self.lasting:
-                self.define(statements, name)
+        """After a rollback."""
+        for statements, name in self.lasting:
+            self.define(statements, name)
         if self.status() == "IDLE":
             self.lasting = []
 

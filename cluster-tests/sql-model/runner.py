@@ -194,6 +194,7 @@ class Run:
                              f"Tidemark: {own[2] or own[0]};"
                              f" the oracle: {expected[2] or expected[0]}")
         self.outcomes["refused statements" if expected[1] else "statements"] += 1
+        return expected[0]
 
     def compare_query(self, text, ordered):
         expected = answers.ask(self.oracle.connection, answers.dialect(text, postgres=True))

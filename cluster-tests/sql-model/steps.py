@@ -107,7 +107,9 @@ class Define:
             Control("ROLLBACK").play(run)
         run.oracle.define(self.oracle, self.table, self.survives_rollback)
         run.succeed(run.own, self.text)
-        run.changed(self.table)
+        run.unverified.add(self.table)
+        if run.oracle.status() == "IDLE":  # a definition that waits for COMMIT can forbid reading
+            run.changed()
 
     def __str__(self):
         return f"{self.text};"
@@ -118,8 +120,11 @@ class Control:
     text: str
 
     def play(self, run):
-        run.on_both(self.text, lambda cursor, text: cursor.execute(text).statusmessage)
-        run.oracle.repeat_lasting_definitions()
+        status = run.on_both(self.text, lambda cursor, text: cursor.execute(text).statusmessage)
+        if status == "ROLLBACK":
+            run.oracle.repeat_lasting_definitions()
+        elif status == "COMMIT":
+            run.oracle.lasting.clear()
         run.changed()
 
     def __str__(self):
