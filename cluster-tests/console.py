@@ -20,6 +20,7 @@ from urllib.parse import urlencode
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "scripts"))
 import browser  # noqa: E402
+import demo  # noqa: E402
 import demo_load  # noqa: E402
 from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, RELEASE, TAB  # noqa: E402
 from sql_nodes import SqlCluster  # noqa: E402
@@ -221,8 +222,14 @@ class Standalone(Journey, Console):
         self.assertRegex("|".join(page.texts("#databases tbody tr:first-child > td")),
                          r"^cpu\|5,760\|[\d.]+ KiB\|4\|host · 4 values\|for ever")
         shoot("tables")
+        page.emulate(PHONE)
+        self.addCleanup(page.emulate, LAPTOP)
         page.click("#databases button", "Chart")
         page.find("#chart-title", "cpu")
+        page.wait("the chart on a phone's screen", lambda: page.script(
+            "return document.querySelector('#chart').getBoundingClientRect().bottom <= innerHeight "
+            "&& document.documentElement.scrollWidth <= innerWidth"))
+        shoot("chart-scrolled")
 
     def test_markup_and_formulas_stay_text(self):
         def hostile(kind):
@@ -388,12 +395,28 @@ class Secured(Journey, Console):
         # The browser also warns of a password field on such a page.
         self.assertEqual([text for text in page.take_problems() if "password" not in text], [])
 
+    def test_the_cluster_page_shows_a_repair_and_the_nodes_warnings(self):
+        go_to("Cluster")
+        page.find("#shared-warnings", "--tls-mode=require")
+        other = next(i for i in self.nodes.followers() if i != self.node)
+        self.nodes.stop(other, signal.SIGTERM)
+        demo.damage(os.path.join(self.nodes.data(other), "raft"))
+        self.nodes.start(other)
+        page.find("#repairs .badge", "done")
+        self.assertRegex("|".join(page.texts("#repairs td")),
+                         rf"n{other + 1}\|done\|Corrupt records in the raft log\|[1-9]\d* repaired")
+        page.find("#health", "Healthy")
+        page.script("document.querySelector('#repairs').scrollIntoView()")
+        shoot("repairs")
+
     def test_the_cluster_page_shows_writes_a_killed_leader_and_the_loss_of_the_majority(self):
         go_to("Cluster")
         page.find("#health", "Healthy")
         page.find("#rate", "0")
         self.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO[:500]), self.node)
-        page.wait("the write rate", lambda: page.texts("#rate") != ["0"])
+        page.wait("the write rate", lambda: page.script(
+            f"return {CHART.replace('#chart', '#rate-chart')}.data.datasets[0].data"
+            ".some(point => point.y > 0)"))
         shoot("cluster")
         leader = self.nodes.leader()
         if leader == self.node:  # an election has happened meanwhile

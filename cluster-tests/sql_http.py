@@ -100,6 +100,12 @@ class Requests(unittest.TestCase):
         self.assertEqual(response_of(connection)[0], 401)
         self.assertEqual(self.value("SELECT count(*) FROM pg_database WHERE datname = 'late'"), "0")
 
+    def test_a_client_that_leaves_during_its_login_leaves_no_statement_running(self):
+        self.send(SLEEP).close()
+        self.assertEqual(self.node.http_sql("SELECT 1")[0], 200)  # the login has been checked
+        self.node.wait("no running request",
+                       lambda: self.value(f"SELECT count(*) {SLEEPERS}") == "0", seconds=20)
+
     def test_a_shutdown_answers_running_and_waiting_requests(self):
         requests = [*self.fill_threads(), self.send(SLEEP)]
         self.await_sleepers(THREADS)

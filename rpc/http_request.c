@@ -212,9 +212,11 @@ bool http_request_is_cancelled(const struct http_request *r)
     return r->conn == NULL;
 }
 
-void http_request_end_with_input(struct http_request *r)
+bool http_request_end_with_input(struct http_request *r)
 {
+    CHECK(r->conn != NULL);
     r->ends_with_input = true;
+    return !r->conn->input_ended;
 }
 
 const char *http_request_peer(const struct http_request *r)

@@ -126,8 +126,9 @@ bool http_request_is_from_browser(const struct http_request *r);
 void http_request_watch(struct http_request *r,
                         void (*cancelled)(struct http_request *r, void *user), void *user);
 bool http_request_is_cancelled(const struct http_request *r);
-/* From now on, a client that ends its sending has left, without the wait of half_closed_ms. */
-void http_request_end_with_input(struct http_request *r);
+/* From now on, a client that ends its sending has left, without the wait of half_closed_ms.
+ * False: it has ended its sending already. The request must not be cancelled. */
+bool http_request_end_with_input(struct http_request *r);
 /* The client's "address:port", and its TLS session or NULL. The request must not be cancelled. */
 const char *http_request_peer(const struct http_request *r);
 const struct tls_session *http_request_tls(const struct http_request *r);

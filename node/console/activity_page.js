@@ -73,17 +73,22 @@ function drawStatements(statements) {
   ])), 'No statement has run yet.');
 }
 
+// 'error' is null when the node answers again.
+function showFailure(error) {
+  announce(byId('activity-messages'), error && failure('The activity is not available', error));
+  for (const card of byId('activity').querySelectorAll('.card')) {
+    card.hidden = Boolean(error);
+  }
+}
+
 async function refresh(signal) {
   try {
     drawConnections(await readRecords(CONNECTIONS, { signal }));
     drawStatements(await readRecords(STATEMENTS, { signal }));
-    announce(byId('activity-messages'), null);
+    showFailure(null);
   } catch (error) {
     if (!isAbort(error)) {
-      announce(byId('activity-messages'), failure('The activity is not available', error));
-      for (const id of ['connections', 'statements']) {
-        fill(byId(id), blank('The console keeps asking.'));
-      }
+      showFailure(error);
     }
   }
 }

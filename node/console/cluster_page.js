@@ -31,7 +31,7 @@ function health({ nodes, healthy }) {
   const summary = leader.role === 'standalone' ? `${leader.self.name} is a standalone node.`
     : `${leader.self.name} leads, and ${nodes.length - down.length} of ${counted(nodes.length, 'node')} answer.`;
   return healthy && !missing ? notice('good', 'Healthy', summary)
-    : notice('warn', 'Degraded', summary, missing || 'The warnings of the nodes say why.');
+    : notice('warn', 'Degraded', summary, missing || 'See the warnings and repairs below.');
 }
 
 function warningsOf(node) {
@@ -43,7 +43,11 @@ function warningsOf(node) {
   ])].filter(Boolean);
 }
 
-function nodeCard(node, committed) {
+function warningsOfAll(nodes) {
+  return nodes.length < 2 ? [] : warningsOf(nodes[0]).filter(warning => nodes.every(node => warningsOf(node).includes(warning)));
+}
+
+function nodeCard(node, committed, sharedWarnings) {
   const { name, kind, client_address: address } = node.self;
   const tone = node.role in ROLE_TONES ? ROLE_TONES[node.role] : 'warn';
   const facts = isUp(node) && [
@@ -60,7 +64,7 @@ function nodeCard(node, committed) {
       kind && kind !== 'voter' && kind !== node.role && element('span.badge', kind), element('span.muted.end', address)),
     facts ? element('dl', facts.map(([term, value]) => element('div', element('dt', term), element('dd', value))))
       : notice('bad', '', 'This node does not answer. Start it again, and it catches up by itself.'),
-    facts && warningsOf(node).map(warning => notice('warn', '', warning)));
+    facts && warningsOf(node).filter(warning => !sharedWarnings.includes(warning)).map(warning => notice('warn', '', warning)));
 }
 
 // Returns triples of what was damaged, how much is done, and how much is left.
@@ -119,7 +123,9 @@ async function refresh(signal) {
   const committed = Math.max(...nodes.map(node => node.commit_index));
   announce(byId('health'), health({ ...cluster, nodes }));
   byId('cluster-details').hidden = false;
-  fill(byId('nodes'), nodes.map(node => nodeCard(node, committed)));
+  const shared = warningsOfAll(nodes.filter(isUp));
+  fill(byId('shared-warnings'), shared.map(warning => notice('warn', 'A warning of all running nodes', warning)));
+  fill(byId('nodes'), nodes.map(node => nodeCard(node, committed, shared)));
   fill(byId('repairs'), repairTable(nodes));
   drawRate(nodes.filter(isUp));
 }

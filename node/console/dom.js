@@ -77,8 +77,16 @@ export function announce(parent, message) {
 }
 
 // 'columns' are pairs of a heading and the class of the column's cells.
-export const tableRow = (columns, cells) =>
-  element('tr', cells.map((cell, i) => element(`td.${columns[i][1] || ''}`, cell)));
+export function tableRow(columns, cells) {
+  return element('tr', cells.map((content, i) => {
+    const [title, kind = ''] = columns[i];
+    const cell = element(`td.${kind}`, content);
+    if (typeof title === 'string') {
+      cell.dataset.title = title; // a narrow screen shows it in place of the heading
+    }
+    return cell;
+  }));
+}
 
 export function table(label, columns, rows) {
   const head = element('tr', columns.map(([title, kind]) => element(`th.${kind || ''}`, title)));

@@ -97,11 +97,11 @@ function showError(error, isUsers) {
     say(notice('warn', 'Cancelled', isUsers && UNKNOWN_OUTCOME));
     return;
   }
-  const hasCommitted = (error.commands || []).includes('COMMIT');
+  const completed = error.sqlstate === '40003' ? [] : error.commands || []; // 40003 says itself how far it got
   say(
     notice('bad', error.message, [error.place, error.sqlstate && `SQLSTATE ${error.sqlstate}`].filter(Boolean).join(' · '),
       error.context, error.hint, isUsers && error.status === 0 && UNKNOWN_OUTCOME,
-      hasCommitted && 'The statements before the last completed COMMIT have taken effect.'),
+      completed.length > 0 && `Before the error: ${clip(completed.join(', '), 300)}. Row changes without a COMMIT were rolled back.`),
     serverNotices(error));
 }
 
@@ -236,7 +236,7 @@ export function show(signal, parameters) {
   if (parameters.has('sql')) {
     editor.text = parameters.get('sql');
     chooseDatabase(parameters.get('database') || DEFAULT_DATABASE);
-    say(notice('', 'This statement has not run', 'Read all of it, and then choose Run.'));
+    say(notice('', 'This statement has not run', `It has ${counted(editor.view.lineCount(), 'line')}. Read it to the end, and then choose Run.`));
   }
   refreshTree();
 }

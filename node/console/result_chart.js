@@ -8,7 +8,7 @@ import { MINUTE, count, timeText } from './format.js';
 import { LINES_MAX, Plot, linesOf } from './plot.js';
 
 const SPAN_MIN = 10;
-const TIME_MIN = Date.UTC(1678, 0, 1), TIME_MAX = Date.UTC(2262, 0, 1); // of a timestamp in nanoseconds
+const TIME_MIN = Date.UTC(1678, 0, 1), TIME_MAX = Date.UTC(2262, 0, 1); // every table can hold these times
 
 function extentOf(lines) {
   const from = Math.min(...lines.map(line => line.points[0].x));

@@ -43,6 +43,9 @@ export async function newestRange({ table, time, groupings }, options) {
     `ORDER BY 1 DESC LIMIT ${POINTS_MIN * Math.max(groupings[0].lineCount, 1)}) AS newest`, options);
   const to = parseTime(last) + 1;
   const from = Math.max(parseTime(first), Math.min(to - HOUR, parseTime(recent || first)));
+  if (Number.isNaN(to - from)) {
+    throw new Error(`The times of this table, from ${first} to ${last}, cannot be charted.`);
+  }
   return to - from > 1 ? { from, to } : { from: from - MINUTE, to: to + MINUTE };
 }
 

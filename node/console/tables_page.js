@@ -7,7 +7,7 @@ import { count, counted, size } from './format.js';
 import { firstRowsGuide } from './guide.js';
 import { chartTable } from './query_page.js';
 
-const COLUMNS = [['Table'], ['Rows (estimate)', 'number'], ['Size', 'number'], ['Series', 'number'], ['Widest tag'],
+const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', 'number'], ['Series', 'number'], ['Widest tag'],
   ['Retention'], [element('span.unseen', 'Actions'), 'number']];
 const SIZES = 'SELECT relname, n_live_tup, pg_total_relation_size(relid) AS bytes FROM pg_stat_user_tables';
 

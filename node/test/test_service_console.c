@@ -68,6 +68,7 @@ TEST(service_console, console_off_removes_the_pages_and_sql)
 {
     struct live_http f;
     live_http_open(&f);
+    live_client_close(&f.live.client);
     live_node_stop(&f.live.node);
     f.live.node.config.console = CONFIG_CONSOLE_OFF;
     live_service_start(&f.live);
@@ -81,6 +82,7 @@ TEST(service_console, a_node_without_sql_serves_none_over_http)
 {
     struct live_http f;
     live_http_open(&f);
+    live_client_close(&f.live.client);
     live_node_stop(&f.live.node);
     (void)snprintf(f.live.node.config.listen_sql, sizeof f.live.node.config.listen_sql, "off");
     live_service_start(&f.live);

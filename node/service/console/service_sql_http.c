@@ -78,7 +78,7 @@ static bool is_json(const char *type)
            (type[size] == '\0' || type[size] == ';' || type[size] == ' ');
 }
 
-static struct http_refusal judge(const struct service *s, const struct http_request *r)
+static struct http_refusal judge(const struct service *s, struct http_request *r)
 {
     if (http_request_parameter(r, "u") != NULL || http_request_parameter(r, "p") != NULL) {
         return (struct http_refusal){
@@ -92,6 +92,10 @@ static struct http_refusal judge(const struct service *s, const struct http_requ
     if (s->sql == NULL) {
         return (struct http_refusal){HTTP_FORBIDDEN,
                                      "SQL is off on this node; start it without --listen-sql off"};
+    }
+    if (!http_request_end_with_input(r)) { /* it may have left while its login was checked */
+        return (struct http_refusal){
+            HTTP_BAD_REQUEST, "the client has closed its sending side, which cancels the request"};
     }
     struct http_server_stats stats;
     http_server_stats(s->http, &stats);
@@ -144,7 +148,6 @@ static void on_sql(struct http_request *r, struct bytes body, void *context)
         .owner = c,
     });
     http_request_watch(r, on_cancelled, c);
-    http_request_end_with_input(r);
     TAILQ_INSERT_TAIL(&s->sql_calls.waiting, c, entry);
     s->sql_calls.waiting_count++;
     start_waiting(s);
