@@ -356,8 +356,8 @@ class Archive(unittest.TestCase):
             cluster.run("settings", "set", "archive_mode", "on")
             await_archive(cluster)
             other = cluster.followers()[0]
-            cluster.wait("the follower's look at the directory",
-                         pathlib.Path(cluster.data(other), "archive-place").exists)
+            cluster.wait("every node's look at the directory", lambda: all(
+                pathlib.Path(cluster.data(i), "archive-place").exists() for i in range(3)))
             cluster.run("node", "transfer", f"n{other + 1}")
             archive.rename(self.folder / "away")
             cluster.psql("SELECT pg_create_restore_point('b')")
