@@ -236,7 +236,8 @@ export function show(signal, parameters) {
   if (parameters.has('sql')) {
     editor.text = parameters.get('sql');
     chooseDatabase(parameters.get('database') || DEFAULT_DATABASE);
-    say(notice('', 'This statement has not run', `It has ${counted(editor.view.lineCount(), 'line')}. Read it to the end, and then choose Run.`));
+    say(notice('', 'This statement has not run',
+      `It has ${counted(editor.view.lineCount(), 'line')}. Read it to the end, and then choose Run.`));
   }
   refreshTree();
 }
