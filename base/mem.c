@@ -4,15 +4,17 @@
 #include <malloc.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 
 #include "base/check.h"
 
-enum { KEPT_SIZE_MAX = 32 * 1024 * 1024 };
+enum { KEPT_SIZE_MAX = 32 * 1024 * 1024, SMALL_PAGE_SIZE = 4096 };
 
 static atomic_size_t in_use;
 static atomic_size_t limit = SIZE_MAX;
@@ -55,11 +57,19 @@ void *mem_array(size_t count_items, size_t item_size)
     return mem_zalloc(count_items * item_size);
 }
 
+static bool is_limited(int resource)
+{
+    struct rlimit now;
+    return getrlimit(resource, &now) == 0 && now.rlim_cur != RLIM_INFINITY;
+}
+
 void *mem_large(size_t size)
 {
     CHECK(size > 0);
     CHECK(size % MEM_LARGE_SIZE == 0);
-    void *p = must(aligned_alloc(MEM_LARGE_SIZE, size), size);
+    /* The C library maps the alignment in addition to the size, which counts toward a ulimit. */
+    bool limited = is_limited(RLIMIT_AS) || is_limited(RLIMIT_DATA);
+    void *p = must(aligned_alloc(limited ? SMALL_PAGE_SIZE : MEM_LARGE_SIZE, size), size);
     /* A wish: without large pages the memory is the same, and slower to get. */
     (void)madvise(p, size, MADV_HUGEPAGE);
     return p;

@@ -16,8 +16,8 @@ MUST_CHECK void *mem_alloc(size_t size);                    /* not cleared */
 MUST_CHECK void *mem_zalloc(size_t size);                   /* cleared */
 MUST_CHECK void *mem_array(size_t count, size_t item_size); /* cleared */
 /* For what is filled soon and given back as one: 'size' is a multiple of MEM_LARGE_SIZE,
- * and so is the address. The system may back it with large pages, which it can
- * give in a fraction of the time; mem_free() returns them to it at once. Not cleared. */
+ * and so is the address (under a ulimit of memory: of 4096). The system may back it with large
+ * pages, which take far less time; mem_free() returns them to it at once. Not cleared. */
 MUST_CHECK void *mem_large(size_t size);
 MUST_CHECK void *mem_resize(void *p, size_t size);
 MUST_CHECK char *mem_strdup(const char *s);

@@ -30,6 +30,12 @@ foreach(name ${measured} address_space parts verify tail contradiction
     add_dependencies(cluster_cluster-tests_${name} tidemarkd tidemarkd-faulty tidemark)
 endforeach()
 set_tests_properties(cluster.cluster-tests.address_space PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+# Statements and transactions that do not fit under 'ulimit -v'.
+tidemark_add_ctest(cluster.memory_limits cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/memory_limits.py" "${CMAKE_BINARY_DIR}/bin"
+    ${TIDEMARK_SANITIZE})
+set_tests_properties(cluster.memory_limits PROPERTIES
+    RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
 # Known by this name.
 tidemark_test_executable(cluster_life CUNIT scenarios/life.c cluster-tests)
 tidemark_add_ctest(cluster.life cluster ${SECONDS_MAX} cluster_life)

@@ -107,8 +107,8 @@ uint64_t process_address_space_size(struct io *io)
     return least;
 }
 
-/* Code and thread stacks take a fixed share. Of the rest only half can be filled, because the C
- * library maps twice the size of an aligned block (mem_large()). */
+/* Code and thread stacks take a fixed share. Of the rest only half is counted, because blocks
+ * that are partly used or freed take address space too. */
 static uint64_t usable_size(uint64_t address_space_size)
 {
     enum { FIXED_SIZE = PROCESS_ADDRESS_SPACE_SIZE_MIN / 2 };

@@ -6,6 +6,7 @@
 
 #include "base/json_text.h"
 #include "node/sql/sql_limits.h"
+#include "sql/core/sql_guard.h"
 #include "sql/types/sql_text.h"
 
 /* The first prefix of the SQLSTATE that fits counts. */
@@ -141,18 +142,39 @@ static bool charge(struct sql_http_response *r)
     return false;
 }
 
-static bool rows(void *self, const struct sql_context *c, const struct sql_shape *shape,
-                 const struct sql_vector *columns, size_t count)
+struct adding {
+    struct sql_http_response *response;
+    const struct sql_context *context;
+    const struct sql_shape *shape;
+    const struct sql_vector *columns;
+    size_t count;
+};
+
+static void add_rows(void *argument)
 {
-    struct sql_http_response *r = self;
-    for (size_t row = 0; row < count && !r->truncated; row++) {
+    const struct adding *job = argument;
+    struct sql_http_response *r = job->response;
+    for (size_t row = 0; row < job->count && !r->truncated; row++) {
         size_t size = r->rows.size;
-        if (r->row_count < r->row_limit && put_row(r, c, shape, columns, row)) {
+        if (r->row_count < r->row_limit &&
+            put_row(r, job->context, job->shape, job->columns, row)) {
             r->row_count++;
         } else {
             r->rows.size = size;
             r->truncated = true;
         }
+    }
+}
+
+static bool rows(void *self, const struct sql_context *c, const struct sql_shape *shape,
+                 const struct sql_vector *columns, size_t count)
+{
+    struct sql_http_response *r = self;
+    struct adding job = {r, c, shape, columns, count};
+    if (!sql_guard_run((struct sql_context *)(uintptr_t)c, add_rows, &job)) {
+        buf_reset(&r->rows); /* it ends in the middle of a row */
+        r->row_count = 0;
+        return false;
     }
     return charge(r);
 }

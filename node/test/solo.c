@@ -431,14 +431,13 @@ enum err_code solo_make_table_in(struct solo *s, const char *database)
 
 static void put_values(struct buf *body, const char *name, uint64_t value, size_t count)
 {
-    uint8_t bytes[8 * SOLO_ROWS_MAX];
-    CHECK(count <= SOLO_ROWS_MAX);
-    for (size_t i = 0; i < count; i++) {
-        bytes_put_u64(bytes + 8 * i, value + i);
-    }
     size_t mark = wire_begin(body, 7);
     wire_put_str(body, 1, name);
-    wire_put_bytes(body, 2, bytes_of(bytes, 8 * count));
+    size_t values = wire_begin(body, 2);
+    for (size_t i = 0; i < count; i++) {
+        buf_put_u64(body, value + i);
+    }
+    wire_end(body, values);
     wire_end(body, mark);
 }
 

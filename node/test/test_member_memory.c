@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/member/member.h"
+#include "node/member/member_internal.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
 
@@ -106,5 +107,66 @@ TEST(member_memory, a_write_does_not_wait_for_ever_and_is_told_what_helps)
     solo_run(&s, 100);
     EXPECT(second.answered);
     EXPECT_OK(second.reply.code);
+    solo_close(&s);
+}
+
+/* As a node with 32 MiB reports it: writes stall at 10.7 MiB, and one write may take 19.2 MiB. */
+enum { SMALL_BUDGET = 16 * LIMIT_MIB };
+
+static void open_for_large_writes(struct solo *s, uint64_t series_budget)
+{
+    solo_open(s, (struct solo_options){.wal_level = 2, .segment_size = (uint64_t)8 * LIMIT_MIB});
+    EXPECT_OK(solo_make_table(s));
+    EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "1h"));
+    s->member->options.series_budget = series_budget;
+    solo_run(s, 100);
+}
+
+TEST(member_memory, a_write_that_can_never_fit_is_refused_and_not_logged)
+{
+    struct solo s;
+    open_for_large_writes(&s, SMALL_BUDGET);
+    uint64_t index = member_status(s.member).applied_index;
+    EXPECT_ERR(solo_write_series(&s, 1, 70000), ERR_RANGE);
+    EXPECT_CONTAINS(s.text, "has room for 19 MiB");
+    EXPECT_UINT(member_status(s.member).applied_index, index);
+    EXPECT_OK(solo_write(&s, 1));
+    solo_close(&s);
+}
+
+/* The first write is too small to start a checkpoint by itself. */
+TEST(member_memory, a_write_that_fits_only_alone_gets_a_checkpoint_first)
+{
+    struct solo s;
+    open_for_large_writes(&s, SMALL_BUDGET);
+    EXPECT_OK(solo_write_series(&s, 1, 12000));
+    solo_run(&s, 100);
+    uint64_t before = member_status(s.member).applied_index;
+    EXPECT(member_control(s.member)->checkpoint_index < before);
+    EXPECT_OK(solo_write_series(&s, 2, 57000));
+    EXPECT(s.reply.result.index > before + 1); /* behind the entry of the checkpoint */
+    solo_close(&s);
+}
+
+/* The limit drops after the write was admitted, as if a leader with more memory had done that. */
+TEST(member_memory, above_its_share_a_node_finishes_the_checkpoint_before_it_applies_rows)
+{
+    struct solo s;
+    struct solo_ask ask;
+    open_for_large_writes(&s, 0);
+    EXPECT_OK(solo_write_series(&s, 1, 50000));
+    s.hold[LANE_POOL] = true;
+    member_checkpoint_propose(s.member);
+    solo_run(&s, 100);
+    EXPECT(member_checkpoint_is_running(s.member));
+    solo_ask_write(&s, 2, &ask);
+    s.member->options.series_budget = SMALL_BUDGET;
+    solo_run(&s, 1000);
+    EXPECT(!ask.answered);
+    EXPECT_UINT(member_apply_queued(s.member), 1);
+    s.hold[LANE_POOL] = false;
+    solo_run(&s, 1000);
+    EXPECT(ask.answered);
+    EXPECT_OK(ask.reply.code);
     solo_close(&s);
 }

@@ -168,7 +168,7 @@ static bool take_request(void *editor, struct bytes request)
                                             (uint32_t)row, write_batch_time(w, row), 0};
     }
     sql_sort_batch_rows(rows, w->row_count);
-    for (size_t i = 0; i < w->row_count && !sql_failed(c); i++) {
+    for (size_t i = 0; i < w->row_count && sql_continue(c); i++) {
         take_row(r, &rows[i]);
     }
     mem_free(rows);

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "sql/changes/transaction_state.h"
 #include "tsdb/transaction/overlay.h"
+#include "tsdb/transaction/transaction_size.h"
 
 static struct sql_reading *add_reading(struct sql_transaction *t, struct tsdb_view *view)
 {
@@ -143,9 +144,13 @@ static bool update_overlay(struct sql_transaction *t, struct sql_context *c)
     struct bytes steps = bytes_of(t->steps.data + r->steps_size, t->steps.size - r->steps_size);
     r->steps_size = t->steps.size;
     struct err e;
-    bool ok = overlay_add(r->overlay, steps, &e) == ERR_OK
-                  ? sql_transaction_account(t, c, &r->accounted, overlay_size(r->overlay))
-                  : fail_outdated(t, c, &e);
+    struct transaction_size size = transaction_size_of(catalog_of(r), steps);
+    bool ok =
+        sql_transaction_account(t, c, &r->accounted,
+                                r->accounted + (size.rows > size.plain ? size.rows : size.plain)) &&
+        (overlay_add(r->overlay, steps, &e) == ERR_OK
+             ? sql_transaction_account(t, c, &r->accounted, overlay_size(r->overlay))
+             : fail_outdated(t, c, &e));
     if (!ok) {
         sql_transaction_drop_overlay(t);
     }

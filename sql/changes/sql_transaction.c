@@ -154,13 +154,14 @@ static bool add_step(struct sql_transaction *t, struct sql_context *c, enum step
                      struct buf *body)
 {
     struct step step = {kind, buf_bytes(body)};
-    bool ok = !sql_failed(c) && check_step(t, c, &step);
+    bool ok = !sql_failed(c) && check_step(t, c, &step) &&
+              sql_transaction_account(t, c, &t->steps_accounted, t->steps.size + body->size);
     if (ok) {
         transaction_put_step(&t->steps, &step);
         t->now.steps_size = t->steps.size;
         t->now.has_changes |= kind != STEP_WRITE;
-        ok = sql_transaction_account(t, c, &t->steps_accounted, t->steps.size);
     }
+    ok = sql_transaction_account(t, ok ? c : NULL, &t->steps_accounted, t->steps.size) && ok;
     buf_deinit(body);
     return ok;
 }

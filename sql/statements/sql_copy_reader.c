@@ -46,13 +46,17 @@ void sql_copy_reader_feed(struct sql_copy_reader *r, struct bytes data)
         memmove(r->data.data, r->data.data + r->start, r->data.size);
         r->start = 0;
     }
-    size_t capacity = r->data.capacity;
-    buf_reserve(&r->data, data.size + 1);
+    if (r->data.size + data.size + 1 > r->data.capacity) {
+        size_t capacity_max = 2 * (r->data.size + data.size + 1); /* a buffer doubles */
+        if (!sql_claim(r->context, capacity_max - r->data.capacity)) {
+            r->finished = true;
+            return;
+        }
+        buf_reserve(&r->data, data.size + 1);
+        sql_account(r->context, capacity_max, r->data.capacity);
+    }
     buf_put_bytes(&r->data, data);
     r->data.data[r->data.size] = '\n';
-    if (r->data.capacity != capacity) {
-        sql_account(r->context, capacity, r->data.capacity);
-    }
 }
 
 void sql_copy_reader_end(struct sql_copy_reader *r)

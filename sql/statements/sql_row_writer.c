@@ -284,7 +284,10 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
     }
     struct buf request = {0};
     encode_request(w, &request);
-    w->size_total += request.size;
+    /* COPY sizes its batches by this, and sparse rows take far more memory than their request. */
+    uint64_t share =
+        memtable_write_size(w->table->column_count, w->series_count, w->row_count) / 16;
+    w->size_total += request.size > share ? request.size : share;
     w->row_count = 0;
     w->size = 0;
     w->series_count = 0;

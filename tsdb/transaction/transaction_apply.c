@@ -6,6 +6,7 @@
 #include "tsdb/row_insert.h"
 #include "tsdb/tag_change.h"
 #include "tsdb/transaction/conflicts.h"
+#include "tsdb/transaction/transaction_size.h"
 #include "tsdb/transaction/transaction_survey.h"
 #include "tsdb/vacuum/vacuum.h"
 
@@ -21,28 +22,16 @@ enum err_code transaction_check(const struct catalog *catalog, struct bytes body
     return code;
 }
 
-/* With its rows uncompressed. */
-static uint64_t plain_size(struct bytes body)
-{
-    struct cursor c = cursor_of(body);
-    struct step step;
-    uint64_t size = 0;
-    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        struct row_change change;
-        bool has_rows = (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) &&
-                        row_change_read(&step, &change, NULL) == ERR_OK;
-        size += has_rows ? row_change_plain_size(&change) : step.body.size;
-    }
-    return size;
-}
-
 enum err_code transaction_validate(const struct version *v, struct bytes body,
                                    struct tsdb_load *load, struct err *e)
 {
-    uint64_t size = body.size > LIMIT_MESSAGE_SIZE_MAX ? body.size : plain_size(body);
-    if (size > LIMIT_MESSAGE_SIZE_MAX) {
-        size = size < TRANSACTION_SIZE_MAX ? size : TRANSACTION_SIZE_MAX;
-        *load = (struct tsdb_load){(UINT64_C(1) << VGROUP_COUNT) - 1, 2 * size};
+    struct transaction_size size = transaction_size_of(v->catalog, body);
+    if (body.size > LIMIT_MESSAGE_SIZE_MAX || size.plain > LIMIT_MESSAGE_SIZE_MAX) {
+        uint64_t strings =
+            size.plain < TRANSACTION_MEMORY_SIZE_MAX ? size.plain : TRANSACTION_MEMORY_SIZE_MAX;
+        uint64_t rows =
+            size.rows > body.size ? size.rows : body.size; /* the entries are held too */
+        *load = (struct tsdb_load){(UINT64_C(1) << VGROUP_COUNT) - 1, rows + strings};
         return ERR_OK;
     }
     struct write_batch batch = {0};
@@ -50,7 +39,7 @@ enum err_code transaction_validate(const struct version *v, struct bytes body,
         .catalog = v->catalog, .tombstones = v->tombstones, .batch = &batch};
     enum err_code code = transaction_survey_run(&s, body, e);
     if (code == ERR_OK) {
-        *load = (struct tsdb_load){s.load.vgroups, s.load.memory_size + body.size};
+        *load = (struct tsdb_load){s.load.vgroups, size.rows + size.plain};
     }
     transaction_survey_deinit(&s);
     write_batch_deinit(&batch);

@@ -255,7 +255,8 @@ static void name(struct member *m, struct checkpoint_job *c)
  * may find there what it lacks, a start that would miss what only memory has. */
 static bool is_awaited(const struct member *m)
 {
-    bool next = member_schedule_is_urgent(m) || member_apply_next_is_checkpoint(m);
+    bool next = member_schedule_is_urgent(m) || member_apply_next_is_checkpoint(m) ||
+                member_memory_wants_checkpoint(m) || member_memory_delays_apply(m);
     return next || member_is_draining(m) || member_is_installing(m) || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
            m->repair.protocol != NULL;
@@ -275,9 +276,8 @@ static uint64_t work_due(const struct member *m)
     size_t memory = tsdb_memory_size(m->db);
     uint64_t grown =
         memory > m->checkpointer.frozen_size ? memory - m->checkpointer.frozen_size : 0;
-    uint64_t room = s->memory_size_max > m->checkpointer.frozen_size
-                        ? s->memory_size_max - m->checkpointer.frozen_size
-                        : 0;
+    uint64_t limit = member_memory_limit(m);
+    uint64_t room = limit > m->checkpointer.frozen_size ? limit - m->checkpointer.frozen_size : 0;
     uint64_t due =
         share(m->now_ms - m->checkpointer.started_ms, s->checkpoint_interval_ms * target / ALL);
     uint64_t by_memory = share(grown, room * target / ALL);

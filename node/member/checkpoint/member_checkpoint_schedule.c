@@ -61,7 +61,8 @@ static bool is_due(struct member *m)
                    member_checkpoint_left_files(m) || member_series_can_remove(m) || vacuums ||
                    tsdb_held_size(m->db) > 0;
     bool full = member_disk_space_wants_checkpoint(m);
-    bool grown = full || tsdb_memory_size(m->db) > m->settings.memory_size_max / 2;
+    bool grown = full || tsdb_memory_size(m->db) > member_memory_limit(m) / 2 ||
+                 member_memory_wants_checkpoint(m);
     grown = grown || (m->series.near_limit && member_series_can_remove(m));
     changed = changed || (full && member_truncate_is_possible(m));
     if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {

@@ -84,20 +84,6 @@ static void begin_step(struct member *m)
     member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
 }
 
-/* A voter that is away keeps the budget that it reported last. */
-static uint64_t smallest_budget(struct member *m)
-{
-    uint64_t smallest = m->options.series_budget;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        const struct server *server = &m->configuration.servers[i];
-        const struct peer *p = server->role == SERVER_VOTER ? member_peer(m, server->id) : NULL;
-        if (p != NULL && p->series_budget > 0 && (smallest == 0 || p->series_budget < smallest)) {
-            smallest = p->series_budget;
-        }
-    }
-    return smallest;
-}
-
 /* Under churn a long pause would let the series grow, and with them the next search and pause. */
 static bool is_search_due(const struct member *m)
 {
@@ -114,7 +100,7 @@ void member_series_tick(struct member *m)
     }
     if (m->now_ms >= s->poll_ms) {
         s->poll_ms = m->now_ms + POLL_MS;
-        tsdb_series_set_budget(m->db, smallest_budget(m));
+        tsdb_series_set_budget(m->db, member_memory_series_budget(m));
         s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
     }
     if (s->step_running || !member_may_propose(m) || member_is_draining(m) || m->level != NULL) {

@@ -402,6 +402,11 @@ static void start_batch(struct member *m)
         member_checkpoint_resume(m); /* none is skipped: it waits for the one being written (E2) */
         return;
     }
+    if (q->items[q->head]->type == ENTRY_COMMAND && !is_metadata(q->items[q->head]) &&
+        member_memory_delays_apply(m)) {
+        member_checkpoint_resume(m);
+        return;
+    }
     struct apply_batch *b = new_batch(m);
     b->parse = member_parse_take(m, &b->count);
     b->count = b->count > 0 ? b->count : choose_count(q);

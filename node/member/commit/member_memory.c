@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stalls writes while the rows in memory are at ts.mem_segment_size.max_limit.
- *
- * Stalled writes wait for the checkpoint that frees memory and are then
- * proposed in order of arrival. A write that has waited MEMBER_MEMORY_WAIT_MS
- * fails with the reason. */
+/* Stalled writes wait for the checkpoint that frees memory and are then proposed in order of
+ * arrival. A write that has waited MEMBER_MEMORY_WAIT_MS fails with the reason. */
 #include "node/member/commit/member_memory.h"
 
 #include <inttypes.h>
@@ -11,19 +8,78 @@
 
 #include "node/member/member_internal.h"
 
+enum { NODE_SIZE_MIN = 32 * LIMIT_MIB }; /* below that of any node that can start */
+
+/* A voter that is away keeps the budget that it reported last. */
+uint64_t member_memory_series_budget(struct member *m)
+{
+    uint64_t smallest = m->options.series_budget;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *server = &m->configuration.servers[i];
+        const struct peer *p = server->role == SERVER_VOTER ? member_peer(m, server->id) : NULL;
+        if (p != NULL && p->series_budget > 0 && (smallest == 0 || p->series_budget < smallest)) {
+            smallest = p->series_budget;
+        }
+    }
+    return smallest;
+}
+
+/* A node reports half of its memory as the budget of its series. UINT64_MAX: no limit is known. */
+static uint64_t node_size_of(uint64_t series_budget)
+{
+    if (series_budget == 0 || series_budget > UINT64_MAX / 2) {
+        return UINT64_MAX;
+    }
+    return 2 * series_budget > NODE_SIZE_MIN ? 2 * series_budget : NODE_SIZE_MIN;
+}
+
+static uint64_t voter_size(const struct member *m)
+{
+    return node_size_of(m->proposer.memory.series_budget);
+}
+
+uint64_t member_memory_limit(const struct member *m)
+{
+    uint64_t third = voter_size(m) / 3;
+    return third < m->settings.memory_size_max ? third : m->settings.memory_size_max;
+}
+
 /* With what is on its way: rows of a very wide table take much more than their request. */
+static uint64_t used_size(const struct member *m)
+{
+    return tsdb_memory_size(m->db) + m->proposer.load_size;
+}
+
+static bool has_room_for(const struct member *m, uint64_t size)
+{
+    return used_size(m) + size <= voter_size(m) / 3 * 2;
+}
+
+bool member_memory_wants_checkpoint(const struct member *m)
+{
+    uint64_t size = m->proposer.memory.wanted_size;
+    return m->db != NULL && size > 0 && !has_room_for(m, size);
+}
+
 static bool is_full(const struct member *m)
 {
     return m->db != NULL &&
-           tsdb_memory_size(m->db) + m->proposer.load_size >= m->settings.memory_size_max;
+           (used_size(m) >= member_memory_limit(m) || member_memory_wants_checkpoint(m));
 }
 
 static void refuse(struct member *m, struct member_request *r)
 {
+    if (member_memory_wants_checkpoint(m)) {
+        member_reply_error(
+            r, ERR_FULL,
+            "a large write waits for a checkpoint to free %zu MiB of memory: try again later",
+            tsdb_memory_size(m->db) / LIMIT_MIB);
+        return;
+    }
     member_reply_error(r, ERR_FULL,
                        "%zu bytes of rows wait in memory for a checkpoint, at most %" PRIu64
                        " are allowed: try again later, or raise ts.mem_segment_size.max_limit",
-                       tsdb_memory_size(m->db), m->settings.memory_size_max);
+                       tsdb_memory_size(m->db), member_memory_limit(m));
 }
 
 bool member_memory_holds(struct member *m)
@@ -31,7 +87,7 @@ bool member_memory_holds(struct member *m)
     if (!m->proposer.memory.full && is_full(m)) {
         m->proposer.memory.full = true;
         log_warn(m->log, "node", "memory-full", "bytes=%zu limit=%" PRIu64, tsdb_memory_size(m->db),
-                 m->settings.memory_size_max);
+                 member_memory_limit(m));
     }
     return m->proposer.memory.full;
 }
@@ -44,6 +100,38 @@ void member_memory_hold(struct member *m, const struct command *command, struct 
     }
 }
 
+bool member_memory_admit(struct member *m, const struct command *command, uint64_t size,
+                         struct member_request *r)
+{
+    if (size < LIMIT_MIB) {
+        return true; /* the limit of member_memory_holds() leaves that much room */
+    }
+    m->proposer.memory.series_budget = member_memory_series_budget(m);
+    uint64_t size_max = voter_size(m) / 5 * 3;
+    if (size > size_max) {
+        member_reply_error(
+            r, ERR_RANGE,
+            "the rows would take %" PRIu64 " MiB of memory, with all columns of their "
+            "tables, but the voter with the least memory has room for %" PRIu64
+            " MiB at once: write them in several smaller transactions, or add memory",
+            size / LIMIT_MIB, size_max / LIMIT_MIB);
+        return false;
+    }
+    if (has_room_for(m, size)) {
+        return true;
+    }
+    m->proposer.memory.wanted_size = size;
+    (void)member_memory_holds(m);
+    member_memory_hold(m, command, r);
+    return false;
+}
+
+bool member_memory_delays_apply(const struct member *m)
+{
+    return member_checkpoint_is_running(m) && m->checkpointer.blocked == NULL &&
+           tsdb_memory_size(m->db) >= node_size_of(m->options.series_budget) / 3;
+}
+
 /* Memory may be full again before all are proposed: the rest goes on waiting, in its order. */
 static void propose_waiting(struct member *m)
 {
@@ -54,8 +142,13 @@ static void propose_waiting(struct member *m)
 
 void member_memory_poll(struct member *m)
 {
+    m->proposer.memory.series_budget = member_memory_series_budget(m);
+    if (m->proposer.memory.waiting.first == NULL) {
+        m->proposer.memory.wanted_size = 0;
+    }
     if (member_memory_holds(m) && !is_full(m)) {
         m->proposer.memory.full = false;
+        m->proposer.memory.wanted_size = 0;
         log_info(m->log, "node", "memory-has-room", NULL);
     }
     bool leads = m->state == MEMBER_STANDALONE || member_is_leader(m);
@@ -89,5 +182,5 @@ void member_memory_message(const struct member *m, char *dst, size_t size)
     (void)snprintf(dst, size,
                    "writes wait while %zu bytes of rows are in memory, "
                    "ts.mem_segment_size.max_limit is %" PRIu64 ": %s",
-                   tsdb_memory_size(m->db), m->settings.memory_size_max, doing);
+                   tsdb_memory_size(m->db), member_memory_limit(m), doing);
 }

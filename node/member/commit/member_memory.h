@@ -1,5 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stalls writes while the rows in memory are at their limit. */
+/* Keeps the rows in memory within what every voter can hold.
+ *
+ * Applying an entry cannot be refused (safety-rules.md D4), so the leader decides before it proposes
+ * a write. The sizes are shares of the memory of the smallest voter:
+ *
+ *   1/3   or ts.mem_segment_size.max_limit, if that is less: writes stall until a checkpoint
+ *   3/5   one write that would take more is refused
+ *   2/3   a write that would bring the rows above it stalls until a checkpoint
+ *
+ * A node that replays its log, or is slower than the leader, could hold the rows of two checkpoints
+ * at once. So above a third of its own memory it finishes a running checkpoint before it applies
+ * more rows. */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_MEMORY_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_MEMORY_H
 
@@ -13,9 +24,22 @@ enum { MEMBER_MEMORY_WAIT_MS = 10000 }; /* then a stalled write fails */
 
 struct member_memory {
     bool full;
+    uint64_t series_budget;      /* the last result of member_memory_series_budget() */
+    uint64_t wanted_size;        /* memory that a stalled write needs; 0: none is known */
     struct request_list waiting; /* stalled writes, in order of arrival */
 };
 
+/* The smallest that a voter has reported; 0: no limit. */
+uint64_t member_memory_series_budget(struct member *m);
+/* The bytes of rows at which writes stall. Half of it starts a checkpoint. */
+uint64_t member_memory_limit(const struct member *m);
+/* For a write whose rows take 'size' bytes. False: it was refused, or it waits. */
+bool member_memory_admit(struct member *m, const struct command *command, uint64_t size,
+                         struct member_request *r);
+/* A large write waits for room. */
+bool member_memory_wants_checkpoint(const struct member *m);
+/* True: rows must not be applied before the running checkpoint has ended. */
+bool member_memory_delays_apply(const struct member *m);
 /* True: writes must wait in member_memory_hold(). */
 bool member_memory_holds(struct member *m);
 void member_memory_hold(struct member *m, const struct command *command, struct member_request *r);

@@ -359,7 +359,12 @@ static void propose_here(struct member *m, const struct command *command, struct
         archiver_allows_command(m, command, &e) != ERR_OK ||
         member_streams_check_command(m, command, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
-    } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
+        return;
+    }
+    if (!member_memory_admit(m, command, load.memory_size, r)) {
+        return;
+    }
+    if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
     } else {
         member_audit_command(m, command, r);

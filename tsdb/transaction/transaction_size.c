@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/transaction/transaction_size.h"
+
+#include "base/hash.h"
+#include "base/mem.h"
+#include "proto/row_change.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "proto/wire.h"
+#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/store/memtable.h"
+
+enum { NEW_SERIES_SIZE = 256 }; /* with its index entries and without its tags, about */
+
+struct estimate {
+    const struct catalog *catalog;
+    struct transaction_size size;
+    /* A series has a first chunk once, however many steps name it. This has a bit for each hash of
+     * a series that was counted. With a bit for each byte of the steps, few series share one. */
+    uint8_t *seen;
+    size_t seen_count;         /* bits */
+    size_t series_count;       /* counted, of all tables */
+    uint64_t updated_table_id; /* of the last update */
+    size_t updated_count;      /* series counted for the updates of that table */
+};
+
+struct outline {
+    struct bytes database;
+    struct bytes table;
+    size_t row_count;
+};
+
+/* The first column is that of the times. */
+static size_t count_times(struct bytes column)
+{
+    struct cursor c = cursor_of(column);
+    struct wire_field f;
+    size_t count = 0;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_COLUMN_INT64_VALUES) {
+            count += f.type == WIRE_BYTES ? f.bytes.size / sizeof(int64_t) : 1;
+        }
+    }
+    return count;
+}
+
+static struct outline outline_of(struct bytes request)
+{
+    struct outline o = {0};
+    struct cursor c = cursor_of(request);
+    struct wire_field f;
+    while (wire_next(&c, &f)) {
+        if (f.type != WIRE_BYTES) {
+            continue;
+        }
+        if (f.number == PB_WRITE_REQUEST_DATABASE) {
+            o.database = f.bytes;
+        } else if (f.number == PB_WRITE_REQUEST_TABLE) {
+            o.table = f.bytes;
+        } else if (f.number == PB_WRITE_REQUEST_COLUMNS && o.row_count == 0) {
+            o.row_count = count_times(f.bytes);
+        }
+    }
+    return o;
+}
+
+static size_t count_unseen_series(struct estimate *x, const struct table *t, struct bytes request)
+{
+    struct cursor c = cursor_of(request);
+    struct wire_field f;
+    size_t count = 0;
+    while (wire_next(&c, &f)) {
+        if (f.number == PB_WRITE_REQUEST_SERIES && f.type == WIRE_BYTES) {
+            size_t bit = (hash64(f.bytes) + t->id) % x->seen_count;
+            uint8_t mask = (uint8_t)(1U << (bit % 8));
+            count += (x->seen[bit / 8] & mask) == 0 ? 1 : 0;
+            x->seen[bit / 8] |= mask;
+        }
+    }
+    return count;
+}
+
+static void add_write(struct estimate *x, struct bytes request)
+{
+    struct outline o = outline_of(request);
+    struct table *t = NULL;
+    if (catalog_find(x->catalog, o.database, o.table, &t, NULL) != ERR_OK) {
+        return;
+    }
+    size_t unseen = count_unseen_series(x, t, request);
+    x->size.rows += memtable_write_size(t->column_count, unseen, o.row_count);
+    x->series_count += unseen;
+    /* Series beyond the number that the table has are new. */
+    size_t stored = series_set_count(t->series);
+    size_t beyond = x->series_count > stored ? x->series_count - stored : 0;
+    x->size.rows += (beyond < unseen ? beyond : unseen) * NEW_SERIES_SIZE;
+}
+
+/* The rows are compressed, so their series are unknown. But they all exist. */
+static void add_update(struct estimate *x, const struct row_change *change)
+{
+    struct table *t = NULL;
+    if (catalog_find(x->catalog, change->database, change->table, &t, NULL) != ERR_OK) {
+        return;
+    }
+    size_t rows = change->row_count < UINT32_MAX ? change->row_count : UINT32_MAX;
+    size_t stored = series_set_count(t->series);
+    if (t->id != x->updated_table_id) {
+        x->updated_table_id = t->id;
+        x->updated_count = 0;
+    }
+    size_t left = stored > x->updated_count ? stored - x->updated_count : 0;
+    size_t series = rows < left ? rows : left;
+    x->updated_count += series;
+    x->size.rows += memtable_write_size(t->column_count, series, rows);
+}
+
+struct transaction_size transaction_size_of(const struct catalog *catalog, struct bytes steps)
+{
+    size_t seen_size = (steps.size / 8) + 1;
+    struct estimate x = {
+        .catalog = catalog, .seen = mem_zalloc(seen_size), .seen_count = 8 * seen_size};
+    struct cursor c = cursor_of(steps);
+    struct step step;
+    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        struct row_change change;
+        bool has_rows = (step.kind == STEP_UPDATE_ROWS || step.kind == STEP_REMOVE_ROWS) &&
+                        row_change_read(&step, &change, NULL) == ERR_OK;
+        x.size.plain += has_rows ? row_change_plain_size(&change) : step.body.size;
+        if (step.kind == STEP_WRITE) {
+            add_write(&x, step.body);
+        } else if (has_rows && step.kind == STEP_UPDATE_ROWS) {
+            add_update(&x, &change);
+        }
+    }
+    mem_free(x.seen);
+    return x.size;
+}
