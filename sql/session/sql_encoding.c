@@ -34,7 +34,7 @@ const struct sql_encoding *sql_encoding_find(struct bytes name)
     char letters[NAME_SIZE] = "";
     for (size_t i = 0, size = 0; i < name.size && size + 1 < sizeof letters; i++) {
         if (isalnum(name.data[i])) {
-            letters[size++] = (char)tolower(name.data[i]);
+            letters[size++] = (char)(name.data[i] | ' '); /* lower case; digits stay */
         }
     }
     for (size_t i = 0; i < SQL_COUNT(spellings); i++) {

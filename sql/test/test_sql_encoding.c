@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/session/sql_encoding.h"
 
+#include "sql/session/session_state.h"
 #include "sql/test/session_fixture.h"
 
 static const struct sql_encoding *named(const char *name)
@@ -74,6 +75,16 @@ TEST(sql_encoding, statements_are_read_in_the_encoding_of_the_session)
     EXPECT(strstr(c->hint, "PGCLIENTENCODING") != NULL);
     EXPECT_RUN(c, "SET client_encoding = 'SQL_ASCII'", "SET");
     EXPECT_RUN(c, "SELECT '\xe9'", "ERROR 22021");
+    session_fixture_close(&f);
+}
+
+TEST(sql_encoding, a_client_that_cannot_convert_keeps_utf8)
+{
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    c->session->client.converts = false;
+    EXPECT_RUN(c, "SELECT set_config('client_encoding', 'latin1', false)", "ERROR 0A000");
+    EXPECT_RUN(c, "SET NAMES 'utf-8'", "SET");
     session_fixture_close(&f);
 }
 
