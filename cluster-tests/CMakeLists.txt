@@ -106,6 +106,11 @@ set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 100
 tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-splice/splice.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql-splice PROPERTIES RUN_SERIAL ON)
+# The manual: its SQL examples run, and its list of metrics is that of a node.
+tidemark_add_ctest(cluster.manual.sql cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/manual_sql.py" "${CMAKE_BINARY_DIR}/bin")
+tidemark_add_ctest(cluster.manual.metrics cluster ${SECONDS_MAX}
+    /usr/bin/python3 "${CMAKE_SOURCE_DIR}/scripts/metrics-page" "${CMAKE_BINARY_DIR}/bin" --check)
 # Real PostgreSQL clients. Debian's modules are for its own Python.
 foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual)
     tidemark_add_ctest(cluster.sql-clients.${client} cluster ${SECONDS_MAX} /usr/bin/python3 -B

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The matrix of sql_users.py: who may run each kind of statement, as docs/sql-users.md says."""
+"""The matrix of sql_users.py: who may run each statement, as docs/reference/rights.md says."""
 
 from dataclasses import dataclass
 

@@ -11,7 +11,7 @@ static const char head[] =
     "\n"
     "A setting is replicated, so it has one value on all nodes. Change it while the cluster runs\n"
     "with `tidemark settings set NAME VALUE` or `tidemark settings reset NAME`.\n"
-    "In SQL, use `SET CLUSTER SETTING NAME = VALUE` or [`ALTER SYSTEM`](../parameters.md).\n"
+    "In SQL, use `SET CLUSTER SETTING NAME = VALUE` or [`ALTER SYSTEM`](parameters.md).\n"
     "`tidemark settings list` shows the current values. Each node also has [options](options.md).\n"
     "\n"
     "Write times as `500ms`, `90s`, `1m30s`, `2h` or `1d`, and sizes as `65536`, `64KiB`, `16MiB`\n"

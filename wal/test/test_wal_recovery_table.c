@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Damage x recovery mode of the local WAL. The rows are those that were measured
- * on RocksDB, in its order, and then our own; the answers are ours (docs/recovery-modes.md
- * says why they differ). Each open is repeated, written on, killed and opened
+ * on RocksDB, in its order, and then our own; the answers are ours (see
+ * docs/reference/wal-tools.md). Each open is repeated, written on, killed and opened
  * again in every mode. */
 #include "base/log.h"
 #include "base/random.h"

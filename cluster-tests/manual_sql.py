@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the "sql" blocks of every page in docs/, each page on a new node with an archive.
+
+manual_sql.py PROGRAMS [-k PAGE]
+
+The examples use the tables of docs/sql.md, so a page that does not create the table cpu starts with
+the examples of that page. Each block has its own connection. An error or a warning fails the test.
+"""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+sys.dont_write_bytecode = True
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT / "scripts"))
+from nodes import WAIT_SECONDS  # noqa: E402
+from sql_nodes import SqlCluster  # noqa: E402
+
+PROGRAMS = sys.argv.pop(1)
+PAGES = {path.stem: path.read_text() for path in sorted((ROOT / "docs").glob("*.md"))}
+BLOCK = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
+STATEMENT = re.compile(r"^ *(SELECT|INSERT|UPDATE|DELETE|CREATE|ALTER|DROP|GRANT|SHOW|SET|EXPLAIN"
+                       r"|EXPORT|IMPORT|VACUUM) .*;$", re.MULTILINE)
+FIRST_USER = re.compile(r"CREATE USER admin PASSWORD '(.*)'")
+
+
+def examples_of(page):
+    return [textwrap.dedent(code) for language, code in BLOCK.findall(page) if language == "sql"]
+
+
+class Manual(unittest.TestCase):
+    def play(self, page):
+        examples = examples_of(page)
+        if not any("CREATE TABLE cpu " in example for example in examples):
+            examples = examples_of(PAGES["sql"]) + examples
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        node = self.enterContext(SqlCluster(
+            PROGRAMS, flags=[f"--archive-dir={folder / 'archive'}", "--allow-archive-command"]))
+        node.run("settings", "set", "archive_mode", "on")
+        for example in examples:
+            done = subprocess.run(
+                node.command("sql"), input=example.replace("/vault/metrics", str(folder)),
+                capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
+            self.assertEqual(done.returncode, 0, example + done.stderr)
+            self.assertNotIn("warning", done.stderr.lower(), example)
+            if user := FIRST_USER.search(example):
+                (folder / "password").write_text(user[1])
+                node.client_flags += ["--user=admin", f"--password-file={folder / 'password'}"]
+
+    def test_an_error_or_a_warning_fails_a_page(self):
+        for example in ("SELECT nothing FROM cpu;",
+                        "INSERT INTO cpu (ts, host) VALUES ('2001-01-01', 'expired');"):
+            with self.assertRaisesRegex(AssertionError, re.escape(example)):
+                self.play(f"1. A step.\n\n   ```sql\n   {example}\n   ```\n")
+
+    def test_no_statement_is_outside_a_block_that_runs(self):
+        for name, page in PAGES.items():
+            rest = BLOCK.sub(lambda block: "" if block[1] else block[2], page)
+            self.assertIsNone(STATEMENT.search(rest), f"{name}.md: put it in an sql block")
+
+
+for name, page in PAGES.items():
+    if examples_of(page):
+        setattr(Manual, f"test_{name.replace('-', '_')}", lambda self, page=page: self.play(page))
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
