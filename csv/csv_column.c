@@ -27,16 +27,9 @@ struct detection {
     struct buf *notes;
 };
 
-static bool is_integer(int type)
+static bool is_numeric(enum value_type type)
 {
-    return type == TIDEMARK__V1__TYPE__INT64 || type == TIDEMARK__V1__TYPE__INT32 ||
-           type == TIDEMARK__V1__TYPE__INT16 || type == TIDEMARK__V1__TYPE__UINT64;
-}
-
-static bool is_numeric(int type)
-{
-    return type == TIDEMARK__V1__TYPE__DOUBLE || type == TIDEMARK__V1__TYPE__FLOAT ||
-           is_integer(type);
+    return value_is_real(type) || value_is_integer(type);
 }
 
 /* NaN is a marker only where the column cannot hold it. */
@@ -142,7 +135,8 @@ static enum err_code choose_decimal(const struct detection *d, const struct surv
                    csv_name_shown(commas->text).text, commas->line);
 }
 
-static int type_of_numbers(const struct detection *d, size_t field, const struct csv_column *c)
+static enum value_type type_of_numbers(const struct detection *d, size_t field,
+                                       const struct csv_column *c)
 {
     struct cells lossy = {0};
     bool whole = true;
@@ -164,13 +158,13 @@ static int type_of_numbers(const struct detection *d, size_t field, const struct
         }
     }
     if (lossy.count == 0 || (whole && !zeros)) {
-        return lossy.count == 0 ? TIDEMARK__V1__TYPE__DOUBLE : TIDEMARK__V1__TYPE__INT64;
+        return lossy.count == 0 ? VALUE_DOUBLE : VALUE_INT64;
     }
     buf_printf(d->notes,
                "column '%s' is text, because a number would lose digits of '%s' on line %" PRIu64
                " (--types overrides this)\n",
                c->name, csv_name_shown(lossy.text).text, lossy.line);
-    return TIDEMARK__V1__TYPE__STRING;
+    return VALUE_STRING;
 }
 
 static enum err_code guess_type(const struct detection *d, size_t field, const struct survey *s,
@@ -178,7 +172,7 @@ static enum err_code guess_type(const struct detection *d, size_t field, const s
 {
     const struct cells *texts = &s->forms[CSV_NUMBER_NONE];
     c->guessed = true;
-    c->type = TIDEMARK__V1__TYPE__STRING;
+    c->type = VALUE_STRING;
     if (holds_numbers(c, s)) {
         c->type = type_of_numbers(d, field, c);
     } else if (s->numbers > 0) {
@@ -187,7 +181,7 @@ static enum err_code guess_type(const struct detection *d, size_t field, const s
                    "and --missing override this)\n",
                    c->name, s->numbers, s->numbers + texts->count);
     } else if (texts->count > 0 && s->truths == texts->count) {
-        c->type = TIDEMARK__V1__TYPE__BOOL;
+        c->type = VALUE_BOOL;
     } else if (texts->count == 0 && d->sample->count > 0) {
         buf_printf(d->notes,
                    "column '%s' is text, because the sample holds no value for it (--types "
@@ -260,7 +254,7 @@ static enum err_code would_change(const struct csv_column *c, struct bytes text,
     return err_set(e, ERR_INVALID,
                    "column '%s': '%s' would be changed by the type %s, which was guessed: drop the "
                    "table, and name a type with --types",
-                   c->name, csv_name_shown(text).text, value_text_type_name(c->type));
+                   c->name, csv_name_shown(text).text, value_type_name(c->type));
 }
 
 static enum err_code not_a_number(const struct csv_column *c, struct bytes text, struct err *e)
@@ -277,7 +271,7 @@ static enum err_code not_a_number(const struct csv_column *c, struct bytes text,
     return err_set(e, ERR_INVALID,
                    "column '%s': '%s' is not a valid %s: use --missing if it marks a missing "
                    "value, or drop the table and name a type with --types",
-                   c->name, csv_name_shown(text).text, value_text_type_name(c->type));
+                   c->name, csv_name_shown(text).text, value_type_name(c->type));
 }
 
 enum err_code csv_column_clean(struct csv_column *c, const struct csv_options *options,
@@ -286,7 +280,7 @@ enum err_code csv_column_clean(struct csv_column *c, const struct csv_options *o
 {
     struct bytes text = field->text;
     bool numeric = is_numeric(c->type);
-    bool integer = is_integer(c->type);
+    bool integer = value_is_integer(c->type);
     if (is_marker(options, text, numeric && !integer)) {
         if (c->markers.count++ == 0) {
             c->markers.line = line;

@@ -23,6 +23,7 @@
 #include "csv/csv_options.h"
 #include "csv/csv_rows.h"
 #include "csv/csv_sample.h"
+#include "proto/value_type.h"
 
 enum csv_role {
     CSV_ROLE_VALUE,
@@ -35,9 +36,9 @@ enum csv_role {
 struct csv_column {
     char *name; /* owned */
     enum csv_role role;
-    int type;       /* tidemark.v1.Type; 0: to be detected, or the table lacks the column */
-    bool guessed;   /* the type comes from the sample */
-    bool has_empty; /* in the sample */
+    enum value_type type; /* 0: to be detected, or the table lacks the column */
+    bool guessed;         /* the type comes from the sample */
+    bool has_empty;       /* in the sample */
     enum csv_decimal decimal;
     struct csv_tally markers; /* that were read as null so far */
     struct csv_shown marker;  /* the first of them */

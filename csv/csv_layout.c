@@ -139,10 +139,11 @@ static enum err_code apply_type(struct builder *b, struct bytes item, struct err
     if (!is_new_table(b)) {
         return ERR_OK;
     }
-    b->layout->columns[field].type = value_text_type(type);
+    b->layout->columns[field].type = value_type_find(type);
     if (b->layout->columns[field].type == 0) {
-        return err_set(e, ERR_INVALID, "--types: '%s' is not a column type: use " VALUE_TEXT_TYPES,
-                       csv_name_shown(type).text);
+        char types[VALUE_TYPE_LIST_SIZE];
+        return err_set(e, ERR_INVALID, "--types: '%s' is not a column type: use %s",
+                       csv_name_shown(type).text, value_type_list(false, types));
     }
     return ERR_OK;
 }
@@ -154,7 +155,7 @@ static void make_tag(struct csv_layout *l, size_t field)
         l->tags[l->tag_count++] = field;
     }
     c->role = CSV_ROLE_TAG;
-    c->type = c->type == 0 ? TIDEMARK__V1__TYPE__STRING : c->type;
+    c->type = c->type == 0 ? VALUE_STRING : c->type;
 }
 
 static enum err_code apply_lists(struct builder *b, struct err *e)
@@ -228,7 +229,7 @@ static void apply_annotations(struct builder *b)
         } else if (is_new_table(b) && groups && b->options->tags == NULL) {
             make_tag(b->layout, i);
         } else if (is_new_table(b) && csv_name_is_in("string,measurement,tag", type)) {
-            c->type = TIDEMARK__V1__TYPE__STRING;
+            c->type = VALUE_STRING;
         }
     }
 }

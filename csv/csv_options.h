@@ -12,13 +12,14 @@
 
 #include "csv/csv_decoder.h"
 #include "csv/time_text.h"
+#include "proto/value_type.h"
 
 enum csv_line_ends { CSV_LINE_ENDS_AUTO, CSV_LINE_ENDS_LF, CSV_LINE_ENDS_CR };
 
 /* A column or tag of the table that receives the rows. */
 struct csv_target {
     const char *name;
-    int type; /* tidemark.v1.Type */
+    enum value_type type;
     bool tag;
 };
 

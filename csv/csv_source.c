@@ -151,8 +151,7 @@ static void start_reading(struct csv_source *s)
     for (size_t i = 0; i < s->layout.count; i++) {
         const struct csv_column *c = &s->layout.columns[i];
         bool stored = c->role == CSV_ROLE_VALUE || c->role == CSV_ROLE_TAG;
-        if (c->role == CSV_ROLE_EMPTY ||
-            (stored && c->type != 0 && !value_text_type_is_long(c->type))) {
+        if (c->role == CSV_ROLE_EMPTY || (stored && c->type != 0 && !value_is_long(c->type))) {
             s->checked[s->checked_count++] = i;
         }
     }
@@ -307,7 +306,7 @@ static void describe_role(const struct csv_layout *l, enum csv_role role, const 
         if (c->role == role) {
             buf_printf(out, "%s %s", shown++ == 0 ? title : ",", c->name);
             if (role != CSV_ROLE_SKIPPED) {
-                buf_printf(out, " (%s)", value_text_type_name(c->type));
+                buf_printf(out, " (%s)", value_type_name(c->type));
             }
         }
     }

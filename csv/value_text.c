@@ -10,7 +10,6 @@
 
 #include "base/check.h"
 #include "base/duration.h"
-#include "proto/tidemark/v1/data.pb-c.h"
 
 static bool is_digit(uint8_t c)
 {
@@ -208,54 +207,12 @@ void value_text_print_bytes(struct bytes v, struct buf *out)
     }
 }
 
-static const char *const type_names[] = {
-    [TIDEMARK__V1__TYPE__TIMESTAMP] = "timestamp", [TIDEMARK__V1__TYPE__INT64] = "int64",
-    [TIDEMARK__V1__TYPE__DOUBLE] = "double",       [TIDEMARK__V1__TYPE__BOOL] = "bool",
-    [TIDEMARK__V1__TYPE__STRING] = "string",       [TIDEMARK__V1__TYPE__INT16] = "int16",
-    [TIDEMARK__V1__TYPE__INT32] = "int32",         [TIDEMARK__V1__TYPE__FLOAT] = "float32",
-    [TIDEMARK__V1__TYPE__BYTES] = "varbytes",      [TIDEMARK__V1__TYPE__UINT64] = "uint64",
-};
-
-int value_text_type(struct bytes name)
-{
-    static const struct {
-        const char *name;
-        int type;
-    } others[] = {
-        {"int", TIDEMARK__V1__TYPE__INT64},      {"bigint", TIDEMARK__V1__TYPE__INT64},
-        {"integer", TIDEMARK__V1__TYPE__INT64},  {"float", TIDEMARK__V1__TYPE__DOUBLE},
-        {"float64", TIDEMARK__V1__TYPE__DOUBLE}, {"boolean", TIDEMARK__V1__TYPE__BOOL},
-        {"text", TIDEMARK__V1__TYPE__STRING},    {"varchar", TIDEMARK__V1__TYPE__STRING},
-        {"time", TIDEMARK__V1__TYPE__TIMESTAMP}, {"smallint", TIDEMARK__V1__TYPE__INT16},
-        {"int2", TIDEMARK__V1__TYPE__INT16},     {"int4", TIDEMARK__V1__TYPE__INT32},
-        {"int8", TIDEMARK__V1__TYPE__INT64},     {"real", TIDEMARK__V1__TYPE__FLOAT},
-        {"float4", TIDEMARK__V1__TYPE__FLOAT},   {"float8", TIDEMARK__V1__TYPE__DOUBLE},
-        {"bytes", TIDEMARK__V1__TYPE__BYTES},    {"bytea", TIDEMARK__V1__TYPE__BYTES},
-    };
-    for (size_t i = 1; i < sizeof type_names / sizeof type_names[0]; i++) {
-        if (equals(name, type_names[i])) {
-            return (int)i;
-        }
-    }
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (equals(name, others[i].name)) {
-            return others[i].type;
-        }
-    }
-    return 0;
-}
-
-bool value_text_type_is_long(int type)
-{
-    return type == TIDEMARK__V1__TYPE__STRING || type == TIDEMARK__V1__TYPE__BYTES;
-}
-
-int value_text_sized_type(struct bytes name, uint32_t *size_max)
+enum value_type value_text_sized_type(struct bytes name, uint32_t *size_max)
 {
     *size_max = 0;
     const uint8_t *open = name.size == 0 ? NULL : memchr(name.data, '(', name.size);
     if (open == NULL) {
-        return value_text_type(name);
+        return value_type_find(name);
     }
     struct bytes head = bytes_of(name.data, (size_t)(open - name.data));
     size_t left = name.size - head.size - 1;
@@ -264,15 +221,7 @@ int value_text_sized_type(struct bytes name, uint32_t *size_max)
         size == 0 || size > UINT32_MAX) {
         return 0;
     }
-    int type = value_text_type(head);
+    enum value_type type = value_type_find(head);
     *size_max = (uint32_t)size;
-    return value_text_type_is_long(type) ? type : 0;
-}
-
-const char *value_text_type_name(int type)
-{
-    if (type < 1 || (size_t)type >= sizeof type_names / sizeof type_names[0]) {
-        return "?";
-    }
-    return type_names[type];
+    return value_is_long(type) ? type : 0;
 }

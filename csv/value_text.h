@@ -16,6 +16,7 @@
 
 #include "base/bytes.h"
 #include "proto/number_text.h"
+#include "proto/value_type.h"
 
 enum {
     VALUE_TEXT_NUMBER_SIZE_MAX = 400, /* a longer text is no number */
@@ -43,17 +44,8 @@ const char *value_text_print_float(float v, char dst[VALUE_TEXT_DOUBLE_SIZE]);
 const char *value_text_print_duration(uint64_t ms, char dst[VALUE_TEXT_DURATION_SIZE]);
 void value_text_print_bytes(struct bytes v, struct buf *out); /* appends */
 
-/* tidemark.v1.Type by name: "timestamp", "int16", "int32", "int64", "float32", "double",
- * "bool", "string", "varbytes", and what SQL calls them ("smallint", "bigint", "real", "float",
- * "varchar" ...). 0: unknown. */
-int value_text_type(struct bytes name);
-/* The same with a greatest size behind it, "varchar(100)"; without: *size_max is 0. */
-int value_text_sized_type(struct bytes name, uint32_t *size_max);
-bool value_text_type_is_long(int type); /* string or varbytes */
-/* For messages. */
-#define VALUE_TEXT_TYPES                                                                           \
-    "int16, int32, int64, uint64, float32, double, bool, string, varbytes or timestamp"
-
-const char *value_text_type_name(int type); /* "double"; "?" for what we don't know */
+/* As value_type_find(), with a greatest size after the name: "varchar(100)". Without one, *size_max
+ * is 0. */
+enum value_type value_text_sized_type(struct bytes name, uint32_t *size_max);
 
 #endif

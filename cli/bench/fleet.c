@@ -5,13 +5,12 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "proto/tidemark/v1/admin.fields.h"
-#include "proto/tidemark/v1/data.fields.h"
-#include "proto/tidemark/v1/data.pb-c.h"
 #include "proto/wire.h"
+#include "proto/write_builder.h"
 
 /* Figures are kept in hundredths. A step is the difference of two numbers of 8
  * bits: mostly less than 1.00, never more than 2.55. */
-enum { PRECISION = 3, WORD_SIZE = 8, FIGURE_MAX = 10000, STEP_BITS = 8, STEP_MASK = 255 };
+enum { PRECISION = 3, FIGURE_MAX = 10000, STEP_BITS = 8, STEP_MASK = 255 };
 enum { STEPS_PER_WORD = 64 / (2 * STEP_BITS) };
 
 static const char *const figure_names[FLEET_FIGURES] = {
@@ -56,8 +55,8 @@ struct fleet {
     uint64_t seed;
     uint64_t host_count;
     uint64_t row_next;
-    struct host *hosts;                    /* owned */
-    struct buf columns[1 + FLEET_FIGURES]; /* scratch: the time, then the figures */
+    struct host *hosts;           /* owned */
+    struct write_builder request; /* its columns are the time, then the figures */
 };
 
 static struct random random_of_host(const struct fleet *f, uint64_t host)
@@ -72,6 +71,11 @@ struct fleet *fleet_open(uint64_t seed, uint64_t hosts)
     struct fleet *f = mem_zalloc(sizeof *f);
     f->seed = seed;
     f->host_count = hosts;
+    write_builder_init(&f->request, 1 + FLEET_FIGURES);
+    (void)write_builder_add_column(&f->request, bytes_str("ts"), VALUE_TIMESTAMP);
+    for (size_t i = 0; i < FLEET_FIGURES; i++) {
+        (void)write_builder_add_column(&f->request, bytes_str(figure_names[i]), VALUE_DOUBLE);
+    }
     f->hosts = mem_array(hosts, sizeof *f->hosts);
     for (uint64_t i = 0; i < hosts; i++) {
         struct random choice = random_of_host(f, i);
@@ -88,9 +92,7 @@ void fleet_close(struct fleet *f)
     if (f == NULL) {
         return;
     }
-    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
-        buf_deinit(&f->columns[i]);
-    }
+    write_builder_deinit(&f->request);
     mem_free(f->hosts);
     mem_free(f);
 }
@@ -159,15 +161,14 @@ void fleet_put_definition(const char *database, const char *table, struct buf *o
     for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
         size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
         wire_put_str(out, PB_COLUMN_DEFINITION_NAME, i == 0 ? "ts" : figure_names[i - 1]);
-        wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE,
-                      i == 0 ? TIDEMARK__V1__TYPE__TIMESTAMP : TIDEMARK__V1__TYPE__DOUBLE);
+        wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, i == 0 ? VALUE_TIMESTAMP : VALUE_DOUBLE);
         wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, i == 0);
         wire_end(out, mark);
     }
     for (size_t i = 0; i < FLEET_TAGS; i++) {
         size_t mark = wire_begin(out, PB_TABLE_DEFINITION_TAGS);
         wire_put_str(out, PB_TAG_DEFINITION_NAME, tags[i].name);
-        wire_put_uint(out, PB_TAG_DEFINITION_TYPE, TIDEMARK__V1__TYPE__STRING);
+        wire_put_uint(out, PB_TAG_DEFINITION_TYPE, VALUE_STRING);
         wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, i == 0);
         wire_put_uint(out, PB_TAG_DEFINITION_NOT_NULL, i == 0);
         wire_end(out, mark);
@@ -175,71 +176,46 @@ void fleet_put_definition(const char *database, const char *table, struct buf *o
     wire_put_uint(out, PB_TABLE_DEFINITION_PRECISION, PRECISION);
 }
 
-/* The hosts of the next rows: 'count' of them one after the other, round and round. */
-static void put_series(const struct fleet *f, uint64_t count, struct buf *out)
+/* Adds the rows row, row + hosts ... below 'end', which are all of one host. */
+static void add_rows(struct fleet *f, size_t series, uint64_t row, uint64_t end)
 {
-    size_t tag_count = f->row_next < f->host_count ? FLEET_TAGS : 1;
-    for (size_t i = 0; i < tag_count; i++) {
-        wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, tags[i].name);
-    }
-    struct buf value = {0};
-    for (uint64_t k = 0; k < count; k++) {
-        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
-        for (size_t i = 0; i < tag_count; i++) {
-            buf_reset(&value);
-            put_tag_value(f, (f->row_next + k) % f->host_count, i, &value);
-            wire_put_item(out, PB_SERIES_TAGS_VALUES, buf_bytes(&value));
-        }
-        wire_end(out, mark);
-    }
-    buf_deinit(&value);
-}
-
-/* Fills the columns with the rows row, row + hosts ... below 'end': all of one host. */
-static uint64_t make_rows(struct fleet *f, uint64_t row, uint64_t end)
-{
+    struct write_builder *b = &f->request;
     struct host *h = &f->hosts[row % f->host_count];
-    uint64_t count = 0;
     for (; row < end; row += f->host_count) {
         walk(h);
-        bytes_put_u64(buf_extend(&f->columns[0], WORD_SIZE), (uint64_t)time_of_row(f, row));
+        write_builder_put_word(b, &b->columns[0], (uint64_t)time_of_row(f, row));
         for (size_t i = 0; i < FLEET_FIGURES; i++) {
             double v = (double)h->figures[i] / 100;
             uint64_t word = 0;
             memcpy(&word, &v, sizeof word);
-            bytes_put_u64(buf_extend(&f->columns[1 + i], WORD_SIZE), word);
+            write_builder_put_word(b, &b->columns[1 + i], word);
         }
-        count++;
+        write_builder_add_row(b, series);
     }
-    return count;
 }
 
 void fleet_put_request(struct fleet *f, const char *database, const char *table, size_t count,
                        struct buf *out)
 {
     CHECK(count > 0);
-    uint64_t series_count = count < f->host_count ? count : f->host_count;
-    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, database);
-    wire_put_str(out, PB_WRITE_REQUEST_TABLE, table);
-    put_series(f, series_count, out);
-    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
-        buf_reset(&f->columns[i]);
+    struct write_builder *b = &f->request;
+    size_t tag_count = f->row_next < f->host_count ? FLEET_TAGS : 1;
+    write_builder_set_table(b, bytes_str(database), bytes_str(table), 0);
+    for (size_t i = 0; i < tag_count; i++) {
+        write_builder_add_tag(b, bytes_str(tags[i].name));
     }
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
-    for (uint64_t k = 0; k < series_count; k++) {
-        uint64_t rows = make_rows(f, f->row_next + k, f->row_next + count);
-        for (uint64_t i = 0; i < rows; i++) {
-            buf_put_varint(out, k);
+    struct buf value = {0};
+    for (uint64_t k = 0; k < count && k < f->host_count; k++) { /* the hosts take turns */
+        for (size_t i = 0; i < tag_count; i++) {
+            buf_reset(&value);
+            put_tag_value(f, (f->row_next + k) % f->host_count, i, &value);
+            write_builder_put_tag(b, buf_bytes(&value));
         }
+        add_rows(f, write_builder_add_series(b), f->row_next + k, f->row_next + count);
     }
-    wire_end(out, mark);
-    for (size_t i = 0; i < 1 + FLEET_FIGURES; i++) {
-        mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
-        wire_put_str(out, PB_COLUMN_NAME, i == 0 ? "ts" : figure_names[i - 1]);
-        wire_put_bytes(out, i == 0 ? PB_COLUMN_INT64_VALUES : PB_COLUMN_DOUBLE_VALUES,
-                       buf_bytes(&f->columns[i]));
-        wire_end(out, mark);
-    }
+    buf_deinit(&value);
+    write_builder_encode(b, out);
+    write_builder_reset(b);
     f->row_next += count;
 }
 

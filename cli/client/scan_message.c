@@ -19,31 +19,6 @@ void scan_message_deinit(struct scan_message *m)
     *m = (struct scan_message){0};
 }
 
-/* Which of the values fields a column of that type uses. */
-static uint32_t field_of_type(int type)
-{
-    switch (type) {
-    case TIDEMARK__V1__TYPE__TIMESTAMP:
-    case TIDEMARK__V1__TYPE__INT64:
-    case TIDEMARK__V1__TYPE__INT32:
-    case TIDEMARK__V1__TYPE__INT16:
-        return PB_COLUMN_INT64_VALUES;
-    case TIDEMARK__V1__TYPE__UINT64:
-        return PB_COLUMN_UINT64_VALUES;
-    case TIDEMARK__V1__TYPE__FLOAT:
-        return PB_COLUMN_FLOAT_VALUES;
-    case TIDEMARK__V1__TYPE__DOUBLE:
-        return PB_COLUMN_DOUBLE_VALUES;
-    case TIDEMARK__V1__TYPE__BOOL:
-        return PB_COLUMN_BOOL_VALUES;
-    case TIDEMARK__V1__TYPE__STRING:
-    case TIDEMARK__V1__TYPE__BYTES:
-        return PB_COLUMN_STRING_VALUES;
-    default:
-        return 0;
-    }
-}
-
 static void add_string(struct scan_message *m, struct bytes text)
 {
     m->strings = mem_grow(m->strings, &m->string_capacity, m->string_count + 1, sizeof *m->strings);
@@ -77,13 +52,13 @@ static void read_column(struct scan_message *m, struct cursor *outer, struct byt
             c->nulls = wire_bytes(&in, &f);
             break;
         case PB_COLUMN_TYPE:
-            c->type = (int)wire_uint32(&in, &f) & 0xffff;
+            c->type = value_type_of(wire_uint32(&in, &f));
             break;
         default:
             break;
         }
     }
-    uint32_t field = field_of_type(c->type);
+    uint32_t field = value_types[c->type].wire_field;
     outer->bad = outer->bad || in.bad || field == 0;
     c->values = field == 0 || field == PB_COLUMN_STRING_VALUES ? (struct bytes){0} : values[field];
 }
@@ -181,16 +156,8 @@ static bool column_fits(const struct scan_message *m, size_t i)
     if (c->nulls.size > 0 && c->nulls.size < (m->rows + 7) / 8) {
         return false;
     }
-    switch (field_of_type(c->type)) {
-    case PB_COLUMN_STRING_VALUES:
-        return next_string - c->strings_at >= m->rows;
-    case PB_COLUMN_BOOL_VALUES:
-        return c->values.size == m->rows;
-    case PB_COLUMN_FLOAT_VALUES:
-        return c->values.size == m->rows * 4;
-    default:
-        return c->values.size == m->rows * 8;
-    }
+    return value_is_long(c->type) ? next_string - c->strings_at >= m->rows
+                                  : c->values.size == m->rows * value_types[c->type].wire_size;
 }
 
 static enum err_code check_whole(const struct scan_message *m, struct err *e)
@@ -280,7 +247,7 @@ double scan_double(const struct scan_message *m, size_t column, size_t row)
 float scan_float(const struct scan_message *m, size_t column, size_t row)
 {
     CHECK(column < m->column_count);
-    CHECK(m->columns[column].type == TIDEMARK__V1__TYPE__FLOAT);
+    CHECK(m->columns[column].type == VALUE_FLOAT);
     CHECK(row < m->rows);
     uint32_t bits = bytes_get_u32(m->columns[column].values.data + row * 4);
     float v = 0;
@@ -291,7 +258,7 @@ float scan_float(const struct scan_message *m, size_t column, size_t row)
 bool scan_bool(const struct scan_message *m, size_t column, size_t row)
 {
     CHECK(column < m->column_count);
-    CHECK(m->columns[column].type == TIDEMARK__V1__TYPE__BOOL);
+    CHECK(m->columns[column].type == VALUE_BOOL);
     CHECK(row < m->rows);
     return m->columns[column].values.data[row] != 0;
 }
@@ -299,7 +266,7 @@ bool scan_bool(const struct scan_message *m, size_t column, size_t row)
 struct bytes scan_string(const struct scan_message *m, size_t column, size_t row)
 {
     CHECK(column < m->column_count);
-    CHECK(field_of_type(m->columns[column].type) == PB_COLUMN_STRING_VALUES);
+    CHECK(value_is_long(m->columns[column].type));
     CHECK(row < m->rows);
     return m->strings[m->columns[column].strings_at + row];
 }

@@ -14,12 +14,13 @@
 #include "base/err.h"
 #include "base/limits.h"
 #include "cli/client/scan_query.h"
+#include "proto/value_type.h"
 
 enum { SCAN_ROWS_MAX = 1024 * 1024, SCAN_SERIES_MAX = SCAN_ROWS_MAX };
 
 struct scan_column {
     char name[SCAN_COLUMN_NAME_SIZE];
-    int type;            /* tidemark.v1.Type */
+    enum value_type type;
     struct bytes values; /* 8 bytes a row; bool: 1; string: nothing here */
     size_t strings_at;   /* string: place of the first in struct scan_message's 'strings' */
     struct bytes nulls;  /* a bit a row, or empty */

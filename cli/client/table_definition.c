@@ -131,7 +131,7 @@ void table_lookup_deinit(struct table_lookup *l)
 struct parts {
     struct bytes items[8];
     size_t count;
-    int type; /* items[1] */
+    enum value_type type; /* items[1] */
     uint32_t size_max;
 };
 
@@ -169,10 +169,10 @@ static enum err_code read_parts(const char *text, const char *form, const char *
     }
     out->type = value_text_sized_type(out->items[1], &out->size_max);
     if (out->type == 0) {
-        return err_set(e, ERR_INVALID,
-                       "'%.100s': '%.*s' is not a valid type; use " VALUE_TEXT_TYPES, text,
+        char types[VALUE_TYPE_LIST_SIZE];
+        return err_set(e, ERR_INVALID, "'%.100s': '%.*s' is not a valid type; use %s", text,
                        out->items[1].size > 40 ? 40 : (int)out->items[1].size,
-                       (const char *)out->items[1].data);
+                       (const char *)out->items[1].data, value_type_list(false, types));
     }
     for (size_t i = 2; i < out->count; i++) {
         char word[24] = "";

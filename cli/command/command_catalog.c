@@ -158,7 +158,7 @@ static enum err_code make_definition(struct cli *cli, const struct cli_table *na
     wire_put_str(out, PB_TABLE_DEFINITION_TABLE, name->table);
     size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
     wire_put_str(out, PB_COLUMN_DEFINITION_NAME, flag_text(flags, "timestamp"));
-    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, TIDEMARK__V1__TYPE__TIMESTAMP);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, VALUE_TIMESTAMP);
     wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, 1);
     wire_end(out, mark);
     enum err_code code = ERR_OK;
@@ -301,14 +301,14 @@ static enum cli_exit run_table_list(struct cli *cli)
 }
 
 /* "double", "string(100)" */
-static void put_type(struct record_writer *w, int type, uint32_t size_max)
+static void put_type(struct record_writer *w, enum value_type type, uint32_t size_max)
 {
     char text[40];
-    if (value_text_type_is_long(type) && size_max > 0 && size_max < LIMIT_STRING_SIZE_MAX) {
-        (void)snprintf(text, sizeof text, "%s(%" PRIu32 ")", value_text_type_name(type), size_max);
+    if (value_is_long(type) && size_max > 0 && size_max < LIMIT_STRING_SIZE_MAX) {
+        (void)snprintf(text, sizeof text, "%s(%" PRIu32 ")", value_type_name(type), size_max);
         record_str(w, text);
     } else {
-        record_str(w, value_text_type_name(type));
+        record_str(w, value_type_name(type));
     }
 }
 
@@ -317,13 +317,13 @@ static void put_definition(struct record_writer *w, const Tidemark__V1__TableDef
     for (size_t i = 0; i < t->n_columns; i++) {
         record_str(w, t->columns[i]->name);
         record_str(w, i == 0 ? "timestamp" : "column");
-        put_type(w, (int)t->columns[i]->type, t->columns[i]->size_max);
+        put_type(w, value_type_of(t->columns[i]->type), t->columns[i]->size_max);
         record_bool(w, t->columns[i]->not_null != 0);
     }
     for (size_t i = 0; i < t->n_tags; i++) {
         record_str(w, t->tags[i]->name);
         record_str(w, t->tags[i]->primary ? "primary tag" : "tag");
-        put_type(w, (int)t->tags[i]->type, t->tags[i]->size_max);
+        put_type(w, value_type_of(t->tags[i]->type), t->tags[i]->size_max);
         record_bool(w, t->tags[i]->not_null != 0);
     }
 }

@@ -202,30 +202,33 @@ static void put_value(struct scan *s, size_t column, size_t row)
         record_null(w);
         return;
     }
-    switch (m->columns[column].type) {
-    case TIDEMARK__V1__TYPE__DOUBLE:
-        record_double(w, scan_double(m, column, row));
+    switch (value_kind(m->columns[column].type)) {
+    case VALUE_KIND_REAL:
+        if (m->columns[column].type == VALUE_FLOAT) {
+            record_float(w, scan_float(m, column, row));
+        } else {
+            record_double(w, scan_double(m, column, row));
+        }
         break;
-    case TIDEMARK__V1__TYPE__UINT64:
+    case VALUE_KIND_UNSIGNED:
         record_uint(w, (uint64_t)scan_int64(m, column, row));
         break;
-    case TIDEMARK__V1__TYPE__FLOAT:
-        record_float(w, scan_float(m, column, row));
-        break;
-    case TIDEMARK__V1__TYPE__TIMESTAMP:
+    case VALUE_KIND_TIME:
         write_time(s, scan_int64(m, column, row));
         break;
-    case TIDEMARK__V1__TYPE__BYTES:
+    case VALUE_KIND_BYTES:
         put_bytes(s, scan_string(m, column, row));
         break;
-    case TIDEMARK__V1__TYPE__BOOL:
+    case VALUE_KIND_BOOL:
         record_bool(w, scan_bool(m, column, row));
         break;
-    case TIDEMARK__V1__TYPE__STRING:
+    case VALUE_KIND_TEXT:
         record_text(w, scan_string(m, column, row));
         break;
-    default:
+    case VALUE_KIND_SIGNED:
         record_int(w, scan_int64(m, column, row));
+        break;
+    case VALUE_KIND_NONE: /* the message was refused */
         break;
     }
 }
@@ -310,8 +313,7 @@ static enum cluster_wish on_message(void *context, struct bytes message)
     if (scan_message_read(&s->message, message, &s->failure) != ERR_OK) {
         return CLUSTER_STOP;
     }
-    if (s->message.rows > 0 && !s->timeless &&
-        s->message.columns[0].type != TIDEMARK__V1__TYPE__TIMESTAMP) {
+    if (s->message.rows > 0 && !s->timeless && s->message.columns[0].type != VALUE_TIMESTAMP) {
         (void)err_set(&s->failure, ERR_CORRUPT, "the node's response has rows without a time");
         return CLUSTER_STOP;
     }

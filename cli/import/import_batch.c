@@ -12,6 +12,7 @@
 #include "csv/value_text.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "proto/write_builder.h"
 
 _Static_assert(IMPORT_BATCH_SIZE_MAX + CSV_RECORD_SIZE_MAX < LIMIT_MESSAGE_SIZE_MAX,
                "a batch that takes one more record, however long, fits in a message");
@@ -23,34 +24,15 @@ struct value {
     struct bytes text;
 };
 
-struct column {
-    struct buf values; /* as the message wants them: 8 bytes, 1 byte, or encoded strings */
-    struct buf nulls;
-    bool some_null;
-};
-
-struct series {
-    size_t at, size; /* its key in 'series_keys' */
-};
-
 struct import_batch {
     const struct import_plan *plan; /* borrowed */
     size_t rows_max;
-    size_t row_count;
     uint64_t line_first, line_last;
-    struct column time;
-    struct column *columns; /* as in the plan */
-    struct value *values;   /* scratch: columns, then tags */
-    struct buf key;         /* scratch: all tags of the row */
-    struct buf series_keys;
-    struct series *series;
-    size_t series_count, series_capacity;
-    uint32_t *index; /* hash table: 1 + place in 'series', 0: free */
-    size_t index_size;
-    uint32_t *series_of_row;
+    struct write_builder rows; /* the time, then the columns of the plan */
+    struct value *values;      /* scratch: columns, then tags */
+    struct buf scratch;        /* of one value */
     uint64_t *row_hashes;
     uint64_t *series_hashes; /* of each row; when the plan has other tags */
-    size_t string_size;      /* of all string values */
     struct buf body;         /* encoded, without the id; empty: not yet */
 };
 
@@ -61,23 +43,23 @@ struct import_batch *import_batch_open(const struct import_plan *plan, size_t ro
     struct import_batch *b = mem_zalloc(sizeof *b);
     b->plan = plan;
     b->rows_max = rows_max;
-    b->columns = mem_array(plan->column_count + 1, sizeof *b->columns);
-    b->values = mem_array(plan->column_count + plan->tag_count + 1, sizeof *b->values);
-    b->index_size = 16;
-    while (b->index_size < rows_max * 2) {
-        b->index_size *= 2;
+    write_builder_init(&b->rows, 1 + plan->column_count);
+    write_builder_set_table(&b->rows, bytes_str(plan->database), bytes_str(plan->table),
+                            plan->table_id);
+    for (size_t i = 0; i < plan->tag_count; i++) {
+        write_builder_add_tag(&b->rows, bytes_str(plan->tags[i].name));
     }
-    b->index = mem_array(b->index_size, sizeof *b->index);
-    b->series_of_row = mem_array(rows_max, sizeof *b->series_of_row);
+    (void)write_builder_add_column(&b->rows, bytes_str(plan->time_name), VALUE_TIMESTAMP);
+    for (size_t i = 0; i < plan->column_count; i++) {
+        const struct import_column *c = &plan->columns[i];
+        /* A column of an unknown type gets only nulls: read_text() refuses all else. */
+        (void)write_builder_add_column(&b->rows, bytes_str(c->name),
+                                       value_type_is_valid(c->type) ? c->type : VALUE_INT64);
+    }
+    b->values = mem_array(plan->column_count + plan->tag_count + 1, sizeof *b->values);
     b->row_hashes = mem_array(rows_max, sizeof *b->row_hashes);
     b->series_hashes = plan->has_other_tags ? mem_array(rows_max, sizeof *b->series_hashes) : NULL;
     return b;
-}
-
-static void deinit_column(struct column *c)
-{
-    buf_deinit(&c->values);
-    buf_deinit(&c->nulls);
 }
 
 void import_batch_close(struct import_batch *b)
@@ -85,42 +67,19 @@ void import_batch_close(struct import_batch *b)
     if (b == NULL) {
         return;
     }
-    for (size_t i = 0; i < b->plan->column_count; i++) {
-        deinit_column(&b->columns[i]);
-    }
-    deinit_column(&b->time);
-    buf_deinit(&b->key);
-    buf_deinit(&b->series_keys);
+    write_builder_deinit(&b->rows);
+    buf_deinit(&b->scratch);
     buf_deinit(&b->body);
-    mem_free(b->columns);
     mem_free(b->values);
-    mem_free(b->series);
-    mem_free(b->index);
-    mem_free(b->series_of_row);
     mem_free(b->row_hashes);
     mem_free(b->series_hashes);
     mem_free(b);
 }
 
-static void reset_column(struct column *c)
-{
-    buf_reset(&c->values);
-    buf_reset(&c->nulls);
-    c->some_null = false;
-}
-
 void import_batch_reset(struct import_batch *b)
 {
-    for (size_t i = 0; i < b->plan->column_count; i++) {
-        reset_column(&b->columns[i]);
-    }
-    reset_column(&b->time);
-    buf_reset(&b->series_keys);
+    write_builder_reset(&b->rows);
     buf_reset(&b->body);
-    memset(b->index, 0, b->index_size * sizeof *b->index);
-    b->series_count = 0;
-    b->row_count = 0;
-    b->string_size = 0;
 }
 
 /* --- one record, value by value --- */
@@ -130,7 +89,7 @@ static enum err_code not_a(struct bytes text, const struct import_column *c, con
 {
     return err_set(e, ERR_INVALID, "%s '%s': '%.*s' is not a valid %s", kind, c->name,
                    text.size > 40 ? 40 : (int)text.size, (const char *)text.data,
-                   value_text_type_name(c->type));
+                   value_type_name(c->type));
 }
 
 static enum err_code check_text(struct bytes text, const struct import_column *c, const char *kind,
@@ -162,47 +121,32 @@ static enum err_code check_bytes(struct bytes text, const struct import_column *
     return code;
 }
 
-static bool read_whole(struct bytes text, int64_t least, int64_t greatest, uint64_t *bits)
-{
-    int64_t number = 0;
-    if (!value_text_int64(text, &number) || number < least || number > greatest) {
-        return false;
-    }
-    *bits = (uint64_t)number;
-    return true;
-}
-
 /* A number or a bool. False: it is none. */
-static bool read_word(struct bytes text, int type, uint64_t *bits)
+static bool read_word(struct bytes text, enum value_type type, uint64_t *bits)
 {
+    int64_t whole = 0;
     double real = 0;
     float narrow = 0;
     bool truth = false;
     bool good = false;
-    switch (type) {
-    case TIDEMARK__V1__TYPE__INT64:
-        return read_whole(text, INT64_MIN, INT64_MAX, bits);
-    case TIDEMARK__V1__TYPE__UINT64:
-        return value_text_uint64(text, bits);
-    case TIDEMARK__V1__TYPE__INT32:
-        return read_whole(text, INT32_MIN, INT32_MAX, bits);
-    case TIDEMARK__V1__TYPE__INT16:
-        return read_whole(text, INT16_MIN, INT16_MAX, bits);
-    case TIDEMARK__V1__TYPE__FLOAT:
+    if (value_is_unsigned(type)) {
+        good = value_text_uint64(text, bits);
+    } else if (value_is_integer(type)) {
+        good = value_text_int64(text, &whole);
+        *bits = (uint64_t)whole;
+    } else if (type == VALUE_FLOAT) {
         good = value_text_float(text, &narrow);
         uint32_t low = 0;
         memcpy(&low, &narrow, sizeof low);
         *bits = low;
-        return good;
-    case TIDEMARK__V1__TYPE__BOOL:
+    } else if (type == VALUE_BOOL) {
         good = value_text_bool(text, &truth);
         *bits = truth ? 1 : 0;
-        return good;
-    default:
+    } else {
         good = value_text_double(text, &real);
         memcpy(bits, &real, sizeof *bits);
-        return good;
     }
+    return good && value_word_is_valid(type, *bits);
 }
 
 /* A tag is text to the node, and a time in it a number in the table's unit: so it is
@@ -227,16 +171,13 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
                                struct err *e)
 {
     int64_t time = 0;
-    switch (c->type) {
-    case TIDEMARK__V1__TYPE__INT64:
-    case TIDEMARK__V1__TYPE__UINT64:
-    case TIDEMARK__V1__TYPE__INT32:
-    case TIDEMARK__V1__TYPE__INT16:
-    case TIDEMARK__V1__TYPE__FLOAT:
-    case TIDEMARK__V1__TYPE__DOUBLE:
-    case TIDEMARK__V1__TYPE__BOOL:
+    switch (value_kind(c->type)) {
+    case VALUE_KIND_SIGNED:
+    case VALUE_KIND_UNSIGNED:
+    case VALUE_KIND_REAL:
+    case VALUE_KIND_BOOL:
         return read_word(text, c->type, &out->bits) ? ERR_OK : not_a(text, c, kind, e);
-    case TIDEMARK__V1__TYPE__TIMESTAMP:
+    case VALUE_KIND_TIME:
         if (is_tag_number(p, c, text, &time)) {
             out->bits = (uint64_t)time;
             return ERR_OK;
@@ -247,17 +188,18 @@ static enum err_code read_text(const struct import_plan *p, struct bytes text,
         }
         out->bits = (uint64_t)time;
         return ERR_OK;
-    case TIDEMARK__V1__TYPE__BYTES:
+    case VALUE_KIND_BYTES:
         out->text = text;
         return check_bytes(text, c, kind, e);
-    case TIDEMARK__V1__TYPE__STRING:
+    case VALUE_KIND_TEXT:
         out->text = text;
         return check_text(text, c, kind, e);
-    default:
-        return err_set(e, ERR_UNSUPPORTED,
-                       "%s '%s' has a type that this client does not know; upgrade the client",
-                       kind, c->name);
+    case VALUE_KIND_NONE:
+        break;
     }
+    return err_set(e, ERR_UNSUPPORTED,
+                   "%s '%s' has a type that this client does not know; upgrade the client", kind,
+                   c->name);
 }
 
 /* A field without anything is no value; "" is an empty text. */
@@ -271,7 +213,7 @@ static enum err_code read_value(const struct import_plan *p, const struct csv_re
     if (c->field != IMPORT_NO_FIELD) {
         const struct csv_field *field = &record->fields[c->field];
         text = field->text;
-        there = text.size > 0 || (field->quoted && c->type == TIDEMARK__V1__TYPE__STRING);
+        there = text.size > 0 || (field->quoted && c->type == VALUE_STRING);
     } else if (c->constant != NULL) {
         text = bytes_str(c->constant);
         there = true;
@@ -290,12 +232,12 @@ static enum err_code read_value(const struct import_plan *p, const struct csv_re
 static enum err_code check_tag(const struct import_column *c, const struct value *v, struct err *e)
 {
     double real = 0;
-    if (c->type == TIDEMARK__V1__TYPE__FLOAT) {
+    if (c->type == VALUE_FLOAT) {
         uint32_t low = (uint32_t)v->bits;
         float narrow = 0;
         memcpy(&narrow, &low, sizeof narrow);
         real = (double)narrow;
-    } else if (c->type == TIDEMARK__V1__TYPE__DOUBLE) {
+    } else if (c->type == VALUE_DOUBLE) {
         memcpy(&real, &v->bits, sizeof real);
     }
     return real - real == 0 ? ERR_OK
@@ -327,24 +269,24 @@ static enum err_code read_record(struct import_batch *b, const struct csv_record
 static struct bytes tag_text(const struct import_column *c, const struct value *v,
                              char number[VALUE_TEXT_DOUBLE_SIZE])
 {
-    if (value_text_type_is_long(c->type)) {
+    if (value_is_long(c->type)) {
         return v->text;
     }
-    if (c->type == TIDEMARK__V1__TYPE__BOOL) {
+    if (c->type == VALUE_BOOL) {
         return bytes_str(v->bits != 0 ? "true" : "false");
     }
-    if (c->type == TIDEMARK__V1__TYPE__DOUBLE) {
+    if (c->type == VALUE_DOUBLE) {
         double real = 0;
         memcpy(&real, &v->bits, sizeof real);
         return bytes_str(value_text_print_double(real == 0 ? 0 : real, number));
     }
-    if (c->type == TIDEMARK__V1__TYPE__FLOAT) {
+    if (c->type == VALUE_FLOAT) {
         uint32_t low = (uint32_t)v->bits;
         float real = 0;
         memcpy(&real, &low, sizeof real);
         return bytes_str(value_text_print_float(real == 0 ? 0 : real, number));
     }
-    if (c->type == TIDEMARK__V1__TYPE__UINT64) {
+    if (value_is_unsigned(c->type)) {
         (void)snprintf(number, VALUE_TEXT_DOUBLE_SIZE, "%" PRIu64, v->bits);
         return bytes_str(number);
     }
@@ -362,125 +304,94 @@ static void lower_digits(uint8_t *text, size_t size)
     }
 }
 
-/* All tags of the row, each as: 0, or 1 and the text with its size. Returns the size of
- * the primary ones, which stand first. */
-static size_t make_key(struct import_batch *b)
+/* Returns a hash of the primary tags, which stand first. */
+static uint64_t put_tags(struct import_batch *b)
 {
     const struct import_plan *p = b->plan;
-    size_t primary = 0;
-    buf_reset(&b->key);
+    size_t primary_size = 0;
+    uint64_t primary_nulls = 0;
     for (size_t i = 0; i < p->tag_count; i++) {
         const struct value *v = &b->values[p->column_count + i];
         char number[VALUE_TEXT_DOUBLE_SIZE];
-        buf_put_u8(&b->key, v->null ? 0 : 1);
-        if (!v->null) {
+        struct buf *tags = &b->rows.tags;
+        if (v->null) {
+            write_builder_put_null_tag(&b->rows);
+        } else {
             struct bytes text = tag_text(&p->tags[i], v, number);
-            buf_put_blob(&b->key, text);
-            if (p->tags[i].type == TIDEMARK__V1__TYPE__BYTES) {
-                lower_digits(b->key.data + b->key.size - text.size, text.size);
+            write_builder_put_tag(&b->rows, text);
+            if (p->tags[i].type == VALUE_BYTES) {
+                lower_digits(tags->data + tags->size - text.size, text.size);
             }
         }
-        primary = p->tags[i].primary ? b->key.size : primary;
-    }
-    return primary;
-}
-
-static uint32_t find_or_add_series(struct import_batch *b)
-{
-    struct bytes key = buf_bytes(&b->key);
-    size_t i = (size_t)hash64(key) & (b->index_size - 1);
-    for (; b->index[i] != 0; i = (i + 1) & (b->index_size - 1)) {
-        const struct series *s = &b->series[b->index[i] - 1];
-        if (bytes_equal(bytes_of(b->series_keys.data + s->at, s->size), key)) {
-            return b->index[i] - 1;
+        if (p->tags[i].primary) {
+            primary_size = tags->size;
+            primary_nulls = (primary_nulls * 3) + (v->null ? 1 : 0);
         }
     }
-    b->series = mem_grow(b->series, &b->series_capacity, b->series_count + 1, sizeof *b->series);
-    b->series[b->series_count] = (struct series){b->series_keys.size, key.size};
-    buf_put_bytes(&b->series_keys, key);
-    b->index[i] = (uint32_t)++b->series_count;
-    return b->index[i] - 1;
+    return hash64(bytes_of(b->rows.tags.data, primary_size)) + primary_nulls;
 }
 
 /* --- adding --- */
 
-static void put_null(struct column *c, size_t row, bool null)
+static void put_value(struct import_batch *b, struct built_column *c, const struct value *v)
 {
-    if (row % 8 == 0) {
-        buf_put_u8(&c->nulls, 0);
-    }
-    if (null) {
-        c->nulls.data[row / 8] |= (uint8_t)(1U << (row % 8));
-        c->some_null = true;
-    }
-}
-
-static void put_value(struct import_batch *b, const struct import_column *plan, struct column *c,
-                      const struct value *v)
-{
-    put_null(c, b->row_count, v->null);
-    if (plan->type == TIDEMARK__V1__TYPE__STRING) {
-        wire_put_item(&c->values, PB_COLUMN_STRING_VALUES, v->text);
-        b->string_size += v->text.size + 8;
-    } else if (plan->type == TIDEMARK__V1__TYPE__BYTES) {
-        size_t mark = wire_begin(&c->values, PB_COLUMN_STRING_VALUES);
-        bool good = v->null || value_text_bytes(v->text, &c->values);
+    if (v->null) {
+        write_builder_put_null(&b->rows, c);
+    } else if (value_kind(c->type) == VALUE_KIND_BYTES) {
+        buf_reset(&b->scratch);
+        bool good = value_text_bytes(v->text, &b->scratch);
         CHECK(good);
-        wire_end(&c->values, mark);
-        b->string_size += v->text.size + 8;
-    } else if (plan->type == TIDEMARK__V1__TYPE__FLOAT) {
-        buf_put_u32(&c->values, (uint32_t)v->bits);
-    } else if (plan->type == TIDEMARK__V1__TYPE__BOOL) {
-        buf_put_u8(&c->values, (uint8_t)v->bits);
+        write_builder_put_long(&b->rows, c, buf_bytes(&b->scratch));
+    } else if (value_is_long(c->type)) {
+        write_builder_put_long(&b->rows, c, v->text);
     } else {
-        buf_put_u64(&c->values, v->bits);
+        write_builder_put_word(&b->rows, c, v->bits);
     }
 }
 
 enum err_code import_batch_add(struct import_batch *b, const struct csv_record *record,
                                int64_t time, struct err *e)
 {
+    size_t place = b->rows.row_count;
     CHECK(b->body.size == 0);
-    CHECK(b->row_count < b->rows_max);
+    CHECK(place < b->rows_max);
     enum err_code code = read_record(b, record, e);
     if (code != ERR_OK) {
         return code;
     }
-    size_t primary = make_key(b);
-    if (b->key.size > LIMIT_SERIES_KEY_SIZE_MAX) {
+    uint64_t primary_hash = put_tags(b);
+    if (b->rows.tags.size - b->rows.null_tag_count > LIMIT_SERIES_KEY_SIZE_MAX) {
+        write_builder_drop_row(&b->rows);
         return err_set(e, ERR_RANGE, "the combined size of the row's tags is over the limit");
     }
-    uint64_t primary_hash = hash64(bytes_of(b->key.data, primary));
     uint8_t row[16];
     bytes_put_u64(row, primary_hash);
     bytes_put_u64(row + 8, (uint64_t)time);
-    b->row_hashes[b->row_count] = hash64(bytes_of(row, sizeof row));
+    b->row_hashes[place] = hash64(bytes_of(row, sizeof row));
     if (b->series_hashes != NULL) {
-        b->series_hashes[b->row_count] = primary_hash;
+        b->series_hashes[place] = primary_hash;
     }
-    b->series_of_row[b->row_count] = find_or_add_series(b);
-    buf_put_u64(&b->time.values, (uint64_t)time);
+    write_builder_put_word(&b->rows, &b->rows.columns[0], (uint64_t)time);
     for (size_t i = 0; i < b->plan->column_count; i++) {
-        put_value(b, &b->plan->columns[i], &b->columns[i], &b->values[i]);
+        put_value(b, &b->rows.columns[1 + i], &b->values[i]);
     }
-    b->line_first = b->row_count == 0 ? record->line : b->line_first;
+    write_builder_end_row(&b->rows);
+    b->line_first = place == 0 ? record->line : b->line_first;
     b->line_last = record->line;
-    b->row_count++;
     return ERR_OK;
 }
 
 size_t import_batch_rows(const struct import_batch *b)
 {
-    return b->row_count;
+    return b->rows.row_count;
 }
 
 bool import_batch_is_full(const struct import_batch *b)
 {
-    size_t size =
-        b->string_size + b->series_keys.size + b->row_count * (8 * (b->plan->column_count + 1) + 4);
+    size_t size = write_builder_size(&b->rows);
     /* The node takes room for eight rows of all columns for each series, and refuses too much. */
-    uint64_t memory = (uint64_t)b->row_count * b->plan->table_column_count * 9 * 9;
-    return b->row_count == b->rows_max || size >= IMPORT_BATCH_SIZE_MAX ||
+    uint64_t memory = (uint64_t)b->rows.row_count * b->plan->table_column_count * 9 * 9;
+    return b->rows.row_count == b->rows_max || size >= IMPORT_BATCH_SIZE_MAX ||
            memory >= LIMIT_WRITE_MEMORY_SIZE_MAX / 2;
 }
 
@@ -506,93 +417,11 @@ const uint64_t *import_batch_keys(const struct import_batch *b)
 
 /* --- encoding --- */
 
-static void encode_series(const struct import_batch *b, const struct series *s, struct buf *out)
-{
-    size_t tag_count = b->plan->tag_count;
-    struct cursor key = cursor_of(bytes_of(b->series_keys.data + s->at, s->size));
-    uint8_t nulls[LIMIT_TAGS_MAX / 8 + 1] = {0};
-    bool some_null = false;
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
-    for (size_t i = 0; i < tag_count; i++) {
-        struct bytes text = {0};
-        if (cursor_u8(&key) == 0) {
-            CHECK(i / 8 < sizeof nulls);
-            nulls[i / 8] |= (uint8_t)(1U << (i % 8));
-            some_null = true;
-        } else {
-            text = cursor_blob(&key);
-        }
-        wire_put_item(out, PB_SERIES_TAGS_VALUES, text);
-    }
-    CHECK(cursor_done(&key));
-    if (some_null) {
-        wire_put_bytes(out, PB_SERIES_TAGS_NULLS, bytes_of(nulls, (tag_count + 7) / 8));
-    }
-    wire_end(out, mark);
-}
-
-static void encode_column(const char *name, int type, const struct column *c, struct buf *out)
-{
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
-    wire_put_str(out, PB_COLUMN_NAME, name);
-    switch (type) {
-    case TIDEMARK__V1__TYPE__DOUBLE:
-        wire_put_bytes(out, PB_COLUMN_DOUBLE_VALUES, buf_bytes(&c->values));
-        break;
-    case TIDEMARK__V1__TYPE__UINT64:
-        wire_put_bytes(out, PB_COLUMN_UINT64_VALUES, buf_bytes(&c->values));
-        break;
-    case TIDEMARK__V1__TYPE__BOOL:
-        wire_put_bytes(out, PB_COLUMN_BOOL_VALUES, buf_bytes(&c->values));
-        break;
-    case TIDEMARK__V1__TYPE__FLOAT:
-        wire_put_bytes(out, PB_COLUMN_FLOAT_VALUES, buf_bytes(&c->values));
-        break;
-    case TIDEMARK__V1__TYPE__STRING: /* its fields are encoded already */
-    case TIDEMARK__V1__TYPE__BYTES:
-        buf_put_bytes(out, buf_bytes(&c->values));
-        break;
-    default:
-        wire_put_bytes(out, PB_COLUMN_INT64_VALUES, buf_bytes(&c->values));
-        break;
-    }
-    if (c->some_null) {
-        wire_put_bytes(out, PB_COLUMN_NULLS, buf_bytes(&c->nulls));
-    }
-    wire_end(out, mark);
-}
-
-static void encode_body(struct import_batch *b)
-{
-    const struct import_plan *p = b->plan;
-    struct buf *out = &b->body;
-    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, p->database);
-    wire_put_str(out, PB_WRITE_REQUEST_TABLE, p->table);
-    for (size_t i = 0; i < p->tag_count; i++) {
-        wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, p->tags[i].name);
-    }
-    for (size_t i = 0; i < b->series_count; i++) {
-        encode_series(b, &b->series[i], out);
-    }
-    if (b->series_count > 1) {
-        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
-        for (size_t i = 0; i < b->row_count; i++) {
-            buf_put_varint(out, b->series_of_row[i]);
-        }
-        wire_end(out, mark);
-    }
-    encode_column(p->time_name, TIDEMARK__V1__TYPE__TIMESTAMP, &b->time, out);
-    for (size_t i = 0; i < p->column_count; i++) {
-        encode_column(p->columns[i].name, p->columns[i].type, &b->columns[i], out);
-    }
-    wire_put_fixed64(out, PB_WRITE_REQUEST_TABLE_ID, p->table_id);
-}
-
 void import_batch_encode(struct import_batch *b, const struct import_id *id, struct buf *out)
 {
-    CHECK(b->row_count > 0);
+    CHECK(b->rows.row_count > 0);
     if (b->body.size == 0) {
-        encode_body(b);
+        write_builder_encode(&b->rows, &b->body);
     }
     size_t mark = wire_begin(out, PB_WRITE_REQUEST_ID);
     wire_put_uint(out, PB_REQUEST_ID_SESSION, id->session);

@@ -48,7 +48,7 @@ static size_t find_field(const struct csv_layout *l, const char *name)
 
 /* --- a new table --- */
 
-static void put_column(struct buf *out, const char *name, int type, bool not_null)
+static void put_column(struct buf *out, const char *name, enum value_type type, bool not_null)
 {
     size_t mark = wire_begin(out, PB_TABLE_DEFINITION_COLUMNS);
     wire_put_str(out, PB_COLUMN_DEFINITION_NAME, name);
@@ -57,7 +57,7 @@ static void put_column(struct buf *out, const char *name, int type, bool not_nul
     wire_end(out, mark);
 }
 
-static void put_tag(struct buf *out, const char *name, int type, bool not_null)
+static void put_tag(struct buf *out, const char *name, enum value_type type, bool not_null)
 {
     size_t mark = wire_begin(out, PB_TABLE_DEFINITION_TAGS);
     wire_put_str(out, PB_TAG_DEFINITION_NAME, name);
@@ -81,7 +81,7 @@ static void put_tags(const struct import_request *r, const struct csv_layout *l,
     for (size_t i = 0; i < r->constant_count; i++) {
         size_t size = strcspn(r->constants[i], "=");
         char *name = mem_format("%.*s", (int)size, r->constants[i]);
-        put_tag(out, name, TIDEMARK__V1__TYPE__STRING, true);
+        put_tag(out, name, VALUE_STRING, true);
         mem_free(name);
     }
 }
@@ -101,7 +101,7 @@ enum err_code import_guess_table(const struct import_request *request,
     struct buf packed = {0};
     wire_put_str(&packed, PB_TABLE_DEFINITION_DATABASE, request->database);
     wire_put_str(&packed, PB_TABLE_DEFINITION_TABLE, request->table);
-    put_column(&packed, layout->time_name, TIDEMARK__V1__TYPE__TIMESTAMP, true);
+    put_column(&packed, layout->time_name, VALUE_TIMESTAMP, true);
     for (size_t i = 0; i < layout->count; i++) {
         if (layout->columns[i].role == CSV_ROLE_VALUE) {
             put_column(&packed, layout->columns[i].name, layout->columns[i].type, false);
@@ -134,11 +134,12 @@ enum err_code import_plan_targets(const Tidemark__V1__TableDefinition *table,
     struct csv_target *all = mem_array(table->n_columns + table->n_tags + 1, sizeof *all);
     size_t count = 0;
     for (size_t i = 0; i < table->n_columns; i++) {
-        all[count++] =
-            (struct csv_target){table->columns[i]->name, (int)table->columns[i]->type, false};
+        all[count++] = (struct csv_target){table->columns[i]->name,
+                                           value_type_of(table->columns[i]->type), false};
     }
     for (size_t i = 0; i < table->n_tags; i++) {
-        all[count++] = (struct csv_target){table->tags[i]->name, (int)table->tags[i]->type, true};
+        all[count++] =
+            (struct csv_target){table->tags[i]->name, value_type_of(table->tags[i]->type), true};
     }
     *targets = all;
     options->targets = all;
@@ -184,7 +185,7 @@ static enum err_code plan_columns(struct import_plan *p, const struct csv_layout
         }
         p->columns[p->column_count++] = (struct import_column){
             .name = mem_strdup(name),
-            .type = (int)c->type,
+            .type = value_type_of(c->type),
             .size_max = c->size_max,
             .not_null = c->not_null != 0,
             .field = i,
@@ -223,7 +224,7 @@ static enum err_code plan_tag(struct import_plan *p, const struct import_request
     p->has_other_tags = p->has_other_tags || !tag->primary;
     p->tags[p->tag_count++] = (struct import_column){
         .name = mem_strdup(tag->name),
-        .type = (int)tag->type,
+        .type = value_type_of(tag->type),
         .size_max = tag->size_max,
         .not_null = tag->not_null != 0,
         .tag = true,

@@ -14,6 +14,7 @@
 #include "csv/csv_layout.h"
 #include "csv/time_text.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
+#include "proto/value_type.h"
 
 /* Not a field of the file: a constant, or always null. */
 #define IMPORT_NO_FIELD SIZE_MAX
@@ -28,8 +29,8 @@ struct import_request {
 };
 
 struct import_column {
-    char *name;        /* owned */
-    int type;          /* tidemark.v1.Type */
+    char *name; /* owned */
+    enum value_type type;
     uint32_t size_max; /* of text and bytes */
     bool not_null;
     bool tag;

@@ -26,14 +26,14 @@ static void put_value(const struct import_column *c, const struct csv_record *re
     if (c->field != IMPORT_NO_FIELD) {
         field = record->fields[c->field];
     }
-    bool is_text = value_text_type_is_long(c->type) || c->type == TIDEMARK__V1__TYPE__TIMESTAMP;
-    bool is_real = c->type == TIDEMARK__V1__TYPE__DOUBLE || c->type == TIDEMARK__V1__TYPE__FLOAT;
+    bool is_text = value_is_long(c->type) || c->type == VALUE_TIMESTAMP;
+    bool is_real = value_is_real(c->type);
     bool truth = false;
     double real = 0;
     int64_t whole = 0;
-    if (field.text.size == 0 && !(field.quoted && c->type == TIDEMARK__V1__TYPE__STRING)) {
+    if (field.text.size == 0 && !(field.quoted && c->type == VALUE_STRING)) {
         record_null(w);
-    } else if (c->type == TIDEMARK__V1__TYPE__BOOL && value_text_bool(field.text, &truth)) {
+    } else if (c->type == VALUE_BOOL && value_text_bool(field.text, &truth)) {
         record_bool(w, truth);
     } else if (is_real && value_text_double(field.text, &real)) {
         record_double(w, real);

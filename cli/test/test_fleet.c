@@ -71,7 +71,7 @@ TEST(fleet, only_first_rows_of_hosts_bring_all_tags)
 /* The line of a row as the request says it. */
 static void print_row(const Tidemark__V1__WriteRequest *w, size_t row, struct buf *out)
 {
-    Tidemark__V1__SeriesTags *series = w->series[w->series_of_row[row]];
+    Tidemark__V1__SeriesTags *series = w->series[w->n_series > 1 ? w->series_of_row[row] : 0];
     buf_printf(out, "%s", w->table);
     for (size_t i = 0; i < series->n_values; i++) {
         buf_printf(out, ",%s=%.*s", w->tag_names[i], (int)series->values[i].len,
@@ -92,7 +92,7 @@ TEST(fleet, lines_and_requests_of_one_seed_hold_the_same_rows)
     struct buf rows = {0};
     for (size_t i = 0; i < 2; i++) {
         Tidemark__V1__WriteRequest *w = next_request(one, i == 0 ? 2 : 1);
-        for (size_t row = 0; row < w->n_series_of_row; row++) {
+        for (size_t row = 0; row < w->columns[0]->n_int64_values; row++) {
             print_row(w, row, &rows);
         }
         tidemark__v1__write_request__free_unpacked(w, NULL);

@@ -8,21 +8,18 @@
 
 /* Fields: 0 time, 1 double, 2 int64, 3 bool, 4 string, 5 tag host, 6 tag rack (nullable). */
 static struct import_column columns[] = {
-    {.name = (char *)(uintptr_t)"d", .type = TIDEMARK__V1__TYPE__DOUBLE, .field = 1},
-    {.name = (char *)(uintptr_t)"i", .type = TIDEMARK__V1__TYPE__INT64, .field = 2},
-    {.name = (char *)(uintptr_t)"b", .type = TIDEMARK__V1__TYPE__BOOL, .field = 3},
-    {.name = (char *)(uintptr_t)"s", .type = TIDEMARK__V1__TYPE__STRING, .field = 4},
+    {.name = (char *)(uintptr_t)"d", .type = VALUE_DOUBLE, .field = 1},
+    {.name = (char *)(uintptr_t)"i", .type = VALUE_INT64, .field = 2},
+    {.name = (char *)(uintptr_t)"b", .type = VALUE_BOOL, .field = 3},
+    {.name = (char *)(uintptr_t)"s", .type = VALUE_STRING, .field = 4},
 };
 static struct import_column tags[] = {
     {.name = (char *)(uintptr_t)"host",
-     .type = TIDEMARK__V1__TYPE__STRING,
+     .type = VALUE_STRING,
      .not_null = true,
      .primary = true,
      .field = 5},
-    {.name = (char *)(uintptr_t)"rack",
-     .type = TIDEMARK__V1__TYPE__INT64,
-     .primary = true,
-     .field = 6},
+    {.name = (char *)(uintptr_t)"rack", .type = VALUE_INT64, .primary = true, .field = 6},
 };
 static struct import_plan plan = {
     .database = (char *)(uintptr_t)"db",
@@ -224,9 +221,9 @@ TEST(import_batch, what_the_node_takes_for_one_tag_is_one_series)
         int type;
         const char *one, *other;
     } cases[] = {
-        {TIDEMARK__V1__TYPE__DOUBLE, "1,0", "1,-0.0"},
-        {TIDEMARK__V1__TYPE__FLOAT, "1,0", "1,-0"},
-        {TIDEMARK__V1__TYPE__BYTES, "1,\\xabcdef09", "1,\\xABcDEF09"},
+        {VALUE_DOUBLE, "1,0", "1,-0.0"},
+        {VALUE_FLOAT, "1,0", "1,-0"},
+        {VALUE_BYTES, "1,\\xabcdef09", "1,\\xABcDEF09"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct import_column tag = {.name = (char *)(uintptr_t)"tag",
@@ -283,7 +280,7 @@ TEST(import_batch, a_time_in_a_tag_is_a_number_in_the_tables_unit)
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct import_column tag = {.name = (char *)(uintptr_t)"begun",
-                                    .type = TIDEMARK__V1__TYPE__TIMESTAMP,
+                                    .type = VALUE_TIMESTAMP,
                                     .tag = true,
                                     .primary = true,
                                     .field = 1};
@@ -308,15 +305,15 @@ TEST(import_batch, a_time_in_a_tag_is_a_number_in_the_tables_unit)
 /* --- narrow types, floats, bytes, further times --- */
 
 static struct import_column narrow_columns[] = {
-    {.name = (char *)(uintptr_t)"i16", .type = TIDEMARK__V1__TYPE__INT16, .field = 1},
-    {.name = (char *)(uintptr_t)"i32", .type = TIDEMARK__V1__TYPE__INT32, .field = 2},
-    {.name = (char *)(uintptr_t)"f", .type = TIDEMARK__V1__TYPE__FLOAT, .field = 3},
-    {.name = (char *)(uintptr_t)"y", .type = TIDEMARK__V1__TYPE__BYTES, .size_max = 2, .field = 4},
-    {.name = (char *)(uintptr_t)"t", .type = TIDEMARK__V1__TYPE__TIMESTAMP, .field = 5},
+    {.name = (char *)(uintptr_t)"i16", .type = VALUE_INT16, .field = 1},
+    {.name = (char *)(uintptr_t)"i32", .type = VALUE_INT32, .field = 2},
+    {.name = (char *)(uintptr_t)"f", .type = VALUE_FLOAT, .field = 3},
+    {.name = (char *)(uintptr_t)"y", .type = VALUE_BYTES, .size_max = 2, .field = 4},
+    {.name = (char *)(uintptr_t)"t", .type = VALUE_TIMESTAMP, .field = 5},
 };
 static struct import_column narrow_tags[] = {
     {.name = (char *)(uintptr_t)"level",
-     .type = TIDEMARK__V1__TYPE__FLOAT,
+     .type = VALUE_FLOAT,
      .not_null = true,
      .primary = true,
      .field = 6},

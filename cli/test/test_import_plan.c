@@ -192,7 +192,7 @@ TEST(import_plan, matches_fields_by_name_with_primary_tags_first)
     REQUIRE_UINT(p.column_count, 2);
     EXPECT_STR(p.columns[0].name, "v");
     EXPECT_UINT(p.columns[0].field, 0);
-    EXPECT_INT(p.columns[1].type, TIDEMARK__V1__TYPE__BOOL);
+    EXPECT_INT(p.columns[1].type, VALUE_BOOL);
     REQUIRE_UINT(p.tag_count, 3);
     EXPECT_STR(p.tags[0].name, "host");
     EXPECT(p.tags[0].not_null);

@@ -6,15 +6,13 @@
 TEST(import_preview, a_row_shows_its_time_tags_and_typed_values)
 {
     char names[][8] = {"at", "site", "on", "n", "s", "v", "mill"};
-    struct import_column tag = {.name = names[1],
-                                .type = TIDEMARK__V1__TYPE__STRING,
-                                .field = IMPORT_NO_FIELD,
-                                .constant = names[6]};
+    struct import_column tag = {
+        .name = names[1], .type = VALUE_STRING, .field = IMPORT_NO_FIELD, .constant = names[6]};
     struct import_column columns[] = {
-        {.name = names[2], .type = TIDEMARK__V1__TYPE__BOOL, .field = 0},
-        {.name = names[3], .type = TIDEMARK__V1__TYPE__INT64, .field = 1},
-        {.name = names[4], .type = TIDEMARK__V1__TYPE__STRING, .field = 1},
-        {.name = names[5], .type = TIDEMARK__V1__TYPE__DOUBLE, .field = 2},
+        {.name = names[2], .type = VALUE_BOOL, .field = 0},
+        {.name = names[3], .type = VALUE_INT64, .field = 1},
+        {.name = names[4], .type = VALUE_STRING, .field = 1},
+        {.name = names[5], .type = VALUE_DOUBLE, .field = 2},
     };
     struct import_plan plan = {.precision = 3,
                                .time_name = names[0],

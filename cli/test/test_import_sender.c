@@ -6,11 +6,9 @@
 #include "testkit/test.h"
 
 static struct import_column column = {
-    .name = (char *)(uintptr_t)"value", .type = TIDEMARK__V1__TYPE__INT64, .field = 1};
-static struct import_column tag = {.name = (char *)(uintptr_t)"host",
-                                   .type = TIDEMARK__V1__TYPE__STRING,
-                                   .primary = true,
-                                   .field = 2};
+    .name = (char *)(uintptr_t)"value", .type = VALUE_INT64, .field = 1};
+static struct import_column tag = {
+    .name = (char *)(uintptr_t)"host", .type = VALUE_STRING, .primary = true, .field = 2};
 static const struct import_plan plan = {
     .database = (char *)(uintptr_t)"db",
     .table = (char *)(uintptr_t)"t",

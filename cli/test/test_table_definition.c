@@ -86,7 +86,8 @@ TEST(table_definition, refuses_what_it_does_not_understand)
     }
     EXPECT_UINT(b.size, 0);
     EXPECT_ERR(table_put_column(&b, "v:money", &e), ERR_INVALID);
-    EXPECT_STR(e.text, "'v:money': 'money' is not a valid type; use " VALUE_TEXT_TYPES);
+    EXPECT_STR(e.text, "'v:money': 'money' is not a valid type; use timestamp, int64, double, "
+                       "bool, string, int16, int32, float32, varbytes or uint64");
     EXPECT_ERR(table_put_tag(&b, "h", &e), ERR_INVALID);
     EXPECT_STR(e.text, "'h' is not of the form NAME:TYPE[:primary][:nullable]");
     buf_deinit(&b);

@@ -181,20 +181,6 @@ TEST(value_text, reads_durations)
     }
 }
 
-TEST(value_text, knows_types_by_their_names)
-{
-    EXPECT_INT(value_text_type(bytes_str("double")), 3);
-    EXPECT_INT(value_text_type(bytes_str("BIGINT")), 2);
-    EXPECT_INT(value_text_type(bytes_str("varchar")), 5);
-    EXPECT_INT(value_text_type(bytes_str("decimal")), 0);
-    EXPECT_STR(value_text_type_name(4), "bool");
-    EXPECT_STR(value_text_type_name(0), "?");
-    EXPECT_STR(value_text_type_name(11), "?");
-    for (int i = 1; i <= 9; i++) {
-        EXPECT_INT(value_text_type(bytes_str(value_text_type_name(i))), i);
-    }
-}
-
 TEST(value_text, a_type_may_have_a_greatest_size)
 {
     uint32_t size = 7;

@@ -118,19 +118,7 @@ bool sql_relation_find(struct sql_context *c, struct sql_table_name name, struct
 
 enum sql_type sql_type_of_stored(enum value_type type)
 {
-    static const enum sql_type types[VALUE_TYPE_END] = {
-        [VALUE_TIMESTAMP] = SQL_TIMESTAMPTZ,
-        [VALUE_INT64] = SQL_INT8,
-        [VALUE_DOUBLE] = SQL_FLOAT8,
-        [VALUE_BOOL] = SQL_BOOL,
-        [VALUE_STRING] = SQL_TEXT,
-        [VALUE_INT16] = SQL_INT2,
-        [VALUE_INT32] = SQL_INT4,
-        [VALUE_FLOAT] = SQL_FLOAT4,
-        [VALUE_BYTES] = SQL_BYTEA,
-        [VALUE_UINT64] = SQL_NUMERIC,
-    };
-    return types[type];
+    return sql_type_of_oid(value_types[type].sql_oid);
 }
 
 struct sql_column sql_stored_column(const struct table *t, struct stored_index index)

@@ -64,6 +64,7 @@ bool sql_tag_encoder_put(struct sql_tag_encoder *t, size_t place, enum sql_type 
                          struct sql_datum datum, struct buf *body)
 {
     struct bytes text = {0};
+    sql_row_writer_drop_row(t->writer);
     bool ok = datum.null ? sql_row_writer_put_null(t->writer, place)
                          : sql_row_writer_tag_text(t->writer, place, type, datum.value, &text);
     if (ok) {
@@ -82,14 +83,9 @@ void sql_read_tags(struct sql_arena *a, const struct table *t, struct bytes tags
         if (out[i].null) {
             continue;
         }
-        if (value_is_long(type)) {
-            out[i].value = sql_text_ref(a, stored);
-        } else if (type == VALUE_BOOL) {
-            out[i].value = sql_integer(stored.data[0]);
-        } else { /* a float tag is stored as a double */
-            out[i].value = sql_value_of_word(a, t, type == VALUE_FLOAT ? VALUE_DOUBLE : type,
-                                             bytes_get_u64(stored.data));
-        }
+        out[i].value = value_is_long(type)
+                           ? sql_text_ref(a, stored)
+                           : sql_value_of_word(a, t, type, value_word_of_tag(type, stored));
     }
 }
 

@@ -9,33 +9,19 @@
 
 enum { MODIFIER_BIAS = 4, UTF8_SIZE_MAX = 4 };
 
-/* Names that the API and other time-series databases have, and that PostgreSQL lacks. */
-static const struct {
-    const char *name;
-    enum value_type type;
-} aliases[] = {
-    {"string", VALUE_STRING},  {"bytes", VALUE_BYTES},        {"blob", VALUE_BYTES},
-    {"tinyint", VALUE_INT16},  {"int16", VALUE_INT16},        {"int32", VALUE_INT32},
-    {"int64", VALUE_INT64},    {"uint64", VALUE_UINT64},      {"float32", VALUE_FLOAT},
-    {"float64", VALUE_DOUBLE}, {"datetime", VALUE_TIMESTAMP},
-};
-
 static enum value_type stored_type_of(struct sql_type_name t)
 {
-    static const enum value_type types[SQL_TYPE_END] = {
-        [SQL_BOOL] = VALUE_BOOL,           [SQL_INT2] = VALUE_INT16,
-        [SQL_INT4] = VALUE_INT32,          [SQL_INT8] = VALUE_INT64,
-        [SQL_FLOAT4] = VALUE_FLOAT,        [SQL_FLOAT8] = VALUE_DOUBLE,
-        [SQL_TEXT] = VALUE_STRING,         [SQL_VARCHAR] = VALUE_STRING,
-        [SQL_BPCHAR] = VALUE_STRING,       [SQL_BYTEA] = VALUE_BYTES,
-        [SQL_TIMESTAMP] = VALUE_TIMESTAMP, [SQL_TIMESTAMPTZ] = VALUE_TIMESTAMP,
-    };
-    for (size_t i = 0; t.type == SQL_NONE && i < SQL_COUNT(aliases); i++) {
-        if (strcmp(t.name, aliases[i].name) == 0) {
-            return aliases[i].type;
+    if (t.type == SQL_NONE) {
+        return value_type_find_in_sql(bytes_str(t.name));
+    }
+    enum sql_type shown = t.type == SQL_VARCHAR || t.type == SQL_BPCHAR ? SQL_TEXT : t.type;
+    shown = shown == SQL_TIMESTAMP ? SQL_TIMESTAMPTZ : shown;
+    for (enum value_type type = VALUE_TIMESTAMP; type < VALUE_TYPE_END; type++) {
+        if (value_types[type].sql_oid == sql_type_oid(shown) && !value_types[type].sql_is_wider) {
+            return type;
         }
     }
-    return types[t.type < SQL_TYPE_END ? t.type : SQL_NONE];
+    return 0;
 }
 
 void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field)
@@ -48,8 +34,8 @@ void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field)
     if (!value_type_is_valid(field->type)) {
         sql_fail_at(c, position, "0A000", "a column of type %s is not supported",
                     t.type != SQL_NONE ? sql_type_name(t.type) : t.name);
-        sql_hint(c, "A table stores timestamptz, smallint, integer, bigint, uint64, real, "
-                    "double precision, boolean, text, varchar(n) and bytea.");
+        char types[VALUE_TYPE_LIST_SIZE];
+        sql_hint(c, "A column may have the type %s.", value_type_list(true, types));
     } else if (field->type == VALUE_TIMESTAMP && t.modifier >= 0) {
         int32_t digits = t.type == SQL_NONE ? t.modifier - MODIFIER_BIAS : t.modifier;
         field->precision = (uint32_t)digits;

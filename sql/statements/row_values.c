@@ -6,14 +6,13 @@
 #include <stdio.h>
 
 #include "proto/number_text.h"
-#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/statements/row_writer_state.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
 
-enum { ITEM_HEADER_SIZE_MAX = 4, TIME_TEXT_SIZE_MIN = 19 };
+enum { TIME_TEXT_SIZE_MIN = 19 };
 
 struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w)
 {
@@ -21,21 +20,9 @@ struct sql_arena *sql_row_writer_scratch(struct sql_row_writer *w)
     return &w->scratch;
 }
 
-static void put_item(struct buf *b, uint32_t field, struct bytes item)
-{
-    if (item.size == 0 || item.size >= 0x80) {
-        wire_put_item(b, field, item);
-        return;
-    }
-    uint8_t *at = row_extend(b, item.size + 2);
-    at[0] = (uint8_t)(field << 3 | WIRE_BYTES);
-    at[1] = (uint8_t)item.size;
-    memcpy(at + 2, item.data, item.size);
-}
-
 static bool put_tag(struct sql_row_writer *w, struct bytes text)
 {
-    put_item(&w->tags, PB_SERIES_TAGS_VALUES, text);
+    write_builder_put_tag(&w->request, text);
     return true;
 }
 
@@ -46,7 +33,7 @@ static bool put_tag_word(struct sql_row_writer *w, const struct row_field *f, ui
     if (f->stored == VALUE_BOOL) {
         return put_tag(w, bytes_str(word != 0 ? "true" : "false"));
     }
-    bool negative = f->stored != VALUE_UINT64 && (int64_t)word < 0;
+    bool negative = !value_is_unsigned(f->stored) && (int64_t)word < 0;
     size_t at = sizeof text;
     for (uint64_t rest = negative ? 0 - word : word; rest > 0 || at == sizeof text; rest /= 10) {
         text[--at] = (char)('0' + (rest % 10));
@@ -59,22 +46,17 @@ static bool put_tag_word(struct sql_row_writer *w, const struct row_field *f, ui
 
 static inline bool put_word(struct sql_row_writer *w, struct row_field *f, uint64_t word)
 {
-    if (f->is_tag) {
+    if (f->column == NULL) {
         return put_tag_word(w, f, word);
     }
-    if (f->stored == VALUE_BOOL) {
-        *row_extend(&f->values, 1) = (uint8_t)word;
-    } else {
-        bytes_put_u64(row_extend(&f->values, 8), word);
-    }
-    w->size += 8;
+    write_builder_put_word(&w->request, f->column, word);
     return true;
 }
 
 static bool put_real(struct sql_row_writer *w, struct row_field *f, double real)
 {
     float narrow = f->stored == VALUE_FLOAT ? (float)real : 0;
-    if (f->is_tag) {
+    if (f->column == NULL) {
         char text[NUMBER_TEXT_SIZE];
         if (!isfinite(real)) {
             return sql_fail(w->context, "22003", "tag \"%s\" must be a finite number", f->name);
@@ -85,9 +67,7 @@ static bool put_real(struct sql_row_writer *w, struct row_field *f, double real)
     if (f->stored == VALUE_FLOAT) {
         uint32_t bits = 0;
         memcpy(&bits, &narrow, sizeof bits);
-        bytes_put_u32(row_extend(&f->values, 4), bits);
-        w->size += 4;
-        return true;
+        return put_word(w, f, bits);
     }
     uint64_t bits = 0;
     memcpy(&bits, &real, sizeof bits);
@@ -101,13 +81,11 @@ static bool put_long(struct sql_row_writer *w, struct row_field *f, struct bytes
                         "value too long for column \"%s\": it has %zu bytes, the limit is %u",
                         f->name, value.size, f->size_max);
     }
-    if (!f->is_tag) {
-        f->last_start = f->values.size;
-        put_item(&f->values, PB_COLUMN_STRING_VALUES, value);
-        w->size += value.size + ITEM_HEADER_SIZE_MAX;
+    if (f->column != NULL) {
+        write_builder_put_long(&w->request, f->column, value);
         return true;
     }
-    if (f->stored == VALUE_STRING) {
+    if (value_kind(f->stored) == VALUE_KIND_TEXT) {
         return put_tag(w, value);
     }
     struct buf hex = {0};
@@ -161,15 +139,16 @@ static bool put_unsigned(struct sql_row_writer *w, struct row_field *f, const st
         overflow = __builtin_mul_overflow(word, UINT64_C(1000000000), &word) ||
                    __builtin_add_overflow(word, x->limbs[i - 1], &word);
     }
-    return overflow ? sql_fail(w->context, "22003",
-                               "value out of range for column \"%s\": it holds 0 to %" PRIu64,
-                               f->name, UINT64_MAX)
-                    : put_word(w, f, word);
+    return overflow || !value_word_is_valid(f->stored, word)
+               ? sql_fail(w->context, "22003",
+                          "value out of range for column \"%s\": it holds 0 to %" PRIu64, f->name,
+                          UINT64_MAX >> (64 - value_types[f->stored].bits))
+               : put_word(w, f, word);
 }
 
 static bool put_typed(struct sql_row_writer *w, struct row_field *f, union sql_value value)
 {
-    if (f->stored == VALUE_DOUBLE || f->stored == VALUE_FLOAT) {
+    if (value_is_real(f->stored)) {
         return put_real(w, f, value.real);
     }
     if (f->stored == VALUE_TIMESTAMP) {
@@ -178,8 +157,8 @@ static bool put_typed(struct sql_row_writer *w, struct row_field *f, union sql_v
     if (value_is_long(f->stored)) {
         return put_long(w, f, *value.text);
     }
-    return f->stored == VALUE_UINT64 ? put_unsigned(w, f, value.numeric)
-                                     : put_word(w, f, (uint64_t)value.integer);
+    return value_is_unsigned(f->stored) ? put_unsigned(w, f, value.numeric)
+                                        : put_word(w, f, (uint64_t)value.integer);
 }
 
 static bool counts_time(enum sql_type from, enum sql_type to)
@@ -218,12 +197,11 @@ bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type t
 bool sql_row_writer_tag_text(struct sql_row_writer *w, size_t target, enum sql_type type,
                              union sql_value value, struct bytes *out)
 {
-    buf_reset(&w->tags);
-    sql_arena_reset(&w->scratch);
+    sql_row_writer_drop_row(w);
     if (!sql_row_writer_put(w, target, type, value)) {
         return false;
     }
-    struct cursor item = cursor_of(buf_bytes(&w->tags));
+    struct cursor item = cursor_of(buf_bytes(&w->request.tags));
     struct wire_field f;
     *out = wire_next(&item, &f) ? f.bytes : (struct bytes){0};
     return true;
@@ -235,63 +213,22 @@ bool sql_row_writer_put_null(struct sql_row_writer *w, size_t target)
     if (f->not_null) {
         return sql_row_writer_fail_null(w, f->name);
     }
-    if (f->is_tag) {
-        w->tag_nulls[f->tag_position / 8] |= (uint8_t)(1U << (f->tag_position % 8));
-        w->has_null_tag = true;
-        return put_tag(w, bytes_str(""));
+    if (f->column == NULL) {
+        write_builder_put_null_tag(&w->request);
+    } else {
+        write_builder_put_null(&w->request, f->column);
     }
-    size_t row = w->row_count;
-    if (f->nulls.size <= row / 8) {
-        buf_put_zeros(&f->nulls, (row / 8) + 1 - f->nulls.size);
-    }
-    f->nulls.data[row / 8] |= (uint8_t)(1U << (row % 8));
-    if (value_is_long(f->stored)) {
-        return put_long(w, f, bytes_str(""));
-    }
-    return f->stored == VALUE_FLOAT ? put_real(w, f, 0) : put_word(w, f, 0);
+    return true;
 }
 
 bool sql_row_writer_put_word(struct sql_row_writer *w, size_t target, uint64_t word)
 {
-    struct row_field *f = &w->fields[target];
-    if (f->stored != VALUE_FLOAT) {
-        return put_word(w, f, word);
-    }
-    bytes_put_u32(row_extend(&f->values, 4), (uint32_t)word);
-    w->size += 4;
-    return true;
+    return put_word(w, &w->fields[target], word);
 }
 
-static void drop_value(struct sql_row_writer *w, struct row_field *f)
+void sql_row_writer_drop_row(struct sql_row_writer *w)
 {
-    size_t row = w->row_count;
-    if (value_is_long(f->stored)) {
-        struct cursor item =
-            cursor_of(bytes_of(f->values.data + f->last_start, f->values.size - f->last_start));
-        struct wire_field value;
-        w->size -= wire_next(&item, &value) ? value.bytes.size + ITEM_HEADER_SIZE_MAX : 0;
-        f->values.size = f->last_start;
-    } else {
-        size_t size = f->stored == VALUE_FLOAT ? 4 : 8;
-        w->size -= size;
-        f->values.size -= f->stored == VALUE_BOOL ? 1 : size;
-    }
-    if (f->nulls.size > row / 8) {
-        f->nulls.data[row / 8] &= (uint8_t)~(1U << (row % 8));
-        f->nulls.size = (row + 7) / 8;
-    }
-}
-
-void sql_row_writer_drop_row(struct sql_row_writer *w, size_t put_count)
-{
-    for (size_t i = 0; i < put_count; i++) {
-        if (!w->fields[i].is_tag) {
-            drop_value(w, &w->fields[i]);
-        }
-    }
-    buf_reset(&w->tags);
-    memset(w->tag_nulls, 0, sizeof w->tag_nulls);
-    w->has_null_tag = false;
+    write_builder_drop_row(&w->request);
     sql_arena_reset(&w->scratch);
 }
 
@@ -396,7 +333,7 @@ bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct byt
     struct row_field *f = &w->fields[target];
     union sql_value value = {0};
     uint64_t bits = 0;
-    if (f->stored == VALUE_DOUBLE && !f->is_tag && read_double(text, &bits)) {
+    if (f->stored == VALUE_DOUBLE && f->column != NULL && read_double(text, &bits)) {
         return put_word(w, f, bits);
     }
     if (f->stored == VALUE_STRING) {

@@ -157,6 +157,7 @@ static void run_retentions(struct sql_execution *x)
 
 static void print_type(const struct table *t, const struct sql_field *field, struct buf *out)
 {
+    const struct value_type_row *row = &value_types[field->type];
     bool limited = value_is_long(field->type) && field->size_max < LIMIT_STRING_SIZE_MAX;
     if (field->type == VALUE_TIMESTAMP) {
         buf_printf(out, "timestamptz(%u)", t->precision);
@@ -164,9 +165,7 @@ static void print_type(const struct table *t, const struct sql_field *field, str
         buf_printf(out, "%s(%u)", field->type == VALUE_STRING ? "varchar" : "varbytes",
                    field->size_max);
     } else {
-        buf_printf(out, "%s",
-                   field->type == VALUE_UINT64 ? "uint64"
-                                               : sql_type_name(sql_type_of_stored(field->type)));
+        buf_printf(out, "%s", row->sql_is_wider ? row->name : row->sql_name);
     }
 }
 

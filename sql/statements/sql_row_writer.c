@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/statements/sql_row_writer.h"
 
-#include "base/hash.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
-#include "proto/tidemark/v1/data.fields.h"
-#include "proto/wire.h"
 #include "sql/access/sql_rights.h"
 #include "sql/changes/sql_transaction.h"
 #include "sql/statements/row_writer_state.h"
@@ -14,8 +11,6 @@
 enum {
     /* A request ends after the row that reaches it. Its copies then stay below MEM_LARGE_SIZE. */
     REQUEST_SIZE = 768 * LIMIT_KIB,
-    FIELD_OVERHEAD_SIZE = 32,
-    SLOT_COUNT_MIN = 4,
     MEMORY_CHECK_ROWS = 16,
 };
 
@@ -81,14 +76,20 @@ bool sql_targets_bind(struct sql_arena *a, struct sql_table_name name, struct sq
     return true;
 }
 
-static struct row_field field_of(const struct table *t, struct stored_index index)
+static void add_field(struct sql_row_writer *w, size_t target)
 {
-    struct table_field field = table_field(t, index);
-    return (struct row_field){.name = field.name,
-                              .stored = field.type,
-                              .size_max = field.size_max,
-                              .not_null = field.not_null,
-                              .is_tag = field.is_tag};
+    struct table_field field = table_field(w->table, w->targets->indexes[target]);
+    struct row_field *f = &w->fields[target];
+    *f = (struct row_field){.name = field.name,
+                            .stored = field.type,
+                            .type = w->targets->columns[target].type,
+                            .size_max = field.size_max,
+                            .not_null = field.not_null};
+    if (field.is_tag) {
+        write_builder_add_tag(&w->request, bytes_str(field.name));
+    } else {
+        f->column = write_builder_add_column(&w->request, bytes_str(field.name), field.type);
+    }
 }
 
 static const char *find_missing(const struct sql_targets *targets)
@@ -121,27 +122,25 @@ struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_tra
     w->missing = find_missing(targets);
     w->time_unit = table->precision == 3 ? 1000000 : (table->precision == 6 ? 1000 : 1);
     w->scratch.context = c;
-    w->base_size = strlen(table->database) + strlen(table->name) + FIELD_OVERHEAD_SIZE;
+    write_builder_init(&w->request, targets->count);
+    write_builder_set_table(&w->request, bytes_str(table->database), bytes_str(table->name),
+                            table->id);
+    for (size_t i = 0; i < targets->count; i++) { /* a request begins with the time */
+        if (targets->indexes[i].in_storage == 0) {
+            add_field(w, i);
+        }
+    }
     for (size_t i = 0; i < targets->count; i++) {
-        struct row_field *f = &w->fields[i];
-        *f = field_of(table, targets->indexes[i]);
-        f->type = targets->columns[i].type;
-        f->tag_position = f->is_tag ? w->tag_count++ : 0;
-        w->base_size += strlen(f->name) + FIELD_OVERHEAD_SIZE;
+        if (targets->indexes[i].in_storage != 0) {
+            add_field(w, i);
+        }
     }
     return w;
 }
 
 void sql_row_writer_close(struct sql_row_writer *w)
 {
-    for (size_t i = 0; i < w->targets->count; i++) {
-        buf_deinit(&w->fields[i].values);
-        buf_deinit(&w->fields[i].nulls);
-    }
-    buf_deinit(&w->tags);
-    buf_deinit(&w->series);
-    buf_deinit(&w->series_of_row);
-    mem_free(w->slots);
+    write_builder_deinit(&w->request);
     sql_arena_deinit(&w->scratch);
     mem_free(w);
 }
@@ -159,142 +158,25 @@ bool sql_row_writer_fail_null(struct sql_row_writer *w, const char *column)
                     column, w->table->name);
 }
 
-/* --- the series of a request --- */
-
-static bool is_current_series(const struct sql_row_writer *w, const struct series_slot *slot)
-{
-    return slot->size == w->tags.size && (slot->size == 0 || memcmp(w->series.data + slot->offset,
-                                                                    w->tags.data, slot->size) == 0);
-}
-
-static void grow_slots(struct sql_row_writer *w)
-{
-    size_t count = w->slot_count > 0 ? w->slot_count * 2 : SLOT_COUNT_MIN;
-    struct series_slot *slots = mem_array(count, sizeof *slots);
-    for (size_t i = 0; i < w->slot_count; i++) {
-        size_t at = w->slots[i].hash & (count - 1);
-        while (w->slots[i].number != 0 && slots[at].number != 0) {
-            at = (at + 1) & (count - 1);
-        }
-        if (w->slots[i].number != 0) {
-            slots[at] = w->slots[i];
-        }
-    }
-    mem_free(w->slots);
-    w->slots = slots;
-    w->slot_count = count;
-}
-
-static struct series_slot find_series(struct sql_row_writer *w)
-{
-    if (w->series_count * 2 >= w->slot_count) {
-        grow_slots(w);
-    }
-    uint64_t hash = w->tags.size > 0 ? hash64(buf_bytes(&w->tags)) : 0;
-    size_t at = hash & (w->slot_count - 1);
-    for (; w->slots[at].number != 0; at = (at + 1) & (w->slot_count - 1)) {
-        if (w->slots[at].hash == hash && is_current_series(w, &w->slots[at])) {
-            return w->slots[at];
-        }
-    }
-    wire_put_item(&w->series, PB_WRITE_REQUEST_SERIES, buf_bytes(&w->tags));
-    w->size += w->tags.size + 8;
-    w->slots[at] = (struct series_slot){hash, (uint32_t)(w->series.size - w->tags.size),
-                                        (uint32_t)w->tags.size, (uint32_t)++w->series_count};
-    return w->slots[at];
-}
-
-static void assign_series(struct sql_row_writer *w)
-{
-    if (w->has_null_tag) {
-        wire_put_bytes(&w->tags, PB_SERIES_TAGS_NULLS,
-                       bytes_of(w->tag_nulls, (w->tag_count + 7) / 8));
-        memset(w->tag_nulls, 0, sizeof w->tag_nulls);
-        w->has_null_tag = false;
-    }
-    if (w->last.number == 0 || !is_current_series(w, &w->last)) {
-        w->last = find_series(w);
-    }
-    w->tags.size = 0;
-    uint32_t rest = w->last.number - 1;
-    for (; rest >= 0x80; rest >>= 7) {
-        *row_extend(&w->series_of_row, 1) = (uint8_t)(rest | 0x80);
-    }
-    *row_extend(&w->series_of_row, 1) = (uint8_t)rest;
-}
-
 /* --- requests --- */
 
-static uint32_t values_field(enum value_type type)
+static uint64_t memory_size(const struct sql_row_writer *w)
 {
-    static const uint32_t fields[VALUE_TYPE_END] = {[VALUE_DOUBLE] = PB_COLUMN_DOUBLE_VALUES,
-                                                    [VALUE_FLOAT] = PB_COLUMN_FLOAT_VALUES,
-                                                    [VALUE_BOOL] = PB_COLUMN_BOOL_VALUES,
-                                                    [VALUE_UINT64] = PB_COLUMN_UINT64_VALUES};
-    return fields[type] != 0 ? fields[type] : PB_COLUMN_INT64_VALUES;
-}
-
-static void encode_column(struct row_field *f, size_t row_count, struct buf *out)
-{
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
-    wire_put_str(out, PB_COLUMN_NAME, f->name);
-    if (value_is_long(f->stored)) {
-        buf_put_bytes(out, buf_bytes(&f->values));
-    } else {
-        wire_put_bytes(out, values_field(f->stored), buf_bytes(&f->values));
-    }
-    if (f->nulls.size > 0) {
-        buf_put_zeros(&f->nulls, ((row_count + 7) / 8) - f->nulls.size);
-        wire_put_bytes(out, PB_COLUMN_NULLS, buf_bytes(&f->nulls));
-    }
-    wire_end(out, mark);
-    buf_reset(&f->values);
-    buf_reset(&f->nulls);
-}
-
-static void encode_request(struct sql_row_writer *w, struct buf *out)
-{
-    const struct sql_targets *targets = w->targets;
-    buf_reserve(out, w->base_size + w->size + w->series_of_row.size);
-    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, w->table->database);
-    wire_put_str(out, PB_WRITE_REQUEST_TABLE, w->table->name);
-    wire_put_fixed64(out, PB_WRITE_REQUEST_TABLE_ID, w->table->id);
-    for (size_t i = 0; i < targets->count; i++) {
-        if (w->fields[i].is_tag) {
-            wire_put_str(out, PB_WRITE_REQUEST_TAG_NAMES, w->fields[i].name);
-        } else if (targets->indexes[i].in_storage == 0) {
-            encode_column(&w->fields[i], w->row_count, out);
-        }
-    }
-    buf_put_bytes(out, buf_bytes(&w->series));
-    if (w->series_count > 1) {
-        wire_put_bytes(out, PB_WRITE_REQUEST_SERIES_OF_ROW, buf_bytes(&w->series_of_row));
-    }
-    for (size_t i = 0; i < targets->count; i++) {
-        if (!w->fields[i].is_tag && targets->indexes[i].in_storage != 0) {
-            encode_column(&w->fields[i], w->row_count, out);
-        }
-    }
+    return memtable_write_size(w->table->column_count, w->request.series_count,
+                               w->request.row_count);
 }
 
 bool sql_row_writer_finish(struct sql_row_writer *w)
 {
-    if (w->row_count == 0 || sql_failed(w->context)) {
+    if (w->request.row_count == 0 || sql_failed(w->context)) {
         return !sql_failed(w->context);
     }
     struct buf request = {0};
-    encode_request(w, &request);
+    write_builder_encode(&w->request, &request);
     /* COPY sizes its batches by this, and sparse rows take far more memory than their request. */
-    uint64_t share =
-        memtable_write_size(w->table->column_count, w->series_count, w->row_count) / 16;
+    uint64_t share = memory_size(w) / 16;
     w->size_total += request.size > share ? request.size : share;
-    w->row_count = 0;
-    w->size = 0;
-    w->series_count = 0;
-    w->last = (struct series_slot){0};
-    memset(w->slots, 0, w->slot_count * sizeof *w->slots);
-    buf_reset(&w->series);
-    buf_reset(&w->series_of_row);
+    write_builder_reset(&w->request);
     if (request.size > LIMIT_MESSAGE_SIZE_MAX) {
         buf_deinit(&request);
         return sql_fail(w->context, "54000", "row is too big: its values may take up to %d MiB",
@@ -312,10 +194,9 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
 /* Each row and series takes memory for all columns of the table, however few are given. */
 static bool is_full(const struct sql_row_writer *w)
 {
-    return w->size >= REQUEST_SIZE ||
-           (w->row_count % MEMORY_CHECK_ROWS == 0 &&
-            memtable_write_size(w->table->column_count, w->series_count, w->row_count) >=
-                LIMIT_WRITE_MEMORY_SIZE_MAX / 2);
+    return write_builder_size(&w->request) >= REQUEST_SIZE ||
+           (w->request.row_count % MEMORY_CHECK_ROWS == 0 &&
+            memory_size(w) >= LIMIT_WRITE_MEMORY_SIZE_MAX / 2);
 }
 
 _Static_assert(REQUEST_SIZE / 8 < LIMIT_WRITE_ROWS_MAX, "each row has at least its time");
@@ -325,12 +206,11 @@ bool sql_row_writer_end_row(struct sql_row_writer *w)
     if (w->missing != NULL) {
         return sql_row_writer_fail_null(w, w->missing);
     }
-    assign_series(w);
+    write_builder_end_row(&w->request);
     if (w->scratch_used) {
         sql_arena_reset(&w->scratch);
         w->scratch_used = false;
     }
-    w->row_count++;
     w->row_total++;
     return !is_full(w) || sql_row_writer_finish(w);
 }

@@ -50,9 +50,9 @@ bool sql_row_writer_put(struct sql_row_writer *w, size_t target, enum sql_type t
 bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text);
 /* A stored word, as a scan gives it. The target is no string, no bytes and no floating-point tag. */
 bool sql_row_writer_put_word(struct sql_row_writer *w, size_t target, uint64_t word);
-/* Takes back the first 'put_count' targets of the current row. A caller that clears the error of a
+/* Takes back the current row. A caller that clears the error of a
  * failed put can then continue with the next row. */
-void sql_row_writer_drop_row(struct sql_row_writer *w, size_t put_count);
+void sql_row_writer_drop_row(struct sql_row_writer *w);
 bool sql_row_writer_end_row(struct sql_row_writer *w);
 /* Hands over the remaining rows. */
 bool sql_row_writer_finish(struct sql_row_writer *w);

@@ -133,7 +133,7 @@ static inline size_t print_time(struct exact_printer *p, int64_t time, uint32_t 
 size_t exact_text_print(struct exact_printer *p, enum value_type type, uint64_t word,
                         uint8_t out[EXACT_TEXT_SIZE])
 {
-    if (type == VALUE_DOUBLE || type == VALUE_FLOAT) {
+    if (value_is_real(type)) {
         return print_real(type, word, out);
     }
     if (type == VALUE_TIMESTAMP) {
@@ -146,7 +146,7 @@ size_t exact_text_print(struct exact_printer *p, enum value_type type, uint64_t 
     if (type == VALUE_BOOL) {
         return word != 0 ? put_text("true", out) : put_text("false", out);
     }
-    if (type == VALUE_UINT64 && word > INT64_MAX) {
+    if (value_is_unsigned(type) && word > INT64_MAX) {
         size_t size = sql_digits_of_integer((int64_t)(word / 10), out);
         out[size] = (uint8_t)('0' + (word % 10));
         return size + 1;
@@ -203,11 +203,12 @@ bool exact_text_read(enum value_type type, uint32_t precision, struct bytes text
 {
     uint8_t last = text.size > 0 ? text.data[text.size - 1] : 0;
     if (last == ')') {
-        return (type == VALUE_DOUBLE || type == VALUE_FLOAT) && read_nan(type, text, word);
+        return value_is_real(type) && read_nan(type, text, word);
     }
     if (type == VALUE_TIMESTAMP) {
         return last == 's' && read_counted_time(precision, text, word);
     }
     return last != 0 && ((type == VALUE_FLOAT && read_float(text, word)) ||
-                         (type == VALUE_UINT64 && value_text_uint64(text, word)));
+                         (value_is_unsigned(type) && value_text_uint64(text, word) &&
+                          value_word_is_valid(type, *word)));
 }

@@ -78,8 +78,8 @@ static bool bind_targets(struct import_file *f, struct sql_list columns)
     for (size_t i = 0; i < f->targets.count; i++) {
         struct table_field field = table_field(t, f->targets.indexes[i]);
         enum value_type type = field.type;
-        if (type == VALUE_TIMESTAMP || type == VALUE_UINT64 ||
-            (!field.is_tag && (type == VALUE_DOUBLE || type == VALUE_FLOAT))) {
+        if (type == VALUE_TIMESTAMP || value_is_unsigned(type) ||
+            (!field.is_tag && value_is_real(type))) {
             f->exact_types[i] = type;
         }
     }
@@ -174,15 +174,15 @@ static void note_reject(struct import_file *f, const char *column)
     }
 }
 
-/* The context has the reason. 'put_count' values of the row are in the writer. */
-static void reject(struct import_file *f, size_t put_count, const char *column)
+/* The context has the reason. */
+static void reject(struct import_file *f, const char *column)
 {
     struct importer *im = f->importer;
     struct sql_error *error = &f->context.error;
     if (strncmp(error->state, "22", 2) != 0 && strncmp(error->state, "23", 2) != 0) {
         return;
     }
-    sql_row_writer_drop_row(f->writer, put_count);
+    sql_row_writer_drop_row(f->writer);
     if (!import_dates_check_reject(&f->dates, &f->targets, &f->row)) {
         return;
     }
@@ -316,7 +316,7 @@ static void store_row(struct import_file *f)
     f->table->rows_read++;
     if (f->row.field_count != count) {
         fail_field_count(f);
-        reject(f, 0, NULL);
+        reject(f, NULL);
         return;
     }
     if (f->row.raw.size >= LARGE_ROW_SIZE && !sql_row_writer_finish(f->writer)) {
@@ -324,7 +324,7 @@ static void store_row(struct import_file *f)
     }
     for (size_t i = 0; i < count; i++) {
         if (!put_field(f, i)) {
-            reject(f, i, f->targets.columns[i].name);
+            reject(f, f->targets.columns[i].name);
             return;
         }
     }

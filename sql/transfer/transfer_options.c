@@ -6,12 +6,12 @@
 #include "sql/transfer/transfer.h"
 
 enum { BOTH = TRANSFER_EXPORT | TRANSFER_IMPORT, CHOICES_SIZE = 8 };
-enum value_kind { NO_VALUE, CHARACTER, NUMBER, TEXT, CHARSET };
+enum option_value { NO_VALUE, CHARACTER, NUMBER, TEXT, CHARSET };
 
 static const struct {
     const char *name; /* in an import */
     unsigned directions;
-    enum value_kind kind;
+    enum option_value kind;
     char choices[CHOICES_SIZE]; /* of a character; empty: any */
 } definitions[TRANSFER_OPTION_COUNT] = {
     [TRANSFER_DELIMITER] = {"delimiter", BOTH, CHARACTER, ""},
@@ -66,7 +66,7 @@ static void check_value(struct sql_context *c, size_t option, const char *value)
 {
     const char *name = definitions[option].name;
     const char *choices = definitions[option].choices;
-    enum value_kind kind = definitions[option].kind;
+    enum option_value kind = definitions[option].kind;
     uint64_t number = 0;
     if (strpbrk(value, "\r\n") != NULL) {
         sql_fail(c, "22023", "the value of an option must not contain a line end");

@@ -74,9 +74,10 @@ enum err_code schema_check_database(uint32_t cluster_version, struct bytes name,
 
 enum err_code schema_check_type(uint32_t cluster_version, enum value_type type, struct err *e)
 {
-    return cluster_version < CLUSTER_VERSION_2 && type == VALUE_UINT64
-               ? cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_2, "the type uint64")
-               : ERR_OK;
+    uint32_t needed = value_type_is_valid(type) ? value_types[type].cluster_version : 0;
+    return cluster_version < needed ? cluster_version_refuse(e, ERR_INVALID, needed, "the type %s",
+                                                             value_type_name(type))
+                                    : ERR_OK;
 }
 
 enum err_code schema_check_tag_count(uint32_t cluster_version, size_t count, struct err *e)

@@ -130,27 +130,15 @@ static void read_values(struct change *c, struct cursor *in, bool before)
     }
 }
 
-/* A tag of type FLOAT is stored as a double. */
-static uint64_t narrow_to_float(uint64_t word)
-{
-    double wide = 0;
-    memcpy(&wide, &word, sizeof wide);
-    float narrow = (float)wide;
-    uint32_t bits = 0;
-    memcpy(&bits, &narrow, sizeof bits);
-    return bits;
-}
-
 static struct change_value tag_value_of(struct cursor *in, enum value_type type,
                                         struct bytes stored)
 {
     if (value_is_long(type)) {
         return (struct change_value){.text = stored};
     }
-    struct cursor c = cursor_of(stored);
-    uint64_t word = type == VALUE_BOOL ? cursor_u8(&c) : cursor_u64(&c);
-    require(in, cursor_done(&c));
-    return (struct change_value){.word = type == VALUE_FLOAT ? narrow_to_float(word) : word};
+    bool fits = stored.size == (type == VALUE_BOOL ? 1 : sizeof(uint64_t));
+    require(in, fits);
+    return (struct change_value){.word = fits ? value_word_of_tag(type, stored) : 0};
 }
 
 /* Both lists rise by id. The encoded one may have tags that the table has dropped. */

@@ -99,17 +99,17 @@ static void put_value(struct buf *out, const struct change *c, enum value_type t
         put(out, "null");
     } else if (type == VALUE_TIMESTAMP) {
         put_time(out, (int64_t)v->word, c->precision, quote);
-    } else if (type == VALUE_DOUBLE || type == VALUE_FLOAT) {
+    } else if (value_is_real(type)) {
         put_real(out, type, v->word, quote);
     } else if (type == VALUE_BOOL) {
         put(out, v->word != 0 ? "true" : "false");
-    } else if (type == VALUE_BYTES) {
+    } else if (value_kind(type) == VALUE_KIND_BYTES) {
         put_hex(out, v->text, quote);
-    } else if (type == VALUE_STRING && quote == '"') {
+    } else if (value_is_long(type) && quote == '"') {
         json_text_put(out, v->text);
-    } else if (type == VALUE_STRING) {
+    } else if (value_is_long(type)) {
         put_sql_quoted(out, v->text, quote);
-    } else if (type == VALUE_UINT64) {
+    } else if (value_is_unsigned(type)) {
         buf_printf(out, "%" PRIu64, v->word);
     } else {
         buf_printf(out, "%" PRId64, (int64_t)v->word);
@@ -287,19 +287,6 @@ static void put_json(struct buf *out, const struct change *c)
 
 /* --- test_decoding --- */
 
-static const char *const sql_type_names[VALUE_TYPE_END] = {
-    [VALUE_TIMESTAMP] = "timestamp with time zone",
-    [VALUE_INT64] = "bigint",
-    [VALUE_DOUBLE] = "double precision",
-    [VALUE_BOOL] = "boolean",
-    [VALUE_STRING] = "text",
-    [VALUE_INT16] = "smallint",
-    [VALUE_INT32] = "integer",
-    [VALUE_FLOAT] = "real",
-    [VALUE_BYTES] = "bytea",
-    [VALUE_UINT64] = "numeric",
-};
-
 static void put_name(struct buf *out, struct bytes name)
 {
     bool plain = true;
@@ -319,7 +306,7 @@ static void put_attribute(struct buf *out, const struct change *c, const struct 
 {
     put(out, " ");
     put_name(out, f->name);
-    buf_printf(out, "[%s]:", sql_type_names[f->type]);
+    buf_printf(out, "[%s]:", value_types[f->type].sql_name);
     put_value(out, c, f->type, v, '\'');
 }
 

@@ -354,8 +354,7 @@ static bool decode_values(const struct block_column *c, struct rows *rows, struc
     if (!encoding_get_words(c->encoding, c->data, to->words, c->value_count)) {
         return false;
     }
-    bool any_word = c->type == VALUE_TIMESTAMP || c->type == VALUE_INT64 ||
-                    c->type == VALUE_DOUBLE || c->type == VALUE_UINT64;
+    bool any_word = value_fills_word(c->type);
     for (size_t i = 0; i < c->value_count && !any_word; i++) {
         if (!value_word_is_valid(c->type, to->words[i])) {
             return false;

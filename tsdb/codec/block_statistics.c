@@ -10,16 +10,6 @@ enum { FORM_WORDS = 255 };
 #define NAN_WORD UINT64_C(0x7ff8000000000000)
 #define NAN_WORD_32 UINT64_C(0x7fc00000)
 
-static bool is_real(enum value_type type)
-{
-    return type == VALUE_DOUBLE || type == VALUE_FLOAT;
-}
-
-static enum decimal_kind kind_of(enum value_type type)
-{
-    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
-}
-
 static uint64_t word_of(double v)
 {
     if (v != v) {
@@ -74,7 +64,7 @@ static void sum_up_numbers(enum value_type type, const uint64_t *words, size_t n
     }
     s->least = (uint64_t)least ^ order;
     s->greatest = (uint64_t)greatest ^ order;
-    s->sum_high -= type == VALUE_UINT64 ? 0 : negatives;
+    s->sum_high -= value_is_unsigned(type) ? 0 : negatives;
 }
 
 void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
@@ -87,8 +77,8 @@ void block_statistics_of(enum value_type type, const uint64_t *words, size_t n,
     }
     out->first = words[0];
     out->last = words[n - 1];
-    if (is_real(type)) {
-        sum_up_reals(kind_of(type), words, n, out);
+    if (value_is_real(type)) {
+        sum_up_reals(decimal_kind_of(type), words, n, out);
     } else {
         sum_up_numbers(type, words, n, out);
     }
@@ -214,8 +204,8 @@ static void get_reals(struct cursor *c, enum decimal_kind kind, struct block_sta
 void block_statistics_put(struct buf *out, enum value_type type, const struct block_statistics *s,
                           size_t n)
 {
-    if (is_real(type)) {
-        put_reals(out, kind_of(type), s);
+    if (value_is_real(type)) {
+        put_reals(out, decimal_kind_of(type), s);
     } else if (!value_is_long(type)) {
         put_whole(out, s, n);
     }
@@ -225,8 +215,8 @@ void block_statistics_get(struct cursor *c, enum value_type type, size_t n,
                           struct block_statistics *out)
 {
     *out = (struct block_statistics){0};
-    if (is_real(type)) {
-        get_reals(c, kind_of(type), out);
+    if (value_is_real(type)) {
+        get_reals(c, decimal_kind_of(type), out);
     } else if (!value_is_long(type)) {
         get_whole(c, n, out);
     }

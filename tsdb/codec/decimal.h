@@ -13,6 +13,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "proto/value_type.h"
+
 enum { DECIMAL_EXPONENT_MAX = 18 };
 
 #define DECIMAL_OFFSET_WORD UINT64_C(0x4338000000000000) /* that of 1.5 * 2^52 */
@@ -22,6 +24,11 @@ enum decimal_kind {
     DECIMAL_DOUBLE,
     DECIMAL_FLOAT, /* in the low half; the upper half is 0 */
 };
+
+static inline enum decimal_kind decimal_kind_of(enum value_type type)
+{
+    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
+}
 
 extern const double decimal_powers[DECIMAL_EXPONENT_MAX + 1]; /* 10^e, exact */
 

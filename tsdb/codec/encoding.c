@@ -185,7 +185,7 @@ static bool get_tagged_numbers(struct bytes data, uint64_t *words, size_t n)
 
 /* --- decimals --- */
 
-static enum decimal_kind decimal_kind_of(enum encoding_kind kind)
+static enum decimal_kind decimals_of_encoding(enum encoding_kind kind)
 {
     return kind == ENCODING_OF_FLOATS ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
 }
@@ -325,7 +325,7 @@ static enum encoding put_floating(struct buf *out, const uint64_t *words, size_t
 {
     size_t at = out->size;
     enum encoding encoding = kind == ENCODING_OF_FLOATS ? ENCODING_DECIMAL_32 : ENCODING_DECIMAL;
-    bool decimal = put_decimal(out, words, n, decimal_kind_of(kind));
+    bool decimal = put_decimal(out, words, n, decimals_of_encoding(kind));
     if (decimal && out->size - at <= n * DECIMAL_GOOD_SIZE) {
         return encoding;
     }

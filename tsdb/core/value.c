@@ -12,24 +12,6 @@
 
 enum { REAL_SIZE_MAX = 400 };
 
-static const char *const type_names[VALUE_TYPE_END] = {
-    [VALUE_TIMESTAMP] = "timestamp", [VALUE_INT64] = "int64",   [VALUE_DOUBLE] = "double",
-    [VALUE_BOOL] = "bool",           [VALUE_STRING] = "string", [VALUE_INT16] = "int16",
-    [VALUE_INT32] = "int32",         [VALUE_FLOAT] = "float32", [VALUE_BYTES] = "varbytes",
-    [VALUE_UINT64] = "uint64",
-};
-
-bool value_type_is_valid(uint64_t type)
-{
-    return type >= VALUE_TIMESTAMP && type < VALUE_TYPE_END;
-}
-
-const char *value_type_name(enum value_type type)
-{
-    CHECK(value_type_is_valid(type));
-    return type_names[type];
-}
-
 /* --- names --- */
 
 static enum err_code check_size(const char *what, struct bytes name, struct err *e)
@@ -61,60 +43,6 @@ enum err_code value_check_name(const char *what, struct bytes name, struct err *
     return ERR_OK;
 }
 
-/* --- words --- */
-
-bool value_word_is_valid(enum value_type type, uint64_t word)
-{
-    int64_t number = (int64_t)word;
-    switch (type) {
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_UINT64:
-    case VALUE_DOUBLE:
-        return true;
-    case VALUE_INT32:
-        return number >= INT32_MIN && number <= INT32_MAX;
-    case VALUE_INT16:
-        return number >= INT16_MIN && number <= INT16_MAX;
-    case VALUE_FLOAT:
-        return word <= UINT32_MAX;
-    case VALUE_BOOL:
-        return word <= 1;
-    case VALUE_STRING:
-    case VALUE_BYTES:
-    case VALUE_TYPE_END:
-        break;
-    }
-    PANIC("no words of type %d", (int)type);
-}
-
-bool value_can_widen(enum value_type from, enum value_type to)
-{
-    return from == to || (from == VALUE_FLOAT && to == VALUE_DOUBLE) ||
-           (from == VALUE_INT16 && (to == VALUE_INT32 || to == VALUE_INT64)) ||
-           (from == VALUE_INT32 && to == VALUE_INT64);
-}
-
-/* Processors change some NaN in a conversion, each its own way. */
-static uint64_t widen_float(uint32_t bits)
-{
-    if ((bits & UINT32_C(0x7f800000)) == UINT32_C(0x7f800000)) { /* infinite or NaN */
-        return (uint64_t)(bits >> 31) << 63 | UINT64_C(0x7ff0000000000000) |
-               (uint64_t)(bits & UINT32_C(0x7fffff)) << 29;
-    }
-    float narrow = 0;
-    memcpy(&narrow, &bits, sizeof narrow);
-    double wide = (double)narrow;
-    uint64_t word = 0;
-    memcpy(&word, &wide, sizeof word);
-    return word;
-}
-
-uint64_t value_widen(enum value_type from, enum value_type to, uint64_t word)
-{
-    return from == VALUE_FLOAT && to == VALUE_DOUBLE ? widen_float((uint32_t)word) : word;
-}
-
 /* --- tags --- */
 
 static enum err_code parse_bool(struct bytes text, struct buf *stored, struct err *e)
@@ -138,7 +66,7 @@ static enum err_code parse_whole(enum value_type type, struct bytes text, struct
         return err_set(e, ERR_INVALID, "not a whole number");
     }
     uint64_t limit = (uint64_t)INT64_MAX + (negative ? 1 : 0);
-    if (type == VALUE_UINT64) {
+    if (value_is_unsigned(type)) {
         limit = negative ? 0 : UINT64_MAX;
     }
     uint64_t v = 0;
@@ -227,11 +155,12 @@ static enum err_code parse_hex(struct bytes text, struct buf *stored, struct err
 static enum err_code parse_long(enum value_type type, size_t size_max, struct bytes text,
                                 struct buf *stored, struct err *e)
 {
-    size_t size = type == VALUE_STRING || text.size < 2 ? text.size : text.size / 2 - 1;
+    size_t size =
+        value_kind(type) == VALUE_KIND_TEXT || text.size < 2 ? text.size : text.size / 2 - 1;
     if (size > size_max) {
         return err_set(e, ERR_RANGE, "%zu bytes, at most %zu are allowed", size, size_max);
     }
-    if (type == VALUE_BYTES) {
+    if (value_kind(type) == VALUE_KIND_BYTES) {
         return parse_hex(text, stored, e);
     }
     if (!utf8_is_valid(text)) {
@@ -244,22 +173,19 @@ static enum err_code parse_long(enum value_type type, size_t size_max, struct by
 enum err_code value_parse_tag(enum value_type type, size_t size_max, struct bytes text,
                               struct buf *stored, struct err *e)
 {
-    switch (type) {
-    case VALUE_BOOL:
+    switch (value_kind(type)) {
+    case VALUE_KIND_BOOL:
         return parse_bool(text, stored, e);
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_UINT64:
-    case VALUE_INT32:
-    case VALUE_INT16:
+    case VALUE_KIND_TIME:
+    case VALUE_KIND_SIGNED:
+    case VALUE_KIND_UNSIGNED:
         return parse_whole(type, text, stored, e);
-    case VALUE_DOUBLE:
-    case VALUE_FLOAT:
+    case VALUE_KIND_REAL:
         return parse_real(type, text, stored, e);
-    case VALUE_STRING:
-    case VALUE_BYTES:
+    case VALUE_KIND_TEXT:
+    case VALUE_KIND_BYTES:
         return parse_long(type, size_max, text, stored, e);
-    case VALUE_TYPE_END:
+    case VALUE_KIND_NONE:
         break;
     }
     PANIC("a tag of type %d", (int)type);
@@ -289,42 +215,54 @@ static bool print_word(enum value_type type, struct bytes stored, struct buf *te
         return false;
     }
     uint64_t word = bytes_get_u64(stored.data);
-    if (type == VALUE_DOUBLE || type == VALUE_FLOAT) {
+    if (value_is_real(type)) {
         print_real(type, word, text);
         return true;
     }
-    if (type == VALUE_UINT64) {
+    if (value_is_unsigned(type)) {
         buf_printf(text, "%" PRIu64, word);
-        return true;
+    } else {
+        buf_printf(text, "%" PRId64, (int64_t)word);
     }
-    buf_printf(text, "%" PRId64, (int64_t)word);
     return value_word_is_valid(type, word);
 }
 
 bool value_print_tag(enum value_type type, struct bytes stored, struct buf *text)
 {
-    switch (type) {
-    case VALUE_BOOL:
+    switch (value_kind(type)) {
+    case VALUE_KIND_BOOL:
         return print_bool(stored, text);
-    case VALUE_BYTES:
+    case VALUE_KIND_BYTES:
         buf_put_bytes(text, bytes_str("\\x"));
         for (size_t i = 0; i < stored.size; i++) {
             buf_printf(text, "%02x", stored.data[i]);
         }
         return true;
-    case VALUE_STRING:
+    case VALUE_KIND_TEXT:
         buf_put_bytes(text, stored);
         return true;
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_UINT64:
-    case VALUE_INT32:
-    case VALUE_INT16:
-    case VALUE_DOUBLE:
-    case VALUE_FLOAT:
+    case VALUE_KIND_TIME:
+    case VALUE_KIND_SIGNED:
+    case VALUE_KIND_UNSIGNED:
+    case VALUE_KIND_REAL:
         return print_word(type, stored, text);
-    case VALUE_TYPE_END:
+    case VALUE_KIND_NONE:
         break;
     }
     PANIC("a tag of type %d", (int)type);
+}
+
+uint64_t value_word_of_tag(enum value_type type, struct bytes stored)
+{
+    CHECK(stored.size == (type == VALUE_BOOL ? 1 : sizeof(uint64_t)));
+    uint64_t word = type == VALUE_BOOL ? stored.data[0] : bytes_get_u64(stored.data);
+    if (type != VALUE_FLOAT) {
+        return word;
+    }
+    double wide = 0;
+    memcpy(&wide, &word, sizeof wide);
+    float narrow = (float)wide;
+    uint32_t bits = 0;
+    memcpy(&bits, &narrow, sizeof bits);
+    return bits;
 }

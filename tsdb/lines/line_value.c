@@ -56,28 +56,26 @@ static enum err_code check_text(enum value_type type, uint32_t size_max, struct 
         return err_set(e, ERR_RANGE, "it has %zu bytes, at most %u are allowed", text.size,
                        size_max);
     }
-    return type == VALUE_BYTES || utf8_is_valid(text) ? ERR_OK
-                                                      : err_set(e, ERR_INVALID, "it is not UTF-8");
+    return value_kind(type) == VALUE_KIND_BYTES || utf8_is_valid(text)
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "it is not UTF-8");
 }
 
 bool line_value_matches(enum value_type type, const struct line_field *f)
 {
-    switch (type) {
-    case VALUE_DOUBLE:
-    case VALUE_FLOAT:
+    switch (value_kind(type)) {
+    case VALUE_KIND_REAL:
         return f->type == LINE_FLOAT;
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_UINT64:
-    case VALUE_INT32:
-    case VALUE_INT16:
+    case VALUE_KIND_TIME:
+    case VALUE_KIND_SIGNED:
+    case VALUE_KIND_UNSIGNED:
         return is_whole(f);
-    case VALUE_BOOL:
+    case VALUE_KIND_BOOL:
         return f->type == LINE_BOOL;
-    case VALUE_STRING:
-    case VALUE_BYTES:
+    case VALUE_KIND_TEXT:
+    case VALUE_KIND_BYTES:
         return f->type == LINE_STRING;
-    case VALUE_TYPE_END:
+    case VALUE_KIND_NONE:
         break;
     }
     PANIC("value type %d", (int)type);
@@ -97,7 +95,7 @@ enum err_code line_value_convert(enum value_type type, uint32_t size_max, struct
         return convert_float(f, e);
     }
     /* A word with its top bit set means another number with a sign than without one. */
-    bool sign_differs = (f->type == LINE_UNSIGNED) != (type == VALUE_UINT64);
+    bool sign_differs = (f->type == LINE_UNSIGNED) != value_is_unsigned(type);
     return (sign_differs && f->word > INT64_MAX) || !value_word_is_valid(type, f->word)
                ? out_of_range(type, e)
                : ERR_OK;

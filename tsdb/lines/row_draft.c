@@ -4,8 +4,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/tidemark/v1/admin.fields.h"
-#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "proto/write_builder.h"
 #include "tsdb/store/memtable.h"
 
 enum {
@@ -332,51 +332,15 @@ void row_draft_put(struct row_draft *d, struct draft_column *c, size_t row, uint
     }
 }
 
-/* --- encoding: fields of tidemark.v1.WriteRequest, SeriesTags and Column --- */
-
-static void encode_words(struct buf *out, uint32_t field, const uint64_t *words, size_t count)
-{
-    size_t mark = wire_begin(out, field);
-    uint8_t *at = buf_extend(out, count * 8);
-    for (size_t i = 0; i < count; i++) {
-        bytes_put_u64(at + i * 8, words[i]);
-    }
-    wire_end(out, mark);
-}
-
-static void encode_values(const struct draft_column *c, struct buf *out)
-{
-    if (c->type == VALUE_DOUBLE) {
-        encode_words(out, PB_COLUMN_DOUBLE_VALUES, c->words, c->count);
-    } else if (c->type == VALUE_UINT64) {
-        encode_words(out, PB_COLUMN_UINT64_VALUES, c->words, c->count);
-    } else if (c->type == VALUE_BOOL) {
-        size_t mark = wire_begin(out, PB_COLUMN_BOOL_VALUES);
-        for (size_t i = 0; i < c->count; i++) {
-            buf_put_u8(out, (uint8_t)c->words[i]);
-        }
-        wire_end(out, mark);
-    } else if (c->type == VALUE_FLOAT) {
-        size_t mark = wire_begin(out, PB_COLUMN_FLOAT_VALUES);
-        for (size_t i = 0; i < c->count; i++) {
-            buf_put_u32(out, (uint32_t)c->words[i]);
-        }
-        wire_end(out, mark);
-    } else if (value_is_long(c->type)) {
-        for (size_t i = 0; i < c->count; i++) {
-            wire_put_item(out, PB_COLUMN_STRING_VALUES, c->texts[i]);
-        }
-    } else {
-        encode_words(out, PB_COLUMN_INT64_VALUES, c->words, c->count);
-    }
-}
+/* --- encoding --- */
 
 static void encode_columns(struct row_draft *d, struct buf *out)
 {
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
-    wire_put_bytes(out, PB_COLUMN_NAME, d->time_name);
-    encode_words(out, PB_COLUMN_INT64_VALUES, d->times, d->row_count);
-    wire_end(out, mark);
+    write_builder_append_column(&(struct array_column){.name = d->time_name,
+                                                       .type = VALUE_TIMESTAMP,
+                                                       .count = d->row_count,
+                                                       .words = d->times},
+                                out);
     for (size_t i = 0; i < d->column_count; i++) {
         struct draft_column *c = d->columns[i];
         if (c->request != d->request) {
@@ -386,86 +350,44 @@ static void encode_columns(struct row_draft *d, struct buf *out)
             grow_column(d, c, d->row_count);
         }
         put_nulls(c, d->row_count);
-        mark = wire_begin(out, PB_WRITE_REQUEST_COLUMNS);
-        wire_put_bytes(out, PB_COLUMN_NAME, c->name);
-        encode_values(c, out);
-        if (c->any_null) {
-            wire_put_bytes(out, PB_COLUMN_NULLS, bytes_of(c->nulls, (d->row_count + 7) / 8));
-        }
-        wire_end(out, mark);
+        write_builder_append_column(&(struct array_column){c->name, c->type, c->count, c->words,
+                                                           c->texts, c->any_null ? c->nulls : NULL},
+                                    out);
     }
 }
 
-/* The usual series has all tags, and is so short that each size takes one byte. */
-static bool encode_short_series(const struct row_draft *d, const struct draft_series *s,
-                                struct buf *out)
+static void add_series(const struct row_draft *d, const struct draft_series *s,
+                       struct write_builder *b)
 {
-    size_t size = 2 * s->count;
-    for (size_t i = 0; i < s->count; i++) {
-        size += s->values[i].text.size;
-    }
-    if (s->count != d->tag_named || size >= 0x80) {
-        return false;
-    }
-    uint8_t *at = buf_extend(out, 2 + size);
-    *at++ = PB_WRITE_REQUEST_SERIES << 3 | WIRE_BYTES;
-    *at++ = (uint8_t)size;
-    for (size_t i = 0; i < s->count; i++) {
-        struct bytes text = s->values[i].text;
-        *at++ = PB_SERIES_TAGS_VALUES << 3 | WIRE_BYTES;
-        *at++ = (uint8_t)text.size;
-        if (text.size > 0) {
-            memcpy(at, text.data, text.size);
+    for (size_t i = 0, next = 0; i < d->tag_named; i++) {
+        if (next < s->count && s->values[next].place == i) {
+            write_builder_put_tag(b, s->values[next++].text);
+        } else {
+            write_builder_put_null_tag(b);
         }
-        at += text.size;
     }
-    return true;
-}
-
-static void encode_series(const struct row_draft *d, const struct draft_series *s, struct buf *out)
-{
-    if (encode_short_series(d, s, out)) {
-        return;
-    }
-    uint8_t nulls[LIMIT_TAGS_MAX / 8] = {0};
-    bool any_null = false;
-    size_t next = 0;
-    size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES);
-    for (size_t i = 0; i < d->tag_named; i++) {
-        bool null = next == s->count || s->values[next].place != i;
-        wire_put_item(out, PB_SERIES_TAGS_VALUES,
-                      null ? (struct bytes){0} : s->values[next++].text);
-        nulls[i / 8] = (uint8_t)(nulls[i / 8] | (null ? 1U << (i % 8) : 0));
-        any_null = any_null || null;
-    }
-    if (any_null) {
-        wire_put_bytes(out, PB_SERIES_TAGS_NULLS, bytes_of(nulls, (d->tag_named + 7) / 8));
-    }
-    wire_end(out, mark);
+    (void)write_builder_add_series(b);
 }
 
 void row_draft_encode(struct row_draft *d, struct buf *out)
 {
     CHECK(d->row_count > 0);
-    CHECK(d->tag_named <= LIMIT_TAGS_MAX);
-    wire_put_bytes(out, PB_WRITE_REQUEST_DATABASE, d->database);
-    wire_put_bytes(out, PB_WRITE_REQUEST_TABLE, d->name);
+    struct write_builder b;
+    write_builder_init(&b, 0);
+    /* Times are in the unit of this very table, and its tags tell series apart. */
+    write_builder_set_table(&b, d->database, d->name, d->table == NULL ? 0 : d->table->id);
     for (size_t i = 0; i < d->tag_named; i++) {
-        wire_put_item(out, PB_WRITE_REQUEST_TAG_NAMES, d->tags[i].name);
+        write_builder_add_tag(&b, d->tags[i].name);
     }
     for (size_t i = 0; i < d->series_count; i++) {
-        encode_series(d, d->series[i], out);
+        add_series(d, d->series[i], &b);
     }
-    if (d->series_count > 1) {
-        size_t mark = wire_begin(out, PB_WRITE_REQUEST_SERIES_OF_ROW);
-        for (size_t i = 0; i < d->row_count; i++) {
-            buf_put_varint(out, d->series_of_row[i]);
-        }
-        wire_end(out, mark);
+    for (size_t i = 0; i < d->row_count; i++) {
+        write_builder_add_row(&b, d->series_of_row[i]);
     }
+    write_builder_encode(&b, out);
+    write_builder_deinit(&b);
     encode_columns(d, out);
-    /* Times are in the unit of this very table, and its tags tell series apart. */
-    wire_put_fixed64(out, PB_WRITE_REQUEST_TABLE_ID, d->table == NULL ? 0 : d->table->id);
     begin_request(d);
 }
 

@@ -18,16 +18,6 @@ static const char *const names[] = {
     [AGGREGATE_LAST] = "last",   [AGGREGATE_STDDEV] = "stddev",
 };
 
-static bool is_real(enum value_type type)
-{
-    return type == VALUE_DOUBLE || type == VALUE_FLOAT;
-}
-
-static enum decimal_kind kind_of(enum value_type type)
-{
-    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
-}
-
 static uint64_t word_of(double v)
 {
     uint64_t word = UINT64_C(0x7ff8000000000000); /* one NaN, so that all machines agree */
@@ -56,14 +46,13 @@ static uint64_t word_of_real(enum value_type type, double v)
 /* The type of the result; VALUE_TYPE_END: there is none. */
 static enum value_type result_of(enum aggregate_function function, enum value_type type)
 {
-    bool number = is_real(type) || type == VALUE_INT64 || type == VALUE_INT32 ||
-                  type == VALUE_INT16 || type == VALUE_UINT64;
-    enum value_type integer = type == VALUE_UINT64 ? VALUE_UINT64 : VALUE_INT64;
+    bool number = value_is_real(type) || value_is_integer(type);
+    enum value_type integer = value_is_unsigned(type) ? VALUE_UINT64 : VALUE_INT64;
     switch (function) {
     case AGGREGATE_COUNT:
         return VALUE_INT64;
     case AGGREGATE_SUM:
-        return !number ? VALUE_TYPE_END : is_real(type) ? VALUE_DOUBLE : integer;
+        return !number ? VALUE_TYPE_END : value_is_real(type) ? VALUE_DOUBLE : integer;
     case AGGREGATE_AVG:
     case AGGREGATE_STDDEV:
         return number ? VALUE_DOUBLE : VALUE_TYPE_END;
@@ -119,7 +108,7 @@ static void sum_whole(enum value_type type, struct aggregate_state *s, const uin
 {
     struct half_sums sums = n < VECTOR_COUNT_MIN ? column_loops_portable.sum_halves(words, n)
                                                  : column_loops()->sum_halves(words, n);
-    add_wide(s, sums.lower, type == VALUE_UINT64 ? 0 : 0 - sums.negatives);
+    add_wide(s, sums.lower, value_is_unsigned(type) ? 0 : 0 - sums.negatives);
     add_wide(s, sums.upper << 32, sums.upper >> 32);
 }
 
@@ -149,8 +138,9 @@ static void sum_partial_reals(enum decimal_kind kind, struct aggregate_state *s,
 /* How far a value is above another, which is exact where both are large and close. */
 static double above(enum value_type type, uint64_t base, uint64_t word)
 {
-    if (is_real(type)) {
-        return decimal_value(kind_of(type), word) - decimal_value(kind_of(type), base);
+    if (value_is_real(type)) {
+        return decimal_value(decimal_kind_of(type), word) -
+               decimal_value(decimal_kind_of(type), base);
     }
     uint64_t order = value_order_bit(type);
     return (int64_t)(word ^ order) >= (int64_t)(base ^ order) ? (double)(word - base)
@@ -188,7 +178,7 @@ static void find_whole(enum value_type type, struct aggregate_state *s, const ui
 static void find_real(enum value_type type, struct aggregate_state *s, const uint64_t *words,
                       size_t n, bool least)
 {
-    enum decimal_kind kind = kind_of(type);
+    enum decimal_kind kind = decimal_kind_of(type);
     double best = decimal_value(kind, s->count == 0 ? words[0] : s->word);
     size_t i = 0;
     for (; i < n && best != best; i++) {
@@ -208,7 +198,7 @@ static void find_real(enum value_type type, struct aggregate_state *s, const uin
 static void find_partial_greatest(enum value_type type, struct aggregate_state *s,
                                   const uint64_t *words, size_t n)
 {
-    enum decimal_kind kind = kind_of(type);
+    enum decimal_kind kind = decimal_kind_of(type);
     double best = decimal_value(kind, s->count == 0 ? words[0] : s->word);
     bool nan = best != best;
     for (size_t i = 0; i < n; i++) {
@@ -223,20 +213,20 @@ static void find_partial_greatest(enum value_type type, struct aggregate_state *
 static uint64_t pick_extreme(const struct aggregate *a, const uint64_t *words, size_t n)
 {
     bool least = a->function == AGGREGATE_MIN;
-    if (!is_real(a->type)) {
+    if (!value_is_real(a->type)) {
         uint64_t order = value_order_bit(a->type);
         struct whole_bounds b = column_loops()->bound_whole(order, words, n);
         return (uint64_t)(least ? b.least : b.greatest) ^ order;
     }
     bool partial_greatest = a->partial && !least;
-    struct real_bounds b = column_loops()->bound_reals(kind_of(a->type), words, n);
+    struct real_bounds b = column_loops()->bound_reals(decimal_kind_of(a->type), words, n);
     if (b.least > b.greatest || (b.any_nan && partial_greatest)) {
         return word_of_real(a->type, (double)NAN);
     }
     double best = least ? b.least : b.greatest;
     for (size_t i = 0; i < n && best == 0; i++) { /* the order of the rows decides the sign */
         uint64_t word = words[partial_greatest ? n - 1 - i : i];
-        if (decimal_value(kind_of(a->type), word) == 0) {
+        if (decimal_value(decimal_kind_of(a->type), word) == 0) {
             return word;
         }
     }
@@ -253,9 +243,9 @@ static void find_extreme(const struct aggregate *a, struct aggregate_state *s,
         words = &picked;
         n = 1;
     }
-    if (is_real(a->type) && a->partial && !least) {
+    if (value_is_real(a->type) && a->partial && !least) {
         find_partial_greatest(a->type, s, words, n);
-    } else if (is_real(a->type)) {
+    } else if (value_is_real(a->type)) {
         find_real(a->type, s, words, n, least);
     } else {
         find_whole(a->type, s, words, n, least);
@@ -269,10 +259,10 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     switch (a->function) {
     case AGGREGATE_SUM:
     case AGGREGATE_AVG:
-        if (is_real(a->type) && a->partial) {
-            sum_partial_reals(kind_of(a->type), s, words, n);
-        } else if (is_real(a->type)) {
-            sum_reals(kind_of(a->type), s, words, n);
+        if (value_is_real(a->type) && a->partial) {
+            sum_partial_reals(decimal_kind_of(a->type), s, words, n);
+        } else if (value_is_real(a->type)) {
+            sum_reals(decimal_kind_of(a->type), s, words, n);
         } else {
             sum_whole(a->type, s, words, n);
         }
@@ -380,7 +370,7 @@ static uint64_t word_for(const struct aggregate *a, const struct block_column *c
 bool aggregate_may_know_blocks(const struct aggregate *a)
 {
     bool sum = a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG;
-    return a->function != AGGREGATE_STDDEV && !(sum && is_real(a->type));
+    return a->function != AGGREGATE_STDDEV && !(sum && value_is_real(a->type));
 }
 
 bool aggregate_knows_block(const struct aggregate *a, const struct block_column *c)
@@ -389,7 +379,7 @@ bool aggregate_knows_block(const struct aggregate *a, const struct block_column 
     if (c == NULL || a->function == AGGREGATE_COUNT) {
         return !a->with_nulls;
     }
-    if (a->partial && a->function == AGGREGATE_MAX && is_real(c->type) &&
+    if (a->partial && a->function == AGGREGATE_MAX && value_is_real(c->type) &&
         isnan(decimal_value(DECIMAL_DOUBLE, c->statistics.sum_low))) {
         return false; /* the block may have a NaN, which its maximum skips */
     }
@@ -491,11 +481,11 @@ static double wide_value(uint64_t low, uint64_t high)
 static enum err_code sum_result(const struct aggregate *a, const struct aggregate_state *s,
                                 uint64_t *word, struct err *e)
 {
-    if (is_real(a->type)) {
+    if (value_is_real(a->type)) {
         *word = word_of(s->sum);
         return ERR_OK;
     }
-    bool negative = a->type != VALUE_UINT64 && (int64_t)s->word < 0;
+    bool negative = !value_is_unsigned(a->type) && (int64_t)s->word < 0;
     if (s->high != (negative ? UINT64_MAX : 0)) {
         return err_set(e, ERR_RANGE, "%s is %.17g, outside the range of %s", a->name,
                        wide_value(s->word, s->high), value_type_name(a->type_result));
@@ -520,8 +510,8 @@ enum err_code aggregate_result(const struct aggregate *a, const struct aggregate
     case AGGREGATE_SUM:
         return sum_result(a, s, word, e);
     case AGGREGATE_AVG:
-        *word =
-            word_of((is_real(a->type) ? s->sum : wide_value(s->word, s->high)) / (double)s->count);
+        *word = word_of((value_is_real(a->type) ? s->sum : wide_value(s->word, s->high)) /
+                        (double)s->count);
         break;
     case AGGREGATE_STDDEV:
         *word = word_of(sqrt(s->squares / (double)(s->count - 1)));
@@ -541,8 +531,8 @@ enum err_code aggregate_result(const struct aggregate *a, const struct aggregate
 static uint64_t real_between(enum value_type type, uint64_t from, uint64_t to, size_t at,
                              size_t steps)
 {
-    double first = decimal_value(kind_of(type), from);
-    double last = decimal_value(kind_of(type), to);
+    double first = decimal_value(decimal_kind_of(type), from);
+    double last = decimal_value(decimal_kind_of(type), to);
     double v = first + (last - first) * (double)at / (double)steps;
     if (isinf(v) && isfinite(first) && isfinite(last)) { /* the way is longer than a number */
         v = first * ((double)(steps - at) / (double)steps) + last * ((double)at / (double)steps);
@@ -558,7 +548,7 @@ uint64_t aggregate_between(const struct aggregate *a, uint64_t from, uint64_t to
     if (from == to) {
         return from;
     }
-    if (is_real(a->type_result)) {
+    if (value_is_real(a->type_result)) {
         return real_between(a->type_result, from, to, at, steps);
     }
     uint64_t order = value_order_bit(a->type_result);

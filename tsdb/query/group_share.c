@@ -30,7 +30,7 @@ struct group_share {
 static bool may_take_blocks(const struct scan_request *r, const struct aggregate *a)
 {
     /* Of zeros with both signs, a partial maximum takes the last row, and statistics the first. */
-    bool real = a->type == VALUE_DOUBLE || a->type == VALUE_FLOAT;
+    bool real = value_is_real(a->type);
     bool by_rows = r->predicate_count > 0 && a->partial && a->function == AGGREGATE_MAX && real;
     return aggregate_may_know_blocks(a) && !by_rows;
 }

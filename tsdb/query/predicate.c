@@ -6,16 +6,6 @@
 #include "base/check.h"
 #include "tsdb/codec/column_loops.h"
 
-static bool is_real(enum value_type type)
-{
-    return type == VALUE_DOUBLE || type == VALUE_FLOAT;
-}
-
-static enum decimal_kind kind_of(enum value_type type)
-{
-    return type == VALUE_FLOAT ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
-}
-
 static bool has_value(enum comparison c)
 {
     return c != COMPARISON_IS_NULL && c != COMPARISON_IS_NOT_NULL;
@@ -86,7 +76,7 @@ static enum err_code read_value(struct predicate *p, const struct column *column
         p->text = arena_copy(arena, buf_bytes(&stored));
     } else if (p->type == VALUE_BOOL) {
         set_whole(p, stored.data[0]);
-    } else if (is_real(p->type)) {
+    } else if (value_is_real(p->type)) {
         set_real(p, decimal_value(DECIMAL_DOUBLE, bytes_get_u64(stored.data)));
     } else {
         set_whole(p, (int64_t)(bytes_get_u64(stored.data) ^ value_order_bit(p->type)));
@@ -151,11 +141,11 @@ bool predicate_may_hold(const struct predicate *p, const struct block_header *h,
         return true;
     }
     const struct block_statistics *s = &c->statistics;
-    if (is_real(c->type) && p->has_nan && isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low))) {
+    if (value_is_real(c->type) && p->has_nan && isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low))) {
         return true;
     }
-    if (is_real(c->type)) { /* of NaN alone both are NaN, which fails both comparisons */
-        enum decimal_kind kind = kind_of(c->type);
+    if (value_is_real(c->type)) { /* of NaN alone both are NaN, which fails both comparisons */
+        enum decimal_kind kind = decimal_kind_of(c->type);
         return decimal_value(kind, s->greatest) >= p->real_low &&
                decimal_value(kind, s->least) <= p->real_high;
     }
@@ -177,9 +167,9 @@ bool predicate_must_hold(const struct predicate *p, const struct block_header *h
     }
     const struct block_statistics *s = &c->statistics;
     bool outside = p->comparison == COMPARISON_NOT_EQUAL;
-    if (is_real(c->type)) {
-        double least = decimal_value(kind_of(c->type), s->least);
-        double greatest = decimal_value(kind_of(c->type), s->greatest);
+    if (value_is_real(c->type)) {
+        double least = decimal_value(decimal_kind_of(c->type), s->least);
+        double greatest = decimal_value(decimal_kind_of(c->type), s->greatest);
         return !isnan(decimal_value(DECIMAL_DOUBLE, s->sum_low)) && /* else it may have a NaN */
                (outside ? greatest < p->real_low || least > p->real_high
                         : least >= p->real_low && greatest <= p->real_high);
@@ -192,8 +182,9 @@ bool predicate_must_hold(const struct predicate *p, const struct block_header *h
 static void judge_numbers(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
 {
     bool outside = p->comparison == COMPARISON_NOT_EQUAL;
-    if (is_real(p->type)) {
-        struct real_range r = {p->real_low, p->real_high, kind_of(p->type), p->has_nan, outside};
+    if (value_is_real(p->type)) {
+        struct real_range r = {p->real_low, p->real_high, decimal_kind_of(p->type), p->has_nan,
+                               outside};
         column_loops()->keep_reals(&r, words, n, keep);
     } else {
         struct whole_range r = {p->low, p->high, value_order_bit(p->type), outside};

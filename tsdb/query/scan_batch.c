@@ -10,17 +10,6 @@ struct bytes scan_batch_string(const struct scan_batch *b, uint64_t word)
     return rows_heap_string(b->strings, word);
 }
 
-/* A tag of type FLOAT is stored as a double. */
-static uint64_t narrow_to_float(uint64_t word)
-{
-    double wide = 0;
-    memcpy(&wide, &word, sizeof wide);
-    float narrow = (float)wide;
-    uint32_t bits = 0;
-    memcpy(&bits, &narrow, sizeof bits);
-    return bits;
-}
-
 struct batch_tag scan_batch_tag(const struct scan_batch *b, size_t series, size_t tag)
 {
     CHECK(series < b->series_count);
@@ -33,7 +22,5 @@ struct batch_tag scan_batch_tag(const struct scan_batch *b, size_t series, size_
     if (value_is_long(t->type)) {
         return (struct batch_tag){.text = stored};
     }
-    CHECK(stored.size == (t->type == VALUE_BOOL ? 1 : sizeof(uint64_t)));
-    uint64_t word = t->type == VALUE_BOOL ? stored.data[0] : bytes_get_u64(stored.data);
-    return (struct batch_tag){.word = t->type == VALUE_FLOAT ? narrow_to_float(word) : word};
+    return (struct batch_tag){.word = value_word_of_tag(t->type, stored)};
 }

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "proto/write_builder.h"
 #include "tsdb/catalog/series.h"
 
 static const struct tag *tag_at(const struct scan_batch *batch, size_t i)
@@ -86,40 +87,6 @@ static void put_series_of_row(struct buf *b, const uint32_t *positions, size_t r
     }
 }
 
-static void put_words(struct buf *b, uint32_t field, const uint64_t *words, size_t count)
-{
-    wire_put_tag(b, field, WIRE_BYTES);
-    buf_put_varint(b, count * 8);
-    uint8_t *p = buf_extend(b, count * 8);
-#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-    memcpy(p, words, count * 8);
-#else
-    for (size_t i = 0; i < count; i++) {
-        bytes_put_u64(p + i * 8, words[i]);
-    }
-#endif
-}
-
-static void put_floats(struct buf *b, const uint64_t *words, size_t count)
-{
-    wire_put_tag(b, PB_COLUMN_FLOAT_VALUES, WIRE_BYTES);
-    buf_put_varint(b, count * 4);
-    uint8_t *p = buf_extend(b, count * 4);
-    for (size_t i = 0; i < count; i++) {
-        bytes_put_u32(p + i * 4, (uint32_t)words[i]);
-    }
-}
-
-static void put_bools(struct buf *b, const uint64_t *words, size_t count)
-{
-    wire_put_tag(b, PB_COLUMN_BOOL_VALUES, WIRE_BYTES);
-    buf_put_varint(b, count);
-    uint8_t *p = buf_extend(b, count);
-    for (size_t i = 0; i < count; i++) {
-        p[i] = (uint8_t)words[i];
-    }
-}
-
 static void put_nulls(struct buf *b, const uint8_t *nulls, size_t count)
 {
     size_t size = (count + 7) / 8;
@@ -147,31 +114,10 @@ static void put_column(struct buf *b, const struct scan_batch *batch, const stru
     size_t row_count = batch->row_count;
     size_t mark = wire_begin(b, PB_SCAN_RESPONSE_COLUMNS);
     wire_put_str(b, PB_COLUMN_NAME, c->name);
-    switch (c->type) {
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_INT32:
-    case VALUE_INT16:
-        put_words(b, PB_COLUMN_INT64_VALUES, c->words, row_count);
-        break;
-    case VALUE_UINT64:
-        put_words(b, PB_COLUMN_UINT64_VALUES, c->words, row_count);
-        break;
-    case VALUE_DOUBLE:
-        put_words(b, PB_COLUMN_DOUBLE_VALUES, c->words, row_count);
-        break;
-    case VALUE_FLOAT:
-        put_floats(b, c->words, row_count);
-        break;
-    case VALUE_BOOL:
-        put_bools(b, c->words, row_count);
-        break;
-    case VALUE_STRING:
-    case VALUE_BYTES:
+    if (value_is_long(c->type)) {
         put_strings(b, batch, c);
-        break;
-    case VALUE_TYPE_END:
-        break;
+    } else {
+        write_builder_pack_words(c->type, c->words, row_count, b);
     }
     if (c->nulls != NULL) {
         put_nulls(b, c->nulls, row_count);

@@ -262,28 +262,14 @@ static void append_column(struct memtable *m, struct memory_chunk *c,
             }
         }
     }
-    switch (column->type) {
-    case VALUE_TIMESTAMP:
-    case VALUE_INT64:
-    case VALUE_UINT64:
-    case VALUE_DOUBLE:
-    case VALUE_INT16:
-    case VALUE_INT32:
-    case VALUE_FLOAT:
+    if (value_is_long(column->type)) {
+        append_strings(m, c, column, from, count);
+    } else if (column->type == VALUE_BOOL) {
+        memcpy(column_values(c, column->place) + row, column->values.data + from, count);
+    } else {
         copy_words(column_values(c, column->place) + row * 8, column->values.data + from * 8,
                    count);
-        return;
-    case VALUE_BOOL:
-        memcpy(column_values(c, column->place) + row, column->values.data + from, count);
-        return;
-    case VALUE_STRING:
-    case VALUE_BYTES:
-        append_strings(m, c, column, from, count);
-        return;
-    case VALUE_TYPE_END:
-        break;
     }
-    PANIC("column of type %d", (int)column->type);
 }
 
 static void note_index(_Atomic uint64_t *first, uint64_t index)

@@ -274,15 +274,10 @@ static enum err_code read_bools(struct write_batch *w, const struct column_outli
     return ERR_OK;
 }
 
+/* Long values and bools are no numbers, but a malformed field of integers still refuses them. */
 static uint32_t numbers_field(enum value_type type)
 {
-    if (type == VALUE_FLOAT) {
-        return PB_COLUMN_FLOAT_VALUES;
-    }
-    if (type == VALUE_UINT64) {
-        return PB_COLUMN_UINT64_VALUES;
-    }
-    return type == VALUE_DOUBLE ? PB_COLUMN_DOUBLE_VALUES : PB_COLUMN_INT64_VALUES;
+    return value_types[type].wire_size > 1 ? value_types[type].wire_field : PB_COLUMN_INT64_VALUES;
 }
 
 static enum err_code read_numbers(struct write_batch *w, struct bytes message,
@@ -447,7 +442,7 @@ static enum err_code read_values(struct write_batch *w, struct bytes message,
         return read_floats(w, message, o, c, e);
     }
     enum err_code code = read_numbers(w, message, o, c, e);
-    bool narrow = c->type == VALUE_INT16 || c->type == VALUE_INT32;
+    bool narrow = !value_fills_word(c->type);
     return code == ERR_OK && narrow ? check_range(w, c, e) : code;
 }
 

@@ -7,18 +7,6 @@
 #include "base/mem.h"
 #include "testkit/test.h"
 
-TEST(value, types_are_those_of_the_public_api)
-{
-    EXPECT(!value_type_is_valid(0));
-    EXPECT(!value_type_is_valid(11));
-    EXPECT(!value_type_is_valid(UINT64_MAX));
-    static const char *const names[] = {"timestamp", "int64", "double", "bool", "string"};
-    for (int i = 0; i < 5; i++) {
-        EXPECT(value_type_is_valid((uint64_t)i + 1));
-        EXPECT_STR(value_type_name((enum value_type)(i + 1)), names[i]);
-    }
-}
-
 static const char *check_name(const char *name)
 {
     static struct err e;
@@ -130,43 +118,6 @@ TEST(value, tags_of_bytes_are_hexadecimal)
     buf_deinit(&stored);
 }
 
-TEST(value, a_word_is_a_value_of_its_type_or_not)
-{
-    EXPECT(value_word_is_valid(VALUE_INT16, 0xffffffffffff8000));
-    EXPECT(!value_word_is_valid(VALUE_INT16, 0xffff8000));
-    EXPECT(!value_word_is_valid(VALUE_INT16, 0x8000));
-    EXPECT(value_word_is_valid(VALUE_INT32, 0x7fffffff));
-    EXPECT(!value_word_is_valid(VALUE_INT32, 0x80000000));
-    EXPECT(value_word_is_valid(VALUE_FLOAT, 0xffffffff));
-    EXPECT(!value_word_is_valid(VALUE_FLOAT, 0x100000000));
-    EXPECT(value_word_is_valid(VALUE_BOOL, 1));
-    EXPECT(!value_word_is_valid(VALUE_BOOL, 2));
-    EXPECT(value_word_is_valid(VALUE_DOUBLE, UINT64_MAX));
-}
-
-TEST(value, types_widen_to_those_that_hold_all_their_values)
-{
-    for (int from = VALUE_TIMESTAMP; from < VALUE_TYPE_END; from++) {
-        for (int to = VALUE_TIMESTAMP; to < VALUE_TYPE_END; to++) {
-            bool want = from == to || (from == VALUE_FLOAT && to == VALUE_DOUBLE) ||
-                        (from == VALUE_INT16 && to == VALUE_INT32) ||
-                        (from == VALUE_INT16 && to == VALUE_INT64) ||
-                        (from == VALUE_INT32 && to == VALUE_INT64);
-            EXPECT_INT(value_can_widen((enum value_type)from, (enum value_type)to), want);
-        }
-    }
-    static const uint64_t pairs[][2] = {
-        {0x3fc00000, 0x3ff8000000000000}, {0x80000000, 0x8000000000000000}, /* 1.5, -0 */
-        {0x7f800000, 0x7ff0000000000000}, {0xff800000, 0xfff0000000000000}, /* infinities */
-        {0x7fa00001, 0x7ff4000020000000}, {0xffc00002, 0xfff8000040000000}, /* NaN */
-        {0x00000001, 0x36a0000000000000}, {0x7f7fffff, 0x47efffffe0000000}, /* the ends */
-    };
-    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
-        EXPECT_UINT(value_widen(VALUE_FLOAT, VALUE_DOUBLE, pairs[i][0]), pairs[i][1]);
-    }
-    EXPECT_UINT(value_widen(VALUE_INT16, VALUE_INT64, UINT64_MAX), UINT64_MAX);
-}
-
 TEST(value, a_string_tag_over_the_limit_is_refused)
 {
     struct err e;
@@ -199,5 +150,16 @@ TEST(value, unsigned_tags_have_the_whole_range_and_no_more)
     EXPECT_ERR(value_parse_tag(VALUE_UINT64, 0, bytes_str("18446744073709551616"), &stored, NULL),
                ERR_RANGE);
     EXPECT_ERR(value_parse_tag(VALUE_UINT64, 0, bytes_str("-1"), &stored, NULL), ERR_RANGE);
+    buf_deinit(&stored);
+}
+
+TEST(value, a_stored_tag_gives_the_word_of_a_column)
+{
+    struct buf stored = {0};
+    struct err e;
+    REQUIRE_OK(value_parse_tag(VALUE_FLOAT, 0, bytes_str("1.5"), &stored, &e));
+    EXPECT_UINT(value_word_of_tag(VALUE_FLOAT, buf_bytes(&stored)), 0x3fc00000);
+    EXPECT_UINT(value_word_of_tag(VALUE_DOUBLE, buf_bytes(&stored)), 0x3ff8000000000000);
+    EXPECT_UINT(value_word_of_tag(VALUE_BOOL, bytes_str("\1")), 1);
     buf_deinit(&stored);
 }

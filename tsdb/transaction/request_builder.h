@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Encodes a tidemark.v1.WriteRequest from values in their stored form.
+/* Gives rows in their stored form to a write builder (proto/write_builder.h).
  *
  * Rows and the values of each column are added separately, in order. A column that has fewer values
  * than there are rows is null in the rest. One thread. */

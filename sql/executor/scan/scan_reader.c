@@ -123,7 +123,7 @@ union sql_value sql_value_of_word(struct sql_arena *a, const struct table *t, en
         value.integer = sql_time_clamp((sql_wide)value.integer * sql_time_unit(t));
     } else if (type == VALUE_FLOAT) {
         value.integer = (int64_t)value_widen(VALUE_FLOAT, VALUE_DOUBLE, word);
-    } else if (type == VALUE_UINT64) {
+    } else if (value_is_unsigned(type)) {
         value.numeric = sql_numeric_of(a, word, 0);
     }
     return value;
@@ -132,7 +132,7 @@ union sql_value sql_value_of_word(struct sql_arena *a, const struct table *t, en
 const union sql_value *sql_reader_values(struct sql_reader *r, enum value_type type,
                                          const uint64_t *words)
 {
-    if (type != VALUE_TIMESTAMP && type != VALUE_FLOAT && type != VALUE_UINT64) {
+    if (type != VALUE_TIMESTAMP && type != VALUE_FLOAT && !value_is_unsigned(type)) {
         return (const union sql_value *)words;
     }
     const struct table *t = r->batch->table;
