@@ -107,7 +107,7 @@ static const struct config_option options[] = {
     {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
      .help = "serve /metrics to anyone, even if the cluster has users"},
     {"console", OPTION_CHOICE, FIELD(console), .choices = console_states, .fallback = "on",
-     .help = "whether listen-http serves the web console and SQL"},
+     .help = "whether listen-http serves the web console and SQL", .exact_variable = true},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "
@@ -140,7 +140,7 @@ static const struct config_option options[] = {
      .help = "lets wal-segment-size go down to 64KiB", .hidden = true},
     {"test-sql-memory", OPTION_SIZE, FIELD(test_sql_memory), .min = LIMIT_MIB,
      .max = 1024 * LIMIT_MIB, .fallback_help = "by the memory of the machine",
-     .help = "the memory of all SQL statements", .hidden = true},
+     .help = "the memory of all SQL statements", .hidden = true, .exact_variable = true},
     {"test-cluster-version", OPTION_NUMBER, FIELD(test_cluster_version), .min = CLUSTER_VERSION_MIN,
      .max = CLUSTER_VERSION_MAX, .fallback_help = "the highest",
      .help = "cluster version of a new cluster or standalone node", .hidden = true},
