@@ -27,15 +27,22 @@ static bool fail_commit(struct sql_context *c, const struct err *e)
     return e->code == ERR_RANGE ? sql_fail(c, "54000", "%s", e->text) : sql_fail_with(c, e);
 }
 
+/* Every command of a commit goes through here, so that no loss is missed. */
+static enum err_code propose_for(struct sql_transaction *t, enum command_kind kind,
+                                 struct bytes body, struct tsdb_result *result, struct err *e)
+{
+    enum err_code code = t->backend->propose(t->backend->self, kind, body, result, e);
+    if (code == ERR_OK) {
+        write_losses_add(&t->losses, &result->losses);
+    }
+    return code;
+}
+
 static enum err_code propose(struct sql_transaction *t, enum command_kind kind, struct bytes body,
                              struct err *e)
 {
     struct tsdb_result result;
-    enum err_code code = t->backend->propose(t->backend->self, kind, body, &result, e);
-    if (code == ERR_OK) {
-        write_losses_add(&t->losses, &result.losses);
-    }
-    return code;
+    return propose_for(t, kind, body, &result, e);
 }
 
 void sql_transaction_warn_of_losses(struct sql_transaction *t)
@@ -132,8 +139,7 @@ static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e
     const struct stamp stamp = {.id = t->id, .snapshot = snapshot, .continues = continues(t)};
     struct tsdb_result result = {0};
     transaction_put_stamp(&t->steps, &stamp);
-    enum err_code code = t->backend->propose(t->backend->self, COMMAND_TRANSACTION,
-                                             buf_bytes(&t->steps), &result, e);
+    enum err_code code = propose_for(t, COMMAND_TRANSACTION, buf_bytes(&t->steps), &result, e);
     t->steps.size = size;
     if (code == ERR_OK && stamp.continues && t->id == 0) {
         t->id = result.index;
