@@ -132,6 +132,7 @@ static const struct sample samples[] = {
     {"log-format", {"json", "text", "json"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
+    {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},
 };
 
 enum { SAMPLE_COUNT = sizeof samples / sizeof samples[0] };
