@@ -205,6 +205,11 @@ static bool put_row(struct buf *out, const struct sql_context *c, const struct s
             continue;
         }
         size_t value_start = out->size;
+        if (sql_type_storage(type) == SQL_AS_TEXT &&
+            value_start - start + columns[i].values[row].text->size > SQL_LIMIT_ROW_SIZE) {
+            out->size = start; /* before the buffer grows for it */
+            return false;
+        }
         if (is_binary(shape, i)) {
             sql_binary_format(type, columns[i].values[row], out);
         } else {
