@@ -31,6 +31,10 @@ ALTERNATIVES = {word: words.split("|") for words in (
     "->|->>|#>|#>>", "@>|<@|&&", "select|select distinct", "with|with recursive",
     "commit|rollback", "fetch|move", "add|drop", "column|tag", "grant|revoke",
 ) for word in words.split("|")}
+CLAUSE_WORDS = {
+    ("select", "where"): ("WHERE", "bool"), ("select", "order"): ("ORDER BY", None),
+    ("select", "limit"): ("LIMIT", "int"), ("select", "offset"): ("OFFSET", "int"),
+    ("call", "order"): ("ORDER BY", None), ("window", "partition"): ("PARTITION BY", None)}
 AROUND_QUERY = [
     "SELECT * FROM ({0}) q", "SELECT q FROM ({0}) q", "SELECT DISTINCT * FROM ({0}) q ORDER BY 1",
     "({0}) UNION ({0})", "({0}) EXCEPT ALL ({0})", "({0}) INTERSECT ({1})", "({0}) LIMIT 1",
@@ -186,7 +190,7 @@ class Splicer:
             return ""
         rng = self.rng
         return self.render(rng.choice(rng.choice(self.pools[kind, key])), int(rng.random() < 0.25),
-                           "names" if rng.random() < 0.1 else "free")
+                           "names" if rng.random() < 0.3 else "free")
 
     def table(self):
         return self.rng.choice(self.host.tables or list(schema.TABLES))
@@ -233,6 +237,12 @@ class Splicer:
     def swap_clause(self, piece, span):
         if span.start < span.end and self.rng.random() < 0.2:
             return ""
+        if span.key in CLAUSE_WORDS and self.rng.random() < 0.3:
+            words, family = CLAUSE_WORDS[span.key]
+            value = self.expression(family, self.value(family))
+            if self.rng.random() < 0.4:
+                value = f"(SELECT {value} FROM {self.table()} LIMIT 1)"
+            return f"{words} {value}"
         return self.borrow("clause", span.key)
 
     def swap_function(self, piece, span):
