@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "sql/core/sql_guard.h"
 #include "sql/test/sql_fixture.h"
@@ -52,6 +53,29 @@ TEST(sql_guard, large_values_are_refused_before_their_memory_is_taken)
     expect_refusal("SELECT length(replace(repeat('a', 9000), 'a', repeat('b', 9000)))");
     expect_refusal("SELECT length(to_json(repeat(chr(1), 5000000))::text)");
     expect_refusal("SELECT max(length(repeat('x', 100000 + g))) FROM generate_series(1, 900) g");
+}
+
+static int lowest_free_fd(void)
+{
+    int fd = dup(STDERR_FILENO);
+    (void)close(fd);
+    return fd;
+}
+
+/* The search for an unknown zone reads the index of all zones, which passes some of these limits. */
+TEST(sql_guard, a_limit_leaves_no_file_of_the_time_zones_open)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    f.settings.io = io_posix();
+    int before = lowest_free_fd();
+    for (size_t kib = 16; kib <= 512; kib += 16) {
+        f.settings.memory_limit = kib * 1024;
+        (void)sql_fixture_run(&f, bytes_str("SELECT now() AT TIME ZONE 'Nowhere/Else'"));
+    }
+    EXPECT_STR(f.error.state, "22023");
+    EXPECT(lowest_free_fd() == before);
+    sql_fixture_close(&f);
 }
 
 TEST(sql_guard, operators_are_refused_before_their_memory_is_taken)

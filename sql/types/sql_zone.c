@@ -3,6 +3,8 @@
 
 #include <strings.h>
 
+#include "sql/core/sql_guard.h"
+
 /* Where an abbreviation has several meanings, it has the one that it has in PostgreSQL. */
 static const struct abbreviation {
     const char *names; /* separated by blanks */
@@ -106,7 +108,10 @@ static struct time_zone *open_named(const struct sql_context *c, const char *nam
 {
     struct time_zone *zone = NULL;
     struct io *io = c->settings->io;
-    return io != NULL && time_zone_open(io, name, &zone, NULL) == ERR_OK ? zone : NULL;
+    bool was_paused = sql_guard_pause(); /* leaving the guard would not close the file */
+    bool found = io != NULL && time_zone_open(io, name, &zone, NULL) == ERR_OK;
+    sql_guard_resume(was_paused);
+    return found ? zone : NULL;
 }
 
 static struct time_zone *open_abbreviated(const struct sql_context *c, const char *name)
