@@ -269,6 +269,13 @@ class Standalone(WithNodes):
         self.nodes.start_all()
         self.assertEqual(self.nodes.psql("SELECT count(*) FROM t"), "0")
 
+    def test_a_crash_is_logged(self):
+        resource.prlimit(self.nodes.processes[0].pid, resource.RLIMIT_CORE, (0, 0))
+        self.assertEqual(self.nodes.stop(0, signal.SIGABRT), -signal.SIGABRT)
+        self.assertRegex("\n".join(self.nodes.log_lines(0, 0, " error ")),
+                         r'fatal-signal signal=SIGABRT statement="none"\n'
+                         r'.* fatal-backtrace frames=".* tidemarkd\+0x')
+
     def test_an_idle_transaction_is_ended(self):
         connection = self.connect()
         connection.execute("SET idle_in_transaction_session_timeout = 100; BEGIN")

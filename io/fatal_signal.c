@@ -118,11 +118,12 @@ static void write_line(const char *pattern, const char *const *values, size_t co
         gaps += *at == GAP ? 1 : 0;
     }
     for (; *rest != 0; rest++) {
-        if (*rest == GAP && gaps-- <= count) {
-            put_text(&l, *values++);
+        if (*rest == GAP && gaps > 0 && gaps <= count) {
+            put_text(&l, values[count - gaps]);
         } else {
             put(&l, rest, 1);
         }
+        gaps -= *rest == GAP ? 1 : 0;
     }
     struct pollfd out = {.fd = STDERR_FILENO, .events = POLLOUT};
     if (poll(&out, 1, READER_PATIENCE_MS) == 1) {
