@@ -96,12 +96,22 @@ class Backup(unittest.TestCase):
             corrupt = node.run("backup", "verify", self.folder, check=False)
             self.assertEqual(corrupt.returncode, 1)
             self.assertIn(f"{part.name}: checksum mismatch", corrupt.stderr)
+            self.assertIn("corrupt; run 'tidemark backup' again", corrupt.stderr)
             self.assertIn(part.name, refusal_to_restore(self.folder))
             repaired = node.run("--timeout=60s", "backup", self.folder)
             self.assertIn("removed 1 corrupt part", repaired.stderr)
             node.run("backup", "verify", self.folder)
             part.unlink()
             self.assertIn(part.name, refusal_to_restore(self.folder))
+            backup(node, self.folder)
+            node.run("backup", "verify", self.folder)
+
+            description = pathlib.Path(self.folder, "description")
+            flip(description)
+            for command in (["backup", "verify"], ["backup"]):
+                self.assertIn(f"{description} is corrupt; delete it and run",
+                              node.run(*command, self.folder, check=False).stderr)
+            description.unlink()
             backup(node, self.folder)
             node.run("backup", "verify", self.folder)
 

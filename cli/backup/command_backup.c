@@ -245,8 +245,8 @@ static enum cli_exit run_verify(struct cli *cli)
         show_progress(&p, i + 1 == d->n_files);
     }
     (void)err_set(&e, ERR_CORRUPT,
-                  "%zu of %zu files are missing or corrupt; delete them and run 'tidemark backup' "
-                  "again",
+                  "%zu of %zu files are missing or corrupt; run 'tidemark backup' again to "
+                  "replace them",
                   bad, d->n_files);
     enum cli_exit exit = bad > 0 ? cli_fail(cli, &e) : print_summary(&p, d, "bytes_verified");
     backup_description_free(d);
