@@ -289,17 +289,22 @@ static bool is_among(const struct archive_timeline *t, const struct archive_time
 void archive_history_describe(const struct archive_history *h, size_t followed_count,
                               struct buf *text)
 {
+    char name[ARCHIVE_TIMELINE_TEXT_SIZE];
+    char lsn[LSN_TEXT_SIZE];
+    for (size_t i = 0; i < followed_count; i++) {
+        const struct archive_timeline *t = &h->way[i];
+        buf_printf(text, "followed timeline %s from LSN %s\n",
+                   archive_timeline_print(t->number, t->cluster_id, name),
+                   lsn_print(t->origin.index, lsn));
+    }
     for (size_t i = 0; i < h->later_count; i++) {
         const struct archive_timeline *t = &h->later[i];
-        char name[ARCHIVE_TIMELINE_TEXT_SIZE];
-        char lsn[LSN_TEXT_SIZE];
         struct err why;
-        (void)archive_timeline_print(t->number, t->cluster_id, name);
-        (void)lsn_print(t->origin.index, lsn);
         if (is_among(t, h->way, followed_count)) {
-            buf_printf(text, "followed timeline %s from LSN %s\n", name, lsn);
             continue;
         }
+        (void)archive_timeline_print(t->number, t->cluster_id, name);
+        (void)lsn_print(t->origin.index, lsn);
         buf_printf(text,
                    "note: the archive has the later timeline %s, which was not applied: ", name);
         if (judge(h, t, &why) != FOLLOWS) {

@@ -45,7 +45,8 @@ bool archive_timeline_parse(const char *text, struct archive_timeline_choice *ou
 MUST_CHECK enum err_code archive_history_choose(struct archive_history *h,
                                                 const struct archive_timeline_choice *choice,
                                                 struct err *e);
-/* Appends a line about each later timeline, except the first 'followed_count' of the way. */
+/* Appends a line for each of the first 'followed_count' of the way, then one for each other
+ * later timeline. */
 void archive_history_describe(const struct archive_history *h, size_t followed_count,
                               struct buf *text);
 void archive_history_deinit(struct archive_history *h);

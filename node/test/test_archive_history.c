@@ -90,3 +90,23 @@ TEST(archive_history, a_latest_timeline_that_cannot_be_followed_is_refused_with_
         EXPECT_CONTAINS(choose(cases[i].timelines, 2, "current"), cases[i].reason);
     }
 }
+
+/* A command finds the chosen timeline first, and then its origins. */
+TEST(archive_history, followed_timelines_are_reported_in_the_order_of_the_way)
+{
+    struct archive_timeline found[] = {{4, 0xc, {3, 0xb, 0x200, 0, true}},
+                                       {3, 0xb, {2, 0xa, 0x100, 0, true}}};
+    struct archive_timeline way[] = {found[1], found[0]};
+    const struct archive_shelf shelf = {.command = "false"};
+    const struct archive_history h = {.shelf = &shelf,
+                                      .backup = backup,
+                                      .later = found,
+                                      .later_count = 2,
+                                      .way = way,
+                                      .way_count = 2};
+    buf_reset(&text);
+    archive_history_describe(&h, 2, &text);
+    buf_put_u8(&text, 0);
+    EXPECT_STR((const char *)text.data, "followed timeline 3-000000000000000b from LSN 0/100\n"
+                                        "followed timeline 4-000000000000000c from LSN 0/200\n");
+}
