@@ -371,6 +371,53 @@ class Archive(unittest.TestCase):
             await_archive(cluster)
             self.assertEqual(metric(cluster, "tidemark_archive_failing"), 0)
 
+    def node_with_an_archive(self):
+        """The first of two nodes, with a backup and a file in the shared directory 'a'."""
+        cluster = SqlCluster(PROGRAMS, 2, [*SMALL_LOGS, f"--archive-dir={self.folder}/a"])
+        self.start_first(cluster)
+        cluster.run("settings", "set", "archive_mode", "on")
+        cluster.run("--timeout=60s", "backup", self.backup)
+        write(cluster, 0, BATCH)
+        await_archive(cluster)
+        return cluster
+
+    def test_a_new_node_does_not_clear_the_failure_of_a_vanished_directory(self):
+        cluster = self.node_with_an_archive()
+        archive = self.folder / "a"
+        archive.rename(self.folder / "away")
+        write(cluster, BATCH, BATCH)
+        cluster.psql("SELECT pg_switch_wal()")
+        cluster.wait("a failure", lambda: "is gone" in archive_of(cluster, 0)["failure"])
+        self.grow(cluster)
+        cluster.run("--timeout=60s", "node", "transfer", "n2")
+        cluster.wait("a failure of the new node",
+                     lambda: cluster.log_lines(1, 0, "archive-failed .* is gone"))
+        self.assertFalse(archive.exists())
+        (self.folder / "away").rename(archive)
+        await_archive(cluster)
+        with self.restored(f"--archive={archive}") as restored:
+            self.assertEqual(rows_of(restored), rows_of(cluster))
+
+    def test_an_old_node_reports_a_directory_that_a_new_leader_has_made_anew(self):
+        cluster = self.node_with_an_archive()
+        archive = self.folder / "a"
+        cluster.run("settings", "set", "ts.wal.wal_level", "3")
+        await_archive(cluster)
+        archive.rename(self.folder / "away")
+        self.grow(cluster)
+        self.assertFalse(archive.exists())
+        cluster.run("--timeout=60s", "node", "transfer", "n2")
+        write(cluster, BATCH, BATCH)
+        await_archive(cluster)
+        cluster.wait("the report", lambda: "has changed" in cluster.nodes()["n1"]["message"])
+        self.assertTrue(cluster.log_lines(0, 0, "archive-dir-lost"))
+        shutil.copytree(self.folder / "away", archive, dirs_exist_ok=True)
+        next(archive.glob(".cluster-*")).write_text("")
+        cluster.wait("no report", lambda: not any(
+            "archive" in node["message"] for node in cluster.nodes().values()))
+        with self.restored(f"--archive={archive}") as restored:
+            self.assertEqual(rows_of(restored), rows_of(cluster))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -5,9 +5,20 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "proto/archive_event.h"
 #include "proto/archive_file.h"
 
+enum { MARK_SIZE_MAX = 4096, LOSS_TEXT_SIZE = ARCHIVE_TEXT_SIZE * 3 / 4 };
+
+struct mark {
+    char name[ARCHIVE_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    bool exists;
+    struct buf content;
+};
+
 static const char memory_name[] = "archive-place";
+static const char loss_text[] = "the archive directory is gone or was replaced, because";
 static const char mark_text[] =
     "Tidemark stops archiving into this directory if this file is gone.\n";
 
@@ -21,35 +32,75 @@ enum err_code archive_place_sync(const struct archive_place *p, struct err *e)
     return unless_unsupported(io_sync_dir(p->io, p->dir, e));
 }
 
-static enum err_code recall(const struct archive_place *p, const char *mark, bool *has_seen,
-                            struct err *e)
+static enum err_code locate(const struct archive_place *p, struct mark *mark, struct err *e)
+{
+    (void)snprintf(mark->name, sizeof mark->name, ".cluster-%016" PRIx64, p->cluster_id);
+    return io_join(mark->path, p->dir, mark->name, e);
+}
+
+/* The replicated state has only the text of a failure, which judge() has written. */
+bool archive_place_is_missed(const struct archive_place *p, const char *failure)
+{
+    struct mark mark = {0};
+    char start[LOSS_TEXT_SIZE];
+    return p->dir[0] != '\0' && locate(p, &mark, NULL) == ERR_OK &&
+           snprintf(start, sizeof start, "%s %s ", loss_text, mark.path) > 0 &&
+           strstr(failure, start) != NULL;
+}
+
+static enum err_code read_mark(const struct archive_place *p, struct mark *mark, struct err *e)
+{
+    enum err_code code = locate(p, mark, e);
+    code = code == ERR_OK ? io_exists(p->io, mark->path, &mark->exists, e) : code;
+    return code == ERR_OK && mark->exists
+               ? io_read_file(p->io, mark->path, MARK_SIZE_MAX, &mark->content, e)
+               : code;
+}
+
+/* *has_seen: this node has seen a mark at that path. *is_same: it had the same content. */
+static enum err_code recall(const struct archive_place *p, const struct mark *mark, bool *has_seen,
+                            bool *is_same, struct err *e)
 {
     char path[IO_PATH_MAX];
-    struct buf content = {0};
+    struct buf memory = {0};
     enum err_code code = io_join(path, p->data_dir, memory_name, e);
     if (code == ERR_OK) {
-        code = io_read_file(p->io, path, IO_PATH_MAX, &content, e);
+        code = io_read_file(p->io, path, IO_PATH_MAX + MARK_SIZE_MAX, &memory, e);
     }
-    *has_seen = code == ERR_OK && bytes_equal(buf_bytes(&content), bytes_str(mark));
-    buf_deinit(&content);
+    size_t size = strlen(mark->path);
+    *has_seen = code == ERR_OK && memory.size > size && memory.data[size] == '\n' &&
+                memcmp(memory.data, mark->path, size) == 0;
+    *is_same = *has_seen && mark->exists &&
+               bytes_equal(bytes_of(memory.data + size + 1, memory.size - size - 1),
+                           buf_bytes(&mark->content));
+    buf_deinit(&memory);
     return code == ERR_NOT_FOUND ? ERR_OK : code;
 }
 
-/* Nodes that share the directory may do this at the same time. */
-static enum err_code write_mark(const struct archive_place *p, const char *mark, bool creates,
-                                struct err *e)
+static enum err_code remember(const struct archive_place *p, const struct mark *mark, struct err *e)
 {
-    const struct bytes text = bytes_str(mark_text);
-    struct file *file = NULL;
-    enum err_code code = io_open(p->io, mark, creates ? IO_WRITE | IO_CREATE : IO_WRITE, &file, e);
+    struct buf memory = {0};
+    buf_printf(&memory, "%s\n", mark->path);
+    buf_put(&memory, mark->content.data, mark->content.size);
+    enum err_code code = archive_place_sync(p, e);
     if (code == ERR_OK) {
-        code = file_write_at(file, 0, &text, 1, e);
+        code = io_replace_file(p->io, p->data_dir, memory_name, buf_bytes(&memory), e);
     }
-    if (code == ERR_OK && creates) {
-        code = file_sync(file, e);
+    buf_deinit(&memory);
+    return code;
+}
+
+/* Renews the time of the mark. This may fail, because an operator may own it. */
+static void refresh(const struct archive_place *p, const struct mark *mark)
+{
+    const struct bytes text = buf_bytes(&mark->content);
+    struct file *file = NULL;
+    if (io_open(p->io, mark->path, IO_WRITE, &file, NULL) == ERR_OK) {
+        enum err_code code =
+            text.size > 0 ? file_write_at(file, 0, &text, 1, NULL) : file_resize(file, 0, NULL);
+        (void)code;
     }
     file_close(file);
-    return code;
 }
 
 static bool has_archive_file(const struct archive_place *p)
@@ -67,49 +118,66 @@ static bool has_archive_file(const struct archive_place *p)
     return has;
 }
 
-static enum err_code make(const struct archive_place *p, const char *mark, struct err *e)
+/* The mark appears whole, because an empty one would count as the operator's. */
+static enum err_code make(const struct archive_place *p, struct mark *mark, struct err *e)
 {
+    buf_printf(&mark->content, "%s", mark_text);
+    if (p->stored_count > 0) {
+        buf_printf(&mark->content, "Made by node %016" PRIx64 " after %" PRIu64 " files.\n",
+                   p->node_id, p->stored_count);
+    }
     enum err_code code = io_mkdir(p->io, p->dir, e);
     if (code == ERR_OK) {
         code = unless_unsupported(io_sync_parent(p->io, p->dir, e));
     }
     if (code == ERR_OK || code == ERR_EXISTS) {
-        code = write_mark(p, mark, true, e);
+        code = unless_unsupported(
+            io_replace_file(p->io, p->dir, mark->name, buf_bytes(&mark->content), e));
     }
-    if (code == ERR_OK && p->has_stored && p->log != NULL && !has_archive_file(p)) {
+    if (code == ERR_OK && p->stored_count > 0 && p->log != NULL && !has_archive_file(p)) {
         log_warn(p->log, "node", "archive-dir-new", "dir=\"%s\"", p->dir);
     }
+    mark->exists = code == ERR_OK;
     return code;
+}
+
+static enum err_code judge(const struct archive_place *p, const struct mark *mark, bool has_seen,
+                           bool is_same, struct err *e)
+{
+    if (p->leads && p->stored_count == 0) {
+        return ERR_OK; /* no file can have vanished */
+    }
+    if (!mark->exists && (has_seen || p->is_missed)) {
+        return err_set(e, ERR_STATE,
+                       "%s %s is missing; put the directory back, or create that file and make a "
+                       "new backup",
+                       loss_text, mark->path);
+    }
+    if (has_seen && !is_same && mark->content.size > 0) {
+        return err_set(e, ERR_STATE,
+                       "%s %s has changed; put the directory back, or empty that file and make a "
+                       "new backup",
+                       loss_text, mark->path);
+    }
+    return ERR_OK;
 }
 
 enum err_code archive_place_check(const struct archive_place *p, struct err *e)
 {
-    char name[ARCHIVE_NAME_SIZE];
-    char mark[IO_PATH_MAX];
+    struct mark mark = {0};
     bool has_seen = false;
-    bool exists = false;
-    (void)snprintf(name, sizeof name, ".cluster-%016" PRIx64, p->cluster_id);
-    enum err_code code = io_join(mark, p->dir, name, e);
-    code = code == ERR_OK ? recall(p, mark, &has_seen, e) : code;
-    code = code == ERR_OK ? io_exists(p->io, mark, &exists, e) : code;
-    if (code != ERR_OK) {
-        return code;
+    bool is_same = false;
+    enum err_code code = read_mark(p, &mark, e);
+    code = code == ERR_OK ? recall(p, &mark, &has_seen, &is_same, e) : code;
+    code = code == ERR_OK ? judge(p, &mark, has_seen, is_same, e) : code;
+    if (code == ERR_OK && mark.exists) {
+        refresh(p, &mark);
+    } else if (code == ERR_OK && p->leads) {
+        code = make(p, &mark, e);
     }
-    if (!exists && has_seen && !p->may_start_over) {
-        return err_set(e, ERR_STATE,
-                       "the archive directory is gone or was replaced, because %s is missing; put "
-                       "the directory back, or create that file and make a new backup",
-                       mark);
+    if (code == ERR_OK && mark.exists && !is_same) {
+        code = remember(p, &mark, e);
     }
-    if (exists) {
-        (void)write_mark(p, mark, false, NULL); /* an operator may own it */
-    } else {
-        code = make(p, mark, e);
-    }
-    if (code != ERR_OK || (exists && has_seen)) {
-        return code;
-    }
-    code = archive_place_sync(p, e);
-    return code == ERR_OK ? io_replace_file(p->io, p->data_dir, memory_name, bytes_str(mark), e)
-                          : code;
+    buf_deinit(&mark.content);
+    return code;
 }

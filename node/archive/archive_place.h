@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Notices that the archive directory has vanished, or that another one has taken its place.
  *
- *   DIR/.cluster-ID         marks the directory as an archive of that cluster; any content counts
- *   DATA_DIR/archive-place  the path of the mark, once this node has seen it
+ *   DIR/.cluster-ID         marks the directory as an archive of that cluster
+ *   DATA_DIR/archive-place  the path of the mark that this node has seen, a newline, its content
+ *
+ * Only a leader makes a mark, because a follower may be replaying an old state. A mark that is made
+ * after the cluster has stored files has a content of its own, so a node that has seen another one
+ * refuses it. Every node accepts an empty mark, which only an operator makes.
  *
  * The archive files cannot tell, because an operator may delete or move all of them, and each node
  * may have its own directory. The mark is rewritten at each check, so that a job which deletes old
@@ -22,12 +26,17 @@ struct archive_place {
     const char *data_dir;
     const char *dir;
     uint64_t cluster_id;
-    bool has_stored;     /* the cluster has stored files, here or elsewhere */
-    bool may_start_over; /* no file can have vanished with the directory */
+    uint64_t node_id;
+    uint64_t stored_count; /* files that the cluster has stored, here or elsewhere */
+    bool leads;            /* the node leads, and its state is current */
+    bool is_missed;        /* the result of archive_place_is_missed() */
 };
 
-/* Makes and marks the directory if this node has never used it. Logs a warning if the cluster's
- * earlier files are not in it. ERR_STATE: the node has seen the mark, and it is gone. */
+/* Whether the cluster's recorded failure is the loss of a mark with this path. Reads no file. */
+bool archive_place_is_missed(const struct archive_place *p, const char *failure);
+/* Remembers the mark. A leader makes and marks a directory that it has never used, and logs a
+ * warning if the cluster's earlier files are not in it. ERR_STATE: the mark that this node has seen
+ * is gone or replaced, or the mark is missing and another node has missed it. */
 MUST_CHECK enum err_code archive_place_check(const struct archive_place *p, struct err *e);
 /* Syncs the directory, unless its file system cannot, as some network file systems. */
 MUST_CHECK enum err_code archive_place_sync(const struct archive_place *p, struct err *e);

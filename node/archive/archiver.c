@@ -13,6 +13,7 @@ enum {
     PAUSE_MS_MIN = 1000, /* before the same file is tried again; doubles with each failure */
     PAUSE_MS_MAX = 30000,
     PLACE_CHECK_MS = 10 * 60 * 1000,
+    PLACE_LOST_CHECK_MS = 2000,
     BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
 };
 
@@ -31,7 +32,10 @@ struct archiver {
     uint64_t changed_number; /* the open file that was seen with changes ... */
     uint64_t changed_ms;     /* ... first at this time */
     uint64_t gaps_logged;
-    uint64_t place_check_ms; /* when the next is due; UINT64_MAX: one is running */
+    uint64_t place_check_ms;     /* when the next is due; UINT64_MAX: one is running */
+    uint64_t place_stored_count; /* of the cluster, at the last check */
+    bool is_place_lost;          /* at the last check ... */
+    struct err place_loss;       /* ... for this reason */
 };
 
 struct archiver *archiver_open(const struct member_options *options)
@@ -121,51 +125,74 @@ static void end_attempt(struct member *m, enum archive_outcome outcome, const ch
 
 /* --- the directory --- */
 
+static bool may_start(const struct member *m)
+{
+    return m->level == NULL && !member_is_draining(m) && member_may_propose(m) &&
+           (m->state == MEMBER_STANDALONE || !member_leadership_is_behind(m)) &&
+           !member_is_open(m, m->archiver->proposed_index);
+}
+
 static struct archive_place place_of(const struct member *m, const struct archive_status *s)
 {
-    return (struct archive_place){.io = storage_io(m->storage),
-                                  .log = m->log,
-                                  .data_dir = storage_dir(m->storage),
-                                  .dir = m->archiver->dir,
-                                  .cluster_id = s->cluster_id,
-                                  .has_stored = s->stats.stored_count > 0};
+    struct archive_place p = {.io = storage_io(m->storage),
+                              .log = m->log,
+                              .data_dir = storage_dir(m->storage),
+                              .dir = m->archiver->dir,
+                              .cluster_id = s->cluster_id,
+                              .node_id = member_hard(m)->directory_id,
+                              .stored_count = s->stats.stored_count,
+                              .leads = may_start(m)};
+    p.is_missed = archive_place_is_missed(&p, s->failure);
+    return p;
 }
 
 struct place_job {
     struct job job;
     struct member *member;
     struct archive_place place;
+    bool is_lost;
+    struct err err;
 };
 
+/* The node reports other errors when it has a file to store. */
 static void work_place(struct job *job)
 {
-    /* The node reports an error when it has a file to store. */
-    enum err_code code = archive_place_check(&((struct place_job *)job)->place, NULL);
-    (void)code;
+    struct place_job *j = (struct place_job *)job;
+    j->is_lost = archive_place_check(&j->place, &j->err) == ERR_STATE && j->place.stored_count > 0;
 }
 
 static void done_place(struct job *job)
 {
     struct place_job *j = (struct place_job *)job;
-    if (member_job_ended(j->member, job)) {
-        j->member->archiver->place_check_ms = j->member->now_ms + PLACE_CHECK_MS;
+    struct member *m = j->member;
+    if (member_job_ended(m, job)) {
+        struct archiver *a = m->archiver;
+        if (j->is_lost && !a->is_place_lost) {
+            log_warn(m->log, "node", "archive-dir-lost", "reason=\"%s\"", j->err.text);
+        }
+        a->is_place_lost = j->is_lost;
+        a->place_loss = j->err;
+        a->place_check_ms = m->now_ms + (j->is_lost ? PLACE_LOST_CHECK_MS : PLACE_CHECK_MS);
     }
     mem_free(j);
 }
 
-/* A follower must have seen the directory, to miss it when it leads. While the archive fails, a
- * new node must not mark a shared directory that the others miss. */
+/* A follower must have seen the mark, to miss it when it leads. It looks after each stored file,
+ * because the leader may have made the mark for that file. */
 static void check_place(struct member *m, const struct archive_status *s)
 {
     struct archiver *a = m->archiver;
-    if (!s->on || a->dir[0] == '\0' || s->failure[0] != '\0' || m->now_ms < a->place_check_ms ||
-        m->level != NULL || member_is_draining(m)) {
+    bool is_due =
+        m->now_ms >= a->place_check_ms ||
+        (a->place_check_ms != UINT64_MAX && a->place_stored_count != s->stats.stored_count);
+    if (!s->on || a->dir[0] == '\0' || !is_due || m->level != NULL || member_is_draining(m)) {
         return;
     }
     struct place_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->place = place_of(m, s);
     a->place_check_ms = UINT64_MAX;
+    a->place_stored_count = s->stats.stored_count;
     member_submit(m, &j->job, LANE_ARCHIVE, work_place, done_place);
 }
 
@@ -213,7 +240,6 @@ static void store_next(struct member *m, const struct archive_status *s)
                                     .command = a->command,
                                     .node_id = member_hard(m)->directory_id,
                                     .stop = &m->stop.closed};
-    target.place.may_start_over = !target.place.has_stored; /* only the leader is sure of that */
     a->copy = archive_copy_start(m, &target, &h, end_attempt);
 }
 
@@ -238,13 +264,6 @@ static void log_gap(struct member *m, const struct archive_gaps *gaps)
                   gaps->index_first, gaps->index_last);
     }
     m->archiver->gaps_logged = gaps->count;
-}
-
-static bool may_start(const struct member *m)
-{
-    return m->level == NULL && !member_is_draining(m) && member_may_propose(m) &&
-           (m->state == MEMBER_STANDALONE || !member_leadership_is_behind(m)) &&
-           !member_is_open(m, m->archiver->proposed_index);
 }
 
 void archiver_tick(struct member *m)
@@ -309,6 +328,8 @@ void archiver_message(const struct member *m, char *dst, size_t size)
                        " MiB (archive_keep_size) the archive gets a gap",
                        s.failure[0] != '\0' ? "is failing: " : "is too slow", s.failure,
                        s.held_size / LIMIT_MIB, keep_size / LIMIT_MIB);
+    } else if (m->archiver->is_place_lost) {
+        (void)snprintf(dst, size, "%s", m->archiver->place_loss.text);
     }
 }
 

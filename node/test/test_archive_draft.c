@@ -16,7 +16,7 @@ enum { FILE_SIZE = ARCHIVE_HEADER_SIZE_MIN + ARCHIVE_RECORD_HEADER_SIZE + 3 };
 static enum err_code store(struct fake_disk *disk, const char *payload)
 {
     const struct archive_target target = {
-        .place = {.io = fake_disk_io(disk), .data_dir = "/", .dir = "/a"},
+        .place = {.io = fake_disk_io(disk), .data_dir = "/", .dir = "/a", .leads = true},
         .command = "",
         .node_id = 1};
     const struct archive_record record = {1, 1, crc32c_bytes(bytes_str(payload)),
@@ -70,10 +70,12 @@ TEST(archive_draft, a_file_of_several_windows_has_all_its_bytes)
     scratch_dir_init(&dir);
     char data_dir[IO_PATH_MAX];
     (void)snprintf(data_dir, sizeof data_dir, "%s", scratch_dir_path(&dir, "."));
-    const struct archive_target target = {
-        .place = {.io = io_posix(), .data_dir = data_dir, .dir = scratch_dir_path(&dir, "a")},
-        .command = "",
-        .node_id = 1};
+    const struct archive_target target = {.place = {.io = io_posix(),
+                                                    .data_dir = data_dir,
+                                                    .dir = scratch_dir_path(&dir, "a"),
+                                                    .leads = true},
+                                          .command = "",
+                                          .node_id = 1};
     struct archive_record record = {0, 1, 0, bytes_of(payload, sizeof payload)};
     struct archive_header header = {.timeline = 1, .range = {.number = 7, .index_first = 1}};
     struct buf records = {0};

@@ -58,3 +58,75 @@ TEST(archive_place, deleting_old_files_or_losing_an_unused_directory_is_no_failu
     expect_failure(&s, false);
     solo_close(&s);
 }
+
+static struct archive_place node_of(struct fake_disk *disk, const char *data_dir, uint64_t node_id)
+{
+    REQUIRE_OK(io_mkdir(fake_disk_io(disk), data_dir, NULL));
+    return (struct archive_place){.io = fake_disk_io(disk),
+                                  .data_dir = data_dir,
+                                  .dir = "/archive",
+                                  .cluster_id = 0xc,
+                                  .node_id = node_id};
+}
+
+/* Returns a leader that has stored a file in a directory that is now at /away. */
+static struct archive_place lose_directory(struct fake_disk *disk)
+{
+    struct archive_place old = node_of(disk, "/old", 1);
+    old.leads = true;
+    REQUIRE_OK(archive_place_check(&old, NULL));
+    old.stored_count = 1;
+    REQUIRE_OK(io_rename(old.io, "/archive", "/away", NULL));
+    return old;
+}
+
+TEST(archive_place, a_new_node_does_not_make_a_directory_that_another_one_misses)
+{
+    struct fake_disk *disk = fake_disk_create(1);
+    struct archive_place old = lose_directory(disk);
+    struct archive_place added = node_of(disk, "/added", 2);
+    struct err e;
+    EXPECT_OK(archive_place_check(&added, NULL)); /* it replays an old state */
+    added.stored_count = 1;
+    EXPECT_OK(archive_place_check(&added, NULL));
+    EXPECT_ERR(archive_place_check(&old, &e), ERR_STATE);
+    added.leads = true;
+    added.is_missed = archive_place_is_missed(&added, e.text);
+    EXPECT_ERR(archive_place_check(&added, NULL), ERR_STATE);
+    EXPECT(!fake_disk_has(disk, "/archive"));
+    EXPECT(!archive_place_is_missed(&added, "open /archive/.cluster-000000000000000c failed"));
+
+    struct archive_place apart = node_of(disk, "/apart", 3);
+    apart.dir = "/own";
+    apart.stored_count = 1;
+    apart.leads = true;
+    apart.is_missed = archive_place_is_missed(&apart, e.text);
+    EXPECT_OK(archive_place_check(&apart, NULL));
+    EXPECT(fake_disk_has(disk, "/own/.cluster-000000000000000c"));
+
+    REQUIRE_OK(io_rename(old.io, "/away", "/archive", NULL));
+    EXPECT_OK(archive_place_check(&added, NULL));
+    EXPECT_OK(archive_place_check(&old, NULL));
+    fake_disk_destroy(disk);
+}
+
+TEST(archive_place, a_mark_that_another_node_has_made_anew_counts_only_when_it_is_emptied)
+{
+    struct fake_disk *disk = fake_disk_create(1);
+    struct archive_place old = lose_directory(disk);
+    for (uint64_t id = 2; id <= 3; id++) {
+        struct archive_place added = node_of(disk, id == 2 ? "/second" : "/third", id);
+        struct err e;
+        added.stored_count = 1;
+        added.leads = true;
+        EXPECT_OK(archive_place_check(&added, NULL));
+        EXPECT_ERR(archive_place_check(&old, &e), ERR_STATE);
+        EXPECT_CONTAINS(e.text, "has changed");
+        REQUIRE_OK(
+            io_replace_file(old.io, "/archive", ".cluster-000000000000000c", bytes_str(""), NULL));
+        EXPECT_OK(archive_place_check(&added, NULL));
+        EXPECT_OK(archive_place_check(&old, NULL));
+        REQUIRE_OK(io_rename(old.io, "/archive", id == 2 ? "/away2" : "/away3", NULL));
+    }
+    fake_disk_destroy(disk);
+}
