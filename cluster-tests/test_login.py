@@ -349,7 +349,7 @@ class CutOff(unittest.TestCase):
         c.wait("a refusal", is_refused)
         # The majority may have created this user in the meantime.
         self.assertEqual([http_ask(c, node, what, login("new"))[0]
-                          for what in ("POST /write?db=d", "GET /metrics")], [503, 401])
+                          for what in ("POST /write?db=d", "GET /metrics")], [503, 503])
         with Grpc(c, node) as g:
             g.learn(login("admin"))
             self.assertEqual(g.code("Scan", login("admin"), database="d", table="m", stale=True),

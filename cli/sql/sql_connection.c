@@ -35,7 +35,9 @@ bool sql_connection_take_report(struct sql_connection *c, struct pg_message m)
                   report.where[0] != 0 ? ": " : "", report.message, report.state,
                   report.hint[0] != 0 ? ". " : "", report.hint);
     c->failure_position = report.position;
-    c->password_refused = strcmp(report.state, "28P01") == 0;
+    c->password_refused =
+        strcmp(report.state, "28P01") == 0 ||
+        (strcmp(report.state, "57P03") == 0 && c->login_step == PG_AUTHENTICATION_SASL_CONTINUE);
     return true;
 }
 
@@ -102,12 +104,16 @@ static bool take_authentication(struct sql_connection *c, struct cursor in)
 
 /* --- statements --- */
 
-/* The commands send and print UTF-8, which another client_encoding would silently corrupt. */
-static bool check_parameter(struct sql_connection *c, struct cursor in)
+static bool take_parameter(struct sql_connection *c, struct cursor in)
 {
-    bool is_encoding = strcmp(pg_take_string(&in), "client_encoding") == 0;
+    const char *name = pg_take_string(&in);
     const char *value = pg_take_string(&in);
-    if (!is_encoding || strcmp(value, "UTF8") == 0 || strcmp(value, "SQL_ASCII") == 0) {
+    if (strcmp(name, "in_hot_standby") == 0) {
+        c->cut_off = strcmp(value, "on") == 0;
+    }
+    /* The commands send and print UTF-8, which another client_encoding would silently corrupt. */
+    if (strcmp(name, "client_encoding") != 0 || strcmp(value, "UTF8") == 0 ||
+        strcmp(value, "SQL_ASCII") == 0) {
         return true;
     }
     (void)err_set(&c->failure, ERR_INVALID,
@@ -126,7 +132,7 @@ static bool take_message(struct sql_connection *c, struct pg_message m)
     case PG_AUTHENTICATION:
         return take_authentication(c, cursor_of(m.body));
     case PG_PARAMETER_STATUS:
-        return check_parameter(c, cursor_of(m.body)) && c->take(c->owner, m);
+        return take_parameter(c, cursor_of(m.body)) && c->take(c->owner, m);
     case PG_READY:
         c->status = (char)(m.body.size == 1 ? m.body.data[0] : 0);
         return m.body.size == 1 && c->login_step == PG_AUTHENTICATION_OK;
@@ -217,6 +223,8 @@ static enum err_code connect_to(struct sql_connection *c, const char *address, u
     pg_put_string(out, "");
     pg_end(out, 0);
     c->login_step = PG_AUTHENTICATION_OK;
+    c->status = 0;
+    c->cut_off = false;
     code = exchange(c, e);
     scram_deinit(&c->scram);
     if (code == ERR_OK) {
@@ -241,6 +249,26 @@ static enum err_code log_in_at(struct sql_connection *c, const char *address, ui
     return code;
 }
 
+/* One round. The last attempt returns to the first node that was cut off, if there is one. */
+static enum err_code try_endpoints(struct sql_connection *c, const struct endpoint_list *endpoints,
+                                   uint64_t timeout_ms, bool *answered, struct err *e)
+{
+    const char *last_resort = NULL;
+    for (size_t i = 0; i < endpoints->given + (last_resort != NULL ? 1 : 0); i++) {
+        const char *address = i < endpoints->given ? endpoints->addresses[i] : last_resort;
+        enum err_code code = log_in_at(c, address, timeout_ms, answered, e);
+        if (code == ERR_OK && c->cut_off && i + 1 < endpoints->given) {
+            last_resort = last_resort != NULL ? last_resort : address;
+            sql_connection_close(c);
+        } else if (code == ERR_OK || code == ERR_INVALID) {
+            return code;
+        } else {
+            (void)err_wrap(e, "cannot connect to %s", address);
+        }
+    }
+    return e->code;
+}
+
 enum err_code sql_connection_open(struct sql_connection *c, struct cluster *cluster, struct err *e)
 {
     const struct endpoint_list *endpoints = cluster_endpoints(cluster);
@@ -248,14 +276,10 @@ enum err_code sql_connection_open(struct sql_connection *c, struct cluster *clus
     bool hurry = endpoints->given > 1 && c->cli->timeout_ms > ENDPOINT_TIMEOUT_MS;
     for (;;) {
         bool answered = false;
-        for (size_t i = 0; i < endpoints->given; i++) {
-            enum err_code code =
-                log_in_at(c, endpoints->addresses[i],
-                          hurry ? ENDPOINT_TIMEOUT_MS : c->cli->timeout_ms, &answered, e);
-            if (code == ERR_OK || code == ERR_INVALID) {
-                return code;
-            }
-            (void)err_wrap(e, "cannot connect to %s", endpoints->addresses[i]);
+        enum err_code code = try_endpoints(
+            c, endpoints, hurry ? ENDPOINT_TIMEOUT_MS : c->cli->timeout_ms, &answered, e);
+        if (code == ERR_OK || code == ERR_INVALID) {
+            return code;
         }
         cluster_wait(cluster, answered ? STARTING_PAUSE_MS : 0);
         if (!answered || cluster_now_ms(cluster) >= end_ms) {

@@ -23,13 +23,15 @@ struct sql_connection {
     bool connected;
     struct scram scram;
     uint32_t login_step;       /* the last enum pg_authentication of the server */
-    bool password_refused;     /* the last error is 28P01 */
+    bool password_refused;     /* the last error is the answer to a password */
+    bool cut_off;              /* the node has reported in_hot_standby = on */
     char status;               /* of the transaction, as in ReadyForQuery */
     struct err failure;        /* the first of the statement; the owner may set it too */
     uint32_t failure_position; /* set by an error of the server: as in struct pg_report */
 };
 
-/* Tries the endpoints in turn, and again while one of them is there but not ready. */
+/* Tries the endpoints in turn, and again while one of them is there but not ready. It takes a
+ * node that is cut off only if no other node accepts the connection. */
 MUST_CHECK enum err_code sql_connection_open(struct sql_connection *c, struct cluster *cluster,
                                              struct err *e);
 void sql_connection_close(struct sql_connection *c); /* also if it is not open */

@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import os
+import pathlib
 import shutil
 import signal
 import socket
@@ -21,8 +22,8 @@ CANCEL_CODE = 80877102
 class Routing(harness.ClientTest):
     def connect(self, *ports, **more):
         connection = psycopg.connect(host=",".join(["127.0.0.1"] * len(ports)),
-                                     port=",".join(map(str, ports)), user="root", autocommit=True,
-                                     **{"dbname": "defaultdb", **more})
+                                     port=",".join(map(str, ports)), autocommit=True,
+                                     **{"user": "root", "dbname": "defaultdb", **more})
         self.addCleanup(connection.close)
         return connection
 
@@ -114,6 +115,36 @@ class Routing(harness.ClientTest):
                                     DRIVER, harness.HERE / "JdbcLogin.java",
                                     "SELECT inet_server_port()", url)
             self.assertEqual(done.stdout, f"{ports[1]}\n")
+
+    def test_a_removed_node_leaves_new_logins_and_statements_to_the_others(self):
+        nodes = self.enterContext(harness.SqlCluster(self.cluster.programs, count=3, password="a"))
+        removed, other = nodes.followers()
+        ports = nodes.sql_ports[removed], nodes.sql_ports[other]
+        nodes.run("node", "remove", f"n{removed + 1}")
+        nodes.wait("read-only", lambda: nodes.psql(STATE, removed) == "t|on")
+        nodes.psql("CREATE USER late SUPERUSER PASSWORD 'b'", other)
+
+        self.assertEqual(self.connect(*ports, user="late", password="b").info.port, ports[1])
+        self.assertEqual(self.connect(*ports, user="admin", password="a").info.port, ports[0])
+        with self.assertRaisesRegex(psycopg.OperationalError,
+                                    "(?s)no contact with the leader.*authentication failed"):
+            self.connect(*ports, user="admin", password="wrong")
+        self.assertEqual(len(nodes.log_lines(removed, 0, "login-failed .*interface=sql")), 2)
+
+        def client(user, password, endpoints, *arguments):
+            path = pathlib.Path(nodes.folder, "password")
+            path.write_text(password)
+            return self.run_program(
+                os.path.join(nodes.programs, "tidemark"), f"--endpoints={','.join(endpoints)}",
+                f"--user={user}", f"--password-file={path}", *arguments).stdout
+
+        both = nodes.clients[removed], nodes.clients[other]
+        ask = "sql", "--format=csv", "-e", "SELECT current_setting('in_hot_standby')"
+        self.assertIn("late", client("late", "b", both, "user", "list"))
+        self.assertEqual(client("late", "b", both, *ask).split()[-1], "off")
+        self.assertEqual(client("admin", "a", both, *ask).split()[-1], "off")
+        nodes.stop(other, signal.SIGKILL)
+        self.assertEqual(client("admin", "a", both, *ask).split()[-1], "on")
 
 
 if __name__ == "__main__":

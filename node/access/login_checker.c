@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "node/access/login_secret.h"
 #include "node/member/member.h"
+#include "node/member/member_current.h"
 #include "rpc/net_address.h"
 #include "tsdb/access/access.h"
 
@@ -242,9 +243,20 @@ void login_checker_tick(struct login_checker *c)
 
 /* --- requests --- */
 
-static enum guard_verdict refuse(const struct guard_request *r, struct err *why,
-                                 enum guard_verdict verdict)
+static enum guard_verdict refuse_unconfirmed(struct err *why)
 {
+    (void)err_set(why, ERR_UNAVAILABLE,
+                  "this node does not know the login, but has no contact with the leader and "
+                  "may have missed a new user, password or token; retry, or use another node");
+    return GUARD_UNAVAILABLE;
+}
+
+static enum guard_verdict refuse(const struct login_checker *c, const struct guard_request *r,
+                                 struct err *why, enum guard_verdict verdict)
+{
+    if (member_is_cut_off(c->options.member)) {
+        return refuse_unconfirmed(why);
+    }
     (void)err_set(why, ERR_PERMISSION, "%s",
                   verdict == GUARD_THROTTLED ? LOGIN_THROTTLED_TEXT
                                              : "login failed: wrong user, password or token");
@@ -255,15 +267,12 @@ static enum guard_verdict refuse_attempt(const struct guard_request *r, const st
                                          struct err *why)
 {
     if (t->state == THROTTLED) {
-        return refuse(r, why, GUARD_THROTTLED);
+        return refuse(t->checker, r, why, GUARD_THROTTLED);
     }
     if (r->pass->batch && (!t->current || t->access == NULL)) {
-        (void)err_set(why, ERR_UNAVAILABLE,
-                      "this node does not know the login, but has no contact with the leader and "
-                      "may have missed a new user, password or token; retry, or use another node");
-        return GUARD_UNAVAILABLE;
+        return refuse_unconfirmed(why);
     }
-    return refuse(r, why, GUARD_UNAUTHENTICATED);
+    return refuse(t->checker, r, why, GUARD_UNAUTHENTICATED);
 }
 
 /* The attempt with this digest, or NULL. *count gets the number of attempts of the address. */
@@ -307,7 +316,7 @@ static enum guard_verdict check_password(struct login_checker *c, const struct a
         return refuse_attempt(r, t, why);
     }
     if (crowded || c->attempt_count >= LOGIN_ATTEMPTS_MAX) {
-        return refuse(r, why, GUARD_THROTTLED);
+        return refuse(c, r, why, GUARD_THROTTLED);
     }
     begin_attempt(c, r, s, &digest);
     return GUARD_WAIT;

@@ -44,7 +44,8 @@ void login_checker_close(struct login_checker *c); /* no job may be out; NULL is
 
 /* 'a' is the member's current state, and has users. GUARD_ADMIT sets r->pass->actor and *r->login.
  * A refusal is the same for a wrong password and an unknown user. With r->pass->batch, every refusal
- * that a retry may overcome is GUARD_UNAVAILABLE. */
+ * that a retry may overcome is GUARD_UNAVAILABLE. So is every refusal of a well-formed login on a
+ * node that is cut off. */
 enum guard_verdict login_checker_ask(struct login_checker *c, const struct access *a,
                                      const struct guard_request *r, struct err *why);
 /* Call it a few times a second. */

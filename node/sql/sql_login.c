@@ -18,6 +18,11 @@ static const struct sql_ending malformed = {
     "08P01", "invalid message during the login",
     "This cluster has users. The client must log in with SCRAM-SHA-256."};
 static const struct sql_ending throttled = {"53300", LOGIN_THROTTLED_TEXT, NULL};
+/* libpq tries its next host after this code, and after no other. */
+static const struct sql_ending unconfirmed = {
+    "57P03", "the login failed, but this node has no contact with the leader",
+    "The node may have missed a new user, password or token. Check the login, or use another "
+    "node."};
 
 struct login {
     struct sql_protocol *protocol;
@@ -31,6 +36,13 @@ static bool refuse(struct sql_protocol *p, const struct sql_ending *why)
 {
     sql_protocol_refuse(p, why);
     return false;
+}
+
+/* A node that is cut off cannot tell a wrong login from one that it has not heard of. */
+static bool refuse_login(struct sql_protocol *p, const struct sql_ending *why)
+{
+    const struct sql_backend *b = &p->options.backend;
+    return refuse(p, b->is_cut_off != NULL && b->is_cut_off(b->self) ? &unconfirmed : why);
 }
 
 static bool await_gate(struct sql_protocol *p)
@@ -55,7 +67,7 @@ static bool await_turn(struct login *l)
     for (uint64_t waited_ms = 0; t != NULL && login_throttle_wait_ms(t, l->peer) > 0;
          waited_ms += PAUSE_MS) {
         if (waited_ms >= LOGIN_WAIT_MS_MAX || p->ending != NULL) {
-            return refuse(p, &throttled);
+            return refuse_login(p, &throttled);
         }
         p->options.pause(p->options.owner, PAUSE_MS);
     }
@@ -69,7 +81,7 @@ static bool fail(struct login *l, const char *message)
         login_throttle_failed(p->options.throttle, l->peer, "sql",
                               l->actor.user != 0 ? l->user : NULL);
     }
-    return refuse(p, &(struct sql_ending){"28P01", message, NULL});
+    return refuse_login(p, &(struct sql_ending){"28P01", message, NULL});
 }
 
 static void put_request(struct login *l, enum pg_authentication kind, struct bytes data)

@@ -94,7 +94,8 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     if (interruption != NULL) {
         return err_set(e, ERR_CANCELLED, "%s", interruption);
     }
-    return err_set(e, ERR_UNAVAILABLE, "the cluster has not been available for %d s: %s",
+    return err_set(e, ERR_UNAVAILABLE,
+                   "this node has had no working leader for %d s, but another node may work: %s",
                    SQL_LIMIT_FAILOVER_MS / 1000, r->reply.text);
 }
 

@@ -152,6 +152,7 @@ TEST(sql_node_backend, an_error_denies_an_effect_only_if_no_attempt_was_lost)
 {
     struct fixture *f = fixture_open();
     EXPECT_ERR(propose(f, "u"), ERR_UNAVAILABLE);
+    EXPECT_CONTAINS(f->err.text, "this node has had no working leader for 30 s, but another node");
     EXPECT_ERR(propose(f, "un"), ERR_NO_SPACE);
     EXPECT_ERR(propose(f, "?u"), ERR_UNKNOWN_OUTCOME);
     EXPECT_ERR(propose(f, "?n"), ERR_UNKNOWN_OUTCOME);
