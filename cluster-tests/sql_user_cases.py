@@ -102,6 +102,7 @@ CASES = [
     *both("create database", "create ts database", ADMIN, "n", after=DROP_DATABASE),
     *both("drop database", "drop ts database", ADMIN, "n", before="CREATE DATABASE n",
           after=DROP_DATABASE),
+    Case("comment on database", "COMMENT ON DATABASE plant IS 'x'", ADMIN),
     *both("alter database", "alter ts database", OWNERS, "plant SET RETENTIONS = 0d"),
     Case("create table", NEW_TABLE, OWNERS, after=DROP_TABLE),
     Case("alter table", "ALTER TABLE n ADD COLUMN w int8", OWNERS, NEW_TABLE, DROP_TABLE),

@@ -85,6 +85,24 @@ class Users(harness.ClientTest):
         self.run_program("dropuser", "--if-exists", "ann")
         self.assertEqual(self.nodes.psql("SHOW USERS"), "admin|t\nbob|t")
 
+    def test_an_admin_who_can_log_in_stays(self):
+        self.assertIn("createuser --pwprompt",
+                      self.run_program("createuser", "-s", "ann", code=1).stderr)
+        self.run_program("createuser", "ann")
+        self.assertIn("needs a password",
+                      self.nodes.run("user", "grant", "ann", "admin", check=False).stderr)
+        self.assertIn("last admin", self.run_program("dropuser", "admin", code=1).stderr)
+        self.assertEqual(self.nodes.psql("SHOW USERS"), "admin|t\nann|f")
+
+    def test_options_of_the_tools_work_or_are_not_supported(self):
+        self.run_program("createuser", "--no-inherit", "--connection-limit=-1", "ann")
+        done = self.run_program("createdb", "-O", "admin", "--locale=C", "plant", "a comment")
+        self.assertRegex(done.stderr, "(?s)OWNER has no effect.*COMMENT has no effect")
+        for command in ("createuser -c 5", "createuser -g admin", "createuser --replication",
+                        "createdb -O ann", "createdb --locale=sv_SE.UTF-8", "createdb -D fast"):
+            self.assertIn("is not supported",
+                          self.run_program(*command.split(), "other", code=1).stderr)
+
     def test_a_role_with_a_password_logs_in_and_says_so(self):
         done = self.run_program("psql", "-Xc", "CREATE ROLE team PASSWORD 'word'")
         self.assertIn("can log in with its password", done.stderr)

@@ -11,7 +11,8 @@
 const char *sql_parse_user(struct sql_parser *p);
 struct sql_list sql_parse_users(struct sql_parser *p); /* a, b: strings */
 
-/* Appends the change of that user to a body, with the session's actor. */
+/* Appends the change of that user to a body, with the session's actor. Fails the statement if
+ * the change would make an admin without a password. */
 void sql_put_access_change(const struct sql_execution *x, struct access_change change,
                            const char *user, struct buf *body);
 /* Runs the changes at once, also inside a transaction, and releases the body. */

@@ -61,6 +61,7 @@ static const struct sql_rule statements[] = {
     {"create ts database", ADMIN("create databases")},
     {"drop database", ADMIN("drop databases")},
     {"drop ts database", ADMIN("drop databases")},
+    {"comment on database", ADMIN("comment on databases")},
     {"alter database", TARGET(ACCESS_DEFINE)},
     {"alter ts database", TARGET(ACCESS_DEFINE)},
     {"create table", TARGET(ACCESS_DEFINE)},

@@ -28,6 +28,14 @@ void sql_put_access_change(const struct sql_execution *x, struct access_change c
 {
     change.actor = x->context->settings->actor;
     change.user = bytes_str(user);
+    struct err e;
+    if (!sql_failed(x->context) && sql_has_users(x->context->settings) &&
+        access_change_check_new_admin(x->context->settings->access, &change, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+        sql_hint(x->context,
+                 "Give the user a password with PASSWORD 'text' in CREATE USER or ALTER "
+                 "USER, or run createuser --pwprompt.");
+    }
     access_change_put(body, &change);
 }
 
@@ -58,17 +66,52 @@ struct user_statement {
     uint32_t admin_right; /* the position of CREATEDB or CREATEROLE; 0: neither is given */
 };
 
-/* These say what every user is anyway. */
+/* These say what every user is anyway, or concern groups, which do not exist. */
 static bool accept_default_option(struct sql_parser *p)
 {
-    static const char *const options[] = {"inherit", "nocreatedb", "nobypassrls", "nocreaterole",
-                                          "noreplication"};
+    static const char *const options[] = {"inherit",     "noinherit",    "nocreatedb",
+                                          "nobypassrls", "nocreaterole", "noreplication"};
     for (size_t i = 0; i < SQL_COUNT(options); i++) {
         if (sql_accept(p, options[i])) {
             return true;
         }
     }
     return false;
+}
+
+static void parse_connection_limit(struct sql_parser *p)
+{
+    if (sql_parse_integer(p) != -1) {
+        sql_unsupported(p, "a connection limit for one user");
+    }
+}
+
+/* Fails at an option that is none of the accepted ones. */
+static void refuse_option(struct sql_parser *p)
+{
+    static const char groups[] = "membership in a role (use GRANT, or SUPERUSER for an admin)";
+    static const struct {
+        const char *words;
+        const char *what;
+    } options[] = {
+        {"nologin", "a role that cannot log in"},
+        {"in role", groups},
+        {"in group", groups},
+        {"role", groups},
+        {"user", groups},
+        {"admin", groups},
+        {"valid until", "an expiry date of a password"},
+        {"replication", "the option REPLICATION"},
+        {"bypassrls", "the option BYPASSRLS"},
+        {"sysid", "the option SYSID"},
+    };
+    for (size_t i = 0; i < SQL_COUNT(options); i++) {
+        if (sql_at(p, options[i].words)) {
+            sql_unsupported(p, options[i].what);
+            return;
+        }
+    }
+    sql_syntax_error(p);
 }
 
 static void parse_options(struct sql_parser *p, struct user_statement *u)
@@ -85,10 +128,10 @@ static void parse_options(struct sql_parser *p, struct user_statement *u)
             u->says_login = true;
         } else if (sql_accept(p, "createdb") || sql_accept(p, "createrole")) {
             u->admin_right = p->previous_end;
-        } else if (sql_at(p, "nologin")) {
-            sql_unsupported(p, "a role that cannot log in");
+        } else if (sql_accept(p, "connection limit")) {
+            parse_connection_limit(p);
         } else if (!accept_default_option(p)) {
-            sql_syntax_error(p);
+            refuse_option(p);
         }
     }
     if (u->admin_right != 0 && u->admin != ADMIN_ON) {
@@ -240,6 +283,9 @@ static void run_alter(struct sql_execution *x)
     const struct user_statement *u = x->tree;
     struct access_change change = {.operation = ACCESS_SET_PASSWORD, .lenient = u->lenient};
     struct buf body = {0};
+    if (u->admin == ADMIN_ON && sql_execution_newest_catalog(x, false) == NULL) {
+        return;
+    }
     if (u->password != NULL && hash_password(x->context, u->password, &change.verifier)) {
         sql_put_access_change(x, change, u->names.items[0], &body);
     }

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CREATE, ALTER and DROP DATABASE. The default database is stored only once it is needed, but to
+/* CREATE, ALTER, COMMENT ON and DROP DATABASE. The default database is stored only once it is needed, but to
  * these statements it always exists. */
+#include <strings.h>
+
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
+#include "sql/access/sql_rights.h"
 #include "sql/session/sql_encoding.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
@@ -17,7 +20,60 @@ struct database_change {
     uint64_t retention_ms;
     const char *policy;  /* InfluxDB's name of the retention, or NULL */
     const char *ignored; /* the name of a clause, or NULL */
+    const char *owner;   /* or NULL */
 };
+
+/* PostgreSQL's options, with the values that describe every database here. Its own templates are
+ * empty, as a new database is. */
+static const char other_locale[] = "a locale other than C, POSIX and C.UTF-8";
+static const struct {
+    const char *name;
+    const char *values[4];
+    const char *others; /* completes "... is not supported" */
+} fixed_options[] = {
+    {"template", {"template0", "template1"}, "a template other than template0 and template1"},
+    {"locale", {"C", "POSIX", "C.UTF-8", "C.utf8"}, other_locale},
+    {"lc_collate", {"C", "POSIX", "C.UTF-8", "C.utf8"}, other_locale},
+    {"lc_ctype", {"C", "POSIX", "C.UTF-8", "C.utf8"}, other_locale},
+    {"locale_provider", {"libc", "builtin"}, "a locale provider other than libc and builtin"},
+    {"tablespace", {"pg_default"}, "a tablespace other than pg_default"},
+    {"strategy", {"wal_log", "file_copy"}, "a strategy other than wal_log and file_copy"},
+};
+
+static bool at_one_of(const struct sql_parser *p, const char *const *values, size_t count)
+{
+    for (size_t i = 0; i < count && values[i] != NULL; i++) {
+        if (strcasecmp(p->token.text, values[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An option that only CREATE has. */
+static bool parse_create_option(struct sql_parser *p, struct database_change *d)
+{
+    if (sql_accept(p, "policy")) {
+        d->policy = sql_parse_label(p);
+        return true;
+    }
+    if (sql_accept(p, "owner")) {
+        sql_accept(p, "=");
+        d->owner = sql_parse_name(p);
+        return true;
+    }
+    for (size_t i = 0; i < SQL_COUNT(fixed_options); i++) {
+        if (sql_accept(p, fixed_options[i].name)) {
+            sql_accept(p, "=");
+            if (!at_one_of(p, fixed_options[i].values, SQL_COUNT(fixed_options[i].values))) {
+                sql_unsupported(p, fixed_options[i].others);
+            }
+            sql_advance(p);
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool parse_clause(struct sql_parser *p, struct database_change *d)
 {
@@ -39,15 +95,6 @@ static bool parse_clause(struct sql_parser *p, struct database_change *d)
         sql_advance(p);
         return true;
     }
-    if (sql_accept(p, "template")) {
-        sql_accept(p, "=");
-        /* PostgreSQL's own templates are empty, as every new database is here. */
-        if (strcmp(p->token.text, "template0") != 0 && strcmp(p->token.text, "template1") != 0) {
-            sql_unsupported(p, "a template other than template0 and template1");
-        }
-        sql_advance(p);
-        return true;
-    }
     if (p->token.kind == SQL_TOKEN_WORD) {
         sql_unsupported(p, "this option of a database");
     }
@@ -61,9 +108,7 @@ static void *parse_create(struct sql_parser *p)
     d->name = sql_parse_name(p);
     sql_accept(p, "with");
     for (bool more = true; more;) {
-        bool names_policy = sql_accept(p, "policy");
-        d->policy = names_policy ? sql_parse_label(p) : d->policy;
-        more = names_policy || parse_clause(p, d);
+        more = parse_create_option(p, d) || parse_clause(p, d);
     }
     return d;
 }
@@ -90,6 +135,35 @@ static void *parse_drop(struct sql_parser *p)
     return d;
 }
 
+static void *parse_comment(struct sql_parser *p)
+{
+    struct database_change *d = sql_new(p->arena, 1, sizeof *d);
+    d->name = sql_parse_name(p);
+    d->ignored = "COMMENT";
+    sql_expect(p, "is");
+    if (!sql_accept(p, "null")) {
+        sql_parse_string(p);
+    }
+    return d;
+}
+
+/* A database has no owner. Naming one is harmless only if that user has all rights anyway. */
+static bool check_owner(struct sql_context *c, const char *owner)
+{
+    if (owner == NULL || !sql_has_users(c->settings)) {
+        return true;
+    }
+    const struct access_user *u = access_find_user(c->settings->access, bytes_str(owner));
+    if (u == NULL) {
+        return sql_fail(c, "42704", "user \"%s\" does not exist", owner);
+    }
+    if (!u->admin) {
+        sql_fail(c, "0A000", "an owner who is not an admin is not supported");
+        sql_hint(c, "Leave out the owner, and then use GRANT ALL ON DATABASE name TO user.");
+    }
+    return u->admin;
+}
+
 static bool check_retention(struct sql_context *c)
 {
     if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_2) {
@@ -112,6 +186,7 @@ static bool check_name(struct sql_context *c, const char *name)
 static void create_database(struct sql_execution *x, const struct database_change *d)
 {
     if (sql_execution_newest_catalog(x, false) == NULL || !check_name(x->context, d->name) ||
+        !check_owner(x->context, d->owner) ||
         ((d->retention_ms > 0 || d->policy != NULL) && !check_retention(x->context))) {
         return;
     }
@@ -125,6 +200,7 @@ static void create_database(struct sql_execution *x, const struct database_chang
     }
     if (created) {
         sql_notice_ignored(x, d->ignored);
+        sql_notice_ignored(x, d->owner != NULL ? "OWNER" : NULL);
     } else if (!d->tolerant) {
         sql_fail(x->context, "42P04", "database \"%s\" already exists", d->name);
     } else if (!sql_failed(x->context)) {
@@ -218,6 +294,7 @@ static const struct sql_statement_kind kinds[] = {
      run_create},
     {"alter database", "ALTER DATABASE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
     {"alter ts database", "ALTER TS DATABASE", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
+    {"comment on database", "COMMENT", SQL_STATEMENT_WRITES, parse_comment, NULL, run_alter},
     {"drop database", "DROP DATABASE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
     {"drop ts database", "DROP DATABASE", SQL_STATEMENT_WRITES, parse_drop, NULL, run_drop},
 };

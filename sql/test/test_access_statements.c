@@ -54,6 +54,52 @@ TEST(access_statements, users_are_created_changed_and_dropped)
     access_fixture_close(&f);
 }
 
+TEST(access_statements, every_admin_has_a_password)
+{
+    struct access_fixture f;
+    access_fixture_open(&f);
+    EXPECT_RUN(&f.root, "CREATE USER bob SUPERUSER", "ERROR 55000");
+    EXPECT_CONTAINS(f.root.message, "needs a password");
+    EXPECT_RUN(&f.root, "CREATE USER bob", "NOTICE 00000\nCREATE ROLE");
+    EXPECT_RUN(&f.root, "ALTER USER bob SUPERUSER", "ERROR 55000");
+    EXPECT_RUN(&f.root, "GRANT admin TO ann, bob", "ERROR 55000");
+    EXPECT_RUN(&f.ann, "ALTER USER bob SUPERUSER", DENIED);
+    EXPECT_RUN(&f.root, "ALTER USER root NOSUPERUSER", "ERROR 55000");
+    EXPECT_RUN(&f.root, "SHOW USERS", "ann|f\nbob|f\nroot|t");
+    EXPECT_RUN(&f.root, "ALTER USER bob SUPERUSER PASSWORD 'b'; ALTER USER ann SUPERUSER",
+               "ALTER ROLE\nALTER ROLE");
+    EXPECT_RUN(&f.root, "SHOW USERS", "ann|t\nbob|t\nroot|t");
+    access_fixture_close(&f);
+}
+
+TEST(access_statements, options_of_postgresql_are_harmless_or_unsupported)
+{
+    static const char *const unsupported[] = {
+        "CREATE USER bob CONNECTION LIMIT 5",
+        "CREATE USER bob IN ROLE admin",
+        "CREATE USER bob ROLE ann",
+        "CREATE USER bob REPLICATION",
+        "ALTER USER ann VALID UNTIL '2030-01-01'",
+        "CREATE DATABASE n OWNER ann",
+        "CREATE DATABASE n LOCALE 'de_DE.UTF-8'",
+        "CREATE DATABASE n TABLESPACE fast",
+        "ALTER DATABASE defaultdb OWNER TO root",
+    };
+    struct access_fixture f;
+    access_fixture_open(&f);
+    for (size_t i = 0; i < SQL_COUNT(unsupported); i++) {
+        EXPECT_RUN(&f.root, unsupported[i], "ERROR 0A000");
+    }
+    EXPECT_RUN(&f.root, "CREATE USER bob PASSWORD 'b' NOINHERIT CONNECTION LIMIT -1",
+               "CREATE ROLE");
+    EXPECT_RUN(&f.root, "CREATE DATABASE n OWNER eve", "ERROR 42704");
+    EXPECT_RUN(&f.root, "COMMENT ON DATABASE n IS NULL", "ERROR 3D000");
+    EXPECT_RUN(&f.root, "CREATE DATABASE n OWNER = root LC_COLLATE 'C' TABLESPACE pg_default",
+               "NOTICE 00000\nCREATE DATABASE");
+    EXPECT_RUN(&f.root, "COMMENT ON DATABASE n IS 'new'", "NOTICE 00000\nCOMMENT");
+    access_fixture_close(&f);
+}
+
 TEST(access_statements, no_error_quotes_a_password)
 {
     static const char *const mistakes[] = {

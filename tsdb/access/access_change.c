@@ -427,6 +427,27 @@ enum err_code access_change_check(const struct access *a, struct actor actor,
     return access_need_admin(a, actor, operations[c->operation].action, e);
 }
 
+/* See scram_verifier_mock(). */
+static bool has_password(const struct scram_verifier *v)
+{
+    static const struct secret_hash none;
+    return !bytes_equal(secret_bytes(&v->stored_key), secret_bytes(&none));
+}
+
+enum err_code access_change_check_new_admin(const struct access *a, const struct access_change *c,
+                                            struct err *e)
+{
+    const struct access_user *u = access_find_user(a, c->user);
+    bool creates = c->operation == ACCESS_CREATE_USER && c->admin && u == NULL;
+    bool promotes = c->operation == ACCESS_GRANT_ADMIN && u != NULL && !has_password(&u->verifier);
+    /* Other actors are denied the change, and must not learn who has a password. */
+    if ((creates || promotes) && !has_password(&c->verifier) && access_is_admin(a, c->actor)) {
+        return err_set(e, ERR_STATE, "user \"%.*s\" needs a password to be an admin",
+                       TEXT(c->user));
+    }
+    return ERR_OK;
+}
+
 static enum err_code apply_one(struct access *a, const struct catalog *catalog,
                                const struct access_change *c, struct err *e)
 {

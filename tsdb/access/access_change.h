@@ -63,6 +63,12 @@ void access_change_describe(const struct access_change *change, struct buf *text
 /* ERR_PERMISSION: 'actor' may not make the change. */
 MUST_CHECK enum err_code access_change_check(const struct access *a, struct actor actor,
                                              const struct access_change *change, struct err *e);
+/* ERR_STATE: the change would make an admin who has no password, and who could be left as the last
+ * admin. A GRANT_ADMIN may hold the verifier that an earlier change of its body sets. Only the
+ * proposer checks this, because applying a body must give the same state in every release. */
+MUST_CHECK enum err_code access_change_check_new_admin(const struct access *a,
+                                                       const struct access_change *change,
+                                                       struct err *e);
 /* The state after all changes of a body; one reference, the caller's. ERR_PERMISSION, ERR_INVALID,
  * ERR_EXISTS, ERR_NOT_FOUND, ERR_RANGE: a limit. ERR_STATE: no admin would be left. */
 MUST_CHECK enum err_code access_change_apply(const struct access *a, const struct catalog *catalog,

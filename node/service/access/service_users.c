@@ -199,6 +199,10 @@ static void check_caller(struct user_call *u)
                       "permission denied: a token cannot change the password or tokens of its "
                       "user; log in with the password");
     }
+    if (u->err.code == ERR_OK && c->operation == ACCESS_GRANT_ADMIN &&
+        access_change_check_new_admin(a, c, &u->err) != ERR_OK) {
+        (void)err_wrap(&u->err, "run 'tidemark user password' first");
+    }
     access_unref(a);
 }
 
