@@ -11,7 +11,7 @@ static size_t look_at(const struct scan_message *m, size_t column, size_t row)
     if (scan_is_null(m, column, row)) {
         return 1;
     }
-    switch (m->columns[column].type) {
+    switch ((int)m->columns[column].type) {
     case TIDEMARK__V1__TYPE__FLOAT:
         return scan_float(m, column, row) > 0 ? 1 : 0;
     case TIDEMARK__V1__TYPE__DOUBLE:
