@@ -76,6 +76,13 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.metric("tidemark_rows_expired_on_arrival_total"), before + 2)
         self.assertTrue(self.logged('rows-expired-on-arrival table="defaultdb.kiln"'))
 
+    def test_an_update_of_an_expired_row_warns(self):
+        self.warnings("BEGIN")
+        self.warnings(f"INSERT INTO kiln VALUES (to_timestamp({OLD}), 1, 'updated')")
+        self.warnings("UPDATE kiln SET heat = 2 WHERE id = 'updated'")
+        [warning] = self.warnings("COMMIT")
+        self.assertRegex(warning, "^WARNING: 2 rows are older than the retention")
+
     def test_a_transaction_warns_once_and_only_of_what_it_commits(self):
         old = f"INSERT INTO kiln VALUES (to_timestamp({OLD}), 1, 'k%d') ON CONFLICT DO NOTHING"
         for text in ("BEGIN", old % 2, "SAVEPOINT s", old % 3, "ROLLBACK TO s", old % 4):
@@ -110,6 +117,8 @@ class Losses(unittest.TestCase):
                         "RESET CLUSTER SETTING ts.line_protocol.partial_write_on_expired")
         status, expired, _, body = self.post(f"kiln,id=k2 heat=3 {OLD}\nkiln,id=k3 heat=4")
         self.assertEqual((status, expired), (400, "1"))
+        self.assertRegex(self.post(f"kiln,id=k2 heat=3 {OLD}\nkiln")[3],
+                         ", and points beyond retention policy dropped=2")
         self.assertIn("partial write: points beyond retention policy dropped=1", body)
         self.assertEqual(self.sql.execute("SELECT heat FROM kiln WHERE id = 'k3'").fetchall(),
                          [(4,)])
@@ -150,6 +159,19 @@ class Losses(unittest.TestCase):
                 self.sql.execute(insert, [now, heat, key])
                 rows = self.sql.execute("SELECT heat FROM kiln WHERE id = %s", [key]).fetchall()
                 self.assertEqual(rows, [(kept,)])
+
+    def test_a_new_dedup_rule_does_not_drop_a_row_that_a_transaction_has_read_back(self):
+        insert = "INSERT INTO kiln VALUES (%s::timestamptz, %s, 'open')"
+        [[now]] = self.sql.execute("SELECT date_trunc('second', now())")
+        self.sql.execute(insert, [now, 1])
+        self.sql.execute("BEGIN")
+        self.sql.execute(insert, [now, 2])
+        rows = self.sql.execute("SELECT heat FROM kiln WHERE id = 'open'").fetchall()
+        self.assertEqual(rows, [(2,)])
+        self.nodes.run("settings", "set", "ts.dedup.rule", "discard")
+        self.addCleanup(self.sql.execute, "RESET CLUSTER SETTING ts.dedup.rule")
+        with self.assertRaisesRegex(psycopg.errors.SerializationFailure, "ts.dedup.rule"):
+            self.sql.execute("COMMIT")
 
 
 class StandaloneLosses(Losses):

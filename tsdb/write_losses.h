@@ -34,6 +34,9 @@ struct write_losses {
  * version 1 has, only rows below the table's floor count as expired. */
 void write_losses_count(struct write_losses *l, const struct write_batch *w,
                         uint64_t commit_time_us);
+/* The same for the new rows of an UPDATE, which bring no tag values. */
+void write_losses_count_expired(struct write_losses *l, const struct write_batch *w,
+                                uint64_t commit_time_us);
 void write_losses_add(struct write_losses *sum, const struct write_losses *more);
 bool write_losses_any(const struct write_losses *l);
 

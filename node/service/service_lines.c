@@ -161,8 +161,9 @@ static void answer(struct lines *l)
         return;
     }
     if (counts->refused > 0) {
-        (void)snprintf(text, sizeof text, "partial write: %s (%s) dropped=%" PRIu64,
+        (void)snprintf(text, sizeof text, "partial write: %s (%s)%s dropped=%" PRIu64,
                        counts->reason.text, counts->type_conflict ? conflict_note : invalid_note,
+                       dropped > counts->refused ? ", and points beyond retention policy" : "",
                        dropped);
     } else { /* InfluxDB's clients know these words too */
         (void)snprintf(text, sizeof text,

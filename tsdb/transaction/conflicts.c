@@ -230,6 +230,12 @@ enum err_code conflicts_check(const struct tsdb *db, struct bytes steps, uint64_
 enum err_code conflicts_check_between(const struct tsdb_view *before, const struct tsdb_view *now,
                                       struct bytes steps, bool *conflicts, struct err *e)
 {
+    /* The rule changes only at a checkpoint, so conflicts_check() never sees two rules. */
+    if (memtable_rule(before->version->active->tables[0]) !=
+        memtable_rule(now->version->active->tables[0])) {
+        *conflicts = true;
+        return err_set(e, ERR_STATE, "ts.dedup.rule has changed since the transaction's snapshot");
+    }
     struct search s = {.version = now->version,
                        .snapshot = before->index,
                        .index = now->index,

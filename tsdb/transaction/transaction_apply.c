@@ -118,6 +118,7 @@ static void apply_rows(struct progress *p, const struct step *step)
                                      .size = change->old_size});
     if (change->updates) {
         store_rows(p, &change->new);
+        write_losses_count_expired(p->losses, &change->new, tsdb_commit_time_us(p->db));
     }
     change_capture_rows(p->db, &change->old, change->updates ? &change->new : NULL);
 }
