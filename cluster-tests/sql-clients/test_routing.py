@@ -2,6 +2,7 @@
 """Clients that know several nodes: they find one that works, and cancel through any of them."""
 
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import shutil
@@ -95,14 +96,31 @@ class Routing(harness.ClientTest):
         self.assertEqual(connection.info.parameter_status("in_hot_standby"), "off")
         self.connect(self.port, target_session_attrs="read-write")
 
+    def remove_a_follower(self, password=None):
+        """Returns a new cluster, its removed and read-only follower, and the other follower.
+
+        A node may repeat its Hello a second after the cluster has formed. If it was removed by
+        then, it is refused and rejoins as a new node. Such a cluster is of no use here."""
+        for _ in range(6):
+            nodes = self.enterContext(
+                harness.SqlCluster(self.cluster.programs, count=3, password=password))
+            removed, other = nodes.followers()
+            connection = self.connect(nodes.sql_ports[removed], nodes.sql_ports[other],
+                                      user="admin", password=password,
+                                      target_session_attrs="read-write")
+            self.assertEqual(connection.info.port, nodes.sql_ports[removed])
+            nodes.run("node", "remove", f"n{removed + 1}")
+            with contextlib.suppress(psycopg.OperationalError):
+                nodes.wait("read-only", lambda: connection.execute(STATE).fetchone()[0])
+            if not nodes.log_lines(removed, 0, "identity-lost"):
+                self.assertEqual(connection.execute(STATE).fetchone(), (True, "on"))
+                return nodes, removed, other
+            nodes.end()
+        self.fail("every removed node has rejoined")
+
     def test_clients_skip_a_removed_node(self):
-        nodes = self.enterContext(harness.SqlCluster(self.cluster.programs, count=3))
-        removed, other = nodes.followers()
+        nodes, removed, other = self.remove_a_follower()
         ports = nodes.sql_ports[removed], nodes.sql_ports[other]
-        connection = self.connect(*ports, target_session_attrs="read-write")
-        self.assertEqual(connection.info.port, ports[0])
-        nodes.run("node", "remove", f"n{removed + 1}")
-        nodes.wait("read-only", lambda: connection.execute(STATE).fetchone()[0])
         for wish in "read-write", "primary":
             self.assertEqual(self.connect(*ports, target_session_attrs=wish).info.port, ports[1])
         self.assertEqual(self.connect(*ports, dbname="root").info.port, ports[1])
@@ -117,11 +135,8 @@ class Routing(harness.ClientTest):
             self.assertEqual(done.stdout, f"{ports[1]}\n")
 
     def test_a_removed_node_leaves_new_logins_and_statements_to_the_others(self):
-        nodes = self.enterContext(harness.SqlCluster(self.cluster.programs, count=3, password="a"))
-        removed, other = nodes.followers()
+        nodes, removed, other = self.remove_a_follower(password="a")
         ports = nodes.sql_ports[removed], nodes.sql_ports[other]
-        nodes.run("node", "remove", f"n{removed + 1}")
-        nodes.wait("read-only", lambda: nodes.psql(STATE, removed) == "t|on")
         nodes.psql("CREATE USER late SUPERUSER PASSWORD 'b'", other)
 
         self.assertEqual(self.connect(*ports, user="late", password="b").info.port, ports[1])
