@@ -186,6 +186,25 @@ class Standalone(Journey, Console):
         page.press(ENTER)
         page.find("#grid td", "Scan on requests")
 
+    def test_explain_runs_nothing(self):
+        self.sql("CREATE TABLE one (ts timestamptz PRIMARY KEY, v int); "
+                 "INSERT INTO one VALUES (now(), 1)", database="fleet")
+        self.addCleanup(self.sql, "DROP TABLE fleet.one")
+        escape = "BEGIN READ WRITE; DELETE FROM fleet.one; COMMIT"
+        for text, refusal in ((f"SELECT 1; {escape}", "has 4 statements"),
+                              (f"ANALYZE {SLEEP}", "anything but a query"),
+                              ("SELECT $a$'$a$ /* ' */; SELECT 2 -- '", "has 2 statements"),
+                              (f"(ANALYZE) {SLEEP}", "Explain takes one query")):
+            run(text, "#explain")
+            await_idle()
+            page.find("#messages .bad", refusal)
+        run(f"-- a; b\n{SLEEP}, ';', $$;$$ FROM fleet.one;;", "#explain")
+        page.find("#grid td", "Scan on one")
+        for text in (escape, "SET transaction_read_only = off; DELETE FROM fleet.one"):
+            status, body = self.nodes.http_sql(text, read_only=True)
+            self.assertEqual((status, body["sqlstate"], body["commands"]), (400, "42601", []))
+        self.assertEqual(self.sql("SELECT count(*) FROM fleet.one"), [["1"]])
+
     def test_a_large_result_says_that_it_is_cut_off(self):
         run("SELECT to_timestamp(n) AS t, (n % 150)::text, n FROM generate_series(1, 20000) n")
         page.find("#messages", "cut off after 10,000 rows")

@@ -59,6 +59,7 @@ export const execute = (sql, { signal, ...options }) => request('sql', {
 });
 
 // For the statements that the console writes itself. By default they need no leader.
+// The node refuses a text with several statements, so none can make the transaction writable.
 export const read = (sql, options) => execute(sql, { stale: true, ...options, read_only: true });
 
 // The rows as objects, by column name.

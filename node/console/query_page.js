@@ -14,6 +14,9 @@ import { showTree } from './tree.js';
 
 const DEFAULT_DATABASE = 'defaultdb';
 const UNKNOWN_OUTCOME = 'A change that was being committed may have taken effect.';
+// After this option list the node accepts only a query, so the user's text cannot add ANALYZE.
+const EXPLAIN = 'EXPLAIN (ANALYZE false) ';
+const EXPLAIN_ADVICE = 'Explain takes one query and never runs it. Select the query, or use Run with your own EXPLAIN.';
 
 let editor = null; // it needs a visible page, so show() creates it
 let chart = null;
@@ -100,7 +103,7 @@ function showError(error, isUsers) {
   const completed = error.sqlstate === '40003' ? [] : error.commands || []; // 40003 says itself how far it got
   say(
     notice('bad', error.message, [error.place, error.sqlstate && `SQLSTATE ${error.sqlstate}`].filter(Boolean).join(' · '),
-      error.context, error.hint, isUsers && error.status === 0 && UNKNOWN_OUTCOME,
+      error.context, error.hint, error.advice, isUsers && error.status === 0 && UNKNOWN_OUTCOME,
       completed.length > 0 && `Before the error: ${clip(completed.join(', '), 300)}. Row changes without a COMMIT were rolled back.`),
     serverNotices(error));
 }
@@ -143,7 +146,7 @@ async function perform(isUsers, task) {
 
 // --- the user's statements ---
 
-// EXPLAIN is read-only, because it covers only the first statement of the text.
+// EXPLAIN covers only the first statement of a text, so it uses read(), which refuses a second one.
 function runEditor(prefix) {
   const { sql, start } = editor.statement();
   const text = editor.text;
@@ -163,6 +166,9 @@ function runEditor(prefix) {
         // The position counts characters, and JavaScript counts UTF-16 units.
         const before = [...sql].slice(0, error.position - prefix.length - 1).join('');
         error.place = `At ${editor.markError(start + before.length)}`;
+      }
+      if (prefix && ['42601', '0A000'].includes(error.sqlstate)) {
+        error.advice = EXPLAIN_ADVICE;
       }
       throw error;
     } finally {
@@ -210,7 +216,7 @@ function setUp() {
   });
   const on = (id, type, listener) => byId(id).addEventListener(type, listener);
   on('run', 'click', () => runEditor(''));
-  on('explain', 'click', () => runEditor('EXPLAIN '));
+  on('explain', 'click', () => runEditor(EXPLAIN));
   on('cancel', 'click', () => running.controller.abort());
   on('download', 'click', () => downloadCsv(result));
   on('database', 'change', event => chooseDatabase(event.target.value));

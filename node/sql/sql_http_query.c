@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "node/sql/sql_http_request.h"
 #include "node/sql/sql_http_response.h"
+#include "sql/session/sql_single_statement.h"
 #include "tsdb/access/access.h"
 
 static const struct sql_ending cancelled = {"57014", "canceling statement due to user request",
@@ -109,9 +110,11 @@ static void run_statements(struct sql_http_query *q, struct sql_http_request *re
                            struct sql_http_response *response)
 {
     set_session(q, open_session(q, request, response));
+    struct bytes text = buf_bytes(&request->sql);
     /* An end that comes after this test finds the session. */
     bool ok = q->session != NULL && q->ending == NULL &&
-              sql_session_query(q->session, buf_bytes(&request->sql));
+              (request->read_only ? sql_session_query_single(q->session, text)
+                                  : sql_session_query(q->session, text));
     const struct sql_ending *why = q->ending;
     if (ok && sql_session_status(q->session) != 'I') {
         sql_http_response_fail(response, "25000",

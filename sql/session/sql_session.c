@@ -9,6 +9,7 @@
 #include "sql/core/sql_check.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_encoding.h"
+#include "sql/session/sql_single_statement.h"
 #include "tsdb/access/access.h"
 
 static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
@@ -347,7 +348,7 @@ static bool run_statement(struct sql_request *r, struct sql_script *script, uint
     return ok;
 }
 
-bool sql_session_query(struct sql_session *s, struct bytes text)
+static bool run_text(struct sql_session *s, struct bytes text, bool single)
 {
     struct sql_request r;
     sql_session_release_lone(s);
@@ -359,6 +360,14 @@ bool sql_session_query(struct sql_session *s, struct bytes text)
     if (script == NULL) {
         return sql_request_end(&r);
     }
+    if (single && script->statements.count > 1) {
+        sql_fail(&r.context, "42601",
+                 "the text has %u statements, but a read-only request takes only one",
+                 (unsigned)script->statements.count);
+        sql_hint(&r.context, "Nothing has run. Send one statement at a time.");
+        sql_script_unref(script);
+        return sql_request_end(&r);
+    }
     sql_request_announce(&r);
     if (script->statements.count == 0 && sql_request_commit(&r)) {
         s->client.complete(s->client.self, NULL);
@@ -368,6 +377,16 @@ bool sql_session_query(struct sql_session *s, struct bytes text)
     }
     sql_script_unref(script);
     return sql_request_end(&r);
+}
+
+bool sql_session_query(struct sql_session *s, struct bytes text)
+{
+    return run_text(s, text, false);
+}
+
+bool sql_session_query_single(struct sql_session *s, struct bytes text)
+{
+    return run_text(s, text, true);
 }
 
 void sql_session_fail(struct sql_session *s, const char *state, const char *message)
