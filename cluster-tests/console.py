@@ -160,6 +160,10 @@ class Journey:
         page.find("#connections tr", SLEEP)
         page.find("#statements td", "pg_stat_activity")
         shoot("activity")
+        self.nodes.wait("the page's own queries in the statistics", lambda: self.sql(
+            "SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%mean_time%' AND calls > 2"
+        ) != [["0"]])
+        self.assertNotRegex("|".join(page.texts("#statements td")), "mean_time|state_change")
         page.click("#connections button", "Cancel")
         self.assertEqual(json.load(other.getresponse())["sqlstate"], "57014")
 
@@ -205,6 +209,56 @@ class Standalone(Journey, Console):
             self.assertEqual((status, body["sqlstate"], body["commands"]), (400, "42601", []))
         self.assertEqual(self.sql("SELECT count(*) FROM fleet.one"), [["1"]])
 
+    def test_the_activity_page_says_that_it_waits_for_a_thread(self):
+        others = [self.nodes.http_post("/api/v1/sql", json.dumps({"sql": SLEEP})) for _ in range(8)]
+        self.addCleanup(self.await_sleepers, 0)
+        for other in others:
+            self.addCleanup(other.close)
+        count = f"SELECT count(*) FROM pg_stat_activity WHERE query = '{SLEEP}'"
+        self.nodes.wait("8 slow statements", lambda: self.nodes.run(
+            "sql", "--format=csv", "-e", count).stdout.split()[-1] == "8")
+        go_to("Activity")
+        page.find("#activity-messages", "pg_cancel_backend")
+        others[0].close()
+        page.find("#connections tr", SLEEP)
+        page.wait("no message", lambda: page.texts("#activity-messages .notice") == [])
+
+    def test_the_first_and_the_last_year_have_a_chart(self):
+        self.sql("CREATE TABLE zt (ts timestamptz PRIMARY KEY, v int); INSERT INTO zt VALUES "
+                 "('0001-01-01', 1), (now(), 2), ('9999-12-31 23:59:59.999', 3)", database="fleet")
+        self.addCleanup(self.sql, "DROP TABLE fleet.zt")
+        page.click("#tree-refresh")
+        page.click("#tree .name", "zt")
+        await_idle()
+        self.assertEqual(page.texts("#messages .bad"), [])
+        values = f"return {CHART}.data.datasets[0].data.map(point => point.y)"
+        self.assertEqual(page.script(values), [1, 2, 3])
+        page.click("#chart-out")
+        await_idle()
+        self.assertEqual(page.script(values), [1, 2, 3])
+
+    def test_zooming_in_keeps_the_middle(self):
+        page.click("#tree .name", "cpu")
+        page.find("#chart .legend button")
+        end = LONG_AGO[-1] * 1000 + 1
+        for halvings in range(1, 5):
+            page.click("#chart-in")
+            await_idle()
+            self.assertAlmostEqual(page.script(f"return {CHART}.scales.x.max"),
+                                   end - 1800000 + 1800000 / 2 ** halvings, delta=5)
+
+    def test_unusual_results_are_explained(self):
+        run("USE fleet")
+        page.find("#messages", "The next run forgets")
+        run("SELECT repeat('x', 17000000)")
+        page.find("#messages", "The first row is larger")
+        self.assertEqual(page.texts("#grid .blank"), [])
+        run("SELECT now(), '' AS tag, 1 AS one, '-Infinity'::float8 AS low")
+        page.find("#chart .legend button", "(empty)")
+        self.assertEqual(download()[1][1:], ["", "1", "-Infinity"])
+        _, body = self.nodes.http_sql("SELECT generate_series(1, 100)", limit=1)
+        self.assertEqual(body["commands"], ["SELECT 1"])
+
     def test_a_large_result_says_that_it_is_cut_off(self):
         run("SELECT to_timestamp(n) AS t, (n % 150)::text, n FROM generate_series(1, 20000) n")
         page.find("#messages", "cut off after 10,000 rows")
@@ -240,6 +294,10 @@ class Standalone(Journey, Console):
         page.find("#databases pre", "PRIMARY TAGS (host)")
         self.assertRegex("|".join(page.texts("#databases tbody tr:first-child > td")),
                          r"^cpu\|5,760\|[\d.]+ KiB\|4\|host · 4 values\|for ever")
+        self.assertTrue(page.script("""
+            const cell = document.querySelector('#databases td[data-title="Widest tag"]');
+            cell.firstChild.data = 'availability_zone_name';
+            return cell.scrollWidth <= cell.clientWidth"""))
         shoot("tables")
         page.emulate(PHONE)
         self.addCleanup(page.emulate, LAPTOP)
@@ -407,6 +465,16 @@ class Secured(Journey, Console):
         page.find("#login-user")
         self.assertEqual(page.script("return sessionStorage.length"), 0)
 
+    def test_a_change_of_the_own_password_is_confirmed(self):
+        self.sql("CREATE USER bob PASSWORD 'first'")
+        self.addCleanup(self.sql, "DROP USER bob")
+        self.open()
+        log_in("bob", "first")
+        run("ALTER USER bob PASSWORD 'second'")
+        page.find("#login-error", "ALTER USER succeeded")
+        log_in("bob", "second")
+        page.find("#identity", "bob on")
+
     def test_the_login_warns_without_tls_beyond_loopback(self):
         page.open(f"http://{self.nodes.https[0].replace('127.0.0.1', OTHER_HOST)}/console/")
         page.find("#login-insecure", "no TLS")
@@ -459,6 +527,9 @@ class Secured(Journey, Console):
         page.find("#health", "No leader")
         self.assertEqual(page.texts("#nodes .badge.bad"), ["unreachable"] * 2)
         shoot("cluster-no-leader")
+        go_to("Query")
+        run("SELECT count(*) FROM fleet.cpu")
+        page.find("#messages .bad", 'choose "Stale reads"')
 
 
 unittest.main()

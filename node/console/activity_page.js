@@ -2,14 +2,22 @@
 // The Activity page: pg_stat_activity and pg_stat_statements of this node.
 import { isAbort, poll, read, readRecords } from './api.js';
 import { quoteText } from './catalog.js';
-import { announce, blank, button, byId, element, failure, fill, loading, table, tableRow } from './dom.js';
+import { announce, blank, button, byId, element, failure, fill, loading, notice, table, tableRow } from './dom.js';
 import { SECOND, clip, count, duration } from './format.js';
 
 const CONNECTIONS = `SELECT pid, usename, datname, application_name, client_addr, state, query, query_start,
   extract(epoch FROM now() - state_change) * 1000 AS ms
 FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid() ORDER BY pid`;
 const STATEMENTS = `SELECT query, usename, calls, total_time, mean_time, rows
-FROM pg_stat_statements WHERE userid IS NOT NULL ORDER BY total_time DESC LIMIT 20`;
+FROM pg_stat_statements WHERE userid IS NOT NULL ORDER BY total_time DESC LIMIT 100`;
+const STATEMENTS_SHOWN = 20;
+const PATIENCE_MS = 2 * SECOND;
+
+// The page's own queries as pg_stat_statements lists them: on one line, with parameters for constants.
+const OWN_STATEMENTS = new Set([CONNECTIONS, STATEMENTS].map(sql => {
+  let parameter = 0;
+  return sql.replace(/\s+/g, ' ').replace(/'[^']*'|\b\d+\b/g, () => `$${++parameter}`);
+}));
 
 const CONNECTION_COLUMNS = [['PID', 'number'], ['User'], ['Database'], ['Client'], ['State'], ['For', 'number'],
   ['Statement', 'statement'], [element('span.unseen', 'Actions')]];
@@ -66,7 +74,8 @@ function drawConnections(connections) {
     'No other SQL client is connected. Each node lists only its own.');
 }
 
-function drawStatements(statements) {
+function drawStatements(all) {
+  const statements = all.filter(each => !OWN_STATEMENTS.has(each.query)).slice(0, STATEMENTS_SHOWN);
   updateTable(byId('statements'), STATEMENT_COLUMNS, statements.map(each => tableRow(STATEMENT_COLUMNS, [
     oneLine(each.query), each.usename, count(each.calls), duration(Number(each.total_time)),
     duration(Number(each.mean_time)), count(each.rows),
@@ -81,7 +90,15 @@ function showFailure(error) {
   }
 }
 
+function showWaiting() {
+  announce(byId('activity-messages'), notice('warn', 'Waiting for the node',
+    'A node runs at most 8 SQL requests over HTTP at a time, and this page waits for its turn behind them.',
+    'The SQL port has no such queue. With "tidemark sql" or psql, run SELECT pid, query FROM pg_stat_activity, ' +
+    'and then SELECT pg_cancel_backend(pid) with the pid of the statement to stop.'));
+}
+
 async function refresh(signal) {
+  const timer = setTimeout(showWaiting, PATIENCE_MS);
   try {
     drawConnections(await readRecords(CONNECTIONS, { signal }));
     drawStatements(await readRecords(STATEMENTS, { signal }));
@@ -90,10 +107,13 @@ async function refresh(signal) {
     if (!isAbort(error)) {
       showFailure(error);
     }
+  } finally {
+    clearTimeout(timer);
   }
 }
 
 export function show(signal) {
+  showFailure(null);
   for (const id of ['connections', 'statements']) {
     fill(byId(id), loading('Loading…'));
   }

@@ -32,7 +32,7 @@ export function parseTime(text) {
   return parts ? Date.parse(`${parts[1]}T${parts[2] || '00:00'}${parts[3] || '+00'}${parts[4] || ':00'}`) : NaN;
 }
 
-export const timeText = ms => new Date(ms).toISOString().replace('T', ' ').replace(/(\.000)?Z$/, '');
+export const timeText = ms => new Date(ms).toISOString().replace(/^\+0/, '').replace('T', ' ').replace(/(\.000)?Z$/, '');
 
 const STEPS = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500],

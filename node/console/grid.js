@@ -6,7 +6,7 @@ import { clip, count, isNumberType } from './format.js';
 const CELLS_PER_STEP = 2000; // a browser takes seconds to lay out 10,000 rows
 const CELL_LENGTH_MAX = 2000;
 
-export function showGrid(parent, { columns, types, rows }) {
+export function showGrid(parent, { columns, types, rows, truncated }) {
   const kinds = types.map(type => isNumberType(type) ? 'number' : '');
   const cell = (value, i) => value === null
     ? element(`td.null.${kinds[i]}`, 'null')
@@ -25,7 +25,7 @@ export function showGrid(parent, { columns, types, rows }) {
 
   addRows();
   grid.append(more);
-  fill(parent, grid, rows.length === 0 && blank('The query returned no rows.'));
+  fill(parent, grid, rows.length === 0 && !truncated && blank('The query returned no rows.'));
 }
 
 // A spreadsheet runs a text that begins like a formula, unless an apostrophe precedes it.
@@ -38,7 +38,7 @@ function csvField(value, type) {
   if (value === null) {
     return '';
   }
-  return isNumberType(type) && /^-?\d/.test(value) ? value : csvText(value);
+  return isNumberType(type) && /^-?(\d|Infinity$)/.test(value) ? value : csvText(value);
 }
 
 export function downloadCsv({ columns, types, rows }) {

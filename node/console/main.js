@@ -71,7 +71,8 @@ async function start() {
 }
 
 window.addEventListener('hashchange', () => visit && showPage());
-session.addEventListener('unauthorized', () => visit && logIn('The node asks for a new login.'));
+session.addEventListener('unauthorized', () => visit &&
+  logIn(`${query.hasAlteredUser() ? 'ALTER USER succeeded. ' : ''}The node asks for a new login.`));
 byId('log-out').addEventListener('click', () => {
   clearHistory();
   location.reload();

@@ -24,7 +24,7 @@ export function linesOf({ columns, types, rows }) {
   }
   return [...groups.values()].flatMap(group => values.map(value => ({
     label: [
-      ...tags.map(i => group[0][i] === null ? 'null' : group[0][i]),
+      ...tags.map(i => group[0][i] === null ? 'null' : group[0][i] || '(empty)'),
       ...(values.length > 1 || tags.length === 0 ? [columns[value]] : []),
     ].join(' · '),
     points: group.map(row => ({ x: parseTime(row[time]), y: parseFloat(row[value]) }))

@@ -17,6 +17,8 @@ const UNKNOWN_OUTCOME = 'A change that was being committed may have taken effect
 // After this option list the node accepts only a query, so the user's text cannot add ANALYZE.
 const EXPLAIN = 'EXPLAIN (ANALYZE false) ';
 const EXPLAIN_ADVICE = 'Explain takes one query and never runs it. Select the query, or use Run with your own EXPLAIN.';
+const STALE_ADVICE = 'To query without a leader, choose "Stale reads". ' +
+  'With users, that works only for about 10 s after the node has lost the leader.';
 
 let editor = null; // it needs a visible page, so show() creates it
 let chart = null;
@@ -27,6 +29,7 @@ let result = null;
 let running = null; // {controller, isUsers} of the request in progress
 
 const tablesOfDatabase = () => databases.filter(each => each.name === database).flatMap(each => each.tables);
+export const hasAlteredUser = () => result !== null && result.commands.includes('ALTER ROLE');
 const say = (...messages) => fill(byId('messages'), ...messages);
 
 // --- the tree and the lists ---
@@ -88,7 +91,10 @@ function showResult(response, elapsedMs, source) {
   say(
     !hasRows && notice('good', `Done in ${duration(elapsedMs)}`, clip(response.commands.join(', '), 500)),
     response.truncated && notice('warn', `The result is cut off after ${counted(response.rows.length, 'row')}`,
-      'The chart and the download have only these rows. Narrow the query, or get all rows with "tidemark sql".'),
+      response.rows.length === 0 ? 'The first row is larger than 16 MiB.' : 'The chart and the download have only these rows.',
+      'Narrow the query, or get all rows with "tidemark sql".'),
+    response.commands[response.commands.length - 1] === 'SET' && notice('warn', 'The next run forgets SET and USE',
+      'Each run has its own session. Run them together with the query, or choose the database from the list.'),
     serverNotices(response),
     chart.show(response, source));
 }
@@ -135,6 +141,9 @@ async function perform(isUsers, task) {
   try {
     await task({ signal: mine.controller.signal, stale: byId('stale').checked });
   } catch (error) {
+    if (error.sqlstate === '57P03' && !byId('stale').checked) {
+      error.advice = STALE_ADVICE;
+    }
     if (running === mine) {
       showError(error, isUsers);
     }

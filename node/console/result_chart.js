@@ -45,8 +45,9 @@ export class ResultChart {
   }
 
   moveTo(wanted) {
-    const from = Math.min(Math.max(Math.floor(wanted.from), TIME_MIN), TIME_MAX);
-    this.setRange({ from, to: Math.max(Math.min(Math.ceil(wanted.to), TIME_MAX), from + SPAN_MIN) });
+    const min = Math.min(TIME_MIN, this.range.from), max = Math.max(TIME_MAX, this.range.to);
+    const from = Math.min(Math.max(Math.floor(wanted.from), min), max);
+    this.setRange({ from, to: Math.max(Math.min(Math.ceil(wanted.to), max), from + SPAN_MIN) });
     this.plot.showRange(this.range);
     if (this.view) {
       this.onChange({ ...this.view, range: this.range });
@@ -81,7 +82,10 @@ export class ResultChart {
     this.extent = source ? source.range : extentOf(lines.slice(0, LINES_MAX));
     this.setRange(this.extent);
     this.showChoices();
-    this.plot.show(lines, this.range);
+    this.plot.show(lines, this.extent);
+    if (source) {
+      this.range = source.view.range; // the axis starts earlier, at a whole bucket, so moves from there would drift
+    }
     return lines.length <= LINES_MAX ? null
       : notice('warn', `The chart shows ${LINES_MAX} of ${count(lines.length)} lines`, 'Filter by a tag, or select fewer columns.');
   }

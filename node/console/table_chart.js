@@ -13,6 +13,7 @@ const ROWS_MAX = 10000; // of a result
 const BUCKETS_MAX = 400;
 const POINTS_MIN = 100; // of a line; a table with rare rows shows more than its newest hour
 const BUCKET_ORIGIN = Date.UTC(2000, 0, 3);
+const YEAR_1 = Date.parse('0001-01-01T00:00Z'); // timeText() and parseTime() know no earlier time
 
 async function firstRow(table, sql, options) {
   return (await read(sql, { ...options, database: table.database })).rows[0];
@@ -82,10 +83,11 @@ export function chartQuery(view) {
   const { tags, lineCount } = view.groupings[view.grouping];
   const { from, to } = view.range;
   const bucket = roundStep(to - from, Math.min(BUCKETS_MAX, ROWS_MAX / (lineCount + 1) - 2));
-  const start = BUCKET_ORIGIN + Math.floor((from - BUCKET_ORIGIN) / bucket) * bucket;
+  const start = Math.max(BUCKET_ORIGIN + Math.floor((from - BUCKET_ORIGIN) / bucket) * bucket, YEAR_1);
   const time = quoteName(view.time);
+  const bucketStart = `time_bucket(${quoteText(intervalText(bucket))}, ${time})`;
   const keys = [
-    `time_bucket(${quoteText(intervalText(bucket))}, ${time}) AS ${time}`,
+    `${start > YEAR_1 ? bucketStart : `greatest(${bucketStart}, '${timeText(YEAR_1)}Z')`} AS ${time}`,
     ...tags.map(tag => quoteName(tag.name) + (tag.type === 'text' ? '' : '::text')), // a number would become a line
   ];
   const places = keys.map((_, i) => i + 1).join(', ');

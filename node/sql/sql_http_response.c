@@ -94,6 +94,7 @@ static bool describe(void *self, const struct sql_shape *shape)
     buf_reset(&r->rows);
     r->row_count = 0;
     r->truncated = false;
+    r->in_result = true;
     r->result_count++;
     for (size_t i = 0; i < shape->column_count; i++) {
         put_item(&r->columns, shape->columns[i].name);
@@ -182,7 +183,16 @@ static bool rows(void *self, const struct sql_context *c, const struct sql_shape
 static void complete(void *self, const char *tag)
 {
     struct sql_http_response *r = self;
+    static const char query_tag[] = "SELECT ";
+    char recounted[sizeof query_tag + sizeof "18446744073709551615"];
+    bool was_cut = r->in_result && r->truncated;
+    r->in_result = false;
     if (tag != NULL) {
+        /* The session has also counted the rows that the response leaves out. */
+        if (was_cut && strncmp(tag, query_tag, sizeof query_tag - 1) == 0) {
+            (void)snprintf(recounted, sizeof recounted, "%s%" PRIu64, query_tag, r->row_count);
+            tag = recounted;
+        }
         r->command_count++;
         put_item(&r->commands, tag);
     }

@@ -20,6 +20,7 @@ struct sql_http_response {
     struct buf value;                /* the text form of one value */
     uint64_t row_count, result_count, command_count, notice_count;
     bool truncated;
+    bool in_result;      /* the running statement has described a result */
     size_t charged_size; /* in the pool */
 
     char state[sizeof "00000"]; /* of the error; "": there is none */
