@@ -27,6 +27,7 @@ from splicer import FUNCTIONS_QUERY, Splicer, read_functions  # noqa: E402
 MIB = 1024 * 1024
 STATEMENTS_PER_SEED = 5000
 STATEMENTS_PER_SESSION = 40
+PROGRESS_STATEMENTS = 50_000
 TIMEOUT_MS = 15
 MEMORY_LIMIT = 16 * MIB
 MEMORY_LIMIT_DEFAULT = 512 * MIB  # of a program that has no --test-sql-memory
@@ -361,7 +362,10 @@ def main():
     with multiprocessing.get_context("fork").Pool(options.jobs) as pool:
         try:
             for outcomes, findings in pool.imap_unordered(run_seed, tasks):
+                before = total.total()
                 total += outcomes
+                if total.total() // PROGRESS_STATEMENTS > before // PROGRESS_STATEMENTS:
+                    print(f"{total.total()} statements so far", flush=True)
                 for finding in findings:
                     print(f"FAILED: {finding}", flush=True)
         finally:  # Each worker must end its node.
