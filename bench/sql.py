@@ -25,10 +25,14 @@ from sql_clients import ClickHouse, SqlClient, run_program
 from sql_nodes import SqlCluster
 from sql_queries import (TAGS, Query, compare, computed_queries, fleet_queries, parse_rows,
                          scan_rows, time_text, usual_milliseconds)
+from trials import Figures, Trial
 
 PARTS = ("fleet", "computed", "copy", "insert", "reader")
 COPY_ROWS = 100_000  # of one file and one COPY
+VALUES, VALUES_QUICK = 50_000_000, 2_000_000
 INSERT_CONNECTIONS = 64
+INSERTS, INSERTS_QUICK = 2000, 200  # of each connection
+INSERT_CASE = f"prepared INSERT of one row, {INSERT_CONNECTIONS} connections"
 READER_PAUSE_SECONDS, READER_RATE = 2, 100 * MIB
 POSTGRES_SETTINGS = {"shared_buffers": "2GB", "work_mem": "256MB", "max_wal_size": "8GB",
                      "random_page_cost": "1.1"}
@@ -70,16 +74,14 @@ def check_count(client: SqlClient, table: str, wanted: int) -> None:
         raise Failure(f"{client.name} has {count} rows in {table}, not {wanted}")
 
 
-class Benchmark:
-    def __init__(self, report: Report, folder: str, values: int, node: SqlCluster,
-                 postgres: Postgres) -> None:
-        self.report = report
+class Loads:
+    """The writes of the benchmark, which need no peer."""
+
+    def __init__(self, folder: str, values: int, node: SqlCluster) -> None:
         self.folder = folder
         self.rows = values // FIGURE_COUNT // HOSTS * HOSTS
         self.node = node
         self.ours = SqlClient("Tidemark", node.dsn(0, "bench"))
-        self.postgres = SqlClient("PostgreSQL", postgres.dsn)
-        self.clickhouse: ClickHouse | None = None
         node.psql("CREATE DATABASE bench")
 
     def copy(self, client: SqlClient, paths: list[str]) -> float:
@@ -98,6 +100,30 @@ class Benchmark:
             client.run("VACUUM ANALYZE cpu; CHECKPOINT")
         check_count(client, "cpu", self.rows)
         return rate
+
+    def insert(self, client: SqlClient, count: int) -> float:
+        """Each connection writes 'count' rows of one host. Returns rows a second."""
+        progress(f"inserting into {client.name}")
+        create_table(client, "live")
+        path = os.path.join(self.folder, "insert.sql")
+        values = ["to_timestamp(:time)", *[":value"] * len(FIGURES), ":client_id",
+                  *(f"'{tag}-1'" for tag in TAGS[1:])]
+        with open(path, "w") as file:
+            file.write(f"\\set n :n + 1\n\\set time {START} + {STEP} * :n\n"
+                       "\\set value random(0, 10000) / 100.0\n"
+                       f"INSERT INTO live VALUES ({', '.join(values)});\n")
+        rate = client.insert(path, INSERT_CONNECTIONS, count)
+        check_count(client, "live", INSERT_CONNECTIONS * count)
+        return rate
+
+
+class Benchmark(Loads):
+    def __init__(self, report: Report, folder: str, values: int, node: SqlCluster,
+                 postgres: Postgres) -> None:
+        super().__init__(folder, values, node)
+        self.report = report
+        self.postgres = SqlClient("PostgreSQL", postgres.dsn)
+        self.clickhouse: ClickHouse | None = None
 
     def load_clickhouse(self, server: ClickHouse, paths: list[str]) -> None:
         progress("loading ClickHouse")
@@ -129,21 +155,6 @@ class Benchmark:
             add(usual_milliseconds(functools.partial(self.clickhouse.milliseconds, text)),
                 "ClickHouse", query.clickhouse_target)
 
-    def insert(self, client: SqlClient, count: int) -> float:
-        """Each connection writes 'count' rows of one host. Returns rows a second."""
-        progress(f"inserting into {client.name}")
-        create_table(client, "live")
-        path = os.path.join(self.folder, "insert.sql")
-        values = ["to_timestamp(:time)", *[":value"] * len(FIGURES), ":client_id",
-                  *(f"'{tag}-1'" for tag in TAGS[1:])]
-        with open(path, "w") as file:
-            file.write(f"\\set n :n + 1\n\\set time {START} + {STEP} * :n\n"
-                       "\\set value random(0, 10000) / 100.0\n"
-                       f"INSERT INTO live VALUES ({', '.join(values)});\n")
-        rate = client.insert(path, INSERT_CONNECTIONS, count)
-        check_count(client, "live", INSERT_CONNECTIONS * count)
-        return rate
-
     def read_slowly(self) -> None:
         progress("reading all rows slowly")
         self.node.stop(0, signal.SIGTERM)  # memory that earlier work has freed would hide growth
@@ -169,7 +180,7 @@ def progress(text: str) -> None:
 
 def read_options(quick: bool) -> tuple[int, set[str]]:
     parser = argparse.ArgumentParser(prog="scripts/bench sql", add_help=False)
-    parser.add_argument("--values", type=int, default=2_000_000 if quick else 50_000_000)
+    parser.add_argument("--values", type=int, default=VALUES_QUICK if quick else VALUES)
     parser.add_argument("--only", default=",".join(PARTS))
     options = parser.parse_known_args(sys.argv[2:])[0]
     parts = set(options.only.split(","))
@@ -210,10 +221,30 @@ def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
         if "reader" in parts:
             bench.read_slowly()
         if "insert" in parts:
-            count = 200 if quick else 2000
+            count = INSERTS_QUICK if quick else INSERTS
             ours, theirs = bench.insert(bench.ours, count), bench.insert(bench.postgres, count)
-            report.add(f"prepared INSERT of one row, {INSERT_CONNECTIONS} connections", "rows/s",
-                       ours, theirs, "PostgreSQL", 1)
+            report.add(INSERT_CASE, "rows/s", ours, theirs, "PostgreSQL", 1)
+
+
+def prepare(first_programs: str, inputs: str, quick: bool) -> Trial:
+    """The trial of --baseline: the same rows, queries and inserts, without the peers."""
+    values = VALUES_QUICK if quick else VALUES
+    paths = write_files(first_programs, inputs, values)
+
+    def trial(programs: str, folder: str) -> Figures:
+        with SqlCluster(programs, flags=["--wal-level=sync"]) as node:
+            loads = Loads(folder, values, node)
+            figures = {("COPY", "rows/s"): loads.copy(loads.ours, paths)}
+            os.sync()
+            for query in (*fleet_queries(HOSTS, loads.rows // HOSTS * STEP, 0),
+                          *computed_queries()):
+                figures[query.name, "ms"] = usual_milliseconds(
+                    functools.partial(loads.ours.milliseconds, query.sql))
+            count = INSERTS_QUICK if quick else INSERTS
+            figures[INSERT_CASE, "rows/s"] = loads.insert(loads.ours, count)
+        return figures
+
+    return trial
 
 
 if __name__ == "__main__":

@@ -149,4 +149,6 @@ def prepare(name: str, programs: str, inputs: str, quick: bool, secure: bool = F
         return fleet_trial(programs, inputs, 1_000_000 if quick else fleet_values, secure)
     if name == "import":  # a keyword, so no import statement can name the module
         return importlib.import_module(name).prepare(inputs, quick)
+    if name == "sql":  # only this benchmark needs psycopg
+        return importlib.import_module(name).prepare(programs, inputs, quick)
     return complete_trial(name, quick)
