@@ -8,6 +8,7 @@ import re
 import socket
 import subprocess
 import time
+import weakref
 
 WAIT_SECONDS = 60
 
@@ -16,13 +17,19 @@ class Failure(Exception):
     pass
 
 
-def free_ports(count):
+def free_ports(count, owner=None):
+    """While 'owner' exists, the system gives the ports to no other test. A server that sets
+    SO_REUSEADDR can still listen on them."""
     sockets = [socket.socket() for _ in range(count)]
     for s in sockets:
+        s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         s.bind(("127.0.0.1", 0))
     ports = [s.getsockname()[1] for s in sockets]
     for s in sockets:
-        s.close()
+        if owner is None:
+            s.close()
+        else:
+            weakref.finalize(owner, s.close)
     return ports
 
 
@@ -37,7 +44,7 @@ class Cluster:
         self.folder = folder
         self.count = count
         self.flags = list(flags)
-        ports = free_ports(4 * count)
+        ports = free_ports(4 * count, self)
         self.clients = [f"127.0.0.1:{p}" for p in ports[:count]]
         self.peers = [f"127.0.0.1:{p}" for p in ports[count : 2 * count]]
         self.https = [f"127.0.0.1:{p}" for p in ports[2 * count : 3 * count]]
