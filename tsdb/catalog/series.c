@@ -299,7 +299,9 @@ void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, 
     uint8_t *data = (uint8_t *)(t + 1);
     struct changed_tags *before = atomic_load_explicit(&s->changed, memory_order_relaxed);
     CHECK(before == NULL || before->index <= index);
-    memcpy(data, tags.data, tags.size);
+    if (tags.size > 0) { /* all tags may be null */
+        memcpy(data, tags.data, tags.size);
+    }
     *t = (struct changed_tags){before, index, bytes_of(data, tags.size)};
     atomic_store_explicit(&s->changed, t, memory_order_release);
     return before;
