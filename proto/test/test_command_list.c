@@ -102,15 +102,18 @@ static void expect_object(enum command_kind kind, const ProtobufCMessage *messag
 
 TEST(command_list, a_change_of_rows_names_its_table)
 {
-    Tidemark__V1__WriteRequest write = TIDEMARK__V1__WRITE_REQUEST__INIT;
+    Tidemark__V1__WriteRequest write;
+    tidemark__v1__write_request__init(&write);
     write.database = database;
     write.table = table;
     expect_object(COMMAND_WRITE, &write.base, table);
-    Tidemark__V1__DeleteRequest removal = TIDEMARK__V1__DELETE_REQUEST__INIT;
+    Tidemark__V1__DeleteRequest removal;
+    tidemark__v1__delete_request__init(&removal);
     removal.database = database;
     removal.table = table;
     expect_object(COMMAND_DELETE, &removal.base, table);
-    Tidemark__V1__SetTagsRequest tags = TIDEMARK__V1__SET_TAGS_REQUEST__INIT;
+    Tidemark__V1__SetTagsRequest tags;
+    tidemark__v1__set_tags_request__init(&tags);
     tags.database = database;
     tags.table = table;
     expect_object(COMMAND_SET_TAGS, &tags.base, table);
@@ -118,17 +121,21 @@ TEST(command_list, a_change_of_rows_names_its_table)
 
 TEST(command_list, a_definition_of_a_table_names_it)
 {
-    Tidemark__V1__TableDefinition definition = TIDEMARK__V1__TABLE_DEFINITION__INIT;
+    Tidemark__V1__TableDefinition definition;
+    tidemark__v1__table_definition__init(&definition);
     definition.database = database;
     definition.table = table;
-    Tidemark__V1__CreateTableRequest create = TIDEMARK__V1__CREATE_TABLE_REQUEST__INIT;
+    Tidemark__V1__CreateTableRequest create;
+    tidemark__v1__create_table_request__init(&create);
     create.definition = &definition;
     expect_object(COMMAND_CREATE_TABLE, &create.base, table);
-    Tidemark__V1__AlterTableRequest alter = TIDEMARK__V1__ALTER_TABLE_REQUEST__INIT;
+    Tidemark__V1__AlterTableRequest alter;
+    tidemark__v1__alter_table_request__init(&alter);
     alter.database = database;
     alter.table = table;
     expect_object(COMMAND_ALTER_TABLE, &alter.base, table);
-    Tidemark__V1__DropTableRequest drop = TIDEMARK__V1__DROP_TABLE_REQUEST__INIT;
+    Tidemark__V1__DropTableRequest drop;
+    tidemark__v1__drop_table_request__init(&drop);
     drop.database = database;
     drop.table = table;
     expect_object(COMMAND_DROP_TABLE, &drop.base, table);
@@ -136,16 +143,20 @@ TEST(command_list, a_definition_of_a_table_names_it)
 
 TEST(command_list, a_definition_of_a_database_names_no_table)
 {
-    Tidemark__V1__CreateDatabaseRequest create = TIDEMARK__V1__CREATE_DATABASE_REQUEST__INIT;
+    Tidemark__V1__CreateDatabaseRequest create;
+    tidemark__v1__create_database_request__init(&create);
     create.database = database;
     expect_object(COMMAND_CREATE_DATABASE, &create.base, "");
-    Tidemark__V1__AlterDatabaseRequest alter = TIDEMARK__V1__ALTER_DATABASE_REQUEST__INIT;
+    Tidemark__V1__AlterDatabaseRequest alter;
+    tidemark__v1__alter_database_request__init(&alter);
     alter.database = database;
     expect_object(COMMAND_ALTER_DATABASE, &alter.base, "");
-    Tidemark__V1__DropDatabaseRequest drop = TIDEMARK__V1__DROP_DATABASE_REQUEST__INIT;
+    Tidemark__V1__DropDatabaseRequest drop;
+    tidemark__v1__drop_database_request__init(&drop);
     drop.database = database;
     expect_object(COMMAND_DROP_DATABASE, &drop.base, "");
-    Tidemark__Log__V1__SetSetting setting = TIDEMARK__LOG__V1__SET_SETTING__INIT;
+    Tidemark__Log__V1__SetSetting setting;
+    tidemark__log__v1__set_setting__init(&setting);
     setting.name = database;
     expect_object(COMMAND_SET_SETTING, &setting.base, "");
 }
