@@ -217,11 +217,10 @@ enum value_type value_text_sized_type(struct bytes name, uint32_t *size_max)
     struct bytes head = bytes_of(name.data, (size_t)(open - name.data));
     size_t left = name.size - head.size - 1;
     uint64_t size = 0;
-    if (left < 2 || open[left] != ')' || !value_text_uint64(bytes_of(open + 1, left - 1), &size) ||
-        size == 0 || size > UINT32_MAX) {
-        return 0;
+    if (left >= 2 && open[left] == ')' && value_text_uint64(bytes_of(open + 1, left - 1), &size) &&
+        size > 0 && size <= UINT32_MAX && value_is_long(value_type_find(head))) {
+        *size_max = (uint32_t)size;
+        name = head;
     }
-    enum value_type type = value_type_find(head);
-    *size_max = (uint32_t)size;
-    return value_is_long(type) ? type : 0;
+    return value_type_find(name); /* no type has a parenthesis in its name */
 }

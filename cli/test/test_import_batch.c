@@ -218,7 +218,7 @@ TEST(import_batch, row_hashes_name_series_and_time)
 TEST(import_batch, what_the_node_takes_for_one_tag_is_one_series)
 {
     static const struct {
-        int type;
+        enum value_type type;
         const char *one, *other;
     } cases[] = {
         {VALUE_DOUBLE, "1,0", "1,-0.0"},

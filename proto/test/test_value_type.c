@@ -160,12 +160,13 @@ TEST(value_type, sql_has_aliases_only_where_postgresql_has_no_such_type)
         {"string", VALUE_STRING},  {"bytes", VALUE_BYTES},        {"blob", VALUE_BYTES},
         {"tinyint", VALUE_INT16},  {"int16", VALUE_INT16},        {"int32", VALUE_INT32},
         {"int64", VALUE_INT64},    {"uint64", VALUE_UINT64},      {"float32", VALUE_FLOAT},
-        {"float64", VALUE_DOUBLE}, {"datetime", VALUE_TIMESTAMP}, {"int", 0},
+        {"float64", VALUE_DOUBLE}, {"datetime", VALUE_TIMESTAMP},
     };
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         test_context("%s", names[i].name);
         EXPECT_INT(value_type_find_in_sql(bytes_str(names[i].name)), names[i].type);
     }
+    EXPECT_INT(value_type_find_in_sql(bytes_str("int")), 0);
 }
 
 TEST(value_type, a_type_that_sql_shows_as_a_wider_one_can_be_declared_by_its_name)
