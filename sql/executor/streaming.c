@@ -141,7 +141,9 @@ static size_t limit_next(struct sql_operator *op)
         l->seen += count;
         l->full = ties ? l->seen > l->end : l->seen >= l->end;
         if (first < end) {
-            sql_skip_rows(op, op->plan->columns, first);
+            if (first > 0) {
+                sql_skip_rows(op, op->plan->columns, first);
+            }
             return end - first;
         }
     }
