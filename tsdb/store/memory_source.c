@@ -186,8 +186,8 @@ static size_t place_in(const struct memory_chunk *c, const struct rows *rows,
 }
 
 /* 'place': in the chunk. */
-static void put_value(struct rows *rows, struct rows_column *column, const struct memory_chunk *c,
-                      size_t place, size_t from, size_t to)
+static inline void put_value(struct rows *rows, struct rows_column *column,
+                             const struct memory_chunk *c, size_t place, size_t from, size_t to)
 {
     if (place == SIZE_MAX || memory_chunk_is_null(c, place, from)) {
         column->words[to] = 0;
@@ -195,11 +195,14 @@ static void put_value(struct rows *rows, struct rows_column *column, const struc
         column->any_null = true;
         return;
     }
+    if (value_is_long(column->type)) {
+        column->words[to] = rows_put_string(rows, memory_chunk_string(c, place, from));
+    } else {
+        enum value_type stored = c->table->columns[place].type;
+        uint64_t word = memory_chunk_word(c, place, from);
+        column->words[to] = stored == column->type ? word : value_widen(stored, column->type, word);
+    }
     column->nulls[to] = 0;
-    column->words[to] = value_is_long(column->type)
-                            ? rows_put_string(rows, memory_chunk_string(c, place, from))
-                            : value_widen(c->table->columns[place].type, column->type,
-                                          memory_chunk_word(c, place, from));
 }
 
 static void put_row(struct rows *rows, const struct memory_chunk *c, size_t row)
