@@ -146,6 +146,41 @@ class Losses(unittest.TestCase):
             self.assertIn("warning: 1 row is older than the table's retention", errors)
             self.assertIn("warning: 1 tag value was not stored", errors)
 
+    def test_every_writer_is_told_of_frozen_buckets(self):
+        # The buckets that have lost their rows before a view is created are frozen.
+        self.sql.execute("INSERT INTO kiln VALUES ('2017-01-01', 1, 'k1', 'north')")
+        self.sql.execute("CHECKPOINT")
+        self.nodes.wait("the expiry", lambda: self.sql.execute(
+            "SELECT count(*) = 1 FROM kiln").fetchone()[0])
+        self.sql.execute("CREATE MATERIALIZED VIEW days AS"
+                         " SELECT time_bucket('1 day', ts), max(heat) FROM kiln GROUP BY 1")
+        self.addCleanup(self.sql.execute, "DROP MATERIALIZED VIEW days")
+        self.sql.execute("ALTER TABLE kiln SET RETENTIONS 0")
+
+        files = {"--table defaultdb.kiln": self.file("f.csv", "ts,heat,id\n2017-01-01,1,k1\n"),
+                 "--lines defaultdb": self.file("f.lp", "kiln,id=k1 heat=1 0\n")}
+        for target, path in files.items():
+            self.assertIn("warning: 1 row is stored but not counted in a materialized view",
+                          self.nodes.run("--quiet", "import", *target.split(), path).stderr)
+        with contextlib.closing(http_connect(self.nodes, self.node, "127.0.0.1")) as connection:
+            connection.request("POST", "/write?db=defaultdb&precision=s",
+                               f"kiln,id=k2 heat=1 {OLD}\nkiln,id=k2 heat=2")
+            response = connection.getresponse()
+            self.assertEqual((response.status, response.getheader("X-Tidemark-Frozen-Rows")),
+                             (204, "1"))
+
+        [warning] = self.warnings("UPDATE kiln SET heat = 5")
+        self.assertRegex(warning, '^WARNING: 3 rows are stored but not counted .*view "days"')
+        kept = "a materialized view still counts the deleted rows"
+        self.assertEqual(self.warnings("DELETE FROM kiln WHERE ts > '2020-01-01'"), [])
+        for text in ("DELETE FROM kiln WHERE id = 'k2'", "TRUNCATE kiln"):
+            [warning] = self.warnings(text)
+            self.assertRegex(warning, f'^WARNING: {kept} .*view "days"')
+        self.sql.execute("INSERT INTO kiln VALUES (now(), 1, 'k1', 'north')")
+        delete = ("delete", "defaultdb.kiln", "--yes", "--from")
+        self.assertNotIn(kept, self.nodes.run(*delete, "2200-01-01").stderr)
+        self.assertIn(kept, self.nodes.run(*delete, "2017-01-01").stderr)
+
     def test_a_new_dedup_rule_is_in_force_when_its_change_returns(self):
         setters = (lambda rule: self.sql.execute(f"SET CLUSTER SETTING ts.dedup.rule = '{rule}'"),
                    lambda rule: self.nodes.run("settings", "set", "ts.dedup.rule", rule))

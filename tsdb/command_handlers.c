@@ -128,6 +128,8 @@ static enum err_code apply_delete(struct command_run *r, struct err *e)
         mark.series_first = deletion.ids.first;
         mark.series_last = deletion.ids.last;
         rollup_note_delete(r->db, deletion.table_id, mark);
+        rollup_count_frozen_delete(r->db, deletion.table_id,
+                                   (struct time_range){mark.first, mark.last}, &r->result->losses);
     }
     return ERR_OK;
 }

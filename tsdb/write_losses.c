@@ -74,7 +74,7 @@ void write_losses_add(struct write_losses *sum, const struct write_losses *more)
 bool write_losses_any(const struct write_losses *l)
 {
     return l->of[WRITE_LOSS_EXPIRED_ROWS].count > 0 || l->of[WRITE_LOSS_TAG_VALUES].count > 0 ||
-           l->of[WRITE_LOSS_FROZEN_ROWS].count > 0;
+           l->of[WRITE_LOSS_FROZEN_ROWS].count > 0 || l->of[WRITE_LOSS_FROZEN_DELETES].count > 0;
 }
 
 /* --- messages --- */
@@ -122,6 +122,11 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
         buf_printf(out,
                    ", because the buckets of that time are frozen; REFRESH MATERIALIZED VIEW with "
                    "RECOMPUTE FROZEN replaces them by what the table has now");
+    } else if (kind == WRITE_LOSS_FROZEN_DELETES) {
+        buf_printf(out, "a materialized view still counts the deleted rows");
+        put_example(loss, false, catalog, out);
+        buf_printf(out, ", because buckets of that time are frozen; DELETE on the view removes "
+                        "those buckets");
     } else {
         buf_printf(out, "%" PRIu64 " tag %s not stored", loss->count,
                    one ? "value was" : "values were");

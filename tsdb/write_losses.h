@@ -5,6 +5,7 @@
  *   expired rows   their time is older than the table's retention at the commit time
  *   tag values     of a tag that is not primary, where the series exists with another value or none
  *   frozen rows    the table keeps them, but their bucket is frozen in a materialized view
+ *   frozen deletes the times of a delete reach frozen buckets, which stay; one for each delete
  *
  * Losses are no part of the replicated state. They are neither stored nor hashed. */
 #ifndef TIDEMARK_TSDB_WRITE_LOSSES_H
@@ -23,12 +24,13 @@ enum write_loss_kind {
     WRITE_LOSS_EXPIRED_ROWS,
     WRITE_LOSS_TAG_VALUES,
     WRITE_LOSS_FROZEN_ROWS,
+    WRITE_LOSS_FROZEN_DELETES,
     WRITE_LOSS_KIND_COUNT
 };
 
 struct write_loss {
     uint64_t count;
-    uint64_t table_id; /* of the first one; of a frozen row, that of the view */
+    uint64_t table_id; /* of the first one; of a frozen one, that of the view */
     uint32_t tag_id;   /* the same, of a tag value */
 };
 

@@ -76,6 +76,12 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
     record_uint(w, answer->series);
     record_uint(w, answer->index);
     record_close(w);
+    if (answer->keeps_frozen_buckets) {
+        (void)fputs("tidemark: warning: a materialized view still counts the deleted rows in its "
+                    "frozen buckets. To remove those buckets, use DELETE on the view in 'tidemark "
+                    "sql'\n",
+                    d->cli->err);
+    }
     protobuf_c_message_free_unpacked(message, NULL);
     return ERR_OK;
 }

@@ -128,6 +128,7 @@ static enum err_code note_answer(struct import *m, const Tidemark__V1__WriteLine
     m->lines += r->lines;
     m->losses.expired_rows += r->expired_rows;
     m->losses.tag_values += r->dropped_tag_values;
+    m->losses.frozen_rows += r->frozen_rows;
     m->progress.rows += r->lines - r->refused;
     for (size_t i = 0; i < r->n_refusals; i++) {
         (void)import_rejects_add(&m->rejects, m->line_next + r->refusals[i]->line - 1,

@@ -103,6 +103,14 @@ void import_losses_warn(struct import_losses losses, FILE *err)
                       "creates the series. Change the tag with 'tidemark tags set'\n",
                       losses.tag_values, losses.tag_values == 1 ? "value was" : "values were");
     }
+    if (losses.frozen_rows > 0) {
+        (void)fprintf(err,
+                      "tidemark: warning: %" PRIu64
+                      " %s stored but not counted in a materialized view, because the buckets of "
+                      "that time are frozen. REFRESH MATERIALIZED VIEW with RECOMPUTE FROZEN "
+                      "replaces them by what the table has now\n",
+                      losses.frozen_rows, losses.frozen_rows == 1 ? "row is" : "rows are");
+    }
 }
 
 const char *import_progress_bar(uint64_t done, uint64_t size, char dst[IMPORT_BAR_SIZE])

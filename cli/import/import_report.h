@@ -41,6 +41,7 @@ bool import_rejects_add(struct import_rejects *r, uint64_t line, const char *rea
 struct import_losses {
     uint64_t expired_rows;
     uint64_t tag_values;
+    uint64_t frozen_rows; /* the table keeps them, and a materialized view does not */
 };
 
 /* Prints a warning for each count above 0. --quiet does not hide these. */

@@ -180,6 +180,7 @@ static void end_attempt(struct attempt *a, const struct window_end *end)
     if (batch != NULL) {
         s->counts.losses.expired_rows += a->losses.expired_rows;
         s->counts.losses.tag_values += a->losses.tag_values;
+        s->counts.losses.frozen_rows += a->losses.frozen_rows;
         acknowledge(s, batch, now);
     }
 }
@@ -198,6 +199,8 @@ static void on_message(void *context, struct bytes message)
             a->losses.expired_rows = wire_uint(&c, &f);
         } else if (f.number == PB_WRITE_RESPONSE_DROPPED_TAG_VALUES) {
             a->losses.tag_values = wire_uint(&c, &f);
+        } else if (f.number == PB_WRITE_RESPONSE_FROZEN_ROWS) {
+            a->losses.frozen_rows = wire_uint(&c, &f);
         }
     }
 }

@@ -34,7 +34,7 @@ void service_put_durability(const struct service *s, uint32_t field, struct buf 
     wire_put_fixed64(out, field + 1, s->start);
 }
 
-/* The answers to all changes have the same fields. */
+/* The answers to all changes number their fields alike, and a count of 0 is left out. */
 static void done_change(struct member_request *r, const struct member_reply *reply)
 {
     struct call *c = (struct call *)r;
@@ -53,6 +53,9 @@ static void done_change(struct member_request *r, const struct member_reply *rep
     const struct write_loss *lost = reply->result.losses.of;
     wire_put_uint(&answer, PB_WRITE_RESPONSE_EXPIRED_ROWS, lost[WRITE_LOSS_EXPIRED_ROWS].count);
     wire_put_uint(&answer, PB_WRITE_RESPONSE_DROPPED_TAG_VALUES, lost[WRITE_LOSS_TAG_VALUES].count);
+    wire_put_uint(&answer, PB_WRITE_RESPONSE_FROZEN_ROWS, lost[WRITE_LOSS_FROZEN_ROWS].count);
+    wire_put_uint(&answer, PB_DELETE_RESPONSE_KEEPS_FROZEN_BUCKETS,
+                  lost[WRITE_LOSS_FROZEN_DELETES].count > 0 ? 1 : 0);
     call_reply(c, buf_bytes(&answer));
     buf_deinit(&answer);
 }

@@ -131,6 +131,8 @@ static void reply(struct lines *l)
                   lost[WRITE_LOSS_EXPIRED_ROWS].count);
     wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_DROPPED_TAG_VALUES,
                   lost[WRITE_LOSS_TAG_VALUES].count);
+    wire_put_uint(&message, PB_WRITE_LINES_RESPONSE_FROZEN_ROWS,
+                  lost[WRITE_LOSS_FROZEN_ROWS].count);
     call_reply(&l->call, buf_bytes(&message));
     buf_deinit(&message);
 }
@@ -154,6 +156,7 @@ static void answer(struct lines *l)
     uint64_t expired = l->losses.of[WRITE_LOSS_EXPIRED_ROWS].count;
     put_count(l, "X-Tidemark-Expired-Rows", expired);
     put_count(l, "X-Tidemark-Dropped-Tag-Values", l->losses.of[WRITE_LOSS_TAG_VALUES].count);
+    put_count(l, "X-Tidemark-Frozen-Rows", l->losses.of[WRITE_LOSS_FROZEN_ROWS].count);
     uint64_t dropped = counts->refused + (l->fails_for_expired ? expired : 0);
     char text[HTTP_ERROR_SIZE];
     if (dropped == 0) {

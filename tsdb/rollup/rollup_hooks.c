@@ -183,6 +183,13 @@ int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64
     return lowest < cutoff ? cutoff : INT64_MIN;
 }
 
+/* The start of the first bucket that is within the retention of the view. */
+static int64_t first_kept(const struct version *v, const struct rollup_state *s, uint64_t now_ms)
+{
+    return rollup_round_up(&s->scale,
+                           table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
+}
+
 /* Rows past the retention of the table are reported as expired. Those past that of the view are not
  * missed. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
@@ -198,8 +205,7 @@ void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int
         if (first >= s->frozen) {
             continue;
         }
-        int64_t kept = table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms);
-        kept = rollup_round_up(&s->scale, kept);
+        int64_t kept = first_kept(v, s, now_ms);
         first = kept > first ? kept : first;
         uint64_t count = 0;
         for (size_t row = 0; row < w->row_count; row++) {
@@ -212,6 +218,39 @@ void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int
         }
     }
     write_losses_add(losses, &most);
+}
+
+void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
+                                struct write_losses *losses)
+{
+    const struct version *v = db->versions.current;
+    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
+        const struct rollup_state *s = v->rollups->items[i];
+        if (s->source_id != table_id || times.first >= s->frozen) {
+            continue;
+        }
+        int64_t kept = first_kept(v, s, tsdb_commit_time_us(db) / 1000);
+        if (kept < s->frozen && kept <= times.last && times.first <= times.last) {
+            write_losses_add(losses, &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
+                                                                .count = 1, .table_id = s->id}});
+            return;
+        }
+    }
+}
+
+void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
+                                 struct write_losses *losses)
+{
+    if (!rollup_is_source(db->versions.current, w->table->id)) {
+        return;
+    }
+    struct time_range times = {INT64_MAX, INT64_MIN};
+    for (size_t row = 0; row < w->row_count; row++) {
+        int64_t time = write_batch_time(w, row);
+        times.first = time < times.first ? time : times.first;
+        times.last = time > times.last ? time : times.last;
+    }
+    rollup_count_frozen_delete(db, w->table->id, times, losses);
 }
 
 void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index)

@@ -15,9 +15,14 @@ struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int
 /* Marks the late rows of an insert whose series are set. Returns the time before which its rows
  * must be dropped, or INT64_MIN. */
 int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64_t index);
-/* Adds the rows of that insert which the table keeps, and a view misses in a frozen bucket. */
+/* Adds the rows of an insert or update which the table keeps, and a view misses in a frozen bucket. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                          struct write_losses *losses);
+/* Both add a delete, if a view of the table keeps frozen buckets within its times. */
+void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
+                                struct write_losses *losses);
+void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
+                                 struct write_losses *losses);
 /* Marks the late ones among rows that are changed or removed. Their series need not be set. */
 void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index);
 /* Marks what a delete has taken from a table. */

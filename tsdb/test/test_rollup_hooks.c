@@ -140,3 +140,25 @@ TEST(rollup_hooks, a_row_in_a_frozen_bucket_is_reported_with_the_view_and_the_re
         fixture_close(&f);
     }
 }
+
+TEST(rollup_hooks, an_update_and_a_delete_are_reported_only_if_they_reach_frozen_buckets)
+{
+    struct fixture f = open_frozen();
+    const struct write_loss *lost = f.result.losses.of;
+    EXPECT_OK(retain(&f, 0));
+    put_value(&f, "a", 99, 1);
+    EXPECT_OK(change_rows(&f, "a 1 -", "105 8 - - -\n", "105 9 - - -\n"));
+    EXPECT(!write_losses_any(&f.result.losses));
+    EXPECT_OK(change_rows(&f, "a 1 -", "105 9 - - -\n", NULL));
+    EXPECT(!write_losses_any(&f.result.losses));
+    EXPECT_OK(delete_rows(&f, "host", "a", 100, INT64_MAX));
+    EXPECT(!write_losses_any(&f.result.losses));
+
+    EXPECT_OK(change_rows(&f, "a 1 -", "99 1 - - -\n", "99 2 - - -\n"));
+    EXPECT_UINT(lost[WRITE_LOSS_FROZEN_ROWS].count, 1);
+    EXPECT_OK(change_rows(&f, "a 1 -", "99 2 - - -\n", NULL));
+    EXPECT_UINT(lost[WRITE_LOSS_FROZEN_DELETES].table_id, FINE);
+    EXPECT_OK(delete_rows(&f, "host", "a", 99, INT64_MAX));
+    EXPECT_UINT(lost[WRITE_LOSS_FROZEN_DELETES].count, 1);
+    fixture_close(&f);
+}

@@ -187,8 +187,10 @@ static void apply_rows(struct progress *p, const struct step *step)
         (void)store_rows(p, &change->new);
         count_values(p, &change->new); /* its insert may be lost */
         write_losses_count_expired(p->losses, &change->new, tsdb_commit_time_us(p->db));
+        rollup_count_frozen(p->db, &change->new, INT64_MIN, p->losses);
     } else {
         rollup_note_rows(p->db, &change->old, p->index);
+        rollup_count_frozen_removal(p->db, &change->old, p->losses);
     }
     change_capture_rows(p->db, &change->old, change->updates ? &change->new : NULL);
 }
@@ -210,6 +212,8 @@ static void mark_buckets(struct progress *p, const struct series_step *change)
         mark.last = change->lasts[i] > mark.last ? change->lasts[i] : mark.last;
     }
     rollup_note_delete(p->db, change->table->id, mark);
+    rollup_count_frozen_delete(p->db, change->table->id, (struct time_range){mark.first, mark.last},
+                               p->losses);
 }
 
 static void apply_delete(struct progress *p, const struct series_step *change)
