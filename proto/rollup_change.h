@@ -16,6 +16,7 @@ enum rollup_action {
     ROLLUP_RECOMPUTE, /* the frozen buckets within the times are computed from the source again */
     ROLLUP_DELETE,    /* the frozen buckets that start within the times are removed */
     ROLLUP_LOAD,      /* exported buckets become frozen ones */
+    ROLLUP_FREEZE,    /* the buckets up to 'last' become frozen; they must be stored and clean */
 };
 
 struct rollup_change {

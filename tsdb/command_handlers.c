@@ -312,7 +312,10 @@ static enum err_code apply_rollup(struct command_run *r, struct err *e)
         code = row_insert_check_room(r->db, count, size, e);
     }
     if (code == ERR_OK) {
-        rollup_apply_change(r->db, r->command->body, r->result->index);
+        code = rollup_check_freeze(r->db->versions.current->rollups, r->command->body, e);
+    }
+    if (code == ERR_OK) {
+        (void)rollup_apply_change(r->db, r->command->body, r->result->index);
     }
     return code;
 }

@@ -169,6 +169,35 @@ class BeforeExpiry(WithViews):
                    " FROM '-infinity' TO 'infinity'")
         self.expect_copy(self.database)
 
+    def test_drop_chunks_keeps_the_buckets_of_dirty_and_stacked_views(self):
+        self.query(REFRESH + "UPDATE cpu SET usage = 7 WHERE host = 'b'")
+        self.buckets = self.query(BUCKETS)
+        oldest = f"SELECT {TODAY} - min(ts) FROM cpu;"
+        drop = f"SELECT drop_chunks('cpu', {TODAY} - interval '4 days' + interval '30 min');"
+        self.assertEqual(self.query(f"BEGIN; {drop} {oldest} {BUCKETS} ROLLBACK; {oldest}"),
+                         f"4 days\n{self.buckets}\n10 days")
+        self.assertEqual(self.query("SELECT count(frozen_until) FROM pg_stat_materialized_views"),
+                         "0")
+        done = self.run_program("psql", "-XAtq", self.dsn, "-c", drop, "-c", oldest, "-c",
+                                "SELECT count(*) FROM drop_chunks('events', 'infinity')")
+        self.assertEqual(done.stdout, "4 days\n0\n")
+        self.assertRegex(done.stderr, r"\A(NOTICE: .* deletes the rows before .*\n){2}\Z")
+        self.expect_copy(self.database)
+        self.expect_copy(self.restore_script(self.run_program("pg_dump", self.dsn).stdout))
+
+        days = self.query("SELECT * FROM daily ORDER BY 1, 2")
+        self.query(f"SELECT drop_chunks('hourly', {TODAY} - interval '5 days 1 hour')")
+        self.assertEqual(self.query(f"SELECT {TODAY} - min(hour) FROM hourly"), "6 days")
+        self.assertEqual(self.query(REFRESH + "SELECT * FROM daily ORDER BY 1, 2"), days)
+
+    def test_drop_chunks_spares_a_bucket_that_has_not_ended(self):
+        origin = self.query(f"SELECT {TODAY} - interval '30 days'")
+        self.query(f"""CREATE MATERIALIZED VIEW ages AS SELECT count(*) FROM cpu
+            GROUP BY time_bucket('400 days', ts, timestamptz '{origin}')""")
+        rows = self.query("SELECT count(*) FROM cpu")
+        self.query("SELECT drop_chunks('cpu', 'infinity')")
+        self.assertEqual(self.query("SELECT count(*) FROM cpu"), rows)
+
     def test_the_change_stream_has_definitions_and_no_buckets(self):
         self.query("""ALTER SYSTEM SET wal_level = logical;
             SELECT pg_create_logical_replication_slot('views', 'json')""")

@@ -136,7 +136,8 @@ class Test:
             self.outcomes["refused statements"] <= REFUSED_MAX * self.outcomes["statements"]
             and self.outcomes["refused queries"] <= REFUSED_MAX * self.outcomes["queries with rows"]
             and self.outcomes["compared rows"] > 0
-            and ("rollups" not in self.families or self.outcomes["stored buckets"] > 0))
+            and ("rollups" not in self.families
+                 or min(self.outcomes["stored buckets"], self.outcomes["dropped rows"]) > 0))
 
 
 def main():

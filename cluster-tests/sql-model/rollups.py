@@ -13,6 +13,7 @@ import answers
 import history
 import writes
 from line_writes import write_lines
+from runner import expect_answers
 from shapes import COLUMN, PRIMARY, TAG, TIME, Column, Shape, names, new_column
 from steps import Connect, Control, Query, Write
 from tables import literal
@@ -75,17 +76,62 @@ class Refresh:
         return f"REFRESH MATERIALIZED VIEW {self.view};"
 
 
+@dataclasses.dataclass
+class Drop:
+    """drop_chunks(), which must leave every view as it is. No stored bucket exceeds a week."""
+    table: str
+    time: str
+    cutoff: str
+    ending: str  # of its transaction block; "": it has none
+
+    def text(self):
+        return f"SELECT drop_chunks('{self.table}', {self.cutoff})"
+
+    def play(self, run, views):
+        if self.table not in run.oracle.table_names():
+            return
+        if self.ending:
+            run.succeed(run.own, "BEGIN")
+        run.succeed(run.own, self.text())
+        expect_answers("after drop_chunks()", run.own, views)
+        if self.ending:
+            run.succeed(run.own, self.ending)
+        if self.ending != "ROLLBACK":
+            [[end]] = run.succeed(run.own, f"""
+                SELECT greatest(least(min(frozen_until), {self.cutoff}),
+                                {self.cutoff} - interval '7 days')::text
+                FROM pg_stat_materialized_views WHERE source = '{self.table}'""").rows
+            run.outcomes["dropped rows"] += run.oracle.connection.execute(
+                f"DELETE FROM {self.table} WHERE {self.time} < '{end.decode()}'").rowcount
+        run.changed(self.table)
+        expect_answers("after drop_chunks()", run.own, views)
+
+    def __str__(self):
+        return f"BEGIN; {self.text()}; {self.ending};" if self.ending else f"{self.text()};"
+
+
+@dataclasses.dataclass
 class Views:
-    """The end checks ask the same of every node, of a backup and of an import."""
+    """The end checks ask the same of every node, of a backup and of an import.
+
+    The views of the oracle follow a drop, so their answers are taken before the first one.
+    """
+    drops: list
+    reads: list  # of the tables, after the drops
 
     def play(self, run):
         run.end_transaction()
-        run.definitions = {
-            f"view {name}": (text, answers.ask(run.oracle.connection, text))
-            for name in run.oracle.names("v") for text in [f"SELECT * FROM {name}"]}
+        views = {f"view {name}": (text, answers.ask(run.oracle.connection, text))
+                 for name in run.oracle.names("v") for text in [f"SELECT * FROM {name}"]}
+        for drop in self.drops:
+            drop.play(run, views)
+        for read in self.reads:
+            read.play(run)
+        run.definitions = views
 
     def __str__(self):
-        return "-- the views are compared at the end"
+        return "\n".join([*map(str, self.drops + self.reads),
+                          "-- the views are compared at the end"])
 
 
 class History(history.History):
@@ -274,6 +320,20 @@ ROUND = [
 ]
 
 
+def ending(h):
+    """A last write leaves dirty buckets for the drops. Most cutoffs lie within a bucket."""
+    last_writes, drops, reads = [], [], []
+    for shape in h.some(h.shapes + h.hypertables):
+        last_writes += write(h, shape)
+        for time in sorted(h.rng.sample(h.times, 2)):
+            cutoff = f"date_trunc('minute', {literal(time)}::timestamptz) + interval '21 minutes'"
+            drops.append(Drop(shape.name, shape.key()[-1].name, cutoff,
+                              h.rng.choice(["", "", "COMMIT", "ROLLBACK"])))
+        reads += [read for view in h.views_of(shape) if not view.source
+                  for read in read_table(h, view)]
+    return [*last_writes, Views(drops, reads)]
+
+
 def steps_of(seed, _oracle):
     h = History(seed)
     steps = [Connect(h.node()), *history.create_table(h, h.name("tab")), *create_hypertable(h)]
@@ -285,4 +345,4 @@ def steps_of(seed, _oracle):
         steps += h.pick(ROUND)(h, shape)
         steps += refresh(h, shape) if h.chance(0.3) else []
         steps += compare(h, shape)
-    return [*steps, Views()]
+    return [*steps, *ending(h)]

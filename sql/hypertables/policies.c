@@ -121,42 +121,42 @@ static sql_wide first_time_from(struct sql_call *call, size_t index, const struc
     return sql_failed(c) ? 0 : sql_stored_words_of(call->arena, &s, time).first;
 }
 
-static void delete_range(struct sql_execution *x, const struct table *t,
-                         const struct table_call *call)
-{
-    struct series_change range = {.all_series = true, .first = call->first, .last = call->last};
-    if (sql_transaction_change(x->transaction, x->context, t, STEP_DELETE, range,
-                               &(struct buf){0})) {
-        sql_notify(x, "drop_chunks() deletes exactly the rows of that time. It lists no chunks, "
-                      "because a table has none");
-    }
-}
-
-static void delete_buckets(struct sql_execution *x, const struct table *t,
-                           const struct table_call *call)
+static bool delete_times(struct sql_execution *x, const struct table *t, int64_t first,
+                         int64_t last)
 {
     struct buf body = {0};
-    sql_put_bucket_change(
-        &body, t,
-        (struct rollup_change){.action = ROLLUP_DELETE, .first = call->first, .last = call->last});
-    if (sql_transaction_change_buckets(x->transaction, x->context, t, &body)) {
-        sql_notify(x, "drop_chunks() deletes the frozen buckets of that time. The others follow "
-                      "the source");
+    if (!table_is_rollup(t)) {
+        struct series_change range = {.all_series = true, .first = first, .last = last};
+        return sql_transaction_change(x->transaction, x->context, t, STEP_DELETE, range, &body);
     }
+    sql_put_bucket_change(
+        &body, t, (struct rollup_change){.action = ROLLUP_DELETE, .first = first, .last = last});
+    return sql_transaction_change_buckets(x->transaction, x->context, t, &body);
 }
 
-/* TimescaleDB keeps the aggregates of dropped chunks. Here the views would follow the delete. */
-static bool check_no_view_follows(struct sql_context *c, const struct table *t)
+/* As in TimescaleDB, the views keep the aggregates of what is dropped. */
+static void drop_times(struct sql_execution *x, const struct table *t,
+                       const struct table_call *call)
 {
-    if (sql_dependent_rollup(c->catalog, t, NULL) == NULL) {
-        return true;
+    int64_t last = call->last;
+    if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL) {
+        if (delete_times(x, t, call->first, last)) {
+            sql_notify(x, "drop_chunks() deletes %s",
+                       table_is_rollup(t)
+                           ? "the frozen buckets of that time. The others follow the source"
+                           : "exactly the rows of that time. It lists no chunks, because a table "
+                             "has none");
+        }
+    } else if (call->first > INT64_MIN) {
+        sql_fail(x->context, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                 "drop_chunks() cannot take newer_than, because the materialized views of \"%s\" "
+                 "can freeze only their oldest buckets",
+                 t->name);
+        sql_hint(x->context, "To keep the buckets, give only older_than. To remove that time from "
+                             "the views too, use DELETE.");
+    } else if (rollup_freeze_readers(x, t, &last)) {
+        (void)delete_times(x, t, INT64_MIN, last);
     }
-    sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-             "drop_chunks() would also remove that time from the materialized views of \"%s\"",
-             t->name);
-    sql_hint(c, "To keep their history, let the data expire with add_retention_policy(). To remove "
-                "it from the views too, use DELETE.");
-    return false;
 }
 
 static bool drop_chunks(struct sql_call *call)
@@ -164,8 +164,7 @@ static bool drop_chunks(struct sql_call *call)
     enum { OLDER = 1, NEWER, CREATED_BEFORE = 4, CREATED_AFTER };
     const struct table *t = need_time_series(call, ACCESS_DELETE);
     call->done = true;
-    if (t == NULL || !check_no_view_follows(call->context, t) ||
-        !refuse_argument(call, CREATED_BEFORE, NO_CREATION) ||
+    if (t == NULL || !refuse_argument(call, CREATED_BEFORE, NO_CREATION) ||
         !refuse_argument(call, CREATED_AFTER, NO_CREATION)) {
         return false;
     }
@@ -177,9 +176,8 @@ static bool drop_chunks(struct sql_call *call)
         sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "drop_chunks() needs older_than, newer_than, or both with a time between them");
     } else if (first < end) {
-        struct table_call *later = table_is_rollup(t)
-                                       ? table_call_later(call, t, ACCESS_DEFINE, delete_buckets)
-                                       : table_call_later(call, t, ACCESS_DELETE, delete_range);
+        struct table_call *later = table_call_later(
+            call, t, table_is_rollup(t) ? ACCESS_DEFINE : ACCESS_DELETE, drop_times);
         later->first = (int64_t)first;
         later->last = (int64_t)(end - 1);
     }

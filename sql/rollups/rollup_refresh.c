@@ -73,15 +73,13 @@ static bool has_ended(struct sql_execution *x, uint64_t view_id, uint64_t index,
     return view == NULL || s.pending_index > index;
 }
 
-/* In a transaction it does nothing. The view may not be committed yet, and reads are exact anyway. */
-static void await_refresh(struct sql_execution *x, const struct table *view)
+void rollup_await_buckets(struct sql_execution *x, const struct table *view)
 {
     const struct sql_backend *b = x->backend;
     struct tsdb_result result;
     struct buf body = {0};
     struct err e;
-    if (sql_failed(x->context) || sql_transaction_status(x->transaction) != 'I' ||
-        sql_transaction_size(x->transaction) > 0 || b->pause == NULL) {
+    if (sql_failed(x->context) || b->pause == NULL) {
         return;
     }
     sql_put_bucket_change(&body, view, (struct rollup_change){.action = ROLLUP_HURRY});
@@ -101,6 +99,15 @@ static void await_refresh(struct sql_execution *x, const struct table *view)
         b->pause(b->self, pause_ms);
     }
     sql_hint(x->context, "The refresh goes on in the background.");
+}
+
+/* In a transaction it does nothing. The view may not be committed yet, and reads are exact anyway. */
+static void await_refresh(struct sql_execution *x, const struct table *view)
+{
+    if (sql_transaction_status(x->transaction) == 'I' &&
+        sql_transaction_size(x->transaction) == 0) {
+        rollup_await_buckets(x, view);
+    }
 }
 
 /* --- REFRESH MATERIALIZED VIEW --- */

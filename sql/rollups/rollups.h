@@ -28,6 +28,18 @@ const struct table *rollup_wish_of(struct sql_arena *a, const struct sql_select 
 const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_select *select,
                                        struct sql_list *tags);
 
+/* --- rollup_freeze.c --- */
+
+/* Adds the steps that freeze the views which read the table or view 't', so that a later step can
+ * delete its times up to *last. Lowers *last to the end of a bucket that has ended, with a notice.
+ * False: an error, or no such bucket is left. */
+bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64_t *last);
+
+/* --- rollup_refresh.c --- */
+
+/* Waits until the leader has stored the buckets of a committed view that are dirty now. */
+void rollup_await_buckets(struct sql_execution *x, const struct table *view);
+
 /* --- rollup_statements.c --- */
 
 /* The table or the view that the query of a materialized view names. */

@@ -137,7 +137,8 @@ TEST(materialized_views, are_defined_like_other_relations)
         {"CREATE MATERIALIZED VIEW x RETENTIONS 1y AS SELECT count(*) FROM r" BY_HOUR
          "; DROP MATERIALIZED VIEW x",
          "WARNING 01000\nNOTICE 00000\nCREATE MATERIALIZED VIEW\nDROP MATERIALIZED VIEW"},
-        {"SELECT drop_chunks('r', now())", "ERROR 2BP01"},
+        {"SELECT drop_chunks('r', newer_than => now())", "ERROR 2BP01"},
+        {"DELETE FROM r; SELECT drop_chunks('r', now())", "DELETE 5\nERROR 25001"},
         {"REFRESH MATERIALIZED VIEW h RECOMPUTE FROZEN FROM '2024-01-01 00:30Z' TO '2024-01-01 "
          "01:30Z'",
          "ERROR 22023"},

@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/rollup_change.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/rollup/rollup_export.h"
@@ -200,6 +199,19 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
     return code;
 }
 
+enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body, struct err *e)
+{
+    struct rollup_change change;
+    enum err_code code = rollup_change_read(body, &change, e);
+    if (code != ERR_OK || change.action != ROLLUP_FREEZE) {
+        return code;
+    }
+    const struct rollup_state *s = rollups_find(all, change.view_id);
+    return s != NULL && rollup_can_freeze(s, change.last)
+               ? ERR_OK
+               : err_set(e, ERR_STATE, "a materialized view has not stored all buckets to freeze");
+}
+
 static void thaw(const struct request *r, struct store_change *c, struct rollups **all)
 {
     struct rollup_state *s = rollups_edit(all, r->view->id);
@@ -281,7 +293,7 @@ static void load(const struct request *r, struct store_change *c, struct rollups
     }
 }
 
-void rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index)
+enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index)
 {
     struct request r;
     enum err_code code = read_request(db->versions.current->catalog, body, &r, NULL);
@@ -297,8 +309,11 @@ void rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index)
     }
     if (r.change.action == ROLLUP_HURRY || r.change.action == ROLLUP_RECOMPUTE) {
         rollups_edit(&v.rollups, r.view->id)->hurry_index = index;
+    } else if (r.change.action == ROLLUP_FREEZE) {
+        rollups_freeze_stored(&v.rollups, r.view->id, r.change.last);
     } else {
         store_change_end(&c, &v);
     }
     versions_put(&db->versions, v);
+    return r.change.action;
 }

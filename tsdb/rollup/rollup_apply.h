@@ -4,6 +4,7 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_APPLY_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_APPLY_H
 
+#include "proto/rollup_change.h"
 #include "tsdb/db.h"
 
 /* A ROLLUP_ADVANCE: moves each watermark to the last bucket that has ended, and marks what it
@@ -24,7 +25,11 @@ MUST_CHECK enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body
 MUST_CHECK enum err_code rollup_check_change(const struct catalog *catalog, struct bytes body,
                                              uint64_t *series_count, uint64_t *series_size,
                                              struct err *e);
-/* Carries out one that the current catalog accepts. */
-void rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index);
+/* Any thread. ERR_STATE: a valid ROLLUP would freeze a bucket that is dirty or not stored. Its
+ * transaction must not have changed the source or the buckets before. */
+MUST_CHECK enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body,
+                                             struct err *e);
+/* Carries out one that both checks accept, and returns its action. */
+enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index);
 
 #endif

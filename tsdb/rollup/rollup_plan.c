@@ -14,8 +14,7 @@ static bool can_answer(const struct rollup_definition *d, const struct scan_requ
     return can;
 }
 
-/* No mark tells of the transaction's own rows (safety-rules-rollups.md R11). */
-static bool is_changed(const struct tsdb_view *v, uint64_t table_id)
+bool rollup_source_is_changed(const struct tsdb_view *v, uint64_t table_id)
 {
     for (size_t i = 0; i < v->changed_table_count; i++) {
         if (v->changed_tables[i] == table_id) {
@@ -84,7 +83,8 @@ static bool choose_widest(struct rollup_plan *p, const struct tsdb_view *v,
 enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view *v,
                                  uint64_t rollup_id, bool without_rollups, struct err *e)
 {
-    bool only_frozen = without_rollups || is_changed(v, r->table->id);
+    /* No mark tells of the transaction's own rows (safety-rules-rollups.md R11). */
+    bool only_frozen = without_rollups || rollup_source_is_changed(v, r->table->id);
     if (rollup_id == 0 && (only_frozen || !r->partial || v->version->rollups == NULL)) {
         return ERR_OK;
     }

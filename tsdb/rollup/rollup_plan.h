@@ -48,4 +48,8 @@ void rollup_plan_add_span(struct series_span *x, const struct tsdb_view *v,
                           const struct scan_request *r, const struct series *const *series,
                           size_t count);
 
+/* Whether the view is that of a transaction which has changed the rows of that table, or the buckets
+ * of its materialized views. */
+bool rollup_source_is_changed(const struct tsdb_view *v, uint64_t table_id);
+
 #endif

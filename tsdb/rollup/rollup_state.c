@@ -86,6 +86,32 @@ static void own_set(struct rollups **r)
     }
 }
 
+/* It leaves the count of references unread, because the apply lane may be changing that. */
+static struct rollup_state *copy_state(const struct rollup_state *s)
+{
+    struct rollup_state *copy = mem_alloc(sizeof *copy);
+    *copy = (struct rollup_state){.references = 1,
+                                  .id = s->id,
+                                  .source_id = s->source_id,
+                                  .parent_id = s->parent_id,
+                                  .scale = s->scale,
+                                  .watermark = s->watermark,
+                                  .frozen = s->frozen,
+                                  .refresh_index = s->refresh_index,
+                                  .hurry_index = s->hurry_index,
+                                  .marks = rollup_marks_copy(&s->marks)};
+    return copy;
+}
+
+struct rollups *rollups_copy(const struct rollups *r)
+{
+    struct rollups *copy = new_set(r->count, r->time_ms);
+    for (; copy->count < r->count; copy->count++) {
+        copy->items[copy->count] = copy_state(r->items[copy->count]);
+    }
+    return copy;
+}
+
 struct rollup_state *rollups_edit(struct rollups **r, uint64_t id)
 {
     own_set(r);
@@ -93,9 +119,7 @@ struct rollup_state *rollups_edit(struct rollups **r, uint64_t id)
     CHECK(place != NULL);
     struct rollup_state *shared = *place;
     if (shared->references > 1) {
-        *place = mem_dup(shared, sizeof *shared);
-        (*place)->references = 1;
-        (*place)->marks = rollup_marks_copy(&shared->marks);
+        *place = copy_state(shared);
         unref_state(shared);
     }
     return *place;
@@ -189,6 +213,21 @@ void rollup_freeze(struct rollup_state *s, int64_t frozen)
         s->watermark = frozen > s->watermark ? frozen : s->watermark;
         rollup_marks_freeze(&s->marks, frozen);
     }
+}
+
+bool rollup_can_freeze(const struct rollup_state *s, int64_t last)
+{
+    bool can = last < s->watermark;
+    for (size_t i = 0; can && i < s->marks.count; i++) {
+        can = last < s->marks.items[i].first;
+    }
+    return can;
+}
+
+void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last)
+{
+    struct rollup_state *s = rollups_edit(r, id);
+    rollup_freeze(s, last < s->watermark ? rollup_round_up(&s->scale, last + 1) : s->watermark);
 }
 
 int64_t rollup_round_down(const struct bucket_scale *scale, int64_t time)

@@ -42,6 +42,8 @@ struct rollups {
 
 struct rollups *rollups_ref(struct rollups *r);
 void rollups_unref(struct rollups *r);
+/* Any thread. A set that shares nothing with 'r', so that its owner may change and release it. */
+struct rollups *rollups_copy(const struct rollups *r);
 
 static inline size_t rollups_count(const struct rollups *r)
 {
@@ -72,6 +74,10 @@ void rollups_mark(struct rollups **r, uint64_t id, struct rollup_mark mark);
 
 /* Raises the frozen boundary to a start of a bucket. */
 void rollup_freeze(struct rollup_state *s, int64_t frozen);
+/* Whether all buckets with times up to 'last' are frozen, or stored and clean. */
+bool rollup_can_freeze(const struct rollup_state *s, int64_t last);
+/* Freezes those buckets of view 'id', as far as they are stored. */
+void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last);
 
 /* The start of the bucket around a time, and the first start that is not before it. */
 int64_t rollup_round_down(const struct bucket_scale *scale, int64_t time);

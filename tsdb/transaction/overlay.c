@@ -3,8 +3,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/rollup_change.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_state.h"
 #include "tsdb/transaction/series_step.h"
 #include "tsdb/transaction/step_walk.h"
 #include "tsdb/view.h"
@@ -34,6 +36,7 @@ struct overlay {
     size_t delete_capacity;
     uint64_t *changed_tables; /* ids of those that have materialized views */
     size_t changed_capacity;
+    struct rollups *rollups; /* owned; NULL: no step has frozen buckets */
     struct memory *rows;
     /* The memory table writes to the series that it is given, so it gets stand-ins. */
     struct index_map stand_ins;
@@ -151,6 +154,7 @@ void overlay_close(struct overlay *o)
     row_marks_unref(o->marks);
     mem_free(o->deletes);
     mem_free(o->changed_tables);
+    rollups_unref(o->rollups);
     tombstones_unref(o->version.tombstones);
     catalog_unref(o->version.catalog);
     catalog_unref(o->shared);
@@ -343,6 +347,31 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     return ERR_OK;
 }
 
+/* A freeze shows at once, because the rows of its buckets go next. Other changes of buckets show
+ * after the commit. */
+static void add_bucket_change(struct overlay *o, const struct step *step)
+{
+    struct definition_step d;
+    struct rollup_change change;
+    if (definition_step_read(step->body, &d, NULL) != ERR_OK || d.command != COMMAND_ROLLUP ||
+        rollup_change_read(d.body, &change, NULL) != ERR_OK) {
+        return;
+    }
+    const struct rollup_state *s = rollups_find(o->version.rollups, change.view_id);
+    const struct table *source =
+        s != NULL ? catalog_table_of_id(o->version.catalog, s->source_id) : NULL;
+    if (source == NULL) {
+        return;
+    }
+    note_change(o, source);
+    if (change.action == ROLLUP_FREEZE) {
+        o->rollups = o->rollups != NULL ? o->rollups : rollups_copy(o->version.rollups);
+        rollups_freeze_stored(&o->rollups, change.view_id, change.last);
+        o->version.rollups = o->rollups;
+        o->is_movable = false;
+    }
+}
+
 static enum err_code add_step(struct overlay *o, const struct step *step, struct err *e)
 {
     switch (step->kind) {
@@ -354,10 +383,12 @@ static enum err_code add_step(struct overlay *o, const struct step *step, struct
     case STEP_DELETE:
     case STEP_SET_TAGS:
         return add_change(o, step, e);
+    case STEP_DEFINITION:
+        add_bucket_change(o, step);
+        break;
     case STEP_STAMP:
     case STEP_BASIS:
     case STEP_CLAIMS:
-    case STEP_DEFINITION:
     case STEP_CONTROL:
         break;
     }

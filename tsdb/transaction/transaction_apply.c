@@ -79,6 +79,7 @@ struct progress {
     struct write_losses *losses;
     uint64_t step;    /* its number, from 1 */
     bool has_removed; /* an earlier step has taken rows away */
+    bool has_frozen;  /* a step has frozen buckets, so the next delete is meant to spare them */
     struct step_walk walk;
 };
 
@@ -212,8 +213,11 @@ static void mark_buckets(struct progress *p, const struct series_step *change)
         mark.last = change->lasts[i] > mark.last ? change->lasts[i] : mark.last;
     }
     rollup_note_delete(p->db, change->table->id, mark);
-    rollup_count_frozen_delete(p->db, change->table->id, (struct time_range){mark.first, mark.last},
-                               p->losses);
+    if (!p->has_frozen) {
+        rollup_count_frozen_delete(p->db, change->table->id,
+                                   (struct time_range){mark.first, mark.last}, p->losses);
+    }
+    p->has_frozen = false;
 }
 
 static void apply_delete(struct progress *p, const struct series_step *change)
@@ -286,7 +290,7 @@ static void apply_definition(struct progress *p, const struct step *step)
     struct definition_step d;
     if (step->kind == STEP_DEFINITION && definition_step_read(step->body, &d, NULL) == ERR_OK &&
         d.command == COMMAND_ROLLUP) {
-        rollup_apply_change(p->db, d.body, p->index);
+        p->has_frozen = rollup_apply_change(p->db, d.body, p->index) == ROLLUP_FREEZE;
     }
     if (p->walk.access != p->db->versions.current->access) {
         db_put_access(p->db, access_ref(p->walk.access));
@@ -348,6 +352,7 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
         .checkpoint_index = db_is_weakened(db, TSDB_WEAKEN_OLD_CHECKS) ? 0 : db_last_checkpoint(db),
         .ignores_rivals = db_is_weakened(db, TSDB_WEAKEN_CLAIMS),
         .tombstones = db->versions.current->tombstones,
+        .state = db->versions.current,
         .after_gaps = index <= db->gaps_until,
         .rule = memtable_rule(db->versions.current->active->tables[0]),
         .batch = &db->batch,
@@ -357,7 +362,8 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
     s.walk.is_lenient = s.after_gaps;
     s.walk.ignores_versions = db_is_weakened(db, TSDB_WEAKEN_TABLE_VERSIONS);
     enum err_code code = transaction_survey_run(&s, body, e);
-    s.tombstones = NULL; /* the second pass replaces them */
+    s.tombstones = NULL; /* the second pass replaces both */
+    s.state = NULL;
     if (code == ERR_OK && s.stamp.snapshot != 0) {
         code = conflicts_check(db, body, s.stamp.snapshot, index, e);
     }

@@ -194,9 +194,12 @@ static enum err_code survey_definition(struct transaction_survey *s, struct byte
 {
     struct definition_step d;
     enum err_code code = definition_step_read(body, &d, e);
-    return code == ERR_OK && d.command == COMMAND_ROLLUP
-               ? rollup_check_change(s->walk.catalog, d.body, &s->series_count, &s->series_size, e)
-               : code;
+    if (code != ERR_OK || d.command != COMMAND_ROLLUP) {
+        return code;
+    }
+    code = rollup_check_change(s->walk.catalog, d.body, &s->series_count, &s->series_size, e);
+    return code == ERR_OK && s->state != NULL ? rollup_check_freeze(s->state->rollups, d.body, e)
+                                              : code;
 }
 
 static enum err_code survey_step(struct transaction_survey *s, const struct step *step,
