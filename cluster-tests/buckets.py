@@ -226,6 +226,21 @@ class Restore(Case):
         self.assertLess(json.loads(output)["bytes_copied"], json.loads(output)["bytes"] - MIB)
         self.assertEqual(self.restored_rows(self.backups), rows_of(node))
 
+    def test_a_deleted_archive_is_reported_until_an_empty_mark_accepts_the_loss(self):
+        node = self.archiving_node()
+        write(node, 0, 1)
+        await_archive(node)
+        [mark] = self.keys("the archive+é/.cluster-")
+        for key in self.keys():
+            server.request("DELETE", f"/{self.bucket}/{key}")
+        write(node, 1, 1)
+        node.psql("SELECT pg_switch_wal()")
+        node.wait("a report", lambda: f"{mark} is missing" in node.run(
+            "status", check=False).stdout)
+        self.assertEqual(self.keys(), [])
+        server.request("PUT", f"/{self.bucket}/{mark}", b"")
+        await_archive(node)
+
     @only_full
     def test_the_archive_goes_on_after_a_failover_during_an_outage(self):
         cluster = self.archiving_node(count=3)

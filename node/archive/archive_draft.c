@@ -32,9 +32,14 @@ struct archive_draft {
     struct content_hash hash; /* of what is written, for a bucket */
 };
 
+static bool has_bucket(const struct archive_draft *d)
+{
+    return d->target.place.stores != NULL;
+}
+
 static bool has_dir(const struct archive_draft *d)
 {
-    return d->target.place.dir[0] != '\0';
+    return d->target.place.dir[0] != '\0' && !has_bucket(d);
 }
 
 /* A crash during a command leaves its file behind. */
@@ -79,7 +84,10 @@ static enum err_code prepare_own_dir(const struct archive_draft *d, struct err *
 static enum err_code create(struct archive_draft *d, struct err *e)
 {
     enum err_code code =
-        has_dir(d) ? archive_place_check(&d->target.place, e) : prepare_own_dir(d, e);
+        has_dir(d) || has_bucket(d) ? archive_place_check(&d->target.place, e) : ERR_OK;
+    if (code == ERR_OK && !has_dir(d)) {
+        code = prepare_own_dir(d, e);
+    }
     if (code == ERR_OK) {
         code = io_open(d->target.place.io, d->draft_path, IO_WRITE | IO_CREATE, &d->file, e);
     }
@@ -110,7 +118,7 @@ enum err_code archive_draft_open(const struct archive_target *target,
         return code;
     }
     /* A command or an upload reads the file at once, so then the cache is of use. */
-    d->direct = target->command[0] == '\0' && target->url == NULL && file_set_direct(d->file, true);
+    d->direct = target->command[0] == '\0' && !has_bucket(d) && file_set_direct(d->file, true);
     *out = d;
     return ERR_OK;
 }
@@ -128,7 +136,7 @@ static enum err_code write_out(struct archive_draft *d, struct err *e)
     uint64_t offset = d->written;
     d->written += bytes.size;
     d->filled = 0;
-    if (d->target.url != NULL) {
+    if (has_bucket(d)) {
         content_hash_add(&d->hash, bytes);
     }
     if (bytes.size == 0 || (d->direct && bytes.size == WRITE_SIZE &&
@@ -197,19 +205,11 @@ static enum err_code publish(struct archive_draft *d, struct err *e)
     return code == ERR_OK ? archive_place_sync(&d->target.place, e) : code;
 }
 
-static bool is_stopped(void *draft)
-{
-    const atomic_bool *stop = ((const struct archive_draft *)draft)->target.stop;
-    return stop != NULL && *stop;
-}
-
-/* The store makes one attempt, because the archiver repeats and reports it. */
 static enum err_code upload(struct archive_draft *d, struct err *e)
 {
     char path[IO_PATH_MAX];
-    struct object_store *store = d->target.stores->open(d->target.stores);
-    store->patience = (struct object_patience){.is_cancelled = is_stopped, .context = d};
-    enum err_code code = io_join(path, d->target.url, d->name, e);
+    struct object_store *store = archive_place_open_store(&d->target.place);
+    enum err_code code = io_join(path, d->target.place.dir, d->name, e);
     if (code == ERR_OK) {
         code = archive_object_put(store, path, d->file, content_hash_end(&d->hash), e);
     }
@@ -225,7 +225,7 @@ enum err_code archive_draft_store(struct archive_draft *d, struct err *e)
         code =
             has_dir(d) ? publish(d, e) : io_rename(d->target.place.io, d->draft_path, d->path, e);
     }
-    if (code == ERR_OK && d->target.url != NULL) {
+    if (code == ERR_OK && has_bucket(d)) {
         code = upload(d, e);
     }
     if (code != ERR_OK || d->target.command[0] == '\0') {
@@ -235,7 +235,7 @@ enum err_code archive_draft_store(struct archive_draft *d, struct err *e)
                                           .path = d->path,
                                           .name = d->name,
                                           .limit_ms = COMMAND_LIMIT_MS,
-                                          .stop = d->target.stop};
+                                          .stop = d->target.place.stop};
     struct err why;
     code = shell_command_run(&command, &why);
     return code == ERR_OK ? ERR_OK : err_set(e, code, "archive_command %s", why.text);

@@ -10,16 +10,11 @@
 #include "node/archive/archive_place.h"
 #include "proto/archive_file.h"
 
-struct object_stores;
-
 /* Borrowed until the draft is closed. */
 struct archive_target {
     struct archive_place place; /* its 'dir' may be "": none */
     const char *command;        /* "": none */
     uint64_t node_id;           /* names the unfinished file, since nodes may share the directory */
-    const atomic_bool *stop;    /* ends the command or the upload; may be NULL */
-    const char *url;            /* in place of a directory; NULL: none */
-    const struct object_stores *stores; /* for that */
 };
 
 struct archive_draft;

@@ -6,11 +6,13 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
+#include "bucket/archive_object.h"
 #include "proto/archive_file.h"
 
 enum { MARK_SIZE_MAX = 4096, LOSS_TAG_SIZE = 32 };
 
 struct mark {
+    struct object_store *store; /* NULL: it is a file */
     char name[ARCHIVE_NAME_SIZE];
     char path[IO_PATH_MAX];
     char loss_tag[LOSS_TAG_SIZE];
@@ -30,7 +32,20 @@ static enum err_code unless_unsupported(enum err_code code)
 
 enum err_code archive_place_sync(const struct archive_place *p, struct err *e)
 {
-    return unless_unsupported(io_sync_dir(p->io, p->dir, e));
+    return p->stores != NULL ? ERR_OK : unless_unsupported(io_sync_dir(p->io, p->dir, e));
+}
+
+static bool is_stopped(void *stop)
+{
+    return stop != NULL && *(const atomic_bool *)stop;
+}
+
+struct object_store *archive_place_open_store(const struct archive_place *p)
+{
+    struct object_store *store = p->stores->open(p->stores);
+    store->patience =
+        (struct object_patience){.is_cancelled = is_stopped, .context = (void *)(uintptr_t)p->stop};
+    return store;
 }
 
 static enum err_code locate(const struct archive_place *p, struct mark *mark, struct err *e)
@@ -54,6 +69,13 @@ bool archive_place_is_missed(const struct archive_place *p, const char *failure)
 static enum err_code read_mark(const struct archive_place *p, struct mark *mark, struct err *e)
 {
     enum err_code code = locate(p, mark, e);
+    if (code == ERR_OK && mark->store != NULL) {
+        struct object_info info;
+        code = object_store_get(mark->store, mark->path, (struct object_range){0, MARK_SIZE_MAX},
+                                &mark->content, &info, e);
+        mark->exists = code == ERR_OK;
+        return code == ERR_NOT_FOUND ? ERR_OK : code;
+    }
     code = code == ERR_OK ? io_exists(p->io, mark->path, &mark->exists, e) : code;
     return code == ERR_OK && mark->exists
                ? io_read_file(p->io, mark->path, MARK_SIZE_MAX, &mark->content, e)
@@ -97,6 +119,10 @@ static enum err_code remember(const struct archive_place *p, const struct mark *
 static void refresh(const struct archive_place *p, const struct mark *mark)
 {
     const struct bytes text = buf_bytes(&mark->content);
+    if (mark->store != NULL) {
+        (void)(p->renews && object_store_put(mark->store, mark->path, text, NULL) == ERR_OK);
+        return;
+    }
     struct file *file = NULL;
     if (io_open(p->io, mark->path, IO_WRITE, &file, NULL) == ERR_OK) {
         enum err_code code =
@@ -106,12 +132,15 @@ static void refresh(const struct archive_place *p, const struct mark *mark)
     file_close(file);
 }
 
-static bool has_archive_file(const struct archive_place *p)
+static bool has_archive_file(const struct archive_place *p, const struct mark *mark)
 {
     struct io_name *names = NULL;
     size_t count = 0;
     bool has = false;
-    if (io_list(p->io, p->dir, &names, &count, NULL) == ERR_OK) {
+    enum err_code code = mark->store != NULL
+                             ? archive_object_list(mark->store, p->dir, &names, &count, NULL)
+                             : io_list(p->io, p->dir, &names, &count, NULL);
+    if (code == ERR_OK) {
         for (size_t i = 0; i < count && !has; i++) {
             struct archive_header named;
             has = archive_name_parse(names[i].name, &named);
@@ -119,6 +148,20 @@ static bool has_archive_file(const struct archive_place *p)
         mem_free(names);
     }
     return has;
+}
+
+static enum err_code write_file(const struct archive_place *p, const struct mark *mark,
+                                struct err *e)
+{
+    enum err_code code = io_mkdir(p->io, p->dir, e);
+    if (code == ERR_OK) {
+        code = unless_unsupported(io_sync_parent(p->io, p->dir, e));
+    }
+    if (code == ERR_OK || code == ERR_EXISTS) {
+        code = unless_unsupported(
+            io_replace_file(p->io, p->dir, mark->name, buf_bytes(&mark->content), e));
+    }
+    return code;
 }
 
 /* The mark appears whole, because an empty one would count as the operator's. */
@@ -129,15 +172,10 @@ static enum err_code make(const struct archive_place *p, struct mark *mark, stru
         buf_printf(&mark->content, "Made by node %016" PRIx64 " after %" PRIu64 " files.\n",
                    p->node_id, p->stored_count);
     }
-    enum err_code code = io_mkdir(p->io, p->dir, e);
-    if (code == ERR_OK) {
-        code = unless_unsupported(io_sync_parent(p->io, p->dir, e));
-    }
-    if (code == ERR_OK || code == ERR_EXISTS) {
-        code = unless_unsupported(
-            io_replace_file(p->io, p->dir, mark->name, buf_bytes(&mark->content), e));
-    }
-    if (code == ERR_OK && p->stored_count > 0 && p->log != NULL && !has_archive_file(p)) {
+    enum err_code code = mark->store != NULL ? object_store_put(mark->store, mark->path,
+                                                                buf_bytes(&mark->content), e)
+                                             : write_file(p, mark, e);
+    if (code == ERR_OK && p->stored_count > 0 && p->log != NULL && !has_archive_file(p, mark)) {
         log_warn(p->log, "node", "archive-dir-new", "dir=\"%s\"", p->dir);
     }
     mark->exists = code == ERR_OK;
@@ -169,7 +207,7 @@ static enum err_code judge(const struct archive_place *p, const struct mark *mar
 
 enum err_code archive_place_check(const struct archive_place *p, struct err *e)
 {
-    struct mark mark = {0};
+    struct mark mark = {.store = p->stores != NULL ? archive_place_open_store(p) : NULL};
     bool has_seen = false;
     bool is_same = false;
     enum err_code code = read_mark(p, &mark, e);
@@ -183,6 +221,7 @@ enum err_code archive_place_check(const struct archive_place *p, struct err *e)
     if (code == ERR_OK && mark.exists && !is_same) {
         code = remember(p, &mark, e);
     }
+    object_store_close(mark.store);
     buf_deinit(&mark.content);
     return code;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Notices that the archive directory has vanished, or that another one has taken its place.
+/* Notices that the archive directory has vanished, or that another one has taken its place. A prefix
+ * in a bucket counts as a directory, and its mark is an object.
  *
  *   DIR/.cluster-ID         marks the directory as an archive of that cluster
  *   DATA_DIR/archive-place  the path of the mark that this node has seen, a newline, its content
@@ -9,20 +10,22 @@
  * refuses it. Every node accepts an empty mark, which only an operator makes.
  *
  * The archive files cannot tell, because an operator may delete or move all of them, and each node
- * may have its own directory. The mark is rewritten at each check, so that a job which deletes old
- * files spares it.
+ * may have its own directory. The mark is rewritten, so that a job which deletes old files spares
+ * it. A bucket may keep every version, so there only some checks do that.
  *
  * The replicated state of cluster version 2 keeps only the text of a failure. The loss of a mark
  * therefore reaches other nodes as the tag "[lost-mark HASH]" in that text, where HASH is the
  * hash64() of the mark's path in 16 hexadecimal digits. The tag is a format that nodes of different
  * releases share. The words around it are free.
  *
- * Every call may wait for a slow disk. One thread at a time. */
+ * Every call may wait for a slow disk or store. One thread at a time. */
 #ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVE_PLACE_H
 #define TIDEMARK_NODE_ARCHIVE_ARCHIVE_PLACE_H
 
+#include <stdatomic.h>
+
 #include "base/log.h"
-#include "io/io.h"
+#include "io/object_store.h"
 
 /* Everything is borrowed. */
 struct archive_place {
@@ -30,12 +33,19 @@ struct archive_place {
     const struct log *log; /* may be NULL */
     const char *data_dir;
     const char *dir;
+    const struct object_stores *stores; /* NULL, unless 'dir' is a URL */
+    const atomic_bool *stop;            /* ends a request or a command; may be NULL */
     uint64_t cluster_id;
     uint64_t node_id;
     uint64_t stored_count; /* files that the cluster has stored, here or elsewhere */
     bool leads;            /* the node leads, and its state is current */
     bool is_missed;        /* the result of archive_place_is_missed() */
+    bool renews;           /* the check rewrites a mark in a bucket */
 };
+
+/* For a place that has stores. The store makes one attempt of each request, because the archiver
+ * repeats and reports it. The caller owns it. */
+struct object_store *archive_place_open_store(const struct archive_place *p);
 
 /* Whether the cluster's recorded failure is the loss of a mark with this path. Reads no file. */
 bool archive_place_is_missed(const struct archive_place *p, const char *failure);
@@ -43,7 +53,7 @@ bool archive_place_is_missed(const struct archive_place *p, const char *failure)
  * warning if the cluster's earlier files are not in it. ERR_STATE: the mark that this node has seen
  * is gone or replaced, or the mark is missing and another node has missed it. */
 MUST_CHECK enum err_code archive_place_check(const struct archive_place *p, struct err *e);
-/* Syncs the directory, unless its file system cannot, as some network file systems. */
+/* Syncs a local directory, unless its file system cannot, as some network file systems. */
 MUST_CHECK enum err_code archive_place_sync(const struct archive_place *p, struct err *e);
 
 #endif

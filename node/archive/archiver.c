@@ -15,13 +15,13 @@ enum {
     PAUSE_MS_MAX = 30000,
     PLACE_CHECK_MS = 10 * 60 * 1000,
     PLACE_LOST_CHECK_MS = 2000,
+    PLACE_RENEWAL_MS = 60 * 60 * 1000,
     BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
 };
 
 struct archiver {
-    char dir[IO_PATH_MAX];
-    char url[IO_PATH_MAX]; /* in place of the directory; "": none */
-    const struct object_stores *stores;
+    char dir[IO_PATH_MAX];              /* "": none */
+    const struct object_stores *stores; /* NULL, unless that is a URL */
     bool commands_allowed;
     bool woken;
 
@@ -36,6 +36,7 @@ struct archiver {
     uint64_t changed_ms;     /* ... first at this time */
     uint64_t gaps_logged;
     uint64_t place_check_ms;     /* when the next is due; UINT64_MAX: one is running */
+    uint64_t place_renewal_ms;   /* when a mark in a bucket is rewritten next */
     uint64_t place_stored_count; /* of the cluster, at the last check */
     bool is_place_lost;          /* at the last check ... */
     struct err place_loss;       /* ... for this reason */
@@ -45,8 +46,8 @@ struct archiver *archiver_open(const struct member_options *options)
 {
     struct archiver *a = mem_zalloc(sizeof *a);
     const char *place = options->archive_dir != NULL ? options->archive_dir : "";
-    (void)snprintf(object_url_is(place) ? a->url : a->dir, IO_PATH_MAX, "%s", place);
-    a->stores = options->archive_stores;
+    (void)snprintf(a->dir, sizeof a->dir, "%s", place);
+    a->stores = object_url_is(place) ? options->archive_stores : NULL;
     a->commands_allowed = options->archive_command_allowed;
     a->gaps_logged = UINT64_MAX;
     return a;
@@ -142,6 +143,8 @@ static struct archive_place place_of(const struct member *m, const struct archiv
                               .log = m->log,
                               .data_dir = storage_dir(m->storage),
                               .dir = m->archiver->dir,
+                              .stores = m->archiver->stores,
+                              .stop = &m->stop.closed,
                               .cluster_id = s->cluster_id,
                               .node_id = member_hard(m)->directory_id,
                               .stored_count = s->stats.stored_count,
@@ -195,6 +198,8 @@ static void check_place(struct member *m, const struct archive_status *s)
     struct place_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->place = place_of(m, s);
+    j->place.renews = j->place.leads && m->now_ms >= a->place_renewal_ms;
+    a->place_renewal_ms = j->place.renews ? m->now_ms + PLACE_RENEWAL_MS : a->place_renewal_ms;
     a->place_check_ms = UINT64_MAX;
     a->place_stored_count = s->stats.stored_count;
     member_submit(m, &j->job, LANE_ARCHIVE, work_place, done_place);
@@ -211,7 +216,7 @@ static enum err_code check_target(const struct member *m, struct err *e)
                        "node %s may not run archive_command; start it with --allow-archive-command",
                        node);
     }
-    if (a->command[0] == '\0' && a->dir[0] == '\0' && a->url[0] == '\0') {
+    if (a->command[0] == '\0' && a->dir[0] == '\0') {
         return err_set(e, ERR_STATE,
                        "node %s has no destination; start it with --archive-dir, or set "
                        "archive_command",
@@ -240,12 +245,8 @@ static void store_next(struct member *m, const struct archive_status *s)
         end_attempt(m, ARCHIVE_COPY_FAILED, e.text);
         return;
     }
-    struct archive_target target = {.place = place_of(m, s),
-                                    .command = a->command,
-                                    .node_id = member_hard(m)->directory_id,
-                                    .stop = &m->stop.closed,
-                                    .url = a->url[0] != '\0' ? a->url : NULL,
-                                    .stores = a->stores};
+    struct archive_target target = {
+        .place = place_of(m, s), .command = a->command, .node_id = member_hard(m)->directory_id};
     a->copy = archive_copy_start(m, &target, &h, end_attempt);
 }
 

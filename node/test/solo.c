@@ -158,6 +158,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .checkpoint_step = s->options.checkpoint_step,
         .weaken = s->options.weaken,
         .archive_dir = s->options.archive_dir,
+        .archive_stores = s->options.archive_stores,
     };
     s->stopped = false;
     s->member = member_open(&options, s->now_ms);

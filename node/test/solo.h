@@ -21,7 +21,8 @@ struct solo_options {
     size_t checkpoint_step;       /* bytes of a checkpoint written at a time; 0: as in production */
     unsigned weaken;              /* node/member/member_weaken.h */
     const char *archive_dir;      /* NULL: none */
-    bool hold_apply_when_open;    /* once the state is open, the apply lane stands still */
+    const struct object_stores *archive_stores; /* if that is a URL */
+    bool hold_apply_when_open; /* once the state is open, the apply lane stands still */
 };
 
 /* A request, and its answer. */

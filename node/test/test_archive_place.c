@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #include "node/test/solo_archive.h"
+#include "testkit/fake_store.h"
 
 static void store_a_file(struct solo *s)
 {
@@ -61,6 +62,43 @@ TEST(archive_place, deleting_old_files_or_losing_an_unused_directory_is_no_failu
     solo_start(&s);
     expect_failure(&s, false);
     solo_close(&s);
+}
+
+TEST(archive_place, an_emptied_bucket_fails_until_it_is_accepted_and_an_outage_is_no_loss)
+{
+    struct solo s;
+    struct fake_store fake;
+    char mark[64];
+    solo_open_archiving(&s, 2);
+    solo_crash(&s, false);
+    fake_store_init(&fake, s.disk);
+    s.options.archive_dir = "s3://vault/a";
+    s.options.archive_stores = &fake.stores;
+    solo_start(&s);
+    expect_failure(&s, false);
+    fake_store_fail(&fake, 0, UINT32_MAX, FAKE_STORE_DROPPED);
+    store_a_file(&s);
+    EXPECT_CONTAINS(member_status(s.member).message, "is failing");
+    EXPECT(strstr(member_status(s.member).message, "is gone") == NULL);
+    fake_store_fail(&fake, 0, 0, FAKE_STORE_DROPPED);
+    expect_failure(&s, false);
+
+    (void)snprintf(mark, sizeof mark, "s3://vault/a/.cluster-%016" PRIx64,
+                   member_status(s.member).cluster_id);
+    struct object_store *store = fake_store_open(&fake);
+    for (size_t left = fake_store_count(&fake, "s3://"); left > 0; left--) {
+        char url[IO_PATH_MAX];
+        (void)snprintf(url, sizeof url, "%s", fake_store_find(&fake, "s3://")->url);
+        REQUIRE_OK(object_store_remove(store, url, NULL));
+    }
+    expect_failure(&s, true);
+    EXPECT_CONTAINS(member_status(s.member).message, mark);
+    EXPECT_UINT(fake_store_count(&fake, "s3://"), 0);
+    REQUIRE_OK(object_store_put(store, mark, bytes_str(""), NULL));
+    expect_failure(&s, false);
+    object_store_close(store);
+    solo_close(&s);
+    fake_store_deinit(&fake);
 }
 
 static struct archive_place node_of(struct fake_disk *disk, const char *data_dir, uint64_t node_id)
