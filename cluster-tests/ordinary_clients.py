@@ -72,6 +72,18 @@ class Clients(unittest.TestCase):
         self.refused("CASCADE", "table", "drop", "defaultdb.sites", "--yes")
         self.assertEqual(self.nodes.psql("SELECT * FROM sites"), "1|2024-01-01|2.00")
 
+    def test_the_advice_for_a_column_of_a_materialized_view_works(self):
+        self.nodes.psql("""CREATE TABLE oven (ts timestamptz PRIMARY KEY, heat int);
+            CREATE VIEW a_view AS SELECT heat FROM oven;
+            CREATE MATERIALIZED VIEW hours AS
+                SELECT max(heat) FROM oven GROUP BY time_bucket('1 hour', ts)""")
+        self.addCleanup(self.nodes.psql, "DROP TABLE oven CASCADE")
+        rename = ("table", "alter", "defaultdb.oven", "--rename=heat=warmth")
+        self.refused("or first run DROP MATERIALIZED VIEW", *rename)
+        self.nodes.psql("DROP MATERIALIZED VIEW hours")
+        self.refused("rename it through SQL", *rename)
+        self.nodes.psql("ALTER TABLE oven RENAME COLUMN heat TO warmth")
+
     def test_a_view_keeps_the_names_and_types_of_the_columns_that_it_reads(self):
         self.nodes.psql("ALTER TABLE plain ADD u int; ALTER TABLE plain ADD w int")
         self.nodes.psql("CREATE VIEW seen AS SELECT time, u FROM plain")

@@ -100,7 +100,8 @@ static bool check_not_in_buckets(struct sql_context *c, const struct table *t, c
     }
     sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
              "cannot rename column \"%s\", because a materialized view uses it", field);
-    sql_hint(c, "Give the column its new name in a plain view.");
+    sql_hint(c, "Give the column its new name in a plain view, or first run DROP MATERIALIZED "
+                "VIEW, which deletes the frozen buckets.");
     return false;
 }
 
