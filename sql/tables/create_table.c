@@ -42,6 +42,19 @@ static bool has_time_in_key(const struct create_table *t, const struct constrain
     return false;
 }
 
+/* Each row would be a series of its own, so no time-series table has such a key. */
+static bool has_numbered_key(const struct create_table *t, const struct constraint_clause *key)
+{
+    for (uint32_t i = 0; key != NULL && i < t->columns.count; i++) {
+        const struct column_clause *column = t->columns.items[i];
+        if ((column->is_serial || column->identity != IDENTITY_NONE) &&
+            sql_names_have(key->columns, column->field.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* All times of a table are stored in one unit. Nanoseconds reach only from 1678 to 2261, so they
  * are the unit only if a column asks for them. */
 static void add_columns(struct table_draft *d, const struct create_table *t)
@@ -176,6 +189,7 @@ static void create(struct sql_execution *x, const struct create_table *tree, con
     if (sql_failed(x->context)) {
         return;
     }
+    keys_are_ordinary |= !t.has_kind && !has_time_series_clause(&t) && has_numbered_key(&t, key);
     if (t.has_primary_tags || (!keys_are_ordinary && has_time_in_key(&t, key))) {
         create_time_series(x, &t, database, is_interactive && !t.has_kind);
     } else {
