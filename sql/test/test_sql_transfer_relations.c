@@ -257,3 +257,52 @@ TEST(sql_transfer_relations, an_import_repeats_only_rows_that_are_surely_not_com
     EXPECT_RUN(c, import, "NOTICE 00000\nERROR 23505");
     transfer_fixture_close(&f);
 }
+
+struct failover {
+    struct session_node *node;
+    unsigned proposals_left;
+};
+
+static void count_down(void *context)
+{
+    struct failover *f = context;
+    if (f->proposals_left-- > 0) {
+        f->node->before_proposal = count_down;
+    } else if (f->node->lease != 0) {
+        session_node_end_lease(f->node);
+    }
+}
+
+TEST(sql_transfer_relations, an_import_outlasts_the_loss_of_its_locks_before_any_proposal)
+{
+    struct transfer_fixture f;
+    struct session_client *c = open_plant(&f);
+    struct session_node *node = &f.session.node;
+    run_all(c, "CREATE TABLE plain (ts timestamptz PRIMARY KEY); INSERT INTO plain VALUES (now());"
+               "CREATE MATERIALIZED VIEW days AS SELECT count(*) FROM plain "
+               "GROUP BY time_bucket('1 day', ts)");
+    run_all(c, "EXPORT INTO CSV " URL("one") " FROM DATABASE d");
+    char *expected = definitions_of(&f, "one/meta.sql");
+    unsigned skipped = 0;
+    for (bool has_lost = true; has_lost; skipped++) {
+        char text[160];
+        test_context("after %u proposals", skipped);
+        REQUIRE(skipped < 100);
+        struct failover failover = {node, skipped};
+        node->context = &failover;
+        node->before_proposal = count_down;
+        EXPECT_RUN(c, "IMPORT DATABASE CSV DATA (" URL("one") ") WITH into_db = 'e'", IMPORTED(5));
+        has_lost = node->before_proposal == NULL;
+        node->before_proposal = NULL;
+        (void)snprintf(text, sizeof text, "EXPORT INTO CSV " URL("%u") " FROM DATABASE e", skipped);
+        run_all(c, text);
+        (void)snprintf(text, sizeof text, "%u/meta.sql", skipped);
+        char *found = definitions_of(&f, text);
+        EXPECT_STR(found, expected);
+        mem_free(found);
+        run_all(c, "DROP DATABASE e CASCADE");
+    }
+    EXPECT(skipped > 10);
+    mem_free(expected);
+    transfer_fixture_close(&f);
+}

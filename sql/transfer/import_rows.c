@@ -22,7 +22,6 @@
 enum {
     HOPELESS_ROW_COUNT = 1000, /* if so many rows come before a good one, the dialect is wrong */
     LARGE_ROW_SIZE = LIMIT_MESSAGE_SIZE_MAX / 4, /* gets a request of its own */
-    COMMIT_ATTEMPTS_MAX = 5,
 };
 
 /* A target that has a sequence, and the value of the current request that is furthest along it. */
@@ -63,8 +62,7 @@ static bool is_running(const struct import_file *f)
     return !sql_failed(&f->context) && !sql_failed(f->importer->x->context);
 }
 
-/* After 40001 the request is not committed, so it can be repeated. A change of leader causes that
- * error by ending the locks. Each attempt is a statement, which takes its locks and checks anew. */
+/* Each attempt is a statement, which takes its locks and checks anew. */
 static bool commit_rows(struct sql_execution *x, const struct table *table, struct bytes request)
 {
     struct sql_context *c = x->context;
@@ -75,12 +73,9 @@ static bool commit_rows(struct sql_execution *x, const struct table *table, stru
         bool committed = sql_transaction_write(x->transaction, c, table, &copy) &&
                          sql_transaction_finish(x->transaction, c);
         sql_transaction_end_statement(x->transaction);
-        if (committed || attempt == COMMIT_ATTEMPTS_MAX ||
-            !sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE)) {
+        if (committed || !import_may_repeat(x, attempt)) {
             return committed;
         }
-        sql_transaction_fail(x->transaction);
-        c->error = (struct sql_error){0};
     }
 }
 

@@ -92,6 +92,9 @@ void import_finish_definitions(struct importer *im);
 
 /* Fills im->statements from im->definitions. */
 void import_parse_statements(struct importer *im);
+/* After attempt number 'attempt' of a transaction has failed. True: it has surely not committed, and
+ * is rolled back for another attempt, without its error. */
+bool import_may_repeat(struct sql_execution *x, unsigned attempt);
 /* Runs one in im->database, as a transaction of its own. */
 bool import_run_statement(struct importer *im, const struct import_statement *s);
 

@@ -8,6 +8,8 @@
 #include "sql/statements/definitions.h"
 #include "sql/transfer/import_state.h"
 
+enum { ATTEMPTS_MAX = 5 };
+
 /* --- parsing --- */
 
 /* KWDB writes these in its own dialect, or for objects that do not exist here. */
@@ -184,6 +186,39 @@ static void attempt(struct importer *im, const struct import_statement *s)
     }
 }
 
+/* A change of leader ends the locks, which causes 40001. */
+bool import_may_repeat(struct sql_execution *x, unsigned attempt)
+{
+    if (attempt == ATTEMPTS_MAX ||
+        !sqlstate_is(x->context->error.state, SQLSTATE_SERIALIZATION_FAILURE)) {
+        return false;
+    }
+    sql_transaction_fail(x->transaction);
+    x->context->error = (struct sql_error){0};
+    return true;
+}
+
+/* A database and a plain time-series table are created at once, and not by the commit. Locks that
+ * are lost afterwards do not matter, and a repetition would find the name taken. */
+static bool commit_statement(struct importer *im, const struct import_statement *s)
+{
+    struct sql_execution *x = im->x;
+    struct sql_context *c = x->context;
+    bool is_done = false;
+    sql_transaction_begin_statement(x->transaction, x);
+    do {
+        attempt(im, s);
+        is_done = !sql_failed(c) && s->role <= IMPORT_CREATES_TABLE &&
+                  sql_transaction_size(x->transaction) == 0;
+    } while (!is_done && sql_transaction_end_attempt(x->transaction));
+    (void)(sql_failed(c) || sql_transaction_finish(x->transaction, c));
+    sql_transaction_end_statement(x->transaction);
+    if (is_done && sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE)) {
+        c->error = (struct sql_error){0};
+    }
+    return !sql_failed(c);
+}
+
 /* Each statement gets a context of its own, which releases the catalogs that it has seen. */
 bool import_run_statement(struct importer *im, const struct import_statement *s)
 {
@@ -197,12 +232,10 @@ bool import_run_statement(struct importer *im, const struct import_statement *s)
     struct sql_arena arena = {.context = &c};
     x->context = &c;
     x->arena = &arena;
-    sql_transaction_begin_statement(x->transaction, x);
-    do {
-        attempt(im, s);
-    } while (sql_transaction_end_attempt(x->transaction));
-    (void)(sql_failed(&c) || sql_transaction_finish(x->transaction, &c));
-    sql_transaction_end_statement(x->transaction);
+    unsigned attempts = 1;
+    while (!commit_statement(im, s) && import_may_repeat(x, attempts)) {
+        attempts++;
+    }
     *x = outer;
     x->context->error = c.error;
     if (sql_failed(&c) && c.error.position == 0 && s->role > IMPORT_CREATES_TABLE) {
