@@ -181,3 +181,53 @@ TEST(lost_tail, a_power_failure_of_all_nodes_at_any_call_never_blocks_the_cluste
     world_run(w);
     world_destroy(w);
 }
+
+/* The third founder's disk stops after that many calls. Returns whether it had written entry 1
+ * by then, which is then lost. */
+static bool interrupt_bootstrap(struct world *w, uint64_t calls)
+{
+    struct node *n = &w->nodes[2];
+    while (!n->up || member_state(n->member) != MEMBER_FORMING) {
+        CHECK(w->now_us < 10 * WORLD_SECOND);
+        world_run_for(w, WORLD_MS / 10);
+    }
+    fake_disk_stop_after(n->disk, calls);
+    while (n->up && member_state(n->member) != MEMBER_STOPPING) {
+        CHECK(w->now_us < 10 * WORLD_SECOND);
+        world_run_for(w, WORLD_MS / 10);
+    }
+    if (n->up) {
+        node_crash(n, false);
+    }
+    return lost_tail_inflict(n, &(struct lost_tail){LOST_TAIL_TRUNCATED, UINT32_MAX, true});
+}
+
+static void play_bootstrap(void *arg)
+{
+    (void)arg;
+    const struct world_options options = {.seed = 1, .calm = true};
+    struct world *w = world_create(&options);
+    for (uint64_t calls = 0; !interrupt_bootstrap(w, calls); calls++) {
+        world_destroy(w);
+        w = world_create(&options);
+    }
+    struct node *n = &w->nodes[2];
+    node_start(n);
+    while (storage_wal(n->storage, STORAGE_RAFT) == NULL) {
+        CHECK(w->now_us < 10 * WORLD_SECOND);
+        world_run_for(w, WORLD_MS / 10);
+    }
+    CHECK(storage_control(n->storage)->era_count == 0);
+    CHECK(wal_end_unknown(storage_wal(n->storage, STORAGE_RAFT)));
+    world_run_for(w, 10 * WORLD_SECOND);
+    CHECK(w->counts.acked_writes > 0); /* clients are served only when all founders have joined */
+    world_run(w);
+    world_destroy(w);
+}
+
+TEST(lost_tail, a_founder_that_loses_the_end_of_its_first_segment_is_repaired)
+{
+    char text[TEXT_SIZE];
+    EXPECT(!test_aborts(play_bootstrap, NULL, text, sizeof text));
+    EXPECT_STR(text, "");
+}

@@ -60,11 +60,13 @@ static enum err_code check_no_state(const struct bootstrap_job *f, struct err *e
     return code;
 }
 
-/* libraft's bootstrap: every founder starts from the same entry 1 of term 1. */
+/* libraft's bootstrap: every founder starts from the same entry 1 of term 1. A log that has lost
+ * its end since an interrupted bootstrap takes no append, and gets the entry through log repair. */
 static enum err_code write_first_entry(struct storage *s, struct bytes payload, struct err *e)
 {
     struct wal *w = storage_wal(s, STORAGE_RAFT);
-    if (payload.size == 0 || wal_index_last(w) > 0 || wal_index_first(w) > 1) {
+    if (payload.size == 0 || wal_index_last(w) > 0 || wal_index_first(w) > 1 ||
+        wal_end_unknown(w)) {
         return ERR_OK;
     }
     struct wal_entry first = {.index = 1, .term = 1, .type = WAL_CHANGE, .payload = payload};
