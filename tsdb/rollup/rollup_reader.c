@@ -252,12 +252,8 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
         struct aggregate_state *states = out->states + out->items[out->recent].states_at;
         for (size_t i = 0; i < r->request->aggregate_count; i++) {
             const struct aggregate *a = &r->request->aggregates[i];
-            uint64_t words[STATE_WORDS_MAX] = {0};
-            for (size_t k = 0; k < STATE_WORDS_MAX && l->columns[i] + k < rows->column_count; k++) {
-                words[k] = rows->columns[l->columns[i] + k].words[row];
-            }
-            struct aggregate_state s =
-                rollup_state_of_words(a, words, rows->times[row], r->series->id);
+            struct aggregate_state s;
+            rollup_state_of_words(a, rows, l->columns[i], row, &s);
             aggregate_merge(a, &states[i], &s);
         }
     }
@@ -280,6 +276,7 @@ static enum err_code read_stored(struct rollup_reader *r, struct buckets *out, s
     }
     rows_clear(&l->rows);
     enum err_code code = series_reader_next(l->reader, &l->rows, r->batch_max, done, e);
+    l->rows.series_id = r->series->id;
     return code == ERR_OK ? add_stored(r, l, out, group, e) : code;
 }
 

@@ -30,26 +30,28 @@ void rollup_words_of_state(const struct aggregate *a, const struct aggregate_sta
     }
 }
 
-struct aggregate_state rollup_state_of_words(const struct aggregate *a, const uint64_t *words,
-                                             int64_t start, uint64_t series_id)
+void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
+                           size_t row, struct aggregate_state *s)
 {
-    struct aggregate_state s = {.count = words[0]};
-    if (s.count == 0 || a->function == AGGREGATE_COUNT) {
-        return s;
+    const struct rows_column *words = rows->columns + column;
+    uint64_t count = words[0].words[row];
+    *s = (struct aggregate_state){.count = count};
+    if (count == 0 || a->function == AGGREGATE_COUNT) {
+        return;
     }
+    uint64_t word = words[1].words[row];
     if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
-        s.extreme = words[1];
+        s->extreme = word;
     } else if (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) {
-        s.count = 1;
-        s.end = (struct end_value){words[1], (int64_t)((uint64_t)start + words[2]), series_id,
-                                   words[0] == END_NULL};
+        int64_t time = (int64_t)((uint64_t)rows->times[row] + words[2].words[row]);
+        s->count = 1;
+        s->end = (struct end_value){word, time, rows->series_id, count == END_NULL};
     } else if (value_is_real(a->type)) {
-        memcpy(&s.real_sum.value, &words[1], sizeof words[1]);
-        s.real_sum.overflows = words[2];
+        memcpy(&s->real_sum.value, &word, sizeof word);
+        s->real_sum.overflows = words[2].words[row];
     } else {
-        s.wide_sum = (struct wide_sum){words[1], words[2]};
+        s->wide_sum = (struct wide_sum){word, words[2].words[row]};
     }
-    return s;
 }
 
 /* --- runs --- */

@@ -15,8 +15,10 @@
 /* Equal content gives equal words. 'start' is that of the bucket. */
 void rollup_words_of_state(const struct aggregate *a, const struct aggregate_state *s,
                            int64_t start, uint64_t *words);
-struct aggregate_state rollup_state_of_words(const struct aggregate *a, const uint64_t *words,
-                                             int64_t start, uint64_t series_id);
+/* A row is a stored bucket of the source's series rows->series_id. The aggregate's words are in the
+ * columns from 'column' on. */
+void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
+                           size_t row, struct aggregate_state *s);
 
 /* 'words' NULL: the bucket is removed. *before starts as INT64_MIN. */
 void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint64_t *words,
