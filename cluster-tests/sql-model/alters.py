@@ -12,7 +12,7 @@ def word(h, column):
 
 
 def add(h, shape, type_names=TYPES):
-    role = h.rng.choice([COLUMN, COLUMN, COLUMN, TAG, TAG, PRIMARY])
+    role = h.rng.choice([COLUMN, COLUMN, COLUMN, TAG, TAG, TAG if shape.keeps_key else PRIMARY])
     column = new_column(h, role, type_names, not_null=False)
     if h.free_names and h.chance(0.5):  # the values of a dropped column must not come back
         column.name = h.free_names.pop()

@@ -281,10 +281,12 @@ def refresh(h, shape):
 
 
 def alter_unused(h, shape):
-    """Views forbid a change of the columns that they use."""
+    """Views forbid a change of the columns that they use. A new primary tag would give first() and
+    last() rows of equal time, of which either is right."""
     used = [column for view in h.views_of(shape) for column in view.used] + shape.having(TIME)
     rest = dataclasses.replace(shape, columns=[c for c in shape.columns if c not in used])
     rest.needs_sql = lambda: True  # so that each action is a statement
+    rest.keeps_key = any(re.search(r"first\(|last\(", view.query) for view in h.views_of(shape))
     if shape in h.hypertables or not rest.columns:
         return []
     steps = alters.alter(h, rest)

@@ -49,6 +49,7 @@ class Shape:
     tags_last: bool = False  # in SELECT *, also after ALTER TABLE
     joins_rows: bool = False
     large: bool = False  # too large for random joins
+    keeps_key: bool = False  # no primary tag may be added
 
     def having(self, *roles):
         return [column for column in self.columns if column.role in roles]
