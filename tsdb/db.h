@@ -29,6 +29,7 @@ struct tsdb {
     struct versions versions;
     struct last_rows *last_rows; /* readers' alone */
     struct part_cache *part_cache;
+    struct cold_store *cold; /* borrowed; may be NULL */
     struct key_cache *key_cache;
     struct sessions *sessions;
     struct change_log *changes;

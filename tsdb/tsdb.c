@@ -188,6 +188,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->generation_next = 1;
     versions_init(&db->versions);
     db->last_rows = last_rows_new();
+    db->cold = options->cold;
     db->part_cache = part_cache_new(LIMIT_PART_CACHE_SIZE_MAX);
     db->key_cache = key_cache_new(options->key_cache_size > 0 ? (size_t)options->key_cache_size
                                                               : KEY_CACHE_SIZE_DEFAULT);

@@ -63,12 +63,15 @@ enum tsdb_weaken {
     TSDB_WEAKEN_ROLLUP_FROZEN = 1 << 18, /* R8: a cleared cutoff takes the frozen boundary along */
 };
 
+struct cold_store;
+
 struct tsdb_options {
     struct io *io;
     const struct log *log;     /* may be NULL */
     const char *dir;           /* of the checkpoints alone; made if missing */
     uint64_t checkpoint_index; /* what the control file names; 0: none, the state is empty */
     uint64_t key_cache_size;   /* bytes for the indexes of ordinary tables; 0: a default */
+    struct cold_store *cold;   /* reads cold parts, and outlives the state; NULL: there is none */
     bool forget_sessions;      /* test switch for safety-rules.md E1; a release build ignores it */
     unsigned weaken;           /* enum tsdb_weaken */
 };

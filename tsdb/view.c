@@ -57,6 +57,22 @@ size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
     return count;
 }
 
+bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until)
+{
+    const struct part_set *parts = v->version->parts;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            const struct part *p = parts->items[i][j];
+            const struct extent *x =
+                part_is_cold(p) ? extents_find(part_extents(p), table_id) : NULL;
+            if (x != NULL && x->time_last >= from && x->time_first <= until) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
 {
     row_merge_hide(m, v->version->tombstones, s->id);

@@ -42,6 +42,9 @@ size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX]);
 /* Series of a table that the view has are the first ones of its set. */
 size_t view_series_count(const struct tsdb_view *v, const struct table *t);
+/* Whether a cold part may have rows of the table in these times, which are both included. A reader
+ * of those may have to wait for the object store (cold_wait.h). No I/O. */
+bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until);
 /* Gives a merge all places where the view has rows of a series, newest first. */
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m);
 

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
+#include "tsdb/cold/cold_layout.h"
 #include "tsdb/store/key_cache.h"
 
 /* Of a block: its head, and of few columns all, in one call. */
@@ -32,6 +33,9 @@ struct part {
     struct part_cache *cache;
     struct key_holder keys;
     char name[PART_NAME_SIZE];
+    bool is_cold; /* then it has no content */
+    struct cold_store *store;
+    struct cold_location location;
 };
 
 void part_name(struct hash128 hash, char dst[PART_NAME_SIZE])
@@ -244,8 +248,30 @@ struct part *part_lost(const struct part_info *info)
     return p;
 }
 
+struct part *part_cold(struct cold_store *store, const struct part_info *info,
+                       const struct cold_location *location)
+{
+    CHECK(hash128_equal(info->hash, location->key.hash));
+    struct part *p = new_part(info);
+    p->is_cold = true;
+    p->store = store;
+    p->location = *location;
+    return p;
+}
+
+bool part_is_cold(const struct part *p)
+{
+    return p->is_cold;
+}
+
+const struct cold_location *part_location(const struct part *p)
+{
+    return p->is_cold ? &p->location : NULL;
+}
+
 enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct err *e)
 {
+    CHECK(!p->is_cold);
     struct content *c = NULL;
     enum err_code code = open_content(io, dir, p, &c, e);
     if (code != ERR_OK) {
@@ -265,7 +291,7 @@ bool part_is_damaged(const struct part *p)
 
 void part_set_damaged(struct part *p)
 {
-    atomic_store_explicit(&p->damaged, true, memory_order_release);
+    atomic_store_explicit(&p->damaged, !p->is_cold, memory_order_release);
 }
 
 /* What is wrong with the file is damage, whether its bytes are wrong or can't be had. */

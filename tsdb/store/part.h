@@ -78,6 +78,8 @@ bool part_hash(const char *name, struct hash128 *hash);
 
 /* --- reading --- */
 
+struct cold_location;
+struct cold_store;
 struct key_holder;
 struct part;
 
@@ -102,13 +104,29 @@ void part_use_cache(struct part *p, struct part_cache *cache);
 
 struct key_holder *part_key_holder(struct part *p); /* see key_cache.h */
 
+/* --- cold parts --- */
+
+/* A part whose bytes are in the object store. No I/O: each read opens what it needs. 'info' has the
+ * hash and size of the upload. Without a store (NULL), reads fail with ERR_UNAVAILABLE. A cold part
+ * is never marked as damaged: cold_store_take_damaged() reports its damage. */
+struct part *part_cold(struct cold_store *store, const struct part_info *info,
+                       const struct cold_location *location);
+bool part_is_cold(const struct part *p);
+const struct cold_location *part_location(const struct part *p); /* NULL: it is local */
+/* Whether a cold part has rows of a series, deleted or not. It reads the part's summary, so it may
+ * wait for the store (cold_wait.h) and fail as in cold_objects.h. Any thread. */
+MUST_CHECK enum err_code part_lists_series(struct part *p, uint64_t series_id, bool *lists,
+                                           struct err *e);
+
+/* --- indexes and raw bytes --- */
+
 struct part_indexes {
     uint16_t version; /* of the part */
     struct part_index own;
     struct part_index shared;
 };
 
-/* Valid while the part is open. NULL: its file could not be opened. */
+/* Valid while the part is open. NULL: its file could not be opened, or it is cold. */
 const struct part_indexes *part_indexes(const struct part *p);
 /* Bytes of the file as the disk has them, whatever is cached. A failure is damage. */
 MUST_CHECK enum err_code part_read_raw(struct part *p, uint64_t offset, void *dst, size_t size,

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Single requests for the objects of cold parts, and the rule that tells an outage from damage.
+ *
+ * An object that is missing or wrong is damage only if the identity object of its cluster is
+ * readable (rule O14). Otherwise the URL, the endpoint or the whole bucket is at fault.
+ *
+ *   identity:  the text "tidemark cluster CLUSTER" and a newline
+ *
+ *   ERR_CORRUPT      the object is missing or wrong, and the identity is readable
+ *   ERR_CANCELLED    the handle's owner has asked for it
+ *   ERR_UNAVAILABLE  every other failure, also refused credentials
+ *
+ * Calls block. */
+#ifndef TIDEMARK_TSDB_COLD_COLD_OBJECTS_H
+#define TIDEMARK_TSDB_COLD_COLD_OBJECTS_H
+
+#include "tsdb/cold/cold_layout.h"
+
+/* Must precede a cluster's first upload. It may be repeated. */
+MUST_CHECK enum err_code cold_identity_put(const struct cold_place *p, uint64_t cluster_id,
+                                           struct err *e);
+/* Never ERR_CORRUPT. */
+MUST_CHECK enum err_code cold_identity_check(const struct cold_place *p, uint64_t cluster_id,
+                                             struct err *e);
+/* For a caller that has found a missing or wrong object, which 'e' describes. Returns one of the
+ * three codes above. */
+MUST_CHECK enum err_code cold_objects_judge(const struct cold_place *p, uint64_t cluster_id,
+                                            struct err *e);
+
+/* Turns the result of a function of object_store.h into ERR_OK or one of the last two codes. */
+MUST_CHECK enum err_code cold_objects_result(enum err_code code, struct err *e);
+/* Appends the whole range of one object, or nothing. */
+MUST_CHECK enum err_code cold_objects_get(const struct cold_place *p, const struct cold_key *key,
+                                          uint64_t number, struct object_range range,
+                                          struct buf *out, struct err *e);
+/* Lists the objects below the key and removes up to 16 of them. *done: the listing had no more. */
+MUST_CHECK enum err_code cold_objects_remove(const struct cold_place *p, const struct cold_key *key,
+                                             bool *done, struct err *e);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A node's way to read cold parts: the object store, a bounded cache on disk, and fetch threads.
+ *
+ * The cache is one file that starts empty and is never synced. A failure of its disk only costs
+ * requests. Without fetch threads, a reader makes its own requests, one thread at a time.
+ *
+ * A read fails with the codes of cold_objects.h. A reader's thread says with cold_wait.h whether it
+ * may wait for the store, and for how long. Any thread, except for opening and closing. */
+#ifndef TIDEMARK_TSDB_COLD_COLD_STORE_H
+#define TIDEMARK_TSDB_COLD_COLD_STORE_H
+
+#include "tsdb/cold/cold_layout.h"
+
+enum { COLD_PIECE_SIZE = 256 * 1024, COLD_FETCH_THREADS = 8 };
+
+struct cold_store;
+
+/* The texts are copied. 'io' and 'stores' are borrowed. */
+struct cold_store_options {
+    struct io *io;
+    const struct object_stores *stores;
+    const char *url;              /* of --object-store, without a final slash */
+    const char *cache_dir;        /* the file "object-cache" stands there; NULL: no cache on disk */
+    const char *parts_dir;        /* a part's file is read while it is still there; NULL: never */
+    uint64_t cache_size;          /* bytes on disk at most */
+    uint64_t free_size;           /* the cache leaves so many bytes of its disk free */
+    uint32_t piece_size;          /* 0: COLD_PIECE_SIZE */
+    bool has_threads;             /* the host calls cold_store_serve() */
+    bool takes_outage_for_damage; /* test switch for rule O14 */
+};
+
+struct cold_store_counts {
+    uint64_t request_count;
+    uint64_t failure_count; /* of those */
+    uint64_t fetched_size;
+    uint64_t hit_count; /* reads of a piece that was cached */
+    uint64_t miss_count;
+    uint64_t cache_size; /* bytes on disk now */
+};
+
+/* Makes no connection. The caller owns the result, which must outlive every cold part. */
+struct cold_store *cold_store_open(const struct cold_store_options *options);
+void cold_store_close(struct cold_store *s); /* NULL is fine; the fetch threads have ended */
+
+/* The body of a fetch thread. It returns after cold_store_stop(). */
+void cold_store_serve(struct cold_store *s);
+/* Ends all waiting. Later reads that need the store fail with ERR_UNAVAILABLE. */
+void cold_store_stop(struct cold_store *s);
+
+/* Shrinks the cache until its disk has 'free_size' bytes free, or the cache is empty. That replaces
+ * the option. It uses the disk but never the store. */
+void cold_store_yield(struct cold_store *s, uint64_t free_size);
+
+/* Takes a key under which a reader has found damage. False: there is none. A key is reported again
+ * when another read fails. */
+bool cold_store_take_damaged(struct cold_store *s, struct cold_key *out);
+struct cold_store_counts cold_store_counts(struct cold_store *s);
+
+#endif

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/cold/cold_wait.h"
+
+#include <stddef.h>
+
+static _Thread_local struct cold_wait current;
+
+struct cold_wait cold_wait_set(struct cold_wait wait)
+{
+    struct cold_wait before = current;
+    current = wait;
+    return before;
+}
+
+bool cold_wait_is_forbidden(void)
+{
+    return current.is_forbidden;
+}
+
+bool cold_wait_is_cancelled(void)
+{
+    return current.is_cancelled != NULL && current.is_cancelled(current.context);
+}
