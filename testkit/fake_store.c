@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
 
@@ -17,11 +18,16 @@ struct handle {
 
 static size_t position_of(const struct fake_objects *set, const char *url)
 {
-    size_t i = 0;
-    while (i < set->count && strcmp(set->items[i].url, url) < 0) {
-        i++;
+    size_t low = 0;
+    for (size_t high = set->count; low < high;) {
+        size_t middle = low + ((high - low) / 2);
+        if (strcmp(set->items[middle].url, url) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
     }
-    return i;
+    return low;
 }
 
 static struct fake_object *find_in(const struct fake_objects *set, const char *url)
@@ -61,10 +67,15 @@ static void clear(struct fake_objects *set)
 
 static void change(struct fake_store *f, const char *url, struct bytes content, bool is_removal)
 {
-    drop(&f->objects, find_in(&f->objects, url));
+    struct fake_object *old = find_in(&f->objects, url);
+    bool destroys = old != NULL && (is_removal || !bytes_equal(buf_bytes(&old->content), content));
+    drop(&f->objects, old);
     if (!is_removal) {
         insert(&f->objects, position_of(&f->objects, url), url, content)->time_s =
             io_wall_us(fake_disk_io(f->disk)) / 1000000;
+    }
+    if (destroys && f->watch.destroyed != NULL) {
+        f->watch.destroyed(f->watch.context, url);
     }
 }
 
@@ -75,12 +86,30 @@ static struct fake_store *fake_of(struct object_store *s)
     return ((struct handle *)s)->fake;
 }
 
+static bool draws(struct fake_store *f, unsigned per_thousand)
+{
+    bool strikes = per_thousand > 0 && random_chance(&f->random, per_thousand, 1000);
+    f->fault_count += strikes ? 1 : 0;
+    return strikes;
+}
+
+static void announce(struct fake_store *f, enum fake_store_request kind, const char *url)
+{
+    if (f->watch.request != NULL) {
+        f->watch.request(f->watch.context, kind, url);
+    }
+}
+
 /* Counts an attempt, and returns its result unless it has another error. */
 static enum err_code attempt(struct fake_store *f, enum fake_store_fate *fate, struct err *e)
 {
     uint64_t number = f->attempt_count++;
     bool fails = number >= f->failure_first && number - f->failure_first < f->failure_count;
     *fate = FAKE_STORE_APPLIED;
+    if (!fails && draws(f, f->faults.timeouts)) {
+        *fate = (enum fake_store_fate)random_below(&f->random, FAKE_STORE_FATE_COUNT);
+        return err_set(e, ERR_UNAVAILABLE, "the fake store has timed out");
+    }
     if (!fails) {
         return ERR_OK;
     }
@@ -92,9 +121,17 @@ static enum err_code request_change(struct fake_store *f, const char *url, struc
                                     bool is_removal, struct err *e)
 {
     enum fake_store_fate fate;
+    announce(f, is_removal ? FAKE_STORE_REMOVE : FAKE_STORE_PUT, url);
     enum err_code code = attempt(f, &fate, e);
+    bool creates = code == ERR_OK && !is_removal && find_in(&f->objects, url) == NULL;
+    if (creates && draws(f, f->faults.lost_puts)) {
+        return ERR_OK;
+    }
     if (fate == FAKE_STORE_APPLIED) {
         change(f, url, content, is_removal);
+        if (creates && draws(f, f->faults.damaged_puts)) {
+            fake_store_damage(f, find_in(&f->objects, url));
+        }
     } else if (fate == FAKE_STORE_DELAYED) {
         insert(&f->delayed, f->delayed.count, url, content)->is_removal = is_removal;
     }
@@ -116,6 +153,7 @@ static enum err_code get(struct object_store *s, const char *url, struct object_
                          struct buf *out, struct object_info *info, struct err *e)
 {
     enum fake_store_fate fate;
+    announce(fake_of(s), FAKE_STORE_GET, url);
     const struct fake_object *o = find_in(&fake_of(s)->objects, url);
     if (attempt(fake_of(s), &fate, e) != ERR_OK) {
         return ERR_UNAVAILABLE;
@@ -134,9 +172,11 @@ static enum err_code get(struct object_store *s, const char *url, struct object_
 /* The token is the URL at which the next page begins. */
 static enum err_code list(struct object_store *s, struct object_page *page, struct err *e)
 {
-    const struct fake_objects *all = &fake_of(s)->objects;
+    struct fake_store *f = fake_of(s);
+    const struct fake_objects *all = f->lists_stale ? &f->stale : &f->objects;
     enum fake_store_fate fate;
-    if (attempt(fake_of(s), &fate, e) != ERR_OK) {
+    announce(f, FAKE_STORE_LIST, page->prefix);
+    if (attempt(f, &fate, e) != ERR_OK) {
         return ERR_UNAVAILABLE;
     }
     size_t size = strlen(page->prefix);
@@ -224,6 +264,7 @@ void fake_store_deinit(struct fake_store *f)
     clear(&f->objects);
     clear(&f->delayed);
     clear(&f->uploads);
+    clear(&f->stale);
 }
 
 void fake_store_fail(struct fake_store *f, uint64_t skip_count, uint64_t count,
@@ -234,13 +275,48 @@ void fake_store_fail(struct fake_store *f, uint64_t skip_count, uint64_t count,
     f->fate = fate;
 }
 
+void fake_store_set_faults(struct fake_store *f, struct fake_store_faults faults)
+{
+    f->faults = faults;
+    f->random = random_seeded(faults.seed);
+}
+
 void fake_store_deliver(struct fake_store *f)
 {
-    for (size_t i = 0; i < f->delayed.count; i++) {
-        const struct fake_object *o = &f->delayed.items[i];
-        change(f, o->url, buf_bytes(&o->content), o->is_removal);
+    while (f->delayed.count > 0) {
+        fake_store_deliver_one(f, 0);
     }
-    clear(&f->delayed);
+}
+
+void fake_store_deliver_one(struct fake_store *f, size_t position)
+{
+    CHECK(position < f->delayed.count);
+    struct fake_object *o = &f->delayed.items[position];
+    change(f, o->url, buf_bytes(&o->content), o->is_removal);
+    drop(&f->delayed, o);
+}
+
+void fake_store_list_stale(struct fake_store *f, bool is_stale)
+{
+    clear(&f->stale);
+    f->lists_stale = is_stale;
+    for (size_t i = 0; is_stale && i < f->objects.count; i++) {
+        const struct fake_object *o = &f->objects.items[i];
+        insert(&f->stale, i, o->url, buf_bytes(&o->content))->time_s = o->time_s;
+    }
+}
+
+void fake_store_damage(struct fake_store *f, struct fake_object *o)
+{
+    if (o->content.size == 0) {
+        return;
+    }
+    size_t offset = (size_t)random_below(&f->random, o->content.size);
+    if (random_chance(&f->random, 1, 2)) {
+        o->content.size = offset;
+    } else {
+        o->content.data[offset] ^= (uint8_t)(1U << random_below(&f->random, 8));
+    }
 }
 
 void fake_store_pass_time(struct fake_store *f, uint64_t duration_ms)
