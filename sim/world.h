@@ -6,7 +6,8 @@
  *
  * Parts:
  *   world.c   time: whose turn is next
- *   node.c    a directory, and the process on it: lanes, links, start, crash
+ *   node.c    a directory, and the process on it: lanes, start, crash
+ *   links.c   its peer connections
  *   chaos.c   when what breaks, within what the cluster must survive
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
