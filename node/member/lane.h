@@ -12,6 +12,8 @@
  *               read would delay the acknowledgement of all writes.
  *   LANE_READ   The first rows of short scans, kept apart from long work.
  *   LANE_ARCHIVE Writes archive files and runs archive_command, which may hang.
+ *   LANE_TIER   Moves parts to the object store and back. Its requests may hang.
+ *   LANE_COLD   Reads that may wait for the object store.
  *   LANE_POOL   Checkpoints, snapshots and long scans. The member's jobs are short
  *               and run before those of clients, because stalled writes and
  *               lagging peers wait for them. Reads of all rows get no priority.
@@ -25,7 +27,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum lane { LANE_LOG, LANE_APPLY, LANE_READ, LANE_ARCHIVE, LANE_POOL, LANE_COUNT };
+enum lane {
+    LANE_LOG,
+    LANE_APPLY,
+    LANE_READ,
+    LANE_ARCHIVE,
+    LANE_TIER,
+    LANE_COLD,
+    LANE_POOL,
+    LANE_COUNT,
+};
 
 struct job {
     struct job *next; /* of the queue it is in */

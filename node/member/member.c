@@ -237,6 +237,8 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.recovery_grace_ms = o->recovery_grace_ms;
     m->options.weaken = o->weaken;
     m->options.weaken_state = o->weaken_state;
+    m->options.weaken_tier = o->weaken_tier;
+    m->options.tier = o->tier;
     m->options.cluster_version_max =
         o->cluster_version_max != 0 ? o->cluster_version_max : CLUSTER_VERSION_MAX;
     m->options.cluster_version_new = o->cluster_version_new;

@@ -69,7 +69,23 @@ struct member_host {
     void (*stopped)(void *context, int exit_code, const char *reason);
 };
 
+struct cold_store;
 struct object_stores;
+
+/* The object store for cold parts. The pointers are borrowed, and all NULL without one. A number
+ * that is 0 takes its default. */
+struct member_tier_options {
+    const char *url; /* without a final slash */
+    const struct object_stores *stores;
+    struct cold_store *cold; /* for reads, with the cache; it has the same URL */
+    uint32_t object_size;    /* COLD_OBJECT_SIZE */
+    uint32_t claim_count;    /* claims between the release of a key and its deletion: 24 */
+    uint64_t claim_ms;       /* between two claims: an hour */
+    uint64_t listing_ms;     /* between two listings, and two scrubs of one part: a day */
+    uint64_t retry_ms;       /* after a failed request, doubled up to 16 times that: a second */
+    uint64_t look_ms;        /* between two searches for parts that are due: 10 s */
+    uint64_t gather_ms;      /* a step waits so long for a checkpoint before it causes one: 10 s */
+};
 
 struct member_options {
     const struct member_host *host;
@@ -100,6 +116,8 @@ struct member_options {
     const char *archive_dir;                    /* NULL or "": none */
     const struct object_stores *archive_stores; /* borrowed; set if archive_dir is a URL */
     bool archive_command_allowed;
+    struct member_tier_options tier;
+    unsigned weaken_tier; /* enum tier_weaken, for the member and its state */
 };
 
 enum member_state {

@@ -78,6 +78,8 @@ struct member_config {
     size_t checkpoint_step;
     unsigned weaken;       /* member_weaken.h */
     unsigned weaken_state; /* enum tsdb_weaken */
+    unsigned weaken_tier;  /* enum tier_weaken */
+    struct member_tier_options tier;
 };
 
 struct member {
@@ -141,6 +143,9 @@ struct member {
     struct member_autovacuum autovacuum;
     struct member_snapshots snapshot;
     struct archiver *archiver;
+
+    /* tier/ */
+    struct tier_mover *tier;
 
     /* repair/ */
     struct member_repair repair;

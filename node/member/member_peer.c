@@ -701,6 +701,7 @@ static void take_message(struct member *m, uint64_t peer_id,
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_LOCKS:
         member_locks_message(m, peer_id, data_of(p->locks));
         break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_TIER_REPORT:
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__NOT_SET:
     case _TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__CASE_IS_INT_SIZE:
         break; /* of a newer version */

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tiering, as the services see it: its status, and the requests of administrators.
+ * tier_mover.h describes the protocol between the nodes and the object store. Loop thread. */
+#ifndef TIDEMARK_NODE_MEMBER_TIER_MEMBER_TIER_H
+#define TIDEMARK_NODE_MEMBER_TIER_MEMBER_TIER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "node/member/member.h"
+#include "tsdb/cold/cold_store.h"
+
+enum { MEMBER_TIER_TEXT_SIZE = 400, MEMBER_TIER_CLAIMS_MAX = 8 };
+
+enum tier_work { TIER_COOLING, TIER_THAWING, TIER_DELETING, TIER_WORK_COUNT };
+
+/* The values travel between nodes. */
+enum tier_cause {
+    TIER_UNBLOCKED,
+    TIER_NO_STORE,      /* a member runs without --object-store */
+    TIER_OTHER_STORE,   /* a member has another URL */
+    TIER_STORE_FAILS,   /* requests of a member fail */
+    TIER_MEMBER_SILENT, /* a member does not report */
+    TIER_MEMBER_NEEDS,  /* a member keeps a checkpoint, view or backup that needs a retired key */
+    TIER_DIVERGED,      /* the voters disagree about their data */
+    TIER_NO_SPACE,      /* a member has no room for a part */
+    TIER_DAMAGED,       /* a part or its objects are damaged */
+    TIER_FOREIGN_CLAIM, /* another cluster with the same id uses the store */
+    TIER_CAUSE_COUNT,
+};
+
+struct tier_blocker {
+    enum tier_cause cause;
+    char node[LIMIT_NAME_SIZE_MAX + 1]; /* "": no single node */
+    char text[MEMBER_TIER_TEXT_SIZE];   /* what blocks and what to do; "" if nothing does */
+};
+
+struct tier_amount {
+    uint64_t count; /* parts or keys */
+    uint64_t size;
+};
+
+/* Of this process. Steps are counted by the node that proposed them. */
+struct tier_counters {
+    uint64_t cooled_count, thawed_count, deleted_count, repaired_count;
+    uint64_t uploaded_size, downloaded_size, scrubbed_size;
+    uint64_t failure_count; /* of requests, other than those of scans */
+};
+
+struct member_tier_status {
+    bool has_store;
+    const char *url; /* "" without a store; lives as long as the member */
+
+    /* The replicated state, as of this node's last checkpoint entry. */
+    struct tier_amount cold, uploading, thawed, borrowed, retired, released;
+    struct tier_amount due;        /* local parts that are to become cold, with 'uploading' */
+    struct tier_amount due_thaw;   /* cold parts that are to be rewritten */
+    struct tier_amount unverified; /* cold parts whose files this node still keeps (rule O5) */
+
+    /* As the leader sees it. A follower repeats the leader's last report. */
+    struct tier_blocker blockers[TIER_WORK_COUNT];
+    uint64_t damaged_count; /* cold parts whose objects are missing or wrong */
+    struct tier_amount orphans; /* objects that the log does not know, at the last listing */
+    uint64_t foreign_claims[MEMBER_TIER_CLAIMS_MAX]; /* shown as 16 hexadecimal digits */
+    size_t foreign_claim_count;
+
+    /* Of this node. */
+    uint64_t failing_ms; /* for how long its requests have failed; 0: the last one was answered */
+    char last_error[MEMBER_TIER_TEXT_SIZE]; /* "": none since the start */
+    struct tier_counters counters;
+    struct cold_store_counts cache;
+};
+
+/* Cheap. All zeros but for the store if tiering was never used. */
+void member_tier_status(const struct member *m, struct member_tier_status *out);
+const char *tier_cause_name(enum tier_cause cause); /* "no_store"; "" for TIER_UNBLOCKED */
+/* NULL without --object-store. */
+struct cold_store *member_cold_store(const struct member *m);
+
+/* The requests work on any node, and need an administrator as r->actor. They have no time limit
+ * but r->deadline_ms. ERR_UNAVAILABLE, ERR_UNKNOWN_OUTCOME: the leader changed or the store fails,
+ * and the request can be repeated. ERR_STATE: something else blocks, which the text names. */
+
+/* Takes a checkpoint, and replies when no part is due and no connected member keeps the file of a
+ * cold part. reply->result.rows is the number of parts that became cold meanwhile. */
+void member_tier_now(struct member *m, struct member_request *r);
+/* For VACUUM (COLD): replies when the cold parts with dead rows are thawed. A plain vacuum then
+ * rewrites them. reply->result.rows is their number. */
+void member_tier_thaw(struct member *m, struct member_request *r);
+/* Lets deleting go on despite a foreign claim (rule O11). ERR_NOT_FOUND: it is not listed. */
+void member_tier_dismiss(struct member *m, uint64_t claim, struct member_request *r);
+
+#endif
