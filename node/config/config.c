@@ -393,6 +393,34 @@ static enum err_code check_buckets(struct config *c, struct err *e)
     return ERR_OK;
 }
 
+/* Without this option the node also refuses ts.tier.cold_after. */
+#ifdef TIDEMARK_VERIFY
+enum { TIERING_IS_OFFERED = 1 };
+#else
+enum { TIERING_IS_OFFERED = 0 };
+#endif
+
+static enum err_code check_object_store(struct config *c, struct err *e)
+{
+    char place[IO_PATH_MAX];
+    if (c->object_store[0] == '\0') {
+        return ERR_OK;
+    }
+    if (TIERING_IS_OFFERED == 0) {
+        return err_set(e, ERR_INVALID, "object-store: this build does not offer tiering");
+    }
+    if (object_url_read_place(bytes_str(c->object_store), place, e) != ERR_OK) {
+        return err_wrap(e, "object-store");
+    }
+    memcpy(c->object_store, place, strlen(place) + 1);
+    if (object_url_is_within(place, c->allow_buckets)) {
+        return err_set(e, ERR_INVALID,
+                       "allow-buckets includes object-store, which EXPORT could then change; "
+                       "allow only another prefix");
+    }
+    return ERR_OK;
+}
+
 static enum err_code check_cluster(const struct config *c, struct err *e)
 {
     if (!c->cluster) {
@@ -471,6 +499,9 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
     }
     if (code == ERR_OK) {
         code = check_buckets(out, e);
+    }
+    if (code == ERR_OK) {
+        code = check_object_store(out, e);
     }
     if (code == ERR_OK && out->reset_admin_password && out->admin_password_file[0] == '\0') {
         code = err_set(e, ERR_INVALID,

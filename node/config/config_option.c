@@ -70,6 +70,13 @@ static const struct config_option options[] = {
     {"object-credentials", OPTION_TEXT, FIELD(object_credentials),
      .fallback_help = "as the variables AWS_* say", .value_help = "FILE",
      .help = "the credentials for buckets, in AWS's format; changes of the file need no restart"},
+    {"object-store", OPTION_TEXT, FIELD(object_store), .fallback_help = "none", .value_help = "URL",
+     .help =
+         "where parts older than ts.tier.cold_after are kept, as s3://bucket/prefix; give every "
+         "node the same URL"},
+    {"object-cache-size", OPTION_SIZE, FIELD(object_cache_size),
+     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "4GiB",
+     .help = "the disk space for data that was read from object-store; 0 turns the cache off"},
     {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
      .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
              "the same list"},

@@ -517,6 +517,10 @@ static void open_member(struct host *h, const struct member_host *ops)
         .archive_command_allowed = c->allow_archive_command,
         .seed = io_entropy_u64(h->options->io),
     };
+    if (c->object_store[0] != '\0') {
+        options.tier.url = c->object_store;
+        options.tier.stores = &h->archive_stores.stores;
+    }
     h->member = member_open(&options, now_ms(h));
 }
 
