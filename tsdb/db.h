@@ -18,18 +18,22 @@ struct freeze;
 struct key_cache;
 struct last_rows;
 struct merge;
+struct tier_files;
 struct compaction_task;
 
 struct tsdb {
     struct io *io;
     const struct log *log;
     char dir[IO_PATH_MAX];
-    unsigned weaken; /* see db_is_weakened() */
+    unsigned weaken;      /* see db_is_weakened() */
+    unsigned tier_weaken; /* see tier_is_weakened() */
+    bool ignores_keys;
 
     struct versions versions;
     struct last_rows *last_rows; /* readers' alone */
     struct part_cache *part_cache;
     struct cold_store *cold; /* borrowed; may be NULL */
+    struct tier_files *tier_files;
     struct key_cache *key_cache;
     struct sessions *sessions;
     struct change_log *changes;
@@ -64,7 +68,9 @@ struct tsdb {
     atomic_size_t retained_size;
     _Atomic uint64_t written; /* bytes of parts, since it was opened */
     _Atomic uint64_t written_first;
-    _Atomic uint64_t held_size; /* see tsdb_held_size() */
+    _Atomic uint64_t held_size;    /* see tsdb_held_size() */
+    uint64_t index_kept;           /* of the oldest manifest that the last tsdb_clean() kept */
+    _Atomic uint64_t index_needed; /* see tsdb_tier_index_needed() */
 
     struct freeze *freeze; /* FROZEN; NULL: LIVE */
     atomic_bool frozen;

@@ -183,6 +183,8 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->io = options->io;
     db->log = options->log;
     db->weaken = options->weaken;
+    db->tier_weaken = options->tier_weaken;
+    db->ignores_keys = options->ignores_keys;
     memcpy(db->dir, options->dir, dir_size + 1);
     db->sessions = sessions_new();
     db->generation_next = 1;

@@ -74,6 +74,10 @@ struct tsdb_options {
     struct cold_store *cold;   /* reads cold parts, and outlives the state; NULL: there is none */
     bool forget_sessions;      /* test switch for safety-rules.md E1; a release build ignores it */
     unsigned weaken;           /* enum tsdb_weaken */
+    unsigned tier_weaken;      /* enum tier_weaken */
+    /* For replaying another cluster's log (rule O13). A part that cools keeps its own bytes, whatever
+     * was uploaded, and its file stays. */
+    bool ignores_keys;
 };
 
 /* Opens the state of a checkpoint. ERR_CORRUPT: the manifest is damaged or gone. Of

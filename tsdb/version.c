@@ -7,6 +7,7 @@
 #include "tsdb/core/index_map.h"
 #include "tsdb/leases.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/undo_list.h"
 #include "tsdb/vacuum/vacuum_state.h"
 
@@ -90,6 +91,10 @@ void part_set_unref(struct part_set *s)
         }
         mem_free(s->items[i]);
     }
+    for (size_t i = 0; i < s->thawed_count; i++) {
+        part_close(s->thawed[i]);
+    }
+    mem_free(s->thawed);
     mem_free(s);
 }
 
@@ -103,6 +108,43 @@ void part_set_put(struct part_set *s, unsigned vgroup, struct part *p)
     items[0] = p;
     s->items[vgroup] = items;
     s->counts[vgroup] = count + 1;
+}
+
+void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts, size_t count)
+{
+    CHECK(group < PART_GROUP_COUNT);
+    CHECK(s->items[group] == NULL);
+    s->items[group] = mem_array(count + 1, sizeof(struct part *));
+    s->counts[group] = count;
+    for (size_t i = 0; i < count; i++) {
+        CHECK(i == 0 || part_info(parts[i])->index_until < part_info(parts[i - 1])->index_from);
+        s->items[group][i] = part_ref(parts[i]);
+    }
+}
+
+size_t part_set_position(const struct part_set *s, unsigned group, uint64_t index)
+{
+    size_t low = 0;
+    size_t high = s->counts[group];
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (part_info(s->items[group][middle])->index_until > index) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct part *part_set_thawed(const struct part_set *s, const struct part_info *cold)
+{
+    for (size_t i = 0; i < s->thawed_count; i++) {
+        if (hash128_equal(part_info(s->thawed[i])->hash, cold->hash)) {
+            return s->thawed[i];
+        }
+    }
+    return NULL;
 }
 
 size_t part_set_count(const struct part_set *s)
@@ -184,6 +226,7 @@ static void free_version(struct version *x)
     vacuum_state_unref(x->vacuum);
     counters_unref(x->counters);
     rollups_unref(x->rollups);
+    tier_state_unref(x->tier);
     memory_unref(x->frozen);
     memory_unref(x->active);
     mem_free(x);
@@ -213,6 +256,7 @@ void versions_put(struct versions *v, struct version pieces)
     x->vacuum = pieces.vacuum;
     x->counters = pieces.counters;
     x->rollups = pieces.rollups;
+    x->tier = pieces.tier;
     x->frozen = pieces.frozen;
     x->active = pieces.active;
     x->number = ++v->number_last;
@@ -244,6 +288,7 @@ struct version versions_copy(const struct versions *v)
         .vacuum = vacuum_state_ref(x->vacuum),
         .counters = counters_ref(x->counters),
         .rollups = rollups_ref(x->rollups),
+        .tier = tier_state_ref(x->tier),
         .frozen = x->frozen == NULL ? NULL : memory_ref(x->frozen),
         .active = memory_ref(x->active),
     };
@@ -347,7 +392,8 @@ static uint64_t add_parts(struct index_map *seen, const struct part_set *parts)
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         for (size_t j = 0; j < parts->counts[i]; j++) {
             struct part *p = parts->items[i][j];
-            if (index_map_find(seen, part_info(p)->hash.low, is_same_part, p) == NULL) {
+            if (!part_is_cold(p) &&
+                index_map_find(seen, part_info(p)->hash.low, is_same_part, p) == NULL) {
                 index_map_put(seen, part_info(p)->hash.low, p);
                 size += part_info(p)->size;
             }
@@ -366,4 +412,13 @@ uint64_t versions_held_part_size(const struct versions *v)
     }
     index_map_deinit(&seen);
     return size;
+}
+
+uint64_t versions_oldest_parts(const struct versions *v)
+{
+    uint64_t oldest = UINT64_MAX;
+    for (const struct version *x = v->all; x != NULL; x = x->next) {
+        oldest = x->parts->index < oldest ? x->parts->index : oldest;
+    }
+    return oldest;
 }

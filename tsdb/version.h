@@ -33,16 +33,26 @@ struct memory {
     struct claims claims;
 };
 
-/* The parts of each VGroup, and the series files, newest first. */
+/* The parts of each VGroup, the series files and the list files, newest first. */
 struct part_set {
     unsigned references;
     struct part **items[PART_GROUP_COUNT]; /* one reference each */
     size_t counts[PART_GROUP_COUNT];
+    uint64_t index; /* of the checkpoint that it comes from */
+    /* The local files of the thawed parts, for compaction and repair. 'items' has these parts as
+     * cold ones. One reference each. */
+    struct part **thawed;
+    size_t thawed_count;
+    /* The parts that the checkpoint has decided to merge, or goes on merging. */
+    unsigned merge_vgroup;
+    uint64_t merge_from;
+    uint64_t merge_until; /* 0: none */
 };
 
 struct access;
 struct leases;
 struct rollups;
+struct tier_state;
 struct undo_list;
 struct vacuum_state;
 
@@ -61,6 +71,7 @@ struct version {
     struct vacuum_state *vacuum;
     struct counters *counters;
     struct rollups *rollups;
+    struct tier_state *tier;
     struct memory *frozen; /* being written by a checkpoint, or NULL */
     struct memory *active;
 };
@@ -76,7 +87,13 @@ struct part_set *part_set_ref(struct part_set *s);
 void part_set_unref(struct part_set *s); /* NULL is fine */
 /* Takes the reference to the part; it is the newest. */
 void part_set_put(struct part_set *s, unsigned vgroup, struct part *p);
-size_t part_set_count(const struct part_set *s);                  /* without the series files */
+/* Gives an empty group its parts, newest first, and adds a reference to each. */
+void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts, size_t count);
+/* The position of the newest part of a group that ends at or before 'index'. */
+size_t part_set_position(const struct part_set *s, unsigned group, uint64_t index);
+/* The entry of 'thawed' for a cold part; NULL: there is none. */
+struct part *part_set_thawed(const struct part_set *s, const struct part_info *cold);
+size_t part_set_count(const struct part_set *s);                  /* of the VGroups */
 uint64_t part_set_size(const struct part_set *s, unsigned group); /* bytes of its files */
 
 struct discarded; /* memory that readers of old versions may still look at */
@@ -118,5 +135,7 @@ void versions_reap(struct versions *v);
 size_t versions_retained(const struct versions *v);
 /* Owner. Bytes of the parts that only versions before the current one keep. */
 uint64_t versions_held_part_size(const struct versions *v);
+/* Owner. The oldest checkpoint whose parts a version has. */
+uint64_t versions_oldest_parts(const struct versions *v);
 
 #endif

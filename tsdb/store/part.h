@@ -55,8 +55,8 @@ enum {
     PART_NAME_SIZE = 64,
 };
 
-/* A part belongs to a VGroup, or is a series file (series_file.h). */
-enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_COUNT };
+/* A part belongs to a VGroup, or is a series file (series_file.h) or a list file (cold_list.h). */
+enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_LIST, PART_GROUP_COUNT };
 
 #define PART_MAGIC UINT32_C(0x54504d54) /* "TMPT" */
 

@@ -22,6 +22,7 @@ void vacuum_put_order(struct buf *body, const struct vacuum_order *order)
     wire_put_uint(body, PB_VACUUM_FULL, order->full ? 1 : 0);
     wire_put_uint(body, PB_VACUUM_AUTOMATIC, order->automatic ? 1 : 0);
     wire_put_uint(body, PB_VACUUM_TIME_MS, order->time_ms);
+    wire_put_uint(body, PB_VACUUM_COLD, order->cold ? 1 : 0);
 }
 
 void vacuum_put_table(struct buf *body, uint64_t table_id, uint64_t live_rows)
@@ -62,6 +63,8 @@ static bool read_order(struct bytes body, struct vacuum_order *out)
             out->analyzes = wire_bool(&c, &f);
         } else if (f.number == PB_VACUUM_FULL) {
             out->full = wire_bool(&c, &f);
+        } else if (f.number == PB_VACUUM_COLD) {
+            out->cold = wire_bool(&c, &f);
         } else if (f.number == PB_VACUUM_AUTOMATIC) {
             out->automatic = wire_bool(&c, &f);
         } else if (f.number == PB_VACUUM_TIME_MS) {

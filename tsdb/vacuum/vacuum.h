@@ -20,6 +20,7 @@ struct vacuum_order {
     bool vacuums;
     bool analyzes;
     bool full;
+    bool cold; /* needs cluster version 3 */
     bool automatic;
     uint64_t time_ms;
 };
