@@ -16,6 +16,7 @@ _Static_assert((int)STEP_BASIS == (int)PB_STEP_BASIS, "a kind is its field numbe
 _Static_assert((int)STEP_CLAIMS == (int)PB_STEP_CLAIMS, "a kind is its field number");
 _Static_assert((int)STEP_DEFINITION == (int)PB_STEP_DEFINITION, "a kind is its field number");
 _Static_assert((int)STEP_CONTROL == (int)PB_STEP_CONTROL, "a kind is its field number");
+_Static_assert((int)STEP_RECALL == (int)PB_STEP_RECALL, "a kind is its field number");
 
 static size_t varint_size(uint64_t v)
 {
@@ -40,7 +41,7 @@ enum err_code transaction_next_step(struct cursor *transaction, struct step *out
     struct wire_field f;
     if (wire_next(transaction, &f) && f.number == PB_TRANSACTION_STEPS) {
         struct cursor step = cursor_of(wire_bytes(transaction, &f));
-        bool known = wire_next(&step, &f) && f.number >= STEP_WRITE && f.number <= STEP_CONTROL;
+        bool known = wire_next(&step, &f) && f.number >= STEP_WRITE && f.number <= STEP_RECALL;
         bool in_place = known && (f.number != STEP_STAMP || transaction->size == 0);
         if (in_place && f.type == WIRE_BYTES && cursor_done(&step)) {
             *out = (struct step){(enum step_kind)f.number, f.bytes};

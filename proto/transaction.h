@@ -34,6 +34,7 @@ enum step_kind {
     STEP_CLAIMS = 8,
     STEP_DEFINITION = 9,
     STEP_CONTROL = 10,
+    STEP_RECALL = 11, /* tsdb/transaction/recall_step.h */
 };
 
 static inline bool step_changes_rows(enum step_kind kind)

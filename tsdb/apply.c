@@ -36,6 +36,7 @@ static struct tsdb_result *add_result(struct tsdb_results *r, enum command_kind 
     result->code = ERR_OK;
     result->repeated = false;
     result->session_unknown = false;
+    result->cold = false;
     result->index = index;
     result->session = 0;
     result->rows = 0;
@@ -102,7 +103,7 @@ static void apply_command(struct tsdb *db, const struct command *command,
     if (!is_fenced(db, command, result)) {
         run_command(&(struct command_run){db, command, result, parsed});
     }
-    if (verdict == SESSION_NEW) {
+    if (verdict == SESSION_NEW && !result->cold) {
         sessions_record(db->sessions, command, result);
     }
 }

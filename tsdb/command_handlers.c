@@ -18,6 +18,7 @@
 #include "tsdb/row_insert.h"
 #include "tsdb/sections.h"
 #include "tsdb/tag_change.h"
+#include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/tsdb_parsed.h"
 #include "tsdb/vacuum/vacuum.h"
@@ -80,6 +81,10 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
         code == ERR_OK ? table_need_plain(w->table, e) : admit_write(catalog, r->command, code, e);
     if (code == ERR_OK) {
         code = find_series(db, w, e);
+    }
+    if (code == ERR_OK && db_refuses_cold_writes(db, r->result->index)) {
+        code = cold_overlap_check(db->versions.current, w, NULL, e);
+        r->result->cold = code != ERR_OK;
     }
     if (code != ERR_OK) {
         return code;

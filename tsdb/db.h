@@ -9,6 +9,7 @@
 #include "tsdb/nodes.h"
 #include "tsdb/sessions.h"
 #include "tsdb/store/write_batch.h"
+#include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb.h"
 #include "tsdb/version.h"
 
@@ -96,6 +97,12 @@ static inline bool db_is_weakened(const struct tsdb *db, enum tsdb_weaken rule)
     (void)rule;
     return false;
 #endif
+}
+
+/* Safety rule O6. A log with gaps may lack the recall of a write that was acknowledged. */
+static inline bool db_refuses_cold_writes(const struct tsdb *db, uint64_t index)
+{
+    return index > db->gaps_until && !tier_is_weakened(db->tier_weaken, TIER_WEAKEN_LATE_WRITES);
 }
 
 /* The hash of what the state holds besides rows, series, catalog and settings. */

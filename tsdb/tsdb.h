@@ -118,6 +118,7 @@ struct tsdb_result {
     enum err_code code;         /* of the command: the same on every node */
     bool repeated;              /* an earlier answer, given again */
     bool session_unknown;       /* refused for that alone: this attempt had no effect */
+    bool cold;                  /* it lacks rows of cold parts, and is not kept for repeats (O6) */
     uint64_t index;             /* where it took effect (first time) */
     uint64_t session;           /* OPEN_SESSION: the new one */
     uint64_t rows;              /* WRITE; DELETE, SET_TAGS: series that it concerns */

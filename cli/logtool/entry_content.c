@@ -126,6 +126,8 @@ static void read_steps(struct entry_content *c, struct bytes transaction)
             }
         } else if (step.kind == STEP_DEFINITION) {
             read_definition(c, step.body);
+        } else if (step.kind == STEP_RECALL) {
+            add_action(c, "recall", (struct bytes){0}, (struct bytes){0});
         } else if (step_changes_rows(step.kind) &&
                    transaction_read_change(step.body, &series, NULL) == ERR_OK) {
             add_action(c, step.kind == STEP_DELETE ? "delete" : "set_tags", series.database,

@@ -283,6 +283,7 @@ void member_tick(struct member *m, uint64_t now_ms)
 {
     member_time(m, now_ms);
     member_jobs_tick(m);
+    member_recall_tick(m);
     if (!member_is_ending(m)) {
         member_disk_space_tick(m);
         member_bootstrap_tick(m);

@@ -204,8 +204,9 @@ struct member_request {
     uint64_t peer;   /* that was asked; only_index: that asks */
     bool only_index; /* a read of another node: it waits for the index itself */
     int phase;
-    struct buf held;  /* its command, while it waits to be proposed */
-    uint64_t held_ms; /* since when it waits for memory */
+    struct buf held;        /* its command, while it waits to be proposed */
+    uint64_t held_ms;       /* since when it waits for memory */
+    unsigned cold_refusals; /* see member_recall.h */
     struct member_request **slot;
     struct request_list *list;
     struct member *member;

@@ -61,10 +61,11 @@ struct member_request *request_list_find(const struct request_list *list, uint64
 
 /* --- replies --- */
 
-static void answer(struct member_request *r, const struct member_reply *reply)
+void member_reply_with(struct member_request *r, const struct member_reply *reply)
 {
     CHECK(r->phase == REQUEST_IDLE);
     buf_deinit(&r->held);
+    r->cold_refusals = 0;
     r->done(r, reply);
 }
 
@@ -81,13 +82,13 @@ void member_reply_error(struct member_request *r, enum err_code code, const char
         .text = text,
         .leader = member_leader_address(r->member, address),
     };
-    answer(r, &reply);
+    member_reply_with(r, &reply);
 }
 
 void member_reply_ok(struct member_request *r, uint64_t index)
 {
     struct member_reply reply = {.code = ERR_OK, .text = "", .index = index, .leader = ""};
-    answer(r, &reply);
+    member_reply_with(r, &reply);
 }
 
 void member_reply_result(struct member_request *r, const struct tsdb_result *result)
@@ -99,7 +100,7 @@ void member_reply_result(struct member_request *r, const struct tsdb_result *res
         .leader = "",
         .result = *result,
     };
-    answer(r, &reply);
+    member_reply_with(r, &reply);
 }
 
 /* --- from start to end --- */
@@ -233,6 +234,7 @@ static const struct {
     {offsetof(struct member, schedule.requests), false},
     {offsetof(struct member, proposer.intake.waiting), false},
     {offsetof(struct member, proposer.memory.waiting), false},
+    {offsetof(struct member, proposer.recall.waiting), false},
     {offsetof(struct member, proposer.splitter.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},
     {offsetof(struct member, forwarder.cancels), false},

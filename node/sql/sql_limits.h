@@ -19,7 +19,8 @@ enum {
     SQL_LIMIT_CANCEL_MS = 1000,          /* that a cancel request waits for the other nodes */
     SQL_LIMIT_STALLED_MS = 600 * 1000,   /* in which a client reads nothing of a result */
     SQL_LIMIT_FAILOVER_MS = 30 * 1000,   /* that a read or change waits for a leader's answer */
-    SQL_LIMIT_LOCKED_MS = 5 * 1000,      /* that an interrupted lock holder waits for its change */
+    SQL_LIMIT_RECALL_MS = 600 * 1000, /* more, while the leader may be reading cold rows for it */
+    SQL_LIMIT_LOCKED_MS = 5 * 1000,   /* that an interrupted lock holder waits for its change */
     SQL_LIMIT_CHECKPOINT_MS =
         3600 * 1000,                  /* the same for a statement that waits for a checkpoint */
     SQL_LIMIT_INSTALL_MS = 10 * 1000, /* that a view may delay the installation of a snapshot */

@@ -51,6 +51,14 @@ static bool is_failover(enum err_code code)
            code == ERR_DEADLINE;
 }
 
+static bool uses_tiering(struct sql_node_backend *b)
+{
+    struct settings *values = b->ops->settings(b->node);
+    bool uses = settings_value(values, SETTING_KEY_TIER_COLD_AFTER) != 0;
+    settings_unref(values);
+    return uses;
+}
+
 static void attempt(struct sql_node_backend *b, struct sql_request *r)
 {
     r->gives_up = gives_up;
@@ -58,10 +66,16 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     r->actor = b->actor;
     r->index = 0;
     r->result.session_unknown = false;
+    r->result.cold = false;
     if (r->command.body.size > LIMIT_MESSAGE_SIZE_MAX) {
         command_put(&r->encoded, &r->command);
     }
+    uint64_t deadline_ms = b->deadline_ms;
+    if (r->kind == SQL_REQUEST_PROPOSE && command_adds_rows(r->command.kind) && uses_tiering(b)) {
+        b->deadline_ms += SQL_LIMIT_RECALL_MS; /* for this answer, not for another attempt */
+    }
     b->ops->call(b->node, r);
+    b->deadline_ms = deadline_ms;
     buf_deinit(&r->encoded);
 }
 
@@ -80,7 +94,7 @@ static bool may_retry(struct sql_node_backend *b, struct attempts *a, const stru
         a->full_since_ms = a->full_since_ms != 0 ? a->full_since_ms : monotonic_ms(b);
         transient = a->in_doubt || monotonic_ms(b) < a->full_since_ms + FULL_MS_MAX;
     }
-    if (!transient || r->index != 0 || r->gate_closed || gives_up(b)) {
+    if (!transient || r->index != 0 || r->result.cold || r->gate_closed || gives_up(b)) {
         return false;
     }
     back_off(b, a);
@@ -94,7 +108,7 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     if (r->reply.code == ERR_OK) {
         return ERR_OK;
     }
-    if (!is_failover(r->reply.code) || r->gate_closed) {
+    if (!is_failover(r->reply.code) || r->result.cold || r->gate_closed) {
         return err_set(e, r->reply.code, "%s", r->reply.text);
     }
     const char *interruption = b->interruption(b->owner);

@@ -248,6 +248,7 @@ static enum err_code check_step(struct search *s, const struct step *step, struc
     case STEP_CLAIMS:
     case STEP_DEFINITION:
     case STEP_CONTROL:
+    case STEP_RECALL:
         break;
     }
     return code;
@@ -286,6 +287,22 @@ enum err_code conflicts_check(const struct tsdb *db, struct bytes steps, uint64_
                        .after_gaps = index <= db->gaps_until,
                        .ignores_writes = db_is_weakened(db, TSDB_WEAKEN_TIME_CONFLICTS)};
     return check_steps(&s, steps, e);
+}
+
+bool conflicts_outdate_recall(const struct tsdb *db, const struct recall_step *recall,
+                              uint64_t index)
+{
+    const struct search s = {
+        .version = db->versions.current, .snapshot = recall->snapshot, .index = index};
+    bool is_outdated = recall->snapshot < db_last_checkpoint(db) || recall->snapshot >= index;
+    for (size_t i = 0; i < recall->batch.series_count && !is_outdated; i++) {
+        const struct target x = {.table = recall->batch.table,
+                                 .series = recall->batch.series[i].series,
+                                 .times = recall->ranges[i]};
+        is_outdated = is_written(&s, s.version->active, x.series, x.times) ||
+                      is_deleted_in(&s, s.version, &x, x.series);
+    }
+    return is_outdated;
 }
 
 enum err_code conflicts_check_between(const struct conflict_search *q, bool *conflicts,

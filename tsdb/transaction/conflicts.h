@@ -20,12 +20,17 @@
 #ifndef TIDEMARK_TSDB_TRANSACTION_CONFLICTS_H
 #define TIDEMARK_TSDB_TRANSACTION_CONFLICTS_H
 
+#include "tsdb/transaction/recall_step.h"
 #include "tsdb/tsdb.h"
 
 /* Apply lane, for valid steps that are applied at 'index'. ERR_STATE: there is a conflict, or the
  * snapshot is older than the last checkpoint. */
 MUST_CHECK enum err_code conflicts_check(const struct tsdb *db, struct bytes steps,
                                          uint64_t snapshot, uint64_t index, struct err *e);
+
+/* Apply lane. Whether the rows of a recall may have changed since its snapshot. */
+bool conflicts_outdate_recall(const struct tsdb *db, const struct recall_step *recall,
+                              uint64_t index);
 
 /* The entries between two views of one node. */
 struct conflict_search {

@@ -390,6 +390,7 @@ static enum err_code add_step(struct overlay *o, const struct step *step, struct
     case STEP_BASIS:
     case STEP_CLAIMS:
     case STEP_CONTROL:
+    case STEP_RECALL:
         break;
     }
     return ERR_OK;

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/tier/tier_state.h"
 
 /* Reads the rows of some sources at the wanted times. */
 struct reader {
@@ -131,6 +132,17 @@ static const struct part *next_part(const struct compared_side *side, const stru
     return NULL;
 }
 
+/* A part that has gone cold is another struct with the same rows. */
+static bool is_same_part(const struct part *a, const struct part *b)
+{
+    if (a == NULL || b == NULL || !part_is_cold(b)) {
+        return a == b;
+    }
+    struct tier_place before = tier_place_of(part_info(a));
+    struct tier_place now = tier_place_of(part_info(b));
+    return tier_place_equal(&before, &now);
+}
+
 /* A tombstone for rows of a part stays as long as that part, so the caller has seen it. */
 static bool has_same_sources(const struct compared_rows *c, const struct row_range *range)
 {
@@ -151,7 +163,7 @@ static bool has_same_sources(const struct compared_rows *c, const struct row_ran
     const struct part *p = NULL;
     do {
         p = next_part(&c->before, range, &before_at);
-        if (p != next_part(&c->now, range, &now_at)) {
+        if (!is_same_part(p, next_part(&c->now, range, &now_at))) {
             return false;
         }
     } while (p != NULL);

@@ -20,7 +20,8 @@ struct compared_rows {
     struct compared_side now;
 };
 
-/* The caller has looked for newer rows in memory, and for newer tombstones. ERR_CORRUPT, ERR_IO. */
+/* The caller has looked for newer rows in memory, and for newer tombstones. ERR_CORRUPT, ERR_IO.
+ * ERR_UNAVAILABLE: a cold part cannot be reached. */
 MUST_CHECK enum err_code row_compare(const struct compared_rows *rows, bool *changed,
                                      struct err *e);
 

@@ -83,6 +83,18 @@ struct progress {
     struct step_walk walk;
 };
 
+static void store_undeleted(struct progress *p, const struct write_batch *w, int64_t cutoff)
+{
+    for (size_t from = 0; from < w->row_count;) {
+        bool deleted = false;
+        size_t end = transaction_survey_run_end(p->survey, w, p->step, from, &deleted);
+        if (!deleted) {
+            row_insert_store_from(p->db, w, p->index, from, end, cutoff);
+        }
+        from = end;
+    }
+}
+
 /* Returns the time before which it has dropped the rows. Only a plain insert drops any, because a
  * write after a removal may bring back rows that were there. */
 static int64_t store_rows(struct progress *p, struct write_batch *w)
@@ -94,14 +106,7 @@ static int64_t store_rows(struct progress *p, struct write_batch *w)
     } else {
         cutoff = rollup_admit_insert(p->db, w, p->index);
     }
-    for (size_t from = 0; from < w->row_count;) {
-        bool deleted = false;
-        size_t end = transaction_survey_run_end(p->survey, w, p->step, from, &deleted);
-        if (!deleted) {
-            row_insert_store_from(p->db, w, p->index, from, end, cutoff);
-        }
-        from = end;
-    }
+    store_undeleted(p, w, cutoff);
     return cutoff;
 }
 
@@ -153,13 +158,31 @@ static uint64_t find_id(void *progress, const struct table *t, uint64_t hash, st
     return s != NULL && s->index_created < p->index ? s->id : 0;
 }
 
+static void add_marks(struct progress *p, struct version *next, struct row_marks_draft *draft)
+{
+    db_grow_manifest(p->db, draft->count * MANIFEST_MARK_SIZE);
+    tombstones_set_marks(&next->tombstones,
+                         row_marks_with(tombstones_marks(next->tombstones), draft, p->index));
+}
+
+/* No row changes, so neither the change stream nor a materialized view hears of it. */
+static void apply_recall(struct progress *p, const struct recall_step *recall)
+{
+    struct row_marks_draft draft = {0};
+    recall_step_draft(recall, &draft);
+    if (draft.count > 0) {
+        struct version next = versions_copy(&p->db->versions);
+        add_marks(p, &next, &draft);
+        versions_put(&p->db->versions, next);
+        store_undeleted(p, &recall->batch, INT64_MIN);
+    }
+}
+
 /* Makes a version current that has the marks and the entry of the undo list. Takes 'next'. */
 static void put_deletion(struct progress *p, struct version next, struct row_marks_draft *draft,
                          struct undo_entry change)
 {
-    db_grow_manifest(p->db, draft->count * MANIFEST_MARK_SIZE);
-    tombstones_set_marks(&next.tombstones,
-                         row_marks_with(tombstones_marks(next.tombstones), draft, p->index));
+    add_marks(p, &next, draft);
     change.transaction_id = p->survey->stamp.id != 0 ? p->survey->stamp.id : p->index;
     change.index = p->index;
     p->has_removed = true;
@@ -333,6 +356,9 @@ static void apply_all(struct progress *p, struct bytes body)
         case STEP_CONTROL:
             apply_definition(p, &step);
             break;
+        case STEP_RECALL:
+            apply_recall(p, &p->survey->recalls[p->step - 1]);
+            break;
         case STEP_BASIS:
         case STEP_STAMP:
             break;
@@ -353,6 +379,7 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
         .ignores_rivals = db_is_weakened(db, TSDB_WEAKEN_CLAIMS),
         .tombstones = db->versions.current->tombstones,
         .state = db->versions.current,
+        .db = db,
         .after_gaps = index <= db->gaps_until,
         .rule = memtable_rule(db->versions.current->active->tables[0]),
         .batch = &db->batch,
@@ -369,6 +396,10 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
     }
     if (code == ERR_OK && (s.series_count > 0 || s.series_size > 0)) {
         code = row_insert_check_room(db, s.series_count, s.series_size, e);
+    }
+    if (code == ERR_OK && s.cold.code != ERR_OK) {
+        result->cold = true;
+        code = err_set(e, s.cold.code, "%s", s.cold.text);
     }
     if (code == ERR_OK) {
         struct progress p = {.db = db, .index = index, .survey = &s, .losses = &result->losses};

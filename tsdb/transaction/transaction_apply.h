@@ -27,8 +27,8 @@ MUST_CHECK enum err_code transaction_check(const struct catalog *catalog, struct
 MUST_CHECK enum err_code transaction_validate(const struct version *v, struct bytes body,
                                               struct parsed_write **parsed, struct tsdb_load *load,
                                               struct err *e);
-/* Apply lane. Applies it at result->index. Sets the result's losses, and as its rows how many it writes or updates. The errors are those of the single commands, and
- * ERR_STATE of conflicts_check().
+/* Apply lane. Applies it at result->index. Sets the result's losses, and as its rows how many it
+ * writes or updates. The errors are those of the single commands, and ERR_STATE of conflicts_check().
  * After an error nothing has changed. 'parsed' may be NULL. */
 MUST_CHECK enum err_code transaction_apply(struct tsdb *db, struct bytes body,
                                            struct parsed_write *parsed, struct tsdb_result *result,

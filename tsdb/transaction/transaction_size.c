@@ -142,6 +142,8 @@ struct transaction_size transaction_size_of(const struct catalog *catalog, struc
             add_write(&x, step.body);
         } else if (has_rows && step.kind == STEP_UPDATE_ROWS) {
             add_update(&x, &change);
+        } else if (step.kind == STEP_RECALL) { /* a null is one byte there, and a word in memory */
+            x.size.rows += sizeof(uint64_t) * step.body.size;
         }
     }
     mem_free(x.seen);

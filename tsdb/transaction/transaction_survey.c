@@ -3,8 +3,11 @@
 
 #include "base/mem.h"
 #include "tsdb/catalog/references.h"
+#include "tsdb/db.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/store/memtable.h"
+#include "tsdb/transaction/cold_overlap.h"
+#include "tsdb/transaction/conflicts.h"
 
 /* The ids of series that the transaction creates, in later_marks. The state never reaches them. */
 #define NEW_ID_FIRST (UINT64_C(1) << 62)
@@ -20,6 +23,11 @@ void transaction_survey_deinit(struct transaction_survey *s)
     step_walk_end(&s->walk);
     row_step_deinit(&s->changed);
     row_marks_unref(s->later_marks);
+    for (size_t i = 0; i < s->recall_count; i++) {
+        recall_step_deinit(&s->recalls[i]);
+    }
+    mem_free(s->recalls);
+    row_marks_unref(s->recalled);
     mem_free(s->table_deletes);
     index_map_deinit(&s->new_series);
     arena_deinit(&s->arena);
@@ -71,15 +79,14 @@ static void survey_series(struct transaction_survey *s, const struct table *t,
 
 /* --- steps --- */
 
-static enum err_code survey_rows(struct transaction_survey *s, const struct write_batch *w,
-                                 struct err *e)
+static enum err_code survey_batch(struct transaction_survey *s, const struct write_batch *w,
+                                  struct err *e)
 {
     for (size_t i = 0; i < w->series_count; i++) {
         if (w->series[i].used) {
             survey_series(s, w->table, &w->series[i]);
         }
     }
-    s->rows += w->row_count;
     s->load.memory_size += write_batch_memory(w);
     if (s->load.memory_size > TRANSACTION_MEMORY_SIZE_MAX) {
         return err_set(e, ERR_RANGE,
@@ -88,6 +95,18 @@ static enum err_code survey_rows(struct transaction_survey *s, const struct writ
                        TRANSACTION_MEMORY_SIZE_MAX / LIMIT_MIB);
     }
     return ERR_OK;
+}
+
+static enum err_code survey_rows(struct transaction_survey *s, const struct write_batch *w,
+                                 struct err *e)
+{
+    s->rows += w->row_count;
+    return survey_batch(s, w, e);
+}
+
+static bool has_stored(const struct transaction_survey *s)
+{
+    return s->rows > 0 || s->recall_count > 0;
 }
 
 static void add_later_marks(struct transaction_survey *s, struct row_marks_draft *draft,
@@ -115,7 +134,7 @@ static enum err_code survey_row_change(struct transaction_survey *s, const struc
     if (!change->updates || transaction_survey_needs_marks(s, change->old.table)) {
         s->mark_count += change->old.row_count;
     }
-    if (s->rows > 0) {
+    if (has_stored(s)) {
         struct row_marks_draft draft = {0};
         row_step_draft(change, resolve, s, &draft);
         add_later_marks(s, &draft, number);
@@ -154,7 +173,7 @@ static enum err_code survey_series_change(struct transaction_survey *s, const st
     } else {
         s->mark_count += change.key_count;
     }
-    if (step->kind == STEP_DELETE && s->rows > 0) {
+    if (step->kind == STEP_DELETE && has_stored(s)) {
         struct row_marks_draft draft = {0};
         series_step_draft(&change, resolve, s, &draft);
         add_later_marks(s, &draft, number);
@@ -179,6 +198,43 @@ static enum err_code survey_claims(const struct transaction_survey *s, struct by
                : ERR_OK;
 }
 
+/* False once the answer is known. */
+static bool looks_at_cold_parts(const struct transaction_survey *s)
+{
+    return s->db != NULL && s->cold.code == ERR_OK && db_refuses_cold_writes(s->db, s->walk.index);
+}
+
+static enum err_code survey_recall(struct transaction_survey *s, struct bytes body, uint64_t number,
+                                   struct err *e)
+{
+    if (number != s->recall_count + 1) {
+        return err_set(e, ERR_INVALID, "a recall of cold rows follows another kind of step");
+    }
+    s->recalls = mem_grow(s->recalls, &s->recall_capacity, number, sizeof *s->recalls);
+    struct recall_step *recall = &s->recalls[s->recall_count++];
+    enum err_code code = recall_step_read(recall, s->walk.catalog, body, e);
+    if (code == ERR_INVALID) {
+        return code;
+    }
+    if (code != ERR_OK ||
+        (s->db != NULL && conflicts_outdate_recall(s->db, recall, s->walk.index))) {
+        recall_step_deinit(recall);
+        if (looks_at_cold_parts(s)) {
+            (void)err_set(&s->cold, ERR_UNAVAILABLE,
+                          "the old rows that the write needs changed while they were read from the "
+                          "object store, or a checkpoint began; retry");
+        }
+        return ERR_OK;
+    }
+    struct row_marks_draft draft = {0};
+    struct row_marks *before = s->recalled;
+    recall_step_draft(recall, &draft);
+    s->mark_count += draft.count;
+    s->recalled = row_marks_with(before, &draft, s->walk.index);
+    row_marks_unref(before);
+    return survey_batch(s, &recall->batch, e);
+}
+
 static enum err_code survey_write(struct transaction_survey *s, struct bytes request, struct err *e)
 {
     struct write_batch *w = s->parsed != NULL ? s->parsed : s->batch;
@@ -186,6 +242,9 @@ static enum err_code survey_write(struct transaction_survey *s, struct bytes req
     enum err_code code =
         s->parsed != NULL ? ERR_OK : write_batch_read(w, s->walk.catalog, request, e);
     code = code == ERR_OK ? step_walk_admit(&s->walk, w->table, e) : code;
+    if (code == ERR_OK && looks_at_cold_parts(s)) {
+        (void)!cold_overlap_check(s->db->versions.current, w, s->recalled, &s->cold);
+    }
     return code == ERR_OK ? survey_rows(s, w, e) : code;
 }
 
@@ -221,6 +280,8 @@ static enum err_code survey_step(struct transaction_survey *s, const struct step
         return survey_claims(s, step->body, e);
     case STEP_DEFINITION:
         return survey_definition(s, step->body, e);
+    case STEP_RECALL:
+        return survey_recall(s, step->body, number, e);
     case STEP_BASIS:
     case STEP_CONTROL:
         break;

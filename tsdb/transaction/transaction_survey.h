@@ -7,6 +7,7 @@
 #include "tsdb/codec/rows.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/store/claims.h"
+#include "tsdb/transaction/recall_step.h"
 #include "tsdb/transaction/series_step.h"
 #include "tsdb/transaction/step_walk.h"
 #include "tsdb/tsdb.h"
@@ -25,6 +26,7 @@ struct transaction_survey {
     bool ignores_rivals;         /* TSDB_WEAKEN_CLAIMS */
     const struct tombstones *tombstones;
     const struct version *state; /* that the steps are applied to; NULL: they are only checked */
+    const struct tsdb *db; /* on the apply lane; NULL: cold parts are not looked at */
     bool after_gaps;
     enum dedup_rule rule; /* of the memory tables in use */
     struct write_batch *batch;
@@ -36,6 +38,13 @@ struct transaction_survey {
     struct tsdb_load load;
     uint64_t rows;       /* written or updated */
     uint64_t mark_count; /* that it cannot do without */
+    struct err cold;     /* why it lacks rows of cold parts (safety rule O6); ERR_OK: it does not */
+
+    /* Its first steps. One that is outdated is empty. */
+    struct recall_step *recalls;
+    size_t recall_count;
+    size_t recall_capacity;
+    struct row_marks *recalled;
 
     struct row_step changed;
     struct arena arena;

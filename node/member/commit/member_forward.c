@@ -163,13 +163,14 @@ struct forwarded {
 };
 
 /* Older nodes take any flag for REPEATED, which nobody acts on. */
-enum { RESULT_REPEATED = 1, RESULT_SESSION_UNKNOWN = 2 };
+enum { RESULT_REPEATED = 1, RESULT_SESSION_UNKNOWN = 2, RESULT_COLD = 4 };
 
 static void put_result(struct buf *out, const struct tsdb_result *r)
 {
     buf_put_u8(out, (uint8_t)r->kind);
     buf_put_u8(out, (uint8_t)((r->repeated ? RESULT_REPEATED : 0) |
-                              (r->session_unknown ? RESULT_SESSION_UNKNOWN : 0)));
+                              (r->session_unknown ? RESULT_SESSION_UNKNOWN : 0) |
+                              (r->cold ? RESULT_COLD : 0)));
     buf_put_varint(out, r->index);
     buf_put_varint(out, r->session);
     buf_put_varint(out, r->rows);
@@ -182,6 +183,7 @@ static bool get_result(struct bytes b, struct tsdb_result *r)
     uint8_t flags = cursor_u8(&c);
     r->repeated = (flags & RESULT_REPEATED) != 0;
     r->session_unknown = (flags & RESULT_SESSION_UNKNOWN) != 0;
+    r->cold = (flags & RESULT_COLD) != 0;
     r->index = cursor_varint(&c);
     r->session = cursor_varint(&c);
     r->rows = cursor_varint(&c);

@@ -27,6 +27,8 @@ struct proposal {
     uint64_t term;
     uint64_t memory_size;        /* that its rows may take */
     struct parsed_writes parsed; /* owned, until the entry goes to the apply lane */
+    struct entry **entries;      /* with its commands; one reference each */
+    size_t entry_count;
     size_t count;
     struct member_request *requests[]; /* NULL: cancelled */
 };
@@ -90,6 +92,10 @@ static void keep_proposals(struct member *m, struct entry *const *entries, size_
     }
     struct proposal *p = add_proposal(m, entries[count - 1], m->proposer.batch_count);
     p->memory_size = m->proposer.batch_load.memory_size;
+    p->entries = mem_array(count, sizeof(struct entry *));
+    for (; p->entry_count < count; p->entry_count++) {
+        p->entries[p->entry_count] = entry_ref(entries[p->entry_count]);
+    }
     size_t size = p->count * sizeof(struct parsed_write *);
     p->parsed = (struct parsed_writes){mem_dup(m->proposer.batch_parsed, size), p->count};
     memset(m->proposer.batch_parsed, 0, size);
@@ -513,6 +519,10 @@ static void free_proposal(struct member *m, struct proposal *p)
     CHECK(m->proposer.load_size >= p->memory_size);
     m->proposer.load_size -= p->memory_size;
     member_drop_parsed(&p->parsed);
+    for (size_t i = 0; i < p->entry_count; i++) {
+        entry_unref(p->entries[i]);
+    }
+    mem_free(p->entries);
     mem_free(p);
 }
 
@@ -535,6 +545,10 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
             continue;
         }
         unslot(r);
+        const struct logged_command logged = {p->entries, p->entry_count, i, p->count};
+        if (results->items[i].cold && member_recall_take(m, &logged, r)) {
+            continue;
+        }
         if (results->items[i].code == ERR_OK && command_adds_rows(results->items[i].kind)) {
             m->proposer.writes++;
             m->proposer.rows_written += results->items[i].rows;
@@ -696,6 +710,7 @@ void member_proposer_close(struct member *m)
     CHECK(m->proposer.first == NULL);
     buf_deinit(&m->proposer.batch);
     member_split_close(m);
+    member_recall_close(m);
 }
 
 void member_proposer_check(const struct member *m)

@@ -13,6 +13,7 @@
 #include "node/member/commit/member_intake.h"
 #include "node/member/commit/member_losses.h"
 #include "node/member/commit/member_memory.h"
+#include "node/member/commit/member_recall.h"
 #include "node/member/commit/member_split.h"
 #include "node/member/member.h"
 #include "raft/configuration.h"
@@ -42,6 +43,7 @@ struct member_proposer {
     struct member_losses losses;
     struct member_intake intake;
     struct member_memory memory;
+    struct member_recall recall;
     struct member_splitter splitter;
 };
 

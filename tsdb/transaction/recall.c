@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/transaction/recall.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "tsdb/transaction/cold_overlap.h"
+#include "tsdb/transaction/recall_step.h"
+#include "tsdb/transaction/step_walk.h"
+#include "tsdb/view.h"
+
+struct wanted_row {
+    const struct series *series;
+    int64_t time;
+};
+
+/* Reads the wanted rows of one write. */
+struct reader {
+    const struct tsdb_view *view;
+    size_t size_max; /* of the body */
+    struct buf body;
+    struct recall_series series;
+    struct row_merge *merge;
+    struct rows rows;
+};
+
+static int compare_wanted(const void *a, const void *b)
+{
+    const struct wanted_row *x = a;
+    const struct wanted_row *y = b;
+    if (x->series->id != y->series->id) {
+        return x->series->id < y->series->id ? -1 : 1;
+    }
+    return x->time < y->time ? -1 : x->time > y->time;
+}
+
+/* Sorted, and each once. Returns their number. */
+static size_t list_wanted(const struct version *v, const struct write_batch *w,
+                          struct wanted_row *out)
+{
+    struct cold_overlap overlap;
+    size_t count = 0;
+    cold_overlap_init(&overlap, v, w, NULL);
+    for (size_t row = 0; cold_overlap_next(&overlap, &row); row++) {
+        out[count++] = (struct wanted_row){overlap.series, write_batch_time(w, row)};
+    }
+    cold_overlap_deinit(&overlap);
+    qsort(out, count, sizeof *out, compare_wanted);
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (kept == 0 || compare_wanted(&out[kept - 1], &out[i]) != 0) {
+            out[kept++] = out[i];
+        }
+    }
+    return kept;
+}
+
+static bool is_full(const struct reader *r)
+{
+    return r->body.size + r->series.ranges.size + r->series.rows.size >= r->size_max;
+}
+
+/* Takes the wanted rows up to the time 'last', up to which r->rows is complete. Neighbours with no
+ * other row between them share a range, so that a backfill into a gap needs one mark. Returns how
+ * many it has taken, which is at least one. */
+static size_t take_rows(struct reader *r, const struct wanted_row *wanted, size_t count,
+                        int64_t last)
+{
+    int64_t from = wanted[0].time;
+    size_t at = 0;
+    size_t i = 0;
+    for (; i == 0 || (i < count && wanted[i].time <= last && !is_full(r)); i++) {
+        size_t found = rows_find(&r->rows, at, wanted[i].time);
+        if (i > 0 && found > at) {
+            recall_series_put_range(&r->series, from, wanted[i - 1].time);
+            from = wanted[i].time;
+        }
+        at = found;
+        if (at < r->rows.count && r->rows.times[at] == wanted[i].time) {
+            recall_series_put_row(&r->series, &r->rows, at++);
+        }
+    }
+    recall_series_put_range(&r->series, from, wanted[i - 1].time);
+    return i;
+}
+
+/* Each read begins at a wanted time, so the blocks between distant rows are not fetched. */
+static enum err_code read_series(struct reader *r, const struct wanted_row *wanted, size_t count,
+                                 struct err *e)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; code == ERR_OK && i < count && (i == 0 || !is_full(r));) {
+        bool done = false;
+        row_merge_begin(r->merge);
+        row_merge_set_times(r->merge, wanted[i].time, wanted[count - 1].time);
+        view_add_sources(r->view, wanted->series, r->merge);
+        rows_clear(&r->rows);
+        size_t max = rows_batch_max(r->rows.column_count + 1);
+        code = row_merge_next(r->merge, &r->rows, count - i < max ? count - i : max, &done, e);
+        if (code == ERR_OK) {
+            i += take_rows(r, wanted + i, count - i,
+                           done ? INT64_MAX : r->rows.times[r->rows.count - 1]);
+        }
+    }
+    recall_step_put_series(&r->body, wanted->series->key, &r->series);
+    return code;
+}
+
+static enum err_code read_table(struct reader *r, const struct table *t,
+                                const struct wanted_row *wanted, size_t count, struct err *e)
+{
+    uint32_t *places = mem_array(t->column_count, sizeof *places);
+    for (size_t i = 1; i < t->column_count; i++) {
+        places[i - 1] = (uint32_t)i;
+    }
+    r->merge =
+        row_merge_new(&(struct row_range){t, places, t->column_count - 1, INT64_MIN, INT64_MAX});
+    rows_init(&r->rows, t, places, t->column_count - 1);
+    recall_step_begin(&r->body, t, r->view->index);
+    enum err_code code = ERR_OK;
+    for (size_t first = 0, end = 0; code == ERR_OK && first < count && (first == 0 || !is_full(r));
+         first = end) {
+        while (end < count && wanted[end].series == wanted[first].series) {
+            end++;
+        }
+        code = read_series(r, wanted + first, end - first, e);
+    }
+    rows_deinit(&r->rows);
+    row_merge_close(r->merge);
+    mem_free(places);
+    return code == ERR_OK ? ERR_OK
+                          : err_wrap(e, "the write needs old rows of table \"%s\"", t->name);
+}
+
+/* The rows are those of the view's table, because the steps precede all definitions. */
+static enum err_code recall_write(const struct tsdb_view *v, const struct write_batch *w,
+                                  size_t size_max, struct buf *steps, struct err *e)
+{
+    struct wanted_row *wanted = mem_array(w->row_count + 1, sizeof *wanted);
+    size_t count = list_wanted(v->version, w, wanted);
+    struct reader r = {.view = v, .size_max = size_max - steps->size};
+    enum err_code code = count == 0 ? ERR_OK
+                                    : read_table(&r, catalog_version(v->version->catalog, w->table),
+                                                 wanted, count, e);
+    if (code == ERR_OK && count > 0) {
+        transaction_put_step(steps, &(struct step){STEP_RECALL, buf_bytes(&r.body)});
+    }
+    buf_deinit(&r.body);
+    mem_free(wanted);
+    return code;
+}
+
+enum err_code recall_make(const struct tsdb_view *v, const struct command *command, size_t size_max,
+                          struct buf *steps, struct err *e)
+{
+    struct step_walk walk = step_walk_begin(v->version->catalog, NULL, v->index + 1);
+    struct write_batch w = {0};
+    struct cursor c = cursor_of(command->body);
+    enum err_code code = ERR_OK;
+    walk.is_lenient = true;
+    while (code == ERR_OK && c.size > 0 && steps->size < size_max) {
+        struct step step = {.kind = STEP_WRITE};
+        if (command->kind == COMMAND_WRITE) {
+            step.body = cursor_take(&c, c.size);
+        } else if (step_walk_next(&walk, &c, &step, e) != ERR_OK) {
+            break;
+        }
+        if (step.kind == STEP_WRITE && write_batch_read(&w, walk.catalog, step.body, e) == ERR_OK) {
+            code = recall_write(v, &w, size_max, steps, e);
+        }
+    }
+    write_batch_deinit(&w);
+    step_walk_end(&walk);
+    return code;
+}
+
+struct bytes recall_strip(struct bytes transaction)
+{
+    struct cursor c = cursor_of(transaction);
+    struct bytes rest = transaction;
+    struct step step;
+    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK &&
+           step.kind == STEP_RECALL) {
+        rest = bytes_of(c.data, c.size);
+    }
+    return rest;
+}
