@@ -24,7 +24,8 @@ struct rollup_pass {
 
 /* Appends the body for the next slice, and moves the pass on. The next call needs a view in which
  * that command has been applied or is lost. An empty body: the pass has ended, and is at its start
- * again. ERR_CORRUPT, ERR_IO: a block cannot be read; the pass goes on with the next view. */
+ * again. ERR_CORRUPT, ERR_IO, ERR_UNAVAILABLE: a block cannot be read; the pass goes on with the
+ * next view. */
 MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_pass *pass,
                                              struct buf *body, struct err *e);
 

@@ -33,6 +33,7 @@ struct slice_job {
     struct buf body;
     struct err err;
     enum err_code code;
+    bool needs_store; /* the pool may not wait for it, so LANE_COLD computes the slice again */
 };
 
 static void set_state(struct member_rollups *r, enum refresher_state next)
@@ -91,6 +92,9 @@ static void end_slice(struct slice_job *j, bool go)
 {
     struct member *m = j->member;
     set_state(&m->rollups, REFRESHER_IDLE);
+    if (j->view != NULL) {
+        tsdb_view_unpin(j->view);
+    }
     member_view_closed(m);
     if (go) {
         use_slice(m, j);
@@ -102,14 +106,21 @@ static void end_slice(struct slice_job *j, bool go)
 static void work_slice(struct job *job)
 {
     struct slice_job *j = (struct slice_job *)job;
-    j->code = rollup_refresh_make(j->view, &j->pass, &j->body, &j->err);
-    tsdb_view_unpin(j->view);
+    struct rollup_pass pass = j->pass;
+    j->code = rollup_refresh_make(j->view, &pass, &j->body, &j->err);
+    j->needs_store = j->code == ERR_UNAVAILABLE && job->lane == LANE_POOL;
+    j->pass = j->needs_store ? j->pass : pass;
 }
 
 static void done_slice(struct job *job)
 {
     struct slice_job *j = (struct slice_job *)job;
-    end_slice(j, member_job_ended(j->member, job));
+    bool go = member_job_ended(j->member, job);
+    if (go && j->needs_store) {
+        member_submit(j->member, job, LANE_COLD, work_slice, done_slice);
+        return;
+    }
+    end_slice(j, go);
 }
 
 static void work_pin(struct job *job)
@@ -125,9 +136,6 @@ static void done_pin(struct job *job)
         j->member->rollups.began_ms = j->member->now_ms;
         member_submit(j->member, job, LANE_POOL, work_slice, done_slice);
         return;
-    }
-    if (j->view != NULL) {
-        tsdb_view_unpin(j->view);
     }
     end_slice(j, false);
 }
