@@ -34,7 +34,9 @@
 #include "tsdb/lines/line_batch.h"
 #include "tsdb/lines/line_pieces.h"
 #include "tsdb/store/parsed_write.h"
+#include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"
+#include "tsdb/tsdb_tier.h"
 
 enum {
     ROUNDS_MAX = 9, /* times that a request is read: others may change the catalog, too */
@@ -302,13 +304,29 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     }
 }
 
+/* A write that waits for cold rows is passed by later ones, whose lines may repeat its rows. */
+static size_t count_together(struct lines *l, const struct line_command *writes, size_t count)
+{
+    struct tsdb *db = member_tsdb(l->call.member);
+    if (count < 2 || db == NULL) {
+        return count;
+    }
+    struct version *v = tsdb_tier_pin(db);
+    size_t together = 1;
+    while (together < count && !cold_overlap_is_likely(v, buf_bytes(&writes[together - 1].body))) {
+        together++;
+    }
+    version_unpin(v);
+    return together;
+}
+
 static void write_some(struct lines *l)
 {
     size_t count = 0;
     const struct line_command *writes = line_batch_writes(l->batch, &count);
     size_t from = l->write_next;
     size_t left = count - from;
-    size_t some = left < PARTS_OUT_MAX ? left : PARTS_OUT_MAX;
+    size_t some = count_together(l, writes + from, left < PARTS_OUT_MAX ? left : PARTS_OUT_MAX);
     l->state = WRITING;
     l->err = (struct err){.code = ERR_OK};
     l->write_next = from + some;

@@ -5,6 +5,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/command.h"
+#include "proto/tidemark/v1/data.fields.h"
+#include "proto/wire.h"
 #include "tsdb/tier/tier_state.h"
 
 /* What one cold part has of the table. */
@@ -75,12 +78,15 @@ static void sort_spans(struct cold_overlap *o)
     }
 }
 
-static bool is_possible(const struct version *v, const struct table *t)
+static bool guards_any(const struct tier_state *tier)
 {
-    const struct tier_state *tier = tier_state_of(v);
+    return tier->upload_count > 0 || tier_state_part_count(tier) > 0;
+}
+
+static bool combines(const struct version *v, const struct table *t)
+{
     enum dedup_rule rule = memtable_rule_for(t, memtable_rule(v->active->tables[0]));
-    return (rule == DEDUP_MERGE || rule == DEDUP_DISCARD) &&
-           (tier->upload_count > 0 || tier_state_part_count(tier) > 0);
+    return rule == DEDUP_MERGE || rule == DEDUP_DISCARD;
 }
 
 void cold_overlap_init(struct cold_overlap *o, const struct version *v, const struct write_batch *w,
@@ -94,7 +100,7 @@ void cold_overlap_init(struct cold_overlap *o, const struct version *v, const st
     o->span_capacity = 0;
     o->named = NULL;
     o->hidden = NULL;
-    if (!is_possible(v, w->table)) {
+    if (!combines(v, w->table) || !guards_any(tier_state_of(v))) {
         return;
     }
     struct hidden times = times_of(w);
@@ -185,6 +191,45 @@ bool cold_overlap_next(struct cold_overlap *o, size_t *row)
         }
     }
     return false;
+}
+
+/* The first column is that of the times. */
+static int64_t lowest_time(struct bytes request)
+{
+    struct cursor c = cursor_of(request);
+    struct wire_field f = {0};
+    while (wire_next(&c, &f) && f.number != PB_WRITE_REQUEST_COLUMNS) {
+    }
+    int64_t lowest = INT64_MAX;
+    for (c = cursor_of(wire_bytes(&c, &f)); wire_next(&c, &f);) {
+        if (f.number != PB_COLUMN_INT64_VALUES) {
+            continue;
+        }
+        for (struct cursor times = cursor_of(wire_bytes(&c, &f)); times.size >= sizeof lowest;) {
+            int64_t time = (int64_t)cursor_u64(&times);
+            lowest = time < lowest ? time : lowest;
+        }
+    }
+    return c.bad ? INT64_MIN : lowest;
+}
+
+bool cold_overlap_is_likely(const struct version *v, struct bytes request)
+{
+    const struct tier_state *tier = tier_state_of(v);
+    if (!guards_any(tier)) {
+        return false;
+    }
+    struct command_object o = command_object(&(struct command){COMMAND_WRITE, .body = request});
+    struct table *t = NULL;
+    if (catalog_find(v->catalog, o.database, o.table, &t, NULL) != ERR_OK || !combines(v, t)) {
+        return false;
+    }
+    int64_t lowest = lowest_time(request);
+    bool is_likely = false;
+    for (unsigned g = 0; g < HASH_VGROUP_COUNT && !is_likely; g++) {
+        is_likely = tier_state_guards(tier, g, t->id, lowest, INT64_MAX);
+    }
+    return is_likely;
 }
 
 enum err_code cold_overlap_check(const struct version *v, const struct write_batch *w,

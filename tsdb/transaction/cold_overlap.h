@@ -42,6 +42,8 @@ void cold_overlap_deinit(struct cold_overlap *o);
 /* Moves *row to the next such row, which may be itself, and sets o->series. False: there is none. */
 bool cold_overlap_next(struct cold_overlap *o, size_t *row);
 
+/* A quick test of a tidemark.v1.WriteRequest by its times alone. It errs towards true. */
+bool cold_overlap_is_likely(const struct version *v, struct bytes request);
 /* ERR_UNAVAILABLE: the write has such a row. */
 MUST_CHECK enum err_code cold_overlap_check(const struct version *v, const struct write_batch *w,
                                             const struct row_marks *recalled, struct err *e);
