@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/command_handlers.h"
 
+#include <stdio.h>
+
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -195,6 +197,19 @@ static enum err_code change_setting(const struct version *v, struct bytes reques
                : code;
 }
 
+/* Also if tiering was on already, because the first answer may have been lost. */
+static void note_setting(const struct command_run *r, const struct settings *changed)
+{
+    struct setting_change c;
+    if (settings_read_change(r->command->body, &c, NULL) == ERR_OK &&
+        c.key == SETTING_KEY_TIER_COLD_AFTER && settings_value(changed, c.key) != 0) {
+        (void)snprintf(r->result->text, sizeof r->result->text,
+                       "the bucket becomes the only live copy of old rows, and a copy of a data "
+                       "directory is no longer a backup: use 'tidemark backup', and keep the "
+                       "backups in another place");
+    }
+}
+
 static enum err_code apply_set_setting(struct command_run *r, struct err *e)
 {
     struct settings *changed = NULL;
@@ -207,6 +222,7 @@ static enum err_code apply_set_setting(struct command_run *r, struct err *e)
         settings_unref(changed);
         return code;
     }
+    note_setting(r, changed);
     struct version v = versions_copy(&r->db->versions);
     settings_unref(v.settings);
     v.settings = changed;

@@ -124,7 +124,7 @@ struct tsdb_result {
     uint64_t rows;              /* WRITE; DELETE, SET_TAGS: series that it concerns */
     uint64_t transaction_id;    /* that it committed; 0: none. Only tsdb_apply() reports it */
     struct write_losses losses; /* a repeat after a restart or a snapshot has none */
-    char text[200];             /* when code != ERR_OK: why */
+    char text[200];             /* why it failed, or a warning about a setting */
 };
 
 struct tsdb_results {

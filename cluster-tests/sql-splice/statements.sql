@@ -138,6 +138,9 @@ SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) FROM pg_repl
 SELECT pg_drop_replication_slot('second')
 VACUUM (VERBOSE, ANALYZE) mixed, t
 VACUUM FULL logs
+VACUUM (COLD, VERBOSE true) metrics
+SELECT tier_now()
+SELECT tier_dismiss_claim(c) FROM pg_stat_tier, unnest(foreign_claims || '{00c0ffee00c0ffee}') c
 ANALYZE metrics (load, host)
 
 -- Locks

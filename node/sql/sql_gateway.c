@@ -8,6 +8,7 @@
 #include "node/access/access_gate.h"
 #include "node/member/locks/member_locks.h"
 #include "node/member/member_current.h"
+#include "node/member/tier/member_tier.h"
 #include "node/sql/sql_node_figures.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
@@ -265,6 +266,13 @@ static void ask(struct sql_channel *c)
         break;
     case SQL_REQUEST_LOCK_LIST:
         member_list_locks(m, &c->member_request);
+        break;
+    case SQL_REQUEST_TIER:
+        if (r->tier.action == SQL_TIER_NOW) {
+            member_tier_now(m, &c->member_request);
+        } else {
+            member_tier_dismiss(m, r->tier.claim, &c->member_request);
+        }
         break;
     }
 }

@@ -13,6 +13,7 @@ enum {
     PAUSE_MS_MAX = 50,
     /* ERR_FULL is either a queue that empties soon, or a limit that stays. */
     FULL_MS_MAX = 1000,
+    TIER_ATTEMPTS_MAX = 3,
     SLOWEST_BYTES_PER_MS = LIMIT_MIB / 1000, /* a large change has more time */
 };
 
@@ -380,6 +381,33 @@ static enum err_code checkpoint(void *self, struct err *e)
     return code;
 }
 
+/* An attempt may take hours. Few follow, because each waits for a store that may be down. */
+static enum err_code tier(void *self, struct sql_tier_call *call, struct err *e)
+{
+    struct sql_node_backend *b = self;
+    struct sql_request r = {.kind = SQL_REQUEST_TIER, .tier = *call};
+    for (unsigned i = 0; i == 0 || (i < TIER_ATTEMPTS_MAX && is_failover(r.reply.code)); i++) {
+        start_deadline(b);
+        enum err_code code = repeat(b, &(struct sql_request){.kind = SQL_REQUEST_CATCH_UP}, e);
+        if (code != ERR_OK) {
+            return code;
+        }
+        b->deadline_ms = UINT64_MAX;
+        attempt(b, &r);
+        if (r.reply.code != ERR_OK && b->interruption(b->owner) != NULL) {
+            return err_set(e, ERR_CANCELLED, "%s", b->interruption(b->owner));
+        }
+    }
+    if (r.reply.code != ERR_OK) {
+        return err_set(e, is_failover(r.reply.code) ? ERR_UNAVAILABLE : r.reply.code, "%s",
+                       r.reply.text);
+    }
+    call->count = r.result.rows;
+    start_deadline(b);
+    catch_up(b, 0); /* so that pg_stat_tier shows it */
+    return ERR_OK;
+}
+
 /* Setting a value twice is harmless, so it needs no request id. */
 static enum err_code set_setting(void *self, const char *name, const char *value, struct buf *note,
                                  struct err *e)
@@ -601,6 +629,7 @@ struct sql_backend sql_node_backend_calls(struct sql_node_backend *b, struct sql
         .set_setting = set_setting,
         .sync = sync_log,
         .checkpoint = checkpoint,
+        .tier = tier,
         .cluster_status = cluster_status,
         .set_commit_mode = set_commit_mode,
         .await_apply = await_apply,

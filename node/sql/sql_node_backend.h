@@ -38,6 +38,7 @@ enum sql_request_kind {
     SQL_REQUEST_CANCEL,    /* member_forward_cancel() */
     SQL_REQUEST_LOCK,      /* member_lock() */
     SQL_REQUEST_LOCK_LIST, /* member_list_locks(), appended to 'status' */
+    SQL_REQUEST_TIER,      /* member_tier_now() or member_tier_dismiss() */
 };
 
 /* One attempt. */
@@ -54,6 +55,7 @@ struct sql_request {
     unsigned figures_kind;
     void *figures;
     uint32_t process_id, secret;
+    struct sql_tier_call tier;
     struct lock_call lock;          /* the node sets its done() and its context */
     bool (*gives_up)(void *caller); /* asked while there is no answer */
     void *caller;

@@ -6,8 +6,10 @@
 #include "base/check.h"
 #include "node/archive/archiver.h"
 #include "node/member/commit/member_log.h"
+#include "node/member/commit/member_recall.h"
 #include "node/member/commit/member_streams.h"
 #include "node/member/member_recover.h"
+#include "node/member/tier/member_tier.h"
 #include "sql/session/sql_figures.h"
 #include "wal/wal_segment.h"
 
@@ -104,11 +106,64 @@ static void read_slot(struct member *m, void *figures)
     f->active = member_streams_count(m, f->slot) > 0;
 }
 
+static void read_blocker(const struct tier_blocker *b, struct sql_tier_blocker *out)
+{
+    out->cause = tier_cause_name(b->cause);
+    (void)snprintf(out->text, sizeof out->text, "%s", b->text);
+}
+
+static void read_tier(struct member *m, void *figures)
+{
+    struct sql_tier_figures *f = figures;
+    struct member_tier_status s;
+    member_tier_status(m, &s);
+    const struct sql_tier_number numbers[] = {
+        {"cold_parts", s.cold.count},
+        {"cold_bytes", s.cold.size},
+        {"due_parts", s.due.count},
+        {"due_bytes", s.due.size},
+        {"uploading_parts", s.uploading.count},
+        {"thaw_due_parts", s.due_thaw.count},
+        {"thawed_parts", s.thawed.count},
+        {"borrowed_parts", s.borrowed.count},
+        {"damaged_parts", s.damaged_count},
+        {"retired_keys", s.retired.count},
+        {"retired_bytes", s.retired.size},
+        {"released_keys", s.released.count},
+        {"released_bytes", s.released.size},
+        {"orphan_objects", s.orphans.count},
+        {"orphan_bytes", s.orphans.size},
+        {"unverified_parts", s.unverified.count},
+        {"uploaded_bytes", s.counters.uploaded_size},
+        {"downloaded_bytes", s.counters.downloaded_size},
+        {"scrubbed_bytes", s.counters.scrubbed_size},
+        {"fetched_bytes", s.cache.fetched_size},
+        {"cache_bytes", s.cache.cache_size},
+        {"cache_hits", s.cache.hit_count},
+        {"cache_misses", s.cache.miss_count},
+        {"recalled_writes", member_recall_count(m)},
+        {"failed_requests", s.counters.failure_count + s.cache.failure_count},
+        {"failing_ms", s.failing_ms},
+    };
+    _Static_assert(sizeof numbers <= sizeof f->numbers, "room for all numbers");
+    _Static_assert(sizeof s.foreign_claims == sizeof f->foreign_claims, "room for all claims");
+    memcpy(f->numbers, numbers, sizeof numbers);
+    f->number_count = SQL_COUNT(numbers);
+    memcpy(f->foreign_claims, s.foreign_claims, sizeof s.foreign_claims);
+    f->foreign_claim_count = s.foreign_claim_count;
+    read_blocker(&s.blockers[TIER_COOLING], &f->cooling);
+    read_blocker(&s.blockers[TIER_THAWING], &f->thawing);
+    read_blocker(&s.blockers[TIER_DELETING], &f->deleting);
+    (void)snprintf(f->store, sizeof f->store, "%s", s.url);
+    (void)snprintf(f->last_error, sizeof f->last_error, "%s", s.last_error);
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_SLOT] = {.on_loop = read_slot},
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
     [SQL_FIGURES_LOG] = {begin_log, read_log, LANE_LOG},
     [SQL_FIGURES_ARCHIVE] = {.on_loop = read_archive},
+    [SQL_FIGURES_TIER] = {.on_loop = read_tier},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

@@ -179,6 +179,8 @@ static const struct sql_rule functions[] = {
     {"pg_logical_slot_get_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_peek_binary_changes", ADMIN("read the change stream")},
     {"pg_logical_slot_peek_changes", ADMIN("read the change stream")},
+    {"tier_now", ADMIN("move parts to the object store")},
+    {"tier_dismiss_claim", ADMIN("dismiss claims")},
 };
 
 static const struct sql_rule views[] = {
@@ -189,7 +191,7 @@ static const struct sql_rule views[] = {
     {"pg_stat_undo", SELF_OR_ADMIN},       {"pg_stat_wal", LOGIN},
     {"pg_stat_wal_receiver", LOGIN},       {"pg_stat_replication", LOGIN},
     {"pg_stat_archiver", LOGIN},           {"pg_replication_slots", LOGIN},
-    {"pg_stat_materialized_views", LOGIN},
+    {"pg_stat_materialized_views", LOGIN}, {"pg_stat_tier", LOGIN},
 };
 
 static const struct sql_rule *find(const struct sql_rule *rules, size_t count, const char *name)
@@ -214,7 +216,7 @@ const struct sql_rule *sql_rule_of_statement(const char *words)
 
 const struct sql_rule *sql_rule_of_function(const struct sql_function *f)
 {
-    if (!starts_with(f->name, "pg_")) {
+    if (!starts_with(f->name, "pg_") && !starts_with(f->name, "tier_")) {
         return &ordinary;
     }
     const struct sql_rule *rule = find(functions, SQL_COUNT(functions), f->name);

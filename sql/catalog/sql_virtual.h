@@ -67,6 +67,7 @@ extern const struct sql_virtual_set sql_activity_tables;
 extern const struct sql_virtual_set sql_settings_tables;
 extern const struct sql_virtual_set sql_log_tables;
 extern const struct sql_virtual_set sql_statement_tables;
+extern const struct sql_virtual_set sql_tier_tables;
 extern const struct sql_virtual_set sql_rollup_tables; /* in rollups/ */
 /* In hypertables/. No catalog lists these or their schema, so that pg_dump leaves them out. */
 extern const struct sql_virtual_set sql_timescale_tables;

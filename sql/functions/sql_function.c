@@ -46,6 +46,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_sequence_functions, &sql_hypertable_functions, &sql_policy_functions,
     &sql_refresh_functions, &sql_bucket_export_functions,
     &sql_advisory_functions,
+    &sql_tier_functions,
 };
 /* clang-format on */
 

@@ -23,6 +23,14 @@ enum sql_confirmation {
     SQL_CONFIRM_LOGIN, /* also fails if the node serves no clients yet */
 };
 
+enum sql_tier_action { SQL_TIER_NOW, SQL_TIER_DISMISS };
+
+struct sql_tier_call {
+    enum sql_tier_action action;
+    uint64_t claim; /* to dismiss */
+    uint64_t count; /* the answer: the parts that have become cold */
+};
+
 struct sql_backend {
     void *self;                        /* the first argument of each call */
     const struct log *log;             /* may be NULL */
@@ -80,6 +88,8 @@ struct sql_backend {
     enum err_code (*sync)(void *self, struct err *e);
     /* Takes a checkpoint and waits until it is durable. */
     enum err_code (*checkpoint)(void *self, struct err *e);
+    /* Waits until the leader has done it. May be NULL. */
+    enum err_code (*tier)(void *self, struct sql_tier_call *call, struct err *e);
     /* Appends an encoded tidemark.v1.ClusterStatusResponse. */
     enum err_code (*cluster_status)(void *self, struct buf *answer, struct err *e);
     /* The connection's own synchronous_commit, an enum setting_commit, for the changes that follow.

@@ -17,6 +17,7 @@ enum sql_figures_kind {
     SQL_FIGURES_LOG,     /* struct sql_log_figures */
     SQL_FIGURES_ARCHIVE, /* struct archive_status of tsdb/archive_state.h */
     SQL_FIGURES_SLOT,    /* struct sql_slot_figures */
+    SQL_FIGURES_TIER,    /* struct sql_tier_figures */
     SQL_FIGURES_END
 };
 
@@ -65,6 +66,29 @@ struct sql_log_figures {
 struct sql_slot_figures {
     const char *slot; /* the question */
     bool active;      /* a stream of this node reads it */
+};
+
+enum { SQL_TIER_NUMBERS_MAX = 32, SQL_TIER_CLAIMS_MAX = 8, SQL_TIER_TEXT_SIZE = 400 };
+
+struct sql_tier_number {
+    const char *column; /* of pg_stat_tier */
+    uint64_t value;
+};
+
+struct sql_tier_blocker {
+    const char *cause; /* "": nothing blocks */
+    char text[SQL_TIER_TEXT_SIZE];
+};
+
+/* The pointers are to literals. */
+struct sql_tier_figures {
+    char store[SQL_TIER_TEXT_SIZE]; /* the URL; "": none */
+    struct sql_tier_number numbers[SQL_TIER_NUMBERS_MAX];
+    size_t number_count;
+    struct sql_tier_blocker cooling, thawing, deleting;
+    uint64_t foreign_claims[SQL_TIER_CLAIMS_MAX];
+    size_t foreign_claim_count;
+    char last_error[SQL_TIER_TEXT_SIZE];
 };
 
 /* Waits for the node. Fails with 0A000 where no node serves the statement. */

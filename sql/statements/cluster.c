@@ -47,7 +47,9 @@ void sql_execution_set_cluster_setting(struct sql_execution *x, const char *name
         e.code = code == ERR_NOT_FOUND ? ERR_STATE : e.code; /* the cluster version is too low */
         sql_fail_with(x->context, &e);
     } else if (note.size > 0) {
-        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, "%.*s",
+        bool warns = settings_key_of(bytes_str(name)) == SETTING_KEY_TIER_COLD_AFTER;
+        sql_session_notice(x->session, warns ? "WARNING" : "NOTICE",
+                           warns ? SQLSTATE_WARNING : SQLSTATE_SUCCESSFUL_COMPLETION, "%.*s",
                            (int)note.size, (const char *)note.data);
     }
     if (code == ERR_OK && sql_transaction_status(x->transaction) != 'I') {

@@ -12,6 +12,7 @@
 #include "sql/catalog/sql_vacuum_figures.h"
 #include "sql/changes/sql_row_writer.h"
 #include "sql/changes/transaction_state.h"
+#include "sql/session/sql_figures.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -68,6 +69,15 @@ static bool accept_ignored_option(struct sql_parser *p, const struct vacuum_tree
     return sql_accept(p, "skip_locked");
 }
 
+/* COLD has no form without parentheses, where it is the name of a table. */
+static bool *accept_listed_option(struct sql_parser *p, struct vacuum_tree *v, bool *ignored)
+{
+    if (v->order.vacuums && sql_accept(p, "cold")) {
+        return &v->order.cold;
+    }
+    return accept_ignored_option(p, v) ? ignored : accept_option(p, v, ignored);
+}
+
 static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
 {
     bool ignored = false;
@@ -79,11 +89,11 @@ static void parse_options(struct sql_parser *p, struct vacuum_tree *v)
         return;
     }
     do {
-        flag = accept_ignored_option(p, v) ? &ignored : accept_option(p, v, &ignored);
+        flag = accept_listed_option(p, v, &ignored);
         if (flag == NULL) {
             sql_syntax_error(p);
             sql_hint(p->arena->context, "The options are %s.",
-                     v->order.vacuums ? "VERBOSE, ANALYZE, FULL, FREEZE and SKIP_LOCKED"
+                     v->order.vacuums ? "VERBOSE, ANALYZE, FULL, COLD, FREEZE and SKIP_LOCKED"
                                       : "VERBOSE and SKIP_LOCKED");
             return;
         }
@@ -191,9 +201,11 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     struct sql_list visits = {0};
     struct sql_class k;
     x->context->catalog = view->version->catalog;
-    if (catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2) {
+    uint32_t needed = v->order.cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
+    if (catalog_cluster_version(x->context->catalog) < needed) {
         struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "%s", x->tag);
+        (void)cluster_version_refuse(&e, ERR_STATE, needed, "%s%s", x->tag,
+                                     v->order.cold ? " (COLD)" : "");
         sql_fail_with(x->context, &e);
     }
     for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
@@ -242,6 +254,7 @@ struct watch {
     uint64_t generation; /* of the memory tables, which changes with each checkpoint */
     uint64_t stalled_ms; /* when to warn */
     uint64_t progress_ms;
+    uint64_t thawing_ms; /* when to ask whether something blocks that */
 };
 
 static struct stored_amount freed_of(const struct tsdb_view *view, const struct visit *visit)
@@ -275,13 +288,30 @@ static void tell_progress(struct sql_execution *x, const struct tsdb_view *view,
     }
 }
 
+static void tell_thawing(struct sql_execution *x, struct watch *w)
+{
+    uint64_t now_ms = x->backend->monotonic_ms(x->backend->self);
+    if (!((const struct vacuum_tree *)x->tree)->order.cold || now_ms < w->thawing_ms) {
+        return;
+    }
+    struct sql_tier_figures f = {0};
+    w->thawing_ms = now_ms + PROGRESS_MS;
+    if (sql_figures_read(x->context, SQL_FIGURES_TIER, &f) && f.thawing.text[0] != '\0') {
+        w->thawing_ms = UINT64_MAX;
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the vacuum waits for cold parts: %s", f.thawing.text);
+    }
+}
+
 static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list visits)
 {
     const struct sql_backend *b = x->backend;
     struct watch w = {.progress_ms = b->monotonic_ms(b->self) + PROGRESS_MS};
     bool ended = false;
+    w.thawing_ms = w.progress_ms;
     while (!ended && sql_continue(x->context)) {
         b->pause(b->self, POLL_MS);
+        tell_thawing(x, &w);
         struct tsdb_view *view = pin(x, true);
         if (view != NULL) {
             ended = view->version->vacuum != NULL && view->version->vacuum->index_done >= index;

@@ -234,6 +234,7 @@ static void use_steps(struct member *m, struct refused_write *w, struct member_r
     }
     set_state(x, RECALL_IDLE);
     if (w->code == ERR_OK) {
+        x->count++;
         request_list_remove(&x->waiting, r);
         member_propose_encoded(m, &w->encoded, r);
     } else if (w->code == ERR_UNAVAILABLE) {
@@ -312,6 +313,11 @@ void member_recall_tick(struct member *m)
         (first_request(x) == NULL || member_is_ending(m) || !member_may_view(m))) {
         atomic_store(&x->first->is_cancelled, true);
     }
+}
+
+uint64_t member_recall_count(const struct member *m)
+{
+    return m->proposer.recall.count;
 }
 
 void member_recall_close(struct member *m)

@@ -29,7 +29,8 @@ struct member_recall {
     struct request_list waiting;
     struct refused_write *first; /* also of requests that have left 'waiting' meanwhile */
     struct refused_write *last;
-    size_t size; /* that they keep of the log */
+    size_t size;    /* that they keep of the log */
+    uint64_t count; /* of the writes that were proposed again */
 };
 
 /* Where a command stands in the log: in the parts of a large one, or among others in one entry. */
@@ -45,6 +46,7 @@ bool member_recall_take(struct member *m, const struct logged_command *command,
                         struct member_request *r);
 /* Ends a read whose request has left, or which delays a stop or a snapshot. */
 void member_recall_tick(struct member *m);
+uint64_t member_recall_count(const struct member *m); /* since the start */
 void member_recall_close(struct member *m);
 
 #endif
