@@ -5,8 +5,8 @@
  * that a reader waits for go before those that were only planned. Pieces that the disk does not take
  * stay in memory, up to 256 of them.
  *
- * When requests are open and the store has answered none for 10 seconds, reads that need it fail at
- * once, until it answers again. Errors are those of cold_objects.h. Any thread. */
+ * When requests are open and the store has answered none for 10 seconds, reads that need it fail after
+ * a moment, until it answers again. Errors are those of cold_objects.h. Any thread. */
 #ifndef TIDEMARK_TSDB_COLD_COLD_FETCH_H
 #define TIDEMARK_TSDB_COLD_COLD_FETCH_H
 

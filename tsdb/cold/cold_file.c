@@ -152,8 +152,8 @@ struct cold_plan_limits cold_file_limits(struct file *f)
 {
     struct cold_store *s = cold_of(f)->store;
     uint64_t piece_size = cold_fetch_piece_size(s);
-    return (struct cold_plan_limits){
-        .gap_size = GAP_PIECES * piece_size,
-        .ahead_size = piece_size * COLD_REQUEST_PIECES_MAX * COLD_FETCH_THREADS,
-        .room_size = cold_fetch_capacity(s) / ROOM_SHARE};
+    return (struct cold_plan_limits){.gap_size = GAP_PIECES * piece_size,
+                                     .ahead_size =
+                                         piece_size * COLD_REQUEST_PIECES_MAX * COLD_FETCH_THREADS,
+                                     .room_size = cold_fetch_capacity(s) / ROOM_SHARE};
 }

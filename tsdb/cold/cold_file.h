@@ -32,7 +32,7 @@ void cold_file_plan(struct file *f, uint64_t offset, uint64_t size);
 struct cold_plan_limits {
     uint64_t gap_size;   /* a smaller gap between two ranges costs less than a request */
     uint64_t ahead_size; /* of eight requests */
-    uint64_t room_size;  /* all that one scan plans should fit in it, or the cache drops it unread */
+    uint64_t room_size; /* all that one scan plans should fit in it, or the cache drops it unread */
 };
 
 struct cold_plan_limits cold_file_limits(struct file *f);

@@ -15,8 +15,9 @@
 enum {
     RETRY_MS = 500,
     SILENCE_S = 10,
-    LOOK_US = 10 * 1000, /* how often a waiting reader asks whether it is cancelled */
-    PLANNED_MAX = 64,    /* requests that are queued, unless a reader waits for them */
+    CHANCE_US = 250 * 1000, /* how long a reader waits for a silent store */
+    LOOK_US = 10 * 1000,    /* how often a waiting reader asks whether it is cancelled */
+    PLANNED_MAX = 64,       /* requests that are queued, unless a reader waits for them */
     KEPT_PIECES_MAX = 256,
     DAMAGED_MAX = 64,
 };
@@ -214,9 +215,9 @@ static bool store_pieces(struct cold_store *s, const struct request *r)
     bool is_stored = true;
     for (size_t at = x->offset; at < x->offset + x->size && is_stored; at = piece_end(s, x, at)) {
         const struct cold_piece piece = piece_at(s, x, at);
-        is_stored = cold_cache_put(
-            s->cache, &piece,
-            bytes_of(r->content.data + (at - x->offset), piece_end(s, x, at) - at));
+        is_stored =
+            cold_cache_put(s->cache, &piece,
+                           bytes_of(r->content.data + (at - x->offset), piece_end(s, x, at) - at));
     }
     /* In a small cache, the later pieces may have evicted the first. */
     const struct cold_piece first = piece_at(s, x, x->offset);
@@ -313,10 +314,11 @@ static enum err_code check_may_wait(const struct cold_store *s, struct err *e)
                                        : ERR_OK;
 }
 
-static enum err_code wait_a_little(struct cold_store *s, struct err *e)
+static enum err_code wait_a_little(struct cold_store *s, uint64_t started_us, struct err *e)
 {
     uint64_t now_us = io_monotonic_us(s->options.io);
-    if (s->counts[RUNNING] > 0 && now_us > s->heard_us + SILENCE_S * UINT64_C(1000000)) {
+    if (s->counts[RUNNING] > 0 && now_us > s->heard_us + SILENCE_S * UINT64_C(1000000) &&
+        now_us > started_us + CHANCE_US) {
         return err_set(e, ERR_UNAVAILABLE, "%.200s has not answered for %d s", s->options.url,
                        SILENCE_S);
     }
@@ -335,11 +337,12 @@ static enum err_code take_answer(struct cold_store *s, struct request *r,
                                  const struct cold_range *range, void *dst, struct err *e)
 {
     enum err_code code = ERR_OK;
+    uint64_t started_us = io_monotonic_us(s->options.io);
     r->user_count++;
     while (r->state <= RUNNING && code == ERR_OK) {
         code = check_may_wait(s, e);
         if (code == ERR_OK && s->options.has_threads) {
-            code = wait_a_little(s, e);
+            code = wait_a_little(s, started_us, e);
         } else if (code == ERR_OK) {
             run_here(s, r);
         }

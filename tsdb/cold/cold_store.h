@@ -21,7 +21,6 @@ struct cold_store_options {
     const struct object_stores *stores;
     const char *url;              /* of --object-store, without a final slash */
     const char *cache_dir;        /* the file "object-cache" stands there; NULL: no cache on disk */
-    const char *parts_dir;        /* a part's file is read while it is still there; NULL: never */
     uint64_t cache_size;          /* bytes on disk at most */
     uint64_t free_size;           /* the cache leaves so many bytes of its disk free */
     uint32_t piece_size;          /* 0: COLD_PIECE_SIZE */

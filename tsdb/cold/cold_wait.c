@@ -12,6 +12,11 @@ struct cold_wait cold_wait_set(struct cold_wait wait)
     return before;
 }
 
+struct cold_wait cold_wait_get(void)
+{
+    return current;
+}
+
 bool cold_wait_is_forbidden(void)
 {
     return current.is_forbidden;

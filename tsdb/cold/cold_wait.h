@@ -19,6 +19,7 @@ struct cold_wait {
 
 /* Returns what was set before, which the caller sets again afterwards. */
 struct cold_wait cold_wait_set(struct cold_wait wait);
+struct cold_wait cold_wait_get(void);
 bool cold_wait_is_forbidden(void);
 bool cold_wait_is_cancelled(void);
 

@@ -62,5 +62,7 @@ MUST_CHECK enum err_code cold_download_step(struct cold_download *d, const struc
 /* The bytes of the part that the last step fetched, in the order of the file. They are verified only
  * when the download is done. Valid until the next step. */
 struct bytes cold_download_bytes(const struct cold_download *d);
+/* Removes the unfinished files that a crash has left. No download into 'dir' may be open. */
+MUST_CHECK enum err_code cold_download_clean(struct io *io, const char *dir, struct err *e);
 
 #endif

@@ -269,6 +269,11 @@ const struct cold_location *part_location(const struct part *p)
     return p->is_cold ? &p->location : NULL;
 }
 
+struct cold_store *part_store(const struct part *p)
+{
+    return p->store;
+}
+
 enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct err *e)
 {
     CHECK(!p->is_cold);
@@ -359,6 +364,11 @@ void part_use_cache(struct part *p, struct part_cache *cache)
     }
 }
 
+struct part_cache *part_cache_of(const struct part *p)
+{
+    return p->cache;
+}
+
 const struct part_indexes *part_indexes(const struct part *p)
 {
     const struct content *c = content_of(p);
@@ -431,7 +441,7 @@ enum err_code part_open_block(const struct block_input *in, const struct part_bl
 enum err_code part_note_read(struct part *p, const struct part_block *b, enum err_code code,
                              struct err *e)
 {
-    if (code != ERR_OK) {
+    if (code != ERR_OK && code != ERR_UNAVAILABLE && code != ERR_CANCELLED) {
         note_failure(p, code);
         (void)err_wrap(e, "part %s, block at %" PRIu64, p->name, b->offset);
     }

@@ -26,6 +26,8 @@
  *   part_open ──► WHOLE ── a read failed ──► DAMAGED ── part_reopen ──► WHOLE
  *                  part_lost ──────────────────┘
  *
+ * A cold part has no file. It is read from the object store, through part_summary.h.
+ *
  * Several threads may read a part concurrently. One thread at a time opens, reopens or closes
  * it. */
 #ifndef TIDEMARK_TSDB_STORE_PART_H
@@ -101,6 +103,7 @@ void part_set_extents(struct part *p, struct extents *x);
 const struct extents *part_extents(const struct part *p);
 /* Before others know of the part. The cache must outlive all reads. */
 void part_use_cache(struct part *p, struct part_cache *cache);
+struct part_cache *part_cache_of(const struct part *p);
 
 struct key_holder *part_key_holder(struct part *p); /* see key_cache.h */
 
@@ -113,8 +116,10 @@ struct part *part_cold(struct cold_store *store, const struct part_info *info,
                        const struct cold_location *location);
 bool part_is_cold(const struct part *p);
 const struct cold_location *part_location(const struct part *p); /* NULL: it is local */
+struct cold_store *part_store(const struct part *p);
 /* Whether a cold part has rows of a series, deleted or not. It reads the part's summary, so it may
- * wait for the store (cold_wait.h) and fail as in cold_objects.h. Any thread. */
+ * wait for the store (cold_wait.h) and fail as in cold_objects.h. *lists is then true.
+ * Any thread. */
 MUST_CHECK enum err_code part_lists_series(struct part *p, uint64_t series_id, bool *lists,
                                            struct err *e);
 

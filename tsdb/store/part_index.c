@@ -7,8 +7,9 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "tsdb/codec/shared_block.h"
+#include "tsdb/cold/cold_file.h"
 
-enum { PAGE_ITEMS = 256, OPEN_READ_ITEMS = 32 * PAGE_ITEMS };
+enum { PAGE_ITEMS = 256, OPEN_READ_ITEMS = 32 * PAGE_ITEMS, HEAD_SIZE_MIN = 6 };
 
 struct index_page_head {
     uint64_t table_id; /* of its first item */
@@ -198,6 +199,43 @@ void part_index_deinit(struct part_index *x)
     *x = (struct part_index){0};
 }
 
+static size_t count_pages(const struct part_index *x)
+{
+    return (x->count + PAGE_ITEMS - 1) / PAGE_ITEMS;
+}
+
+size_t part_index_size(const struct part_index *x)
+{
+    return count_pages(x) * sizeof *x->pages;
+}
+
+void part_index_put_heads(const struct part_index *x, struct buf *out)
+{
+    buf_put_varint(out, x->count);
+    buf_put_varint(out, x->series_first);
+    buf_put_varint(out, x->series_last);
+    for (size_t i = 0; i < count_pages(x); i++) {
+        buf_put_varint(out, x->pages[i].table_id);
+        buf_put_varint(out, x->pages[i].series_id);
+        buf_put_u32(out, x->pages[i].crc);
+    }
+}
+
+void part_index_take_heads(struct part_index *x, struct cursor *in)
+{
+    uint64_t count = cursor_varint(in);
+    x->series_first = cursor_varint(in);
+    x->series_last = cursor_varint(in);
+    in->bad = in->bad || count / PAGE_ITEMS > in->size / HEAD_SIZE_MIN;
+    x->count = in->bad ? 0 : (size_t)count;
+    x->pages = mem_array(count_pages(x) + 1, sizeof *x->pages);
+    for (size_t i = 0; i < count_pages(x); i++) {
+        x->pages[i].table_id = cursor_varint(in);
+        x->pages[i].series_id = cursor_varint(in);
+        x->pages[i].crc = cursor_u32(in);
+    }
+}
+
 /* --- reading --- */
 
 void index_cursor_deinit(struct index_cursor *c)
@@ -211,19 +249,43 @@ static void release_page(struct cached *page)
     mem_free(page);
 }
 
+static struct cache_key page_key(const struct part_index *x, size_t number)
+{
+    struct cache_key key = x->file->key;
+    key.offset = x->offset + number * PAGE_ITEMS * x->item_size;
+    return key;
+}
+
+static size_t count_items(const struct part_index *x, size_t number)
+{
+    size_t left = x->count - number * PAGE_ITEMS;
+    return left < PAGE_ITEMS ? left : PAGE_ITEMS;
+}
+
+static enum err_code read_checked(const struct part_index *x, struct file *file, size_t number,
+                                  uint8_t *dst, struct err *e)
+{
+    size_t size = count_items(x, number) * x->item_size;
+    enum err_code code = file_read_exact(file, page_key(x, number).offset, dst, size, e);
+    if (code == ERR_OK && crc32c(0, dst, size) != x->pages[number].crc) {
+        code = err_set(e, ERR_CORRUPT, "the index is damaged");
+    }
+    return code;
+}
+
 static enum err_code read_page(const struct part_index *x, size_t number,
                                const struct cache_key *key, struct index_page **out, struct err *e)
 {
     uint8_t bytes[PAGE_ITEMS * PART_SHARED_ITEM_SIZE];
-    size_t left = x->count - number * PAGE_ITEMS;
-    size_t count = left < PAGE_ITEMS ? left : PAGE_ITEMS;
-    enum err_code code =
-        file_read_exact(x->file->file, key->offset, bytes, count * x->item_size, e);
+    const struct part_file *f = x->file;
+    size_t count = count_items(x, number);
+    enum err_code code = read_checked(x, f->file, number, bytes, e);
+    if (code == ERR_CORRUPT && f->origin != NULL) {
+        file_forget(f->file, key->offset, count * x->item_size);
+        code = cold_file_judge(f->file, read_checked(x, f->origin, number, bytes, e), e);
+    }
     if (code != ERR_OK) {
         return code;
-    }
-    if (crc32c(0, bytes, count * x->item_size) != x->pages[number].crc) {
-        return err_set(e, ERR_CORRUPT, "the index is damaged");
     }
     size_t size = sizeof(struct index_page) + count * sizeof(struct part_block);
     struct index_page *page = mem_alloc(size);
@@ -237,17 +299,23 @@ static enum err_code read_page(const struct part_index *x, size_t number,
     return ERR_OK;
 }
 
+/* False: the page is not in memory. */
+static bool find_page(const struct part_index *x, struct index_cursor *c,
+                      const struct cache_key *key)
+{
+    if (c->page == NULL || !cache_key_equal(&c->page->cached.key, key)) {
+        index_cursor_deinit(c);
+        c->page = (struct index_page *)part_cache_find(x->file->cache, key);
+    }
+    return c->page != NULL;
+}
+
 /* NULL: it failed, with *code. */
 static const struct index_page *move_to(const struct part_index *x, struct index_cursor *c,
                                         size_t number, enum err_code *code, struct err *e)
 {
-    struct cache_key key = x->file->key;
-    key.offset = x->offset + number * PAGE_ITEMS * x->item_size;
-    if (c->page == NULL || !cache_key_equal(&c->page->cached.key, &key)) {
-        index_cursor_deinit(c);
-        c->page = (struct index_page *)part_cache_find(x->file->cache, &key);
-        *code = c->page != NULL ? ERR_OK : read_page(x, number, &key, &c->page, e);
-    }
+    const struct cache_key key = page_key(x, number);
+    *code = find_page(x, c, &key) ? ERR_OK : read_page(x, number, &key, &c->page, e);
     return c->page;
 }
 
@@ -266,7 +334,7 @@ enum err_code part_index_find(const struct part_index *x, struct index_cursor *c
 {
     const struct part_block key = {.series_id = series_id, .table_id = table_id};
     size_t pages = 0; /* that start before the key */
-    for (size_t n = (x->count + PAGE_ITEMS - 1) / PAGE_ITEMS; n > 0; n /= 2) {
+    for (size_t n = count_pages(x); n > 0; n /= 2) {
         const struct index_page_head *head = &x->pages[pages + n / 2];
         pages += is_before(head->table_id, head->series_id, &key) ? n - n / 2 : 0;
     }
@@ -279,4 +347,13 @@ enum err_code part_index_find(const struct part_index *x, struct index_cursor *c
     }
     *out = page == NULL ? 0 : (pages - 1) * PAGE_ITEMS + low;
     return code;
+}
+
+bool part_index_peek(const struct part_index *x, struct index_cursor *c, size_t i,
+                     struct part_block *out)
+{
+    const struct cache_key key = page_key(x, i / PAGE_ITEMS);
+    size_t size = count_items(x, i / PAGE_ITEMS) * x->item_size;
+    return (find_page(x, c, &key) || cold_file_has(x->file->file, key.offset, size)) &&
+           part_index_item(x, c, i, out, NULL) == ERR_OK;
 }

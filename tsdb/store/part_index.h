@@ -59,6 +59,7 @@ struct part_file {
     struct file *file;
     struct part_cache *cache; /* may be NULL */
     struct cache_key key;     /* without offset and variant */
+    struct file *origin;      /* of a cold part (cold_file.h); NULL: it is local */
 };
 
 struct index_page_head;
@@ -87,6 +88,12 @@ struct index_totals {
 MUST_CHECK enum err_code part_index_open(struct part_index *x, uint64_t blocks_end,
                                          struct index_totals *totals, struct err *e);
 void part_index_deinit(struct part_index *x);
+size_t part_index_size(const struct part_index *x); /* bytes of memory */
+
+/* What part_index_open() has found, as part_summary.h describes it. */
+void part_index_put_heads(const struct part_index *x, struct buf *out);
+/* In place of part_index_open(). It also sets the count. Sets in->bad if they are malformed. */
+void part_index_take_heads(struct part_index *x, struct cursor *in);
 
 /* Holds the page that was used last, of any index. One of zeros is ready. */
 struct index_cursor {
@@ -94,12 +101,16 @@ struct index_cursor {
 };
 
 void index_cursor_deinit(struct index_cursor *c);
-/* These two fail with ERR_CORRUPT or ERR_IO if a page is no longer as it was. */
+/* These two fail with ERR_CORRUPT or ERR_IO if a page is no longer as it was. For a cold part
+ * see cold_objects.h. */
 MUST_CHECK enum err_code part_index_item(const struct part_index *x, struct index_cursor *c,
                                          size_t i, struct part_block *out, struct err *e);
 /* The number of items before that table (0 in the own index) and first series. */
 MUST_CHECK enum err_code part_index_find(const struct part_index *x, struct index_cursor *c,
                                          uint64_t table_id, uint64_t series_id, size_t *out,
                                          struct err *e);
+/* An item of a cold part. False: it would have to wait for the store, or the page is corrupt. */
+bool part_index_peek(const struct part_index *x, struct index_cursor *c, size_t i,
+                     struct part_block *out);
 
 #endif

@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/codec/shared_block.h"
+#include "tsdb/cold/cold_file.h"
+#include "tsdb/store/part_summary.h"
 
 /* Some columns of a block. Only a shared block has series ids. The table of its rows may be gone, and
  * is not used. */
@@ -14,20 +16,27 @@ struct decoded_block {
 
 /* --- finding the blocks --- */
 
-static void note_failure(struct part_source *s, enum err_code code)
+static void note_failure(struct part_source *s, enum err_code code, const struct err *why)
 {
-    if (code != ERR_OK) {
-        part_set_damaged(s->part);
-        s->lost = true;
-        s->end = s->at;
+    if (code == ERR_OK) {
+        return;
     }
+    if (part_is_cold(s->part)) {
+        s->failure = s->failure != NULL ? s->failure : mem_alloc(sizeof *s->failure);
+        *s->failure = *why;
+    } else {
+        part_set_damaged(s->part);
+    }
+    s->lost = true;
+    s->end = s->at;
 }
 
 const struct part_block *part_source_block_at(struct part_source *s, size_t i)
 {
     if (s->block_at != i + 1) {
         struct index_cursor *c = s->index->item_size == PART_INDEX_ITEM_SIZE ? &s->own : &s->shared;
-        note_failure(s, part_index_item(s->index, c, i, &s->block, NULL));
+        struct err why;
+        note_failure(s, part_index_item(s->index, c, i, &s->block, &why), &why);
         s->block_at = s->lost ? 0 : i + 1;
     }
     return s->lost ? NULL : &s->block;
@@ -48,11 +57,12 @@ static bool find_own(struct part_source *s, const struct part_index *x)
 {
     size_t first = 0;
     size_t end = 0;
-    enum err_code code = part_index_find(x, &s->own, 0, s->series_id, &first, NULL);
+    struct err why;
+    enum err_code code = part_index_find(x, &s->own, 0, s->series_id, &first, &why);
     if (code == ERR_OK) {
-        code = part_index_find(x, &s->own, 0, s->series_id + 1, &end, NULL);
+        code = part_index_find(x, &s->own, 0, s->series_id + 1, &end, &why);
     }
-    note_failure(s, code);
+    note_failure(s, code, &why);
     if (code == ERR_OK && first < end) {
         use_index(s, x);
         s->at = first;
@@ -73,7 +83,9 @@ static void find_shared(struct part_source *s, const struct part_index *x,
     use_index(s, x);
     size_t end = s->block_at;
     if (end == 0 || !covers(&s->block, r)) {
-        note_failure(s, part_index_find(x, &s->shared, r->table_id, r->series_id + 1, &end, NULL));
+        struct err why;
+        note_failure(s, part_index_find(x, &s->shared, r->table_id, r->series_id + 1, &end, &why),
+                     &why);
         const struct part_block *b = end == 0 ? NULL : part_source_block_at(s, end - 1);
         end = b != NULL && covers(b, r) ? end : 0;
     }
@@ -81,17 +93,44 @@ static void find_shared(struct part_source *s, const struct part_index *x,
     s->end = end;
 }
 
+static void release_summary(struct part_source *s)
+{
+    if (s->summary != NULL) {
+        cached_unref(&s->summary->cached);
+        s->summary = NULL;
+        s->index = NULL;
+        s->block_at = 0;
+    }
+}
+
+/* NULL: the part does not have the series, or the source is lost. */
+static const struct part_indexes *open_cold(struct part_source *s)
+{
+    if (s->summary == NULL) {
+        struct err why;
+        note_failure(s, part_summary_open(s->part, &s->summary, &why), &why);
+    }
+    bool has_series = s->summary != NULL && part_summary_lists(s->summary, s->series_id);
+    return has_series ? &s->summary->indexes : NULL;
+}
+
 void part_source_move(struct part_source *s, struct part *p, const struct part_range *range)
 {
     const struct part_indexes *x = part_indexes(p);
+    bool is_cold = x == NULL && part_is_cold(p);
+    if (s->part != p) {
+        release_summary(s);
+    }
     s->part = p;
-    s->lost = x == NULL;
+    s->lost = x == NULL && !is_cold;
     s->at = 0;
     s->end = 0;
+    s->table_id = range->table_id;
     s->series_id = range->series_id;
     s->from = range->from;
     s->until = range->until;
     s->rows_read = 0;
+    x = is_cold ? open_cold(s) : x;
     if (x == NULL || (may_have(&x->own, s->series_id) && find_own(s, &x->own))) {
         return;
     }
@@ -118,11 +157,16 @@ void part_source_release(struct part_source *s)
     index_cursor_deinit(&s->own);
     index_cursor_deinit(&s->shared);
     release_decoded(s);
+    if (s->at == s->end) {
+        release_summary(s);
+    }
 }
 
 void part_source_deinit(struct part_source *s)
 {
     part_source_release(s);
+    release_summary(s);
+    mem_free(s->failure);
     buf_deinit(&s->scratch);
     *s = (struct part_source){0};
 }
@@ -148,16 +192,53 @@ void part_source_skip(struct part_source *s)
     s->at++;
 }
 
+/* --- reading a block --- */
+
+/* The input of s->block. */
+static struct block_input open_input(struct part_source *s, struct block_reader *r)
+{
+    const struct part_file *f = s->index->file;
+    const struct part_block *b = &s->block;
+    const struct block_input in = part_block_input(r, f, b, &s->scratch);
+    if (s->reads_origin) {
+        r->file = f->origin;
+    } else if (f->origin != NULL && s->ahead != NULL &&
+               !cold_file_has(f->file, b->offset, b->size)) {
+        read_ahead_plan(s->ahead, &(struct read_position){s->index, s->block_at - 1, s->end,
+                                                          s->table_id, s->from, s->until});
+    }
+    return in;
+}
+
+/* Takes the result of reading s->block. True: the cache may have been wrong, so read it again. */
+static bool rereads(struct part_source *s, enum err_code *code, struct err *e)
+{
+    const struct part_file *f = s->index->file;
+    if (s->reads_origin) {
+        s->reads_origin = false;
+        *code = cold_file_judge(f->file, *code, e);
+    } else if (*code == ERR_CORRUPT && f->origin != NULL) {
+        file_forget(f->file, s->block.offset, s->block.size);
+        s->reads_origin = true;
+        return true;
+    }
+    *code = part_note_read(s->part, &s->block, *code, e);
+    return false;
+}
+
 /* --- blocks of one series --- */
 
 static enum err_code open_next(struct part_source *s, bool whole, struct block_header *h,
                                struct block_column **columns, struct err *e)
 {
     CHECK(s->block_at == s->at + 1); /* the caller has peeked */
-    struct block_reader r;
-    const struct block_input in = part_block_input(&r, s->index->file, &s->block, &s->scratch);
-    return part_note_read(s->part, &s->block, part_open_block(&in, &s->block, whole, h, columns, e),
-                          e);
+    enum err_code code = ERR_OK;
+    do {
+        struct block_reader r;
+        const struct block_input in = open_input(s, &r);
+        code = part_open_block(&in, &s->block, whole, h, columns, e);
+    } while (rereads(s, &code, e));
+    return code;
 }
 
 enum err_code part_source_columns(struct part_source *s, struct block_header *h,
@@ -178,35 +259,40 @@ enum err_code part_source_values(struct part_source *s, part_source_judge *judge
                                  struct rows *rows, struct err *e)
 {
     CHECK(s->block_at == s->at + 1);
-    struct block_reader r;
-    const struct block_input in = part_block_input(&r, s->index->file, &s->block, &s->scratch);
-    struct block_header h;
-    struct block_column *columns = NULL;
-    rows_clear(rows);
-    enum err_code code = part_open_block(&in, &s->block, false, &h, &columns, e);
-    if (code == ERR_OK && judge(context, &h, columns)) {
-        code = block_decode_values(&in, &h, columns, rows, e);
-    }
-    mem_free(columns);
-    return part_note_read(s->part, &s->block, code, e);
+    enum err_code code = ERR_OK;
+    do {
+        struct block_reader r;
+        const struct block_input in = open_input(s, &r);
+        struct block_header h;
+        struct block_column *columns = NULL;
+        rows_clear(rows);
+        code = part_open_block(&in, &s->block, false, &h, &columns, e);
+        if (code == ERR_OK && judge(context, &h, columns)) {
+            code = block_decode_values(&in, &h, columns, rows, e);
+        }
+        mem_free(columns);
+    } while (rereads(s, &code, e));
+    return code;
 }
 
 static enum err_code read_own(struct part_source *s, bool only_last, struct rows *rows,
                               struct err *e)
 {
     const struct part_block *b = &s->block;
-    struct block_reader r;
-    const struct block_input in = part_block_input(&r, s->index->file, b, &s->scratch);
-    struct block_header h;
-    enum err_code code =
-        only_last ? block_decode_last(&in, &h, rows, e) : block_decode(&in, &h, rows, e);
-    if (code == ERR_OK && (h.series_id != b->series_id || h.row_count != b->row_count ||
-                           h.time_first != b->time_first || h.time_last != b->time_last)) {
-        rows_clear(rows);
-        code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
-    }
+    enum err_code code = ERR_OK;
+    do {
+        struct block_reader r;
+        const struct block_input in = open_input(s, &r);
+        struct block_header h;
+        code = only_last ? block_decode_last(&in, &h, rows, e) : block_decode(&in, &h, rows, e);
+        if (code == ERR_OK && (h.series_id != b->series_id || h.row_count != b->row_count ||
+                               h.time_first != b->time_first || h.time_last != b->time_last)) {
+            rows_clear(rows);
+            code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+        }
+    } while (rereads(s, &code, e));
     s->rows_read += only_last && rows->count == 1 ? 1 : b->row_count;
-    return part_note_read(s->part, b, code, e);
+    return code;
 }
 
 static enum err_code read_last(struct part_source *s, struct rows *rows, struct err *e)
@@ -250,16 +336,19 @@ static void free_decoded(struct cached *cached)
 static enum err_code decode_shared(struct part_source *s, struct shared_rows *shared, struct err *e)
 {
     const struct part_block *b = &s->block;
-    struct block_reader r;
-    const struct block_input in = part_block_input(&r, s->index->file, b, &s->scratch);
-    enum err_code code = shared_block_decode(&in, shared, e);
-    if (code == ERR_OK &&
-        (shared->rows.count != b->row_count || shared->series_ids[0] != b->series_id ||
-         shared->series_ids[b->row_count - 1] != b->series_last)) {
-        code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
-    }
+    enum err_code code = ERR_OK;
+    do {
+        struct block_reader r;
+        const struct block_input in = open_input(s, &r);
+        code = shared_block_decode(&in, shared, e);
+        if (code == ERR_OK &&
+            (shared->rows.count != b->row_count || shared->series_ids[0] != b->series_id ||
+             shared->series_ids[b->row_count - 1] != b->series_last)) {
+            code = err_set(e, ERR_CORRUPT, "the block is not the one that the index names");
+        }
+    } while (rereads(s, &code, e));
     s->rows_read += code == ERR_OK ? b->row_count : 0;
-    return part_note_read(s->part, b, code, e);
+    return code;
 }
 
 static enum err_code decode(struct part_source *s, const struct rows *wanted,
@@ -328,6 +417,9 @@ static enum err_code read_shared(struct part_source *s, struct rows *rows, struc
 
 static enum err_code check_not_lost(const struct part_source *s, struct err *e)
 {
+    if (s->lost && part_is_cold(s->part)) {
+        return err_set(e, s->failure->code, "%s", s->failure->text);
+    }
     if (s->lost) {
         char name[PART_NAME_SIZE];
         part_name(part_info(s->part)->hash, name);

@@ -3,13 +3,16 @@
  *
  * A source can move on to another series or part. It keeps the index pages and the shared block
  * that it used last, so reading series by ascending id seldom goes to the cache. A failed read marks
- * the part as damaged. One thread at a time. */
+ * a local part as damaged. With a cold part, every function may wait for the object store
+ * (cold_wait.h), and the errors are those of cold_objects.h. One thread at a time. */
 #ifndef TIDEMARK_TSDB_STORE_PART_SOURCE_H
 #define TIDEMARK_TSDB_STORE_PART_SOURCE_H
 
 #include "tsdb/store/part.h"
+#include "tsdb/store/read_ahead.h"
 
 struct decoded_block;
+struct part_summary;
 
 struct part_range {
     uint64_t table_id; /* 0: shared blocks are not looked for */
@@ -27,9 +30,14 @@ struct part_source {
     int64_t until;
     uint64_t rows_read;          /* so far, wanted or not: blocks are read whole */
     struct last_rows *last_rows; /* asked first, and told; NULL: none */
+    struct read_ahead *ahead;    /* of the whole scan; NULL: each block is fetched alone */
     struct buf scratch;
     /* The rest is the module's. */
+    uint64_t table_id;
     uint64_t series_id;
+    struct part_summary *summary;   /* of a cold part; one reference */
+    struct err *failure;            /* why a cold part is lost */
+    bool reads_origin;              /* the cache has given wrong bytes of this block */
     const struct part_index *index; /* that 'at' and 'end' refer to */
     struct part_block block;        /* of that index, */
     size_t block_at;                /* at this position plus one; 0: none */

@@ -4,9 +4,13 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/codec/shared_block.h"
+#include "tsdb/store/part_summary.h"
 
 /* So many sources keep their index pages and shared blocks for the next series. */
 enum { KEEPING_SOURCES_MAX = 32 };
+
+/* When a summary must be fetched, those of so many more cold parts are requested. */
+enum { SUMMARIES_AHEAD = 3 };
 
 /* One place that holds rows. */
 struct source {
@@ -21,6 +25,10 @@ struct source {
     bool ended;
     bool waits;     /* a part whose next block is not read yet: */
     int64_t begins; /* no row of it comes before */
+    /* A cold part is opened only when its rows may be next. Until then 'part' is not in use. */
+    struct part *unopened;
+    uint64_t series_id;
+    size_t position; /* among the sources */
 };
 
 struct row_merge {
@@ -41,8 +49,9 @@ struct row_merge {
     uint64_t rows_read;
     bool stops_at_blocks;
     struct last_rows *last_rows; /* NULL: none */
-    struct buf scratch;          /* to read a block into; lent to: */
-    struct part_source *reader;  /* NULL: nobody */
+    struct read_ahead ahead;
+    struct buf scratch;         /* to read a block into; lent to: */
+    struct part_source *reader; /* NULL: nobody */
 };
 
 struct row_merge *row_merge_new(const struct row_range *range)
@@ -70,6 +79,13 @@ void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until)
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l)
 {
     m->last_rows = l;
+}
+
+void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, uint64_t series_id),
+                      const void *context)
+{
+    m->ahead.wants = wants;
+    m->ahead.context = context;
 }
 
 void row_merge_stop_at_blocks(struct row_merge *m)
@@ -110,6 +126,7 @@ void row_merge_begin(struct row_merge *m)
     }
     m->count = 0;
     m->begun = false;
+    m->ahead.part_count = 0;
     m->hidden_count = 0;
     m->marks.count = 0;
 }
@@ -150,12 +167,14 @@ static struct source *add_source(struct row_merge *m, bool is_part)
         struct source *s = mem_zalloc(sizeof *s);
         rows_init(&s->head, m->range.table, m->range.places, m->range.place_count);
         s->keeps = m->kept < KEEPING_SOURCES_MAX;
+        s->position = m->kept;
         m->sources[m->kept++] = s;
     }
     struct source *s = m->sources[m->count++];
     s->is_part = is_part;
     s->beneath = false;
     s->rule = DEDUP_OVERRIDE;
+    s->unopened = NULL;
     s->ended = false;
     s->waits = false;
     s->at = 0;
@@ -177,6 +196,31 @@ void row_merge_add_memory(struct row_merge *m, const struct memory_series *serie
     memory_source_init(&s->memory, series, &range);
 }
 
+static void open_part(struct row_merge *m, struct source *s, struct part *part)
+{
+    const struct part_range range = {m->range.table->id, s->series_id, m->range.from,
+                                     m->range.until};
+    part_source_move(&s->part, part, &range);
+    s->part.last_rows = m->last_rows;
+    s->part.ahead = &m->ahead;
+}
+
+/* Newer parts mostly have the later rows, so they are opened next. */
+static void open_cold(struct row_merge *m, struct source *s)
+{
+    bool is_held = s->part.summary != NULL && s->part.part == s->unopened;
+    size_t ahead = !is_held && part_summary_plan(s->unopened) ? SUMMARIES_AHEAD : 0;
+    for (size_t i = 1; i <= ahead && i <= s->position; i++) {
+        const struct part *next = m->sources[s->position - i]->unopened;
+        if (next != NULL) {
+            (void)part_summary_plan(next);
+        }
+    }
+    open_part(m, s, s->unopened);
+    s->unopened = NULL;
+    s->waits = false;
+}
+
 /* NULL: it has no rows of the table and time. */
 static struct source *add_part(struct row_merge *m, struct part *part, uint64_t series_id)
 {
@@ -185,9 +229,15 @@ static struct source *add_part(struct row_merge *m, struct part *part, uint64_t 
         return NULL;
     }
     struct source *s = add_source(m, true);
-    const struct part_range range = {m->range.table->id, series_id, m->range.from, m->range.until};
-    part_source_move(&s->part, part, &range);
-    s->part.last_rows = m->last_rows;
+    s->series_id = series_id;
+    if (part_is_cold(part)) {
+        s->unopened = part;
+        s->waits = true;
+        s->begins = x->time_first > m->range.from ? x->time_first : m->range.from;
+        m->ahead.part_count++;
+    } else {
+        open_part(m, s, part);
+    }
     return s;
 }
 
@@ -199,6 +249,9 @@ void row_merge_add_part(struct row_merge *m, struct part *part, uint64_t series_
 void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t series_id)
 {
     struct source *s = add_part(m, part, series_id);
+    if (s != NULL && s->unopened != NULL) {
+        open_cold(m, s);
+    }
     if (s != NULL) {
         s->beneath = true;
     }
@@ -264,6 +317,10 @@ static enum err_code load(struct row_merge *m, struct source *s, struct err *e)
     if (s->ended || s->at < s->head.count) {
         return ERR_OK;
     }
+    if (s->unopened != NULL) {
+        open_cold(m, s);
+        return ERR_OK;
+    }
     s->at = 0;
     s->waits = false;
     take_room(m, s);
@@ -321,6 +378,8 @@ static void look_ahead(const struct row_merge *m, struct source *s)
         s->begins = INT64_MIN; /* which rows it has is not known */
     } else if (b != NULL) {
         s->begins = b->time_first > s->part.from ? b->time_first : s->part.from;
+    } else if (!s->keeps) {
+        part_source_release(&s->part);
     }
 }
 
@@ -527,10 +586,16 @@ static enum err_code take_in_sequence(struct row_merge *m, struct rows *out, siz
     enum err_code code = ERR_OK;
     for (size_t i = m->count; i-- > 0 && code == ERR_OK;) {
         struct source *s = m->sources[i];
+        if (s->unopened != NULL && s->begins < limits[i] &&
+            out->count + SHARED_SERIES_ROWS_MAX <= max) {
+            open_cold(m, s);
+            look_ahead(m, s);
+        }
         if (s->ended) {
             continue;
         }
-        const struct part_block *b = s->waits ? part_source_peek(&s->part) : NULL;
+        const struct part_block *b =
+            s->waits && s->unopened == NULL ? part_source_peek(&s->part) : NULL;
         if (b == NULL || b->table_id == 0 || b->time_last >= limits[i] ||
             out->count + SHARED_SERIES_ROWS_MAX > max) {
             break;
@@ -596,18 +661,32 @@ static bool hides_some(const struct row_merge *m, const struct part *p, const st
     return series_marks_touch(&m->marks, part_info(p)->index_deletes, b->time_first, b->time_last);
 }
 
+/* Opens the cold parts that may have the next row. */
+static void open_first(struct row_merge *m)
+{
+    for (size_t i = 0; i < m->count; i++) {
+        m->sources[i]->waits = m->sources[i]->unopened != NULL;
+    }
+    for (struct source *s = find_first(m); s != NULL && s->unopened != NULL; s = find_first(m)) {
+        open_cold(m, s);
+    }
+}
+
 struct part_source *row_merge_whole_block(struct row_merge *m)
 {
+    if (m->ahead.part_count > 0) {
+        open_first(m);
+    }
     struct source *first = NULL;
     int64_t first_bound = 0;
     int64_t next_bound = INT64_MAX;
     for (size_t i = 0; i < m->count; i++) {
         struct source *s = m->sources[i];
         int64_t bound = 0;
-        if (s->beneath || (s->is_part && s->part.lost)) {
+        if (s->beneath || (s->is_part && s->unopened == NULL && s->part.lost)) {
             return NULL;
         }
-        s->waits = false; /* the block may have been passed over */
+        s->waits = s->unopened != NULL; /* the block may have been passed over */
         if (!find_bound(m, s, &bound)) {
             continue;
         }
@@ -619,7 +698,8 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
             next_bound = bound < next_bound ? bound : next_bound;
         }
     }
-    if (first == NULL || !first->is_part || first->at < first->head.count) {
+    if (first == NULL || !first->is_part || first->unopened != NULL ||
+        first->at < first->head.count) {
         return NULL;
     }
     const struct part_block *b = part_source_peek(&first->part);

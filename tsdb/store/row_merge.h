@@ -41,6 +41,10 @@ void row_merge_close(struct row_merge *m);                      /* NULL is fine 
 void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until);
 /* Last rows of blocks are looked for there before they are read, and kept there. */
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l);
+/* Tells which series will be read after the current one, so that their blocks in cold parts are
+ * fetched ahead (read_ahead.h). 'context' is borrowed. */
+void row_merge_expect(struct row_merge *m, bool (*wants)(const void *context, uint64_t series_id),
+                      const void *context);
 /* From now on, row_merge_next() also returns when a batch of a source is used up and a whole block
  * (row_merge_whole_block()) is next. */
 void row_merge_stop_at_blocks(struct row_merge *m);
@@ -60,7 +64,8 @@ void row_merge_add_beneath(struct row_merge *m, struct part *part, uint64_t seri
 struct part_source *row_merge_whole_block(struct row_merge *m);
 /* Appends the next rows to 'out', until it holds 'max', or more than ROWS_HEAP_SIZE of
  * strings, or there are no more.
- * *done: there are no more. ERR_CORRUPT, ERR_IO: a block can't be read. */
+ * *done: there are no more. ERR_CORRUPT, ERR_IO: a block can't be read. ERR_UNAVAILABLE,
+ * ERR_CANCELLED: a cold part can't be read (cold_objects.h). */
 MUST_CHECK enum err_code row_merge_next(struct row_merge *m, struct rows *out, size_t max,
                                         bool *done, struct err *e);
 /* Rows that were taken from the places so far, given or not. */
