@@ -18,9 +18,11 @@
 #include "io/secret_file.h"
 #include "node/disk/start_count.h"
 #include "node/disk/storage.h"
+#include "node/host/host_cold.h"
 #include "node/host/host_lanes.h"
 #include "node/host/host_notify.h"
 #include "node/host/host_tls.h"
+#include "node/member/commit/member_disk_space.h"
 #include "node/member/member.h"
 #include "node/service/service.h"
 #include "proto/cluster_version.h"
@@ -48,6 +50,7 @@ struct host {
     const struct storage_progress *opening; /* while the directory is opened */
     struct host_notify *notify;
     struct host_lanes *lanes;
+    struct host_cold *cold; /* NULL: no object store */
     struct member *member;
     struct peer_net *net;
     struct service *service;
@@ -301,9 +304,25 @@ static void watch_certificates(struct host *h)
     }
 }
 
+static void watch_cold_store(struct host *h)
+{
+    if (h->cold == NULL) {
+        return;
+    }
+    if (h->stopped || member_state(h->member) >= MEMBER_STOPPING) {
+        host_cold_stop(h->cold);
+        return;
+    }
+    struct job *job = host_cold_tick(h->cold, now_ms(h), member_disk_space_reserve(h->member));
+    if (job != NULL) {
+        host_submit(h, job);
+    }
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct host *h = timer->data;
+    watch_cold_store(h);
     give_back_memory(h);
     watch_certificates(h);
     member_tick(h->member, now_ms(h));
@@ -520,6 +539,7 @@ static void open_member(struct host *h, const struct member_host *ops)
     if (c->object_store[0] != '\0') {
         options.tier.url = c->object_store;
         options.tier.stores = &h->archive_stores.stores;
+        options.tier.cold = host_cold_store(h->cold);
     }
     h->member = member_open(&options, now_ms(h));
 }
@@ -718,6 +738,7 @@ static enum err_code run_member(struct host *h, struct err *e)
     h->stopping_ms = 0;
     h->dialed_count = 0;
     open_turns(h);
+    h->cold = host_cold_open(options->config, options->io, &h->archive_stores.stores);
     open_member(h, &ops);
     service_set_start_count(h->service, h->start_count);
     service_start(h->service, h->member);
@@ -734,6 +755,8 @@ static enum err_code run_member(struct host *h, struct err *e)
     (void)uv_run(&h->loop, UV_RUN_DEFAULT);
     member_close(h->member);
     h->member = NULL;
+    host_cold_close(h->cold);
+    h->cold = NULL;
     code = storage_close(h->storage, h->exit_code == 0, e);
     h->storage = NULL;
     return code;

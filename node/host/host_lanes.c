@@ -8,9 +8,13 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/disk/storage.h"
+#include "tsdb/cold/cold_wait.h"
 
 /* The pool has a thread for each core, within these bounds. */
 enum { POOL_THREADS_MIN = 2, POOL_THREADS_MAX = 8 };
+
+/* They mostly wait for the object store. They start with the first job of LANE_COLD. */
+enum { COLD_THREADS = 8 };
 
 struct queue {
     uv_mutex_t mutex;
@@ -29,8 +33,9 @@ struct worker {
 struct host_lanes {
     struct storage *storage;
     struct queue queues[LANE_COUNT];
-    struct worker workers[LANE_POOL + POOL_THREADS_MAX];
+    struct worker workers[LANE_COUNT + POOL_THREADS_MAX + COLD_THREADS];
     size_t worker_count;
+    bool has_cold_threads;
     uv_mutex_t finished_mutex;
     struct job_queue finished;
     uv_async_t wake;
@@ -63,8 +68,8 @@ static bool is_empty(const struct queue *q)
     return q->jobs.first == NULL && q->later.first == NULL;
 }
 
-/* One job at a time of the pool, whose threads share a queue, and of short reads: none waits for
- * those behind it. */
+/* One job at a time where threads share a queue, and of short reads and of requests that may hang:
+ * none waits for those behind it. */
 static struct job_queue take(struct queue *q, enum lane lane)
 {
     struct job_queue taken = {0};
@@ -72,7 +77,7 @@ static struct job_queue take(struct queue *q, enum lane lane)
     while (is_empty(q) && !q->stop) {
         uv_cond_wait(&q->waiting, &q->mutex);
     }
-    if (lane == LANE_POOL || lane == LANE_READ) {
+    if (lane == LANE_POOL || lane == LANE_COLD || lane == LANE_READ || lane == LANE_TIER) {
         struct job *job = job_queue_pop(q->jobs.first != NULL ? &q->jobs : &q->later);
         if (job != NULL) {
             job_queue_push(&taken, job);
@@ -92,6 +97,8 @@ static void work(void *arg)
 {
     struct worker *w = arg;
     struct host_lanes *l = w->lanes;
+    (void)cold_wait_set(
+        (struct cold_wait){.is_forbidden = w->lane != LANE_COLD && w->lane != LANE_TIER});
     for (;;) {
         struct job_queue jobs = take(&l->queues[w->lane], w->lane);
         if (jobs.first == NULL) {
@@ -135,11 +142,11 @@ static bool defers_wake(struct host_lanes *l, enum lane lane)
     return defers;
 }
 
-static void start_worker(struct host_lanes *l, size_t i)
+static void start_worker(struct host_lanes *l, enum lane lane)
 {
-    struct worker *w = &l->workers[i];
+    struct worker *w = &l->workers[l->worker_count++];
     w->lanes = l;
-    w->lane = i < LANE_POOL ? (enum lane)i : LANE_POOL;
+    w->lane = lane;
     int rv = uv_thread_create(&w->thread, work, w);
     if (rv != 0) {
         PANIC("cannot create a thread: %s; raise the limit of processes or memory",
@@ -162,7 +169,6 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
 {
     struct host_lanes *l = mem_zalloc(sizeof *l);
     l->storage = storage;
-    l->worker_count = LANE_POOL + count_pool_threads();
     l->on_finished = finished;
     l->context = context;
     l->wake.data = l;
@@ -183,8 +189,10 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
         rv = uv_cond_init(&l->queues[i].waiting);
         CHECK(rv == 0);
     }
-    for (size_t i = 0; i < l->worker_count; i++) {
-        start_worker(l, i);
+    for (size_t i = 0; i < LANE_POOL + count_pool_threads(); i++) {
+        if (i != LANE_COLD) {
+            start_worker(l, i < LANE_POOL ? (enum lane)i : LANE_POOL);
+        }
     }
     *out = l;
     return ERR_OK;
@@ -198,6 +206,12 @@ void host_lanes_submit(struct host_lanes *l, struct job *job)
         job_queue_push(&jobs, job);
         give_back(l, &jobs);
         return;
+    }
+    if (job->lane == LANE_COLD && !l->has_cold_threads) {
+        l->has_cold_threads = true;
+        for (size_t i = 0; i < COLD_THREADS; i++) {
+            start_worker(l, LANE_COLD);
+        }
     }
     struct queue *q = &l->queues[job->lane];
     /* The job is not ours once it is queued. */

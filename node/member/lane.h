@@ -13,7 +13,8 @@
  *   LANE_READ   The first rows of short scans, kept apart from long work.
  *   LANE_ARCHIVE Writes archive files and runs archive_command, which may hang.
  *   LANE_TIER   Moves parts to the object store and back. Its requests may hang.
- *   LANE_COLD   Reads that may wait for the object store.
+ *   LANE_COLD   Reads that may wait for the object store. Like the pool, it has several
+ *               threads. On the lanes other than these two, such a read fails.
  *   LANE_POOL   Checkpoints, snapshots and long scans. The member's jobs are short
  *               and run before those of clients, because stalled writes and
  *               lagging peers wait for them. Reads of all rows get no priority.

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "tsdb/cold/cold_wait.h"
 
 enum {
     /* A client that reads nothing holds its task's memory and view. The short timeout applies
@@ -105,7 +106,8 @@ static void fail_with_error(struct scan_task *t)
     enum err_code code = t->err.code;
     if (code == ERR_CORRUPT || code == ERR_IO) {
         member_damage_seen(m);
-        if (member_has_others(m)) {
+        /* All replicas read the same objects. */
+        if (member_has_others(m) && !t->has_cold_damage) {
             code = ERR_UNAVAILABLE;
             (void)err_wrap(
                 &t->err,
@@ -186,18 +188,46 @@ static bool job_succeeded(struct scan_task *t)
     return true;
 }
 
+static bool is_call_over(void *call)
+{
+    return !call_is_open(call);
+}
+
+/* Runs a step or a share. A wait for the object store ends when the call does. */
+static void run_work(struct scan_task *t, struct share_job *share)
+{
+    struct cold_wait before = cold_wait_get();
+    (void)cold_wait_set((struct cold_wait){before.is_forbidden, is_call_over, &t->call});
+    uint64_t damage_count = cold_wait_damage_count();
+    if (share != NULL) {
+        share->err.code = tsdb_scan_read_share(t->scan, share->share, &share->err);
+    } else {
+        t->err.code = t->ops->step(t, &t->err);
+    }
+    if (cold_wait_damage_count() != damage_count) {
+        atomic_store(&t->has_cold_damage, true);
+    }
+    (void)cold_wait_set(before);
+}
+
+/* Of the steps that need no special lane. */
+static enum lane long_lane(const struct scan_task *t)
+{
+    return t->lane == LANE_COLD ? LANE_COLD : LANE_POOL;
+}
+
 /* The client may have left while the job was queued. */
 static void work_step(struct job *job)
 {
     struct scan_task *t = task_of_job(job);
     if (call_is_open(&t->call)) {
-        t->err.code = t->ops->step(t, &t->err);
+        run_work(t, NULL);
     }
 }
 
 static void send_output(struct scan_task *t)
 {
-    t->lane = LANE_POOL;
+    t->lane = long_lane(t);
     if (send_with(t, t->ops->send)) {
         CHECK(!t->done);
         schedule_step(t);
@@ -216,14 +246,14 @@ static void done_step(struct job *job)
 static void step_on_pool(struct scan_task *t)
 {
     set_state(t, SCAN_TASK_STEPPING);
-    call_submit(&t->call, LANE_POOL, work_step, done_step);
+    call_submit(&t->call, long_lane(t), work_step, done_step);
 }
 
 static void work_share(struct job *job)
 {
     struct share_job *j = (struct share_job *)job;
     if (call_is_open(&j->task->call)) {
-        j->err.code = tsdb_scan_read_share(j->task->scan, j->share, &j->err);
+        run_work(j->task, j);
     }
 }
 
@@ -253,10 +283,10 @@ static void read_shares(struct scan_task *t, size_t count)
     t->call.job_out = true; /* until all are done */
     t->shares_pending = count;
     for (size_t i = 0; i < count; i++) {
-        t->shares[i] =
-            (struct share_job){.job = {.lane = LANE_POOL, .work = work_share, .done = done_share},
-                               .task = t,
-                               .share = i};
+        t->shares[i] = (struct share_job){
+            .job = {.lane = long_lane(t), .work = work_share, .done = done_share},
+            .task = t,
+            .share = i};
         host->submit(host->context, &t->shares[i].job);
     }
 }
@@ -303,8 +333,12 @@ static void schedule_step(struct scan_task *t)
 
 /* --- opening --- */
 
-static enum lane first_lane(const struct tsdb_scan *scan)
+static enum lane first_lane(const struct scan_task *t)
 {
+    const struct tsdb_scan *scan = t->scan;
+    if (t->lane == LANE_COLD || (scan != NULL && tsdb_scan_touches_cold(scan, t->view))) {
+        return LANE_COLD;
+    }
     if (scan == NULL || tsdb_scan_is_long(scan)) {
         return LANE_POOL;
     }
@@ -319,7 +353,7 @@ static void work_open(struct job *job)
     if (t->err.code != ERR_OK) {
         return;
     }
-    t->lane = first_lane(t->scan);
+    t->lane = first_lane(t);
     if (t->lane == LANE_APPLY) {
         work_step(job);
     }

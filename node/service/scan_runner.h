@@ -12,6 +12,7 @@
  * OPENING runs on the apply lane, and includes the first step if its rows are in memory, so a
  * point read costs one job. A first step that needs a few blocks from disk runs on the read
  * lane, one task at a time. All other steps run on the pool while the client keeps up.
+ * A scan that may read cold parts runs all its steps on the cold lane instead.
  *
  * A task that buffers rows, to sort or group them, starts when LIMIT_SCAN_SIZE_BEGIN bytes are
  * free in the first half of the budget. When the whole budget is used, the next task that has
@@ -32,7 +33,8 @@ struct share_job;
 
 struct scan_task_ops {
     /* Apply lane, with t->view pinned; must be quick. A task that is a single scan sets t->scan,
-     * from which the runner chooses lanes. Other tasks run on the pool. May be NULL. */
+     * from which the runner chooses lanes. Other tasks run on the pool, or on the cold lane if they
+     * set t->lane to it. May be NULL. */
     enum err_code (*open)(struct scan_task *t, struct err *e);
     /* Loop, before the first step that is not part of OPENING. May refuse it. May be NULL. */
     enum err_code (*admit)(struct scan_task *t, struct err *e);
@@ -89,6 +91,7 @@ struct scan_task {
     uint64_t keep_alive_ms;             /* MEMORY_QUEUED: when the next one is due */
     uint64_t blocked_ms;                /* BLOCKED: since when */
     struct err err;                     /* of the last job */
+    atomic_bool has_cold_damage;        /* a job has found a damaged object */
     struct share_job *shares;
     size_t share_count;
     size_t shares_pending;

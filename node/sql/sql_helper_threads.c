@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "io/fatal_signal.h"
 #include "sql/limits.h"
+#include "tsdb/cold/cold_wait.h"
 
 enum { ROUND_HELPERS_MAX = 8 };
 enum { PARALLEL_ROWS_MIN = 128 * 1024 }; /* take a few times as long as starting a thread */
@@ -20,6 +21,7 @@ struct round {
     void *argument;
     size_t count;
     const char *statement; /* the kind, for the log of a crash */
+    struct cold_wait wait; /* of the statement's thread */
     atomic_size_t next;
 };
 
@@ -46,6 +48,7 @@ static void *help(void *argument)
 {
     struct round *r = argument;
     fatal_signal_set_statement(r->statement);
+    (void)cold_wait_set(r->wait);
     atomic_uint_least64_t *place = register_helper(r);
     work(r);
     *place = 0;
@@ -76,6 +79,7 @@ static void run(void *threads, size_t count, void (*job)(void *argument, size_t 
                       .argument = argument,
                       .count = count,
                       .statement = fatal_signal_statement(),
+                      .wait = cold_wait_get(),
                       .next = 1};
     pthread_t helpers[ROUND_HELPERS_MAX];
     size_t started = 0;

@@ -117,6 +117,9 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
         [ERR_UNSUPPORTED] = SQLSTATE_FEATURE_NOT_SUPPORTED,
         [ERR_PERMISSION] = SQLSTATE_INSUFFICIENT_PRIVILEGE,
     };
+    if (e->code == ERR_CANCELLED && sql_interrupted(c)) {
+        return false; /* the session knows the reason */
+    }
     return sql_fail(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, "%s",
                     e->text);
 }

@@ -11,6 +11,7 @@
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/access/access.h"
+#include "tsdb/cold/cold_wait.h"
 
 static void report(struct sql_session *s, const char *severity, const struct sql_error *error,
                    struct bytes text, const char *where)
@@ -126,8 +127,21 @@ static void start_timer(struct sql_session *s)
     }
 }
 
+static bool is_interrupted(void *session)
+{
+    return sql_session_interruption(session) != NULL;
+}
+
+/* A request's waits for the object store end like its other work. NULL: the request is over. */
+static void watch_cold_reads(struct sql_session *s)
+{
+    (void)cold_wait_set(
+        (struct cold_wait){cold_wait_is_forbidden(), s != NULL ? is_interrupted : NULL, s});
+}
+
 void sql_request_begin(struct sql_request *r, struct sql_session *s)
 {
+    watch_cold_reads(s);
     r->session = s;
     r->text = (struct bytes){0};
     r->where = NULL;
@@ -188,6 +202,7 @@ bool sql_request_end(struct sql_request *r)
     sql_context_deinit(&r->context);
     sql_portal_sweep(s);
     fatal_signal_set_statement(NULL);
+    watch_cold_reads(NULL);
     s->deadline_ms = 0;
     sql_activity_end(s->activity, sql_session_status(s), s->backend.now_ns(s->backend.self));
     sql_session_follow_node(s);

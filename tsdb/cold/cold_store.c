@@ -387,6 +387,7 @@ static enum err_code explain(struct cold_store *s, const struct cold_key *key, e
 #endif
     if (code == ERR_CORRUPT) {
         report_damage(s, key);
+        cold_wait_count_damage();
         return err_set(e, code,
                        "old rows are damaged in the object store (%.300s); restore the object from "
                        "the bucket's versions or from a backup",

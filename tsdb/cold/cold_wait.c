@@ -4,6 +4,7 @@
 #include <stddef.h>
 
 static _Thread_local struct cold_wait current;
+static _Thread_local uint64_t damage_count;
 
 struct cold_wait cold_wait_set(struct cold_wait wait)
 {
@@ -25,4 +26,14 @@ bool cold_wait_is_forbidden(void)
 bool cold_wait_is_cancelled(void)
 {
     return current.is_cancelled != NULL && current.is_cancelled(current.context);
+}
+
+uint64_t cold_wait_damage_count(void)
+{
+    return damage_count;
+}
+
+void cold_wait_count_damage(void)
+{
+    damage_count++;
 }

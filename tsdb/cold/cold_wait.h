@@ -7,6 +7,7 @@
 #define TIDEMARK_TSDB_COLD_COLD_WAIT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct cold_wait {
     /* A read that needs the store fails at once with ERR_UNAVAILABLE. The host sets this on every
@@ -22,5 +23,10 @@ struct cold_wait cold_wait_set(struct cold_wait wait);
 struct cold_wait cold_wait_get(void);
 bool cold_wait_is_forbidden(void);
 bool cold_wait_is_cancelled(void);
+
+/* How often this thread's reads have failed with a damaged object. By it, a caller tells such an
+ * ERR_CORRUPT from that of a local part. */
+uint64_t cold_wait_damage_count(void);
+void cold_wait_count_damage(void);
 
 #endif

@@ -111,6 +111,7 @@ static void set_windows(struct group_scan *g)
         .width = width * (few < most ? few + 1 : most),
         .width_max = width * most,
     };
+    g->windows.has_cold = series_span_cold_until(g->view, r->table, &g->windows.cold_until);
 }
 
 /* About, and at least one. Adds to *work, as of a series_reader. */

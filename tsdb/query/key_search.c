@@ -164,28 +164,12 @@ enum err_code key_search_run(const struct key_search *q, struct key_matches *out
     return code;
 }
 
-/* A span that ends with the last time of the cold parts. It is empty if there are none. */
-static struct series_span span_of_cold(const struct part_set *parts, uint64_t table_id)
-{
-    struct series_span span = {0};
-    for (unsigned g = 0; g < HASH_VGROUP_COUNT; g++) {
-        for (size_t i = 0; i < parts->counts[g]; i++) {
-            const struct part *p = parts->items[g][i];
-            const struct extent *x =
-                part_is_cold(p) ? extents_find(part_extents(p), table_id) : NULL;
-            if (x != NULL && (span.row_count == 0 || x->time_last > span.last)) {
-                span = (struct series_span){1, x->time_last, x->time_last};
-            }
-        }
-    }
-    return span;
-}
-
 /* The indexes of cold parts stay unread, because a load of current rows must not need the store. */
 static int64_t find_distinct_after(const struct tsdb_view *v, struct scan_request *r)
 {
     const struct tsdb_view committed = {.version = v->version, .index = v->index};
-    struct series_span older = span_of_cold(v->version->parts, r->table->id);
+    struct series_span older = {0};
+    older.row_count = series_span_cold_until(v, r->table, &older.last) ? 1 : 0;
     if (older.row_count > 0 && older.last < INT64_MAX) {
         r->from = older.last + 1;
     }

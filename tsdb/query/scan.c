@@ -93,6 +93,17 @@ bool tsdb_scan_reads_parts(const struct tsdb_scan *s)
     return row_scan_reads_parts(s->rows);
 }
 
+bool tsdb_scan_touches_cold(const struct tsdb_scan *s, const struct tsdb_view *v)
+{
+    const struct scan_request *r = &s->request;
+    bool touches = !r->series_only && view_touches_cold(v, r->table->id, r->from, r->until);
+    for (size_t i = 0; r->rollup != NULL && i < r->rollup->level_count && !touches; i++) {
+        /* A bucket is stored at its start, which may lie before the request's times. */
+        touches = view_touches_cold(v, r->rollup->levels[i].view->store->id, INT64_MIN, r->until);
+    }
+    return touches;
+}
+
 size_t tsdb_scan_size(const struct tsdb_scan *s)
 {
     if (s->rows != NULL) {

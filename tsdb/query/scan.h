@@ -42,7 +42,8 @@ const struct scan_batch *tsdb_scan_batch(const struct tsdb_scan *s);
  * million rows at most and may then return a batch without rows, so that the
  * caller can cancel a long scan. After an error the scan can only be closed.
  * ERR_CORRUPT, ERR_IO: a block cannot be read. ERR_RANGE: a sum overflows.
- * ERR_FULL: sorting or grouping needs too much memory. */
+ * ERR_FULL: sorting or grouping needs too much memory. ERR_UNAVAILABLE,
+ * ERR_CANCELLED: a cold part cannot be read now (tsdb/cold/cold_objects.h). */
 MUST_CHECK enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
                                               const struct scan_batch **out, struct err *e);
 
@@ -64,6 +65,8 @@ bool tsdb_scan_is_long(const struct tsdb_scan *s);
 /* Whether a scan that is not long may read files. Such a scan must not run on the
  * apply lane either, because a hung disk would stall all writes. */
 bool tsdb_scan_reads_parts(const struct tsdb_scan *s);
+/* Whether it may wait for the object store (tsdb/cold/cold_wait.h). 'v' is its view. */
+bool tsdb_scan_touches_cold(const struct tsdb_scan *s, const struct tsdb_view *v);
 /* The approximate bytes held between two batches. 0 for rows in series order, which
  * are streamed. */
 size_t tsdb_scan_size(const struct tsdb_scan *s);

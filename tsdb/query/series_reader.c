@@ -23,13 +23,25 @@ struct series_reader {
     uint64_t reach; /* how far before the next rows to begin */
     bool reading;   /* 'from' up to 'until' */
     int64_t from;
-    struct rows last; /* of those, the last one that is wanted */
-    struct rows rows; /* a batch of those that may be it; also the rows that are counted */
+    bool knows_cold;
+    int64_t cold_until; /* the latest time in cold parts; INT64_MIN: none */
+    struct rows last;   /* of those, the last one that is wanted */
+    struct rows rows;   /* a batch of those that may be it; also the rows that are counted */
 };
 
 /* To find the rows of a series (and one more for each part), or look at a block's statistics, takes
  * as long as to read so many. */
 enum { SERIES_WORK = 16, BLOCK_WORK = 512 };
+
+static bool wants_series(const void *context, uint64_t series_id)
+{
+    const struct scan_request *r = context;
+    const struct series_set *set = r->table->series;
+    size_t at = series_set_position(set, series_id);
+    const struct series *s = at < series_set_count(set) ? series_set_at(set, at) : NULL;
+    return s != NULL && s->id == series_id && s->index_created <= r->index &&
+           scan_request_matches(r, s);
+}
 
 struct series_reader *series_reader_new(const struct tsdb_view *v, const struct scan_request *r)
 {
@@ -39,6 +51,9 @@ struct series_reader *series_reader_new(const struct tsdb_view *v, const struct 
     reader->request = r;
     reader->merge = row_merge_new(&range);
     row_merge_keep_last(reader->merge, v->last_rows);
+    if (!r->newest && r->series == NULL) {
+        row_merge_expect(reader->merge, wants_series, r);
+    }
     if (r->predicate_count > 0 || r->count_only) {
         row_merge_stop_at_blocks(reader->merge);
     }
@@ -191,6 +206,14 @@ static int64_t reach_back(struct series_reader *r, int64_t from)
 {
     int64_t first = r->request->from;
     uint64_t reach = r->reach;
+    if (reach > 0 && !r->knows_cold) {
+        r->knows_cold = true;
+        r->cold_until = INT64_MIN;
+        (void)series_span_cold_until(r->view, r->request->table, &r->cold_until);
+    }
+    if (reach > 0 && from > r->cold_until && first <= r->cold_until && r->cold_until > INT64_MIN) {
+        first = r->cold_until + 1; /* the newer rows may be enough */
+    }
     r->reach = reach <= UINT64_MAX / 4 ? 2 * reach + 1 : reach;
     return from > first && (uint64_t)from - (uint64_t)first > reach
                ? (int64_t)((uint64_t)from - reach)

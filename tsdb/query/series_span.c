@@ -93,6 +93,30 @@ static void add_blocks(struct series_span *x, struct part *p, const struct table
     part_source_deinit(&s);
 }
 
+/* Takes the series for an average one of the part. */
+static void add_cold(struct series_span *x, const struct extent *all, const struct table *t)
+{
+    uint64_t series_count = series_set_count(t->series) / HASH_VGROUP_COUNT + 1;
+    add_times(x, all->time_first, all->time_last, all->row_count / series_count + 1);
+}
+
+bool series_span_cold_until(const struct tsdb_view *v, const struct table *t, int64_t *out)
+{
+    const struct part_set *parts = v->version->parts;
+    bool found = false;
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            const struct part *p = parts->items[i][j];
+            const struct extent *x = part_is_cold(p) ? extents_find(part_extents(p), t->id) : NULL;
+            if (x != NULL && (!found || x->time_last > *out)) {
+                found = true;
+                *out = x->time_last;
+            }
+        }
+    }
+    return found;
+}
+
 uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
                          const struct scan_request *r, const struct series *const *series,
                          size_t count)
@@ -109,7 +133,10 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
         size_t part_count = count > MANY_SERIES ? 0 : parts->counts[s->vgroup];
         for (size_t j = 0; j < part_count; j++) {
             struct part *p = parts->items[s->vgroup][j];
-            if (find_extent(p, r) != NULL) {
+            const struct extent *all = find_extent(p, r);
+            if (all != NULL && part_is_cold(p)) {
+                add_cold(x, all, r->table);
+            } else if (all != NULL) {
                 add_blocks(x, p, r->table, s->id);
             }
         }
@@ -198,8 +225,20 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
         offer_memory(&n, memory[i].rows, memory[i].index);
     }
     const struct part_set *parts = v->version->parts;
-    for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
-        offer_part(&n, parts->items[s->vgroup][i], t, s->id);
+    struct part *const *items = parts->items[s->vgroup];
+    size_t count = parts->counts[s->vgroup];
+    size_t cold_first = count;
+    for (size_t i = 0; i < count; i++) {
+        if (!part_is_cold(items[i])) {
+            offer_part(&n, items[i], t, s->id);
+        } else if (i < cold_first) {
+            cold_first = i;
+        }
+    }
+    for (size_t i = cold_first; i < count; i++) { /* last, so that later rows spare the reads */
+        if (part_is_cold(items[i])) {
+            offer_part(&n, items[i], t, s->id);
+        }
     }
     *from = n.time;
     return n.found;
@@ -269,6 +308,10 @@ static void offer_part_of_all(struct nearest *n, struct part *p, const struct ta
                               const struct series_groups *groups, unsigned vgroup)
 {
     const struct extent *x = extents_find(part_extents(p), t->id);
+    if (x != NULL && part_is_cold(p) && (n->time < x->time_first || n->time > x->time_last)) {
+        offer_times(n, x->time_first, x->time_last);
+        return;
+    }
     struct part_source s = {0};
     for (size_t i = 0; x != NULL && i < groups->series_count && may_be_nearer(n, x); i++) {
         if (groups->series[i]->vgroup != vgroup) {

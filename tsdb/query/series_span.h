@@ -3,7 +3,8 @@
  * indexes of parts and the timestamps in memory.
  *
  * The estimate includes deleted and overwritten rows. For a part whose index is corrupt, it
- * assumes the part's whole time range for the table. Any thread. */
+ * assumes the part's whole time range for the table. The same holds for a cold part, whose index is
+ * read only if the scan is about to read its times anyway. Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_SPAN_H
 #define TIDEMARK_TSDB_QUERY_SERIES_SPAN_H
 
@@ -30,6 +31,9 @@ void series_span_add_memory(struct series_span *x, const struct memory_series *s
  * none up to 'until'. */
 bool series_span_newest(const struct tsdb_view *v, const struct table *t, const struct series *s,
                         int64_t until, int64_t *from);
+
+/* The latest time that a cold part has of the table. False: none has rows of it. */
+bool series_span_cold_until(const struct tsdb_view *v, const struct table *t, int64_t *out);
 
 /* Whether its rows in memory came by rising time; else they are sorted before the first is read. */
 bool series_span_is_ordered(const struct tsdb_view *v, const struct series *s);

@@ -113,6 +113,7 @@ static void set_windows(struct time_scan *s)
         .width = width < (double)span ? (uint64_t)width : span + (span < UINT64_MAX ? 1 : 0),
         .width_max = UINT64_MAX,
     };
+    s->windows.has_cold = series_span_cold_until(s->view, r->table, &s->windows.cold_until);
 }
 
 /* One row with a wrong clock may be decades away from all others. */

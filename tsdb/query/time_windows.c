@@ -34,6 +34,20 @@ void time_windows_skip(struct time_windows *w, int64_t time)
     }
 }
 
+struct bucket_times {
+    int64_t first;
+    int64_t last;
+};
+
+static struct bucket_times find_bucket(const struct time_windows *w, int64_t time)
+{
+    struct bucket_times b = {time, time};
+    if (w->scale.width > 0) {
+        bucket_range(&w->scale, time, &b.first, &b.last);
+    }
+    return b;
+}
+
 bool time_windows_next(struct time_windows *w, int64_t *from, int64_t *until)
 {
     if (w->ended || w->from > w->until) {
@@ -42,13 +56,13 @@ bool time_windows_next(struct time_windows *w, int64_t *from, int64_t *until)
     CHECK(w->width > 0);
     int64_t far =
         w->down ? go(w->until, w->from, w->width - 1) : go(w->from, w->until, w->width - 1);
-    int64_t first = far;
-    int64_t last = far;
-    if (w->scale.width > 0) {
-        bucket_range(&w->scale, far, &first, &last);
+    if (w->down && w->has_cold && far <= w->cold_until) {
+        int64_t cold_last = find_bucket(w, w->cold_until).last;
+        far = cold_last < w->until ? cold_last + 1 : far;
     }
-    *from = w->down && first > w->from ? first : w->from;
-    *until = !w->down && last < w->until ? last : w->until;
+    const struct bucket_times bucket = find_bucket(w, far);
+    *from = w->down && bucket.first > w->from ? bucket.first : w->from;
+    *until = !w->down && bucket.last < w->until ? bucket.last : w->until;
     w->ended = w->down ? *from == w->from : *until == w->until;
     if (!w->ended && w->down) {
         w->until = *from - 1;

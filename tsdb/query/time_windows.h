@@ -18,6 +18,10 @@ struct time_windows {
     struct bucket_scale scale;
     uint64_t width; /* of the next, in units of time; at least 1 */
     uint64_t width_max;
+    /* On the way down, a window ends above the cold rows, so that a scan with a limit needs the
+     * object store only if the newer rows are too few. */
+    bool has_cold;
+    int64_t cold_until;
 };
 
 /* From now on they may be four times as wide. */

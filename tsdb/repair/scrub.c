@@ -31,14 +31,15 @@ void tsdb_scrub_close(struct tsdb_scrub *s)
     }
 }
 
-/* The first part at or behind the place; NULL: none. Damaged ones are known. */
+/* The first part at or behind the place; NULL: none. Damaged ones are known, and the
+ * objects of cold ones have a scrub of their own. */
 static struct part *find(const struct tsdb_scrub *s, const struct part_set *parts)
 {
     for (unsigned i = s->vgroup; i < PART_GROUP_COUNT; i++) {
         for (size_t j = parts->counts[i]; j-- > 0;) { /* the oldest first */
             struct part *p = parts->items[i][j];
             bool read = i == s->vgroup && part_info(p)->index_from < s->index_from;
-            if (!read && !part_is_damaged(p)) {
+            if (!read && !part_is_damaged(p) && !part_is_cold(p)) {
                 return p;
             }
         }
