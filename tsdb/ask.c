@@ -252,6 +252,10 @@ struct tsdb_storage tsdb_storage(struct tsdb *db)
             s.parts++;
             s.rows += p->row_count;
             s.size += p->size;
+            if (part_is_cold(v->parts->items[i][j])) {
+                s.cold_parts++;
+                s.cold_size += p->size;
+            }
         }
     }
     version_unpin(v);

@@ -220,6 +220,7 @@ MUST_CHECK enum err_code tsdb_ask(struct tsdb *db, enum tsdb_question question,
 
 /* What the parts hold, and what checkpoints have written since this tsdb was opened. */
 struct tsdb_storage {
+    uint64_t cold_parts, cold_size; /* the share of the object store in 'parts' and 'size' */
     uint64_t parts;
     uint64_t rows;
     uint64_t size;

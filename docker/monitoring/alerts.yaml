@@ -144,6 +144,45 @@ groups:
           summary: "{{ $labels.instance }} reports a gap in the archive"
           description: No restore can cross the gap. Repair the archive, then make a new backup.
 
+      - alert: TidemarkObjectStoreFailing
+        expr: tidemark_tier_failing_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The requests of {{ $labels.instance }} to the object store have failed for
+            {{ $value | humanizeDuration }}
+          description: Cold rows cannot be read, and no part moves. Run tidemark status for the reason.
+
+      # A backup or a stopped node blocks deleting, which only costs space in the bucket.
+      - alert: TidemarkTieringBlocked
+        expr: >-
+          tidemark_tier_blocked{work!="deleting"} == 1
+          or (tidemark_tier_blocked offset 1d == 1 and min_over_time(tidemark_tier_blocked[1d]) == 1)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports that {{ $labels.work }} is blocked"
+          description: pg_stat_tier names the cause and what to do. See docs/tiering.md.
+
+      - alert: TidemarkColdPartDamaged
+        expr: tidemark_tier_damaged_parts > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $value }} damaged parts in the object store"
+          description: >-
+            Objects are missing or corrupt. Check the bucket's lifecycle rules, and see
+            docs/tiering.md.
+
+      - alert: TidemarkForeignClaim
+        expr: tidemark_tier_foreign_claims > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports that a copy of this cluster uses the object store"
+          description: >-
+            Neither cluster deletes objects meanwhile. Stop the copy, then call
+            tier_dismiss_claim(). See docs/tiering.md.
+
       - alert: TidemarkSlotLost
         expr: tidemark_slots_lost > 0
         labels: {severity: warning}

@@ -214,6 +214,40 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkSlotLost", instance="bad"}', value: 1}
 
+  # A lasting outage of the store, damage that is not repaired, and a copy of the cluster.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_tier_failing_seconds{instance="bad"}', values: 0+60x6}
+      - {series: 'tidemark_tier_failing_seconds{instance="good"}', values: 0 60 120 0 60 120 180}
+      - {series: 'tidemark_tier_damaged_parts{instance="bad"}', values: 1x6}
+      - {series: 'tidemark_tier_damaged_parts{instance="good"}', values: 1 1 0 0 0 0 1}
+      - {series: 'tidemark_tier_foreign_claims{instance="bad"}', values: 0x5 1}
+      - {series: 'tidemark_tier_foreign_claims{instance="good"}', values: 0x6}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="TidemarkObjectStoreFailing", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkColdPartDamaged", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkForeignClaim", instance="bad"}', value: 1}
+
+  # Cooling that is blocked for half an hour, but deleting only after a day without a break.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_tier_blocked{instance="bad", work="cooling"}', values: 1x40 0x1440}
+      - {series: 'tidemark_tier_blocked{instance="worse", work="deleting"}', values: 1x1480}
+      - {series: 'tidemark_tier_blocked{instance="good", work="deleting"}', values: 1x700 0 1x780}
+      - {series: 'tidemark_tier_blocked{instance="good", work="cooling"}', values: 0x20 1x20 0x1440}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="TidemarkTieringBlocked", instance="bad"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1475m
+        exp_samples:
+          - {labels: '{alertname="TidemarkTieringBlocked", instance="worse"}', value: 1}
+
   # Series near their limit, near the memory budget, and without a known budget.
   - interval: 1m
     input_series:

@@ -39,6 +39,7 @@ function warningsOf(node) {
     node.message,
     ...node.logs.map(log => log.waiting),
     node.archive && node.archive.failure && `The archive fails: ${node.archive.failure}`,
+    node.tier_warning,
     node.security_warning,
   ])].filter(Boolean);
 }
@@ -47,14 +48,19 @@ function warningsOfAll(nodes) {
   return nodes.length < 2 ? [] : warningsOf(nodes[0]).filter(warning => nodes.every(node => warningsOf(node).includes(warning)));
 }
 
+function diskUsed({ storage, logs }) {
+  return (storage ? storage.bytes - storage.cold_bytes + storage.cold_bytes_local : 0) +
+    sum(logs.map(log => (log.segments + log.segments_recycled) * log.segment_size));
+}
+
 function nodeCard(node, committed, sharedWarnings) {
   const { name, kind, client_address: address } = node.self;
   const tone = node.role in ROLE_TONES ? ROLE_TONES[node.role] : 'warn';
   const facts = isUp(node) && [
     ['Lag', counted(Math.max(committed - node.applied_index, 0), 'entry', 'entries')],
-    ['Disk used', size((node.storage ? node.storage.bytes : 0) +
-      sum(node.logs.map(log => (log.segments + log.segments_recycled) * log.segment_size)))],
+    ['Disk used', size(diskUsed(node))],
     ['Disk free', node.disk_free_bytes ? size(node.disk_free_bytes) : 'unknown'],
+    ...node.storage && node.storage.cold_parts > 0 ? [['In the object store', size(node.storage.cold_bytes)]] : [],
     ['Memory', size(node.memory_bytes)],
     ['Uptime', duration(node.uptime_ms)],
     ['Version', node.version],

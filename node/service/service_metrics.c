@@ -6,6 +6,7 @@
 
 #include "base/version.h"
 #include "node/archive/archiver.h"
+#include "node/member/tier/member_tier.h"
 #include "node/service/metrics_text.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
@@ -497,6 +498,85 @@ static void put_archive(struct buf *out, const struct member *m)
     put_table(out, archive_metrics, COUNT(archive_metrics), &v);
 }
 
+/* --- tiering --- */
+
+struct tier_values {
+    struct member_tier_status status;
+    uint64_t foreign_claims, failing_us, failures;
+};
+
+#define OF_TIER(field) offsetof(struct tier_values, field)
+
+static const struct metric tier_metrics[] = {
+    {"tidemark_tier_cold_parts", METRICS_GAUGE, "Parts in the object store.",
+     OF_TIER(status.cold.count), false},
+    {"tidemark_tier_cold_bytes", METRICS_GAUGE, "Size of the parts in the object store.",
+     OF_TIER(status.cold.size), false},
+    {"tidemark_tier_due_bytes", METRICS_GAUGE, "Local parts that are to become cold.",
+     OF_TIER(status.due.size), false},
+    {"tidemark_tier_thaw_due_bytes", METRICS_GAUGE, "Cold parts that are to be rewritten.",
+     OF_TIER(status.due_thaw.size), false},
+    {"tidemark_tier_unverified_bytes", METRICS_GAUGE,
+     "Files of cold parts that this node keeps until it has verified their objects.",
+     OF_TIER(status.unverified.size), false},
+    {"tidemark_tier_borrowed_parts", METRICS_GAUGE,
+     "After a salvage, the parts that are still in the objects of the old cluster.",
+     OF_TIER(status.borrowed.count), false},
+    {"tidemark_tier_damaged_parts", METRICS_GAUGE,
+     "Cold parts whose objects are missing or corrupt.", OF_TIER(status.damaged_count), false},
+    {"tidemark_tier_retired_bytes", METRICS_GAUGE,
+     "Objects of parts that are gone, which some node may still read.",
+     OF_TIER(status.retired.size), false},
+    {"tidemark_tier_released_bytes", METRICS_GAUGE,
+     "Objects that no node needs, and that wait for their deletion.", OF_TIER(status.released.size),
+     false},
+    {"tidemark_tier_orphan_bytes", METRICS_GAUGE,
+     "Objects that the log does not know, at the last listing.", OF_TIER(status.orphans.size),
+     false},
+    {"tidemark_tier_foreign_claims", METRICS_GAUGE,
+     "Claims in the object store from a copy of this cluster.", OF_TIER(foreign_claims), false},
+    {"tidemark_tier_failing_seconds", METRICS_GAUGE,
+     "How long this node's requests to the store have failed; 0: the last one was answered.",
+     OF_TIER(failing_us), true},
+    {"tidemark_tier_failures_total", METRICS_COUNTER, "Failed requests to the store.",
+     OF_TIER(failures), false},
+    {"tidemark_tier_uploaded_bytes_total", METRICS_COUNTER, "Bytes of parts uploaded.",
+     OF_TIER(status.counters.uploaded_size), false},
+    {"tidemark_tier_downloaded_bytes_total", METRICS_COUNTER,
+     "Bytes downloaded to verify or thaw parts.", OF_TIER(status.counters.downloaded_size), false},
+    {"tidemark_tier_scrubbed_bytes_total", METRICS_COUNTER,
+     "Bytes of cold parts that the scrubber has read.", OF_TIER(status.counters.scrubbed_size),
+     false},
+    {"tidemark_tier_fetched_bytes_total", METRICS_COUNTER, "Bytes fetched for queries.",
+     OF_TIER(status.cache.fetched_size), false},
+    {"tidemark_tier_cache_bytes", METRICS_GAUGE, "Disk space of the cache for cold parts.",
+     OF_TIER(status.cache.cache_size), false},
+    {"tidemark_tier_cache_hits_total", METRICS_COUNTER, "Reads of cold parts from the cache.",
+     OF_TIER(status.cache.hit_count), false},
+    {"tidemark_tier_cache_misses_total", METRICS_COUNTER,
+     "Reads of cold parts that needed the store.", OF_TIER(status.cache.miss_count), false},
+};
+
+static void put_tier(struct buf *out, const struct member *m)
+{
+    static const char blocked[] = "tidemark_tier_blocked";
+    static const char *const works[TIER_WORK_COUNT] = {
+        [TIER_COOLING] = "cooling", [TIER_THAWING] = "thawing", [TIER_DELETING] = "deleting"};
+    struct tier_values v;
+    member_tier_status(m, &v.status);
+    v.foreign_claims = v.status.foreign_claim_count;
+    v.failing_us = v.status.failing_ms * 1000;
+    v.failures = v.status.counters.failure_count + v.status.cache.failure_count;
+    put_table(out, tier_metrics, COUNT(tier_metrics), &v);
+    metrics_text_family(
+        out, blocked, METRICS_GAUGE,
+        "1: cooling, thawing or deleting is blocked; pg_stat_tier names the cause.");
+    for (size_t i = 0; i < TIER_WORK_COUNT; i++) {
+        metrics_text_uint(out, blocked, (struct metrics_label){"work", works[i]},
+                          v.status.blockers[i].cause != TIER_UNBLOCKED);
+    }
+}
+
 /* --- the request --- */
 
 struct scrape {
@@ -519,6 +599,7 @@ static void on_figures(struct figures *f)
         put_sql(&text, s);
         put_certificates(&text, s);
         put_archive(&text, s->member);
+        put_tier(&text, s->member);
         service_slots_metrics(s, &text);
         service_series_metrics(s, &text);
         service_rollup_metrics(s, &text);

@@ -8,6 +8,7 @@
 
 #include "base/version.h"
 #include "node/archive/archiver.h"
+#include "node/member/tier/member_tier.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 #include "proto/cluster_version.h"
@@ -253,8 +254,9 @@ static Tidemark__V1__SnapshotStatus *snapshot_status(struct arena *a,
     return r;
 }
 
-static Tidemark__V1__StorageStatus *storage_status(struct arena *a, struct tsdb *db)
+static Tidemark__V1__StorageStatus *storage_status(struct arena *a, const struct member *m)
 {
+    struct tsdb *db = member_tsdb(m);
     if (db == NULL) {
         return NULL; /* it is not open yet, or a snapshot is replacing it */
     }
@@ -266,6 +268,11 @@ static Tidemark__V1__StorageStatus *storage_status(struct arena *a, struct tsdb 
     r->bytes = s.size;
     r->bytes_written = s.written;
     r->bytes_written_first = s.written_first;
+    struct member_tier_status tier;
+    member_tier_status(m, &tier);
+    r->cold_parts = s.cold_parts;
+    r->cold_bytes = s.cold_size;
+    r->cold_bytes_local = tier.thawed.size + tier.unverified.size + tier.cache.cache_size;
     return r;
 }
 
@@ -379,7 +386,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->damage = damage_status(a, &s.damage);
     r->recovery = recovery_status(a, &s, storage_report(member_storage(m), STORAGE_LOCAL));
     r->snapshot = snapshot_status(a, &s.snapshot);
-    r->storage = storage_status(a, member_tsdb(m));
+    r->storage = storage_status(a, m);
     r->archive = archive_status(a, m);
     add_logs(a, f, &s, r);
     return r;
