@@ -106,6 +106,10 @@ endforeach()
 tidemark_add_ctest(cluster.sql-model sanitized ${SECONDS_MAX} /usr/bin/python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 55)
 set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
+# The same with old parts in a bucket.
+tidemark_add_ctest(cluster.sql-model-tier cluster ${SECONDS_MAX} /usr/bin/python3
+    "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --tier --only series --seeds 2)
+set_tests_properties(cluster.sql-model-tier PROPERTIES SKIP_RETURN_CODE 77)
 # Statements from pieces of valid ones, for a minute. TIDEMARK_ROUNDS=full runs a million.
 tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-splice/splice.py" "${CMAKE_BINARY_DIR}/bin")

@@ -27,6 +27,8 @@ import modes  # noqa: E402
 import postgres  # noqa: E402
 import relational.history  # noqa: E402
 import rollups  # noqa: E402
+import s3_server  # noqa: E402
+import tiering  # noqa: E402
 from end_checks import END_CHECKS  # noqa: E402
 from shrink import shrink  # noqa: E402
 
@@ -48,6 +50,8 @@ def parse_arguments():
     parser.add_argument("--mode", choices=modes.MODES,
                         help="for all seeds and nodes; without it, odd seeds spill, and one node "
                              "has no vector instructions")
+    parser.add_argument("--tier", action="store_true",
+                        help="move parts to a real S3 server on loopback")
     parser.add_argument("--seconds", type=float, default=float("inf"),
                         help="start no seed after this time, unless TIDEMARK_ROUNDS=full")
     parser.add_argument("--failures", type=int, default=1, help="stop after this many (1)")
@@ -83,7 +87,8 @@ class Test:
     def replay_command(self, first, last, family):
         return (f"{sys.executable} {sys.argv[0]} {self.arguments.programs}"
                 f" --first {first} --seeds {last - first + 1}" + f" --only {family}" * bool(family)
-                + f" --mode {self.arguments.mode}" * bool(self.arguments.mode))
+                + f" --mode {self.arguments.mode}" * bool(self.arguments.mode)
+                + " --tier" * self.arguments.tier)
 
     def report(self, run, batch_first, difference, end_check=None):
         self.failures += 1
@@ -107,6 +112,8 @@ class Test:
                 for family in self.families:
                     runs.append(run := Run(self.servers, seed, family))
                     steps = FAMILIES[family](seed, run.oracle)
+                    if self.arguments.tier:
+                        steps = tiering.with_tiering(seed, family, steps)
                     run.play(printed(seed, steps) if self.arguments.print else steps)
                     self.outcomes += run.outcomes
                     self.kinds += run.kinds
@@ -146,7 +153,11 @@ def main():
     if postgres.program_folder() is None:
         print("skipped: PostgreSQL is not installed; scripts/setup installs it")
         return SKIPPED
+    if reason := arguments.tier and s3_server.missing():
+        print(f"skipped: {reason}")
+        return SKIPPED
     with Servers(arguments.programs, arguments.mode) as servers:
+        servers.store_flags = tiering.start_store(servers) if arguments.tier else []
         servers.start_postgres()
         test = Test(arguments, servers)
         while test.goes_on():
@@ -155,7 +166,8 @@ def main():
         test.print_statistics()
     print(f"{test.passed} seeds passed, {test.failures} failed: {dict(test.outcomes)};"
           f" {servers.spills}")
-    if problem := servers.spills.problem():
+    if problem := servers.spills.problem() or (
+            arguments.tier and tiering.problem(test.outcomes, test.families)):
         print(f"FAILED: {problem}")
         return 1
     if not test.is_meaningful():

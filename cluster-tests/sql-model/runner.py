@@ -111,6 +111,7 @@ class Servers(contextlib.ExitStack):
         self.numbers = itertools.count(1)
         self.cluster = self.postgres = None
         self.changed_settings = set()
+        self.store_flags, self.tier_counts = [], {}  # see tiering.py
         self.cluster_stack = self.enter_context(contextlib.ExitStack())
 
     def start_postgres(self):
@@ -120,7 +121,7 @@ class Servers(contextlib.ExitStack):
 
     def replace_cluster(self):
         self.cluster_stack.close()
-        self.cluster = SqlCluster(self.programs, NODES, FLAGS)
+        self.cluster = SqlCluster(self.programs, NODES, FLAGS + self.store_flags)
         self.cluster.variables = {
             i: modes.variables_of(self.mode or ("portable" if i == PORTABLE_NODE else "plain"))
             for i in range(NODES)}
@@ -128,7 +129,9 @@ class Servers(contextlib.ExitStack):
         with connect(self.cluster, 0) as connection:
             succeed(connection, "ALTER SYSTEM SET wal_level = logical")
             succeed(connection, f"SELECT pg_create_logical_replication_slot('{SLOT}', 'json')")
-        self.changed_settings = set()
+            if self.store_flags:
+                succeed(connection, "SET CLUSTER SETTING ts.tier.cold_after = '1s'")
+        self.changed_settings, self.tier_counts = set(), {}
 
     @contextlib.contextmanager
     def watched(self):

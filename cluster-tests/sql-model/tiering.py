@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tiering for the histories of every family. It changes no row, so the oracle needs no rule for it."""
+
+import dataclasses
+import os
+import random
+
+import s3_server
+from history import NODES
+from steps import Aside, Setting
+
+BUCKET = "model"
+RULES = ["merge", "merge", "discard", "discard", "override"]
+COOLING_SHARE = 0.14  # of the steps, after which parts go cold
+# The counters of pg_stat_tier that show that the histories have met cold rows.
+EVIDENCE = {"cache_misses": "reads of the store", "recalled_writes": "recalled writes"}
+
+
+def start_store(stack):
+    """Returns the flags for the nodes. Their environment then names this store and no other."""
+    server = stack.enter_context(s3_server.S3Server())
+    s3_server.clear_environment(server.folder)
+    os.environ.update(server.variables())
+    server.start()
+    server.request("PUT", f"/{BUCKET}")
+    return [f"--object-store=s3://{BUCKET}/cold"]
+
+
+def count_evidence(run):
+    """A restart resets the counters of a node, so the sums are lower bounds."""
+    for node in range(NODES):
+        with run.connect(node) as connection:
+            values = run.succeed(connection, f"SELECT {', '.join(EVIDENCE)} FROM pg_stat_tier")
+        for name, value in zip(EVIDENCE.values(), map(int, values.rows[0])):
+            run.outcomes[name] += max(value - run.servers.tier_counts.get((node, name), 0), 0)
+            run.servers.tier_counts[node, name] = value
+
+
+@dataclasses.dataclass
+class Cool:
+    node: int
+
+    def play(self, run):
+        with run.connect(self.node) as connection:
+            run.outcomes["cooled parts"] += int(
+                run.succeed(connection, "SELECT tier_now()").rows[0][0])
+        run.changed(*run.oracle.table_names())
+        count_evidence(run)
+
+    def __str__(self):
+        return f"SELECT tier_now(); -- on a second connection, to n{self.node + 1}"
+
+
+@dataclasses.dataclass
+class OutsideTransactions:
+    step: object
+
+    def play(self, run):
+        if run.oracle.status() == "IDLE":
+            self.step.play(run)
+
+    def __str__(self):
+        return f"{self.step} -- unless a transaction is open"
+
+
+def with_tiering(seed, family, steps):
+    """The history of the seed keeps its own steps. The relational ones assume the default rule."""
+    rng = random.Random(f"tiering {seed} {family}")
+    changes_rule = family != "relational"
+    if changes_rule:
+        yield Setting("ts.dedup.rule", rng.choice(RULES))
+    for step in steps:
+        yield step
+        if rng.random() < COOLING_SHARE:
+            yield Cool(rng.randrange(NODES))
+        if rng.random() < 0.015:
+            yield OutsideTransactions(Aside("VACUUM (COLD)", rng.randrange(NODES)))
+        if rng.random() < 0.02 and changes_rule:
+            yield OutsideTransactions(Setting("ts.dedup.rule", rng.choice(RULES)))
+    yield Cool(rng.randrange(NODES))
+
+
+def problem(outcomes, families):
+    wanted = ["cooled parts", "reads of the store"] + ["recalled writes"] * ("series" in families)
+    missing = [name for name in wanted if outcomes[name] == 0]
+    return missing and f"the histories had no {' and no '.join(missing)}"
