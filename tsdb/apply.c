@@ -251,6 +251,8 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
             order.merge_index = wire_uint(&c, &f);
         } else if (f.number == PB_CHECKPOINT_EMPTY_SERIES) {
             order.empty_series = wire_bytes(&c, &f);
+        } else if (f.number == PB_CHECKPOINT_TIER) {
+            order.tier_steps = wire_bytes(&c, &f);
         }
     }
     return c.bad ? (struct checkpoint_order){0} : order;

@@ -109,6 +109,8 @@ static inline bool db_refuses_cold_writes(const struct tsdb *db, uint64_t index)
 void db_update_nodes_hash(struct tsdb *db);
 /* After rows were stored or memory given back. */
 void db_update_memory_size(struct tsdb *db);
+/* After versions were freed, or manifests removed. */
+void db_update_index_needed(struct tsdb *db);
 /* The next manifest will take so many bytes more. */
 void db_grow_manifest(struct tsdb *db, uint64_t more);
 /* Makes the users and rights current. Takes the reference. */

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "tsdb/db.h"
 #include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/tier/tier_state.h"
 
 /* A floor rises in steps of this share of the retention: rows stay so much longer,
  * and the log is spared. */
@@ -69,8 +70,15 @@ bool tsdb_retention_due(struct tsdb *db, uint64_t now_ms)
     size_t count = find_rises(v, now_ms, rises);
     bool due = false;
     for (unsigned i = 0; i < VGROUP_COUNT && count > 0; i++) {
-        for (size_t j = 0; j < v->parts->counts[i] && !due; j++) {
-            due = loses_rows(part_extents(v->parts->items[i][j]), rises, count);
+        for (size_t j = 0; j < v->parts->local_counts[i] && !due; j++) {
+            due = loses_rows(part_extents(v->parts->local[i][j]), rises, count);
+        }
+    }
+    const struct tier_state *tier = tier_state_of(v);
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT && count > 0; i++) {
+        bool may_lose = loses_rows(&tier->cold_times[i], rises, count);
+        for (size_t j = 0; may_lose && j < tier->part_counts[i] && !due; j++) {
+            due = loses_rows(part_extents(tier->parts[i][j].part), rises, count);
         }
     }
     mem_free(rises);

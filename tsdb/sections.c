@@ -11,6 +11,7 @@
 #include "tsdb/db.h"
 #include "tsdb/leases.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/tier/tier_section.h"
 #include "tsdb/vacuum/vacuum.h"
 
 struct codec {
@@ -105,6 +106,18 @@ static void decode_rollups(struct tsdb *db, struct cursor *in)
     versions_put(&db->versions, v);
 }
 
+static void encode_tier(const struct tsdb *db, struct buf *out)
+{
+    tier_section_encode(db->versions.current->tier, out);
+}
+
+/* tier_load() has read it, because the part set depends on it. */
+static void decode_tier(struct tsdb *db, struct cursor *in)
+{
+    (void)db;
+    (void)cursor_take(in, in->size);
+}
+
 static const struct codec codecs[SECTION_END] = {
     [SECTION_UPGRADE] = {"upgrade", encode_upgrade, decode_upgrade},
     [SECTION_SLOTS] = {"slots", change_log_encode, change_log_decode},
@@ -116,6 +129,7 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_COUNTERS] = {"counters", encode_counters, decode_counters},
     [SECTION_LEASES] = {"leases", leases_encode, leases_decode},
     [SECTION_ROLLUPS] = {"rollups", encode_rollups, decode_rollups},
+    [SECTION_TIER] = {"tier", encode_tier, decode_tier},
 };
 
 void sections_update(struct tsdb *db)
@@ -167,6 +181,14 @@ enum err_code sections_check(struct bytes encoded, struct err *e)
 {
     struct bytes bodies[SECTION_END] = {0};
     return split(encoded, bodies, e);
+}
+
+struct bytes sections_find(struct bytes encoded, enum section section)
+{
+    struct bytes bodies[SECTION_END] = {0};
+    enum err_code code = split(encoded, bodies, NULL);
+    CHECK(code == ERR_OK);
+    return bodies[section];
 }
 
 enum err_code sections_load(struct tsdb *db, struct bytes encoded, struct err *e)

@@ -32,6 +32,7 @@ enum section {
     SECTION_COUNTERS,    /* tsdb/catalog/counters.h; the same */
     SECTION_LEASES,      /* leases.h; cluster version 3 */
     SECTION_ROLLUPS,     /* tsdb/rollup/rollup_state.h; the same, and treated like the undo */
+    SECTION_TIER,        /* tsdb/tier/tier_state.h; cluster version 3 */
     SECTION_END
 };
 
@@ -39,6 +40,8 @@ enum section {
 void sections_update(struct tsdb *db);
 /* Checks the framing. ERR_CORRUPT. ERR_UNSUPPORTED: a section that this program does not know. */
 MUST_CHECK enum err_code sections_check(struct bytes encoded, struct err *e);
+/* The body of one of the sections, which sections_check() has accepted. Empty: it is absent. */
+struct bytes sections_find(struct bytes encoded, enum section section);
 /* Gives each section to its decoder, after the rest of the manifest was loaded into 'db'. The
  * errors of sections_check(). */
 MUST_CHECK enum err_code sections_load(struct tsdb *db, struct bytes encoded, struct err *e);

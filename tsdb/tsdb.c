@@ -19,6 +19,8 @@
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/key_cache.h"
 #include "tsdb/store/last_rows.h"
+#include "tsdb/tier/tier_files.h"
+#include "tsdb/tier/tier_load.h"
 #include "tsdb/tsdb_install.h"
 
 void tsdb_manifest_name(uint64_t index, char dst[TSDB_NAME_SIZE])
@@ -65,22 +67,36 @@ static enum err_code open_part(struct tsdb *db, const struct part_info *info, st
 static enum err_code open_parts(struct tsdb *db, struct manifest *m, struct part_set *set,
                                 struct err *e)
 {
-    for (size_t i = m->part_count; i-- > 0;) { /* the oldest first */
-        struct part *p = NULL;
-        enum err_code code = open_part(db, &m->parts[i], &p, e);
-        if (code != ERR_OK) {
-            return code;
+    struct part **parts = mem_array(m->part_count + 1, sizeof(struct part *));
+    enum err_code code = ERR_OK;
+    for (size_t i = m->part_count; i-- > 0 && code == ERR_OK;) {
+        code = open_part(db, &m->parts[i], &parts[i], e);
+        if (code == ERR_OK) {
+            part_set_extents(parts[i], &m->extents[i]);
+            part_use_cache(parts[i], db->part_cache);
         }
-        part_set_extents(p, &m->extents[i]);
-        part_use_cache(p, db->part_cache);
-        part_set_put(set, m->parts[i].vgroup, p);
     }
-    return ERR_OK;
+    size_t end = 0;
+    for (unsigned group = 0; group < PART_GROUP_COUNT && code == ERR_OK; group++) {
+        size_t first = end;
+        while (end < m->part_count && m->parts[end].vgroup == group) {
+            end++;
+        }
+        part_set_fill(set, group, parts + first, end - first);
+    }
+    for (size_t i = 0; i < m->part_count; i++) {
+        part_close(parts[i]);
+    }
+    mem_free(parts);
+    return code;
 }
 
 /* Takes over what the manifest holds. */
-static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts)
+static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts,
+                  struct tier_state *tier)
 {
+    parts->index = m->index;
+    compaction_task_mark(&m->merge, parts);
     struct memory *memory = memory_new(db->generation_next++, db_dedup_rule(m->settings));
     sessions_close(db->sessions);
     db->sessions = m->sessions;
@@ -101,6 +117,7 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts)
                                                  .access = access_new(),
                                                  .parts = parts,
                                                  .tombstones = m->tombstones,
+                                                 .tier = tier,
                                                  .active = memory});
     db_begin_merge(db, &m->merge, parts, m->catalog, m->tombstones);
     m->sessions = NULL;
@@ -131,8 +148,12 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
         code =
             manifest_load(&m, parts->items[PART_GROUP_SERIES], parts->counts[PART_GROUP_SERIES], e);
     }
+    struct tier_state *tier = NULL;
     if (code == ERR_OK) {
-        adopt(db, &m, parts);
+        code = tier_load(db, &m, &parts, &tier, e);
+    }
+    if (code == ERR_OK) {
+        adopt(db, &m, parts, tier);
         code = sections_load(db, buf_bytes(&m.sections), e);
     } else {
         part_set_unref(parts);
@@ -194,6 +215,7 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db->part_cache = part_cache_new(LIMIT_PART_CACHE_SIZE_MAX);
     db->key_cache = key_cache_new(options->key_cache_size > 0 ? (size_t)options->key_cache_size
                                                               : KEY_CACHE_SIZE_DEFAULT);
+    db->tier_files = tier_files_open();
     db->archive = archive_state_open();
     db->changes = change_log_open();
     if (options->checkpoint_index == 0) {
@@ -227,6 +249,7 @@ void tsdb_close(struct tsdb *db)
     last_rows_close(db->last_rows);
     part_cache_close(db->part_cache);
     key_cache_close(db->key_cache);
+    tier_files_close(db->tier_files);
     archive_state_close(db->archive);
     change_log_close(db->changes);
     sessions_close(db->sessions);
@@ -403,6 +426,14 @@ void db_update_memory_size(struct tsdb *db)
     atomic_store_explicit(&db->series_memory, series_usage_memory(series), memory_order_relaxed);
     atomic_store_explicit(&db->retained_size, versions_retained(&db->versions),
                           memory_order_relaxed);
+    db_update_index_needed(db);
+}
+
+void db_update_index_needed(struct tsdb *db)
+{
+    uint64_t read = versions_oldest_parts(&db->versions);
+    atomic_store_explicit(&db->index_needed, read < db->index_kept ? read : db->index_kept,
+                          memory_order_release);
 }
 
 void db_grow_manifest(struct tsdb *db, uint64_t more)

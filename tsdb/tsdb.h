@@ -240,7 +240,8 @@ uint64_t tsdb_view_index(const struct tsdb_view *v);
 /* Any thread, after its last use; once. */
 void tsdb_view_unpin(struct tsdb_view *v);
 /* Any one thread. The hash of the whole state at the view's index: catalog,
- * settings, sessions, members and all rows by decoded content in order. Takes minutes
+ * settings, sessions, members and all rows by decoded content in order. For cold and thawed
+ * parts it takes their entries in place of their rows. Takes minutes
  * when there are many: ERR_CANCELLED soon after tsdb_view_stop(). */
 MUST_CHECK enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *hash, struct err *e);
 /* Any thread, before the unpin. */

@@ -42,7 +42,8 @@ void tsdb_checkpoint_spare(struct tsdb *db);
 /* Owner, once the control file names the checkpoint: drops the frozen memory. */
 MUST_CHECK enum err_code tsdb_checkpoint_finish(struct tsdb *db, struct err *e);
 /* Owner, not beside a step of a checkpoint. Removes manifests other than the 'count' given and
- * the parts that none of them, no view and no checkpoint in progress needs. ERR_CORRUPT: the
+ * the parts that none of them, no view and no checkpoint in progress needs. A file with
+ * rows of a cold part also waits for tsdb_tier_set_verified(). ERR_CORRUPT: the
  * first of them can't be read, and nothing was removed. */
 MUST_CHECK enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count,
                                     struct err *e);

@@ -90,6 +90,7 @@ void part_set_unref(struct part_set *s)
             part_close(s->items[i][j]);
         }
         mem_free(s->items[i]);
+        mem_free(s->local[i]);
     }
     for (size_t i = 0; i < s->thawed_count; i++) {
         part_close(s->thawed[i]);
@@ -98,16 +99,57 @@ void part_set_unref(struct part_set *s)
     mem_free(s);
 }
 
-void part_set_put(struct part_set *s, unsigned vgroup, struct part *p)
+struct part_set *part_set_copy(const struct part_set *s)
 {
-    CHECK(vgroup < PART_GROUP_COUNT);
-    size_t count = s->counts[vgroup];
-    struct part **items = mem_resize(s->items[vgroup], (count + 1) * sizeof(struct part *));
-    CHECK(count == 0 || part_info(items[0])->index_until < part_info(p)->index_from);
-    memmove(items + 1, items, count * sizeof(struct part *));
-    items[0] = p;
-    s->items[vgroup] = items;
-    s->counts[vgroup] = count + 1;
+    struct part_set *copy = part_set_new();
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
+        part_set_fill(copy, i, s->items[i], s->counts[i]);
+    }
+    copy->thawed = mem_array(s->thawed_count + 1, sizeof(struct part *));
+    for (; copy->thawed_count < s->thawed_count; copy->thawed_count++) {
+        copy->thawed[copy->thawed_count] = part_ref(s->thawed[copy->thawed_count]);
+    }
+    copy->index = s->index;
+    copy->merge_vgroup = s->merge_vgroup;
+    copy->merge_from = s->merge_from;
+    copy->merge_until = s->merge_until;
+    return copy;
+}
+
+static size_t position_in(struct part *const *parts, size_t count, uint64_t index)
+{
+    size_t low = 0;
+    size_t high = count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (part_info(parts[middle])->index_until > index) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+void part_set_replace(struct part_set *s, size_t position, struct part *p)
+{
+    unsigned vgroup = part_info(p)->vgroup;
+    CHECK(position < s->counts[vgroup]);
+    struct part *old = s->items[vgroup][position];
+    CHECK(part_info(old)->index_from == part_info(p)->index_from);
+    CHECK(part_info(old)->index_until == part_info(p)->index_until);
+    struct part **local = s->local[vgroup];
+    size_t *count = &s->local_counts[vgroup];
+    size_t at = position_in(local, *count, part_info(p)->index_until);
+    if (!part_is_cold(old)) {
+        memmove(local + at, local + at + 1, (--*count - at) * sizeof(struct part *));
+    }
+    if (!part_is_cold(p)) {
+        memmove(local + at + 1, local + at, ((*count)++ - at) * sizeof(struct part *));
+        local[at] = p;
+    }
+    s->items[vgroup][position] = p;
+    part_close(old);
 }
 
 void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts, size_t count)
@@ -115,26 +157,20 @@ void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts
     CHECK(group < PART_GROUP_COUNT);
     CHECK(s->items[group] == NULL);
     s->items[group] = mem_array(count + 1, sizeof(struct part *));
+    s->local[group] = mem_array(count + 1, sizeof(struct part *));
     s->counts[group] = count;
     for (size_t i = 0; i < count; i++) {
         CHECK(i == 0 || part_info(parts[i])->index_until < part_info(parts[i - 1])->index_from);
         s->items[group][i] = part_ref(parts[i]);
+        if (!part_is_cold(parts[i])) {
+            s->local[group][s->local_counts[group]++] = parts[i];
+        }
     }
 }
 
 size_t part_set_position(const struct part_set *s, unsigned group, uint64_t index)
 {
-    size_t low = 0;
-    size_t high = s->counts[group];
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (part_info(s->items[group][middle])->index_until > index) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return position_in(s->items[group], s->counts[group], index);
 }
 
 struct part *part_set_thawed(const struct part_set *s, const struct part_info *cold)
@@ -390,10 +426,9 @@ static uint64_t add_parts(struct index_map *seen, const struct part_set *parts)
 {
     uint64_t size = 0;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            struct part *p = parts->items[i][j];
-            if (!part_is_cold(p) &&
-                index_map_find(seen, part_info(p)->hash.low, is_same_part, p) == NULL) {
+        for (size_t j = 0; j < parts->local_counts[i]; j++) {
+            struct part *p = parts->local[i][j];
+            if (index_map_find(seen, part_info(p)->hash.low, is_same_part, p) == NULL) {
                 index_map_put(seen, part_info(p)->hash.low, p);
                 size += part_info(p)->size;
             }

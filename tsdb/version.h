@@ -38,6 +38,8 @@ struct part_set {
     unsigned references;
     struct part **items[PART_GROUP_COUNT]; /* one reference each */
     size_t counts[PART_GROUP_COUNT];
+    struct part **local[PART_GROUP_COUNT]; /* those of 'items' that are not cold */
+    size_t local_counts[PART_GROUP_COUNT];
     uint64_t index; /* of the checkpoint that it comes from */
     /* The local files of the thawed parts, for compaction and repair. 'items' has these parts as
      * cold ones. One reference each. */
@@ -84,9 +86,11 @@ uint64_t memory_row_count(const struct memory *m);
 
 struct part_set *part_set_new(void);
 struct part_set *part_set_ref(struct part_set *s);
-void part_set_unref(struct part_set *s); /* NULL is fine */
-/* Takes the reference to the part; it is the newest. */
-void part_set_put(struct part_set *s, unsigned vgroup, struct part *p);
+void part_set_unref(struct part_set *s);                  /* NULL is fine */
+struct part_set *part_set_copy(const struct part_set *s); /* the caller's */
+/* Before others know of the set. Takes the reference to the part, which has the same index range as
+ * the one at that position of its VGroup. */
+void part_set_replace(struct part_set *s, size_t position, struct part *p);
 /* Gives an empty group its parts, newest first, and adds a reference to each. */
 void part_set_fill(struct part_set *s, unsigned group, struct part *const *parts, size_t count);
 /* The position of the newest part of a group that ends at or before 'index'. */

@@ -6,6 +6,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/db.h"
+#include "tsdb/tier/tier_state.h"
 
 struct tsdb_view *tsdb_view_pin(struct tsdb *db)
 {
@@ -73,7 +74,8 @@ bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t fro
     return false;
 }
 
-void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
+static void add_memory_sources(const struct tsdb_view *v, const struct series *s,
+                               struct row_merge *m)
 {
     row_merge_hide(m, v->version->tombstones, s->id);
     struct view_memory memory[VIEW_MEMORY_MAX];
@@ -81,9 +83,39 @@ void view_add_sources(const struct tsdb_view *v, const struct series *s, struct 
     for (size_t i = 0; i < count; i++) {
         row_merge_add_memory(m, memory[i].rows, memory[i].index);
     }
+}
+
+void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
+{
+    add_memory_sources(v, s, m);
     const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
         row_merge_add_part(m, parts->items[s->vgroup][i], s->id);
+    }
+}
+
+void view_add_local_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
+{
+    add_memory_sources(v, s, m);
+    const struct part_set *parts = v->version->parts;
+    struct part *const *local = parts->local[s->vgroup];
+    size_t count = parts->local_counts[s->vgroup];
+    /* While a checkpoint replaces thawed parts by their rewrite, their files stand for it. */
+    size_t ending = v->version->frozen != NULL ? parts->thawed_count : 0;
+    uint64_t index_before = UINT64_MAX;
+    for (size_t i = 0; i <= count; i++) {
+        uint64_t index = i < count ? part_info(local[i])->index_until : 0;
+        for (size_t j = ending; j-- > 0;) { /* the newest first */
+            const struct part_info *p = part_info(parts->thawed[j]);
+            if (p->vgroup == s->vgroup && p->index_until > index && p->index_until < index_before &&
+                tier_state_stage(tier_state_of(v->version), p) == TIER_LOCAL) {
+                row_merge_add_part(m, parts->thawed[j], s->id);
+            }
+        }
+        if (i < count) {
+            row_merge_add_part(m, local[i], s->id);
+        }
+        index_before = index;
     }
 }
 
@@ -138,7 +170,7 @@ static enum err_code add_series(struct state_hash *h, const struct tsdb_view *v,
     buf_put_u64(&h->piece, s->index_created);
     buf_put_blob(&h->piece, series_tags(s, v->index));
     row_merge_begin(m);
-    view_add_sources(v, s, m);
+    view_add_local_sources(v, s, m);
     uint64_t count = 0;
     bool done = false;
     while (!done) {
@@ -199,6 +231,9 @@ enum err_code tsdb_view_hash(struct tsdb_view *v, struct hash128 *hash, struct e
     add_hash(&h, v->configuration_hash);
     if (catalog_cluster_version(v->version->catalog) >= CLUSTER_VERSION_2) {
         add_hash(&h, v->sections_hash);
+    }
+    if (v->version->tier != NULL) { /* the entries stand for the rows of cold parts */
+        add_hash(&h, v->version->tier->parts_hash);
     }
     buf_put_u64(&h.piece, v->series_id_next);
     end_piece(&h);

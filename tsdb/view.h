@@ -47,5 +47,7 @@ size_t view_series_count(const struct tsdb_view *v, const struct table *t);
 bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until);
 /* Gives a merge all places where the view has rows of a series, newest first. */
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m);
+/* The same without the cold and thawed parts. It never reads the object store. */
+void view_add_local_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m);
 
 #endif

@@ -13,6 +13,8 @@
 #include "tsdb/checkpoint/part_build.h"
 #include "tsdb/sections.h"
 #include "tsdb/series/series_removal.h"
+#include "tsdb/tier/tier_apply.h"
+#include "tsdb/tier/tier_load.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/vacuum/vacuum.h"
@@ -120,6 +122,8 @@ static void close_made(struct freeze *f)
     f->build = NULL;
     series_plan_close(f->series);
     f->series = NULL;
+    list_plan_close(f->lists);
+    f->lists = NULL;
     compaction_task_deinit(&f->next);
 }
 
@@ -142,7 +146,9 @@ void tsdb_checkpoint_spare(struct tsdb *db)
     CHECK(f != NULL);
     CHECK(!f->written);
     f->spared = true;
-    if (f->fate == MERGE_JOINS && !f->merge_ended && compaction_is_damaged(db->merge)) {
+    /* The key of a thawed part was retired at the freeze, so its merge must join. */
+    if (f->fate == MERGE_JOINS && !f->merge_ended && compaction_is_damaged(db->merge) &&
+        !compaction_has_thawed(db->merge)) {
         f->fate = MERGE_VOID;
     }
     rewind_writing(db, f);
@@ -150,15 +156,15 @@ void tsdb_checkpoint_spare(struct tsdb *db)
 
 static bool concerns_any(const void *context, uint64_t table_id, const struct hidden *h)
 {
-    const struct part_set *parts = context;
+    const struct version *v = context;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            if (part_has_hidden(parts->items[i][j], table_id, h)) {
+        for (size_t j = 0; j < v->parts->local_counts[i]; j++) {
+            if (part_has_hidden(v->parts->local[i][j], table_id, h)) {
                 return true;
             }
         }
     }
-    return false;
+    return tier_state_has_hidden(tier_state_of(v), table_id, h);
 }
 
 /* Nobody has room for it, or it would be done, and no other merge begins: there would be ever more
@@ -221,6 +227,21 @@ static void remove_series(struct tsdb *db, struct freeze *f, struct bytes list)
              before - db->series_count, db->series_count);
 }
 
+static void move_tier(struct tsdb *db, struct freeze *f, struct bytes steps)
+{
+    const struct tier_order order = {
+        .index = f->index,
+        .steps = steps,
+        .gone = f->gone,
+        .merge = f->fate != MERGE_VOID ? compaction_task(db->merge) : NULL,
+        .merge_joins = f->fate == MERGE_JOINS,
+    };
+    if (tier_apply(db, &order, &f->list_changes)) {
+        version_unpin(f->version);
+        f->version = versions_pin(&db->versions);
+    }
+}
+
 void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
 {
     CHECK(db->freeze == NULL);
@@ -230,12 +251,11 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     v.active = memory_new(db->generation_next++, db_dedup_rule(v.settings));
     /* What is in memory came after the last checkpoint. */
     struct tombstones *left =
-        tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, v.parts);
+        tombstones_keep(v.tombstones, tsdb_checkpoint_index(db), concerns_any, &v);
     tombstones_unref(v.tombstones);
     v.tombstones = left;
     vacuum_at_checkpoint(db, &v, &order->lost);
     versions_put(&db->versions, v);
-    sections_update(db); /* for those that change with every entry */
 
     struct freeze *f = mem_zalloc(sizeof *f);
     f->index = tsdb_applied_index(db);
@@ -244,13 +264,15 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     manifest_put_members(&f->members, &db->nodes, buf_bytes(&db->configuration),
                          db->configuration_index);
     manifest_put_sessions(&f->sessions, db->sessions, db->series_id_next);
-    buf_put_bytes(&f->sections, buf_bytes(&db->sections));
     f->manifest_size_then = tsdb_manifest_size(db);
     f->fate = fate_of_merge(db, order);
     f->lost = order->lost;
     f->series_id_next = db->series_id_next;
     f->upgrade_index = tsdb_cluster_version_index(db);
     find_gone(db, f);
+    move_tier(db, f, order->tier_steps);
+    sections_update(db); /* for the tier, and for those that change with every entry */
+    buf_put_bytes(&f->sections, buf_bytes(&db->sections));
     remove_series(db, f, order->empty_series);
     atomic_store(&db->frozen_index, f->index);
     if (f->fate != MERGE_GOES_ON) {
@@ -273,6 +295,7 @@ void checkpoint_drop(struct tsdb *db)
         mem_free(f->gone[i]);
     }
     version_unpin(f->version);
+    mem_free(f->list_changes.indexes);
     buf_deinit(&f->members);
     buf_deinit(&f->sessions);
     buf_deinit(&f->sections);
@@ -399,6 +422,23 @@ static enum err_code write_series(struct tsdb *db, struct freeze *f, uint64_t si
     return code;
 }
 
+static enum err_code write_lists(struct tsdb *db, struct freeze *f, uint64_t size_max,
+                                 struct err *e)
+{
+    if (f->lists == NULL) {
+        f->lists = list_plan_open(f->version, &f->list_changes);
+    }
+    enum err_code code = ERR_OK;
+    for (uint64_t written = 0;
+         code == ERR_OK && written < size_max && !list_plan_is_written(f->lists);) {
+        uint64_t size = 0;
+        code = list_plan_write(f->lists, db->io, db->dir, &size, e);
+        written += size;
+        f->progress.bytes_written += size;
+    }
+    return code;
+}
+
 /* What is merged after this checkpoint: as before, or decided now that all parts are known. */
 static const struct compaction_task *choose_next(const struct tsdb *db, struct freeze *f,
                                                  const struct part_list lists[VGROUP_COUNT])
@@ -414,11 +454,19 @@ static const struct compaction_task *choose_next(const struct tsdb *db, struct f
         .settings = f->version->settings,
         .tombstones = f->version->tombstones,
         .vacuum = f->version->vacuum,
+        .tier = tier_state_of(f->version),
         .lost = &f->lost,
         .spared = f->spared,
     };
     f->next = compaction_task_choose(&state);
     return &f->next;
+}
+
+/* A cold part stands only in the list files. */
+static bool has_file(const struct freeze *f, const struct part *p)
+{
+    return !part_is_cold(p) ||
+           tier_state_stage(tier_state_of(f->version), part_info(p)) != TIER_COLD;
 }
 
 static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
@@ -427,10 +475,12 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
     list_parts_then(db, f, lists);
     f->progress.parts_written = 0; /* a try before may have found no room */
     f->progress.parts_kept = 0;
-    size_t count = series_plan_count(f->series);
+    const struct tier_state *tier = tier_state_of(f->version);
+    size_t count = series_plan_count(f->series) + list_plan_count(f->lists);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         count += lists[i].count;
     }
+    count -= tier_state_part_count(tier) - tier->thawed_count;
     manifest_begin(b, f->index, f->term, count);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         for (size_t j = 0; j < lists[i].count; j++) {
@@ -438,11 +488,17 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct buf *b)
             bool is_new = p == f->made[i] || p == f->merged;
             f->progress.parts_written += is_new ? 1 : 0;
             f->progress.parts_kept += is_new ? 0 : 1;
-            manifest_put_part(b, part_info(p), part_extents(p));
+            if (has_file(f, p)) {
+                manifest_put_part(b, part_info(p), part_extents(p));
+            }
         }
     }
     for (size_t i = series_plan_count(f->series); i-- > 0;) {
         const struct part *file = series_plan_file(f->series, i);
+        manifest_put_part(b, part_info(file), part_extents(file));
+    }
+    for (size_t i = list_plan_count(f->lists); i-- > 0;) {
+        const struct part *file = list_plan_file(f->lists, i);
         manifest_put_part(b, part_info(file), part_extents(file));
     }
     f->progress.parts_dropped = (unsigned)part_set_count(parts_before(f)) - f->progress.parts_kept;
@@ -488,7 +544,10 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     if (code == ERR_OK && f->vgroup == VGROUP_COUNT) {
         code = write_series(db, f, size_max, e);
     }
-    bool whole = f->series != NULL && series_plan_is_written(f->series);
+    if (code == ERR_OK && f->series != NULL && series_plan_is_written(f->series)) {
+        code = write_lists(db, f, size_max, e);
+    }
+    bool whole = f->lists != NULL && list_plan_is_written(f->lists);
     if (code == ERR_OK && whole) {
         code = io_sync_dir(db->io, db->dir, e); /* the parts' names, before the manifest */
     }
@@ -536,18 +595,30 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
     struct part_list lists[VGROUP_COUNT];
     list_parts_then(db, f, lists);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = lists[i].count; j > 0; j--) {
-            struct part *p = lists[i].items[j - 1];
-            if (p == f->made[i] || p == f->merged) {
-                part_use_cache(p, db->part_cache);
-            }
-            part_set_put(s, i, part_ref(p));
+        if (f->made[i] != NULL) {
+            part_use_cache(f->made[i], db->part_cache);
         }
+        part_set_fill(s, i, lists[i].items, lists[i].count);
     }
-    for (size_t i = 0; i < series_plan_count(f->series); i++) {
-        part_set_put(s, PART_GROUP_SERIES, part_ref(series_plan_file(f->series, i)));
+    if (f->fate == MERGE_JOINS && f->merged != NULL) {
+        part_use_cache(f->merged, db->part_cache);
     }
     free_lists(lists);
+    size_t series_count = series_plan_count(f->series);
+    size_t list_count = list_plan_count(f->lists);
+    struct part **files = mem_array(series_count + list_count + 1, sizeof(struct part *));
+    for (size_t i = 0; i < series_count; i++) {
+        files[i] = series_plan_file(f->series, series_count - 1 - i);
+    }
+    part_set_fill(s, PART_GROUP_SERIES, files, series_count);
+    for (size_t i = 0; i < list_count; i++) {
+        files[i] = list_plan_file(f->lists, list_count - 1 - i);
+    }
+    part_set_fill(s, PART_GROUP_LIST, files, list_count);
+    mem_free(files);
+    s->index = f->index;
+    compaction_task_mark(f->fate == MERGE_GOES_ON ? compaction_task(db->merge) : &f->next, s);
+    tier_load_files(db, tier_state_of(f->version), parts_before(f), s);
     return s;
 }
 

@@ -8,8 +8,9 @@
  *
  * The content depends only on the replicated state, so every node writes the same bytes. Each
  * VGroup's frozen memtable becomes one new part, and parts whose rows have all expired are
- * dropped. The series files that changed are written again (series_plan.h). Compaction runs separately (compaction.h). Its result replaces its inputs in the
- * checkpoint whose command requests that.
+ * dropped. The series files and list files that changed are written again (series_plan.h,
+ * list_plan.h). Compaction runs separately (compaction.h). Its result replaces its inputs in the
+ * checkpoint whose command requests that. No step reads a cold part.
  *
  * A crash at any point leaves the previous checkpoint intact. A part gets its final name only
  * when it is complete and synced, and the manifest is written last. */
@@ -19,6 +20,7 @@
 #include "tsdb/checkpoint/compaction_task.h"
 #include "tsdb/db.h"
 #include "tsdb/series/series_plan.h"
+#include "tsdb/tier/list_plan.h"
 #include "tsdb/tsdb_checkpoint.h"
 
 struct part_build;
@@ -37,6 +39,7 @@ struct checkpoint_order {
     uint64_t merge_index; /* that joins if it does not; 0: whichever there is */
     struct lost_parts lost;
     struct bytes empty_series; /* series_removal.h */
+    struct bytes tier_steps;   /* tier_steps.h */
 };
 
 struct freeze {
@@ -52,6 +55,7 @@ struct freeze {
     bool *gone[VGROUP_COUNT];    /* parts of the version that nobody reads any more */
     enum merge_fate fate;
     struct lost_parts lost;
+    struct list_changes list_changes;
     bool spared; /* damaged parts are passed over */
     /* The writer's. */
     bool merge_ended;
@@ -61,6 +65,7 @@ struct freeze {
     struct part_build *build;        /* of this one; NULL: not begun */
     uint64_t rows_made;
     struct series_plan *series;  /* NULL: not made yet */
+    struct list_plan *lists;     /* the same */
     struct compaction_task next; /* decided with this checkpoint */
     uint64_t manifest_size;      /* as written */
     struct tsdb_checkpoint progress;

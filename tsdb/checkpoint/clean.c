@@ -9,11 +9,13 @@
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/store/part_writer.h"
+#include "tsdb/tier/cold_list.h"
+#include "tsdb/tier/tier_files.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
 
-/* Hashes of the parts that stay. */
+/* Hashes of the parts that stay. They are sorted before they are searched. */
 struct needed {
     struct hash128 *hashes;
     size_t count;
@@ -26,15 +28,33 @@ static void add_needed(struct needed *n, struct hash128 hash)
     n->hashes[n->count++] = hash;
 }
 
+static int compare_hashes(const void *a, const void *b)
+{
+    const struct hash128 *x = a;
+    const struct hash128 *y = b;
+    if (x->high != y->high) {
+        return x->high < y->high ? -1 : 1;
+    }
+    return x->low < y->low ? -1 : x->low > y->low;
+}
+
 static bool is_needed(const struct needed *n, const char *name)
 {
     struct hash128 hash;
-    size_t i = 0;
-    bool is_part = part_hash(name, &hash);
-    while (is_part && i < n->count && !hash128_equal(n->hashes[i], hash)) {
-        i++;
+    return n->count > 0 && part_hash(name, &hash) &&
+           bsearch(&hash, n->hashes, n->count, sizeof hash, compare_hashes) != NULL;
+}
+
+static void add_files(struct needed *n, const struct part_set *parts)
+{
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->local_counts[i]; j++) {
+            add_needed(n, part_info(parts->local[i][j])->hash);
+        }
     }
-    return is_part && i < n->count;
+    for (size_t i = 0; i < parts->thawed_count; i++) {
+        add_needed(n, part_info(parts->thawed[i])->hash);
+    }
 }
 
 /* What a checkpoint that waits for room has written is on no other list yet. */
@@ -54,17 +74,23 @@ static void add_made(struct needed *n, const struct freeze *f)
             add_needed(n, part_info(file)->hash);
         }
     }
+    for (size_t i = 0; f->lists != NULL && i < list_plan_count(f->lists); i++) {
+        const struct part *file = list_plan_file(f->lists, i);
+        if (file != NULL) {
+            add_needed(n, part_info(file)->hash);
+        }
+    }
 }
 
 static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t count,
                                  struct needed *n, uint64_t *unknown, struct err *e)
 {
+    const struct part_set *added = NULL; /* neighbouring versions mostly share theirs */
     for (const struct version *v = db->versions.all; v != NULL; v = v->next) {
-        for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
-            for (size_t j = 0; j < v->parts->counts[i]; j++) {
-                add_needed(n, part_info(v->parts->items[i][j])->hash);
-            }
+        if (v->parts != added) {
+            add_files(n, v->parts);
         }
+        added = v->parts;
     }
     if (db->freeze != NULL) {
         add_made(n, db->freeze);
@@ -80,6 +106,9 @@ static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t c
             add_needed(n, m.parts[j].hash);
         }
         manifest_deinit(&m);
+    }
+    if (n->count > 0) {
+        qsort(n->hashes, n->count, sizeof *n->hashes, compare_hashes);
     }
     return ERR_OK;
 }
@@ -136,11 +165,11 @@ static bool is_merge(const struct tsdb *db, const char *name)
 }
 
 /* While a checkpoint is being written no unfinished file goes: the next call removes them. */
-static bool may_remove(const struct tsdb *db, const struct needed *n, const char *name)
+static bool may_remove(struct tsdb *db, const struct needed *n, const char *name)
 {
     switch (kind_of(name)) {
     case PART:
-        return !is_needed(n, name);
+        return !is_needed(n, name) && !tier_files_keep(db, name);
     case UNFINISHED:
         return db->freeze == NULL && !is_merge(db, name);
     case MANIFEST:
@@ -187,6 +216,15 @@ static enum err_code clean(struct tsdb *db, const uint64_t *keep, size_t count,
     return code;
 }
 
+static void note_kept(struct tsdb *db, const uint64_t *keep, size_t count)
+{
+    db->index_kept = tsdb_checkpoint_index(db);
+    for (size_t i = 0; i < count; i++) {
+        db->index_kept = keep[i] < db->index_kept ? keep[i] : db->index_kept;
+    }
+    db_update_index_needed(db);
+}
+
 enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, struct err *e)
 {
     versions_reap(&db->versions);
@@ -195,7 +233,11 @@ enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, st
     enum err_code code = list_needed(db, keep, count, &n, &unknown, e);
     bool damaged = code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND;
     if (code == ERR_OK) {
+        tier_files_prune(db->tier_files, tier_state_of(db->versions.current));
         code = clean(db, keep, count, &n, e);
+    }
+    if (code == ERR_OK) {
+        note_kept(db, keep, count);
     }
     mem_free(n.hashes);
     if (damaged && unknown != 0) { /* an older one: soon nobody needs it */
@@ -227,6 +269,9 @@ enum err_code tsdb_verify(struct io *io, const char *dir, uint64_t index, unsign
         }
         part_close(p);
     }
+    struct cold_entries cold = {0};
+    code = code == ERR_OK ? cold_list_read(io, dir, &m, &cold, e) : code;
+    cold_entries_deinit(&cold);
     manifest_deinit(&m);
     return code;
 }

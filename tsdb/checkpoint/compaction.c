@@ -19,6 +19,7 @@ struct merge {
     size_t count;
     struct part_build *build; /* NULL: not begun */
     bool whole;
+    bool has_thawed;
 };
 
 static bool was_there(const void *index, uint64_t table_id, const struct hidden *h)
@@ -55,6 +56,9 @@ struct merge *compaction_open(struct io *io, const char *dir, const struct compa
     for (size_t i = 0; i < parts->counts[task->vgroup]; i++) {
         struct part *p = parts->items[task->vgroup][i];
         if (compaction_task_has(task, part_info(p))) {
+            m->has_thawed = m->has_thawed || part_is_cold(p);
+            p = part_is_cold(p) ? part_set_thawed(parts, part_info(p)) : p;
+            CHECK(p != NULL);
             m->parts[m->count++] = part_ref(p);
         }
     }
@@ -114,6 +118,11 @@ bool compaction_is_damaged(const struct merge *m)
         }
     }
     return false;
+}
+
+bool compaction_has_thawed(const struct merge *m)
+{
+    return m->has_thawed;
 }
 
 bool compaction_has_lost(const struct merge *m, const struct lost_parts *lost)

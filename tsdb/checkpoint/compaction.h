@@ -15,7 +15,7 @@
 struct merge;
 
 /* The parts are in 'parts'. Deletes and tables as of 'catalog' and 'tombstones', which may be
- * newer than the task. */
+ * newer than the task. Of a thawed part it reads the local file, never the store. */
 struct merge *compaction_open(struct io *io, const char *dir, const struct compaction_task *task,
                               const struct part_set *parts, struct catalog *catalog,
                               struct tombstones *tombstones);
@@ -32,6 +32,7 @@ MUST_CHECK enum err_code compaction_step(struct merge *m, uint64_t *budget, bool
 /* WHOLE. The new part, the caller's; NULL: it has no rows. The directory is not yet synced. */
 MUST_CHECK enum err_code compaction_finish(struct merge *m, struct part **out, struct err *e);
 bool compaction_is_damaged(const struct merge *m); /* one of its parts is */
+bool compaction_has_thawed(const struct merge *m); /* the same */
 bool compaction_has_lost(const struct merge *m, const struct lost_parts *lost);
 void compaction_give_up(struct merge *m); /* removes what is written; the next step begins anew */
 

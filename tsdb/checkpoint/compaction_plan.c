@@ -159,6 +159,11 @@ static size_t count_joinable(const struct merge_part *parts, size_t count, bool 
     return n;
 }
 
+size_t compaction_count_joinable(const struct merge_part *parts, size_t count)
+{
+    return count_joinable(parts, count, false);
+}
+
 /* The newest part is the smallest, as a rule. It takes in the next older one
  * while that is at most twice what was gathered. Where there are too many parts all may
  * be joinable: it stops once it has enough for a part that is not merged again. */

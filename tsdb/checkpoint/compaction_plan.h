@@ -50,6 +50,8 @@ struct merge_part {
 bool compaction_is_gone(const struct compaction_rules *r, const struct extents *x);
 struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
                              const struct extents *x);
+/* How many of the newest parts a merge could take, now or later. */
+size_t compaction_count_joinable(const struct merge_part *parts, size_t count);
 /* How many of the newest parts become one; 0: they stay. */
 size_t compaction_count_newest(const struct merge_part *parts, size_t count);
 /* The oldest part that is worth writing anew without what is gone; 'count': none. */

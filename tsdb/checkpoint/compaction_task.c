@@ -9,6 +9,7 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/codec/shared_block.h"
+#include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 
 struct marked_place part_place(const struct part *p, const struct extent *x)
@@ -32,7 +33,7 @@ bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidde
  * is usual: under full load each of the four VGroups gets two new ones meanwhile. */
 enum { PARTS_GATHERED = 256, GATHERED_ONCE = 2 * LIMIT_PARTS_PER_VGROUP };
 
-static bool has_hidden(const struct tombstones *t, const struct part *p)
+bool part_has_deletes(const struct part *p, const struct tombstones *t)
 {
     const struct extents *all = part_extents(p);
     for (size_t i = 0; i < all->count; i++) {
@@ -44,8 +45,18 @@ static bool has_hidden(const struct tombstones *t, const struct part *p)
     return false;
 }
 
+static enum tier_stage stage_of(const struct merge_state *s, const struct part *p)
+{
+    return s->tier == NULL ? TIER_LOCAL : tier_state_stage(s->tier, part_info(p));
+}
+
 bool merge_state_allows(const struct merge_state *s, const struct part *p)
 {
+    /* A thawed part's own file may be the damaged one that is spared. */
+    if (part_is_cold(p) &&
+        (s->spared || s->tier->thawed_count == 0 || stage_of(s, p) != TIER_THAWED)) {
+        return false;
+    }
     return !(s->spared && part_is_damaged(p)) && !lost_parts_have(s->lost, p);
 }
 
@@ -59,13 +70,27 @@ static struct part_choice find_undeleted(const struct merge_state *s)
         for (size_t j = 0; j < s->parts[i].count; j++) {
             const struct part *p = s->parts[i].items[j];
             if (part_info(p)->index_deletes < oldest && merge_state_allows(s, p) &&
-                has_hidden(s->tombstones, p)) {
+                part_has_deletes(p, s->tombstones)) {
                 c = (struct part_choice){.vgroup = i, .first = j, .count = 1};
                 oldest = part_info(p)->index_deletes;
             }
         }
     }
     return c;
+}
+
+/* Only its rewrite makes a thawed part local again. */
+static struct part_choice find_thawed(const struct merge_state *s)
+{
+    for (unsigned i = 0; i < VGROUP_COUNT && s->tier != NULL && s->tier->thawed_count > 0; i++) {
+        for (size_t j = s->parts[i].count; j-- > 0;) {
+            const struct part *p = s->parts[i].items[j];
+            if (part_is_cold(p) && merge_state_allows(s, p)) {
+                return (struct part_choice){.vgroup = i, .first = j, .count = 1};
+            }
+        }
+    }
+    return (struct part_choice){0};
 }
 
 /* The bytes besides the blocks are the header, the footer and an index item for each block. */
@@ -99,10 +124,31 @@ static size_t count_usable(const struct merge_state *s, unsigned vgroup)
 {
     const struct part_list *l = &s->parts[vgroup];
     size_t count = 0;
-    while (count < l->count && merge_state_allows(s, l->items[count])) {
+    while (count < l->count && stage_of(s, l->items[count]) == TIER_LOCAL &&
+           merge_state_allows(s, l->items[count])) {
         count++;
     }
     return count;
+}
+
+/* The oldest worn part from position 'first' on, if tiering keeps the one there from being joined. */
+static struct part_choice find_worn_behind(const struct merge_state *s,
+                                           const struct compaction_rules *rules, unsigned vgroup,
+                                           size_t first)
+{
+    const struct part_list *l = &s->parts[vgroup];
+    bool is_tiered = first < l->count && stage_of(s, l->items[first]) != TIER_LOCAL;
+    for (size_t i = l->count; is_tiered && i-- > first;) {
+        const struct part *p = l->items[i];
+        if (!merge_state_allows(s, p)) {
+            continue;
+        }
+        const struct merge_part look = merge_look(rules, part_info(p)->size, part_extents(p));
+        if (compaction_find_worn(&look, 1) == 0) {
+            return (struct part_choice){.vgroup = vgroup, .first = i, .count = 1};
+        }
+    }
+    return (struct part_choice){0};
 }
 
 /* The VGroup with the most new parts to join, or else a part that is worn. */
@@ -128,6 +174,7 @@ static struct part_choice find_merge(const struct merge_state *s)
         if (found < count && worn.count == 0) {
             worn = (struct part_choice){.vgroup = i, .first = found, .count = 1};
         }
+        worn = worn.count > 0 ? worn : find_worn_behind(s, &rules, i, count);
         mem_free(parts);
     }
     compaction_rules_deinit(&rules);
@@ -178,6 +225,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
         if (urgent.count == 0 && tombstones_are_many(s->tombstones)) {
             urgent = find_undeleted(s); /* else no more deletes are taken soon */
         }
+        urgent = urgent.count > 0 ? urgent : find_thawed(s);
         c = urgent.count > 0 ? urgent : c;
     }
     c = c.count > 0 ? c : find_unconverted(s);
@@ -222,6 +270,13 @@ bool compaction_task_has(const struct compaction_task *t, const struct part_info
 {
     return t->index != 0 && p->vgroup == t->vgroup && p->index_from >= t->index_from &&
            p->index_until <= t->index_until;
+}
+
+void compaction_task_mark(const struct compaction_task *t, struct part_set *parts)
+{
+    parts->merge_vgroup = t->vgroup;
+    parts->merge_from = t->index_from;
+    parts->merge_until = t->index_until;
 }
 
 bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now)

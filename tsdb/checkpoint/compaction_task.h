@@ -26,6 +26,9 @@
 #include "tsdb/tsdb.h"
 #include "tsdb/tsdb_repair.h"
 
+struct part_set;
+struct tier_state;
+
 /* A table as it was. */
 struct merge_table {
     uint64_t id;
@@ -63,6 +66,7 @@ struct merge_state {
     const struct settings *settings;
     const struct tombstones *tombstones;
     const struct vacuum_state *vacuum;
+    const struct tier_state *tier; /* NULL: the initial one. Cold parts can't be merged. */
     const struct lost_parts *lost; /* can't be merged */
     bool spared; /* nor can parts that are damaged here: only where no other node is */
 };
@@ -83,6 +87,8 @@ struct compaction_task compaction_task_copy(const struct compaction_task *t);
 bool compaction_task_is_valid(const struct compaction_task *t, const struct catalog *now);
 /* Whether the part is one of those to be merged. */
 bool compaction_task_has(const struct compaction_task *t, const struct part_info *p);
+/* Notes in a new part set which of its parts are to be merged. */
+void compaction_task_mark(const struct compaction_task *t, struct part_set *parts);
 
 bool lost_parts_have(const struct lost_parts *l, const struct part *p);
 
@@ -94,5 +100,7 @@ void compaction_task_decode(struct cursor *in, struct compaction_task *out);
 struct marked_place part_place(const struct part *p, const struct extent *x);
 /* Whether a part still has rows that the delete hides. */
 bool part_has_hidden(const struct part *p, uint64_t table_id, const struct hidden *h);
+/* The same for any of the tombstones and row marks. */
+bool part_has_deletes(const struct part *p, const struct tombstones *t);
 
 #endif

@@ -96,16 +96,16 @@ static enum err_code check_whole(const struct tsdb_install *t, const char *dir,
     return ERR_OK;
 }
 
-/* Whether the part is in use, and no read of it has failed. */
+/* Whether the part's file is in use, and no read of it has failed. */
 static bool is_in_use(const struct part_set *parts, const struct part_info *p)
 {
-    for (size_t i = 0; parts != NULL && i < parts->counts[p->vgroup]; i++) {
-        const struct part *x = parts->items[p->vgroup][i];
-        if (hash128_equal(part_info(x)->hash, p->hash)) {
-            return !part_is_damaged(x);
-        }
+    if (parts == NULL) {
+        return false;
     }
-    return false;
+    size_t at = part_set_position(parts, p->vgroup, p->index_until);
+    const struct part *x = at < parts->counts[p->vgroup] ? parts->items[p->vgroup][at] : NULL;
+    x = x != NULL && part_is_cold(x) ? part_set_thawed(parts, p) : x;
+    return x != NULL && hash128_equal(part_info(x)->hash, p->hash) && !part_is_damaged(x);
 }
 
 /* What nobody vouches for is believed for now: the parts that are missing may be merged away

@@ -292,7 +292,7 @@ static enum err_code decode_sections(struct cursor *in, unsigned format, struct 
         return err_set(e, ERR_CORRUPT, "it has %zu bytes after its series", sections.size);
     }
     for (size_t i = 0; i < m->part_count && version < CLUSTER_VERSION_3; i++) {
-        if (m->parts[i].vgroup == VGROUP_ORDINARY) {
+        if (m->parts[i].vgroup == VGROUP_ORDINARY || m->parts[i].vgroup == PART_GROUP_LIST) {
             return err_set(e, ERR_CORRUPT, "its list of parts is malformed");
         }
     }

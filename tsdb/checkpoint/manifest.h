@@ -18,7 +18,8 @@
  * The version in the header is the format: 6, 7 and 8 at the cluster versions 1, 2 and 3.
  * Formats 7 and 8 list the series files (series_file.h) as the parts of VGroup 4. The series
  * in the manifest itself are those with higher ids than the files have. In format 8, the parts of
- * ordinary tables have VGroup 5, and are listed before the series files.
+ * ordinary tables have VGroup 5, and are listed before the series files. The list files
+ * (cold_list.h) come last, as VGroup 6. A cold part stands only in those, and a thawed one also here.
  * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H

@@ -149,7 +149,8 @@ static bool needs_older_rows(const struct item *item)
 }
 
 /* New rows are nearly always later than all older ones: no part is looked at then, however many
- * series and parts there are. Where new rows just take the place of older ones none is ever. */
+ * series and parts there are. Where new rows just take the place of older ones none is ever. Nor is
+ * a cold part: applying has refused the rows that would need it (rule O6). */
 static void choose_beneath(struct part_build *x)
 {
     const struct part_content *c = &x->content;
@@ -169,7 +170,8 @@ static void choose_beneath(struct part_build *x)
     }
     x->beneath = mem_array(c->part_count + 1, sizeof(struct part *));
     for (size_t i = 0; i < c->part_count; i++) {
-        if (has_times(c->parts[i], &times) && !(c->spared && part_is_damaged(c->parts[i]))) {
+        if (!part_is_cold(c->parts[i]) && has_times(c->parts[i], &times) &&
+            !(c->spared && part_is_damaged(c->parts[i]))) {
             x->beneath[x->beneath_count++] = c->parts[i];
         }
     }

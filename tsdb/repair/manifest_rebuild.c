@@ -116,7 +116,7 @@ bool manifest_rebuild(uint64_t index, struct buf *copies, size_t count, struct b
     return false;
 }
 
-/* --- series files --- */
+/* --- series files and list files --- */
 
 static bool is_corrupt(struct io *io, const char *dir, const struct part_info *info)
 {
@@ -136,7 +136,7 @@ uint64_t manifest_rebuild_find_series(struct io *io, const char *dir, uint64_t *
         return 0;
     }
     for (size_t i = 0; i < m.part_count && index == 0; i++) {
-        if (m.parts[i].vgroup == PART_GROUP_SERIES && is_corrupt(io, dir, &m.parts[i])) {
+        if (m.parts[i].vgroup >= PART_GROUP_SERIES && is_corrupt(io, dir, &m.parts[i])) {
             index = m.index;
             *term = m.term;
             part_name(m.parts[i].hash, file->name);

@@ -17,16 +17,21 @@ size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
     size_t count = 0;
     const struct part_set *parts = db->versions.current->parts;
     for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i] && count < TSDB_DAMAGE_MAX; j++) {
-            if (part_is_damaged(parts->items[i][j])) {
-                add_damage(&out[count++], parts->items[i][j]);
+        for (size_t j = 0; j < parts->local_counts[i] && count < TSDB_DAMAGE_MAX; j++) {
+            if (part_is_damaged(parts->local[i][j])) {
+                add_damage(&out[count++], parts->local[i][j]);
             }
+        }
+    }
+    for (size_t i = 0; i < parts->thawed_count && count < TSDB_DAMAGE_MAX; i++) {
+        if (part_is_damaged(parts->thawed[i])) {
+            add_damage(&out[count++], parts->thawed[i]);
         }
     }
     return count;
 }
 
-/* NULL: no part is called so, or no longer. */
+/* NULL: no part with a file is called so, or no longer. */
 static struct part *find_part(const struct part_set *parts, const char *name)
 {
     struct hash128 hash;
@@ -34,14 +39,14 @@ static struct part *find_part(const struct part_set *parts, const char *name)
         return NULL;
     }
     for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            struct hash128 x = part_info(parts->items[i][j])->hash;
+        for (size_t j = 0; j < parts->local_counts[i]; j++) {
+            struct hash128 x = part_info(parts->local[i][j])->hash;
             if (hash128_equal(x, hash)) {
-                return parts->items[i][j];
+                return parts->local[i][j];
             }
         }
     }
-    return NULL;
+    return part_set_thawed(parts, &(struct part_info){.hash = hash});
 }
 
 bool tsdb_uses(struct tsdb *db, const char *name)

@@ -8,6 +8,8 @@
 #include "tsdb/db.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/series/series_removal.h"
+#include "tsdb/tier/tier_state.h"
+#include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_series.h"
 #include "tsdb/view.h"
 
@@ -56,6 +58,8 @@ struct probe {
     struct row_merge *merge;
     struct rows rows;
     bool failed;
+    bool is_store_down; /* nothing more is asked of it in this step */
+    bool ignores_cold;  /* test switch for rule O8 */
 };
 
 static void set_state(struct series_sweep *s, enum state next)
@@ -91,6 +95,28 @@ static void leave_table(struct probe *p)
     p->merge = NULL;
 }
 
+/* Rule O8. Whether an unexpired cold part lists the series, or cannot be asked. */
+static bool is_listed(struct probe *p, const struct table *t, const struct series *s)
+{
+    const struct tier_state *tier = tier_state_of(p->view->version);
+    if (p->ignores_cold || !tier_state_guards(tier, s->vgroup, t->id, t->time_floor, INT64_MAX)) {
+        return false;
+    }
+    bool lists = false;
+    for (size_t i = tier_state_position(tier, s->vgroup, s->index_created);
+         i < tier->part_counts[s->vgroup] && !lists; i++) {
+        struct part *part = tier->parts[s->vgroup][i].part;
+        const struct extent *x = extents_find(part_extents(part), t->id);
+        if (x != NULL && x->time_last >= t->time_floor &&
+            (p->is_store_down || part_lists_series(part, s->id, &lists, NULL) != ERR_OK)) {
+            p->is_store_down = true;
+            p->failed = true;
+            lists = true;
+        }
+    }
+    return lists;
+}
+
 static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
 {
     if (p->table != t) {
@@ -100,14 +126,14 @@ static bool is_empty(struct probe *p, const struct table *t, const struct series
         rows_init(&p->rows, t, NULL, 0);
     }
     row_merge_begin(p->merge);
-    view_add_sources(p->view, s, p->merge);
+    view_add_local_sources(p->view, s, p->merge);
     rows_clear(&p->rows);
     bool done = false;
     enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, NULL);
     p->failed = p->failed || code != ERR_OK;
     const struct version *v = p->view->version;
     return code == ERR_OK && done && p->rows.count == 0 &&
-           !rollups_have_twin(v->rollups, v->catalog, t->id, s->id);
+           !rollups_have_twin(v->rollups, v->catalog, t->id, s->id) && !is_listed(p, t, s);
 }
 
 static void add_found(struct found *f, uint64_t table_id, uint64_t id)
@@ -236,7 +262,8 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
     if (s->state == IDLE || s->state == READY) {
         begin_pass(s, v->index);
     }
-    struct probe p = {.view = v};
+    struct probe p = {.view = v,
+                      .ignores_cold = tier_is_weakened(db->tier_weaken, TIER_WEAKEN_LISTED_SERIES)};
     struct compaction_rules tables;
     compaction_rules_init(&tables, v->version->catalog, 1);
     if (s->state == SEARCHING) {

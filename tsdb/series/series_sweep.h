@@ -9,6 +9,9 @@
  * A checkpoint outdates the list, whether or not it removes the series. The sweep then reads only
  * the listed series again. A series whose rows cannot be read stays.
  *
+ * The sweep reads no rows of cold parts. A series stays while an unexpired cold part lists it (rule
+ * O8). That takes the part's summary, so a step may wait for the object store (cold_wait.h).
+ *
  * Removing series copies the indexes of their table. In a table of more than SWEEP_TABLE_SMALL
  * series, the empty ones therefore wait until they are a sixteenth, or a limit is near.
  *

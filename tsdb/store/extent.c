@@ -18,6 +18,14 @@ static size_t place_of(const struct extents *x, uint64_t table_id)
     return sorted_place(x->items, x->count, SORTED_BY(struct extent, table_id), table_id);
 }
 
+static void widen(struct extent *e, const struct extent *more)
+{
+    e->time_first = more->time_first < e->time_first ? more->time_first : e->time_first;
+    e->time_last = more->time_last > e->time_last ? more->time_last : e->time_last;
+    e->row_count += more->row_count;
+    e->size += more->size;
+}
+
 void extents_add(struct extents *x, const struct extent *more)
 {
     CHECK(more->row_count > 0);
@@ -30,11 +38,24 @@ void extents_add(struct extents *x, const struct extent *more)
         x->count++;
         return;
     }
-    struct extent *e = &x->items[place];
-    e->time_first = more->time_first < e->time_first ? more->time_first : e->time_first;
-    e->time_last = more->time_last > e->time_last ? more->time_last : e->time_last;
-    e->row_count += more->row_count;
-    e->size += more->size;
+    widen(&x->items[place], more);
+}
+
+void extents_add_all(struct extents *x, const struct extents *more)
+{
+    for (size_t i = 0; i < more->count; i++) {
+        if (i < x->count && x->items[i].table_id == more->items[i].table_id) {
+            widen(&x->items[i], &more->items[i]); /* most parts have the same tables */
+        } else {
+            extents_add(x, &more->items[i]);
+        }
+    }
+}
+
+struct extents extents_copy(const struct extents *x)
+{
+    struct extent *items = x->count == 0 ? NULL : mem_dup(x->items, x->count * sizeof *items);
+    return (struct extents){items, x->count, x->count};
 }
 
 const struct extent *extents_find(const struct extents *x, uint64_t table_id)

@@ -34,6 +34,8 @@ struct extents {
 void extents_deinit(struct extents *x); /* one of zeros is fine */
 /* Puts more rows of a table to what is there. */
 void extents_add(struct extents *x, const struct extent *more);
+void extents_add_all(struct extents *x, const struct extents *more);
+struct extents extents_copy(const struct extents *x); /* the caller's, without spare room */
 /* NULL: it holds nothing of that table. */
 const struct extent *extents_find(const struct extents *x, uint64_t table_id);
 void extents_encode(const struct extents *x, struct buf *out);

@@ -241,6 +241,26 @@ enum err_code part_open(struct io *io, const char *dir, const struct part_info *
     return ERR_OK;
 }
 
+enum err_code part_read_range(struct io *io, const char *dir, struct part_info *info, struct err *e)
+{
+    char name[PART_NAME_SIZE];
+    char path[IO_PATH_MAX];
+    uint8_t header[PART_HEADER_SIZE];
+    struct file *file = NULL;
+    part_name(info->hash, name);
+    enum err_code code = io_join(path, dir, name, e);
+    code = code == ERR_OK ? io_open(io, path, IO_READ, &file, e) : code;
+    code = code == ERR_OK ? file_read_exact(file, 0, header, sizeof header, e) : code;
+    file_close(file);
+    if (code != ERR_OK) {
+        return code;
+    }
+    info->vgroup = vgroup_number(bytes_get_u16(header + 6));
+    info->index_from = bytes_get_u64(header + 8);
+    info->index_until = bytes_get_u64(header + 16);
+    return check_header(header, info, e);
+}
+
 struct part *part_lost(const struct part_info *info)
 {
     struct part *p = new_part(info);

@@ -88,6 +88,10 @@ struct part;
 /* Reads header, footer and index. ERR_CORRUPT names the file. */
 MUST_CHECK enum err_code part_open(struct io *io, const char *dir, const struct part_info *info,
                                    struct part **out, struct err *e);
+/* Reads only the header of the file with info->hash, and sets the VGroup and the index range.
+ * ERR_CORRUPT, ERR_IO, ERR_NOT_FOUND. */
+MUST_CHECK enum err_code part_read_range(struct io *io, const char *dir, struct part_info *info,
+                                         struct err *e);
 /* One whose file can't be opened stands in for it: every read of its VGroup fails
  * with ERR_CORRUPT, because it may have rows of any series. */
 struct part *part_lost(const struct part_info *info);

@@ -3,6 +3,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/tier/cold_list.h"
 
 const struct tier_state *tier_state_of(const struct version *v)
 {
@@ -147,6 +149,42 @@ bool tier_state_guards(const struct tier_state *s, unsigned vgroup, uint64_t tab
                                           reaches(&s->upload_times[vgroup], table_id, from, until));
 }
 
+/* Where the time would be if the parts followed each other in time. */
+static size_t guess_position(const struct tier_state *s, unsigned vgroup, uint64_t table_id,
+                             int64_t time)
+{
+    size_t low = 0;
+    size_t high = s->part_counts[vgroup];
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const struct extent *x =
+            extents_find(part_extents(s->parts[vgroup][middle].part), table_id);
+        if (x == NULL || x->time_last < time) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+bool tier_state_has_hidden(const struct tier_state *s, uint64_t table_id, const struct hidden *h)
+{
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        if (!reaches(&s->cold_times[i], table_id, h->from, h->until)) {
+            continue;
+        }
+        size_t count = s->part_counts[i];
+        size_t start = guess_position(s, i, table_id, h->from);
+        for (size_t j = 0; j < count; j++) {
+            if (part_has_hidden(s->parts[i][(start + j) % count].part, table_id, h)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 struct tier_state *tier_state_ref(struct tier_state *s)
 {
     if (s != NULL) {
@@ -177,4 +215,105 @@ void tier_state_unref(struct tier_state *s)
     mem_free(s->retired);
     mem_free(s->claims);
     mem_free(s);
+}
+
+/* --- changing --- */
+
+static void *copy_items(const void *items, size_t count, size_t item_size)
+{
+    return count == 0 ? NULL : mem_dup(items, count * item_size);
+}
+
+struct tier_state *tier_state_copy(const struct tier_state *s)
+{
+    struct tier_state *copy = mem_zalloc(sizeof *copy);
+    if (s != NULL) {
+        *copy = *s;
+    }
+    copy->references = 1;
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        copy->parts[i] = copy_items(copy->parts[i], copy->part_counts[i], sizeof(struct tier_part));
+        for (size_t j = 0; j < copy->part_counts[i]; j++) {
+            (void)part_ref(copy->parts[i][j].part);
+        }
+        copy->cold_times[i] = extents_copy(&copy->cold_times[i]);
+        copy->upload_times[i] = extents_copy(&copy->upload_times[i]);
+    }
+    copy->uploads = copy_items(copy->uploads, copy->upload_count, sizeof *copy->uploads);
+    copy->retired = copy_items(copy->retired, copy->retired_count, sizeof *copy->retired);
+    copy->claims = copy_items(copy->claims, copy->claim_count, sizeof *copy->claims);
+    return copy;
+}
+
+bool tier_state_is_initial(const struct tier_state *s)
+{
+    return tier_state_part_count(s) == 0 && s->upload_count == 0 && s->retired_count == 0 &&
+           s->claim_count == 0;
+}
+
+/* The hash of all entries is the exclusive or of theirs, so adding and removing are the same. */
+static void toggle_hash(struct tier_state *s, const struct tier_part *p)
+{
+    struct buf entry = {0};
+    cold_list_put_entry(&entry, p);
+    struct hash128 hash = hash128(buf_bytes(&entry));
+    s->parts_hash.low ^= hash.low;
+    s->parts_hash.high ^= hash.high;
+    buf_deinit(&entry);
+}
+
+void tier_state_add(struct tier_state *s, const struct tier_part *p)
+{
+    CHECK(part_is_cold(p->part));
+    CHECK(!p->is_thawed);
+    const struct part_info *info = part_info(p->part);
+    size_t at = tier_state_position(s, info->vgroup, info->index_until);
+    size_t count = s->part_counts[info->vgroup]++;
+    struct tier_part *all = mem_resize(s->parts[info->vgroup], (count + 1) * sizeof *all);
+    memmove(all + at + 1, all + at, (count - at) * sizeof *all);
+    all[at] = *p;
+    s->parts[info->vgroup] = all;
+    s->parts_size += info->size;
+    extents_add_all(&s->cold_times[info->vgroup], part_extents(p->part));
+    toggle_hash(s, p);
+}
+
+void tier_state_thaw(struct tier_state *s, const struct tier_place *place)
+{
+    CHECK(tier_state_find(s, place) != NULL);
+    struct tier_part *p =
+        &s->parts[place->vgroup][tier_state_position(s, place->vgroup, place->index_until)];
+    CHECK(!p->is_thawed);
+    p->is_thawed = true;
+    s->thawed_count++;
+    s->thawed_size += part_info(p->part)->size;
+}
+
+void tier_state_subtract(struct tier_state *s, const struct tier_part *p)
+{
+    s->parts_size -= part_info(p->part)->size;
+    s->thawed_count -= p->is_thawed ? 1 : 0;
+    s->thawed_size -= p->is_thawed ? part_info(p->part)->size : 0;
+    toggle_hash(s, p);
+}
+
+void tier_state_measure_parts(struct tier_state *s, unsigned vgroup)
+{
+    s->cold_times[vgroup].count = 0;
+    for (size_t i = 0; i < s->part_counts[vgroup]; i++) {
+        extents_add_all(&s->cold_times[vgroup], part_extents(s->parts[vgroup][i].part));
+    }
+}
+
+void tier_state_measure_uploads(struct tier_state *s, const struct part_set *parts)
+{
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        s->upload_times[i].count = 0;
+    }
+    for (size_t i = 0; i < s->upload_count; i++) {
+        const struct part *p = tier_place_find(parts, &s->uploads[i].place);
+        if (p != NULL) {
+            extents_add_all(&s->upload_times[part_info(p)->vgroup], part_extents(p));
+        }
+    }
 }

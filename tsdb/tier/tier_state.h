@@ -125,9 +125,27 @@ bool tier_state_has_waited(const struct tier_state *s, const struct tier_retired
 bool tier_state_guards(const struct tier_state *s, unsigned vgroup, uint64_t table_id, int64_t from,
                        int64_t until);
 
+/* Whether a cold or thawed part still has rows that a delete hides. It is fast if the parts follow
+ * each other in time, and if the answer is yes or the delete lies outside 'cold_times'. */
+bool tier_state_has_hidden(const struct tier_state *s, uint64_t table_id, const struct hidden *h);
+
 /* --- life; NULL is the initial state --- */
 
 struct tier_state *tier_state_ref(struct tier_state *s);
 void tier_state_unref(struct tier_state *s);
+
+/* --- changing a state that no version has yet --- */
+
+struct tier_state *tier_state_copy(const struct tier_state *s); /* the caller's */
+bool tier_state_is_initial(const struct tier_state *s);
+/* Takes the reference to the part, which is cold and not thawed. */
+void tier_state_add(struct tier_state *s, const struct tier_part *p);
+void tier_state_thaw(struct tier_state *s, const struct tier_place *place); /* of a cold part */
+/* Takes an entry out of the sums and the hash. The caller removes it from 'parts', and then calls
+ * tier_state_measure_parts(). */
+void tier_state_subtract(struct tier_state *s, const struct tier_part *p);
+/* These compute 'cold_times' and 'upload_times' anew. */
+void tier_state_measure_parts(struct tier_state *s, unsigned vgroup);
+void tier_state_measure_uploads(struct tier_state *s, const struct part_set *parts);
 
 #endif

@@ -4,14 +4,19 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/db.h"
+#include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
 
 enum { ALL = 1000 }; /* thousandths */
+
+/* With more cold parts, a checkpoint does not compare each of them with the row marks. */
+enum { COLD_PARTS_COMPARED_MAX = 1024 };
 
 /* --- the command --- */
 
@@ -121,7 +126,8 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     struct cursor c = cursor_of(body);
     uint64_t id = 0;
     uint64_t live_rows = 0;
-    c.bad = !read_order(body, &order);
+    c.bad =
+        !read_order(body, &order) || (order.cold && tsdb_cluster_version(db) < CLUSTER_VERSION_3);
     compaction_rules_init(&tables, now->catalog, 1);
     while (vacuum_next_table(&c, &id, &live_rows)) {
         if (compaction_rules_table(&tables, id) != NULL) {
@@ -140,6 +146,7 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
         s->phase = VACUUM_REWRITING;
         s->index = index;
         s->full = s->full || order.full;
+        s->cold = s->cold || order.cold;
         edit_undo(&next, mark_vacuumed, s);
     }
     versions_put(&db->versions, next);
@@ -156,27 +163,50 @@ void vacuum_note_change(struct version *next, const struct undo_entry *change)
 
 /* --- checkpoints --- */
 
+static void add_stored(struct stored_amount *sum, const struct extents *all, uint64_t table_id)
+{
+    const struct extent *x = extents_find(all, table_id);
+    if (x != NULL) {
+        sum->row_count += x->row_count;
+        sum->size += x->size;
+    }
+}
+
 /* Without the parts that the checkpoint 'index_excluded' has made of new rows. */
-static struct stored_amount count_stored(const struct part_set *parts, uint64_t table_id,
-                                         uint64_t index_excluded)
+static struct stored_amount count_local(const struct part_set *parts, uint64_t table_id,
+                                        uint64_t index_excluded)
 {
     struct stored_amount sum = {0};
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            const struct part *p = parts->items[i][j];
-            const struct extent *x = extents_find(part_extents(p), table_id);
-            if (x != NULL && part_info(p)->index_until != index_excluded) {
-                sum.row_count += x->row_count;
-                sum.size += x->size;
+        for (size_t j = 0; j < parts->local_counts[i]; j++) {
+            const struct part *p = parts->local[i][j];
+            if (part_info(p)->index_until != index_excluded) {
+                add_stored(&sum, part_extents(p), table_id);
             }
         }
     }
     return sum;
 }
 
+static struct stored_amount count_stored(const struct version *v, uint64_t table_id,
+                                         uint64_t index_excluded)
+{
+    struct stored_amount sum = count_local(v->parts, table_id, index_excluded);
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        add_stored(&sum, &tier_state_of(v)->cold_times[i], table_id);
+    }
+    return sum;
+}
+
 struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t table_id)
 {
-    return count_stored(parts, table_id, 0);
+    struct stored_amount sum = {0};
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < parts->counts[i]; j++) {
+            add_stored(&sum, part_extents(parts->items[i][j]), table_id);
+        }
+    }
+    return sum;
 }
 
 static uint64_t decrease(uint64_t before, uint64_t after)
@@ -185,17 +215,32 @@ static uint64_t decrease(uint64_t before, uint64_t after)
 }
 
 /* Adds what the last checkpoint has removed. */
-static void count_freed(struct vacuum_table *t, const struct part_set *parts, uint64_t checkpoint)
+static void count_freed(struct vacuum_table *t, const struct version *v, uint64_t checkpoint)
 {
-    struct stored_amount left = count_stored(parts, t->id, checkpoint);
+    struct stored_amount left = count_stored(v, t->id, checkpoint);
     t->freed.row_count += decrease(t->seen.row_count, left.row_count);
     t->freed.size += decrease(t->seen.size, left.size);
-    t->seen = vacuum_stored_amount(parts, t->id);
+    t->seen = count_stored(v, t->id, 0);
+}
+
+static bool needs_thaw(const struct version *v, const struct compaction_rules *tables)
+{
+    const struct tier_state *tier = tier_state_of(v);
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT && v->vacuum->cold; i++) {
+        for (size_t j = 0; j < tier->part_counts[i]; j++) {
+            const struct tier_part *p = &tier->parts[i][j];
+            if (!p->is_thawed &&
+                vacuum_plan_has_dead_rows(v->vacuum, v->tombstones, tables, p->part)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 /* A checkpoint plans no compaction at all only if the vacuum has none that can be done. */
 static bool has_work_left(const struct tsdb *db, const struct version *v,
-                          const struct lost_parts *lost)
+                          const struct compaction_rules *tables, const struct lost_parts *lost)
 {
     struct part_list lists[VGROUP_COUNT];
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
@@ -206,9 +251,10 @@ static bool has_work_left(const struct tsdb *db, const struct version *v,
                                   .settings = v->settings,
                                   .tombstones = v->tombstones,
                                   .vacuum = v->vacuum,
+                                  .tier = tier_state_of(v),
                                   .lost = lost};
     return tsdb_checkpoint_index(db) < v->vacuum->index ||
-           (db->merge != NULL && vacuum_plan_choose(&s).count > 0);
+           (db->merge != NULL && vacuum_plan_choose(&s).count > 0) || needs_thaw(v, tables);
 }
 
 static void move_run(const struct tsdb *db, struct version *next,
@@ -220,7 +266,7 @@ static void move_run(const struct tsdb *db, struct version *next,
     for (size_t i = 0; i < s->count; i++) {
         struct vacuum_table t = s->tables[i];
         if (t.index_wanted > t.index_clean) {
-            count_freed(&t, next->parts, tsdb_checkpoint_index(db));
+            count_freed(&t, next, tsdb_checkpoint_index(db));
             t.index_clean = ends ? t.index_wanted : t.index_clean;
         }
         s->tables[kept] = t;
@@ -230,8 +276,9 @@ static void move_run(const struct tsdb *db, struct version *next,
     if (ends) {
         s->phase = VACUUM_IDLE;
         s->full = false;
+        s->cold = false;
         s->index_done = s->index;
-    } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, lost)) {
+    } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, tables, lost)) {
         s->phase = VACUUM_SETTLING;
     }
     vacuum_state_unref(next->vacuum);
@@ -245,6 +292,15 @@ static int compare_places(const void *a, const void *b)
     return x->table_id < y->table_id ? -1 : x->table_id > y->table_id;
 }
 
+/* Otherwise every mark within the times of the cold parts stays, which is harmless until marks are
+ * wanted gone. */
+static bool compares_cold_parts(const struct version *v)
+{
+    return tier_state_part_count(tier_state_of(v)) <= COLD_PARTS_COMPARED_MAX ||
+           (v->vacuum != NULL && v->vacuum->cold && v->vacuum->phase == VACUUM_SETTLING) ||
+           row_marks_count(tombstones_marks(v->tombstones)) > ROW_MARKS_MANY;
+}
+
 static void seal_marks(const struct tsdb *db, struct version *next)
 {
     struct marked_place *places = NULL;
@@ -253,14 +309,25 @@ static void seal_marks(const struct tsdb *db, struct version *next)
         .index_stored = tsdb_checkpoint_index(db),
         .index_compaction = db->merge != NULL ? compaction_task(db->merge)->index : 0,
     };
+    bool is_exact = compares_cold_parts(next);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < next->parts->counts[i]; j++) {
-            const struct part *p = next->parts->items[i][j];
-            const struct extents *all = part_extents(p);
+        struct part *const *parts = is_exact ? next->parts->items[i] : next->parts->local[i];
+        size_t count = is_exact ? next->parts->counts[i] : next->parts->local_counts[i];
+        for (size_t j = 0; j < count; j++) {
+            const struct extents *all = part_extents(parts[j]);
             places = mem_grow(places, &capacity, s.place_count + all->count + 1, sizeof *places);
             for (size_t k = 0; k < all->count; k++) {
-                places[s.place_count++] = part_place(p, &all->items[k]);
+                places[s.place_count++] = part_place(parts[j], &all->items[k]);
             }
+        }
+    }
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT && !is_exact; i++) {
+        const struct extents *all = &tier_state_of(next)->cold_times[i];
+        places = mem_grow(places, &capacity, s.place_count + all->count + 1, sizeof *places);
+        for (size_t k = 0; k < all->count; k++) {
+            const struct extent *x = &all->items[k];
+            places[s.place_count++] =
+                (struct marked_place){x->table_id, i, {0, x->time_first, x->time_last}};
         }
     }
     if (places != NULL) {
@@ -309,14 +376,14 @@ void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
 
 /* --- autovacuum --- */
 
-/* As if the rows of each part were spread evenly over its time, and over all series. */
+/* As if the rows of each local part were spread evenly over its time, and over all series. */
 static double estimate_uncounted(const struct version *v, const struct table *t,
                                  const struct undo_entry *deletes)
 {
     double rows = 0;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < v->parts->counts[i]; j++) {
-            const struct part *p = v->parts->items[i][j];
+        for (size_t j = 0; j < v->parts->local_counts[i]; j++) {
+            const struct part *p = v->parts->local[i][j];
             const struct extent *x = extents_find(part_extents(p), t->id);
             if (x == NULL || part_info(p)->index_deletes >= deletes->index) {
                 continue;
@@ -362,7 +429,7 @@ static bool is_due(const struct version *v, const struct table *t)
         (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR);
     return dead > threshold &&
            (row_marks_count(tombstones_marks(v->tombstones)) > ROW_MARKS_MANY ||
-            dead - threshold > vacuum_stored_amount(v->parts, t->id).row_count * scale / ALL);
+            dead - threshold > count_local(v->parts, t->id, 0).row_count * scale / ALL);
 }
 
 bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)

@@ -5,6 +5,9 @@
  * plans the compaction that vacuum_plan.h chooses. Every node therefore rewrites the same parts. A
  * snapshot has no influence on that. It only keeps the old files on its own node.
  *
+ * A run skips cold parts, unless a command has asked for them. It then lasts until the nodes have
+ * thawed them (tsdb_tier.h).
+ *
  * When no part is left, the run lasts one more checkpoint. The files of the checkpoint before the
  * newest are kept, and by then those have neither the old parts nor their tombstones. */
 #ifndef TIDEMARK_TSDB_VACUUM_VACUUM_H

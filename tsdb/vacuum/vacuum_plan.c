@@ -55,19 +55,19 @@ static size_t find_replacing(const struct merge_state *s, const struct part_list
     return newest;
 }
 
-static bool has_dead_rows(const struct merge_state *s, const struct compaction_rules *rules,
-                          const struct part *p)
+bool vacuum_plan_has_dead_rows(const struct vacuum_state *run, const struct tombstones *tombstones,
+                               const struct compaction_rules *rules, const struct part *p)
 {
     const struct extents *all = part_extents(p);
-    for (size_t i = 0; i < all->count && part_info(p)->index_deletes < s->vacuum->index; i++) {
+    for (size_t i = 0; i < all->count && part_info(p)->index_deletes < run->index; i++) {
         const struct extent *x = &all->items[i];
         const struct table *t = compaction_rules_table(rules, x->table_id);
         struct marked_place place = part_place(p, x);
         /* A dropped table is worth the rewrite only if it takes a notable share of the part. */
-        if (t == NULL ? x->size >= part_info(p)->size / EDGE_SHARE || s->vacuum->full
-                      : vacuum_state_covers(s->vacuum, t->id) &&
-                            (s->vacuum->full || x->time_first < t->time_floor ||
-                             tombstones_concern(s->tombstones, &place, s->vacuum->index))) {
+        if (t == NULL ? x->size >= part_info(p)->size / EDGE_SHARE || run->full
+                      : vacuum_state_covers(run, t->id) &&
+                            (run->full || x->time_first < t->time_floor ||
+                             tombstones_concern(tombstones, &place, run->index))) {
             return true;
         }
     }
@@ -90,7 +90,8 @@ struct part_choice vacuum_plan_choose(const struct merge_state *s)
                 continue;
             }
             size_t newest = find_replacing(s, l, i);
-            if (newest < i || has_dead_rows(s, &rules, l->items[i])) {
+            if (newest < i ||
+                vacuum_plan_has_dead_rows(s->vacuum, s->tombstones, &rules, l->items[i])) {
                 c = (struct part_choice){vgroup, newest, i - newest + 1};
             }
         }

@@ -11,9 +11,13 @@
 #ifndef TIDEMARK_TSDB_VACUUM_VACUUM_PLAN_H
 #define TIDEMARK_TSDB_VACUUM_VACUUM_PLAN_H
 
+#include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/compaction_task.h"
 
 /* No parts: nothing is left to do, or no run is under way. */
 struct part_choice vacuum_plan_choose(const struct merge_state *s);
+/* Whether the run has to rewrite the part, apart from rows that newer parts replace. */
+bool vacuum_plan_has_dead_rows(const struct vacuum_state *run, const struct tombstones *tombstones,
+                               const struct compaction_rules *rules, const struct part *p);
 
 #endif

@@ -7,7 +7,8 @@
  *
  * A command during a run widens that run and moves its index.
  *
- *   encoded:  phase u8 | full u8 | index varint | index_done varint | record ...   by table id
+ *   encoded:  phase u8 | flags u8 | index varint | index_done varint | record ...   by table id
+ *   flags:    1 full, 2 cold (cluster version 3)
  *   record:   the fields of struct vacuum_table in their order, varint each
  *
  * A state in a version is immutable. The apply lane counts its references, and any thread may read
@@ -41,6 +42,7 @@ struct vacuum_state {
     unsigned references;
     enum vacuum_phase phase;
     bool full;           /* the run rewrites every part of its tables */
+    bool cold;           /* the run includes cold parts, and waits until they are thawed */
     uint64_t index;      /* of the run's last command */
     uint64_t index_done; /* all commands up to it are carried out */
     struct vacuum_table *tables;

@@ -178,7 +178,7 @@ static void take_list(struct member *m, const struct part_job *j)
             log_error(m->log, "node", "part-damaged",
                       "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name,
                       vgroup_number(d->vgroup), d->row_count, d->file.size);
-            if (d->vgroup == PART_GROUP_SERIES) { /* a checkpoint writes it again from memory */
+            if (d->vgroup >= PART_GROUP_SERIES) { /* a checkpoint writes it again from memory */
                 member_checkpoint_need(m, member_control(m)->checkpoint_index + 1);
             }
         }

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/tier/tier_plan.h"
+
+#include "base/mem.h"
+#include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/db.h"
+#include "tsdb/tier/tier_state.h"
+#include "tsdb/tsdb_tier.h"
+#include "tsdb/vacuum/vacuum_plan.h"
+#include "tsdb/vacuum/vacuum_state.h"
+
+enum { REASON_COUNT = TSDB_THAW_OFF + 1 };
+
+struct policy {
+    const struct version *version;
+    const struct tier_state *tier;
+    struct compaction_rules rules;
+    int64_t cold_after_ms;
+    bool has_many_deletes;
+};
+
+static void policy_init(struct policy *p, const struct version *v)
+{
+    *p = (struct policy){.version = v,
+                         .tier = tier_state_of(v),
+                         .cold_after_ms = settings_value(v->settings, SETTING_KEY_TIER_COLD_AFTER),
+                         .has_many_deletes = tombstones_are_many(v->tombstones)};
+    compaction_rules_init(&p->rules, v->catalog,
+                          settings_value(v->settings, SETTING_KEY_PARTITION_INTERVAL));
+}
+
+static struct merge_part look_at(const struct policy *p, const struct part *part)
+{
+    return merge_look(&p->rules, part_info(part)->size, part_extents(part));
+}
+
+/* Whether compaction would rewrite the part if it were local, and why. */
+static bool wants_rewrite(const struct policy *p, const struct part *part,
+                          enum tsdb_thaw_reason *reason)
+{
+    const struct version *v = p->version;
+    bool vacuums = v->vacuum != NULL && v->vacuum->phase == VACUUM_REWRITING &&
+                   (v->vacuum->cold || !part_is_cold(part));
+    if (p->has_many_deletes && part_has_deletes(part, v->tombstones)) {
+        *reason = TSDB_THAW_DELETES;
+        return true;
+    }
+    if (vacuums && vacuum_plan_has_dead_rows(v->vacuum, v->tombstones, &p->rules, part)) {
+        *reason = TSDB_THAW_VACUUM;
+        return true;
+    }
+    const struct merge_part look = look_at(p, part);
+    *reason = TSDB_THAW_WORN;
+    return compaction_find_worn(&look, 1) == 0;
+}
+
+bool tier_plan_has_changes(const struct compaction_rules *tables, const struct part *p)
+{
+    const struct extents *all = part_extents(p);
+    for (size_t i = 0; i < all->count; i++) {
+        const struct table *t = compaction_rules_table(tables, all->items[i].table_id);
+        if (t != NULL && t->internal && all->items[i].time_last >= t->time_floor) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct version *tsdb_tier_pin(struct tsdb *db)
+{
+    return versions_pin(&db->versions);
+}
+
+/* --- cooling --- */
+
+/* Whether it has rows of users, and all of them are older than 'time_ms'. */
+static bool is_old(const struct policy *p, const struct part *part, int64_t time_ms)
+{
+    const struct extents *all = part_extents(part);
+    bool has_rows = false;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct extent *x = &all->items[i];
+        const struct table *t = compaction_rules_table(&p->rules, x->table_id);
+        if (t == NULL || t->internal || x->time_last < t->time_floor) {
+            continue;
+        }
+        if (table_time_ms(t, x->time_last) >= time_ms) {
+            return false;
+        }
+        has_rows = true;
+    }
+    return has_rows;
+}
+
+/* How many of the newest parts compaction could still join. They are all local. */
+static size_t count_joinable(const struct policy *p, unsigned vgroup)
+{
+    const struct part_set *parts = p->version->parts;
+    struct merge_part *looks = mem_array(parts->local_counts[vgroup] + 1, sizeof *looks);
+    size_t count = 0;
+    for (; count < parts->local_counts[vgroup]; count++) {
+        const struct part *part = parts->items[vgroup][count];
+        if (part_is_cold(part) || tier_state_stage(p->tier, part_info(part)) != TIER_LOCAL) {
+            break;
+        }
+        looks[count] = look_at(p, part);
+    }
+    count = compaction_count_joinable(looks, count);
+    mem_free(looks);
+    return count;
+}
+
+static bool is_merging(const struct part_set *parts, const struct part_info *p)
+{
+    return p->vgroup == parts->merge_vgroup && p->index_from >= parts->merge_from &&
+           p->index_until <= parts->merge_until;
+}
+
+/* The count to which an old part adds. */
+static size_t *count_for(const struct policy *p, const struct part *part, bool is_joinable,
+                         struct tsdb_tier_due *due)
+{
+    enum tsdb_thaw_reason reason;
+    if (part_is_damaged(part)) {
+        return &due->damaged_count;
+    }
+    if (tier_plan_has_changes(&p->rules, part)) {
+        return &due->change_count;
+    }
+    if (is_merging(p->version->parts, part_info(part)) || wants_rewrite(p, part, &reason)) {
+        return &due->merging_count;
+    }
+    return is_joinable ? &due->joinable_count : &due->count;
+}
+
+struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_tier_question *q,
+                                   const struct part **out, size_t count_max)
+{
+    struct tsdb_tier_due due = {0};
+    struct policy p;
+    policy_init(&p, v);
+    int64_t time_ms = (q->now_ms > INT64_MAX ? 0 : (int64_t)q->now_ms) - p.cold_after_ms;
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT && p.cold_after_ms > 0; i++) {
+        size_t joinable_count = q->is_thorough ? 0 : count_joinable(&p, i);
+        for (size_t j = v->parts->local_counts[i]; j-- > 0;) {
+            const struct part *part = v->parts->local[i][j];
+            if (!is_old(&p, part, time_ms) ||
+                tier_state_stage(p.tier, part_info(part)) != TIER_LOCAL) {
+                continue;
+            }
+            size_t *count = count_for(&p, part, j < joinable_count, &due);
+            if (count == &due.count && due.count < count_max) {
+                out[due.count] = part;
+            }
+            due.size += count == &due.count ? part_info(part)->size : 0;
+            (*count)++;
+        }
+    }
+    compaction_rules_deinit(&p.rules);
+    return due;
+}
+
+/* --- thawing --- */
+
+/* Puts a wish behind those of its own and of more urgent reasons, if there is room for it. */
+static void insert_thaw(struct tsdb_thaw *out, size_t count_max, size_t counts[REASON_COUNT],
+                        struct tsdb_thaw thaw)
+{
+    size_t at = 0;
+    for (unsigned i = 0; i <= (unsigned)thaw.reason; i++) {
+        at += counts[i];
+    }
+    counts[thaw.reason]++;
+    if (at < count_max) {
+        memmove(out + at + 1, out + at, (count_max - at - 1) * sizeof *out);
+        out[at] = thaw;
+    }
+}
+
+size_t tsdb_tier_thaws(const struct version *v, struct tsdb_thaw *out, size_t count_max)
+{
+    size_t counts[REASON_COUNT] = {0};
+    size_t count = 0;
+    struct policy p;
+    policy_init(&p, v);
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < p.tier->part_counts[i]; j++) {
+            struct tsdb_thaw thaw = {.part = p.tier->parts[i][j].part};
+            if (p.tier->parts[i][j].is_thawed ||
+                compaction_is_gone(&p.rules, part_extents(thaw.part))) {
+                continue;
+            }
+            bool wants = wants_rewrite(&p, thaw.part, &thaw.reason);
+            if (wants || p.cold_after_ms == 0) {
+                thaw.reason = wants ? thaw.reason : TSDB_THAW_OFF;
+                insert_thaw(out, count_max, counts, thaw);
+                count++;
+            }
+        }
+    }
+    compaction_rules_deinit(&p.rules);
+    return count;
+}
