@@ -75,6 +75,20 @@ bool archive_name_is_akin(const struct archive_header *a, const struct archive_h
 
 /* --- the header --- */
 
+enum { ORIGIN_CONTINUOUS = 1, ORIGIN_KEEPS_TIERING = 2 };
+
+uint32_t archive_origin_flags(const struct archive_origin *o)
+{
+    return (o->is_continuous ? ORIGIN_CONTINUOUS : 0U) |
+           (o->keeps_tiering ? ORIGIN_KEEPS_TIERING : 0U);
+}
+
+void archive_origin_set_flags(struct archive_origin *o, uint64_t flags)
+{
+    o->is_continuous = (flags & ORIGIN_CONTINUOUS) != 0;
+    o->keeps_tiering = (flags & ORIGIN_KEEPS_TIERING) != 0;
+}
+
 size_t archive_header_size(const struct archive_header *h)
 {
     return h->names_cluster ? ARCHIVE_HEADER_SIZE_MAX : ARCHIVE_HEADER_SIZE_MIN;
@@ -102,7 +116,7 @@ void archive_header_encode(const struct archive_header *h, struct buf *out)
         buf_put_u64(out, h->origin.cluster_id);
         buf_put_u64(out, h->origin.index);
         buf_put_u32(out, h->origin.chain);
-        buf_put_u32(out, h->origin.is_continuous ? 1 : 0);
+        buf_put_u32(out, archive_origin_flags(&h->origin));
     }
     size_t size = archive_header_size(h);
     CHECK(out->size - start == size);
@@ -144,7 +158,7 @@ enum err_code archive_header_decode(struct bytes bytes, struct archive_header *o
         out->origin.cluster_id = cursor_u64(&in);
         out->origin.index = cursor_u64(&in);
         out->origin.chain = cursor_u32(&in);
-        out->origin.is_continuous = cursor_u32(&in) != 0;
+        archive_origin_set_flags(&out->origin, cursor_u32(&in));
     }
     if (out->origin.timeline != 0 && out->origin.timeline >= out->timeline) {
         return err_set(e, ERR_CORRUPT, "its origin is not an earlier timeline");

@@ -6,7 +6,8 @@
  *   header:  magic "TMAR" | crc32c u32, of the rest of the header | format u16 | is_gap u16 |
  *            timeline u32 | cluster_id u64 | number u64 | index_first u64 | index_last u64 |
  *            count u64 | size u64 | time_last_us u64 | chain_before u32 | chain u32 | origin
- *   origin:  timeline u32 | cluster_id u64 | index u64 | chain u32 | is_continuous u32
+ *   origin:  timeline u32 | cluster_id u64 | index u64 | chain u32 | flags u32
+ *   flags:   1 is_continuous, 2 keeps_tiering
  *   record:  index u64 | term u64 | size u32 | crc32c u32, of the payload | chain u32 | payload
  *
  * All numbers are little-endian. A record's chain is the crc32c of its first 24 bytes, continued
@@ -49,6 +50,7 @@ struct archive_origin {
     uint64_t index;
     uint32_t chain;
     bool is_continuous; /* the archive of the restored cluster begins with its first entry */
+    bool keeps_tiering; /* cold parts stayed cold, and ts.tier.cold_after stayed set */
 };
 
 /* The history of one cluster. Clusters that were restored from one backup can share a number. */
@@ -83,6 +85,9 @@ bool archive_name_parse(const char *name, struct archive_header *out);
 uint64_t archive_number_base(uint64_t cluster_id);
 /* Whether the names of two files may be those of one timeline of one cluster. */
 bool archive_name_is_akin(const struct archive_header *a, const struct archive_header *b);
+
+uint32_t archive_origin_flags(const struct archive_origin *o);
+void archive_origin_set_flags(struct archive_origin *o, uint64_t flags);
 
 size_t archive_header_size(const struct archive_header *h);
 void archive_header_encode(const struct archive_header *h, struct buf *out);

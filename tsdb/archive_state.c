@@ -432,7 +432,7 @@ static void put_version_3(struct buf *out, const struct archive_status *s)
     buf_put_varint(out, s->origin.cluster_id);
     buf_put_varint(out, s->origin.index);
     buf_put_varint(out, s->origin.chain);
-    buf_put_varint(out, s->origin.is_continuous ? 1 : 0);
+    buf_put_varint(out, archive_origin_flags(&s->origin));
 }
 
 static void read_version_3(struct cursor *in, struct archive_status *s)
@@ -443,7 +443,7 @@ static void read_version_3(struct cursor *in, struct archive_status *s)
     s->origin.cluster_id = cursor_varint(in);
     s->origin.index = cursor_varint(in);
     s->origin.chain = (uint32_t)cursor_varint(in);
-    s->origin.is_continuous = cursor_varint(in) != 0;
+    archive_origin_set_flags(&s->origin, cursor_varint(in));
     in->bad = in->bad || (s->holds && s->on) || s->origin.timeline >= s->timeline;
 }
 

@@ -21,6 +21,7 @@ struct tsdb_rescued {
     uint64_t rows_kept;
     uint64_t rows_dropped;   /* a dropped row may uncover an older one of its series and time */
     uint64_t series_dropped; /* of corrupt series files; their rows count as kept, but are lost */
+    uint64_t cold_dropped;   /* parts that corrupt list files name; their rows are not counted */
     char reason[ERR_TEXT_SIZE]; /* of the last manifest or part that was left out */
 };
 
@@ -38,9 +39,12 @@ struct tsdb_rescue_options {
 /* Copies the newest checkpoint of 'from' whose manifest checks and that holds no entry
  * above 'index_max' to 'to' (which has none), with those of its parts that check, and
  * without members: as the state of a new cluster. Nothing in 'from' is changed. Other
- * errors are those of 'to'. */
+ * errors are those of 'to'. Cold parts stay listed, and so do thawed ones without a file. */
 MUST_CHECK enum err_code tsdb_rescue(const struct tsdb_rescue_options *options,
                                      struct tsdb_rescued *out, struct err *e);
+/* Copies one more part, but does not sync the directory. ERR_CORRUPT: 'from' has no intact file. */
+MUST_CHECK enum err_code tsdb_rescue_part(const struct tsdb_rescue_options *options,
+ const struct part_info *info, struct err *e);
 /* Index of the oldest checkpoint in 'dir', whether it checks or not; 0: there is none, or the
  * directory can't be read. */
 uint64_t tsdb_rescue_oldest(struct io *io, const char *dir);

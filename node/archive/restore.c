@@ -76,6 +76,7 @@ static enum err_code restore(const struct salvage_options *options, struct repla
     struct salvage_options strict = *options;
     strict.until = d->index;
     strict.strict = true;
+    strict.notes = text;
     strict.timeline = d->timeline + 1;
     strict.cluster_id = d->cluster_id;
     replay->cluster_id = d->cluster_id;

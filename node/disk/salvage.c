@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
+#include "node/disk/salvage_cold.h"
 #include "node/disk/storage.h"
 #include "node/disk/timeline_start.h"
 #include "proto/cluster_version.h"
@@ -51,6 +52,8 @@ struct salvage {
     struct source sources[SOURCES];
     struct storage *storage; /* of NEWDIR */
     struct tsdb *db;
+    char from[IO_PATH_MAX]; /* SRC/tsdb */
+    struct salvage_cold cold;
     struct tsdb_results results;
     struct buf entry; /* being made */
     uint64_t term;
@@ -270,20 +273,17 @@ static void step_over(struct salvage *s, uint64_t index)
 
 static enum err_code open_state(struct salvage *s, struct err *e)
 {
-    char from[IO_PATH_MAX];
     struct tsdb_rescued r;
     struct salvage_figures *f = s->figures;
-    enum err_code code = io_join(from, s->options->from, "tsdb", e);
-    if (code == ERR_OK) {
-        const struct tsdb_rescue_options rescue = {.io = s->options->io,
-                                                   .from = from,
-                                                   .to = storage_tsdb_dir(s->storage),
-                                                   .index_max = s->until,
-                                                   .strict = s->options->strict,
-                                                   .progress = s->options->progress,
-                                                   .context = s->options->context};
-        code = tsdb_rescue(&rescue, &r, e);
-    }
+    s->cold.dirs = (struct tsdb_rescue_options){.io = s->options->io,
+                                                .from = s->from,
+                                                .to = storage_tsdb_dir(s->storage),
+                                                .index_max = s->until,
+                                                .strict = s->options->strict,
+                                                .progress = s->options->progress,
+                                                .context = s->options->context};
+    enum err_code code = io_join(s->from, s->options->from, "tsdb", e);
+    code = code == ERR_OK ? tsdb_rescue(&s->cold.dirs, &r, e) : code;
     if (code == ERR_OK && s->options->strict && r.index != s->until) {
         return err_set(e, ERR_CORRUPT, "checkpoint %" PRIu64 " cannot be read: %s", s->until,
                        r.manifests_bad > 0 ? r.reason : "its manifest is missing");
@@ -295,7 +295,7 @@ static enum err_code open_state(struct salvage *s, struct err *e)
     f->parts_kept = r.parts_kept;
     f->parts_dropped = r.parts_dropped;
     f->rows_dropped = r.rows_dropped;
-    s->has_holes = r.parts_dropped > 0 || r.series_dropped > 0;
+    s->has_holes = r.parts_dropped > 0 || r.series_dropped > 0 || r.cold_dropped > 0;
     if (r.manifests_bad > 0) {
         buf_printf(s->text, "dropped: %u newer checkpoints: %s\n", r.manifests_bad, r.reason);
     }
@@ -312,12 +312,20 @@ static enum err_code open_state(struct salvage *s, struct err *e)
     if (r.series_dropped > 0) {
         buf_printf(s->text, "dropped: %" PRIu64 " series with all their rows\n", r.series_dropped);
     }
+    if (r.cold_dropped > 0) {
+        buf_printf(s->text, "dropped: %" PRIu64 " cold parts, whose list file is corrupt\n",
+                   r.cold_dropped);
+    }
     const struct tsdb_options options = {.io = s->options->io,
                                          .log = s->options->log,
                                          .dir = storage_tsdb_dir(s->storage),
-                                         .checkpoint_index = r.index};
+                                         .checkpoint_index = r.index,
+.tier_weaken = s->options->tier_weaken,
+.ignores_keys = s->options->strict};
     s->term = r.term;
-    return tsdb_open(&options, &s->db, e);
+    code = tsdb_open(&options, &s->db, e);
+    s->cold.db = s->db;
+    return code;
 }
 
 /* --- entries --- */
@@ -368,13 +376,10 @@ static bool filter_entry(struct salvage *s, struct bytes payload)
 static enum err_code write_checkpoint(struct salvage *s, struct err *e)
 {
     struct tsdb_checkpoint made;
-    uint64_t keep;
-    enum err_code code = tsdb_checkpoint_write(s->db, &made, e);
-    if (code == ERR_OK) {
-        code = tsdb_checkpoint_finish(s->db, e);
-    }
-    keep = made.index;
-    return code == ERR_OK ? tsdb_clean(s->db, &keep, 1, e) : code;
+    enum err_code code = salvage_cold_supply(&s->cold, e);
+    code = code == ERR_OK ? tsdb_checkpoint_write(s->db, &made, e) : code;
+    code = code == ERR_OK ? tsdb_checkpoint_finish(s->db, e) : code;
+    return code == ERR_OK ? tsdb_clean(s->db, &made.index, 1, e) : code;
 }
 
 static bool is_checkpoint(struct bytes payload)
@@ -580,12 +585,37 @@ static enum err_code choose_timeline_and_replay(struct salvage *s, struct archiv
     return o->replay(o->replay_context, s, next, e);
 }
 
+static enum err_code start_timeline(struct salvage *s, const struct archive_timeline *t,
+                                    struct bytes tier_steps, struct err *e)
+{
+    s->term += s->term == 0;
+    enum err_code code = timeline_start(s->db, s->term, t, s->options->strict, tier_steps, e);
+    return code == ERR_OK ? write_checkpoint(s, e) : code;
+}
+
 enum err_code salvage_start_timeline(struct salvage *s, const struct archive_timeline *t,
                                      struct err *e)
 {
-    s->term += s->term == 0;
-    enum err_code code = timeline_start(s->db, s->term, t, s->options->strict, e);
-    return code == ERR_OK ? write_checkpoint(s, e) : code;
+    struct buf steps = {0};
+    enum err_code code = salvage_cold_follow(&s->cold, t, &steps, e);
+    code = code == ERR_OK ? start_timeline(s, t, buf_bytes(&steps), e) : code;
+    buf_deinit(&steps);
+    return code;
+}
+
+static enum err_code start_new_cluster(struct salvage *s, struct archive_timeline *next,
+                                       struct err *e)
+{
+    struct buf steps = {0};
+    s->figures->timeline = next->number;
+    s->figures->cluster_id = next->cluster_id;
+    next->origin.keeps_tiering = salvage_cold_keeps_tiering(&s->cold);
+    enum err_code code = salvage_cold_fork(&s->cold, next, &steps, e);
+    s->has_holes |= s->figures->parts_dropped > 0;
+    code = code == ERR_OK ? doubt_constraints(s, e) : code;
+    code = code == ERR_OK ? start_timeline(s, next, buf_bytes(&steps), e) : code;
+    buf_deinit(&steps);
+    return code;
 }
 
 /* The control file names the era last: until then nothing was founded here. */
@@ -696,17 +726,12 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
     if (code == ERR_OK) {
         code = apply_entries(s, e);
     }
-    if (code == ERR_OK) {
-        code = doubt_constraints(s, e);
-    }
     struct archive_timeline next = {0};
     if (code == ERR_OK) {
         code = choose_timeline_and_replay(s, &next, e);
     }
     if (code == ERR_OK) {
-        s->figures->timeline = next.number;
-        s->figures->cluster_id = next.cluster_id;
-        code = salvage_start_timeline(s, &next, e);
+        code = start_new_cluster(s, &next, e);
     }
     if (code == ERR_OK && s->options->timeline != 0) {
         struct control control = *storage_control(s->storage);
@@ -748,6 +773,7 @@ enum err_code salvage_run(const struct salvage_options *options, struct salvage_
     struct salvage s = {.options = options,
                         .figures = figures,
                         .text = text,
+                        .cold = {.options = options, .figures = figures, .text = options->notes != NULL ? options->notes : text},
                         .until = options->until != 0 ? options->until : UINT64_MAX};
     *figures = (struct salvage_figures){0};
     enum err_code code = salvage(&s, e);

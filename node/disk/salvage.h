@@ -10,6 +10,8 @@
  * skip_any_corrupted_records. If both logs hold an index, the local WAL wins.
  * Entries that are not known to be committed are kept too.
  *
+ * salvage_cold.h describes what becomes of cold parts.
+ *
  * With 'until' the result is the state at an earlier point. SRC then needs the
  * checkpoint of a backup and logs that continue from it.
  *
@@ -25,6 +27,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/io.h"
+#include "tsdb/cold/cold_layout.h"
 
 struct archive_timeline;
 struct salvage;
@@ -44,6 +47,9 @@ struct salvage_options {
     bool strict;
     uint32_t timeline;   /* of the new cluster; 0: the first */
     uint64_t cluster_id; /* of a backup, which becomes the origin of that timeline; 0: none */
+    struct cold_place place; /* of --object-store; its store is NULL without that option */
+    uint32_t object_size;    /* 0: COLD_OBJECT_SIZE */
+    unsigned tier_weaken;
     /* Called as the parts are copied, with their bytes. May be NULL. */
     void (*progress)(void *context, uint64_t done, uint64_t size);
     void *context;
@@ -52,6 +58,7 @@ struct salvage_options {
     enum err_code (*replay)(void *context, struct salvage *s, struct archive_timeline *next,
                             struct err *e);
     void *replay_context;
+    struct buf *notes; /* gets the lines on cold parts in place of the report; may be NULL */
 };
 
 struct salvage_figures {

@@ -41,7 +41,7 @@ static enum err_code apply_setting(struct start *s, enum setting_key key, const 
 
 enum err_code timeline_start(struct tsdb *db, uint64_t term,
                              const struct archive_timeline *timeline, bool merge_goes_on,
-                             struct err *e)
+                             struct bytes tier_steps, struct err *e)
 {
     struct start s = {.db = db, .term = term};
     const struct archive_status old = archive_state_status(db);
@@ -51,6 +51,10 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
     /* The new cluster archives only where its operator tells it to. */
     if (code == ERR_OK && old.on) {
         code = apply_setting(&s, SETTING_KEY_ARCHIVE_MODE, "off", e);
+    }
+    if (code == ERR_OK && !next.origin.keeps_tiering &&
+        tsdb_setting_value(db, SETTING_KEY_TIER_COLD_AFTER) != 0) {
+        code = apply_setting(&s, SETTING_KEY_TIER_COLD_AFTER, "0ms", e);
     }
     /* The consumers of the old cluster may have seen changes that the new one lacks. */
     if (code == ERR_OK && change_log_has_slots(db)) {
@@ -68,6 +72,9 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
     }
     if (code == ERR_OK) {
         wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, merge_goes_on ? 1 : 0);
+        if (tier_steps.size > 0) {
+            wire_put_bytes(&s.body, PB_CHECKPOINT_TIER, tier_steps);
+        }
         code = apply(&s, COMMAND_CHECKPOINT, e);
     }
     buf_deinit(&s.body);

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The entries that turn the state of an old cluster into that of a new one, in a restore or a
- * salvage: WAL level 2, no archive, no slots, no leases, and a checkpoint.
+ * salvage: WAL level 2, no archive, no slots, no leases, maybe no tiering, and a checkpoint.
  *
  * These entries are in no log and no archive. A restore that follows the timeline applies them
- * again. They are therefore part of the archive's format, and must depend on the state alone. */
+ * again. They are therefore part of the archive's format, and must depend only on the state
+ * and the timeline's origin. */
 #ifndef TIDEMARK_NODE_DISK_TIMELINE_START_H
 #define TIDEMARK_NODE_DISK_TIMELINE_START_H
 
@@ -11,9 +12,10 @@
 #include "tsdb/tsdb.h"
 
 /* On success the state is frozen, and the caller writes the checkpoint. 'merge_goes_on' leaves a
- * running compaction to the new node. The state decides whether the origin is continuous. */
+ * running compaction to the new node. The state decides whether the origin is continuous.
+ * 'tier_steps' are those of salvage_cold.h. */
 MUST_CHECK enum err_code timeline_start(struct tsdb *db, uint64_t term,
                                         const struct archive_timeline *timeline, bool merge_goes_on,
-                                        struct err *e);
+                                        struct bytes tier_steps, struct err *e);
 
 #endif

@@ -237,14 +237,14 @@ static int salvage(const struct host_program *program, const struct config *conf
                    struct archive_replay_options archive)
 {
     struct replay_display display = {.io = program->io, .terminal = isatty(STDERR_FILENO) != 0};
-    enum { STORE_RETRY_MS = 5 * 60 * 1000 };
+    enum { STORE_RETRY_MS = 5 * 60 * 1000, SALVAGE_RETRY_MS = 10 * 1000 };
     const struct s3_sources sources = s3_sources_of(config, program->io);
     struct object_store *store = s3_store_open(&sources);
     store->patience = (struct object_patience){.retry_ms = STORE_RETRY_MS, .retrying = show_retry};
     struct bucket_io *buckets = bucket_io_open(store);
     archive.progress = show_replay;
     archive.context = &display;
-    const struct salvage_options options = {
+    struct salvage_options options = {
         .io = bucket_io_io(buckets),
         .from = program->argv[SALVAGE_WORDS - 2],
         .to = program->argv[SALVAGE_WORDS - 1],
@@ -253,10 +253,18 @@ static int salvage(const struct host_program *program, const struct config *conf
         .until = config->until,
         .progress = isatty(STDERR_FILENO) != 0 ? show_progress : NULL,
     };
+    if (config->object_store[0] != '\0') {
+        options.place = (struct cold_place){s3_store_open(&sources), config->object_store};
+        options.place.store->patience = store->patience;
+        if (is_command(program, "salvage")) { /* which can do without the store */
+            options.place.store->patience.retry_ms = SALVAGE_RETRY_MS;
+        }
+    }
     struct buf text = {0};
     struct err e;
     enum err_code code =
         copy_from(buckets, &options, is_command(program, "restore") ? &archive : NULL, &text, &e);
+    object_store_close(options.place.store);
     bucket_io_close(buckets);
     if (display.line_open) {
         (void)fputc('\n', stderr);

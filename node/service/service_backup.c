@@ -1,35 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The Admin method Backup, which streams the files of the newest checkpoint.
+/* The Admin method Backup, which streams the files of the newest checkpoint (backup_source.h).
  *
- * One job at a time runs in the pool. The first reads the manifest, and each later one reads a
- * piece of a file. The next job starts when the client has taken enough of the output. A part that
- * is sent from its beginning is checked against its hash on the way. */
+ * One job runs at a time. The first reads the manifest, and each later one reads a piece of a file.
+ * The next job starts when the client has taken enough of the output. The jobs run in the pool,
+ * except for those of cold parts, which may wait for the store. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "io/content_hash.h"
-#include "node/member/checkpoint/member_checkpoint.h"
+#include "node/archive/backup_source.h"
 #include "node/member/repair/member_part_repair.h"
+#include "node/member/tier/member_tier.h"
 #include "node/service/service_internal.h"
-#include "proto/backup_description.h"
 #include "proto/tidemark/v1/admin.fields.h"
-#include "tsdb/checkpoint/manifest.h"
 
-/* A buffer of MEM_LARGE_SIZE would come from the system for each piece, with all its page faults. */
-enum { PIECE_SIZE = 2 * CONTENT_PIECE_SIZE };
+/* Short, because the client retries too, and scans wait for the same lane. */
+enum { STORE_RETRY_MS = 1000 };
 
 struct backup_call {
     struct call call; /* first */
-    struct member_checkpoint_held held;
+    struct backup_source_options options;
     Tidemark__V1__BackupRequest *request; /* 'have' is sorted by name */
-    struct arena arena;                   /* of the description */
-    Tidemark__V1__BackupDescription description;
+    struct backup_source *source;         /* NULL: the manifest is not read yet */
 
-    size_t position;   /* of the file that is sent next */
-    struct file *file; /* that one; NULL: not open yet */
+    size_t position; /* of the file that is sent next */
     uint64_t offset;
-    bool verifies; /* it is sent from its beginning */
-    struct content_hash hash;
+    bool is_begun; /* the source is at that file */
 
     struct buf response;
     enum err_code code;
@@ -52,145 +47,74 @@ static uint64_t size_at_client(const struct backup_call *b, Tidemark__V1__Backup
 
 /* --- jobs --- */
 
-static void add_file(struct backup_call *b, const char *name, uint64_t size, struct hash128 hash)
+static void work_describe(struct job *job)
 {
-    Tidemark__V1__BackupFile *f = arena_take(&b->arena, sizeof *f);
-    tidemark__v1__backup_file__init(f);
-    f->name = memcpy(arena_take(&b->arena, strlen(name) + 1), name, strlen(name) + 1);
-    f->size = size;
-    f->hash = arena_take(&b->arena, HASH128_TEXT_SIZE);
-    hash128_text(hash, f->hash);
-    b->description.files[b->description.n_files++] = f;
+    struct backup_call *b = (struct backup_call *)call_of_job(job);
+    b->code = backup_source_open(&b->options, &b->source, &b->err);
+    if (b->code == ERR_OK) {
+        Tidemark__V1__BackupResponse response;
+        tidemark__v1__backup_response__init(&response);
+        response.description = backup_source_description(b->source);
+        size_t size = tidemark__v1__backup_response__get_packed_size(&response);
+        (void)tidemark__v1__backup_response__pack(&response, buf_extend(&b->response, size));
+    }
 }
 
-static void describe(struct backup_call *b, const struct manifest *m, const char *name,
-                     struct bytes file)
+static void work_piece(struct job *job)
 {
-    Tidemark__V1__BackupDescription *d = &b->description;
-    d->cluster_id = b->held.cluster_id;
-    d->timeline = b->held.timeline;
-    d->index = m->index;
-    d->term = m->term;
-    d->time_ms = (uint64_t)io_wall_us(b->call.service->io) / 1000;
-    d->cluster_version = manifest_cluster_version(file);
-    d->files = arena_array(&b->arena, m->part_count + 1, sizeof(void *));
-    for (size_t i = 0; i < m->part_count; i++) {
-        char part[PART_NAME_SIZE];
-        part_name(m->parts[i].hash, part);
-        add_file(b, part, m->parts[i].size, m->parts[i].hash);
-    }
-    struct content_hash hash = {0};
-    content_hash_add(&hash, file);
-    add_file(b, name, file.size, content_hash_end(&hash));
-    content_hash_deinit(&hash);
-
-    Tidemark__V1__BackupResponse response;
-    tidemark__v1__backup_response__init(&response);
-    response.description = d;
-    size_t size = tidemark__v1__backup_response__get_packed_size(&response);
-    (void)tidemark__v1__backup_response__pack(&response, buf_extend(&b->response, size));
-}
-
-static enum err_code read_manifest(struct backup_call *b, struct err *e)
-{
-    struct storage *s = member_storage(b->call.member);
-    char name[TSDB_NAME_SIZE];
-    char path[IO_PATH_MAX];
-    struct buf file = {0};
-    struct manifest m = {0};
-    tsdb_manifest_name(b->held.index, name);
-    enum err_code code = io_join(path, storage_tsdb_dir(s), name, e);
-    if (code == ERR_OK) {
-        code = io_read_file(storage_io(s), path, LIMIT_MANIFEST_SIZE_MAX, &file, e);
-    }
-    if (code == ERR_OK) {
-        code = manifest_decode_parts(buf_bytes(&file), &m, e);
-    }
-    if (code == ERR_OK) {
-        describe(b, &m, name, buf_bytes(&file));
-        manifest_deinit(&m);
-    }
-    buf_deinit(&file);
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "%s", name);
-}
-
-/* Opens the next file that the client lacks, if there is one. */
-static enum err_code open_next(struct backup_call *b, struct err *e)
-{
-    struct storage *s = member_storage(b->call.member);
-    for (; b->position < b->description.n_files; b->position++) {
-        Tidemark__V1__BackupFile *f = b->description.files[b->position];
-        b->offset = size_at_client(b, f);
-        if (b->offset < f->size) {
-            char path[IO_PATH_MAX];
-            b->verifies = b->offset == 0;
-            enum err_code code = io_join(path, storage_tsdb_dir(s), f->name, e);
-            return code == ERR_OK ? io_open(storage_io(s), path, IO_READ, &b->file, e) : code;
-        }
-    }
-    return ERR_OK;
-}
-
-static enum err_code end_file(struct backup_call *b, const Tidemark__V1__BackupFile *f,
-                              struct err *e)
-{
-    char hash[HASH128_TEXT_SIZE];
-    hash128_text(content_hash_end(&b->hash), hash);
-    content_hash_deinit(&b->hash);
-    file_close(b->file);
-    b->file = NULL;
-    if (b->verifies && strcmp(hash, f->hash) != 0) {
-        return err_set(e, ERR_CORRUPT, "checksum mismatch");
-    }
-    b->position++;
-    return ERR_OK;
-}
-
-static enum err_code read_piece(struct backup_call *b, struct err *e)
-{
-    const Tidemark__V1__BackupFile *f = b->description.files[b->position];
-    size_t size = f->size - b->offset < PIECE_SIZE ? (size_t)(f->size - b->offset) : PIECE_SIZE;
+    struct backup_call *b = (struct backup_call *)call_of_job(job);
+    size_t size = backup_source_next_size(b->source);
     wire_put_uint(&b->response, PB_BACKUP_RESPONSE_FILE, b->position);
     wire_put_uint(&b->response, PB_BACKUP_RESPONSE_OFFSET, b->offset);
     wire_put_tag(&b->response, PB_BACKUP_RESPONSE_DATA, WIRE_BYTES);
     buf_put_varint(&b->response, size);
-    uint8_t *data = buf_extend(&b->response, size);
-    enum err_code code = file_read_exact(b->file, b->offset, data, size, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (b->verifies) {
-        content_hash_add(&b->hash, bytes_of(data, size));
-    }
+    b->code = backup_source_read(b->source, buf_extend(&b->response, size), &b->err);
     b->offset += size;
-    return b->offset == f->size ? end_file(b, f, e) : ERR_OK;
+    if (b->code == ERR_OK && backup_source_next_size(b->source) == 0) {
+        b->position++;
+        b->is_begun = false;
+    }
 }
 
-static void work_step(struct job *job)
+static bool is_abandoned(void *context)
 {
-    struct backup_call *b = (struct backup_call *)call_of_job(job);
-    if (b->description.n_files == 0) {
-        b->code = read_manifest(b, &b->err);
-        return;
-    }
-    b->code = b->file == NULL ? open_next(b, &b->err) : ERR_OK;
-    if (b->code == ERR_OK && b->file != NULL) {
-        b->code = read_piece(b, &b->err);
-    }
+    return !call_is_open(context);
 }
 
 /* --- on the loop --- */
 
+/* False: the client lacks no further file. */
+static bool find_piece(struct backup_call *b)
+{
+    const Tidemark__V1__BackupDescription *d = backup_source_description(b->source);
+    while (!b->is_begun && b->position < d->n_files) {
+        b->offset = size_at_client(b, d->files[b->position]);
+        b->is_begun = b->offset < d->files[b->position]->size;
+        if (b->is_begun) {
+            backup_source_seek(b->source, b->position, b->offset);
+        } else {
+            b->position++;
+        }
+    }
+    return b->is_begun;
+}
+
 static void fail(struct backup_call *b)
 {
-    if (b->position + 1 < b->description.n_files) { /* a part */
-        const char *name = b->description.files[b->position]->name;
-        (void)err_wrap(&b->err, "%s", name);
-        member_suspect(b->call.member, name);
+    const char *node = b->call.service->name;
+    if (b->code == ERR_UNAVAILABLE || b->code == ERR_CANCELLED) {
+        (void)err_wrap(&b->err, "node %s cannot fetch a cold part for the backup", node);
+        call_fail(&b->call, ERR_UNAVAILABLE, b->err.text, NULL);
+        return;
+    }
+    const Tidemark__V1__BackupDescription *d =
+        b->source != NULL ? backup_source_description(b->source) : NULL;
+    if (d != NULL && b->position + 1 < d->n_files) { /* a part */
+        member_suspect(b->call.member, d->files[b->position]->name);
     }
     /* A full disk or a snapshot removes a checkpoint although it is held. */
     bool removed = b->code == ERR_NOT_FOUND;
-    (void)err_wrap(&b->err, "node %s cannot read its checkpoint", b->call.service->name);
+    (void)err_wrap(&b->err, "node %s cannot read its checkpoint", node);
     call_fail(&b->call, removed ? ERR_UNAVAILABLE : ERR_CORRUPT, b->err.text, NULL);
 }
 
@@ -198,10 +122,18 @@ static void done_step(struct job *job);
 
 static void step(struct call *c)
 {
+    struct backup_call *b = (struct backup_call *)c;
     if (c->service->draining) {
         call_fail(c, ERR_UNAVAILABLE, "the node is stopping", NULL);
-    } else if (!c->job_out && grpc_call_writable(c->grpc)) {
-        call_submit(c, LANE_POOL, work_step, done_step);
+    } else if (c->job_out || !grpc_call_writable(c->grpc)) {
+        return;
+    } else if (b->source == NULL) {
+        call_submit(c, LANE_POOL, work_describe, done_step);
+    } else if (find_piece(b)) {
+        call_submit(c, backup_source_may_wait(b->source) ? LANE_COLD : LANE_POOL, work_piece,
+                    done_step);
+    } else {
+        call_end_stream(c);
     }
 }
 
@@ -212,8 +144,6 @@ static void done_step(struct job *job)
         (void)call_is_over(&b->call);
     } else if (b->code != ERR_OK) {
         fail(b);
-    } else if (b->response.size == 0) {
-        call_end_stream(&b->call);
     } else {
         grpc_call_send_take(b->call.grpc, &b->response);
         step(&b->call);
@@ -223,13 +153,23 @@ static void done_step(struct job *job)
 static void release(struct call *c)
 {
     struct backup_call *b = (struct backup_call *)c;
-    member_checkpoint_release(c->member, b->held.index);
+    member_checkpoint_release(c->member, b->options.held.index);
     tidemark__v1__backup_request__free_unpacked(b->request, NULL);
-    file_close(b->file);
-    content_hash_deinit(&b->hash);
-    arena_deinit(&b->arena);
+    backup_source_close(b->source);
+    object_store_close(b->options.place.store);
     buf_deinit(&b->response);
     mem_free(b);
+}
+
+static struct cold_place open_place(struct backup_call *b, const struct member_tier_options *tier)
+{
+    struct cold_place place = {.url = tier->url};
+    if (tier->stores != NULL) {
+        place.store = tier->stores->open(tier->stores);
+        place.store->patience = (struct object_patience){
+            .retry_ms = STORE_RETRY_MS, .is_cancelled = is_abandoned, .context = &b->call};
+    }
+    return place;
 }
 
 static void on_backup(struct grpc_call *grpc, struct bytes message, void *context)
@@ -255,9 +195,14 @@ static void on_backup(struct grpc_call *grpc, struct bytes message, void *contex
         qsort(request->have, request->n_have, sizeof(void *), compare_names);
     }
     struct backup_call *b = mem_zalloc(sizeof *b);
-    b->held = held;
+    const struct storage *storage = member_storage(s->member);
+    b->options = (struct backup_source_options){
+        .io = storage_io(storage),
+        .dir = storage_tsdb_dir(storage),
+        .held = held,
+        .place = open_place(b, member_tier_options(s->member)),
+    };
     b->request = request;
-    tidemark__v1__backup_description__init(&b->description);
     call_begin(&b->call, s, grpc, release);
     b->call.writable = step;
     step(&b->call);

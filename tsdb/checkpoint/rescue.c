@@ -11,6 +11,7 @@
 #include "io/content_hash.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
+#include "tsdb/tier/cold_list.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_rescue.h"
 
@@ -23,6 +24,7 @@ struct rescue {
     const char *to;
     struct tsdb_rescued *out;
     struct manifest manifest;
+    struct cold_entries cold; /* empty if a list file is corrupt */
 };
 
 static void note_reason(struct rescue *r, const struct err *why)
@@ -175,10 +177,32 @@ static enum err_code rescue_part(struct rescue *r, const struct part_info *info,
     return code == ERR_OK && exists ? io_unlink(r->io, path, e) : code;
 }
 
+enum err_code tsdb_rescue_part(const struct tsdb_rescue_options *options,
+                               const struct part_info *info, struct err *e)
+{
+    struct tsdb_rescued out = {0};
+    struct rescue r = {
+        .options = options, .io = options->io, .from = options->from, .to = options->to, .out = &out};
+    bool kept = false;
+    enum err_code code = rescue_part(&r, info, &kept, e);
+    return code == ERR_OK && !kept ? err_set(e, ERR_CORRUPT, "%s", out.reason) : code;
+}
+
+static bool has_objects(const struct rescue *r, const struct part_info *info)
+{
+    size_t i = 0;
+    while (i < r->cold.count && !hash128_equal(r->cold.items[i].info.hash, info->hash)) {
+        i++;
+    }
+    return i < r->cold.count;
+}
+
 static void count_rows(struct tsdb_rescued *out, const struct part_info *info, bool kept)
 {
     if (info->vgroup == PART_GROUP_SERIES) {
         out->series_dropped += kept ? 0 : info->row_count;
+    } else if (info->vgroup == PART_GROUP_LIST) {
+        out->cold_dropped += kept ? 0 : info->row_count;
     } else if (kept) {
         out->rows_kept += info->row_count;
     } else {
@@ -205,6 +229,7 @@ static enum err_code rescue_parts(struct rescue *r, struct err *e)
         if (!kept && r->options->strict) {
             return err_set(e, ERR_CORRUPT, "%s", r->out->reason);
         }
+        kept = kept || has_objects(r, &info);
         done += info.size;
         if (r->options->progress != NULL) {
             r->options->progress(r->options->context, done, size);
@@ -275,6 +300,9 @@ enum err_code tsdb_rescue(const struct tsdb_rescue_options *options, struct tsdb
     if (io_list(r.io, r.from, &names, &count, &why) != ERR_OK) {
         note_reason(&r, &why);
     } else if (find_manifest(&r, names, count, options->index_max)) {
+        if (cold_list_read(r.io, r.from, &r.manifest, &r.cold, &why) != ERR_OK) {
+            cold_entries_deinit(&r.cold);
+        }
         code = rescue_parts(&r, e);
         if (code == ERR_OK) {
             code = write_manifest(&r, e);
@@ -283,6 +311,7 @@ enum err_code tsdb_rescue(const struct tsdb_rescue_options *options, struct tsdb
         out->term = r.manifest.term;
     }
     mem_free(names);
+    cold_entries_deinit(&r.cold);
     manifest_deinit(&r.manifest);
     return code;
 }

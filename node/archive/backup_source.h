@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the files of a checkpoint for a backup, piece by piece.
+ *
+ * A cold part is a file like any other, so a backup refers to no live object (rule O12). It is read
+ * from the directory while its file is there, and otherwise from the store, past the cache. A file
+ * that is read from its beginning is checked against its hash.
+ *
+ * The caller holds the checkpoint (member_checkpoint_hold()). One thread at a time. */
+#ifndef TIDEMARK_NODE_ARCHIVE_BACKUP_SOURCE_H
+#define TIDEMARK_NODE_ARCHIVE_BACKUP_SOURCE_H
+
+#include "node/member/checkpoint/member_checkpoint.h"
+#include "proto/backup_description.h"
+#include "tsdb/cold/cold_layout.h"
+
+struct backup_source;
+
+/* The pointers are borrowed until the close. */
+struct backup_source_options {
+    struct io *io;
+    const char *dir; /* of the manifest and the parts */
+    struct member_checkpoint_held held;
+    struct cold_place place; /* its store is NULL if the node has none */
+    unsigned tier_weaken;
+};
+
+/* Reads the manifest and its list files. The caller owns *out. */
+MUST_CHECK enum err_code backup_source_open(const struct backup_source_options *options,
+                                            struct backup_source **out, struct err *e);
+void backup_source_close(struct backup_source *s); /* NULL is fine */
+Tidemark__V1__BackupDescription *backup_source_description(struct backup_source *s); /* borrowed */
+
+/* Chooses a file by its position in the description, and an offset below its size. No I/O. */
+void backup_source_seek(struct backup_source *s, size_t file, uint64_t offset);
+/* Whether reading that file may wait for the store. */
+bool backup_source_may_wait(const struct backup_source *s);
+/* The size of its next piece; 0 at its end. */
+size_t backup_source_next_size(const struct backup_source *s);
+/* Fills 'dst' with that piece. ERR_UNAVAILABLE, ERR_CANCELLED: the store has failed, and the call
+ * can be repeated. ERR_NOT_FOUND: the checkpoint was removed. Other errors mean damage. */
+MUST_CHECK enum err_code backup_source_read(struct backup_source *s, uint8_t *dst, struct err *e);
+
+#endif
