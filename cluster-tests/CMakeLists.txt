@@ -144,7 +144,11 @@ tidemark_add_ctest(cluster.archive cluster 300 ${CMAKE_COMMAND} -E env "PYTHONPA
 # The same in buckets, against Swift. TIDEMARK_ROUNDS=full adds the long cases.
 tidemark_add_ctest(cluster.buckets cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/buckets.py" "${CMAKE_BINARY_DIR}/bin")
-set_tests_properties(cluster.buckets PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+# Tiering, against the same server.
+tidemark_add_ctest(cluster.tiering cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tiering.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.buckets cluster.tiering PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+set_tests_properties(cluster.tiering PROPERTIES RESOURCE_LOCK cluster)
 # SQL transactions. Debian's psycopg is for /usr/bin/python3.
 tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/sql_transactions.py" "${CMAKE_BINARY_DIR}/bin")
