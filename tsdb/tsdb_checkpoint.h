@@ -66,6 +66,8 @@ struct tsdb_compaction {
 /* Any thread. Of the merge that is under way, or done and not yet asked for; 0: there is none,
  * or a checkpoint has it. That changes only when a checkpoint is frozen, and when it is finished. */
 uint64_t tsdb_compaction_index(const struct tsdb *db);
+/* Owner, LIVE, not beside a step. Gives the merge up without a command, so only for a salvage. */
+void tsdb_compaction_abandon(struct tsdb *db);
 /* Any one thread, while there is one; who has begun a step before a checkpoint took the merge
  * must end it before a step of that checkpoint. Writes about size_max bytes more; 0: removes what was written, which gives back its room. After an error the next
  * step begins anew. */

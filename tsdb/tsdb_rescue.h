@@ -11,6 +11,8 @@
 #include "base/err.h"
 #include "io/io.h"
 
+struct part_info;
+
 /* What tsdb_rescue() could take from a damaged directory. */
 struct tsdb_rescued {
     uint64_t index; /* of the checkpoint, 0: none could be read */
@@ -44,7 +46,7 @@ MUST_CHECK enum err_code tsdb_rescue(const struct tsdb_rescue_options *options,
                                      struct tsdb_rescued *out, struct err *e);
 /* Copies one more part, but does not sync the directory. ERR_CORRUPT: 'from' has no intact file. */
 MUST_CHECK enum err_code tsdb_rescue_part(const struct tsdb_rescue_options *options,
- const struct part_info *info, struct err *e);
+                                          const struct part_info *info, struct err *e);
 /* Index of the oldest checkpoint in 'dir', whether it checks or not; 0: there is none, or the
  * directory can't be read. */
 uint64_t tsdb_rescue_oldest(struct io *io, const char *dir);

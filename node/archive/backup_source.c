@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/arena.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/content_hash.h"

@@ -320,8 +320,8 @@ static enum err_code open_state(struct salvage *s, struct err *e)
                                          .log = s->options->log,
                                          .dir = storage_tsdb_dir(s->storage),
                                          .checkpoint_index = r.index,
-.tier_weaken = s->options->tier_weaken,
-.ignores_keys = s->options->strict};
+                                         .tier_weaken = s->options->tier_weaken,
+                                         .ignores_keys = s->options->strict};
     s->term = r.term;
     code = tsdb_open(&options, &s->db, e);
     s->cold.db = s->db;
@@ -376,8 +376,7 @@ static bool filter_entry(struct salvage *s, struct bytes payload)
 static enum err_code write_checkpoint(struct salvage *s, struct err *e)
 {
     struct tsdb_checkpoint made;
-    enum err_code code = salvage_cold_supply(&s->cold, e);
-    code = code == ERR_OK ? tsdb_checkpoint_write(s->db, &made, e) : code;
+    enum err_code code = tsdb_checkpoint_write(s->db, &made, e);
     code = code == ERR_OK ? tsdb_checkpoint_finish(s->db, e) : code;
     return code == ERR_OK ? tsdb_clean(s->db, &made.index, 1, e) : code;
 }
@@ -390,8 +389,10 @@ static bool is_checkpoint(struct bytes payload)
 /* Checkpoints are written as often as the node did it: what it had in memory fits into ours. */
 static enum err_code apply_as_it_is(struct salvage *s, const struct wal_entry *entry, struct err *e)
 {
-    enum err_code code =
-        tsdb_apply(s->db, entry->index, entry->term, entry->payload, &s->results, e);
+    enum err_code code = is_checkpoint(entry->payload) ? salvage_cold_supply(&s->cold, e) : ERR_OK;
+    if (code == ERR_OK) {
+        code = tsdb_apply(s->db, entry->index, entry->term, entry->payload, &s->results, e);
+    }
     return code == ERR_OK && tsdb_frozen(s->db) ? write_checkpoint(s, e) : code;
 }
 
@@ -773,7 +774,9 @@ enum err_code salvage_run(const struct salvage_options *options, struct salvage_
     struct salvage s = {.options = options,
                         .figures = figures,
                         .text = text,
-                        .cold = {.options = options, .figures = figures, .text = options->notes != NULL ? options->notes : text},
+                        .cold = {.options = options,
+                                 .figures = figures,
+                                 .text = options->notes != NULL ? options->notes : text},
                         .until = options->until != 0 ? options->until : UINT64_MAX};
     *figures = (struct salvage_figures){0};
     enum err_code code = salvage(&s, e);

@@ -45,8 +45,8 @@ struct salvage_options {
     uint64_t until; /* the last entry that counts, also for the checkpoint; 0: all do */
     /* For a restore: the checkpoint at 'until' must be intact, or the result is ERR_CORRUPT. */
     bool strict;
-    uint32_t timeline;   /* of the new cluster; 0: the first */
-    uint64_t cluster_id; /* of a backup, which becomes the origin of that timeline; 0: none */
+    uint32_t timeline;       /* of the new cluster; 0: the first */
+    uint64_t cluster_id;     /* of a backup, which becomes the origin of that timeline; 0: none */
     struct cold_place place; /* of --object-store; its store is NULL without that option */
     uint32_t object_size;    /* 0: COLD_OBJECT_SIZE */
     unsigned tier_weaken;

@@ -87,7 +87,7 @@ enum err_code salvage_cold_supply(const struct salvage_cold *c, struct err *e)
         reopen_damaged(c->db);
     }
     if (code == ERR_CORRUPT && !is_strict(c)) {
-        tsdb_checkpoint_spare(c->db); /* the new node downloads the part, and merges it then */
+        tsdb_compaction_abandon(c->db); /* the new node downloads the part, and merges it then */
         return ERR_OK;
     }
     return code;
@@ -266,7 +266,7 @@ static enum err_code take_parts(struct fork *f, struct err *e)
     if (!is_unused(state)) {
         tier_step_put(f->steps, &(struct tier_step){.kind = TIER_STEP_FORK});
     }
-    enum err_code code = ERR_OK;
+    enum err_code code = salvage_cold_supply(f->cold, e);
     uint64_t done = 0;
     for (unsigned vgroup = 0; vgroup < HASH_VGROUP_COUNT; vgroup++) {
         for (size_t i = 0; i < state->part_counts[vgroup] && code == ERR_OK; i++) {
@@ -293,10 +293,11 @@ static void report(const struct fork *f)
         buf_printf(text, "kept: %" PRIu64 " cold parts, as local files\n", f->local_count);
     }
     if (f->borrowed_count > 0) {
-        buf_printf(text,
-                   "kept: %" PRIu64 " cold parts in the old cluster's objects; start the node "
-                   "with the same --object-store, and keep those objects until it has copied them\n",
-                   f->borrowed_count);
+        buf_printf(
+            text,
+            "kept: %" PRIu64 " cold parts in the old cluster's objects; start the node "
+            "with the same --object-store, and keep those objects until it has copied them\n",
+            f->borrowed_count);
     }
     if (f->unchecked_count > 0) {
         buf_printf(text, "note: the objects of %" PRIu64 " cold parts were not checked: %s\n",
@@ -324,7 +325,8 @@ enum err_code salvage_cold_fork(const struct salvage_cold *c, const struct archi
         return code;
     }
     report(&f);
-    if (!next->origin.keeps_tiering && tsdb_setting_value(c->db, SETTING_KEY_TIER_COLD_AFTER) != 0) {
+    if (!next->origin.keeps_tiering &&
+        tsdb_setting_value(c->db, SETTING_KEY_TIER_COLD_AFTER) != 0) {
         buf_printf(c->text, "note: ts.tier.cold_after is now 0, because --object-store is not "
                             "given\n");
     }

@@ -24,13 +24,13 @@ struct salvage_cold {
     struct buf *text;                /* gets lines of the report */
 };
 
-/* Before a checkpoint is written: gives the thawed parts their files, which its merge may need. */
+/* Before a checkpoint is applied: gives the thawed parts their files, which its merge may need. */
 MUST_CHECK enum err_code salvage_cold_supply(const struct salvage_cold *c, struct err *e);
 
 /* Whether the new cluster goes on with tiering, for archive_origin.keeps_tiering. */
 bool salvage_cold_keeps_tiering(const struct salvage_cold *c);
 /* Moves the files, and appends the steps (tier_steps.h) for the first checkpoint of the timeline.
- * A state that has never used tiering needs none. ERR_CORRUPT names a file of the backup. */
+ * It includes salvage_cold_supply(). A state that has never used tiering needs none. ERR_CORRUPT names a file of the backup. */
 MUST_CHECK enum err_code salvage_cold_fork(const struct salvage_cold *c,
                                            const struct archive_timeline *next, struct buf *steps,
                                            struct err *e);

@@ -365,6 +365,7 @@ struct tsdb *member_tsdb(const struct member *m);
 /* The users and rights as applied here; one reference, the caller's. NULL while there is no tsdb. */
 struct access *member_access(const struct member *m);
 struct storage *member_storage(const struct member *m);
+const struct member_tier_options *member_tier_options(const struct member *m);
 const struct member_host *member_host(const struct member *m);
 bool member_peer_connected(const struct member *m, uint64_t id);
 

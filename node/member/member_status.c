@@ -48,6 +48,11 @@ uint64_t member_applied_index(const struct member *m)
     return m->applied_index;
 }
 
+const struct member_tier_options *member_tier_options(const struct member *m)
+{
+    return &m->options.tier;
+}
+
 struct storage *member_storage(const struct member *m)
 {
     return m->storage;

@@ -9,7 +9,6 @@
 
 #include "node/archive/backup_source.h"
 #include "node/member/repair/member_part_repair.h"
-#include "node/member/tier/member_tier.h"
 #include "node/service/service_internal.h"
 #include "proto/tidemark/v1/admin.fields.h"
 

@@ -206,6 +206,12 @@ uint64_t tsdb_compaction_index(const struct tsdb *db)
     return atomic_load_explicit(&db->merge_index, memory_order_acquire);
 }
 
+void tsdb_compaction_abandon(struct tsdb *db)
+{
+    CHECK(db->freeze == NULL);
+    db_begin_merge(db, &(struct compaction_task){0}, NULL, NULL, NULL);
+}
+
 enum err_code tsdb_compaction_step(struct tsdb *db, uint64_t size_max, struct tsdb_compaction *out,
                                    struct err *e)
 {

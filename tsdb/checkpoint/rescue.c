@@ -181,8 +181,11 @@ enum err_code tsdb_rescue_part(const struct tsdb_rescue_options *options,
                                const struct part_info *info, struct err *e)
 {
     struct tsdb_rescued out = {0};
-    struct rescue r = {
-        .options = options, .io = options->io, .from = options->from, .to = options->to, .out = &out};
+    struct rescue r = {.options = options,
+                       .io = options->io,
+                       .from = options->from,
+                       .to = options->to,
+                       .out = &out};
     bool kept = false;
     enum err_code code = rescue_part(&r, info, &kept, e);
     return code == ERR_OK && !kept ? err_set(e, ERR_CORRUPT, "%s", out.reason) : code;
@@ -301,7 +304,7 @@ enum err_code tsdb_rescue(const struct tsdb_rescue_options *options, struct tsdb
         note_reason(&r, &why);
     } else if (find_manifest(&r, names, count, options->index_max)) {
         if (cold_list_read(r.io, r.from, &r.manifest, &r.cold, &why) != ERR_OK) {
-            cold_entries_deinit(&r.cold);
+            note_reason(&r, &why);
         }
         code = rescue_parts(&r, e);
         if (code == ERR_OK) {
