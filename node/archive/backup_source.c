@@ -8,6 +8,7 @@
 #include "io/content_hash.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/cold/cold_objects.h"
+#include "tsdb/core/arena.h"
 #include "tsdb/tier/cold_list.h"
 #include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_install.h"

@@ -159,6 +159,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .weaken = s->options.weaken,
         .archive_dir = s->options.archive_dir,
         .archive_stores = s->options.archive_stores,
+        .tier = s->options.tier,
     };
     s->stopped = false;
     s->member = member_open(&options, s->now_ms);

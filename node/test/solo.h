@@ -22,6 +22,7 @@ struct solo_options {
     unsigned weaken;              /* node/member/member_weaken.h */
     const char *archive_dir;      /* NULL: none */
     const struct object_stores *archive_stores; /* if that is a URL */
+    struct member_tier_options tier;
     bool hold_apply_when_open; /* once the state is open, the apply lane stands still */
 };
 

@@ -130,7 +130,8 @@ static inline void tiered_back_up(struct tiered *t)
     for (size_t i = 0; i < d->n_files; i++) {
         backup_source_seek(source, i, 0);
         REQUIRE_OK(tiered_read_rest(source, &content, &e));
-        REQUIRE_OK(io_replace_file(t->io, "/backup/tsdb", d->files[i]->name, buf_bytes(&content), &e));
+        REQUIRE_OK(
+            io_replace_file(t->io, "/backup/tsdb", d->files[i]->name, buf_bytes(&content), &e));
         buf_reset(&content);
     }
     backup_description_encode(d, &content);

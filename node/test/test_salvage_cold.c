@@ -31,12 +31,12 @@ static enum err_code make_copy(struct tiered *t, struct copy *c)
         .place = c->has_store ? t->place : (struct cold_place){0},
         .object_size = TIERED_OBJECT_SIZE,
     };
-    const struct archive_replay_options archive = {
-        .shelf = {.dirs = {"/archive"}, .dir_count = 1}, .timeline.is_latest = true};
+    const struct archive_replay_options archive = {.shelf = {.dirs = {"/archive"}, .dir_count = 1},
+                                                   .timeline.is_latest = true};
     buf_deinit(&c->text);
-    enum err_code code = c->restores
-                             ? restore_run(&options, c->replays ? &archive : NULL, &c->text, &c->err)
-                             : salvage_run(&options, &c->figures, &c->text, &c->err);
+    enum err_code code =
+        c->restores ? restore_run(&options, c->replays ? &archive : NULL, &c->text, &c->err)
+                    : salvage_run(&options, &c->figures, &c->text, &c->err);
     buf_put_u8(&c->text, 0);
     if (code == ERR_OK) {
         tiered_start(t, c->has_store || !c->restores);
@@ -58,8 +58,8 @@ static void forbid_prefix(void *context, enum fake_store_request kind, const cha
 static void run_until(struct tiered *t, bool (*holds)(const struct member_tier_status *))
 {
     struct member_tier_status status = tiered_status(t);
-    for (unsigned i = 0; i < 20000 && !(holds(&status) && !tsdb_frozen(member_tsdb(t->solo.member)));
-         i++) {
+    for (unsigned i = 0;
+         i < 20000 && !(holds(&status) && !tsdb_frozen(member_tsdb(t->solo.member))); i++) {
         solo_run(&t->solo, 10);
         status = tiered_status(t);
     }
@@ -228,7 +228,8 @@ TEST(salvage_cold, a_salvage_keeps_a_thawed_part_whose_file_is_lost)
     REQUIRE_OK(tiered_open_source(&t, &source, &c.err));
     char path[IO_PATH_MAX];
     REQUIRE(backup_source_may_wait(source));
-    REQUIRE_OK(io_join(path, "/data/tsdb", backup_source_description(source)->files[0]->name, NULL));
+    REQUIRE_OK(
+        io_join(path, "/data/tsdb", backup_source_description(source)->files[0]->name, NULL));
     tiered_close_source(&t, source);
     solo_crash(&t.solo, false);
     REQUIRE_OK(io_unlink(t.io, path, NULL));
