@@ -58,17 +58,50 @@ size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
     return count;
 }
 
-bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until)
+bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
+                     struct extent *out)
 {
     const struct part_set *parts = v->version->parts;
+    size_t cold_count = parts->counts[vgroup] - parts->local_counts[vgroup];
+    if (cold_count == 0) {
+        return false;
+    }
+    const struct tier_state *tier = tier_state_of(v->version);
+    struct extents all = {0};
+    /* While a checkpoint is written, the state lacks the cold parts that leave with it. */
+    bool is_known = tier->part_counts[vgroup] == cold_count;
+    for (size_t i = 0; i < parts->counts[vgroup] && !is_known; i++) {
+        const struct part *p = parts->items[vgroup][i];
+        const struct extent *x = part_is_cold(p) ? extents_find(part_extents(p), table_id) : NULL;
+        if (x != NULL) {
+            extents_add(&all, x);
+        }
+    }
+    const struct extent *x = extents_find(is_known ? &tier->cold_times[vgroup] : &all, table_id);
+    if (x != NULL) {
+        *out = *x;
+    }
+    extents_deinit(&all);
+    return x != NULL;
+}
+
+struct view_parts view_parts_from(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
+                                  int64_t from)
+{
+    const struct part_set *parts = v->version->parts;
+    struct extent cold;
+    return view_cold_times(v, vgroup, table_id, &cold) && cold.time_last >= from
+               ? (struct view_parts){parts->items[vgroup], parts->counts[vgroup]}
+               : (struct view_parts){parts->local[vgroup], parts->local_counts[vgroup]};
+}
+
+bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until)
+{
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            const struct part *p = parts->items[i][j];
-            const struct extent *x =
-                part_is_cold(p) ? extents_find(part_extents(p), table_id) : NULL;
-            if (x != NULL && x->time_last >= from && x->time_first <= until) {
-                return true;
-            }
+        struct extent cold;
+        if (view_cold_times(v, i, table_id, &cold) && cold.time_last >= from &&
+            cold.time_first <= until) {
+            return true;
         }
     }
     return false;
@@ -88,9 +121,10 @@ static void add_memory_sources(const struct tsdb_view *v, const struct series *s
 void view_add_sources(const struct tsdb_view *v, const struct series *s, struct row_merge *m)
 {
     add_memory_sources(v, s, m);
-    const struct part_set *parts = v->version->parts;
-    for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
-        row_merge_add_part(m, parts->items[s->vgroup][i], s->id);
+    const struct row_range *range = row_merge_range(m);
+    const struct view_parts parts = view_parts_from(v, s->vgroup, range->table->id, range->from);
+    for (size_t i = 0; i < parts.count; i++) {
+        row_merge_add_part(m, parts.items[i], s->id);
     }
 }
 

@@ -42,6 +42,19 @@ size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX]);
 /* Series of a table that the view has are the first ones of its set. */
 size_t view_series_count(const struct tsdb_view *v, const struct table *t);
+/* The first and last time that the cold parts of a VGroup have of a table. False: they have none. */
+bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
+                     struct extent *out);
+
+struct view_parts {
+    struct part *const *items; /* newest first */
+    size_t count;
+};
+
+/* The parts of a VGroup, but without the cold ones if none of them has the table from that time on.
+ * So the cost of reading recent rows does not grow with the history. */
+struct view_parts view_parts_from(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,
+                                  int64_t from);
 /* Whether a cold part may have rows of the table in these times, which are both included. A reader
  * of those may have to wait for the object store (cold_wait.h). No I/O. */
 bool view_touches_cold(const struct tsdb_view *v, uint64_t table_id, int64_t from, int64_t until);

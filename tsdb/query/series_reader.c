@@ -82,7 +82,8 @@ void series_reader_stop_at_blocks(struct series_reader *r)
 
 static void open_range(struct series_reader *r, int64_t from, int64_t until)
 {
-    r->work += SERIES_WORK + r->view->version->parts->counts[r->series->vgroup];
+    r->work += SERIES_WORK +
+               view_parts_from(r->view, r->series->vgroup, r->request->table->id, from).count;
     r->verdict = VERDICT_OPEN;
     row_merge_begin(r->merge);
     row_merge_set_times(r->merge, from, until);

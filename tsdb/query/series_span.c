@@ -68,9 +68,9 @@ static const struct extent *find_extent(const struct part *p, const struct scan_
 bool series_span_is_in_parts(const struct tsdb_view *v, const struct scan_request *r,
                              const struct series *s)
 {
-    const struct part_set *parts = v->version->parts;
-    for (size_t i = 0; i < parts->counts[s->vgroup]; i++) {
-        if (find_extent(parts->items[s->vgroup][i], r) != NULL) {
+    const struct view_parts parts = view_parts_from(v, s->vgroup, r->table->id, r->from);
+    for (size_t i = 0; i < parts.count; i++) {
+        if (find_extent(parts.items[i], r) != NULL) {
             return true;
         }
     }
@@ -93,25 +93,35 @@ static void add_blocks(struct series_span *x, struct part *p, const struct table
     part_source_deinit(&s);
 }
 
-/* Takes the series for an average one of the part. */
-static void add_cold(struct series_span *x, const struct extent *all, const struct table *t)
+/* Returns the number of parts that it has looked at. */
+static size_t add_parts(struct series_span *x, const struct tsdb_view *v,
+                        const struct scan_request *r, const struct series *s)
 {
-    uint64_t series_count = series_set_count(t->series) / HASH_VGROUP_COUNT + 1;
-    add_times(x, all->time_first, all->time_last, all->row_count / series_count + 1);
+    const struct part_set *parts = v->version->parts;
+    for (size_t i = 0; i < parts->local_counts[s->vgroup]; i++) {
+        struct part *p = parts->local[s->vgroup][i];
+        if (find_extent(p, r) != NULL) {
+            add_blocks(x, p, r->table, s->id);
+        }
+    }
+    struct extent cold;
+    if (view_cold_times(v, s->vgroup, r->table->id, &cold) && cold.time_last >= r->from &&
+        cold.time_first <= r->until) {
+        /* It takes the series for an average one. */
+        uint64_t series_count = series_set_count(r->table->series) / HASH_VGROUP_COUNT + 1;
+        add_times(x, cold.time_first, cold.time_last, cold.row_count / series_count + 1);
+    }
+    return parts->local_counts[s->vgroup];
 }
 
 bool series_span_cold_until(const struct tsdb_view *v, const struct table *t, int64_t *out)
 {
-    const struct part_set *parts = v->version->parts;
     bool found = false;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            const struct part *p = parts->items[i][j];
-            const struct extent *x = part_is_cold(p) ? extents_find(part_extents(p), t->id) : NULL;
-            if (x != NULL && (!found || x->time_last > *out)) {
-                found = true;
-                *out = x->time_last;
-            }
+        struct extent x;
+        if (view_cold_times(v, i, t->id, &x) && (!found || x.time_last > *out)) {
+            found = true;
+            *out = x.time_last;
         }
     }
     return found;
@@ -121,7 +131,6 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
                          const struct scan_request *r, const struct series *const *series,
                          size_t count)
 {
-    const struct part_set *parts = v->version->parts;
     uint64_t looked = count;
     for (size_t i = 0; i < count; i++) {
         const struct series *s = series[i];
@@ -130,21 +139,12 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
         for (size_t j = 0; j < memory_count; j++) {
             series_span_add_memory(x, memory[j].rows, memory[j].index);
         }
-        size_t part_count = count > MANY_SERIES ? 0 : parts->counts[s->vgroup];
-        for (size_t j = 0; j < part_count; j++) {
-            struct part *p = parts->items[s->vgroup][j];
-            const struct extent *all = find_extent(p, r);
-            if (all != NULL && part_is_cold(p)) {
-                add_cold(x, all, r->table);
-            } else if (all != NULL) {
-                add_blocks(x, p, r->table, s->id);
-            }
-        }
-        looked += part_count;
+        looked += count > MANY_SERIES ? 0 : add_parts(x, v, r, s);
     }
     for (unsigned i = 0; i < VGROUP_COUNT && count > MANY_SERIES; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            const struct extent *e = find_extent(parts->items[i][j], r);
+        const struct view_parts parts = view_parts_from(v, i, r->table->id, r->from);
+        for (size_t j = 0; j < parts.count; j++) {
+            const struct extent *e = find_extent(parts.items[j], r);
             if (e != NULL) {
                 add_times(x, e->time_first, e->time_last, e->row_count);
             }
@@ -225,19 +225,15 @@ bool series_span_newest(const struct tsdb_view *v, const struct table *t, const 
         offer_memory(&n, memory[i].rows, memory[i].index);
     }
     const struct part_set *parts = v->version->parts;
-    struct part *const *items = parts->items[s->vgroup];
-    size_t count = parts->counts[s->vgroup];
-    size_t cold_first = count;
-    for (size_t i = 0; i < count; i++) {
-        if (!part_is_cold(items[i])) {
-            offer_part(&n, items[i], t, s->id);
-        } else if (i < cold_first) {
-            cold_first = i;
-        }
+    for (size_t i = 0; i < parts->local_counts[s->vgroup]; i++) {
+        offer_part(&n, parts->local[s->vgroup][i], t, s->id);
     }
-    for (size_t i = cold_first; i < count; i++) { /* last, so that later rows spare the reads */
-        if (part_is_cold(items[i])) {
-            offer_part(&n, items[i], t, s->id);
+    /* Cold parts come last, so that later rows spare the reads. */
+    const struct view_parts more =
+        view_parts_from(v, s->vgroup, t->id, n.found ? n.time : INT64_MIN);
+    for (size_t i = 0; i < more.count && more.count > parts->local_counts[s->vgroup]; i++) {
+        if (part_is_cold(more.items[i])) {
+            offer_part(&n, more.items[i], t, s->id);
         }
     }
     *from = n.time;
@@ -332,7 +328,6 @@ bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
                          const struct series_groups *groups, bool down, int64_t time, int64_t *out)
 {
     struct nearest n = {.down = down, .time = time};
-    const struct part_set *parts = v->version->parts;
     for (size_t i = 0; i < groups->series_count; i++) {
         struct view_memory memory[VIEW_MEMORY_MAX];
         size_t memory_count = view_find_memory(v, groups->series[i], memory);
@@ -341,9 +336,9 @@ bool series_span_nearest(const struct tsdb_view *v, const struct table *t,
         }
     }
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        size_t count = parts->counts[i]; /* the newest first */
-        for (size_t j = 0; j < count; j++) {
-            offer_part_of_all(&n, parts->items[i][down ? j : count - 1 - j], t, groups, i);
+        const struct view_parts parts = view_parts_from(v, i, t->id, down ? INT64_MIN : time);
+        for (size_t j = 0; j < parts.count; j++) {
+            offer_part_of_all(&n, parts.items[down ? j : parts.count - 1 - j], t, groups, i);
         }
     }
     *out = n.first;

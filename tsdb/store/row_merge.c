@@ -76,6 +76,11 @@ void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until)
     m->range.until = until < m->until ? until : m->until;
 }
 
+const struct row_range *row_merge_range(const struct row_merge *m)
+{
+    return &m->range;
+}
+
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l)
 {
     m->last_rows = l;

@@ -39,6 +39,7 @@ struct row_merge *row_merge_new(const struct row_range *range); /* 'places' is b
 void row_merge_close(struct row_merge *m);                      /* NULL is fine */
 /* Only these of the times that it was made for; for places that are added later. */
 void row_merge_set_times(struct row_merge *m, int64_t from, int64_t until);
+const struct row_range *row_merge_range(const struct row_merge *m); /* with the times of now */
 /* Last rows of blocks are looked for there before they are read, and kept there. */
 void row_merge_keep_last(struct row_merge *m, struct last_rows *l);
 /* Tells which series will be read after the current one, so that their blocks in cold parts are

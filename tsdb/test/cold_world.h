@@ -142,10 +142,10 @@ UNUSED_OK static void world_cool(struct cold_world *w, int64_t time)
                 const struct cold_location location = world_upload(w, p);
                 struct extents extents = {0};
                 extents_add(&extents, &part_extents(p)->items[0]);
-                parts->items[i][j] = part_cold(w->cold, part_info(p), &location);
-                part_set_extents(parts->items[i][j], &extents);
-                part_use_cache(parts->items[i][j], w->f.db->part_cache);
-                part_close(p);
+                struct part *cold = part_cold(w->cold, part_info(p), &location);
+                part_set_extents(cold, &extents);
+                part_use_cache(cold, w->f.db->part_cache);
+                part_set_replace(parts, j, cold);
             }
         }
     }
