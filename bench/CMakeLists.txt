@@ -32,11 +32,17 @@ tidemark_add_ctest(unit.bench.encoding_load unit 120 sh -c
 set_tests_properties(unit.bench.encoding_load PROPERTIES
     PASS_REGULAR_EXPRESSION "\"fleet, 4096 rows a block\".*\"side\": \"ours\".*\"value\": [1-9]")
 
-tidemark_program(NAME scan_load DEPS tsdb io base SOURCES scan_load_main.c)
+tidemark_program(NAME scan_load DEPS tsdb io base SOURCES scan_load_main.c state_load.c)
 tidemark_add_ctest(unit.bench.scan_load unit 120 sh -c
     "rm -rf bench-state && mkdir bench-state && bin/scan_load bench-state 1 small && rm -rf bench-state")
 set_tests_properties(unit.bench.scan_load PROPERTIES
     PASS_REGULAR_EXPRESSION "\"rows of 1 host of 10,000\".*\"value\": [1-9]")
+
+tidemark_program(NAME tier_load DEPS tsdb io base SOURCES tier_load_main.c state_load.c)
+tidemark_add_ctest(unit.bench.tier_load unit 120 sh -c
+    "rm -rf bench-tier && mkdir bench-tier && bin/tier_load bench-tier open $(bin/tier_load bench-tier fill 200) && rm -rf bench-tier")
+set_tests_properties(unit.bench.tier_load PROPERTIES
+    PASS_REGULAR_EXPRESSION "\"last rows of 1,000 series\".*\"value\": [0-9]")
 
 tidemark_program(NAME tsbs_lines DEPS base LIBS m SOURCES tsbs_lines_main.c)
 tidemark_add_ctest(unit.bench.tsbs_lines unit 120 sh -c
