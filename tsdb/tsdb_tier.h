@@ -71,7 +71,7 @@ size_t tsdb_tier_unverified(struct tsdb *db, const struct version *v, const stru
  * The hold ends by itself when the key is no longer in use.
  *
  * A thawed part whose file is missing or corrupt appears in tsdb_damaged(), and
- * tsdb_part_repaired() takes the file into use. Scans read the store meanwhile. */
+ * tsdb_part_repaired() takes the file into use. Scans read the store until the part is rewritten. */
 void tsdb_tier_hold_file(struct tsdb *db, const struct cold_key *key, bool holds);
 
 /* Rule O10. The oldest checkpoint whose parts the kept manifests and the views may read. They need

@@ -16,8 +16,12 @@
 
 UNUSED_OK static enum err_code open_at(struct fixture *f, uint64_t checkpoint_index)
 {
-    struct tsdb_options options = {
-        .io = f->io, .dir = "tsdb", .checkpoint_index = checkpoint_index};
+    struct tsdb_options options = {.io = f->io,
+                                   .dir = "tsdb",
+                                   .checkpoint_index = checkpoint_index,
+                                   .cold = f->cold,
+                                   .tier_weaken = f->tier_weaken,
+                                   .ignores_keys = f->ignores_keys};
     enum err_code code = tsdb_open(&options, &f->db, &f->err);
     if (code == ERR_OK) {
         f->index = tsdb_applied_index(f->db);

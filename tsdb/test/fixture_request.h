@@ -36,6 +36,10 @@ struct fixture {
     struct tsdb_result result; /* of the last command */
     struct buf text;           /* of the last scan */
     struct err err;
+    /* For open_at(). */
+    struct cold_store *cold;
+    unsigned tier_weaken;
+    bool ignores_keys;
 };
 
 /* --- requests --- */

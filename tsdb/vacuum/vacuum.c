@@ -145,6 +145,7 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     if (order.vacuums) {
         s->phase = VACUUM_REWRITING;
         s->index = index;
+        s->awaits_thaw = false;
         s->full = s->full || order.full;
         s->cold = s->cold || order.cold;
         edit_undo(&next, mark_vacuumed, s);
@@ -240,7 +241,7 @@ static bool needs_thaw(const struct version *v, const struct compaction_rules *t
 
 /* A checkpoint plans no compaction at all only if the vacuum has none that can be done. */
 static bool has_work_left(const struct tsdb *db, const struct version *v,
-                          const struct compaction_rules *tables, const struct lost_parts *lost)
+                          const struct lost_parts *lost)
 {
     struct part_list lists[VGROUP_COUNT];
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
@@ -254,7 +255,7 @@ static bool has_work_left(const struct tsdb *db, const struct version *v,
                                   .tier = tier_state_of(v),
                                   .lost = lost};
     return tsdb_checkpoint_index(db) < v->vacuum->index ||
-           (db->merge != NULL && vacuum_plan_choose(&s).count > 0) || needs_thaw(v, tables);
+           (db->merge != NULL && vacuum_plan_choose(&s).count > 0);
 }
 
 static void move_run(const struct tsdb *db, struct version *next,
@@ -273,13 +274,15 @@ static void move_run(const struct tsdb *db, struct version *next,
         kept += compaction_rules_table(tables, t.id) != NULL ? 1 : 0;
     }
     s->count = kept;
+    s->awaits_thaw = false;
     if (ends) {
         s->phase = VACUUM_IDLE;
         s->full = false;
         s->cold = false;
         s->index_done = s->index;
-    } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, tables, lost)) {
-        s->phase = VACUUM_SETTLING;
+    } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, lost)) {
+        s->awaits_thaw = needs_thaw(next, tables);
+        s->phase = s->awaits_thaw ? VACUUM_REWRITING : VACUUM_SETTLING;
     }
     vacuum_state_unref(next->vacuum);
     next->vacuum = s;
@@ -413,6 +416,14 @@ bool tsdb_vacuum_is_running(struct tsdb *db)
     bool running = vacuum_state_is_running(v->vacuum);
     version_unpin(v);
     return running;
+}
+
+bool tsdb_vacuum_awaits_thaw(struct tsdb *db)
+{
+    struct version *v = versions_pin(&db->versions);
+    bool awaits = v->vacuum != NULL && v->vacuum->awaits_thaw;
+    version_unpin(v);
+    return awaits;
 }
 
 uint64_t tsdb_held_size(const struct tsdb *db)

@@ -51,6 +51,8 @@ struct stored_amount vacuum_stored_amount(const struct part_set *parts, uint64_t
 /* The deleted and replaced rows of a table that may still be stored, estimated. */
 uint64_t vacuum_dead_rows(const struct version *v, const struct table *t);
 bool tsdb_vacuum_is_running(struct tsdb *db);
+/* Whether a checkpoint cannot move the run on before a cold part is thawed. */
+bool tsdb_vacuum_awaits_thaw(struct tsdb *db);
 /* Bytes of replaced parts that views kept when the last checkpoint ended. */
 uint64_t tsdb_held_size(const struct tsdb *db);
 /* Appends the command for the tables that have enough dead rows. False: none is due. */

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/sorted.h"
 
-enum { FIELD_COUNT = 8 + 2 * VISIT_KINDS, FLAG_FULL = 1, FLAG_COLD = 2 };
+enum { FIELD_COUNT = 8 + 2 * VISIT_KINDS, FLAG_FULL = 1, FLAG_COLD = 2, FLAG_AWAITS_THAW = 4 };
 
 struct vacuum_state *vacuum_state_ref(struct vacuum_state *s)
 {
@@ -91,7 +91,8 @@ void vacuum_state_encode(const struct vacuum_state *s, struct buf *out)
         return;
     }
     buf_put_u8(out, (uint8_t)s->phase);
-    buf_put_u8(out, (uint8_t)((s->full ? FLAG_FULL : 0) | (s->cold ? FLAG_COLD : 0)));
+    buf_put_u8(out, (uint8_t)((s->full ? FLAG_FULL : 0) | (s->cold ? FLAG_COLD : 0) |
+                              (s->awaits_thaw ? FLAG_AWAITS_THAW : 0)));
     buf_put_varint(out, s->index);
     buf_put_varint(out, s->index_done);
     for (size_t i = 0; i < s->count; i++) {
@@ -113,6 +114,7 @@ struct vacuum_state *vacuum_state_decode(struct cursor *in)
     uint8_t flags = cursor_u8(in);
     s->full = (flags & FLAG_FULL) != 0;
     s->cold = (flags & FLAG_COLD) != 0;
+    s->awaits_thaw = (flags & FLAG_AWAITS_THAW) != 0;
     s->index = cursor_varint(in);
     s->index_done = cursor_varint(in);
     for (uint64_t before = 0; in->size > 0 && !in->bad;) {

@@ -8,7 +8,7 @@
  * A command during a run widens that run and moves its index.
  *
  *   encoded:  phase u8 | flags u8 | index varint | index_done varint | record ...   by table id
- *   flags:    1 full, 2 cold (cluster version 3)
+ *   flags:    1 full, 2 cold, 4 awaits a thaw (both from cluster version 3 on)
  *   record:   the fields of struct vacuum_table in their order, varint each
  *
  * A state in a version is immutable. The apply lane counts its references, and any thread may read
@@ -43,6 +43,7 @@ struct vacuum_state {
     enum vacuum_phase phase;
     bool full;           /* the run rewrites every part of its tables */
     bool cold;           /* the run includes cold parts, and waits until they are thawed */
+    bool awaits_thaw;    /* the last checkpoint found no other work */
     uint64_t index;      /* of the run's last command */
     uint64_t index_done; /* all commands up to it are carried out */
     struct vacuum_table *tables;

@@ -53,7 +53,8 @@ static bool is_due(struct member *m)
         return true; /* only memory has it: a start would miss it */
     }
     bool vacuums = tsdb_vacuum_is_running(m->db);
-    if (vacuums && (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0)) {
+    bool plans = vacuums && tsdb_compaction_index(m->db) == 0 && !tsdb_vacuum_awaits_thaw(m->db);
+    if (plans || (vacuums && member_compaction_that_joins(m) != 0)) {
         return true; /* each checkpoint takes one step of the vacuum */
     }
     bool merged = member_compaction_is_complete(m) && member_compaction_that_joins(m) != 0;
