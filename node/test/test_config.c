@@ -106,6 +106,8 @@ static const struct sample samples[] = {
     {"external-dir", {"a", "b", "c"}, false},
     {"allow-buckets", {"s3://abc", "s3://abc/x,s3://def", "s3://def"}, false},
     {"object-credentials", {"a", "b", "c"}, false},
+    {"object-store", {"s3://abc", "s3://abc/x", "s3://def"}, false},
+    {"object-cache-size", {"1MiB", "2MiB", "8GiB"}, false},
     {"peers", {"h:1", "h:1,i:2", "h:1,i:2,j:3"}, false},
     {"listen-client", {"h:1", "i:2", "j:3"}, false},
     {"advertise-client", {"h:1", "i:2", "j:3"}, false},
@@ -214,6 +216,20 @@ TEST(config, sql_may_not_reach_the_bucket_of_the_archive)
     EXPECT_CONTAINS(f->err.text, "archive-dir: a URL of a bucket needs two slashes");
     arg(f, "--archive-dir=./s3:/abc/archive");
     EXPECT_OK(load(f));
+    fixture_close(f);
+}
+
+TEST(config, the_object_store_is_a_place_that_sql_cannot_reach)
+{
+    struct fixture *f = fixture_open();
+    arg(f, "--object-store=S3://abc/cold/");
+    EXPECT_OK(load(f));
+    EXPECT_STR(f->config.object_store, "s3://abc/cold");
+    arg(f, "--allow-buckets=s3://abc");
+    EXPECT_ERR(load(f), ERR_INVALID);
+    EXPECT_CONTAINS(f->err.text, "allow-buckets includes object-store");
+    arg(f, "--object-store=/var/cold");
+    EXPECT_ERR(load(f), ERR_INVALID);
     fixture_close(f);
 }
 
@@ -600,6 +616,8 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "external-dir = tidemark-data/extern # default (extern in data-dir)\n"
                "allow-buckets =                   # default (none)\n"
                "object-credentials =              # default (as the variables AWS_* say)\n"
+               "object-store =                    # default (none)\n"
+               "object-cache-size = 4GiB          # default\n"
                "peers = n1:1,n2:1                 # flag --peers\n"
                "listen-client = 127.0.0.1:7070    # default\n"
                "advertise-client = 127.0.0.1:7070 # default (listen-client)\n"
