@@ -39,7 +39,6 @@ function warningsOf(node) {
     node.message,
     ...node.logs.map(log => log.waiting),
     node.archive && node.archive.failure && `The archive fails: ${node.archive.failure}`,
-    node.tier_warning,
     node.security_warning,
   ])].filter(Boolean);
 }

@@ -93,6 +93,8 @@ static void work_open(struct job *job)
         .key_cache_size = member_memory_key_cache_size(m),
         .forget_sessions = is_weakened(m->options.weaken, WEAKEN_SESSIONS),
         .weaken = m->options.weaken_state,
+        .cold = m->options.tier.cold,
+        .tier_weaken = m->options.weaken_tier,
     };
     o->code = tsdb_open(&options, &o->db, &o->err);
     o->hash = member_manifest_hash(m, options.checkpoint_index);
@@ -164,6 +166,7 @@ void member_load_state(struct member *m)
     }
     member_compaction_forget(m);
     member_series_forget(m);
+    tier_mover_forget(m);
     member_load_settings(m);
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
     member_nodes_load(m);
@@ -262,6 +265,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     member_requests_open(m);
     member_durable_open(m);
     member_locks_open(m);
+    tier_mover_open(m);
     m->archiver = archiver_open(options);
     if (member_contradiction_text(m)[0] != '\0') {
         log_error(m->log, "node", "history-contradicted", "reason=\"%s\"",
@@ -301,6 +305,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_memory_poll(m);
         member_intake_tick(m);
         member_split_tick(m);
+        tier_mover_tick(m);
         member_checkpoint_tick(m);
         member_compaction_tick(m);
         member_retention_tick(m);
@@ -362,5 +367,6 @@ uint64_t member_deadline_ms(const struct member *m)
     at = earliest(at, member_split_deadline_ms(m));
     at = earliest(at, archiver_deadline_ms(m));
     at = earliest(at, member_locks_deadline_ms(m));
+    at = earliest(at, tier_mover_deadline_ms(m));
     return at <= m->now_ms ? m->now_ms + 1 : at;
 }

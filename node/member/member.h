@@ -85,6 +85,7 @@ struct member_tier_options {
     uint64_t retry_ms;       /* after a failed request, doubled up to 16 times that: a second */
     uint64_t look_ms;        /* between two searches for parts that are due: 10 s */
     uint64_t gather_ms;      /* a step waits so long for a checkpoint before it causes one: 10 s */
+    bool is_thorough;        /* for tests: parts that compaction could still join are due too */
 };
 
 struct member_options {

@@ -58,6 +58,7 @@
 #include "node/member/repair/member_part_repair.h"
 #include "node/member/repair/member_repair.h"
 #include "node/member/repair/member_scrub.h"
+#include "node/member/tier/tier_hooks.h"
 
 /* The options of member_open(), with defaults filled in. */
 struct member_config {
@@ -146,6 +147,7 @@ struct member {
 
     /* tier/ */
     struct tier_mover *tier;
+    struct tier_requests tier_requests;
 
     /* repair/ */
     struct member_repair repair;

@@ -475,6 +475,7 @@ void member_peer_down(struct member *m, uint64_t peer_id)
     p->connected = false;
     p->unreachable = true;
     member_forwards_lost(m, peer_id);
+    tier_mover_peer_down(m, peer_id);
     if (member_peer_at(m, p->peer_address) == 0) { /* else a new directory is there already */
         member_bootstrap_peer(m, p->peer_address, false);
     }
@@ -702,6 +703,8 @@ static void take_message(struct member *m, uint64_t peer_id,
         member_locks_message(m, peer_id, data_of(p->locks));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_TIER_REPORT:
+        tier_mover_take_report(m, peer_id, p->tier_report);
+        break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__NOT_SET:
     case _TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__CASE_IS_INT_SIZE:
         break; /* of a newer version */

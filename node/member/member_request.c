@@ -240,6 +240,8 @@ static const struct {
     {offsetof(struct member, forwarder.cancels), false},
     {offsetof(struct member, locks.listings), false},
     {offsetof(struct member, leadership.transfers), true},
+    {offsetof(struct member, tier_requests.moves), false},
+    {offsetof(struct member, tier_requests.dismissals), true},
 };
 
 enum { LIST_COUNT = sizeof lists / sizeof lists[0] };

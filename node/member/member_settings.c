@@ -87,7 +87,13 @@ void member_apply_setting(struct member *m, const struct command *command, uint6
     struct setting_change change;
     enum err_code code = settings_read_change(command->body, &change, NULL);
     CHECK(code == ERR_OK); /* the state has applied it */
+    bool was_tiering = settings_value(m->settings.values, SETTING_KEY_TIER_COLD_AFTER) != 0;
     change_setting(m, &change, index);
+    if (!was_tiering && settings_value(m->settings.values, SETTING_KEY_TIER_COLD_AFTER) != 0) {
+        log_warn(m->log, "node", "tier-on", "note=\"%s\"",
+                 "the object store will have the only live copy of old rows, and a copy of a data "
+                 "directory is no longer a backup");
+    }
     follow_settings(m);
     if (settings_needs_checkpoint(change.key)) {
         member_schedule_now(m);
@@ -114,6 +120,12 @@ static enum err_code check_change(const struct member *m, enum setting_key key,
     if (settings_value(next, SETTING_KEY_FSYNC) == 0 && standalone && of_level &&
         level == WAL_LEVEL_BYRL) {
         return err_set(e, ERR_STATE, "ts.wal.wal_level 3 needs synced logs: set fsync to on first");
+    }
+    if (key == SETTING_KEY_TIER_COLD_AFTER && settings_value(next, key) != 0 &&
+        m->options.tier.stores == NULL) {
+        return err_set(e, ERR_STATE,
+                       "ts.tier.cold_after needs an object store: start every node with "
+                       "--object-store");
     }
     if (standalone && level == WAL_LEVEL_OFF &&
         settings_value(next, SETTING_KEY_SYNCHRONOUS_COMMIT) > SETTING_COMMIT_OFF &&

@@ -6,6 +6,7 @@
 
 #include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
+#include "node/member/tier/member_tier.h"
 
 unsigned member_wal_level(const struct member *m)
 {
@@ -151,6 +152,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
     if (dst[0] == '\0') {
         archiver_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        member_tier_message(m, dst, size);
     }
     if (member_fsync_is_off(m)) {
         size_t used = strlen(dst);

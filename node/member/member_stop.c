@@ -234,6 +234,7 @@ void member_close(struct member *m)
     member_scrub_close(m);
     member_series_forget(m);
     member_checkpoint_close(m);
+    tier_mover_close(m);
     archiver_close(m->archiver);
     tsdb_close(m->db);
     member_apply_close(m);

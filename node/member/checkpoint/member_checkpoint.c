@@ -157,6 +157,7 @@ static void done_finish(struct job *job)
         return;
     }
     member_send_progress(m);
+    tier_mover_cleaned(m);
     member_schedule_reply(m, member_control(m)->checkpoint_index);
     member_apply_pump(m);
     member_memory_poll(m);
@@ -184,7 +185,9 @@ static size_t choose_kept(struct member *m, uint64_t keep[KEEP_CHECKPOINTS])
     uint64_t index = member_control(m)->checkpoint_index;
     bool given = m->replica != NULL && member_checkpoint_majority(m) < index;
     bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
-    if (m->checkpointer.index_previous == index || (full && !given)) {
+    bool obsolete = m->checkpointer.index_previous < m->checkpointer.clean_index &&
+                    !is_fetched(m, m->checkpointer.index_previous);
+    if (m->checkpointer.index_previous == index || ((full || obsolete) && !given)) {
         m->checkpointer.index_previous = 0;
     }
     if (full || !is_fetched(m, m->checkpointer.index_fetched)) {
@@ -222,6 +225,7 @@ static void done_name(struct job *job)
                 m->checkpointer.started_ms > m->snapshot.install_ended_ms &&
                 !member_part_repair_is_due(m);
     m->checkpointer.cleaning = c->keep_count > 0;
+    m->checkpointer.clean_wanted &= c->keep_count == 0;
     member_submit(m, job, LANE_APPLY, work_finish, done_finish);
 }
 
@@ -401,26 +405,42 @@ static void done_clean(struct job *job)
     }
     mem_free(c);
     if (go) {
+        tier_mover_cleaned(m);
         member_checkpoint_resume(m);
     }
 }
 
 /* What a scan kept past the last checkpoint is needed by nobody once it has ended. On a full disk
  * no other checkpoint may come that removes it: nothing changes, or that one waits for room. */
-static void clean_for_space(struct member *m)
+static void clean_between(struct member *m)
 {
     bool full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
+    bool due = m->checkpointer.clean_wanted || (full && m->now_ms >= m->checkpointer.clean_ms);
     bool writing = m->checkpointer.running && m->checkpointer.blocked == NULL;
-    if (!full || writing || m->checkpointer.cleaning || member_is_installing(m) || m->db == NULL ||
-        member_control(m)->checkpoint_index == 0 || m->now_ms < m->checkpointer.clean_ms) {
+    if (!due || writing || m->checkpointer.cleaning || member_is_installing(m) || m->db == NULL ||
+        member_control(m)->checkpoint_index == 0) {
         return;
     }
+    m->checkpointer.clean_wanted = false;
     m->checkpointer.clean_ms = m->now_ms + MEMBER_DISK_FULL_CHECKPOINT_MS;
     struct checkpoint_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->keep_count = choose_kept(m, c->keep);
     m->checkpointer.cleaning = true;
     member_submit(m, &c->job, LANE_APPLY, work_clean, done_clean);
+}
+
+void member_checkpoint_clean(struct member *m, uint64_t index)
+{
+    m->checkpointer.clean_wanted = true;
+    if (index > m->checkpointer.clean_index) {
+        m->checkpointer.clean_index = index;
+    }
+}
+
+bool member_checkpoint_is_to_clean(const struct member *m)
+{
+    return m->checkpointer.clean_wanted || m->checkpointer.cleaning;
 }
 
 bool member_checkpoint_left_files(const struct member *m)
@@ -440,7 +460,7 @@ static bool is_time_again(struct member *m)
 void member_checkpoint_tick(struct member *m)
 {
     member_truncate_tick(m);
-    clean_for_space(m);
+    clean_between(m);
     if (member_checkpoint_lacks_space(m) && is_time_again(m)) {
         member_checkpoint_again(m);
     }

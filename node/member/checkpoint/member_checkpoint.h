@@ -28,6 +28,8 @@ struct member_checkpointer {
     uint64_t index_backup;   /* kept while a backup copies it; 0: none */
     bool files_left;         /* transfers or scans may have kept files that the next one removes */
     uint64_t clean_ms;       /* a full disk starts no cleanup before this */
+    bool clean_wanted;       /* see member_checkpoint_clean() */
+    uint64_t clean_index;
     struct configuration frozen_configuration;  /* committed when it began */
     struct configuration durable_configuration; /* of the checkpoint in the control file */
     struct member_truncation truncation;
@@ -53,6 +55,11 @@ bool member_checkpoint_is_running(const struct member *m);
 bool member_checkpoint_is_blocked(const struct member *m);
 /* Obsolete files are being removed, so no new file may appear. */
 bool member_checkpoint_is_cleaning(const struct member *m);
+/* Removes obsolete files soon, without a checkpoint. The manifest before the newest goes too, if it
+ * is older than 'index' and no peer needs it. */
+void member_checkpoint_clean(struct member *m, uint64_t index);
+/* Such a cleanup is due, or any cleanup is running. */
+bool member_checkpoint_is_to_clean(const struct member *m);
 /* The state was loaded from a checkpoint with this configuration. */
 void member_checkpoint_loaded(struct member *m, const struct configuration *c);
 

@@ -31,6 +31,7 @@ void member_checkpoint_propose(struct member *m)
 {
     struct buf body = {0};
     member_checkpoint_body(m, &body);
+    tier_mover_put_steps(m, &body);
     member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(&body));
     buf_deinit(&body);
     m->schedule.index_proposed = member_last_proposed(m);
@@ -52,7 +53,10 @@ static bool is_due(struct member *m)
         m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* only memory has it: a start would miss it */
     }
-    bool vacuums = tsdb_vacuum_is_running(m->db);
+    if (tier_mover_wants_checkpoint(m)) {
+        return true;
+    }
+    bool vacuums = tsdb_vacuum_is_running(m->db) && !tier_mover_delays_vacuum(m);
     bool plans = vacuums && tsdb_compaction_index(m->db) == 0 && !tsdb_vacuum_awaits_thaw(m->db);
     if (plans || (vacuums && member_compaction_that_joins(m) != 0)) {
         return true; /* each checkpoint takes one step of the vacuum */
@@ -195,5 +199,5 @@ bool member_schedule_is_urgent(const struct member *m)
 {
     return m->now_ms >= m->schedule.next_ms || m->schedule.requests.first != NULL ||
            m->schedule.index_needed > member_control(m)->checkpoint_index ||
-           tsdb_vacuum_is_running(m->db);
+           tsdb_vacuum_is_running(m->db) || tier_mover_hurries(m);
 }

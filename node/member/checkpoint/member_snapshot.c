@@ -474,6 +474,8 @@ static void work_swap_state(struct job *job)
         .dir = storage_tsdb_dir(m->storage),
         .checkpoint_index = j->control.checkpoint_index,
         .weaken = m->options.weaken_state,
+        .cold = m->options.tier.cold,
+        .tier_weaken = m->options.weaken_tier,
         .key_cache_size = member_memory_key_cache_size(m),
     };
     tsdb_close(j->before);

@@ -7,6 +7,8 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
+enum { FORWARD_TIER = 256 }; /* a kind that no command has */
+
 /* --- handing requests to the leader --- */
 
 static uint64_t leader_connected(const struct member *m)
@@ -104,6 +106,16 @@ void member_forward_read(struct member *m, struct member_request *r)
         return;
     }
     send_forward(m, leader, 0, (struct bytes){0}, &m->reads.forwarded, r);
+}
+
+void member_forward_tier(struct member *m, struct bytes request, struct member_request *r)
+{
+    uint64_t leader = leader_connected(m);
+    if (leader == 0) {
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
+        return;
+    }
+    send_forward(m, leader, FORWARD_TIER, request, &m->forwarder.commands, r);
 }
 
 /* --- commands that wait while the leader is overdue --- */
@@ -310,6 +322,8 @@ void member_take_forward(struct member *m, uint64_t peer_id,
         r->only_index = true;
         r->peer = peer_id;
         member_raft_read(m, r);
+    } else if (forward->kind == FORWARD_TIER) {
+        tier_requests_take(m, request, r);
     } else {
         take_command(m, request, NULL, r);
     }

@@ -31,6 +31,8 @@ void member_forward(struct member *m, const struct command *command, struct memb
 bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r);
 uint64_t member_forward_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_forward_read(struct member *m, struct member_request *r);
+/* For a request of member_tier.h. */
+void member_forward_tier(struct member *m, struct bytes request, struct member_request *r);
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
 void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);

@@ -631,6 +631,13 @@ void member_part_repair_tick(struct member *m)
     }
 }
 
+void member_part_repair_again(struct member *m)
+{
+    if (m->part_repair != NULL) {
+        m->part_repair->again_ms = m->now_ms;
+    }
+}
+
 bool member_part_repair_is_due(const struct member *m)
 {
     return m->part_repair != NULL && (m->part_repair->state != PART_IDLE || m->part_repair->seen);

@@ -16,6 +16,8 @@ struct part_repair;
 /* A peer reports that the copy of this part that we sent is corrupt. */
 void member_suspect(struct member *m, const char *part);
 void member_part_repair_tick(struct member *m);
+/* A file has arrived by another way: looks at the waiting parts at once. */
+void member_part_repair_again(struct member *m);
 /* A part is corrupt or suspect. */
 bool member_part_repair_is_due(const struct member *m);
 /* Lists the parts that no reachable node has had intact for a minute. Returns

@@ -60,7 +60,7 @@ struct member_tier_status {
 
     /* As the leader sees it. A follower repeats the leader's last report. */
     struct tier_blocker blockers[TIER_WORK_COUNT];
-    uint64_t damaged_count; /* cold parts whose objects are missing or wrong */
+    uint64_t damaged_count;     /* cold parts whose objects are missing or wrong */
     struct tier_amount orphans; /* objects that the log does not know, at the last listing */
     uint64_t foreign_claims[MEMBER_TIER_CLAIMS_MAX]; /* shown as 16 hexadecimal digits */
     size_t foreign_claim_count;
@@ -77,17 +77,17 @@ void member_tier_status(const struct member *m, struct member_tier_status *out);
 const char *tier_cause_name(enum tier_cause cause); /* "no_store"; "" for TIER_UNBLOCKED */
 /* NULL without --object-store. */
 struct cold_store *member_cold_store(const struct member *m);
+/* For the node's status: damage in the store, or the first blocker. "": there is none. */
+void member_tier_message(const struct member *m, char *dst, size_t size);
 
 /* The requests work on any node, and need an administrator as r->actor. They have no time limit
  * but r->deadline_ms. ERR_UNAVAILABLE, ERR_UNKNOWN_OUTCOME: the leader changed or the store fails,
  * and the request can be repeated. ERR_STATE: something else blocks, which the text names. */
 
-/* Takes a checkpoint, and replies when no part is due and no connected member keeps the file of a
- * cold part. reply->result.rows is the number of parts that became cold meanwhile. */
+/* Takes a checkpoint. Replies when the parts that it leaves due are cold, no connected member keeps
+ * their files, and nothing waits to be thawed or copied. reply->result.rows is the number of parts
+ * that became cold meanwhile. */
 void member_tier_now(struct member *m, struct member_request *r);
-/* For VACUUM (COLD): replies when the cold parts with dead rows are thawed. A plain vacuum then
- * rewrites them. reply->result.rows is their number. */
-void member_tier_thaw(struct member *m, struct member_request *r);
 /* Lets deleting go on despite a foreign claim (rule O11). ERR_NOT_FOUND: it is not listed. */
 void member_tier_dismiss(struct member *m, uint64_t claim, struct member_request *r);
 

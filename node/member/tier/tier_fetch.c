@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/member/tier/tier_fetch.h"
+
+#include <inttypes.h>
+
+#include "node/member/member_internal.h"
+#include "node/member/tier/tier_mover.h"
+#include "tsdb/store/cold_transfer.h"
+
+enum {
+    SUSPECTS_MAX = TIER_NOTES_MAX / 2, /* the rest is left for orders */
+    DOUBLINGS_MAX = 12,
+};
+
+static const struct cold_key *key_of(const struct tier_item *item)
+{
+    return &item->object.location.key;
+}
+
+static struct tier_item *find_item(struct tier_fetcher *f, const struct cold_key *key)
+{
+    for (size_t i = 0; i < f->count; i++) {
+        if (cold_key_equal(key_of(&f->items[i]), key)) {
+            return &f->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* NULL: there are too many. */
+static struct tier_item *add_item(struct tier_fetcher *f, const struct tier_object *object,
+                                  size_t count_max)
+{
+    struct tier_item *item = find_item(f, &object->location.key);
+    if (item == NULL && f->count < count_max) {
+        f->items = mem_grow(f->items, &f->capacity, f->count + 1, sizeof *f->items);
+        item = &f->items[f->count++];
+        *item = (struct tier_item){.object = *object};
+    }
+    return item;
+}
+
+static bool is_upload(const struct member *m, const struct tier_object *o)
+{
+    const struct tier_upload *u = tier_state_find_upload(m->tier->state, &o->place);
+    return u != NULL && cold_key_equal(&u->key, &o->location.key);
+}
+
+/* --- what is wanted --- */
+
+void tier_fetch_suspect(struct member *m, const struct tier_object *object)
+{
+    struct tier_item *item = add_item(&m->tier->fetcher, object, SUSPECTS_MAX);
+    if (item != NULL && (item->facts & TIER_FACT_DAMAGED) == 0) {
+        item->is_suspect = true;
+        tier_mover_wake(m);
+    }
+}
+
+static void want(struct member *m, const struct tier_object *object, unsigned facts)
+{
+    if (tier_mover_part(m, object) == NULL && !is_upload(m, object)) {
+        return; /* this node lags, or the list is outdated */
+    }
+    struct tier_item *item = add_item(&m->tier->fetcher, object, TIER_NOTES_MAX);
+    if (item != NULL) {
+        item->wanted |= facts & (TIER_FACT_VERIFIED | TIER_FACT_FILE);
+    }
+}
+
+static void collect_wishes(struct member *m)
+{
+    struct tier_mover *t = m->tier;
+    for (size_t i = 0; i < t->fetcher.count; i++) {
+        t->fetcher.items[i].wanted = 0;
+    }
+    const struct tier_report *leader = tier_mover_leader(m);
+    for (size_t i = 0; leader != NULL && i < leader->orders.count; i++) {
+        want(m, &leader->orders.items[i].object, leader->orders.items[i].facts);
+    }
+    for (size_t i = 0; i < t->cooler.count; i++) {
+        struct tier_object source;
+        if (tier_cooling_source(m, i, &source)) {
+            want(m, &source, TIER_FACT_FILE);
+        }
+    }
+    for (size_t i = 0; i < t->surveyor.last.unverified.count; i++) {
+        want(m, &t->surveyor.last.unverified.items[i], TIER_FACT_VERIFIED);
+    }
+    for (size_t i = 0; i < t->version->parts->thawed_count; i++) {
+        const struct part *file = t->version->parts->thawed[i];
+        struct tier_place place = tier_place_of(part_info(file));
+        const struct tier_part *p = tier_state_find(t->state, &place);
+        if (p != NULL && part_is_damaged(file)) {
+            struct tier_object object = tier_object_of(p->part);
+            want(m, &object, TIER_FACT_FILE);
+        }
+    }
+    struct cold_key key;
+    while (member_cold_store(m) != NULL && cold_store_take_damaged(member_cold_store(m), &key)) {
+        const struct tier_part *p = tier_state_find_key(t->state, &key);
+        if (p != NULL) {
+            struct tier_object object = tier_object_of(p->part);
+            tier_fetch_suspect(m, &object);
+        }
+    }
+}
+
+/* A file stays while it is wanted or is the last copy. It also stays until this node has applied
+ * whatever ended the order, which may be the thaw. */
+static bool must_hold(const struct member *m, struct tier_item *item)
+{
+    if ((item->wanted & TIER_FACT_FILE) != 0 || (item->facts & TIER_FACT_DAMAGED) != 0) {
+        item->index_unordered = 0;
+        return true;
+    }
+    const struct tier_report *leader = tier_mover_leader(m);
+    if (item->is_held && item->index_unordered == 0 && leader != NULL) {
+        item->index_unordered = leader->log_index;
+    }
+    return item->is_held &&
+           (item->index_unordered == 0 || m->applied_index < item->index_unordered);
+}
+
+static void follow_hold(struct member *m, struct tier_item *item)
+{
+    bool holds = tier_mover_part(m, &item->object) != NULL && must_hold(m, item);
+    if (holds == item->is_held) {
+        return;
+    }
+    tsdb_tier_hold_file(m->db, key_of(item), holds);
+    item->is_held = holds;
+    item->file_is_checked = false;
+    item->facts &= ~(unsigned)TIER_FACT_FILE;
+    if (!holds) {
+        member_checkpoint_clean(m, 0);
+    }
+}
+
+static unsigned compare_own_part(const struct member *m, const struct tier_item *item)
+{
+    const struct part *p = tier_place_find(m->tier->version->parts, &item->object.place);
+    if (p == NULL || !is_upload(m, &item->object)) {
+        return 0;
+    }
+    return hash128_equal(part_info(p)->hash, key_of(item)->hash) ? TIER_FACT_SAME
+                                                                 : TIER_FACT_DIFFERENT;
+}
+
+/* False: the item is no longer needed. */
+static bool follow_item(struct member *m, struct tier_item *item)
+{
+    bool is_cold = tier_mover_part(m, &item->object) != NULL;
+    follow_hold(m, item);
+    if (!is_cold && !is_upload(m, &item->object)) {
+        return false;
+    }
+    if ((item->facts & TIER_FACT_VERIFIED) != 0 && !item->is_told) {
+        item->is_told = true;
+        tsdb_tier_set_verified(m->db, key_of(item));
+        if (is_cold) {
+            member_checkpoint_clean(m, 0);
+        }
+    }
+    return !is_cold || item->wanted != 0 || item->is_suspect || item->is_held;
+}
+
+void tier_fetch_tick(struct member *m)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
+    struct tier_report *report = &m->tier->report;
+    collect_wishes(m);
+    report->notes.count = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < f->count; i++) {
+        struct tier_item item = f->items[i];
+        if (follow_item(m, &item)) {
+            f->items[count++] = item;
+            tier_notes_add(&report->notes, &item.object, item.facts | compare_own_part(m, &item));
+        }
+    }
+    f->count = count;
+    const char *name = member_hard(m)->name;
+    report->trouble = (struct tier_blocker){0};
+    if (m->options.tier.stores == NULL) {
+        tier_block(&report->trouble, TIER_NO_STORE, name, "%s " TIER_NO_STORE_TEXT, name);
+    }
+    tier_chores_block(m, TIER_CHORE_FETCH, &report->trouble);
+    if (f->lacks_space && count > 0) {
+        tier_block(&report->trouble, TIER_NO_SPACE, name,
+                   "%s has too little disk space to download and rewrite a cold part", name);
+    }
+}
+
+void tier_fetch_forget(struct member *m)
+{
+    m->tier->fetcher.count = 0;
+    m->tier->fetcher.is_task_void = true;
+}
+
+void tier_fetch_deinit(struct tier_fetcher *f)
+{
+    cold_download_close(f->task.download);
+    mem_free(f->items);
+}
+
+/* --- the chore --- */
+
+static bool is_damage_recent(const struct member *m, const struct tier_item *item)
+{
+    unsigned doublings = item->damage_count < DOUBLINGS_MAX ? item->damage_count : DOUBLINGS_MAX;
+    return m->now_ms < item->damaged_ms + (m->options.tier.retry_ms << doublings);
+}
+
+/* TIER_FETCH_CANCEL: the item needs nothing now. */
+static enum tier_fetch_kind choose_kind(const struct member *m, const struct tier_item *item)
+{
+    bool is_damaged = (item->facts & TIER_FACT_DAMAGED) != 0;
+    unsigned missing = item->wanted & ~item->facts;
+    if (item->is_held && !item->file_is_checked) {
+        return TIER_FETCH_CHECK;
+    }
+    if (is_damaged && (!item->is_held || is_damage_recent(m, item))) {
+        return TIER_FETCH_CANCEL;
+    }
+    if ((missing & TIER_FACT_FILE) != 0 && item->is_held) {
+        return TIER_FETCH_FILE;
+    }
+    return (missing & TIER_FACT_VERIFIED) != 0 || item->is_suspect || is_damaged
+               ? TIER_FETCH_VERIFY
+               : TIER_FETCH_CANCEL;
+}
+
+static void begin_task(struct member *m, const struct tier_item *item, enum tier_fetch_kind kind)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
+    f->is_task_void = false;
+    f->task.kind = kind;
+    f->task.object = item->object;
+    if (kind == TIER_FETCH_CHECK) {
+        f->task.info = *part_info(tier_mover_part(m, &item->object)->part);
+        return;
+    }
+    f->task.download = cold_download_open(&(struct cold_download_options){
+        .location = item->object.location,
+        .size = item->object.size,
+        .dir = kind == TIER_FETCH_FILE ? storage_tsdb_dir(m->storage) : NULL,
+        .io = storage_io(m->storage),
+    });
+}
+
+static bool prepare_fetch(struct member *m)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
+    if (f->task.download != NULL) {
+        const struct tier_item *item = find_item(f, &f->task.object.location.key);
+        bool takes_space = f->task.kind == TIER_FETCH_FILE && member_disk_space_is_tight(m);
+        if (f->is_task_void || item == NULL || choose_kind(m, item) != f->task.kind ||
+            takes_space) {
+            f->task.kind = TIER_FETCH_CANCEL;
+        }
+        return true;
+    }
+    f->lacks_space = false;
+    for (size_t i = 0; i < f->count; i++) {
+        enum tier_fetch_kind kind = choose_kind(m, &f->items[i]);
+        /* The rewrite of a thawed part takes as much again. */
+        if (kind == TIER_FETCH_FILE &&
+            (member_disk_space_is_tight(m) ||
+             !member_disk_space_beside(m, 2 * f->items[i].object.size))) {
+            f->lacks_space = true;
+        } else if (kind != TIER_FETCH_CANCEL) {
+            begin_task(m, &f->items[i], kind);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_intact_file(const struct tier_site *site, const struct part_info *info)
+{
+    struct part *p = NULL;
+    struct err e;
+    bool is_intact =
+        part_open(site->io, site->dir, info, &p, &e) == ERR_OK && part_verify(p, &e) == ERR_OK;
+    part_close(p);
+    return is_intact;
+}
+
+static enum err_code work_fetch(struct member *m, const struct tier_site *site, struct err *e)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
+    struct cold_progress progress = {0};
+    enum err_code code = ERR_OK;
+    if (f->task.kind == TIER_FETCH_CHECK) {
+        progress.done = has_intact_file(site, &f->task.info);
+    } else if (f->task.kind != TIER_FETCH_CANCEL) {
+        code = cold_download_step(f->task.download, &site->place, &progress, e);
+    }
+    f->task.size = progress.size;
+    f->task.is_done = code == ERR_OK && progress.done;
+    if (f->task.is_done || f->task.kind == TIER_FETCH_CANCEL ||
+        (code != ERR_OK && code != ERR_UNAVAILABLE)) {
+        cold_download_close(f->task.download);
+        f->task.download = NULL;
+    }
+    return code;
+}
+
+static void take_damage(struct member *m, struct tier_item *item, const struct err *e)
+{
+    if ((item->facts & TIER_FACT_DAMAGED) == 0) {
+        char key[COLD_KEY_TEXT_SIZE];
+        cold_key_text(key_of(item), key);
+        log_error(m->log, "node", "tier-object-damaged", "key=%s size=%" PRIu64 " reason=\"%s\"",
+                  key, item->object.size, e->text);
+    }
+    item->facts = (item->facts & TIER_FACT_FILE) | TIER_FACT_DAMAGED;
+    item->is_suspect = false;
+    item->damage_count++;
+    item->damaged_ms = m->now_ms;
+}
+
+static void finish_fetch(struct member *m, enum err_code code, const struct err *e)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
+    struct tier_item *item = find_item(f, &f->task.object.location.key);
+    m->tier->counters.downloaded_size += f->task.size;
+    if (item == NULL || f->is_task_void) {
+        return;
+    }
+    if (code == ERR_CORRUPT) {
+        take_damage(m, item, e);
+    } else if (f->task.kind == TIER_FETCH_CHECK) {
+        item->file_is_checked = item->is_held;
+    } else if (f->task.is_done) {
+        item->facts = (item->facts & TIER_FACT_FILE) | TIER_FACT_VERIFIED;
+        item->is_suspect = false;
+    }
+    if (f->task.is_done && f->task.kind != TIER_FETCH_VERIFY && item->is_held) {
+        item->facts |= TIER_FACT_FILE;
+        member_part_repair_again(m);
+    }
+}
+
+const struct tier_chore_ops tier_fetch_chore = {prepare_fetch, work_fetch, finish_fetch};

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Walks all parts in the pool, and leaves the loop a short list of what tiering has to do.
+ *
+ * A survey describes one version of the state and may be outdated, so its users look each part up
+ * again. A new one follows every checkpoint and cleanup, and otherwise every look_ms. */
+#ifndef TIDEMARK_NODE_MEMBER_TIER_TIER_SURVEY_H
+#define TIDEMARK_NODE_MEMBER_TIER_TIER_SURVEY_H
+
+#include "node/member/tier/tier_report.h"
+#include "tsdb/tsdb_tier.h"
+
+enum { TIER_SURVEY_MAX = 64, TIER_PARENTS_MAX = 8 };
+
+/* The first parts of a kind, and the amount of all. */
+struct tier_sample {
+    struct tier_object items[TIER_SURVEY_MAX];
+    size_t count;
+    struct tier_amount all;
+};
+
+struct tier_survey {
+    uint64_t checkpoint_index; /* that was complete here when the survey began */
+    bool is_thorough;
+
+    struct tsdb_tier_due due;
+    struct tier_place due_places[TIER_SURVEY_MAX];
+    size_t due_count;
+    /* Parts that are due, are being uploaded or wait for a merge begin at or after this index.
+     * UINT64_MAX: there is none. */
+    uint64_t index_pending;
+
+    struct tier_sample thaws, borrowed, unverified;
+    bool vacuum_waits;                  /* for a thaw */
+    uint64_t parents[TIER_PARENTS_MAX]; /* the clusters of the borrowed keys */
+    size_t parent_count;
+    bool has_own_key;
+    struct cold_key own_key; /* of any cold part that is not borrowed */
+
+    uint64_t index_cooled;  /* the last checkpoint that gave a part its key */
+    uint64_t index_retired; /* the last one that retired a key that is not released; 0: none */
+    uint64_t files_index;   /* as in struct tier_report */
+    struct tier_amount cold, uploading, thawed, retired, released;
+};
+
+struct tier_surveyor {
+    struct tier_survey last;
+    bool is_running;
+    bool is_stale;
+    uint64_t next_ms;
+    uint64_t index_cleaned; /* tsdb_tier_index_needed() after the last cleanup */
+    uint64_t clean_index;   /* the files of older checkpoints were last asked to go for this one */
+    uint64_t clean_ms;      /* they are not asked again before this */
+};
+
+/* Starts a survey if one is due. Asks for a cleanup while files or kept manifests delay tiering. */
+void tier_survey_tick(struct member *m);
+
+#endif

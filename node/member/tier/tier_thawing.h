@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The leader's choice of cold parts to thaw, so that compaction can rewrite them.
+ *
+ * It orders their files, and thaws a part once a majority has its file (rule O7). It also waits for
+ * the other members while their downloads work, and for every member that lacks disk space.
+ *
+ * A part with damaged objects is thawed as soon as one member has its file (O15). Part repair then
+ * spreads the file, and the rewritten part cools under a new key. */
+#ifndef TIDEMARK_NODE_MEMBER_TIER_TIER_THAWING_H
+#define TIDEMARK_NODE_MEMBER_TIER_TIER_THAWING_H
+
+#include "node/member/tier/tier_report.h"
+
+enum {
+    TIER_THAWS_MAX = 4, /* parts that are ordered or thawed, other than for a repair */
+    TIER_REPAIRS_MAX = 16,
+};
+
+struct tier_thaw {
+    struct tier_object object;
+    bool is_repair;
+};
+
+struct tier_thawer {
+    struct tier_thaw chosen[TIER_THAWS_MAX + TIER_REPAIRS_MAX];
+    size_t count;
+};
+
+/* Chooses parts, gives orders, counts the damaged parts, and finds what blocks. */
+void tier_thawing_tick(struct member *m);
+void tier_thawing_put_steps(const struct member *m, struct buf *steps);
+
+#endif
