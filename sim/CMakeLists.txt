@@ -13,3 +13,5 @@ tidemark_add_ctest(sim.alone sim 600 simulator --nodes 1 --share 0/4)
 tidemark_add_ctest(sim.tables sim 600 simulator --tables --share 0/5)
 # Materialized views; the same.
 tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
+# Cold parts; the same.
+tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "sim/lost_tail.h"
+#include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
 #include "tsdb/tsdb_install.h"
@@ -117,8 +118,8 @@ static void empty_disk(struct node *n)
 static void step_clock(struct world *w)
 {
     struct node *n = any_node(w);
-    uint64_t most_us =
-        w->downsampler != NULL ? WORLD_SMALL_CLOCK_STEP_MS * WORLD_MS : 3600 * WORLD_SECOND;
+    bool expires = w->downsampler != NULL || w->tiering != NULL;
+    uint64_t most_us = expires ? WORLD_SMALL_CLOCK_STEP_MS * WORLD_MS : 3600 * WORLD_SECOND;
     w->wall_offset_us[n->number] =
         (int64_t)random_below(&w->random, 2 * most_us) - (int64_t)most_us;
 }
@@ -130,6 +131,9 @@ static bool others_are_well(const struct world *w, const struct node *except)
 {
     if (w->node_count == 1) {
         return false; /* there are none to repair it */
+    }
+    if (tiering_has_damage(w)) {
+        return false;
     }
     for (size_t i = 0; i < w->node_count; i++) {
         const struct node *n = &w->nodes[i];

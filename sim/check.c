@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "node/member/member_invariants.h"
 #include "proto/wire.h"
+#include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "tsdb/tsdb_install.h"
 
@@ -180,6 +181,7 @@ void check_step(struct node *n)
     archivist_check_step(n);
     shop_check_step(n);
     downsampler_check_step(n);
+    tiering_check_step(n, &s);
     check_cut(n, &s);
     note_repaired(n, &s);
 }

@@ -215,7 +215,7 @@ static void ask(struct client *c)
     switch (c->task) {
     case SET_INTERVAL:
         wire_put_str(&body, 1, "ts.wal.checkpoint_interval");
-        wire_put_str(&body, 2, "3s");
+        wire_put_str(&body, 2, c->world->tiering != NULL ? "1s" : "3s");
         propose(c, COMMAND_SET_SETTING, &body);
         break;
     case SET_RULE:
@@ -524,7 +524,7 @@ static void start_task(struct client *c)
 {
     struct world *w = c->world;
     bool ending = w->now_us + SETTLE_MS * WORLD_MS >= w->end_us;
-    if (ending) {
+    if (ending || w->tiering != NULL) {
         c->next_us = UINT64_MAX;
     } else if ((w->shop != NULL || w->downsampler != NULL) && !w->calm &&
                random_chance(&w->random, 3, 4)) {

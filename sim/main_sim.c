@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--weaken RULE]
- * [--tables | --rollups] [--verbose]: runs seeds one after the other (of N shares the I-th), ends with the
+ * [--tables | --rollups | --tier] [--verbose]: runs seeds one after the other (of N shares the I-th), ends with the
  * totals; the first violation ends the run. --nodes 1 plays a node alone. --weaken
  * takes a rule out (member_weaken.h): some seed should fail. In the environment,
  * TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds and --first.
- * --tables runs the SQL clients of shop.c in place of the other transactions, and
- * --rollups the materialized views of downsampler.c. */
+ * --tables runs the SQL clients of shop.c in place of the other transactions, 
+ * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +13,7 @@
 
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/tier/tiering.h"
 #include "sim/world.h"
 
 enum { SEEDS_DEFAULT = 500 };
@@ -131,6 +132,59 @@ static void print_rollups(const struct rollup_counts *c)
                  c->stored);
 }
 
+/* Sums of tiering, and the seeds in which each of the first three happened. */
+struct tier_total {
+    struct tier_counts sum;
+    uint64_t reading_seeds, thawing_seeds, deleting_seeds;
+};
+
+static void add_tier(struct tier_total *total, const struct tier_counts *one)
+{
+    struct tier_counts *sum = &total->sum;
+    sum->changes += one->changes;
+    sum->unknown += one->unknown;
+    sum->queries += one->queries;
+    sum->audits += one->audits;
+    sum->compared += one->compared;
+    sum->cooled += one->cooled;
+    sum->thawed += one->thawed;
+    sum->deleted += one->deleted;
+    sum->fetches += one->fetches;
+    sum->outages += one->outages;
+    sum->late_requests += one->late_requests;
+    sum->damaged_objects += one->damaged_objects;
+    sum->backups += one->backups;
+    sum->restores += one->restores;
+    sum->salvages += one->salvages;
+    sum->clones += one->clones;
+    total->reading_seeds += one->fetches > 0 ? 1 : 0;
+    total->thawing_seeds += one->thawed > 0 ? 1 : 0;
+    total->deleting_seeds += one->deleted > 0 ? 1 : 0;
+}
+
+/* False: the seeds have tested too little. */
+static bool print_tier(const struct tier_total *t, uint64_t seed_count)
+{
+    enum { SEEDS_MIN = 8 };
+    const struct tier_counts *c = &t->sum;
+    (void)printf("tiering: changes %" PRIu64 " (unknown %" PRIu64 ") queries %" PRIu64
+                 " checkpoints read %" PRIu64 " rows compared %" PRIu64 "; cooled %" PRIu64
+                 " fetches %" PRIu64 " (in %" PRIu64 " seeds) thawed %" PRIu64 " (in %" PRIu64
+                 ") deleted %" PRIu64 " (in %" PRIu64 "); outages %" PRIu64
+                 " late requests %" PRIu64 " damaged objects %" PRIu64 "; backups %" PRIu64
+                 " restores %" PRIu64 " salvages %" PRIu64 " clones %" PRIu64 "\n",
+                 c->changes, c->unknown, c->queries, c->audits, c->compared, c->cooled, c->fetches,
+                 t->reading_seeds, c->thawed, t->thawing_seeds, c->deleted, t->deleting_seeds,
+                 c->outages, c->late_requests, c->damaged_objects, c->backups, c->restores,
+                 c->salvages, c->clones);
+    if (seed_count >= SEEDS_MIN &&
+        (2 * t->thawing_seeds < seed_count || 2 * t->deleting_seeds < seed_count)) {
+        (void)puts("FAILED: fewer than half of the seeds have thawed a part or deleted a key");
+        return false;
+    }
+    return true;
+}
+
 static uint64_t number_of(const char *text)
 {
     char *end = NULL;
@@ -151,6 +205,8 @@ struct arguments {
     unsigned weaken;
     unsigned weaken_state;
     unsigned weaken_sql;
+    unsigned weaken_tier;
+    bool tier;
     bool tables;
     bool rollups;
     bool verbose;
@@ -162,10 +218,12 @@ static bool weaken(struct arguments *a, const char *name)
     unsigned of_member = world_weaken_named(name);
     unsigned of_state = world_weaken_state_named(name);
     unsigned of_sql = world_weaken_sql_named(name);
+    unsigned of_tier = tiering_weaken_named(name);
+    a->weaken_tier |= of_tier;
     a->weaken |= of_member;
     a->weaken_state |= of_state;
     a->weaken_sql |= of_sql;
-    return MEMBER_CAN_WEAKEN != 0 && (of_member | of_state | of_sql) != 0;
+    return MEMBER_CAN_WEAKEN != 0 && (of_member | of_state | of_sql | of_tier) != 0;
 }
 
 static bool set_flag(struct arguments *a, const char *name)
@@ -173,10 +231,12 @@ static bool set_flag(struct arguments *a, const char *name)
     bool is_verbose = strcmp(name, "--verbose") == 0;
     bool is_tables = strcmp(name, "--tables") == 0;
     bool is_rollups = strcmp(name, "--rollups") == 0;
+    bool is_tier = strcmp(name, "--tier") == 0;
+    a->tier |= is_tier;
     a->rollups |= is_rollups;
     a->verbose |= is_verbose;
     a->tables |= is_tables;
-    return is_verbose || is_tables || is_rollups;
+    return is_verbose || is_tables || is_rollups || is_tier;
 }
 
 static bool parse(int argc, char **argv, struct arguments *a)
@@ -220,15 +280,16 @@ int main(int argc, char **argv)
 {
     struct arguments a;
     if (!parse(argc, argv, &a)) {
-        (void)fprintf(stderr,
-                      "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] "
-                      "[--weaken RULE (debug builds)] [--tables | --rollups] [--verbose]\n");
+        (void)fprintf(
+            stderr, "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] "
+                    "[--weaken RULE (debug builds)] [--tables | --rollups | --tier] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
     struct shop_counts shop_total = {0};
     struct rollup_counts rollup_total = {0};
-    bool is_general = !a.tables && !a.rollups;
+    struct tier_total tier_total = {0};
+    bool is_general = !a.tables && !a.rollups && !a.tier;
     uint64_t run = 0;
     for (uint64_t seed = a.first + a.share; seed < a.first + a.seeds; seed += a.shares) {
         struct world_options options = {
@@ -244,11 +305,14 @@ int main(int argc, char **argv)
             .locks = is_general,
             .tables = a.tables,
             .rollups = a.rollups,
+            .tier = a.tier,
+            .weaken_tier = a.weaken_tier,
             .nodes = (size_t)a.nodes,
         };
         struct world *w = world_create(&options);
         world_run(w);
         add(&total, &w->counts);
+        add_tier(&tier_total, &w->tier_counts);
         add_shop(&shop_total, &w->shop_counts);
         add_rollups(&rollup_total, &w->rollup_counts);
         world_destroy(w);
@@ -262,6 +326,9 @@ int main(int argc, char **argv)
     }
     if (a.rollups) {
         print_rollups(&rollup_total);
+    }
+    if (a.tier && !print_tier(&tier_total, run)) {
+        return 1;
     }
     (void)printf("%" PRIu64 " passed, 0 failed\n", run);
     return run > 0 ? 0 : 1;

@@ -11,6 +11,7 @@
 #include "node/member/member_weaken.h"
 #include "proto/cluster_version.h"
 #include "sim/links.h"
+#include "sim/tier/tiering.h"
 #include "sim/world.h"
 
 static uint64_t now_ms(const struct node *n)
@@ -98,7 +99,7 @@ void node_open(struct world *w, size_t number)
 static void set_clocks(struct node *n)
 {
     fake_disk_set_monotonic(n->disk, n->world->now_us);
-    fake_disk_set_wall(n->disk, (int64_t)n->world->now_us + n->world->wall_offset_us[n->number]);
+    fake_disk_set_wall(n->disk, world_wall_us(n->world) + n->world->wall_offset_us[n->number]);
 }
 
 /* A random seed tolerates no loss. So a node that has really lost a part of its log waits for the
@@ -145,6 +146,7 @@ static void open_member(struct node *n)
         .cluster_version_new = w->versions == WORLD_NEWEST ? CLUSTER_VERSION_MAX : 0,
         .cluster_version_max = n->old_program ? CLUSTER_VERSION_1 : 0,
     };
+    tiering_node_starting(n, &options);
     n->member = member_open(&options, now_ms(n));
 }
 
@@ -170,7 +172,7 @@ static bool open_directory(struct node *n)
     struct storage_options options = {
         .io = fake_disk_io(n->disk),
         .log = n->world->verbose ? &n->log : NULL,
-        .dir = "/data",
+        .dir = n->world->data_dir,
         .name = n->name,
         .segment_size = WORLD_SEGMENT_SIZE,
         .recovery_mode = -1,
@@ -230,6 +232,15 @@ void node_start(struct node *n)
     open_member(n);
 }
 
+/* As in node/host, only two lanes may wait for the object store. */
+static void work_on(struct job *job)
+{
+    bool may_wait = job->lane == LANE_TIER || job->lane == LANE_COLD;
+    struct cold_wait before = cold_wait_set((struct cold_wait){.is_forbidden = !may_wait});
+    job->work(job);
+    (void)cold_wait_set(before);
+}
+
 static void give_back(struct job_queue *jobs)
 {
     struct job *job;
@@ -250,7 +261,7 @@ static void drop_jobs(struct node *n)
             struct job *job;
             while ((job = job_queue_pop(&n->lanes[i])) != NULL) {
                 any = true;
-                job->work(job);
+                work_on(job);
                 job->done(job);
             }
         }
@@ -268,6 +279,7 @@ static void end_process(struct node *n)
         clients_node_lost(w, n);
         member_close(n->member);
         n->member = NULL;
+        tiering_node_ended(n);
     }
     n->hard = *storage_hard(n->storage);
     n->control = *storage_control(n->storage);
@@ -410,7 +422,7 @@ static bool run_lane(struct node *n, size_t lane)
     n->working[lane] = n->lanes[lane];
     n->lanes[lane] = (struct job_queue){0};
     for (struct job *job = n->working[lane].first; job != NULL; job = job->next) {
-        job->work(job);
+        work_on(job);
     }
     if (lane == LANE_LOG) {
         storage_sync(n->storage);

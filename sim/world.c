@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/tier/tier_script.h"
 #include "sql/session/sql_trial.h"
 
 enum {
@@ -24,6 +25,8 @@ enum {
     SHORT_HEAL_SECONDS = 1,
     SHORT_COMMITS_MIN = 120,
     LONG_SEED_PERIOD = 61,
+    TIER_FAULT_SECONDS = 12,
+    TIER_FAULT_SECONDS_MAX = 30,
 };
 
 void world_fail(struct world *w, const char *format, ...)
@@ -35,8 +38,9 @@ void world_fail(struct world *w, const char *format, ...)
     va_start(args, format);
     (void)vfprintf(stderr, format, args);
     va_end(args);
+    const char *mode = w->tiering != NULL ? " --tier" : "";
     (void)fprintf(stderr, "\nreplay: simulator --first %" PRIu64 " --seeds 1%s --verbose\n",
-                  w->seed, w->shop != NULL ? " --tables" : "");
+                  w->seed, w->shop != NULL ? " --tables" : mode);
     abort();
 }
 
@@ -56,6 +60,22 @@ void world_say(struct world *w, const char *format, ...)
 bool world_is_healing(const struct world *w)
 {
     return w->now_us >= w->fault_end_us;
+}
+
+int64_t world_wall_us(const struct world *w)
+{
+    return w->tiering == NULL ? (int64_t)w->now_us
+                              : (WORLD_TIER_EPOCH_S * (int64_t)WORLD_SECOND) +
+                                    ((int64_t)w->now_us * WORLD_TIER_SPEED);
+}
+
+struct fake_disk *world_copy_disk(const struct fake_disk *disk, uint64_t entropy_seed)
+{
+    struct fake_disk *copy = fake_disk_create(entropy_seed);
+    struct fake_disk_image *image = fake_disk_snapshot(disk);
+    fake_disk_restore(copy, image);
+    fake_disk_image_free(image);
+    return copy;
 }
 
 void world_trace(struct world *w, uint64_t what, uint64_t a, uint64_t b)
@@ -91,12 +111,7 @@ static struct fake_net_options draw_network(struct random *r)
     return o;
 }
 
-struct named_rule {
-    const char *name;
-    unsigned rule;
-};
-
-static unsigned find_rule(const struct named_rule *rules, size_t count, const char *name)
+unsigned world_find_rule(const struct world_rule *rules, size_t count, const char *name)
 {
     for (size_t i = 0; i < count; i++) {
         if (strcmp(rules[i].name, name) == 0) {
@@ -108,7 +123,7 @@ static unsigned find_rule(const struct named_rule *rules, size_t count, const ch
 
 unsigned world_weaken_named(const char *name)
 {
-    static const struct named_rule rules[] = {
+    static const struct world_rule rules[] = {
         {"votes", WEAKEN_VOTES},
         {"appends", WEAKEN_APPENDS},
         {"rollbacks", WORLD_WEAKEN_ROLLBACKS},
@@ -139,12 +154,12 @@ unsigned world_weaken_named(const char *name)
         {"transactions", WORLD_WEAKEN_TRANSACTIONS},
         {"conflicts", WORLD_WEAKEN_CONFLICTS},
     };
-    return find_rule(rules, sizeof rules / sizeof rules[0], name);
+    return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
 
 unsigned world_weaken_state_named(const char *name)
 {
-    static const struct named_rule rules[] = {
+    static const struct world_rule rules[] = {
         {"fencing", TSDB_WEAKEN_FENCING},
         {"fenced-repeats", TSDB_WEAKEN_FENCED_REPEATS},
         {"stored-leases", TSDB_WEAKEN_STORED_LEASES},
@@ -165,21 +180,48 @@ unsigned world_weaken_state_named(const char *name)
         {"rollup-cutoff", TSDB_WEAKEN_ROLLUP_CUTOFF},
         {"rollup-frozen", TSDB_WEAKEN_ROLLUP_FROZEN},
     };
-    return find_rule(rules, sizeof rules / sizeof rules[0], name);
+    return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
 
 unsigned world_weaken_sql_named(const char *name)
 {
-    static const struct named_rule rules[] = {
+    static const struct world_rule rules[] = {
         {"rechecks", SQL_WEAKEN_RECHECKS},
         {"closures", SQL_WEAKEN_CLOSURES},
     };
-    return find_rule(rules, sizeof rules / sizeof rules[0], name);
+    return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
 
 static bool is_short(const struct world *w, bool has_shop)
 {
     return has_shop && !w->calm && w->seed % LONG_SEED_PERIOD != 0;
+}
+
+static void plan_times(struct world *w, const struct world_options *options)
+{
+    bool is_brief = is_short(w, options->tables);
+    uint64_t fault_seconds = is_brief ? SHORT_FAULT_SECONDS : FAULT_SECONDS;
+    uint64_t heal_seconds = is_brief || options->tier ? SHORT_HEAL_SECONDS : HEAL_SECONDS;
+    w->now_us = options->parent != NULL ? options->parent->now_us : WORLD_SECOND;
+    w->fault_end_us =
+        w->now_us + ((options->tier ? TIER_FAULT_SECONDS : fault_seconds) * WORLD_SECOND);
+    w->end_us = w->fault_end_us + (heal_seconds * WORLD_SECOND);
+}
+
+static void open_nodes(struct world *w, const struct world_options *options)
+{
+    w->data_dir = options->data_dir != NULL ? options->data_dir : "/data";
+    for (size_t i = 0; i < w->node_count; i++) {
+        node_open(w, i);
+        if (options->parent != NULL) {
+            fake_disk_destroy(w->nodes[i].disk);
+            w->nodes[i].disk = options->disks[i];
+            w->cut_max = options->parent->cut_max;
+        }
+    }
+    for (size_t i = 0; i < w->node_count; i++) {
+        node_start(&w->nodes[i]);
+    }
 }
 
 struct world *world_create(const struct world_options *options)
@@ -188,19 +230,14 @@ struct world *world_create(const struct world_options *options)
     w->seed = options->seed;
     w->weaken = options->weaken;
     w->weaken_state = options->weaken_state;
-    w->random = random_seeded(w->seed * 2654435761U + 17);
+    w->random = random_seeded(w->seed * 2654435761U + (options->parent != NULL ? 19 : 17));
     w->verbose = options->verbose;
     w->calm = options->calm;
     w->versions = options->versions;
-    w->discards = !w->calm && w->seed % 8 == 2;
+    w->discards = !w->calm && !options->tier && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
     w->grace_ms = w->calm || w->seed % 3 != 0 ? 10000 : 700;
-    w->now_us = WORLD_SECOND;
-    w->fault_end_us =
-        w->now_us +
-        (is_short(w, options->tables) ? SHORT_FAULT_SECONDS : FAULT_SECONDS) * WORLD_SECOND;
-    w->end_us = w->fault_end_us +
-                (is_short(w, options->tables) ? SHORT_HEAL_SECONDS : HEAL_SECONDS) * WORLD_SECOND;
+    plan_times(w, options);
     w->node_count = options->nodes != 0 ? options->nodes : 3;
     w->power_fails = w->node_count > 1 || w->seed % 2 == 0;
     w->log_keep = random_between(&w->random, 1, 200);
@@ -215,12 +252,8 @@ struct world *world_create(const struct world_options *options)
     struct fake_net_options net = w->calm ? calm_network : draw_network(&w->random);
     w->net = fake_net_create(w->node_count, random_u64(&w->random), &net);
     upgrader_open(w);
-    for (size_t i = 0; i < w->node_count; i++) {
-        node_open(w, i);
-    }
-    for (size_t i = 0; i < w->node_count; i++) {
-        node_start(&w->nodes[i]);
-    }
+    tiering_open(w, options);
+    open_nodes(w, options);
     clients_open(w);
     leveler_open(w);
     aging_open(w, options->aging);
@@ -249,6 +282,7 @@ void world_destroy(struct world *w)
     downsampler_close(w);
     lockers_close(w);
     shop_close(w);
+    tiering_close(w);
     fake_net_destroy(w->net);
     mem_free(w->leader_of_term);
     mem_free(w->manifest_of_index);
@@ -281,6 +315,7 @@ static void run_due(struct world *w)
         more |= clients_run(w);
         more |= connections_run(w);
         more |= shop_run(w);
+        more |= tiering_run(w);
     }
 }
 
@@ -307,6 +342,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, lockers_next_us(w));
     at = earliest(at, connections_next_us(w));
     at = earliest(at, shop_next_us(w));
+    at = earliest(at, tiering_next_us(w));
     return at <= w->now_us ? w->now_us + 1 : at;
 }
 
@@ -332,6 +368,10 @@ static void extend(struct world *w)
         enough = c->commits >= SHORT_COMMITS_MIN && c->crashes >= 1;
     }
     uint64_t limit_us = (1 + FAULT_SECONDS_MAX) * WORLD_SECOND;
+    if (w->tiering != NULL) {
+        enough = w->calm || (w->tier_counts.cooled >= 4 && c->crashes >= 2);
+        limit_us = (1 + TIER_FAULT_SECONDS_MAX) * WORLD_SECOND;
+    }
     if (!enough && w->now_us >= w->fault_end_us && w->fault_end_us < limit_us) {
         w->fault_end_us += WORLD_SECOND;
         w->end_us += WORLD_SECOND;
@@ -348,6 +388,7 @@ static void check_all(struct world *w)
     downsampler_check_end(w);
     lockers_check_end(w);
     shop_check_end(w);
+    tiering_check_end(w);
 }
 
 static bool is_settled(const struct world *w)
@@ -413,6 +454,7 @@ void world_run(struct world *w)
             healed = true;
             chaos_heal(w);
             upgrader_heal(w);
+            tier_script_end_seed(w);
             continue;
         }
         if (healed && w->now_us >= w->end_us && is_settled(w) && check_is_converged(w)) {

@@ -19,6 +19,7 @@
  *   lockers.c commits under locks
  *   connection.c SQL sessions on the nodes
  *   shop.c    SQL clients of tables with constraints
+ *   tier/     parts that go cold, and their object store
  *   check.c   what must hold at every step, and at the end
  *
  * A violation ends the process by abort(): it says the seed, the time and what
@@ -49,6 +50,11 @@ enum {
 #define WORLD_MS UINT64_C(1000)
 #define WORLD_SECOND UINT64_C(1000000)
 
+/* The wall clock of a world with tiering starts on that day, and runs so many times as fast. */
+#define WORLD_TIER_EPOCH "2026-01-01"
+#define WORLD_TIER_EPOCH_S INT64_C(1767225600)
+enum { WORLD_TIER_SPEED = 60 };
+
 struct world;
 struct sql_side;
 
@@ -74,6 +80,14 @@ struct shop_counts {
 struct rollup_counts {
     uint64_t compared, frozen, unknown, stored;
     uint64_t changes, overtaken, expiries;
+};
+
+/* The same of tiering. */
+struct tier_counts {
+    uint64_t changes, unknown, queries, audits, compared; /* the last one counts rows */
+    uint64_t cooled, thawed, deleted, fetches;
+    uint64_t outages, late_requests, damaged_objects;
+    uint64_t backups, restores, salvages, clones;
 };
 
 /* What one side of a link knows. */
@@ -164,6 +178,7 @@ struct world_options {
     unsigned weaken;       /* rules that every node breaks */
     unsigned weaken_state; /* the same of the state: enum tsdb_weaken */
     unsigned weaken_sql;   /* the same of the sessions: enum sql_weaken */
+    unsigned weaken_tier;  /* the same of tiering: enum tier_weaken */
     bool verbose;
     bool calm;         /* no faults but those that the test makes; a network as it should be */
     bool fixed_sizes;  /* the seed draws no size of logs, fragments or checkpoint steps */
@@ -176,6 +191,11 @@ struct world_options {
     bool archive;      /* archive_mode is turned on; needs WORLD_NEWEST */
     size_t nodes;      /* 0: three. One: it changes the way it commits too. Eight: the first one
                           founds no cluster with the others, it joins theirs */
+    bool tier;         /* parts go cold, and only the clients of tier/ write; needs WORLD_NEWEST */
+    /* With 'tier': a copy shares the time and the object store of its parent. */
+    struct world *parent;
+    struct fake_disk *disks[WORLD_NODES_MAX]; /* of a copy; taken */
+    const char *data_dir;                     /* on those; NULL: /data */
 };
 
 struct world {
@@ -190,6 +210,7 @@ struct world {
     bool discards;    /* ts.dedup.rule is discard, from before the first write on */
     bool diverges;    /* a test makes a node whose checkpoints differ */
     bool power_fails; /* crashes may lose what is not synced */
+    const char *data_dir;
     size_t node_count;
     struct node nodes[WORLD_NODES_MAX];
     struct fake_net *net;
@@ -216,6 +237,8 @@ struct world {
     struct connection *connections;  /* a list */
     struct shop *shop;               /* NULL: there is none */
     struct archivist *archivist;     /* NULL: there is no archive */
+    struct tiering *tiering;         /* NULL: there is no object store */
+    struct tier_counts tier_counts;
     struct world_counts counts;
     struct shop_counts shop_counts;
     struct rollup_counts rollup_counts;
@@ -235,6 +258,11 @@ struct world *world_create(const struct world_options *options);
 void world_run(struct world *w);
 /* For calm worlds, whose test makes the faults: world_run() then only heals and checks. */
 void world_run_for(struct world *w, uint64_t us);
+struct world_rule {
+    const char *name;
+    unsigned rule;
+};
+unsigned world_find_rule(const struct world_rule *rules, size_t count, const char *name);
 /* The bits of a name as in "simulator --weaken leader-gone"; 0: there is none. */
 unsigned world_weaken_named(const char *name);
 unsigned world_weaken_state_named(const char *name); /* the same for enum tsdb_weaken */
@@ -244,6 +272,9 @@ __attribute__((noreturn)) void world_fail(struct world *w, const char *format, .
     ERR_FORMAT(2, 3);
 void world_say(struct world *w, const char *format, ...) ERR_FORMAT(2, 3);
 bool world_is_healing(const struct world *w);
+int64_t world_wall_us(const struct world *w); /* of a right clock */
+/* The caller owns the copy. */
+struct fake_disk *world_copy_disk(const struct fake_disk *disk, uint64_t entropy_seed);
 /* Something happened, and when: into the trace. */
 void world_trace(struct world *w, uint64_t what, uint64_t a, uint64_t b);
 
