@@ -10,6 +10,7 @@
 #include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
+#include "tsdb/store/cold_transfer.h"
 
 enum { MEMBER_CACHE_SIZE = 32 << 20 }; /* bytes of applied entries cached for followers */
 
@@ -96,6 +97,9 @@ static void work_open(struct job *job)
         .cold = m->options.tier.cold,
         .tier_weaken = m->options.weaken_tier,
     };
+    if (options.cold != NULL) {
+        (void)!cold_download_clean(options.io, options.dir, NULL); /* a leftover only takes space */
+    }
     o->code = tsdb_open(&options, &o->db, &o->err);
     o->hash = member_manifest_hash(m, options.checkpoint_index);
 }

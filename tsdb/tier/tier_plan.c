@@ -167,12 +167,15 @@ static void insert_thaw(struct tsdb_thaw *out, size_t count_max, size_t counts[R
                         struct tsdb_thaw thaw)
 {
     size_t at = 0;
-    for (unsigned i = 0; i <= (unsigned)thaw.reason; i++) {
-        at += counts[i];
+    size_t end = 0;
+    for (unsigned i = 0; i < REASON_COUNT; i++) {
+        at += i <= (unsigned)thaw.reason ? counts[i] : 0;
+        end += counts[i];
     }
     counts[thaw.reason]++;
     if (at < count_max) {
-        memmove(out + at + 1, out + at, (count_max - at - 1) * sizeof *out);
+        end = end < count_max ? end : count_max - 1;
+        memmove(out + at + 1, out + at, (end - at) * sizeof *out);
         out[at] = thaw;
     }
 }

@@ -75,13 +75,15 @@ static void fail_upload(struct member *m, struct tier_open_upload *u, const char
 
 /* --- rule O4 --- */
 
+static bool verifies(const struct member *m)
+{
+    return !tier_is_weakened(m->options.weaken_tier, TIER_WEAKEN_VERIFICATION);
+}
+
 static bool is_verified(const struct member *m, const struct tier_open_upload *u,
                         struct tier_blocker *b)
 {
     const struct tier_mover *t = m->tier;
-    if (tier_is_weakened(m->options.weaken_tier, TIER_WEAKEN_VERIFICATION)) {
-        return true;
-    }
     struct tier_blocker first = {0};
     bool is_awaited = false;
     for (size_t i = 0; i < t->member_count; i++) {
@@ -134,9 +136,11 @@ static bool is_agreed(const struct member *m, const struct tier_open_upload *u,
 static bool may_cool(const struct member *m, const struct tier_open_upload *u,
                      struct tier_blocker *b)
 {
-    return u->stage == TIER_UPLOAD_SENT && tier_mover_shares_store(m, b) &&
-           tier_mover_find(m, key_of(u), TIER_FACT_DAMAGED) == NULL && is_verified(m, u, b) &&
-           is_agreed(m, u, b);
+    if (u->stage != TIER_UPLOAD_SENT || !tier_mover_shares_store(m, b)) {
+        return false;
+    }
+    return !verifies(m) || (tier_mover_find(m, key_of(u), TIER_FACT_DAMAGED) == NULL &&
+                            is_verified(m, u, b) && is_agreed(m, u, b));
 }
 
 /* --- following the state --- */
@@ -293,7 +297,7 @@ void tier_cooling_tick(struct member *m)
         plan_uploads(m);
         find_blocker(m, &t->found[TIER_COOLING]);
     }
-    for (size_t i = 0; i < c->count; i++) {
+    for (size_t i = 0; i < c->count && verifies(m); i++) {
         if (c->uploads[i].stage == TIER_UPLOAD_SENT) {
             tier_notes_add(&t->report.orders, &c->uploads[i].object, TIER_FACT_VERIFIED);
         }

@@ -111,7 +111,8 @@ void tier_report_encode(const struct tier_report *r, struct buf *out)
     wire_put_uint(out, PB_TIER_REPORT_ORPHAN_COUNT, r->orphans.count);
     wire_put_uint(out, PB_TIER_REPORT_ORPHAN_SIZE, r->orphans.size);
     for (size_t i = 0; i < r->foreign_claim_count; i++) {
-        wire_put_fixed64(out, PB_TIER_REPORT_FOREIGN_CLAIMS, r->foreign_claims[i]);
+        wire_put_tag(out, PB_TIER_REPORT_FOREIGN_CLAIMS, WIRE_FIXED64);
+        buf_put_u64(out, r->foreign_claims[i]);
     }
     wire_put_uint(out, PB_TIER_REPORT_HURRIES, r->hurries ? 1 : 0);
 }

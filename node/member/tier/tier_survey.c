@@ -39,7 +39,7 @@ static void survey_due(struct survey_job *j, const struct version *v, const stru
     struct tier_survey *s = &j->result;
     const struct tier_state *state = tier_state_of(v);
     s->due = tsdb_tier_due(v, &j->question, parts, count_max);
-    s->index_pending = s->due.merging_count > 0 ? v->parts->merge_from : UINT64_MAX;
+    s->index_pending = s->due.merging_count > 0 ? 0 : UINT64_MAX;
     for (size_t i = 0; i < s->due.count; i++) {
         s->index_pending = lower(s->index_pending, part_info(parts[i])->index_from);
         if (s->due_count < TIER_SURVEY_MAX) {

@@ -25,8 +25,8 @@ struct tier_survey {
     struct tsdb_tier_due due;
     struct tier_place due_places[TIER_SURVEY_MAX];
     size_t due_count;
-    /* Parts that are due, are being uploaded or wait for a merge begin at or after this index.
-     * UINT64_MAX: there is none. */
+    /* Parts that are due or being uploaded begin at or after this index. UINT64_MAX: there is none.
+     * 0: an old part waits for a merge. */
     uint64_t index_pending;
 
     struct tier_sample thaws, borrowed, unverified;
