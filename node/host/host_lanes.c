@@ -13,7 +13,7 @@
 /* The pool has a thread for each core, within these bounds. */
 enum { POOL_THREADS_MIN = 2, POOL_THREADS_MAX = 8 };
 
-/* They mostly wait for the object store. They start with the first job of LANE_COLD. */
+/* They mostly wait for the object store. */
 enum { COLD_THREADS = 8 };
 
 struct queue {
@@ -35,7 +35,7 @@ struct host_lanes {
     struct queue queues[LANE_COUNT];
     struct worker workers[LANE_COUNT + POOL_THREADS_MAX + COLD_THREADS];
     size_t worker_count;
-    bool has_cold_threads;
+    bool is_started[LANE_COUNT]; /* the lanes of tiering start with their first jobs */
     uv_mutex_t finished_mutex;
     struct job_queue finished;
     uv_async_t wake;
@@ -147,6 +147,7 @@ static void start_worker(struct host_lanes *l, enum lane lane)
     struct worker *w = &l->workers[l->worker_count++];
     w->lanes = l;
     w->lane = lane;
+    l->is_started[lane] = true;
     int rv = uv_thread_create(&w->thread, work, w);
     if (rv != 0) {
         PANIC("cannot create a thread: %s; raise the limit of processes or memory",
@@ -190,7 +191,7 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
         CHECK(rv == 0);
     }
     for (size_t i = 0; i < LANE_POOL + count_pool_threads(); i++) {
-        if (i != LANE_COLD) {
+        if (i != LANE_TIER && i != LANE_COLD) {
             start_worker(l, i < LANE_POOL ? (enum lane)i : LANE_POOL);
         }
     }
@@ -207,10 +208,9 @@ void host_lanes_submit(struct host_lanes *l, struct job *job)
         give_back(l, &jobs);
         return;
     }
-    if (job->lane == LANE_COLD && !l->has_cold_threads) {
-        l->has_cold_threads = true;
-        for (size_t i = 0; i < COLD_THREADS; i++) {
-            start_worker(l, LANE_COLD);
+    if (!l->is_started[job->lane]) {
+        for (size_t i = 0; i < (job->lane == LANE_COLD ? COLD_THREADS : 1); i++) {
+            start_worker(l, job->lane);
         }
     }
     struct queue *q = &l->queues[job->lane];

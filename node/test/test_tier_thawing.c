@@ -2,7 +2,6 @@
 #include "node/member/tier/tier_thawing.h"
 
 #include "node/test/tier_case.h"
-#include "proto/tidemark/log/v1/log.fields.h"
 #include "tsdb/vacuum/vacuum.h"
 
 TEST(tier_thawing, turning_tiering_off_brings_all_parts_back_and_empties_the_store)
@@ -69,9 +68,10 @@ TEST(tier_thawing, a_cold_vacuum_waits_out_an_outage_without_taking_checkpoints)
     struct buf body = {0};
     case_open_cold(&t, 2);
     case_set_outage(&t, true);
-    wire_put_uint(&body, PB_VACUUM_VACUUMS, 1);
-    wire_put_uint(&body, PB_VACUUM_FULL, 1);
-    wire_put_uint(&body, PB_VACUUM_COLD, 1);
+    struct catalog *catalog = tsdb_catalog(member_tsdb(t.solo.member));
+    vacuum_put_table(&body, catalog_table(catalog, 0)->id, 0);
+    catalog_unref(catalog);
+    vacuum_put_order(&body, &(struct vacuum_order){.vacuums = true, .full = true, .cold = true});
     EXPECT_OK(solo_propose(&t.solo, COMMAND_VACUUM, buf_bytes(&body)));
     RUN_UNTIL(&t, case_cause(&t, TIER_THAWING) == TIER_STORE_FAILS);
     uint64_t index = member_applied_index(t.solo.member);

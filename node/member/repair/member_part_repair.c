@@ -445,7 +445,8 @@ static void give_up_part(struct member *m)
         ahead |= m->peers.items[i].connected &&
                  m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
-    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
+    bool comes = member_is_installing(m) || tier_fetch_brings(m, part_of(r));
+    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !comes) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is corrupt, and no other node still has it",
@@ -636,6 +637,7 @@ void member_part_repair_again(struct member *m)
     if (m->part_repair != NULL) {
         m->part_repair->again_ms = m->now_ms;
     }
+    member_damage_seen(m);
 }
 
 bool member_part_repair_is_due(const struct member *m)

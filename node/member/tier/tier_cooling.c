@@ -238,7 +238,7 @@ static void plan_uploads(struct member *m)
     const struct tier_survey *s = &t->surveyor.last;
     if (!tier_chores_may_lead(m) || tier_backoff_waits(m, &t->cooler.backoff) ||
         t->chores.backoffs[TIER_CHORE_UPLOAD].failure_count > 0 || t->surveyor.is_stale ||
-        t->surveyor.is_running || member_checkpoint_is_running(m)) {
+        t->surveyor.is_running) {
         return;
     }
     for (size_t i = 0; i < s->borrowed.count && t->is_on; i++) {

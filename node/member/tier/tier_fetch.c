@@ -68,6 +68,14 @@ static void want(struct member *m, const struct tier_object *object, unsigned fa
     }
 }
 
+static void announce_file(struct member *m, struct tier_item *item)
+{
+    if (item != NULL && (item->facts & TIER_FACT_FILE) != 0 && !item->is_announced) {
+        item->is_announced = true;
+        member_part_repair_again(m);
+    }
+}
+
 static void collect_wishes(struct member *m)
 {
     struct tier_mover *t = m->tier;
@@ -94,6 +102,7 @@ static void collect_wishes(struct member *m)
         if (p != NULL && part_is_damaged(file)) {
             struct tier_object object = tier_object_of(p->part);
             want(m, &object, TIER_FACT_FILE);
+            announce_file(m, find_item(&t->fetcher, &object.location.key));
         }
     }
     struct cold_key key;
@@ -131,6 +140,7 @@ static void follow_hold(struct member *m, struct tier_item *item)
     tsdb_tier_hold_file(m->db, key_of(item), holds);
     item->is_held = holds;
     item->file_is_checked = false;
+    item->is_announced = false;
     item->facts &= ~(unsigned)TIER_FACT_FILE;
     if (!holds) {
         member_checkpoint_clean(m, 0);
@@ -190,6 +200,20 @@ void tier_fetch_tick(struct member *m)
         tier_block(&report->trouble, TIER_NO_SPACE, name,
                    "%s has too little disk space to download and rewrite a cold part", name);
     }
+}
+
+bool tier_fetch_brings(const struct member *m, const char *part)
+{
+    const struct tier_fetcher *f = &m->tier->fetcher;
+    struct hash128 hash;
+    bool works = m->tier->report.trouble.cause == TIER_UNBLOCKED && part_hash(part, &hash);
+    for (size_t i = 0; i < f->count && works; i++) {
+        const struct tier_item *item = &f->items[i];
+        if (hash128_equal(key_of(item)->hash, hash) && (item->wanted & TIER_FACT_FILE) != 0) {
+            return (item->facts & TIER_FACT_DAMAGED) == 0 && !item->is_announced;
+        }
+    }
+    return false;
 }
 
 void tier_fetch_forget(struct member *m)
@@ -339,7 +363,6 @@ static void finish_fetch(struct member *m, enum err_code code, const struct err 
     }
     if (f->task.is_done && f->task.kind != TIER_FETCH_VERIFY && item->is_held) {
         item->facts |= TIER_FACT_FILE;
-        member_part_repair_again(m);
     }
 }
 

@@ -24,6 +24,7 @@ struct tier_item {
     bool is_held;         /* tsdb_tier_hold_file() */
     bool is_told;         /* tsdb_tier_set_verified() */
     bool file_is_checked; /* since it was held */
+    bool is_announced;    /* to part repair, which takes the file of a thawed part into use */
     /* The order for the file has ended, perhaps because of an entry up to this one that is not
      * applied here yet. 0: it has not ended. */
     uint64_t index_unordered;

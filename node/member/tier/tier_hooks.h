@@ -34,6 +34,9 @@ bool tier_mover_hurries(const struct member *m);
 /* A vacuum can do nothing until a part is thawed. */
 bool tier_mover_delays_vacuum(const struct member *m);
 
+/* The file of that name is being downloaded from the store. */
+bool tier_fetch_brings(const struct member *m, const char *part);
+
 void tier_mover_take_report(struct member *m, uint64_t peer_id,
                             const Tidemark__Peer__V1__TierReport *report);
 void tier_mover_peer_down(struct member *m, uint64_t peer_id);

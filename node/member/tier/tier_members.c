@@ -13,12 +13,9 @@ enum { LEADER_SILENT_MS = 10 * MEMBER_PROGRESS_MS };
 /* NULL: it has never reported. */
 static const struct tier_peer *find_peer(const struct member *m, uint64_t id)
 {
-    for (size_t i = 0; i < MEMBER_PEERS_MAX && id != 0; i++) {
-        if (m->tier->peers[i].id == id) {
-            return &m->tier->peers[i];
-        }
-    }
-    return NULL;
+    const struct peer *p = member_peer_find(m, id);
+    const struct tier_peer *heard = p != NULL ? &m->tier->peers[p - m->peers.items] : NULL;
+    return heard != NULL && heard->id == id ? heard : NULL;
 }
 
 /* --- messages --- */

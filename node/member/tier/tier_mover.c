@@ -78,7 +78,7 @@ static uint64_t find_term(const struct member *m)
     return member_leadership_is_behind(m) ? 0 : replica_status(m->replica).term;
 }
 
-static void follow_term(struct member *m)
+void tier_mover_follow_term(struct member *m)
 {
     struct tier_mover *t = m->tier;
     uint64_t term = find_term(m);
@@ -248,7 +248,7 @@ void tier_mover_tick(struct member *m)
     struct tier_mover *t = m->tier;
     t->is_woken = false;
     t->ticked_ms = m->now_ms;
-    follow_term(m);
+    tier_mover_follow_term(m);
     bool takes_part = member_is_active(m) && member_may_view(m);
     struct version *v = takes_part ? begin_tick(m) : NULL;
     if (t->term == 0 || !t->is_used) {

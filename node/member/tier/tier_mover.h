@@ -93,6 +93,8 @@ struct tier_mover {
 /* --- for the modules above --- */
 
 void tier_mover_wake(struct member *m);
+/* Updates 'term'. A change ends the leader's work and its requests. */
+void tier_mover_follow_term(struct member *m);
 /* The cold or thawed part that has the object's key; NULL: there is none. */
 const struct tier_part *tier_mover_part(const struct member *m, const struct tier_object *o);
 

@@ -33,7 +33,8 @@ static void serve(struct member *m, enum request_kind kind, uint64_t claim,
                             r)) {
         return;
     }
-    if (member_is_ending(m) || m->tier->term == 0) {
+    tier_mover_follow_term(m);
+    if (m->tier->term == 0) {
         member_reply_error(r, ERR_UNAVAILABLE, "no leader is ready for tiering; retry");
     } else if (list->count == REQUESTS_MAX) {
         member_reply_error(r, ERR_FULL, "too many requests wait for tiering");
