@@ -243,13 +243,15 @@ class Capacity(unittest.TestCase):
                 first_error = backup.stderr.readline()
                 backup.kill()
             self.assertRegex(first_error, "cannot fetch a cold part.*retrying")
-            for statement in ("SELECT tier_now()", "SELECT max(length(payload)) FROM m"):
-                self.append(4)
-                with connect(c) as connection, self.assertRaises(psycopg.errors.CannotConnectNow):
-                    connection.execute(statement)
+            self.append(8)
             leader = c.await_leader()
-            c.wait("a report", lambda: "cannot reach the store" in c.run("status").stderr)
-            c.stop(leader, signal.SIGKILL)
+            with connect(c, leader) as connection:
+                with self.assertRaises(psycopg.errors.CannotConnectNow):
+                    connection.execute("SELECT max(length(payload)) FROM m")
+                connection.pgconn.send_query(b"SELECT tier_now()")
+                c.wait("a report", lambda: "cannot reach the store" in c.run("status").stdout)
+                c.stop(leader, signal.SIGKILL)
+                connection.close()
             self.append(4, node=(leader + 1) % 3)
             c.start(leader)
             c.wait("a healthy cluster", c.healthy)
