@@ -147,7 +147,9 @@ tidemark_add_ctest(cluster.buckets cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E en
 # Tiering, against the same server.
 tidemark_add_ctest(cluster.tiering cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
     /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/tiering.py" "${CMAKE_BINARY_DIR}/bin")
-set_tests_properties(cluster.buckets cluster.tiering PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
+tidemark_add_ctest(cluster.cold-writes cluster ${SECONDS_MAX} ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+    /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/cold_writes.py" "${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster.buckets cluster.tiering cluster.cold-writes PROPERTIES SKIP_REGULAR_EXPRESSION "skipped: ")
 set_tests_properties(cluster.tiering PROPERTIES RESOURCE_LOCK cluster)
 # SQL transactions. Debian's psycopg is for /usr/bin/python3.
 tidemark_add_ctest(cluster.sql.transactions cluster ${SECONDS_MAX}

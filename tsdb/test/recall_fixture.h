@@ -1,87 +1,41 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The world of cold_world.h, whose parts become cold through the log, and whose writes recall cold
- * rows as those of a node do. */
+/* The state of fixture_tier.h with its own bucket, and the recall steps for writes to it. */
 #ifndef TIDEMARK_TSDB_TEST_RECALL_FIXTURE_H
 #define TIDEMARK_TSDB_TEST_RECALL_FIXTURE_H
 
-#include "proto/tidemark/log/v1/log.fields.h"
-#include "tsdb/test/cold_world.h"
-#include "tsdb/test/fixture_steps.h"
-#include "tsdb/tier/tier_steps.h"
+#include "tsdb/test/fixture_tier.h"
 #include "tsdb/transaction/recall.h"
 
-/* Nothing is cached, so every read of a cold row needs the store. */
-UNUSED_OK static struct cold_world *recall_open(const char *rule)
+struct recall_fixture {
+    struct fixture f;
+    struct tier_bucket *bucket;
+};
+
+UNUSED_OK static struct recall_fixture *recall_open(const char *rule)
 {
-    struct cold_world *w = world_open(0, 0);
-    w->f.db->cold = w->cold;
-    REQUIRE_OK(raise_cluster_version(&w->f, CLUSTER_VERSION_3));
-    REQUIRE_OK(set_setting(&w->f, "ts.tier.cold_after", "1h"));
+    struct recall_fixture *w = mem_zalloc(sizeof *w);
+    w->bucket = tier_bucket_open();
+    w->f = fixture_open_tiered(w->bucket);
     REQUIRE_OK(set_setting(&w->f, "ts.dedup.rule", rule));
     REQUIRE_OK(checkpoint(&w->f, NULL));
     return w;
 }
 
-/* Frees the steps. */
-UNUSED_OK static void checkpoint_with(struct fixture *f, struct buf *steps)
-{
-    struct buf body = {0};
-    wire_put_bytes(&body, PB_CHECKPOINT_TIER, buf_bytes(steps));
-    REQUIRE_OK(apply_body(f, COMMAND_CHECKPOINT, buf_bytes(&body)));
-    REQUIRE_OK(finish_frozen(f, NULL));
-    buf_deinit(&body);
-    buf_deinit(steps);
-}
-
-/* Takes a checkpoint, and another that begins the uploads of the parts from entry 'index' on. */
-UNUSED_OK static void begin_uploads(struct cold_world *w, uint64_t index)
-{
-    struct buf steps = {0};
-    REQUIRE_OK(checkpoint(&w->f, NULL));
-    const struct part_set *parts = w->f.db->versions.current->parts;
-    for (unsigned g = 0; g < HASH_VGROUP_COUNT; g++) {
-        for (size_t i = 0; i < parts->counts[g]; i++) {
-            const struct part_info *info = part_info(parts->items[g][i]);
-            const struct tier_step step = {.kind = TIER_STEP_BEGIN,
-                                           .place = tier_place_of(info),
-                                           .key = {WORLD_CLUSTER, info->hash, ++w->key_count}};
-            if (!part_is_cold(parts->items[g][i]) && info->index_until >= index) {
-                tier_step_put(&steps, &step);
-            }
-        }
-    }
-    checkpoint_with(&w->f, &steps);
-}
-
-UNUSED_OK static void end_uploads(struct cold_world *w)
-{
-    struct buf steps = {0};
-    const struct version *v = w->f.db->versions.current;
-    const struct tier_state *tier = tier_state_of(v);
-    for (size_t i = 0; i < tier->upload_count; i++) {
-        const struct part *p = tier_place_find(v->parts, &tier->uploads[i].place);
-        w->key_count = tier->uploads[i].key.random - 1;
-        const struct cold_location location = world_upload(w, p);
-        const struct tier_step step = tier_step_of_upload(TIER_STEP_COOL, p, &location);
-        tier_step_put(&steps, &step);
-    }
-    checkpoint_with(&w->f, &steps);
-}
-
-UNUSED_OK static size_t cold_count(const struct cold_world *w)
-{
-    return tier_state_part_count(tier_state_of(w->f.db->versions.current));
-}
-
 /* The series "a 1 -" gets these rows, in a cold part. */
-UNUSED_OK static struct cold_world *recall_open_with(const char *rule, const char *rows)
+UNUSED_OK static struct recall_fixture *recall_open_with(const char *rule, const char *rows)
 {
-    struct cold_world *w = recall_open(rule);
+    struct recall_fixture *w = recall_open(rule);
     REQUIRE_OK(put(&w->f, "a 1 -", rows));
-    begin_uploads(w, 0);
-    end_uploads(w);
-    REQUIRE_UINT(cold_count(w), 1);
+    cool_all(&w->f, w->bucket);
+    REQUIRE(stage_at(&w->f, 0) == TIER_COLD);
     return w;
+}
+
+UNUSED_OK static void recall_close(struct recall_fixture *w)
+{
+    fixture_close(&w->f);
+    tier_bucket_close(w->bucket);
+    mem_free(w);
 }
 
 /* Appends the recall steps that the command needs now. */

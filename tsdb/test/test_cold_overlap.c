@@ -10,21 +10,21 @@ TEST(cold_overlap, only_merge_and_discard_refuse_a_row_in_a_cold_extent)
     static const char *const rules[] = {"override", "merge", "discard"};
     for (size_t i = 0; i < 3; i++) {
         test_context("rule %s", rules[i]);
-        struct cold_world *w = recall_open_with(rules[i], old_rows);
-        world_set_outage(w, true);
+        struct recall_fixture *w = recall_open_with(rules[i], old_rows);
+        tier_bucket_set_down(w->bucket, true);
         EXPECT_OK(put(&w->f, "a 1 -", "9 9\n31 9\n"));
         EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "40 9\n10 9\n")) == (i > 0));
         EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "25 9\n")) == (i > 0));
         EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "30 9\n")) == (i > 0));
         EXPECT_OK(checkpoint(&w->f, NULL));
-        EXPECT_UINT(world_requests(w), 0);
-        world_close(w);
+        EXPECT_UINT(cold_store_counts(w->bucket->cold).request_count, 0);
+        recall_close(w);
     }
 }
 
 TEST(cold_overlap, a_refused_command_has_no_effect_and_leaves_its_request_id_unused)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     struct fixture *f = &w->f;
     struct buf steps = {0};
     struct buf recall = {0};
@@ -44,12 +44,12 @@ TEST(cold_overlap, a_refused_command_has_no_effect_and_leaves_its_request_id_unu
     }
     mem_free(before);
     buf_deinit(&steps);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(cold_overlap, new_series_and_deleted_times_need_no_cold_part)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     struct fixture *f = &w->f;
     for (int i = 0; i < 2 * 8; i++) { /* some are of the part's VGroup */
         char tags[16];
@@ -61,12 +61,12 @@ TEST(cold_overlap, new_series_and_deleted_times_need_no_cold_part)
     EXPECT_OK(checkpoint(f, NULL));
     EXPECT_OK(put(f, "a 1 -", "10 4\n14 4\n30 4\n"));
     EXPECT(is_refused(f, put(f, "a 1 -", "15 4\n")));
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(cold_overlap, the_rule_of_the_memory_tables_decides_until_the_next_checkpoint)
 {
-    struct cold_world *w = recall_open_with("override", old_rows);
+    struct recall_fixture *w = recall_open_with("override", old_rows);
     struct fixture *f = &w->f;
     EXPECT_OK(set_setting(f, "ts.dedup.rule", "merge"));
     EXPECT_OK(put(f, "a 1 -", "10 9\n"));
@@ -75,25 +75,26 @@ TEST(cold_overlap, the_rule_of_the_memory_tables_decides_until_the_next_checkpoi
     EXPECT(is_refused(f, put(f, "a 1 -", "20 9\n")));
     EXPECT_OK(checkpoint(f, NULL));
     EXPECT_OK(put(f, "a 1 -", "20 9\n"));
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(cold_overlap, a_part_is_guarded_from_the_start_of_its_upload)
 {
-    struct cold_world *w = recall_open("merge");
+    struct recall_fixture *w = recall_open("merge");
     EXPECT_OK(put(&w->f, "a 1 -", old_rows));
-    begin_uploads(w, 0);
+    EXPECT_OK(checkpoint(&w->f, NULL));
+    take_step(&w->f, step_on(TIER_STEP_BEGIN, part_at(&w->f, 0), 1));
     EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "20 9\n")));
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(cold_overlap, a_log_with_gaps_keeps_a_write_whose_recall_may_be_lost)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     tsdb_expect_gaps(w->f.db, w->f.index + 1);
     EXPECT_OK(put(&w->f, "a 1 -", "20 9\n"));
     EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "10 9\n")));
-    world_close(w);
+    recall_close(w);
 }
 
 static bool is_likely(struct fixture *f, const char *rows)
@@ -107,8 +108,8 @@ static bool is_likely(struct fixture *f, const char *rows)
 
 TEST(cold_overlap, the_quick_test_looks_at_the_lowest_time)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     EXPECT(is_likely(&w->f, "50 1\n30 1\n40 1\n"));
     EXPECT(!is_likely(&w->f, "50 1\n31 1\n"));
-    world_close(w);
+    recall_close(w);
 }

@@ -37,39 +37,39 @@ static struct fixture open_model(const char *rule, const char *rows)
 
 TEST(recall, a_checkpoint_keeps_the_other_columns_while_the_store_is_down)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     struct fixture model = open_model("merge", old_rows);
     put_late(&w->f, "10 7\n15 8\n");
     EXPECT_OK(put(&model, "a 1 -", "10 7\n15 8\n"));
-    world_set_outage(w, true);
+    tier_bucket_set_down(w->bucket, true);
     EXPECT_OK(checkpoint(&w->f, NULL));
     EXPECT_OK(put(&w->f, "a 1 -", "10 - 2.5\n"));
     EXPECT_OK(put(&model, "a 1 -", "10 - 2.5\n"));
     EXPECT_OK(checkpoint(&w->f, NULL));
-    world_set_outage(w, false);
+    tier_bucket_set_down(w->bucket, false);
     expect_same_rows(&w->f, &model);
     fixture_close(&model);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall, an_outage_fails_it_and_names_the_table)
 {
-    struct cold_world *w = recall_open_with("discard", old_rows);
+    struct recall_fixture *w = recall_open_with("discard", old_rows);
     struct buf body = {0};
     struct buf steps = {0};
     make_write_request(&body, "m", "a 1 -", "20 9\n");
-    world_set_outage(w, true);
+    tier_bucket_set_down(w->bucket, true);
     EXPECT(make_recall(&w->f, &(struct command){COMMAND_WRITE, .body = buf_bytes(&body)}, SIZE_MAX,
                        &steps) == ERR_UNAVAILABLE);
     EXPECT(strstr(w->f.err.text, "old rows of table \"m\"") != NULL);
     EXPECT_UINT(steps.size, 0);
     buf_deinit(&body);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall, an_older_local_part_does_not_fill_the_nulls_of_a_cold_row)
 {
-    struct cold_world *w = recall_open("override");
+    struct recall_fixture *w = recall_open("override");
     struct fixture *f = &w->f;
     struct buf rows = {0};
     for (int time = 1; time < 400; time++) { /* too large for compaction to join the two */
@@ -80,28 +80,29 @@ TEST(recall, an_older_local_part_does_not_fill_the_nulls_of_a_cold_row)
     EXPECT_OK(checkpoint(f, NULL));
     EXPECT_OK(put(f, "a 1 -", "10 1\n"));
     EXPECT_OK(set_setting(f, "ts.dedup.rule", "merge"));
-    begin_uploads(w, f->index);
-    end_uploads(w);
-    REQUIRE_UINT(cold_count(w), 1);
+    EXPECT_OK(checkpoint(f, NULL));
+    take_step(f, step_on(TIER_STEP_BEGIN, part_at(f, 1), 1));
+    take_step(f, upload_part(f, w->bucket, part_at(f, 1), 1));
+    REQUIRE(stage_at(f, 0) == TIER_LOCAL && stage_at(f, 1) == TIER_COLD);
     put_late(f, "10 2\n");
     EXPECT_OK(checkpoint(f, NULL));
     EXPECT(strstr(scan_all(f), "old11\n") != NULL);
     EXPECT(strstr(scan_all(f), "old10\n") == NULL);
     buf_deinit(&rows);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall, rows_with_no_other_between_them_share_a_mark)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     put_late(&w->f, "12 1\n11 1\n19 1\n12 2\n21 1\n29 1\n30 1\n");
     EXPECT_UINT(mark_count(&w->f), 2);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall, the_change_stream_shows_only_the_write)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     struct fixture model = open_model("merge", old_rows);
     struct fixture *both[] = {&w->f, &model};
     for (size_t i = 0; i < 2; i++) {
@@ -113,14 +114,14 @@ TEST(recall, the_change_stream_shows_only_the_write)
     EXPECT(strstr(peek(&model, "s"), "insert") != NULL);
     EXPECT_STR(peek(&w->f, "s"), peek(&model, "s"));
     fixture_close(&model);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall, it_is_refused_after_a_change_of_its_rows_or_a_checkpoint)
 {
     for (int change = 0; change < 4; change++) {
         test_context("change %d", change);
-        struct cold_world *w = recall_open_with("merge", old_rows);
+        struct recall_fixture *w = recall_open_with("merge", old_rows);
         struct fixture *f = &w->f;
         struct buf steps = {0};
         step_recall(f, &steps, "20 7\n");
@@ -135,13 +136,13 @@ TEST(recall, it_is_refused_after_a_change_of_its_rows_or_a_checkpoint)
         EXPECT(is_refused(f, commit_steps(f, &steps)));
         EXPECT_STR(scan_all(f), before);
         mem_free(before);
-        world_close(w);
+        recall_close(w);
     }
 }
 
 TEST(recall, a_transaction_does_not_conflict_with_the_recall_in_front_of_it)
 {
-    struct cold_world *w = recall_open_with("merge", old_rows);
+    struct recall_fixture *w = recall_open_with("merge", old_rows);
     struct fixture model = open_model("merge", old_rows);
     struct buf own = {0};
     struct buf steps = {0};
@@ -158,7 +159,7 @@ TEST(recall, a_transaction_does_not_conflict_with_the_recall_in_front_of_it)
     expect_same_rows(&w->f, &model);
     buf_deinit(&own);
     fixture_close(&model);
-    world_close(w);
+    recall_close(w);
 }
 
 /* Returns the number of recalls, each of which has at most about 'size_max' bytes. */
@@ -183,7 +184,7 @@ TEST(recall, random_changes_give_the_same_rows_as_without_tiering)
     for (uint64_t seed = 1; seed <= 30; seed++) {
         test_context("seed %d", (int)seed);
         struct random r = random_seeded(seed);
-        struct cold_world *w = recall_open_with(rules[seed % 2], "0 1\n7 1\n");
+        struct recall_fixture *w = recall_open_with(rules[seed % 2], "0 1\n7 1\n");
         struct fixture model = open_model(rules[seed % 2], "0 1\n7 1\n");
         for (int round = 0; round < 16; round++) {
             struct buf steps = {0};
@@ -196,13 +197,12 @@ TEST(recall, random_changes_give_the_same_rows_as_without_tiering)
                 EXPECT_OK(set_setting(&model, "ts.dedup.rule", rule));
                 EXPECT_OK(set_setting(&w->f, "ts.dedup.rule", rule));
                 EXPECT_OK(checkpoint(&model, NULL));
-                begin_uploads(w, random_chance(&r, 1, 2) ? 0 : w->f.index - 1);
-                end_uploads(w);
+                cool_all(&w->f, w->bucket);
             }
             expect_same_rows(&w->f, &model);
         }
         fixture_close(&model);
-        world_close(w);
+        recall_close(w);
     }
     EXPECT(recall_count > 50);
 }

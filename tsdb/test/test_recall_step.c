@@ -44,7 +44,7 @@ TEST(recall_step, ranges_and_rows_must_rise_and_each_row_lie_in_a_range)
 
 TEST(recall_step, values_of_every_kind_come_back_and_a_cut_series_is_refused)
 {
-    struct cold_world *w = recall_open_with("merge", "-5 1 0.5 true x\n20 - - - -\n");
+    struct recall_fixture *w = recall_open_with("merge", "-5 1 0.5 true x\n20 - - - -\n");
     struct buf steps = {0};
     struct step step;
     struct recall_step recall;
@@ -70,15 +70,15 @@ TEST(recall_step, values_of_every_kind_come_back_and_a_cut_series_is_refused)
         recall_step_deinit(&recall);
     }
     buf_deinit(&steps);
-    world_close(w);
+    recall_close(w);
 }
 
 TEST(recall_step, it_must_precede_all_other_steps)
 {
-    struct cold_world *w = recall_open_with("merge", "10 1\n");
+    struct recall_fixture *w = recall_open_with("merge", "10 1\n");
     struct buf steps = {0};
     step_write(&steps, "m", "b 1 -", "1 1\n");
     step_recall(&w->f, &steps, "10 2\n");
     EXPECT(commit_steps(&w->f, &steps) == ERR_INVALID);
-    world_close(w);
+    recall_close(w);
 }
