@@ -12,7 +12,6 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "base/mem.h"
 #include "bench/state_load.h"
 #include "io/io_posix.h"
 #include "proto/cluster_version.h"
@@ -20,12 +19,11 @@
 #include "proto/wire.h"
 #include "tsdb/db.h"
 #include "tsdb/query/scan.h"
-#include "tsdb/tier/tier_load.h"
+#include "tsdb/test/many_cold_parts.h"
 #include "tsdb/tier/tier_steps.h"
 #include "tsdb/tsdb_checkpoint.h"
-#include "tsdb/tsdb_tier.h"
 
-enum { TABLES = 20, HOSTS = 1000, ROWS = 10, CHECKPOINTS = 10, PART_MS = 60000 };
+enum { TABLES = 20, HOSTS = 1000, ROWS = 10, CHECKPOINTS = 10 };
 
 static const struct shape first_table = {"t0", 1};
 
@@ -56,56 +54,13 @@ static void make_catalog(struct load *l)
     buf_deinit(&b);
 }
 
-/* Part 'number' of its VGroup: 1 GiB from one log entry, with all tables. */
-static struct part *make_part(const struct load *l, unsigned vgroup, uint64_t number)
-{
-    const uint64_t name[] = {vgroup, number};
-    const struct hash128 hash = hash128(bytes_of(name, sizeof name));
-    const uint64_t size = 1024 * LIMIT_MIB;
-    const struct cold_entry entry = {
-        .info = {hash, size, TABLES * LIMIT_MIB, number + 1, number + 1, number + 1, vgroup},
-        .location = {{1, hash, 1}, COLD_OBJECT_SIZE, 20000, hash}};
-    struct extents extents = {0};
-    int64_t time = (int64_t)number * PART_MS;
-    for (size_t i = 0; i < TABLES; i++) {
-        uint64_t table_id = catalog_table(l->db->versions.current->catalog, i)->id;
-        extents_add(&extents, &(struct extent){table_id, time, time + PART_MS - 1, LIMIT_MIB,
-                                               size / (TABLES + 1)});
-    }
-    struct part *p = tier_load_cold_part(l->db, &entry, &extents);
-    extents_deinit(&extents);
-    return p;
-}
-
-static void add_parts(struct load *l, size_t count)
-{
-    struct version next = versions_copy(&l->db->versions);
-    struct part **parts = mem_array(count, sizeof(struct part *));
-    part_set_unref(next.parts);
-    next.parts = part_set_new();
-    next.tier = tier_state_copy(NULL);
-    for (unsigned vgroup = 0; vgroup < HASH_VGROUP_COUNT; vgroup++) {
-        for (size_t i = 0; i < count; i++) {
-            parts[count - 1 - i] = make_part(l, vgroup, i);
-            tier_state_add(next.tier, &(struct tier_part){parts[count - 1 - i], l->index, false});
-        }
-        part_set_fill(next.parts, vgroup, parts, count);
-    }
-    versions_put(&l->db->versions, next);
-    mem_free(parts);
-}
-
 static void fill(struct load *l, size_t part_count)
 {
     size_t count = part_count / HASH_VGROUP_COUNT;
-    struct err e = {0};
     CHECK(count > CHECKPOINTS);
     make_catalog(l);
-    while (l->index <= count) { /* the entries that the parts stand for */
-        load_must(tsdb_apply(l->db, ++l->index, 1, (struct bytes){0}, &l->results, &e), &e);
-    }
-    load_checkpoint(l);
-    add_parts(l, count);
+    add_many_cold_parts(l->db, count);
+    l->index = tsdb_applied_index(l->db);
     load_checkpoint(l);
     (void)printf("%" PRIu64 "\n", l->index);
 }

@@ -8,7 +8,7 @@
 #include "testkit/test.h"
 #include "tsdb/cold/cold_objects.h"
 
-#define BYTES_URL "s3://b/p"
+#define BYTES_URL "s3://bucket/p"
 
 enum { BYTES_OBJECT_SIZE = 100, BYTES_SIZE = 20 * BYTES_OBJECT_SIZE + 30 };
 
