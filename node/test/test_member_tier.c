@@ -19,12 +19,15 @@ TEST(member_tier, tier_now_moves_the_rows_in_memory_at_every_level)
         EXPECT_UINT(status.due.count, 0);
         EXPECT(status.counters.uploaded_size > status.cold.size);
         EXPECT_UINT(status.counters.downloaded_size, status.counters.uploaded_size);
-        solo_crash(&t.solo, true);
+        solo_crash(&t.solo, false);
         case_start(&t);
         EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
         EXPECT_OK(case_tier_now(&t, &ask));
         EXPECT_UINT(ask.reply.result.rows, 0);
         EXPECT_UINT(tiered_status(&t).counters.downloaded_size, 0);
+        solo_crash(&t.solo, true);
+        case_start(&t);
+        EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
         tiered_close(&t);
     }
 }

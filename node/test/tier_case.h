@@ -33,6 +33,7 @@ static inline void case_open(struct tiered *t, unsigned wal_level)
     solo_open(&t->solo, (struct solo_options){.wal_level = wal_level, .cluster_version_new = 3});
     solo_run(&t->solo, 1500);
     solo_crash(&t->solo, false);
+    fake_disk_set_wall(t->solo.disk, INT64_C(1700000000) * 1000 * 1000);
     t->io = fake_disk_io(t->solo.disk);
     fake_store_init(&t->store, t->solo.disk);
     t->place = (struct cold_place){fake_store_open(&t->store), TIERED_URL};
