@@ -164,15 +164,10 @@ enum err_code key_search_run(const struct key_search *q, struct key_matches *out
     return code;
 }
 
-/* The indexes of cold parts stay unread, because a load of current rows must not need the store. */
-static int64_t find_distinct_after(const struct tsdb_view *v, struct scan_request *r)
+static int64_t find_distinct_after(const struct tsdb_view *v, const struct scan_request *r)
 {
     const struct tsdb_view committed = {.version = v->version, .index = v->index};
     struct series_span older = {0};
-    older.row_count = series_span_cold_until(v, r->table, &older.last) ? 1 : 0;
-    if (older.row_count > 0 && older.last < INT64_MAX) {
-        r->from = older.last + 1;
-    }
     size_t own_count = 0; /* of series with rows of the transaction */
     bool rises = true;
     struct series_search search;
