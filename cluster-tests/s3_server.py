@@ -74,7 +74,7 @@ class S3Server:
                 "AWS_ACCESS_KEY_ID": KEY_ID, "AWS_SECRET_ACCESS_KEY": SECRET}
 
     def start(self):
-        """The TLS port needs node.crt and node.key in the folder's certs/."""
+        """The TLS port is open if the folder has certs/, with node.crt and node.key."""
         if self.memcached is None:
             self.memcached = subprocess.Popen(
                 ["memcached", "-l", "127.0.0.1", "-p", str(self.ports["memcached"]), "-U", "0",
@@ -182,7 +182,9 @@ def serve(folder, ports):
     write_rings(folder, ports)
     apps = {"account": AccountController(conf), "container": ContainerController(conf),
             "object": ObjectController(conf)}
-    apps["tls"] = apps["plain"] = proxy_of(conf, ports)
+    apps["plain"] = proxy_of(conf, ports)
+    if os.path.exists(f"{folder}/certs"):
+        apps["tls"] = apps["plain"]
     pool = eventlet.GreenPool()
     for name, app in apps.items():
         listener = eventlet.listen(("127.0.0.1", ports[name]), reuse_port=False)
