@@ -93,8 +93,8 @@ class ColdWrites(unittest.TestCase):
         with self.connection.cursor().copy("COPY m (ts, host, a) FROM STDIN") as copy:
             copy.write("1970-01-01 00:00:03+00\ta\t30\n")
         self.assertEqual(self.post("m,host=a a=40i 4"), 204)
-        subprocess.run(cluster.command("import", f"{self.database}.m", "-"), check=True, text=True,
-                       input="ts,host,a\n1970-01-01T00:00:05Z,a,50\n", capture_output=True)
+        subprocess.run(cluster.command("import", f"--table={self.database}.m", "-"), check=True,
+                       input=b"ts,host,a\n1970-01-01T00:00:05Z,a,50\n", capture_output=True)
         folder = os.path.join(cluster.data(self.node), "extern")
         os.makedirs(folder, exist_ok=True)
         with open(f"{folder}/late.csv", "w") as file:

@@ -82,7 +82,7 @@ class S3Server:
         with open(self.folder / "log", "ab") as log:
             self.swift = subprocess.Popen(
                 [sys.executable, "-B", __file__, self.folder, *map(str, self.ports.values())],
-                stdout=log, stderr=log)
+                stdout=log, stderr=log, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
         end = time.monotonic() + WAIT_SECONDS
         while time.monotonic() < end and self.swift.poll() is None:
             try:

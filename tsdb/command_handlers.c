@@ -84,7 +84,7 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     if (code == ERR_OK) {
         code = find_series(db, w, e);
     }
-    if (code == ERR_OK && db_refuses_cold_writes(db, r->result->index)) {
+    if (code == ERR_OK && db_refuses_cold_writes(db)) {
         code = cold_overlap_check(db->versions.current, w, NULL, e);
         r->result->cold = code != ERR_OK;
     }

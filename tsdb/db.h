@@ -99,10 +99,10 @@ static inline bool db_is_weakened(const struct tsdb *db, enum tsdb_weaken rule)
 #endif
 }
 
-/* Safety rule O6. A log with gaps may lack the recall of a write that was acknowledged. */
-static inline bool db_refuses_cold_writes(const struct tsdb *db, uint64_t index)
+/* Safety rule O6. It holds after gaps too, because the log has the writes that it has refused. */
+static inline bool db_refuses_cold_writes(const struct tsdb *db)
 {
-    return index > db->gaps_until && !tier_is_weakened(db->tier_weaken, TIER_WEAKEN_LATE_WRITES);
+    return !tier_is_weakened(db->tier_weaken, TIER_WEAKEN_LATE_WRITES);
 }
 
 /* The hash of what the state holds besides rows, series, catalog and settings. */

@@ -88,11 +88,10 @@ TEST(cold_overlap, a_part_is_guarded_from_the_start_of_its_upload)
     recall_close(w);
 }
 
-TEST(cold_overlap, a_log_with_gaps_keeps_a_write_whose_recall_may_be_lost)
+TEST(cold_overlap, a_replay_with_gaps_refuses_the_same_writes)
 {
     struct recall_fixture *w = recall_open_with("merge", old_rows);
     tsdb_expect_gaps(w->f.db, w->f.index + 1);
-    EXPECT_OK(put(&w->f, "a 1 -", "20 9\n"));
     EXPECT(is_refused(&w->f, put(&w->f, "a 1 -", "10 9\n")));
     recall_close(w);
 }

@@ -201,7 +201,7 @@ static enum err_code survey_claims(const struct transaction_survey *s, struct by
 /* False once the answer is known. */
 static bool looks_at_cold_parts(const struct transaction_survey *s)
 {
-    return s->db != NULL && s->cold.code == ERR_OK && db_refuses_cold_writes(s->db, s->walk.index);
+    return s->db != NULL && s->cold.code == ERR_OK && db_refuses_cold_writes(s->db);
 }
 
 static enum err_code survey_recall(struct transaction_survey *s, struct bytes body, uint64_t number,
