@@ -65,6 +65,7 @@ static inline void tiered_open(struct tiered *t)
     solo_run(&t->solo, 1500);
     solo_crash(&t->solo, false);
     t->io = fake_disk_io(t->solo.disk);
+    fake_disk_set_wall(t->solo.disk, INT64_C(1700000000000000));
     fake_store_init(&t->store, t->solo.disk);
     t->place = (struct cold_place){fake_store_open(&t->store), TIERED_URL};
     t->cold = cold_store_open(
