@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "proto/archive_file.h"
+#include "tsdb/cold/cold_claims.h"
 #include "tsdb/settings/settings.h"
 #include "tsdb/store/cold_transfer.h"
 #include "tsdb/tier/tier_steps.h"
@@ -19,7 +20,8 @@ struct fork {
     bool only_follows;
     struct buf *steps;
     bool has_identity;
-    struct err outage; /* why a salvage has stopped asking the store; no code: it has not */
+    uint64_t claimed_id; /* the cluster under whose prefix a claim was last written */
+    struct err outage;   /* why a salvage has stopped asking the store; no code: it has not */
     uint64_t uploaded_count, local_count, borrowed_count, unchecked_count;
 };
 
@@ -172,6 +174,21 @@ static enum err_code check_objects(const struct cold_place *place, const struct 
     return code;
 }
 
+/* The claim comes first, so that the old cluster deletes nothing that the check has seen. */
+static enum err_code claim_and_check(struct fork *f, const struct part *p, struct err *e)
+{
+    const struct cold_place *place = &f->cold->options->place;
+    uint64_t owner_id = part_location(p)->key.cluster_id;
+    enum err_code code = owner_id == f->claimed_id
+                             ? ERR_OK
+                             : cold_claim_put(place, owner_id, f->timeline->cluster_id, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    f->claimed_id = owner_id;
+    return check_objects(place, p, e);
+}
+
 static void put_step(struct fork *f, enum tier_step_kind kind, const struct part *p)
 {
     tier_step_put(f->steps,
@@ -183,7 +200,7 @@ static void borrow(struct fork *f, const struct part *p)
     const struct salvage_cold *c = f->cold;
     struct err why = f->outage;
     bool asks = c->options->place.store != NULL && f->outage.code == ERR_OK;
-    enum err_code code = asks ? check_objects(&c->options->place, p, &why) : ERR_UNAVAILABLE;
+    enum err_code code = asks ? claim_and_check(f, p, &why) : ERR_UNAVAILABLE;
     if (code == ERR_CORRUPT ||
         (code != ERR_OK && tier_is_weakened(c->options->tier_weaken, TIER_WEAKEN_OUTAGES))) {
         put_step(f, TIER_STEP_DROP, p);
