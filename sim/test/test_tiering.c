@@ -205,6 +205,58 @@ TEST(tiering, o5_a_node_unlinks_its_file_last)
     expect_rule(damage_an_object_before_a_snapshot, "last-unlink", "the last intact copy");
 }
 
+/* --- the members together --- */
+
+static uint64_t count_downloaded(const struct node *n)
+{
+    struct member_tier_status s;
+    member_tier_status(n->member, &s);
+    return s.counters.downloaded_size;
+}
+
+static struct world *open_calm_stage(void)
+{
+    return open_stage(&(struct world_options){
+        .versions = WORLD_NEWEST, .seed = 1, .calm = true, .tier = true, .fixed_sizes = true});
+}
+
+TEST(tiering, tier_now_at_a_follower_returns_when_no_node_has_the_file)
+{
+    struct world *w = open_calm_stage();
+    struct tier_clients *c = w->tiering->clients;
+    char path[IO_PATH_MAX];
+    tier_clients_connect(c, TIER_READER, follower(w));
+    (void)tier_script_await(w, TIER_READER);
+    tier_clients_send(c, TIER_READER, "SELECT tier_now()");
+    EXPECT_STR(tier_script_await(w, TIER_READER)->state, "");
+    part_path(cold_key(w).hash, path);
+    for (size_t i = 0; i < w->node_count; i++) {
+        EXPECT(!fake_disk_has(w->nodes[i].disk, path));
+        EXPECT(count_downloaded(&w->nodes[i]) > 0);
+    }
+    close_stage(w);
+}
+
+TEST(tiering, a_new_node_copies_and_verifies_no_cold_part)
+{
+    struct world *w = open_calm_stage();
+    char path[IO_PATH_MAX];
+    cool(w);
+    part_path(cold_key(w).hash, path);
+    tier_script_pass_claims(w); /* their checkpoints truncate the log */
+    struct node *n = follower(w);
+    node_crash(n, false);
+    node_wipe(n);
+    node_start(n);
+    for (uint64_t since_us = w->now_us; !node_is_serving(n) || !check_is_converged(w);) {
+        tier_script_wait(w, since_us, "the new node");
+        EXPECT(!fake_disk_has(n->disk, path));
+    }
+    tier_script_pass(w, 1000);
+    EXPECT_UINT(count_downloaded(n), 0);
+    close_stage(w);
+}
+
 /* --- changing cold rows --- */
 
 static void merge_a_late_row(const struct world_options *options)
