@@ -132,7 +132,7 @@ def load_days(node: Cluster, hosts: int) -> None:
 def cold_hour_ms(cold: Cluster, local: Cluster, host: int) -> float:
     """A restart empties the caches."""
     start = client_of(local).run(f"SELECT min(ts) + interval '{3 + 4 * host} hours' FROM cpu")
-    query = (f"SELECT * FROM cpu WHERE hostname = 'host_{host}' AND ts >= '{start.strip()}' "
+    query = (f"SELECT * FROM cpu WHERE hostname = 'host-{host}' AND ts >= '{start.strip()}' "
              f"AND ts < timestamptz '{start.strip()}' + interval '1 hour'")
     cold.stop(0, signal.SIGTERM)
     cold.start_all()

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 
 #include "base/check.h"
 #include "base/limits.h"
@@ -67,12 +66,18 @@ static void fill(struct load *l, size_t part_count)
 
 /* --- measuring --- */
 
+/* getrusage() would count the program that has started this one. */
 static double peak_mb(void)
 {
-    struct rusage usage;
-    int rv = getrusage(RUSAGE_SELF, &usage);
-    CHECK(rv == 0);
-    return (double)usage.ru_maxrss * 1024 / 1e6;
+    struct buf status = {0};
+    struct err e = {0};
+    load_must(io_read_file(io_posix(), "/proc/self/status", LIMIT_MIB, &status, &e), &e);
+    buf_put_u8(&status, 0);
+    const char *line = strstr((const char *)status.data, "VmHWM:");
+    CHECK(line != NULL);
+    double kib = strtod(line + strlen("VmHWM:"), NULL);
+    buf_deinit(&status);
+    return kib * 1024 / 1e6;
 }
 
 /* A checkpoint that gives a cold part a new key. That changes the state as a cooling does. */
