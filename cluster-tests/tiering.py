@@ -33,8 +33,6 @@ def setUpModule():
     server = unittest.enterModuleContext(s3_server.S3Server())
     s3_server.clear_environment(server.folder)
     os.environ.update(server.variables())
-    subprocess.run([f"{PROGRAMS}/tidemark", "cert", "create", server.folder / "certs",
-                    "--hosts=127.0.0.1"], check=True, capture_output=True)
     server.start()
 
 
@@ -182,8 +180,10 @@ class SmallDisks(SqlCluster):
     """Three nodes, on disks of LIMIT bytes that lose unsynced writes at a kill."""
     LIMIT = 32 * MIB
 
-    def __init__(self, flags):
-        super().__init__(PROGRAMS, 3, flags)
+    def __init__(self, store):
+        # The usual 1,024 entries below a checkpoint would be all data of the test.
+        super().__init__(PROGRAMS, 3, [*SMALL_LOGS, "--test-log-keep=6", f"--object-store={store}",
+                                       "--object-cache-size=2MiB"])
         self.programs = self.folder
         os.symlink(f"{PROGRAMS}/tidemarkd-faulty", f"{self.folder}/tidemarkd")
         os.symlink(f"{PROGRAMS}/tidemark", f"{self.folder}/tidemark")
@@ -283,8 +283,7 @@ class Capacity(unittest.TestCase):
         return new
 
     def test_three_nodes_hold_ten_times_their_disks(self):
-        c = self.cluster = self.enterContext(SmallDisks(
-            [*SMALL_LOGS, f"--object-store={make_bucket('old')}/data", "--object-cache-size=2MiB"]))
+        c = self.cluster = self.enterContext(SmallDisks(f"{make_bucket('old')}/data"))
         self.row_count = 0
         for name, value in (("min_wal_size", "8MiB"), ("ts.tier.cold_after", "1d"),
                             ("ts.tier.upload_rate", "0"), ("ts.tier.scrub_rate", "0")):

@@ -77,6 +77,7 @@ struct config {
     bool wal_segment_size_given;   /* then an older one must have it, too */
     bool test_small_segments;      /* not in --help: lets tests have segments of 64 KiB */
     uint64_t test_sql_memory;      /* not in --help: of all SQL statements; 0: the default */
+    uint64_t test_log_keep;        /* not in --help: member_options.log_keep */
     uint64_t test_cluster_version; /* not in --help: of a new cluster; 0: the highest */
     enum wal_level wal_level;      /* of a new data directory of one node alone */
     bool recovery_mode_given;      /* for this start only, else as stored (safety-rules.md D3) */

@@ -69,7 +69,7 @@ TEST(backup_source, the_objects_of_a_running_backup_outlive_their_parts)
     struct err e;
     tiered_open(&t);
     REQUIRE_OK(tiered_open_source(&t, &source, &e));
-    EXPECT_OK(solo_propose(&t.solo, COMMAND_DROP_DATABASE, bytes_str("\n\1t")));
+    EXPECT_OK(solo_propose(&t.solo, COMMAND_DROP_DATABASE, bytes_str("\n\1t\20\1")));
     solo_checkpoint(&t.solo);
     solo_run(&t.solo, 200000);
     EXPECT_UINT(tiered_status(&t).retired.count, 2);

@@ -91,7 +91,7 @@ static void archive_all(struct tiered *t)
 /* Rewrites every cold part, and adds another. */
 static void thaw_and_cool(struct tiered *t)
 {
-    EXPECT_OK(solo_set(&t->solo, "ts.tier.cold_after", "0"));
+    EXPECT_OK(solo_set(&t->solo, "ts.tier.cold_after", "0ms"));
     run_until(t, has_no_cold);
     EXPECT_OK(solo_set(&t->solo, "ts.tier.cold_after", "1h"));
     tiered_cool_batch(t);
@@ -113,7 +113,7 @@ TEST(salvage_cold, a_restore_never_asks_for_a_key_of_its_parent)
         EXPECT_INT(solo_count(&t.solo), (c.replays ? 3 : 2) * TIERED_BATCH);
         EXPECT((tiered_status(&t).cold.count > 0) == c.has_store);
         EXPECT((strstr(report_of(&c), "cold_after is now 0") == NULL) == c.has_store);
-        EXPECT_OK(solo_propose(&t.solo, COMMAND_DROP_DATABASE, bytes_str("\n\1t")));
+        EXPECT_OK(solo_propose(&t.solo, COMMAND_DROP_DATABASE, bytes_str("\n\1t\20\1")));
         solo_checkpoint(&t.solo);
         solo_run(&t.solo, 200000);
         EXPECT((tiered_status(&t).counters.deleted_count > 0) == c.has_store);
@@ -151,7 +151,7 @@ TEST(salvage_cold, a_backup_with_a_thawed_part_restores)
     struct tiered t;
     struct copy c = {.restores = true, .has_store = true};
     tiered_open(&t);
-    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0"));
+    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0ms"));
     run_until(&t, has_thawed);
     tiered_back_up(&t);
     REQUIRE_OK(make_copy(&t, &c));
@@ -223,7 +223,7 @@ TEST(salvage_cold, a_salvage_keeps_a_thawed_part_whose_file_is_lost)
     struct copy c = {0};
     struct backup_source *source = NULL;
     tiered_open(&t);
-    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0"));
+    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0ms"));
     run_until(&t, has_thawed);
     REQUIRE_OK(tiered_open_source(&t, &source, &c.err));
     char path[IO_PATH_MAX];
