@@ -149,9 +149,13 @@ static void delay_a_put_of_misread_bytes(const struct world_options *options)
     char path[IO_PATH_MAX];
     b->trap = TIER_TRAP_DELAY;
     part_path(begin_upload(w).key.hash, path);
+    for (uint64_t since_us = w->now_us; b->store.delayed.count == 0;) {
+        tier_script_wait(w, since_us, "a PUT that times out");
+    }
+    b->trap = TIER_TRAP_DELAY;
     fake_disk_misread(tier_script_leader(w)->disk, path, 100, 1);
     cool(w);
-    CHECK(b->store.delayed.count == 1);
+    CHECK(b->store.delayed.count == 2);
     tier_bucket_heal(b);
     close_stage(w);
 }
@@ -183,7 +187,14 @@ static void damage_an_object_before_a_follower_returns(const struct world_option
     cool(w);
     struct cold_key damaged = cold_key(w);
     tier_bucket_damage(w->tiering->bucket, &damaged);
+    tier_bucket_set_down(w->tiering->bucket, true); /* so no repair precedes the cleanups */
     node_start(absent);
+    for (unsigned i = 0; i < 4; i++) {
+        tier_script_change(w,
+                           (struct tier_change){.slot = tier_slot_now(w), .slot_count = 1, .a = 1});
+        tier_script_pass(w, 1000);
+    }
+    tier_bucket_set_down(w->tiering->bucket, false);
     CHECK(tiering_has_damage(w));
     for (uint64_t since_us = w->now_us; tiering_has_damage(w);) {
         tier_script_wait(w, since_us, "the repair");
@@ -302,6 +313,7 @@ static void upload_beside_a_clone(const struct world_options *options)
     struct world *w = open_stage(options);
     cool(w);
     tier_copies_start_clone(w);
+    tier_script_pass(w, 1000); /* its first listing is over */
     tier_script_change(w, (struct tier_change){.slot = OLD_SLOTS, .slot_count = 1, .a = 1});
     tier_script_run(w, "SELECT tier_now()");
     for (uint64_t since_us = w->now_us; tier_script_status(w->tiering->copy).orphans.count == 0;) {

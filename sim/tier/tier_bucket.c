@@ -98,6 +98,7 @@ void tier_bucket_close(struct tier_bucket *b)
     mem_free(b->destroyed.items);
     mem_free(b->damaged.items);
     mem_free(b->orphaned.items);
+    buf_deinit(&b->intact);
     mem_free(b);
 }
 
@@ -193,9 +194,22 @@ void tier_bucket_damage(struct tier_bucket *b, const struct cold_key *key)
     struct fake_object *o = tier_bucket_find(b, key);
     CHECK(o != NULL);
     world_say(b->world, "store: damage in %s", o->url);
+    CHECK(b->intact.size == 0);
+    buf_put_bytes(&b->intact, buf_bytes(&o->content));
     fake_store_damage(&b->store, o);
     key_list_add(&b->damaged, key);
     b->world->tier_counts.damaged_objects++;
+}
+
+void tier_bucket_undo_damage(struct tier_bucket *b)
+{
+    struct fake_object *o = b->damaged.count > 0 ? tier_bucket_find(b, b->damaged.items) : NULL;
+    if (o != NULL) {
+        world_say(b->world, "store: the earlier version of %s is put back", o->url);
+        buf_reset(&o->content);
+        buf_put_bytes(&o->content, buf_bytes(&b->intact));
+        b->damaged.count = 0;
+    }
 }
 
 /* --- inspecting --- */

@@ -33,6 +33,7 @@ struct tier_bucket {
     uint64_t down_until_us;    /* 0: no random outage is going on */
     struct key_list destroyed; /* keys that have lost an object, for the checker to take */
     struct key_list damaged;   /* keys whose objects were damaged after their upload */
+    struct buf intact;         /* the earlier content of the damaged object */
     struct key_list orphaned;  /* a late request or a stale listing may leave objects of these */
 };
 
@@ -55,8 +56,10 @@ void tier_bucket_heal(struct tier_bucket *b);
 void tier_bucket_set_down(struct tier_bucket *b, bool is_down);
 /* The first object of the key, or NULL. */
 struct fake_object *tier_bucket_find(struct tier_bucket *b, const struct cold_key *key);
-/* Damages that object. */
+/* Damages that object. Once in a world. */
 void tier_bucket_damage(struct tier_bucket *b, const struct cold_key *key);
+/* Puts its intact version back, as an operator would. */
+void tier_bucket_undo_damage(struct tier_bucket *b);
 
 /* Between these two calls the store has no faults, and the caller may read it. */
 struct tier_inspection tier_bucket_begin_inspection(struct tier_bucket *b);

@@ -30,6 +30,10 @@ static bool is_hypertable(const struct tier_clients *c, unsigned table)
 
 void tier_clients_connect(struct tier_clients *c, enum tier_role role, struct node *n)
 {
+    if (role == TIER_READER) {
+        c->is_in_transaction = false;
+        c->has_moment = false;
+    }
     c->of[role].node = n;
     c->of[role].is_asking = true;
     connection_connect(c->of[role].connection, n, c->world->calm ? "15000" : "2000");
@@ -239,10 +243,6 @@ static void take_read(struct tier_clients *c, const struct connection_result *r)
         take_rows(c, r);
     }
     c->read_table = TIER_TABLES;
-    if (!connection_is_connected(c->of[TIER_READER].connection)) {
-        c->is_in_transaction = false;
-        c->has_moment = false;
-    }
 }
 
 static void take_answer(struct tier_clients *c, enum tier_role role)

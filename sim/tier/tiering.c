@@ -124,7 +124,7 @@ void tiering_node_ended(struct node *n)
 static void damage_an_object(struct world *w)
 {
     struct tiering *t = w->tiering;
-    if (w->calm || w->seed % 4 != 3 || world_is_healing(w) || t->bucket->damaged.count > 0) {
+    if (w->calm || w->seed % 4 != 3 || world_is_healing(w) || w->tier_counts.damaged_objects > 0) {
         return;
     }
     for (size_t i = 0; i < w->node_count; i++) {
@@ -167,7 +167,7 @@ bool tiering_may_see_damage(const struct node *n)
 {
     const struct tiering *t = n->world->tiering;
     uint64_t hurt_us = t->hurt_us[n->number];
-    return t->bucket->damaged.count > 0 ||
+    return n->world->tier_counts.damaged_objects > 0 ||
            (hurt_us != 0 && n->world->now_us < hurt_us + (VIEW_SECONDS_MAX * WORLD_SECOND));
 }
 
@@ -183,6 +183,10 @@ void tiering_check_step(struct node *n, const struct member_status *s)
     /* A standalone node may use the index of a change again that it has not acknowledged. */
     if (index > t->ledger->index_max || (w->node_count == 1 && node_is_serving(n))) {
         t->ledger->index_max = index;
+    }
+    /* A node that has given up its checkpoint may keep no file, which is a second loss. */
+    if (storage_control(n->storage)->checkpoint_index == 0) {
+        tier_bucket_undo_damage(t->bucket);
     }
     t->hurt_us[n->number] = n->hurt ? w->now_us : t->hurt_us[n->number];
     tier_checker_store(t->checker);
