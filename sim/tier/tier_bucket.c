@@ -77,7 +77,14 @@ static void on_request(void *context, enum fake_store_request kind, const char *
 
 static void on_destroyed(void *context, const char *url)
 {
-    add_key_of(&((struct tier_bucket *)context)->destroyed, url);
+    struct tier_bucket *b = context;
+    const struct fake_object *o =
+        b->damaged.count > 0 ? tier_bucket_find(b, b->damaged.items) : NULL;
+    if (o != NULL && bytes_equal(buf_bytes(&o->content), buf_bytes(&b->intact))) {
+        b->damaged.count = 0; /* a late PUT has undone the damage */
+    } else {
+        add_key_of(&b->destroyed, url);
+    }
 }
 
 struct tier_bucket *tier_bucket_open(struct world *w)
