@@ -5,11 +5,14 @@ import dataclasses
 import os
 import random
 
+import answers
 import s3_server
 from history import NODES
+from runner import Difference
 from steps import Aside, Setting
 
 BUCKET = "model"
+QUERY_CANCELED = "57014"
 RULES = ["merge", "merge", "discard", "discard", "override"]
 COOLING_SHARE = 0.14  # of the steps, after which parts go cold
 # The counters of pg_stat_tier that show that the histories have met cold rows.
@@ -38,12 +41,20 @@ def count_evidence(run):
 
 @dataclasses.dataclass
 class Cool:
+    """The snapshot of an open transaction keeps the files, for which tier_now() would wait. The
+    call is then cut short, and the parts go cold while the transaction goes on."""
     node: int
 
     def play(self, run):
         with run.connect(self.node) as connection:
-            run.outcomes["cooled parts"] += int(
-                run.succeed(connection, "SELECT tier_now()").rows[0][0])
+            if run.oracle.status() == "IDLE":
+                answer = run.succeed(connection, "SELECT tier_now()")
+            else:
+                run.succeed(connection, "SET statement_timeout = '1s'")
+                answer = answers.ask(connection, "SELECT tier_now()")
+        if answer.error not in (None, QUERY_CANCELED):
+            raise Difference(f"error {answer.error}", f"{answer.message}, in: tier_now()")
+        run.outcomes["cooled parts"] += 0 if answer.error else int(answer.rows[0][0])
         run.changed(*run.oracle.table_names())
         count_evidence(run)
 
