@@ -23,14 +23,16 @@ static void put_write(struct buf *body, int64_t time, size_t count)
     size_t series = wire_begin(body, 5);
     wire_put_item(body, 1, bytes_str("k"));
     wire_end(body, series);
-    size_t column = wire_begin(body, 7);
-    wire_put_str(body, 1, "ts");
-    size_t times = wire_begin(body, 2);
-    for (size_t i = 0; i < count; i++) {
-        buf_put_u64(body, (uint64_t)time + i);
+    for (int i = 0; i < 2; i++) {
+        size_t column = wire_begin(body, 7);
+        wire_put_str(body, 1, i == 0 ? "ts" : "v");
+        size_t values = wire_begin(body, 2);
+        for (size_t row = 0; row < count; row++) {
+            buf_put_u64(body, (uint64_t)time + row);
+        }
+        wire_end(body, values);
+        wire_end(body, column);
     }
-    wire_end(body, times);
-    wire_end(body, column);
 }
 
 TEST(member_recall, writes_that_share_an_entry_each_get_their_own_result)
