@@ -32,6 +32,9 @@ tidemark_add_ctest(unit.bench.encoding_load unit 120 sh -c
 set_tests_properties(unit.bench.encoding_load PROPERTIES
     PASS_REGULAR_EXPRESSION "\"fleet, 4096 rows a block\".*\"side\": \"ours\".*\"value\": [1-9]")
 
+tidemark_test(NAME state_load LABEL unit CUNIT DEPS tsdb io base
+    SOURCES test/test_state_load.c state_load.c)
+
 tidemark_program(NAME scan_load DEPS tsdb io base SOURCES scan_load_main.c state_load.c)
 tidemark_add_ctest(unit.bench.scan_load unit 120 sh -c
     "rm -rf bench-state && mkdir bench-state && bin/scan_load bench-state 1 small && rm -rf bench-state")

@@ -101,6 +101,7 @@ static void set_state(struct cold_store *s, struct request *r, enum state next)
     if (next == GONE) {
         struct request **link = &s->requests;
         while (*link != r) {
+            CHECK(*link != NULL);
             link = &(*link)->next;
         }
         *link = r->next;

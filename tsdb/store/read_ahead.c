@@ -37,8 +37,9 @@ static void add_block(struct plan *p, const struct part_block *b)
 static bool wants_block(const struct read_ahead *a, const struct part_block *b)
 {
     uint64_t last = b->table_id != 0 ? b->series_last : b->series_id;
+    uint64_t count = a->wants != NULL ? SHARED_IDS_MAX : 0;
     bool wants = false;
-    for (uint64_t i = 0; i < SHARED_IDS_MAX && i <= last - b->series_id && !wants; i++) {
+    for (uint64_t i = 0; i < count && i <= last - b->series_id && !wants; i++) {
         wants = a->wants(a->context, b->series_id + i);
     }
     return wants;
