@@ -14,8 +14,6 @@
 #include "tsdb/tier/tier_steps.h"
 #include "tsdb/tier_weaken.h"
 
-enum { DISMISSED_MAX = TIER_CLAIMS_MAX / 2 };
-
 struct edit {
     struct tsdb *db;
     const struct tier_order *order;
@@ -319,7 +317,7 @@ static bool add_claim(struct edit *x, const struct tier_step *step)
         oldest = s->claims[i].is_dismissed ? oldest : &s->claims[i];
     }
     if (tier_state_find_claim(s, step->claim) != NULL ||
-        (is_dismissed && dismissed_count >= DISMISSED_MAX)) {
+        (is_dismissed && dismissed_count >= TIER_DISMISSED_MAX)) {
         return false;
     }
     if (s->claim_count == TIER_CLAIMS_MAX) {

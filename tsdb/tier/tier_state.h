@@ -28,6 +28,7 @@
 enum {
     TIER_UPLOADS_MAX = 1024, /* further ones do not begin */
     TIER_CLAIMS_MAX = 1024,  /* a further one pushes out the oldest that is not dismissed */
+    TIER_DISMISSED_MAX = TIER_CLAIMS_MAX / 2,
 };
 
 enum tier_stage { TIER_LOCAL, TIER_UPLOADING, TIER_COLD, TIER_THAWED };

@@ -220,7 +220,8 @@ uint64_t member_compaction_that_joins(const struct member *m)
         return 0; /* nobody has begun what there is now */
     }
     if (m->compaction.progress.whole) {
-        return m->compaction.passed >= CHECKPOINTS_MAX || peers_have_space(m) ? index : 0;
+        bool can_repeat = peers_have_space(m) && !tier_mover_delays_merge(m);
+        return m->compaction.passed >= CHECKPOINTS_MAX || can_repeat ? index : 0;
     }
     /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
      * part as lost: it must not be demanded then, also before the merge has met the part again.

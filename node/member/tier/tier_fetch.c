@@ -68,9 +68,16 @@ static void want(struct member *m, const struct tier_object *object, unsigned fa
     }
 }
 
-static void announce_file(struct member *m, struct tier_item *item)
+static void follow_thawed(struct member *m, const struct part *cold, const struct part *file)
 {
-    if (item != NULL && (item->facts & TIER_FACT_FILE) != 0 && !item->is_announced) {
+    struct tier_object object = tier_object_of(cold);
+    struct tier_item *item = add_item(&m->tier->fetcher, &object, TIER_NOTES_MAX);
+    if (item == NULL) {
+        return;
+    }
+    item->is_in_use = !part_is_damaged(file);
+    item->wanted |= item->is_in_use ? 0 : TIER_FACT_FILE;
+    if (!item->is_in_use && (item->facts & TIER_FACT_FILE) != 0 && !item->is_announced) {
         item->is_announced = true;
         member_part_repair_again(m);
     }
@@ -81,6 +88,7 @@ static void collect_wishes(struct member *m)
     struct tier_mover *t = m->tier;
     for (size_t i = 0; i < t->fetcher.count; i++) {
         t->fetcher.items[i].wanted = 0;
+        t->fetcher.items[i].is_in_use = false;
     }
     const struct tier_report *leader = tier_mover_leader(m);
     for (size_t i = 0; leader != NULL && i < leader->orders.count; i++) {
@@ -99,10 +107,8 @@ static void collect_wishes(struct member *m)
         const struct part *file = t->version->parts->thawed[i];
         struct tier_place place = tier_place_of(part_info(file));
         const struct tier_part *p = tier_state_find(t->state, &place);
-        if (p != NULL && part_is_damaged(file)) {
-            struct tier_object object = tier_object_of(p->part);
-            want(m, &object, TIER_FACT_FILE);
-            announce_file(m, find_item(&t->fetcher, &object.location.key));
+        if (p != NULL) {
+            follow_thawed(m, p->part, file);
         }
     }
     struct cold_key key;
@@ -172,7 +178,7 @@ static bool follow_item(struct member *m, struct tier_item *item)
             member_checkpoint_clean(m, 0);
         }
     }
-    return !is_cold || item->wanted != 0 || item->is_suspect || item->is_held;
+    return !is_cold || item->wanted != 0 || item->is_suspect || item->is_held || item->is_in_use;
 }
 
 void tier_fetch_tick(struct member *m)
@@ -186,7 +192,9 @@ void tier_fetch_tick(struct member *m)
         struct tier_item item = f->items[i];
         if (follow_item(m, &item)) {
             f->items[count++] = item;
-            tier_notes_add(&report->notes, &item.object, item.facts | compare_own_part(m, &item));
+            tier_notes_add(&report->notes, &item.object,
+                           item.facts | compare_own_part(m, &item) |
+                               (item.is_in_use ? TIER_FACT_FILE : 0));
         }
     }
     f->count = count;

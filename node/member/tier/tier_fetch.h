@@ -21,6 +21,7 @@ struct tier_item {
     unsigned facts;  /* enum tier_fact */
     unsigned wanted; /* facts that are asked for, as of the last tick */
     bool is_suspect;
+    bool is_in_use;       /* the part is thawed, and the state has its intact file */
     bool is_held;         /* tsdb_tier_hold_file() */
     bool is_told;         /* tsdb_tier_set_verified() */
     bool file_is_checked; /* since it was held */

@@ -89,7 +89,7 @@ void tier_mover_follow_term(struct member *m)
         tier_requests_fail(m);
     }
     t->term = term;
-    t->thawer.count = 0;
+    t->thawer = (struct tier_thawer){0};
     t->pacing = (struct tier_pacing){0};
     t->surveyor.is_stale = true;
     memset(t->found_ms, 0, sizeof t->found_ms);
@@ -115,7 +115,7 @@ static struct version *begin_tick(struct member *m)
     t->surveyor.is_stale |= is_on != t->is_on;
     t->is_on = is_on;
     t->is_used =
-        is_on || m->tier_requests.moves.first != NULL ||
+        is_on || m->tier_requests.moves.count + m->tier_requests.dismissals.count > 0 ||
         tier_state_part_count(t->state) + t->state->upload_count + t->state->retired_count > 0;
     if (t->is_used) {
         t->index_durable = find_index_durable(m);
@@ -321,6 +321,11 @@ bool tier_mover_hurries(const struct member *m)
 {
     const struct tier_report *leader = tier_mover_leader(m);
     return leader != NULL && leader->hurries;
+}
+
+bool tier_mover_delays_merge(const struct member *m)
+{
+    return m->tier->is_used && !m->tier->thawer.is_spread;
 }
 
 bool tier_mover_delays_vacuum(const struct member *m)

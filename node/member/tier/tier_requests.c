@@ -169,6 +169,15 @@ static void follow_move(struct member *m, struct member_request *r)
     }
 }
 
+static size_t count_dismissed(const struct tier_state *s)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->claim_count; i++) {
+        count += s->claims[i].is_dismissed ? 1 : 0;
+    }
+    return count;
+}
+
 void tier_requests_tick(struct member *m)
 {
     for (struct member_request *r = m->tier_requests.moves.first, *next; r != NULL; r = next) {
@@ -181,6 +190,12 @@ void tier_requests_tick(struct member *m)
         if (claim != NULL && claim->index <= m->tier->index_durable) {
             request_list_remove(&m->tier_requests.dismissals, r);
             member_reply_ok(r, claim->index);
+        } else if (claim == NULL && count_dismissed(m->tier->state) >= TIER_DISMISSED_MAX) {
+            request_list_remove(&m->tier_requests.dismissals, r);
+            member_reply_error(r, ERR_FULL,
+                               "%d claims are dismissed already; remove the claim's object from "
+                               "the store instead",
+                               TIER_DISMISSED_MAX);
         }
     }
 }

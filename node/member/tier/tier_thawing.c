@@ -116,6 +116,25 @@ static void find_rewrite_blocker(const struct member *m, struct tier_blocker *b)
     }
 }
 
+static bool is_spread(const struct member *m)
+{
+    const struct tier_mover *t = m->tier;
+    const struct part_set *parts = t->version->parts;
+    for (size_t i = 0; i < parts->thawed_count && t->voter_count > 1; i++) {
+        struct tier_place place = tier_place_of(part_info(parts->thawed[i]));
+        const struct tier_part *p = tier_state_find(t->state, &place);
+        bool is_merged = place.vgroup == parts->merge_vgroup &&
+                         place.index_from >= parts->merge_from &&
+                         place.index_until <= parts->merge_until;
+        if (p != NULL && is_merged &&
+            tier_mover_count_voters(m, &part_location(p->part)->key, TIER_FACT_FILE) <=
+                t->voter_count / 2) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void tier_thawing_tick(struct member *m)
 {
     struct tier_mover *t = m->tier;
@@ -125,6 +144,7 @@ void tier_thawing_tick(struct member *m)
         choose_repairs(m, &t->members[i]);
     }
     choose_thaws(m);
+    t->thawer.is_spread = is_spread(m);
     find_rewrite_blocker(m, &t->found[TIER_THAWING]);
 }
 

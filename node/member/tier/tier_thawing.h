@@ -5,7 +5,8 @@
  * the other members while their downloads work, and for every member that lacks disk space.
  *
  * A part with damaged objects is thawed as soon as one member has its file (O15). Part repair then
- * spreads the file, and the rewritten part cools under a new key. */
+ * spreads the file, and the rewritten part cools under a new key. The rewrite of any thawed part
+ * joins a checkpoint only when a majority has the file, because they must repeat it. */
 #ifndef TIDEMARK_NODE_MEMBER_TIER_TIER_THAWING_H
 #define TIDEMARK_NODE_MEMBER_TIER_TIER_THAWING_H
 
@@ -24,6 +25,7 @@ struct tier_thaw {
 struct tier_thawer {
     struct tier_thaw chosen[TIER_THAWS_MAX + TIER_REPAIRS_MAX];
     size_t count;
+    bool is_spread; /* a majority has the files of the thawed parts that are being merged */
 };
 
 /* Chooses parts, gives orders, counts the damaged parts, and finds what blocks. */
