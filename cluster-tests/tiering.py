@@ -175,6 +175,12 @@ class Copies(unittest.TestCase):
             server.request("DELETE", f"/shared/{key}")
         self.assertEqual(read(salvaged, self.SIZE), list(range(110)))
 
+        salvaged.run("settings", "set", "ts.tier.cold_after", "0")
+        salvaged.psql("SELECT tier_now()")
+        self.assertEqual(tier(salvaged, "cold_parts"), 0)
+        self.assertGreater(size_of(salvaged.data(0), "tsdb/part-*"), 100 * self.SIZE)
+        self.assertEqual(read(salvaged, self.SIZE), list(range(110)))
+
 
 class SmallDisks(SqlCluster):
     """Three nodes, on disks of LIMIT bytes that lose unsynced writes at a kill."""
@@ -189,7 +195,8 @@ class SmallDisks(SqlCluster):
         os.symlink(f"{PROGRAMS}/tidemark", f"{self.folder}/tidemark")
 
     def start(self, i):
-        pathlib.Path(f"{self.data(i)}.fault").write_text(f"room {self.LIMIT - size_of(self.data(i))}")
+        room = self.LIMIT - size_of(self.data(i))
+        pathlib.Path(f"{self.data(i)}.fault").write_text(f"room {room}")
         super().start(i)
 
     def metric(self, i, name):

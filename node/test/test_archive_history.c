@@ -52,9 +52,9 @@ static const char *choose(const struct archive_timeline *timelines, size_t count
 TEST(archive_history, the_way_leads_through_the_right_one_of_two_siblings)
 {
     const struct archive_timeline all[] = {
-        {3, 0xb, {2, 0xa, 100, 0, true}}, {3, 0xc, {2, 0xa, 150, 0, true}},
-        {5, 0xd, {3, 0xc, 200, 0, true}}, {6, 0xe, {5, 0xd, 300, 0, true}},
-        {7, 0xf, {2, 0x1, 150, 0, true}}, {8, 0x2, {1, 0x3, 150, 0, true}},
+        {3, 0xb, {2, 0xa, 100, 0, true, false}}, {3, 0xc, {2, 0xa, 150, 0, true, false}},
+        {5, 0xd, {3, 0xc, 200, 0, true, false}}, {6, 0xe, {5, 0xd, 300, 0, true, false}},
+        {7, 0xf, {2, 0x1, 150, 0, true, false}}, {8, 0x2, {1, 0x3, 150, 0, true, false}},
     };
     EXPECT_CONTAINS(choose(all, 6, "latest"), "way: 3-c 5-d 6-e;");
     EXPECT_CONTAINS((const char *)text.data, "timeline 3-000000000000000b, which was not applied");
@@ -76,13 +76,14 @@ TEST(archive_history, a_latest_timeline_that_cannot_be_followed_is_refused_with_
         struct archive_timeline timelines[2];
         const char *reason;
     } cases[] = {
-        {{{3, 0xb, {2, 0xa, 99, 0, true}}, {4, 0xc, {3, 0xb, 200, 0, true}}},
+        {{{3, 0xb, {2, 0xa, 99, 0, true, false}}, {4, 0xc, {3, 0xb, 200, 0, true, false}}},
          "3-000000000000000b began at LSN 0/63, before the backup"},
-        {{{3, 0xb, {2, 0xa, 100, 0, false}}, {4, 0xc, {3, 0xb, 200, 0, true}}},
+        {{{3, 0xb, {2, 0xa, 100, 0, false, false}}, {4, 0xc, {3, 0xb, 200, 0, true, false}}},
          "3-000000000000000b lacks its changes"},
-        {{{3, 0xb, {2, 0xa, 100, 0, true}}, {4, 0xc, {3, 0xd, 200, 0, true}}},
+        {{{3, 0xb, {2, 0xa, 100, 0, true, false}}, {4, 0xc, {3, 0xd, 200, 0, true, false}}},
          "3-000000000000000d, which is not in the archive"},
-        {{{3, 0xb, {2, 0xa, 100, 0, true}}, {4, 0xc, {0}}}, "4-000000000000000c name no origin"},
+        {{{3, 0xb, {2, 0xa, 100, 0, true, false}}, {4, 0xc, {0}}},
+         "4-000000000000000c name no origin"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         EXPECT_CONTAINS(choose(cases[i].timelines, 2, "latest"), "cannot follow timeline 4");
@@ -94,8 +95,8 @@ TEST(archive_history, a_latest_timeline_that_cannot_be_followed_is_refused_with_
 /* A command finds the chosen timeline first, and then its origins. */
 TEST(archive_history, followed_timelines_are_reported_in_the_order_of_the_way)
 {
-    struct archive_timeline found[] = {{4, 0xc, {3, 0xb, 0x200, 0, true}},
-                                       {3, 0xb, {2, 0xa, 0x100, 0, true}}};
+    struct archive_timeline found[] = {{4, 0xc, {3, 0xb, 0x200, 0, true, false}},
+                                       {3, 0xb, {2, 0xa, 0x100, 0, true, false}}};
     struct archive_timeline way[] = {found[1], found[0]};
     const struct archive_shelf shelf = {.command = "false"};
     const struct archive_history h = {.shelf = &shelf,

@@ -153,7 +153,7 @@ TEST(archive_file, format_2_has_a_checked_origin)
 {
     struct archive_header h = {.timeline = 3,
                                .names_cluster = true,
-                               .origin = {2, 77, 900, 5, true},
+                               .origin = {2, 77, 900, 5, true, true},
                                .range.index_first = 1};
     struct buf file = {0};
     archive_header_encode(&h, &file);
@@ -167,7 +167,7 @@ TEST(archive_file, format_2_has_a_checked_origin)
     }
     EXPECT_OK(archive_header_decode(buf_bytes(&file), &h, NULL));
     EXPECT(h.origin.timeline == 2 && h.origin.cluster_id == 77 && h.origin.index == 900);
-    EXPECT(h.origin.chain == 5 && h.origin.is_continuous);
+    EXPECT(h.origin.chain == 5 && h.origin.is_continuous && h.origin.keeps_tiering);
     h.timeline = 2; /* its own origin */
     buf_reset(&file);
     archive_header_encode(&h, &file);
