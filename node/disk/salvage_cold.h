@@ -7,8 +7,9 @@
  *   nowhere, in a salvage       borrowed, or dropped            the same
  *
  * Uploads go below the new cluster's id, and are verified by a download. A restore makes no other
- * request. A salvage drops a part only if the store proves that its objects are gone (rule O14), and
- * keeps a file local if it cannot upload it. */
+ * request. A salvage writes a claim under the prefix that it borrows from. It drops a part only if
+ * the store proves that its objects are gone (rule O14), and keeps a file local if it cannot upload
+ * it. */
 #ifndef TIDEMARK_NODE_DISK_SALVAGE_COLD_H
 #define TIDEMARK_NODE_DISK_SALVAGE_COLD_H
 
