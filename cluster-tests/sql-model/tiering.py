@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tiering for the histories of every family. It changes no row, so the oracle needs no rule for it."""
+"""Tiering for the histories of every family. It changes no row, so the oracle ignores it."""
 
 import dataclasses
 import os

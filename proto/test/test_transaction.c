@@ -325,3 +325,23 @@ TEST(transaction, one_that_continues_has_its_id_but_is_not_completed)
         buf_deinit(&body);
     }
 }
+
+TEST(transaction, a_recall_is_the_last_known_kind_and_changes_no_rows)
+{
+    struct buf steps = {0};
+    struct step step;
+    transaction_put_step(&steps, &(struct step){STEP_RECALL, bytes_str("old rows")});
+    transaction_put_step(&steps, &(struct step){STEP_WRITE, bytes_str("request")});
+    struct cursor c = cursor_of(buf_bytes(&steps));
+    EXPECT_OK(transaction_next_step(&c, &step, NULL));
+    EXPECT(step.kind == STEP_RECALL);
+    EXPECT(bytes_equal(step.body, bytes_str("old rows")));
+    EXPECT(!step_changes_rows(step.kind));
+    EXPECT_UINT(transaction_lone_write(buf_bytes(&steps)).size, 0);
+
+    buf_reset(&steps);
+    transaction_put_step(&steps, &(struct step){(enum step_kind)(STEP_RECALL + 1), {0}});
+    c = cursor_of(buf_bytes(&steps));
+    EXPECT(transaction_next_step(&c, &step, NULL) == ERR_INVALID);
+    buf_deinit(&steps);
+}

@@ -240,7 +240,9 @@ static void use_steps(struct member *m, struct refused_write *w, struct member_r
     } else if (w->code == ERR_UNAVAILABLE) {
         fail_all(x, w->err.text);
     } else if (w->code != ERR_CANCELLED) { /* else go_on() replies, or reads again */
-        member_damage_seen(m);
+        if (w->code == ERR_CORRUPT || w->code == ERR_IO) {
+            member_damage_seen(m);
+        }
         fail_request(x, r, w->code, w->err.text);
     }
 }
