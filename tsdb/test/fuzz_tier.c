@@ -41,6 +41,12 @@ static void create_table(struct tsdb *db)
         wire_put_uint(&body, 3, 1);
         wire_end(&body, column);
     }
+    size_t tag = wire_begin(&body, 4);
+    wire_put_str(&body, 1, "host");
+    wire_put_uint(&body, 2, VALUE_STRING);
+    wire_put_uint(&body, 3, 1);
+    wire_put_uint(&body, 4, 1);
+    wire_end(&body, tag);
     wire_end(&body, definition);
     apply(db, COMMAND_CREATE_TABLE, &body);
 }

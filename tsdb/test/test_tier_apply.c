@@ -50,7 +50,7 @@ TEST(tier_apply, cooling_needs_an_earlier_begin_with_its_key_and_tiering_on)
     EXPECT_OK(set_setting(&f, "ts.tier.cold_after", "0ms"));
     take_step(&f, cool);
     EXPECT_UINT(stage_at(&f, 0), TIER_UPLOADING);
-    take_step(&f, (struct tier_step){.kind = TIER_STEP_ABANDON_ALL});
+    take_step(&f, (struct tier_step){.kind = TIER_STEP_ABANDON, .key = begin.key});
     EXPECT_OK(set_setting(&f, "ts.tier.cold_after", "1h"));
     take_step(&f, cool);
     EXPECT_UINT(stage_at(&f, 0), TIER_LOCAL);
@@ -188,11 +188,9 @@ TEST(tier_apply, claims_are_bounded_and_the_newest_and_the_dismissed_ones_stay)
         tier_step_put(&steps, &(struct tier_step){.kind = TIER_STEP_CLAIM, .claim = i});
     }
     take_steps(&f, &steps);
-    claim(&f, TIER_STEP_FORGET_CLAIM, TIER_CLAIMS_MAX + 1, false);
-    claim(&f, TIER_STEP_FORGET_CLAIM, 3, false);
     restart(&f);
     const struct tier_state *s = tier_of(&f);
-    EXPECT_UINT(s->claim_count, TIER_CLAIMS_MAX - 1);
+    EXPECT_UINT(s->claim_count, TIER_CLAIMS_MAX);
     EXPECT(tier_state_find_claim(s, 1) != NULL && tier_state_find_claim(s, 2) == NULL);
     EXPECT_UINT(tier_state_newest_claim(s)->random, TIER_CLAIMS_MAX + 1);
     fixture_close(&f);

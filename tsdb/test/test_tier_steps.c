@@ -43,7 +43,7 @@ TEST(tier_steps, every_kind_reads_back_and_is_refused_when_cut_short)
 
 TEST(tier_steps, the_bytes_of_a_place_are_fixed_and_never_name_the_ordinary_vgroup)
 {
-    static const uint8_t thaw[] = {6, 3, 10, 20, 30, 6, VGROUP_ORDINARY, 10, 20, 30};
+    static const uint8_t thaw[] = {5, 3, 10, 20, 30, 5, VGROUP_ORDINARY, 10, 20, 30};
     struct cursor in = cursor_of(bytes_of(thaw, sizeof thaw));
     struct tier_step step;
     REQUIRE(tier_step_next(&in, &step));

@@ -195,16 +195,6 @@ static bool abandon_key(struct edit *x, const struct tier_step *step)
     return false;
 }
 
-static bool abandon_all(struct edit *x, const struct tier_step *step)
-{
-    (void)step;
-    for (size_t i = 0; i < x->state->upload_count; i++) {
-        retire(x, &x->state->uploads[i].key, 0);
-    }
-    x->state->upload_count = 0;
-    return true;
-}
-
 static const struct tier_upload *upload_of(const struct edit *x, const struct tier_step *step)
 {
     const struct tier_upload *u = tier_state_find_upload(x->state, &step->place);
@@ -329,16 +319,6 @@ static bool add_claim(struct edit *x, const struct tier_step *step)
     return true;
 }
 
-static bool forget_claim(struct edit *x, const struct tier_step *step)
-{
-    const struct tier_claim *c = tier_state_find_claim(x->state, step->claim);
-    if (c == NULL || c == tier_state_newest_claim(x->state)) {
-        return false;
-    }
-    remove_claim(x->state, c);
-    return true;
-}
-
 static bool fork_cluster(struct edit *x, const struct tier_step *step)
 {
     (void)step;
@@ -369,7 +349,6 @@ static bool give_up_borrowed(struct edit *x, const struct tier_step *step)
 static bool (*const handlers[TIER_STEP_END])(struct edit *x, const struct tier_step *step) = {
     [TIER_STEP_BEGIN] = begin,
     [TIER_STEP_ABANDON] = abandon_key,
-    [TIER_STEP_ABANDON_ALL] = abandon_all,
     [TIER_STEP_COOL] = cool,
     [TIER_STEP_REKEY] = rekey,
     [TIER_STEP_THAW] = thaw,
@@ -377,7 +356,6 @@ static bool (*const handlers[TIER_STEP_END])(struct edit *x, const struct tier_s
     [TIER_STEP_DELETED] = forget_key,
     [TIER_STEP_CLAIM] = add_claim,
     [TIER_STEP_DISMISS_CLAIM] = add_claim,
-    [TIER_STEP_FORGET_CLAIM] = forget_claim,
     [TIER_STEP_FORK] = fork_cluster,
     [TIER_STEP_LOCAL] = give_up_borrowed,
     [TIER_STEP_DROP] = give_up_borrowed,

@@ -83,8 +83,8 @@ static enum err_code load_lists(const struct tsdb *db, uint64_t index, const str
         while (code == ERR_OK && cold_list_next(&in, &entry, &extents)) {
             in.bad = entry.info.index_deletes > index || !follows(s, &entry.info);
             if (!in.bad) {
-                tier_state_add(s, &(struct tier_part){tier_load_cold_part(db, &entry, &extents),
-                                                      entry.index, false});
+                struct part *p = tier_load_cold_part(db, &entry, &extents);
+                tier_state_add(s, &(struct tier_part){.part = p, .index = entry.index});
             }
             extents_deinit(&extents);
         }

@@ -254,12 +254,17 @@ bool tier_state_is_initial(const struct tier_state *s)
 /* The hash of all entries is the exclusive or of theirs, so adding and removing are the same. */
 static void toggle_hash(struct tier_state *s, const struct tier_part *p)
 {
+    s->parts_hash.low ^= p->hash.low;
+    s->parts_hash.high ^= p->hash.high;
+}
+
+static struct hash128 hash_entry(const struct tier_part *p)
+{
     struct buf entry = {0};
     cold_list_put_entry(&entry, p);
     struct hash128 hash = hash128(buf_bytes(&entry));
-    s->parts_hash.low ^= hash.low;
-    s->parts_hash.high ^= hash.high;
     buf_deinit(&entry);
+    return hash;
 }
 
 void tier_state_add(struct tier_state *s, const struct tier_part *p)
@@ -272,10 +277,11 @@ void tier_state_add(struct tier_state *s, const struct tier_part *p)
     struct tier_part *all = mem_resize(s->parts[info->vgroup], (count + 1) * sizeof *all);
     memmove(all + at + 1, all + at, (count - at) * sizeof *all);
     all[at] = *p;
+    all[at].hash = hash_entry(p);
     s->parts[info->vgroup] = all;
     s->parts_size += info->size;
     extents_add_all(&s->cold_times[info->vgroup], part_extents(p->part));
-    toggle_hash(s, p);
+    toggle_hash(s, &all[at]);
 }
 
 void tier_state_thaw(struct tier_state *s, const struct tier_place *place)

@@ -53,8 +53,9 @@ struct tier_part {
     /* One reference. It is the one in the version's part set, and part_is_cold() holds even if it
      * is thawed. part_info() and part_location() describe the uploaded bytes. */
     struct part *part;
-    uint64_t index; /* of the checkpoint that gave it its key */
-    bool is_thawed; /* every node keeps its file, until compaction has rewritten it */
+    uint64_t index;      /* of the checkpoint that gave it its key */
+    struct hash128 hash; /* of its entry in a list file; tier_state_add() sets it */
+    bool is_thawed;      /* every node keeps its file, until compaction has rewritten it */
 };
 
 struct tier_retired {

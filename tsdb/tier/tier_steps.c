@@ -10,8 +10,8 @@ static const unsigned fields[TIER_STEP_END] = {
     [TIER_STEP_COOL] = PART,           [TIER_STEP_REKEY] = PART,
     [TIER_STEP_THAW] = PLACE,          [TIER_STEP_RELEASE] = INDEX,
     [TIER_STEP_DELETED] = KEY,         [TIER_STEP_CLAIM] = CLAIM | PERIODIC,
-    [TIER_STEP_DISMISS_CLAIM] = CLAIM, [TIER_STEP_FORGET_CLAIM] = CLAIM,
-    [TIER_STEP_LOCAL] = PLACE,         [TIER_STEP_DROP] = PLACE,
+    [TIER_STEP_DISMISS_CLAIM] = CLAIM, [TIER_STEP_LOCAL] = PLACE,
+    [TIER_STEP_DROP] = PLACE,
 };
 
 struct tier_step tier_step_of_upload(enum tier_step_kind kind, const struct part *p,

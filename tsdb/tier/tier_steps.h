@@ -18,8 +18,7 @@ enum tier_step_kind {
     /* place, key. The part has no upload. It is cold, or it is local and may cool: tiering is on,
      * and the part is in no merge, is not of the ordinary VGroup and has no live change records. */
     TIER_STEP_BEGIN = 1,
-    TIER_STEP_ABANDON,     /* key: retires an upload */
-    TIER_STEP_ABANDON_ALL, /* retires every upload (rule O2) */
+    TIER_STEP_ABANDON, /* key: retires an upload */
     /* part. It is local and may cool, and an earlier checkpoint began its upload with that key. */
     TIER_STEP_COOL,
     /* part. It is cold and not thawed. It has an upload with that key, or its key is borrowed. */
@@ -29,7 +28,6 @@ enum tier_step_kind {
     TIER_STEP_DELETED,       /* key: forgets a released key */
     TIER_STEP_CLAIM,         /* claim, is_periodic u8. Only a periodic one counts for rule O11. */
     TIER_STEP_DISMISS_CLAIM, /* claim: makes an unknown claim known */
-    TIER_STEP_FORGET_CLAIM,  /* claim: its object was removed. Never our newest. */
     /* A new cluster begins here (rule O13). It forgets the uploads, the retired keys and the claims,
      * and borrows the keys of the cold and thawed parts. */
     TIER_STEP_FORK,
