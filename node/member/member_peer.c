@@ -621,18 +621,24 @@ static void take_join_refused(struct member *m, const Tidemark__Peer__V1__JoinRe
     m->peers.refused_ms = m->now_ms;
 }
 
-/* What nodes of different clusters, or of none yet, may say to each other. */
-static bool is_for_strangers(const Tidemark__Peer__V1__PeerMessage *p)
-{
-    return p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_QUESTION ||
-           p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER ||
-           p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO ||
-           p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED;
-}
-
 static struct bytes data_of(ProtobufCBinaryData field)
 {
     return bytes_of(field.data, field.len);
+}
+
+/* What nodes of different clusters, or of none yet, may say to each other. */
+static void take_greeting(struct member *m, uint64_t peer_id,
+                          const Tidemark__Peer__V1__PeerMessage *p)
+{
+    if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_QUESTION) {
+        member_bootstrap_request(m, peer_id, data_of(p->found_question));
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER) {
+        member_bootstrap_response(m, data_of(p->found_answer));
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO) {
+        take_hello(m, peer_id, data_of(p->hello));
+    } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED) {
+        take_stored(m, peer_id, p->hello_stored);
+    }
 }
 
 static void take_message(struct member *m, uint64_t peer_id,
@@ -647,12 +653,6 @@ static void take_message(struct member *m, uint64_t peer_id,
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_REPAIR_ANSWER:
         member_repair_response(m, peer_id, data_of(p->repair_answer));
-        break;
-    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_QUESTION:
-        member_bootstrap_request(m, peer_id, data_of(p->found_question));
-        break;
-    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER:
-        member_bootstrap_response(m, data_of(p->found_answer));
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FETCH_QUESTION:
         member_fetch_request(m, peer_id, p->fetch_question);
@@ -687,12 +687,6 @@ static void take_message(struct member *m, uint64_t peer_id,
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_CANCEL_RESPONSE:
         member_take_cancel_response(m, p->cancel_response);
         break;
-    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO:
-        take_hello(m, peer_id, data_of(p->hello));
-        break;
-    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED:
-        take_stored(m, peer_id, p->hello_stored);
-        break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_ARCHIVE_REQUEST:
         archive_source_request(m, peer_id, p->archive_request);
         break;
@@ -704,6 +698,12 @@ static void take_message(struct member *m, uint64_t peer_id,
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_TIER_REPORT:
         tier_mover_take_report(m, peer_id, p->tier_report);
+        break;
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_QUESTION:
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER:
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO:
+    case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED:
+        take_greeting(m, peer_id, p);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__NOT_SET:
     case _TIDEMARK__PEER__V1__PEER_MESSAGE__BODY__CASE_IS_INT_SIZE:
@@ -726,8 +726,10 @@ void member_peer_message(struct member *m, uint64_t peer_id, struct bytes messag
     }
     bool ours = member_hard(m)->cluster_id != 0 &&
                 member_peer(m, peer_id)->cluster_id == member_hard(m)->cluster_id;
-    if (ours || is_for_strangers(p)) {
+    if (ours) {
         take_message(m, peer_id, p);
+    } else {
+        take_greeting(m, peer_id, p);
     }
     tidemark__peer__v1__peer_message__free_unpacked(p, &allocator);
 }
