@@ -132,10 +132,10 @@ static void print_rollups(const struct rollup_counts *c)
                  c->stored);
 }
 
-/* Sums of tiering, and the seeds in which each of the first three happened. */
+/* Sums of tiering, and the seeds that have thawed a part and that have deleted a key. */
 struct tier_total {
     struct tier_counts sum;
-    uint64_t reading_seeds, thawing_seeds, deleting_seeds;
+    uint64_t thawing_seeds, deleting_seeds;
 };
 
 static void add_tier(struct tier_total *total, const struct tier_counts *one)
@@ -157,7 +157,6 @@ static void add_tier(struct tier_total *total, const struct tier_counts *one)
     sum->restores += one->restores;
     sum->salvages += one->salvages;
     sum->clones += one->clones;
-    total->reading_seeds += one->fetches > 0 ? 1 : 0;
     total->thawing_seeds += one->thawed > 0 ? 1 : 0;
     total->deleting_seeds += one->deleted > 0 ? 1 : 0;
 }
@@ -167,16 +166,15 @@ static bool print_tier(const struct tier_total *t, uint64_t seed_count)
 {
     enum { SEEDS_MIN = 8 };
     const struct tier_counts *c = &t->sum;
-    (void)printf("tiering: changes %" PRIu64 " (unknown %" PRIu64 ") queries %" PRIu64
-                 " checkpoints read %" PRIu64 " rows compared %" PRIu64 "; cooled %" PRIu64
-                 " fetches %" PRIu64 " (in %" PRIu64 " seeds) thawed %" PRIu64 " (in %" PRIu64
-                 ") deleted %" PRIu64 " (in %" PRIu64 "); outages %" PRIu64
-                 " late requests %" PRIu64 " damaged objects %" PRIu64 "; backups %" PRIu64
-                 " restores %" PRIu64 " salvages %" PRIu64 " clones %" PRIu64 "\n",
-                 c->changes, c->unknown, c->queries, c->audits, c->compared, c->cooled, c->fetches,
-                 t->reading_seeds, c->thawed, t->thawing_seeds, c->deleted, t->deleting_seeds,
-                 c->outages, c->late_requests, c->damaged_objects, c->backups, c->restores,
-                 c->salvages, c->clones);
+    (void)printf(
+        "tiering: changes %" PRIu64 " (unknown %" PRIu64 ") queries %" PRIu64
+        " checkpoints read %" PRIu64 " rows compared %" PRIu64 "; cooled %" PRIu64
+        " fetches %" PRIu64 " thawed %" PRIu64 " (in %" PRIu64 " seeds) deleted %" PRIu64
+        " (in %" PRIu64 "); outages %" PRIu64 " late requests %" PRIu64 " damaged objects %" PRIu64
+        "; backups %" PRIu64 " restores %" PRIu64 " salvages %" PRIu64 " clones %" PRIu64 "\n",
+        c->changes, c->unknown, c->queries, c->audits, c->compared, c->cooled, c->fetches,
+        c->thawed, t->thawing_seeds, c->deleted, t->deleting_seeds, c->outages, c->late_requests,
+        c->damaged_objects, c->backups, c->restores, c->salvages, c->clones);
     if (seed_count >= SEEDS_MIN &&
         (2 * t->thawing_seeds < seed_count || 2 * t->deleting_seeds < seed_count)) {
         (void)puts("FAILED: fewer than half of the seeds have thawed a part or deleted a key");

@@ -211,6 +211,19 @@ static void wait_for_rest(struct world *w)
     }
 }
 
+/* After a long time without a majority, all earlier rows may have expired. */
+static void cool_and_read(struct world *w)
+{
+    unsigned old_slot = tier_slot_now(w) - (2 * WORLD_TIER_SPEED / TIER_SLOT_S);
+    tier_script_change(w, (struct tier_change){.slot = old_slot, .slot_count = 1, .a = 1, .b = 1});
+    uint64_t since_us = w->now_us;
+    do {
+        tier_script_wait(w, since_us, "a cold part");
+        tier_script_run(w, "SELECT tier_now()");
+    } while (tier_script_status(w).cold.count == 0);
+    tier_script_read(w);
+}
+
 static void play_copy(struct world *w)
 {
     switch (w->seed % 16) {
@@ -244,11 +257,7 @@ void tier_script_end_seed(struct world *w)
     play_outage(w);
     tier_bucket_heal(t->bucket);
     wait_for_rest(w);
-    tier_script_run(w, "SELECT tier_now()");
-    tier_script_read(w);
-    if (w->tier_counts.cooled == 0) {
-        world_fail(w, "no part has become cold");
-    }
+    cool_and_read(w);
     play_copy(w);
     tier_script_run(w, "VACUUM (COLD)");
     tier_script_wait_for_deletion(w);

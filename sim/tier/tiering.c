@@ -167,7 +167,9 @@ bool tiering_may_see_damage(const struct node *n)
 {
     const struct tiering *t = n->world->tiering;
     uint64_t hurt_us = t->hurt_us[n->number];
-    return n->world->tier_counts.damaged_objects > 0 ||
+    bool exists = false;
+    bool disk_fails = io_exists(fake_disk_io(n->disk), "/", &exists, NULL) != ERR_OK;
+    return disk_fails || n->world->tier_counts.damaged_objects > 0 ||
            (hurt_us != 0 && n->world->now_us < hurt_us + (VIEW_SECONDS_MAX * WORLD_SECOND));
 }
 
@@ -193,11 +195,23 @@ void tiering_check_step(struct node *n, const struct member_status *s)
     tier_checker_node(t->checker, n, s->checkpoint_index);
 }
 
+static uint64_t count_fetches(const struct world *w)
+{
+    uint64_t count = w->tier_counts.fetches;
+    for (size_t i = 0; i < w->node_count; i++) {
+        count += cold_store_counts(w->tiering->cold[i]).request_count;
+    }
+    return count;
+}
+
 void tiering_check_end(struct world *w)
 {
     struct tiering *t = w->tiering;
     if (t != NULL) {
         tier_checker_kept(t->checker);
         tier_checker_deleted(t->checker);
+    }
+    if (t != NULL && !w->calm && count_fetches(w) == 0) {
+        world_fail(w, "no scan has read from the store");
     }
 }
