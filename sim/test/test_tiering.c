@@ -103,6 +103,16 @@ static struct tier_upload begin_upload(struct world *w)
     return upload;
 }
 
+/* TIDEMARK_SIM_VERBOSE shows the logs. */
+static struct world_options calm_options(void)
+{
+    return (struct world_options){.versions = WORLD_NEWEST,
+                                  .seed = MERGE_SEED,
+                                  .verbose = getenv("TIDEMARK_SIM_VERBOSE") != NULL,
+                                  .calm = true,
+                                  .tier = true};
+}
+
 static void expect_rule(void (*scene)(const struct world_options *options), const char *rule,
                         const char *violation)
 {
@@ -110,11 +120,7 @@ static void expect_rule(void (*scene)(const struct world_options *options), cons
         (void)puts("skipped: a release build cannot switch off rules");
         return;
     }
-    struct world_options options = {.versions = WORLD_NEWEST,
-                                    .seed = MERGE_SEED,
-                                    .verbose = getenv("TIDEMARK_SIM_VERBOSE") != NULL,
-                                    .calm = true,
-                                    .tier = true};
+    struct world_options options = calm_options();
     scene(&options);
     char text[TEXT_SIZE];
     options.weaken_tier = tiering_weaken_named(rule);
@@ -227,8 +233,9 @@ static uint64_t count_downloaded(const struct node *n)
 
 static struct world *open_calm_stage(void)
 {
-    return open_stage(&(struct world_options){
-        .versions = WORLD_NEWEST, .seed = 1, .calm = true, .tier = true, .fixed_sizes = true});
+    struct world_options options = calm_options();
+    options.fixed_sizes = true;
+    return open_stage(&options);
 }
 
 TEST(tiering, tier_now_at_a_follower_returns_when_no_node_has_the_file)
@@ -282,6 +289,28 @@ static void merge_a_late_row(const struct world_options *options)
 TEST(tiering, o6_a_late_row_keeps_the_other_columns)
 {
     expect_rule(merge_a_late_row, "late-writes", "differs from the ledger");
+}
+
+/* It applies the checkpoint that retires the key before it has downloaded the part. */
+TEST(tiering, o7_a_lagging_node_downloads_a_part_that_the_others_have_rewritten)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    cool(w);
+    struct node *absent = follower(w);
+    node_crash(absent, false);
+    tier_script_change(w, (struct tier_change){.effect = TIER_DELETE, .slot_count = 1});
+    tier_script_run(w, "VACUUM (COLD)");
+    tier_script_pass_claims(w);
+    EXPECT_UINT(tier_script_status(w).retired.count, 1);
+    node_start(absent);
+    uint64_t incarnation = absent->incarnation;
+    tier_script_wait_for_deletion(w);
+    struct member_tier_status s;
+    member_tier_status(absent->member, &s);
+    EXPECT(s.counters.downloaded_size > 0);
+    EXPECT_UINT(absent->incarnation, incarnation); /* it has not given up its checkpoint */
+    close_stage(w);
 }
 
 static void sweep_beside_a_cold_series(const struct world_options *options)

@@ -40,6 +40,16 @@ static struct tier_item *add_item(struct tier_fetcher *f, const struct tier_obje
     return item;
 }
 
+/* Also a part whose key the running checkpoint has retired, because that checkpoint may still have
+ * to rewrite it. NULL: there is none. */
+static const struct part *find_cold(const struct member *m, const struct tier_object *o)
+{
+    const struct part *p = tier_place_find(m->tier->version->parts, &o->place);
+    bool has_key =
+        p != NULL && part_is_cold(p) && cold_key_equal(&part_location(p)->key, &o->location.key);
+    return has_key ? p : NULL;
+}
+
 static bool is_upload(const struct member *m, const struct tier_object *o)
 {
     const struct tier_upload *u = tier_state_find_upload(m->tier->state, &o->place);
@@ -59,7 +69,7 @@ void tier_fetch_suspect(struct member *m, const struct tier_object *object)
 
 static void want(struct member *m, const struct tier_object *object, unsigned facts)
 {
-    if (tier_mover_part(m, object) == NULL && !is_upload(m, object)) {
+    if (find_cold(m, object) == NULL && !is_upload(m, object)) {
         return; /* this node lags, or the list is outdated */
     }
     struct tier_item *item = add_item(&m->tier->fetcher, object, TIER_NOTES_MAX);
@@ -106,9 +116,9 @@ static void collect_wishes(struct member *m)
     for (size_t i = 0; i < t->version->parts->thawed_count; i++) {
         const struct part *file = t->version->parts->thawed[i];
         struct tier_place place = tier_place_of(part_info(file));
-        const struct tier_part *p = tier_state_find(t->state, &place);
-        if (p != NULL) {
-            follow_thawed(m, p->part, file);
+        const struct part *p = tier_place_find(t->version->parts, &place);
+        if (p != NULL && part_is_cold(p)) {
+            follow_thawed(m, p, file);
         }
     }
     struct cold_key key;
@@ -137,17 +147,22 @@ static bool must_hold(const struct member *m, struct tier_item *item)
            (item->index_unordered == 0 || m->applied_index < item->index_unordered);
 }
 
+static void forget_file(struct tier_item *item)
+{
+    item->file_is_checked = false;
+    item->is_announced = false;
+    item->facts &= ~(unsigned)TIER_FACT_FILE;
+}
+
 static void follow_hold(struct member *m, struct tier_item *item)
 {
-    bool holds = tier_mover_part(m, &item->object) != NULL && must_hold(m, item);
+    bool holds = find_cold(m, &item->object) != NULL && must_hold(m, item);
     if (holds == item->is_held) {
         return;
     }
     tsdb_tier_hold_file(m->db, key_of(item), holds);
     item->is_held = holds;
-    item->file_is_checked = false;
-    item->is_announced = false;
-    item->facts &= ~(unsigned)TIER_FACT_FILE;
+    forget_file(item);
     if (!holds) {
         member_checkpoint_clean(m, 0);
     }
@@ -166,7 +181,7 @@ static unsigned compare_own_part(const struct member *m, const struct tier_item 
 /* False: the item is no longer needed. */
 static bool follow_item(struct member *m, struct tier_item *item)
 {
-    bool is_cold = tier_mover_part(m, &item->object) != NULL;
+    bool is_cold = find_cold(m, &item->object) != NULL;
     follow_hold(m, item);
     if (!is_cold && !is_upload(m, &item->object)) {
         return false;
@@ -210,18 +225,34 @@ void tier_fetch_tick(struct member *m)
     }
 }
 
-bool tier_fetch_brings(const struct member *m, const char *part)
+static bool is_thawed(const struct member *m, struct hash128 hash)
 {
-    const struct tier_fetcher *f = &m->tier->fetcher;
+    struct version *v = tsdb_tier_pin(m->db);
+    bool is_found = false;
+    for (size_t i = 0; i < v->parts->thawed_count; i++) {
+        is_found |= hash128_equal(part_info(v->parts->thawed[i])->hash, hash);
+    }
+    version_unpin(v);
+    return is_found;
+}
+
+bool tier_fetch_brings(struct member *m, const char *part)
+{
+    struct tier_fetcher *f = &m->tier->fetcher;
     struct hash128 hash;
     bool works = m->tier->report.trouble.cause == TIER_UNBLOCKED && part_hash(part, &hash);
     for (size_t i = 0; i < f->count && works; i++) {
-        const struct tier_item *item = &f->items[i];
-        if (hash128_equal(key_of(item)->hash, hash) && (item->wanted & TIER_FACT_FILE) != 0) {
-            return (item->facts & TIER_FACT_DAMAGED) == 0 && !item->is_announced;
+        struct tier_item *item = &f->items[i];
+        if (!hash128_equal(key_of(item)->hash, hash) || (item->wanted & TIER_FACT_FILE) == 0) {
+            continue;
         }
+        /* The file came after the repair had looked for it, or has been damaged since. */
+        if (item->is_announced) {
+            forget_file(item);
+        }
+        return (item->facts & TIER_FACT_DAMAGED) == 0;
     }
-    return false;
+    return works && is_thawed(m, hash); /* no tick has seen it yet */
 }
 
 void tier_fetch_forget(struct member *m)
@@ -270,7 +301,7 @@ static void begin_task(struct member *m, const struct tier_item *item, enum tier
     f->task.kind = kind;
     f->task.object = item->object;
     if (kind == TIER_FETCH_CHECK) {
-        f->task.info = *part_info(tier_mover_part(m, &item->object)->part);
+        f->task.info = *part_info(find_cold(m, &item->object));
         return;
     }
     f->task.download = cold_download_open(&(struct cold_download_options){

@@ -37,7 +37,7 @@ bool tier_mover_delays_merge(const struct member *m);
 bool tier_mover_delays_vacuum(const struct member *m);
 
 /* The file of that name is being downloaded from the store. */
-bool tier_fetch_brings(const struct member *m, const char *part);
+bool tier_fetch_brings(struct member *m, const char *part);
 
 void tier_mover_take_report(struct member *m, uint64_t peer_id,
                             const Tidemark__Peer__V1__TierReport *report);
