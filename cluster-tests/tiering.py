@@ -168,7 +168,8 @@ class Copies(unittest.TestCase):
         salvaged, report = self.copy("salvage", node.data(0), f"--object-store={store}")
         self.assertIn("cold parts in the old cluster's objects", report)
         self.assertNotIn("dropped", report)
-        salvaged.wait("the copies", lambda: tier(salvaged, "borrowed_parts") == 0)
+        salvaged.psql("SELECT tier_now()")
+        self.assertEqual(tier(salvaged, "borrowed_parts"), 0)
         keys = set(server.keys("shared", old_prefix))
         self.assertLess(old_keys, keys, "the old keys stay, and a claim is added")
         for key in keys:
@@ -307,8 +308,9 @@ class Capacity(unittest.TestCase):
 
         self.assertEqual(read(c, self.SIZE, new), list(range(self.row_count)))
         for i in range(3):
-            self.assertEqual(c.psql("SELECT count(*) FROM m", i), str(self.row_count))
-            self.assertEqual(read(c, self.SIZE, i, range(0, 200)), list(range(200)))
+            for first in (0, self.row_count // 2, self.row_count - 200):
+                some = range(first, first + 200)
+                self.assertEqual(read(c, self.SIZE, i, some), list(some))
             self.assertGreaterEqual(c.metric(i, "tidemark_tier_cold_bytes"), 10 * c.LIMIT)
             self.assertEqual(c.metric(i, "tidemark_tier_damaged_parts"), 0)
             self.assertEqual(c.metric(i, "tidemark_parts_damaged_total"), 0)
