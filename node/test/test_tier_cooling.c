@@ -90,3 +90,21 @@ TEST(tier_cooling, turning_tiering_off_abandons_the_uploads)
     EXPECT(case_has_file(&t, key));
     tiered_close(&t);
 }
+
+TEST(tier_cooling, parts_cool_while_the_disk_is_too_full_for_writes)
+{
+    for (unsigned level = 2; level <= 3; level++) {
+        test_context("level %u", level);
+        struct tiered t;
+        case_open(&t, level);
+        case_set_outage(&t, true);
+        case_add_part(&t);
+        fake_disk_set_capacity(t.solo.disk, fake_disk_used(t.solo.disk) + 64 * LIMIT_KIB);
+        RUN_UNTIL(&t, member_status(t.solo.member).disk_full);
+        EXPECT_ERR(solo_write(&t.solo, 1000), ERR_NO_SPACE);
+        case_set_outage(&t, false);
+        RUN_UNTIL(&t, tiered_status(&t).cold.count == 1 && !case_has_file(&t, case_key(&t)));
+        EXPECT(member_status(t.solo.member).disk_full);
+        tiered_close(&t);
+    }
+}
