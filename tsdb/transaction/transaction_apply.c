@@ -378,7 +378,6 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
         .checkpoint_index = db_is_weakened(db, TSDB_WEAKEN_OLD_CHECKS) ? 0 : db_last_checkpoint(db),
         .ignores_rivals = db_is_weakened(db, TSDB_WEAKEN_CLAIMS),
         .tombstones = db->versions.current->tombstones,
-        .state = db->versions.current,
         .db = db,
         .after_gaps = index <= db->gaps_until,
         .rule = memtable_rule(db->versions.current->active->tables[0]),
@@ -389,8 +388,7 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
     s.walk.is_lenient = s.after_gaps;
     s.walk.ignores_versions = db_is_weakened(db, TSDB_WEAKEN_TABLE_VERSIONS);
     enum err_code code = transaction_survey_run(&s, body, e);
-    s.tombstones = NULL; /* the second pass replaces both */
-    s.state = NULL;
+    s.tombstones = NULL; /* the second pass replaces them */
     if (code == ERR_OK && s.stamp.snapshot != 0) {
         code = conflicts_check(db, body, s.stamp.snapshot, index, e);
     }

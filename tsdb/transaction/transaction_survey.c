@@ -257,8 +257,9 @@ static enum err_code survey_definition(struct transaction_survey *s, struct byte
         return code;
     }
     code = rollup_check_change(s->walk.catalog, d.body, &s->series_count, &s->series_size, e);
-    return code == ERR_OK && s->state != NULL ? rollup_check_freeze(s->state->rollups, d.body, e)
-                                              : code;
+    return code == ERR_OK && s->db != NULL
+               ? rollup_check_freeze(s->db->versions.current->rollups, d.body, e)
+               : code;
 }
 
 static enum err_code survey_step(struct transaction_survey *s, const struct step *step,

@@ -25,8 +25,7 @@ struct transaction_survey {
     uint64_t checkpoint_index;   /* the claims begin after it */
     bool ignores_rivals;         /* TSDB_WEAKEN_CLAIMS */
     const struct tombstones *tombstones;
-    const struct version *state; /* that the steps are applied to; NULL: they are only checked */
-    const struct tsdb *db; /* on the apply lane; NULL: cold parts are not looked at */
+    const struct tsdb *db; /* that the steps are applied to; NULL: they are only checked */
     bool after_gaps;
     enum dedup_rule rule; /* of the memory tables in use */
     struct write_batch *batch;
