@@ -393,21 +393,11 @@ static enum err_code check_buckets(struct config *c, struct err *e)
     return ERR_OK;
 }
 
-/* Without this option the node also refuses ts.tier.cold_after. */
-#ifdef TIDEMARK_VERIFY
-enum { TIERING_IS_OFFERED = 1 };
-#else
-enum { TIERING_IS_OFFERED = 0 };
-#endif
-
 static enum err_code check_object_store(struct config *c, struct err *e)
 {
     char place[IO_PATH_MAX];
     if (c->object_store[0] == '\0') {
         return ERR_OK;
-    }
-    if (TIERING_IS_OFFERED == 0) {
-        return err_set(e, ERR_INVALID, "object-store: this build does not offer tiering");
     }
     if (object_url_read_place(bytes_str(c->object_store), place, e) != ERR_OK) {
         return err_wrap(e, "object-store");
