@@ -116,8 +116,11 @@ def insert_many(h, shape):
     def item(column):
         if column.role == TIME:
             return f"{constant(h, column)} + n * interval '1 minute'"
-        choices = ", ".join(constant(h, column) for _ in range(h.rng.randint(2, 5)))
-        return f"(ARRAY[{choices}])[1 + n % {h.rng.randint(1, 2)}]"
+        choices = [constant(h, column) for _ in range(h.rng.randint(2, 5))]
+        place = f"1 + n % {h.rng.randint(1, 2)}"
+        if column.type_name.endswith("[]"):  # no array can hold these
+            return f"CASE {place} WHEN 1 THEN {choices[0]} ELSE {choices[1]} END"
+        return f"(ARRAY[{', '.join(choices)}])[{place}]"
     ending = h.rng.choice(["", f" ON CONFLICT ({names(shape.key())}) {conflict_action(h, shape)}"])
     return [Write(f"INSERT INTO {into} SELECT {', '.join(map(item, columns))}"
                   f" FROM generate_series(0, {h.rng.randint(1030, 1300)}) n ORDER BY n{ending}",
