@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "sim/links.h"
-
+/* The peer connections of a simulated process: dialling, the handshake and messages. */
 #include <string.h>
 
 #include "base/check.h"
+#include "sim/world.h"
 
 #define HELLO_US (2 * WORLD_SECOND)
 

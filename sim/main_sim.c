@@ -4,7 +4,7 @@
  * totals; the first violation ends the run. --nodes 1 plays a node alone. --weaken
  * takes a rule out (member_weaken.h): some seed should fail. In the environment,
  * TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds and --first.
- * --tables runs the SQL clients of shop.c in place of the other transactions, 
+ * --tables runs the SQL clients of shop.c in place of the other transactions,
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. */
 #include <inttypes.h>
 #include <stdio.h>

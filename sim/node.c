@@ -10,7 +10,6 @@
 #include "io/io_twin.h"
 #include "node/member/member_weaken.h"
 #include "proto/cluster_version.h"
-#include "sim/links.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 

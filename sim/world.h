@@ -35,6 +35,7 @@
 #include "node/disk/hard_state.h"
 #include "node/disk/storage.h"
 #include "node/member/member.h"
+#include "sim/world_counts.h"
 #include "testkit/fake_disk.h"
 #include "testkit/fake_net.h"
 
@@ -57,38 +58,6 @@ enum { WORLD_TIER_SPEED = 60 };
 
 struct world;
 struct sql_side;
-
-/* Totals over a run, printed so that a run that tested nothing is seen. */
-struct world_counts {
-    uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
-    uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
-        partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
-        aging_writes, tag_changes, expiries, removed_series, lost_tails, finalizations,
-        crossing_snapshots, transactions, transaction_reads, transfers, conflicts, vacuums,
-        archive_files, archive_gaps, locked_commits, fenced;
-};
-
-/* The same of the SQL clients. */
-struct shop_counts {
-    uint64_t acked, violations, failed, unknown; /* transactions, by outcome */
-    uint64_t definitions, turns, drawn;          /* among the acknowledged ones; sequence values */
-    uint64_t contested, outdated, reruns, closures, hidden_tables;
-    uint64_t states; /* that were checked */
-};
-
-/* The same of the materialized views. The first four count buckets. */
-struct rollup_counts {
-    uint64_t compared, frozen, unknown, stored;
-    uint64_t changes, overtaken, expiries;
-};
-
-/* The same of tiering. */
-struct tier_counts {
-    uint64_t changes, unknown, queries, audits, compared; /* the last one counts rows */
-    uint64_t cooled, thawed, deleted, fetches;
-    uint64_t outages, late_requests, damaged_objects;
-    uint64_t backups, restores, salvages, clones;
-};
 
 /* What one side of a link knows. */
 struct link {
@@ -292,6 +261,15 @@ bool node_run(struct node *n);
 uint64_t node_next_us(struct node *n);
 void node_event(struct node *n, const struct fake_net_event *event);
 bool node_is_serving(const struct node *n);
+
+/* --- links.c --- */
+
+/* Sets the host's functions for peers. Its context must be the node. */
+void links_serve(struct member_host *host);
+/* Dials, and gives up slow handshakes. True if it did something. */
+bool links_run(struct node *n);
+uint64_t links_next_us(const struct node *n);
+void links_take_event(struct node *n, const struct fake_net_event *event);
 
 /* --- chaos.c --- */
 

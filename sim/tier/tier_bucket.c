@@ -30,6 +30,9 @@ void key_list_add(struct key_list *l, const struct cold_key *key)
 /* Does nothing unless the URL is at or below a key. */
 static void add_key_of(struct key_list *l, const char *url)
 {
+    if (strlen(url) < sizeof TIER_BUCKET_URL + COLD_KEY_TEXT_SIZE - 1) {
+        return;
+    }
     const char *cluster = url + sizeof TIER_BUCKET_URL;
     char name[COLD_KEY_TEXT_SIZE + sizeof "/summary"];
     struct cold_key key;

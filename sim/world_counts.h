@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a simulated cluster has done. */
+#ifndef TIDEMARK_SIM_WORLD_COUNTS_H
+#define TIDEMARK_SIM_WORLD_COUNTS_H
+
+#include <stdint.h>
+
+/* Totals over a run, printed so that a run that tested nothing is seen. */
+struct world_counts {
+    uint64_t commits, acked_writes, acked_reads, unknown, crashes, power_failures, damages;
+    uint64_t large_writes, acked_deletes, repairs, hurts, hurts_repaired, wipes, rollbacks,
+        partitions, elections, checkpoints, merges, fail_stops, full_disks, level_changes,
+        aging_writes, tag_changes, expiries, removed_series, lost_tails, finalizations,
+        crossing_snapshots, transactions, transaction_reads, transfers, conflicts, vacuums,
+        archive_files, archive_gaps, locked_commits, fenced;
+};
+
+/* The same of the SQL clients. */
+struct shop_counts {
+    uint64_t acked, violations, failed, unknown; /* transactions, by outcome */
+    uint64_t definitions, turns, drawn;          /* among the acknowledged ones; sequence values */
+    uint64_t contested, outdated, reruns, closures, hidden_tables;
+    uint64_t states; /* that were checked */
+};
+
+/* The same of the materialized views. The first four count buckets. */
+struct rollup_counts {
+    uint64_t compared, frozen, unknown, stored;
+    uint64_t changes, overtaken, expiries;
+};
+
+/* The same of tiering. */
+struct tier_counts {
+    uint64_t changes, unknown, queries, audits, compared; /* the last one counts rows */
+    uint64_t cooled, thawed, deleted, fetches;
+    uint64_t outages, late_requests, damaged_objects;
+    uint64_t backups, restores, salvages, clones;
+};
+
+#endif
