@@ -24,6 +24,7 @@ struct tsdb_damage {
     struct tsdb_file file;
     unsigned vgroup; /* or PART_GROUP_SERIES: a series file, whose rows are series */
     uint64_t row_count;
+    bool is_awaited; /* a thawed part without a file, which the node may never have had */
 };
 
 enum { TSDB_DAMAGE_MAX = 64 };

@@ -185,6 +185,7 @@ TEST(tiering, o7_a_lagging_node_downloads_a_part_that_the_others_have_rewritten)
     struct member_tier_status s;
     member_tier_status(absent->member, &s);
     EXPECT(s.counters.downloaded_size > 0);
+    EXPECT_UINT(member_status(absent->member).damage.parts_found, 0);
     EXPECT_UINT(absent->incarnation, incarnation); /* it has not given up its checkpoint */
     close_stage(w);
 }

@@ -10,6 +10,7 @@ static void add_damage(struct tsdb_damage *d, const struct part *p)
     d->file.size = info->size;
     d->vgroup = info->vgroup;
     d->row_count = info->row_count;
+    d->is_awaited = false;
 }
 
 size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
@@ -25,7 +26,8 @@ size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
     }
     for (size_t i = 0; i < parts->thawed_count && count < TSDB_DAMAGE_MAX; i++) {
         if (part_is_damaged(parts->thawed[i])) {
-            add_damage(&out[count++], parts->thawed[i]);
+            add_damage(&out[count], parts->thawed[i]);
+            out[count++].is_awaited = part_indexes(parts->thawed[i]) == NULL;
         }
     }
     return count;

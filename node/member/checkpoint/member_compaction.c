@@ -226,7 +226,7 @@ uint64_t member_compaction_that_joins(const struct member *m)
     /* A node alone gives the merge up in the checkpoint; others do once that names the damaged
      * part as lost: it must not be demanded then, also before the merge has met the part again.
      * Where the disk has no room for it, the checkpoint would wait for room, too. */
-    if (member_has_others(m) && (m->compaction.stuck || m->damage.parts_waiting > 0)) {
+    if (member_has_others(m) && (m->compaction.stuck || member_part_repair_is_due(m))) {
         return 0;
     }
     return !m->compaction.stuck && (m->compaction.passed < CHECKPOINTS_MAX || !has_space(m))

@@ -159,7 +159,11 @@ static bool is_listed(const struct tsdb_damage *parts, size_t count, const char 
 static void count_waiting(struct member *m)
 {
     const struct part_repair *r = m->part_repair;
-    m->damage.parts_waiting = r->count > 0 ? r->count : r->seen ? 1 : 0;
+    size_t count = 0;
+    for (size_t i = 0; i < r->count; i++) {
+        count += r->parts[i].is_awaited ? 0 : 1;
+    }
+    m->damage.parts_waiting = r->count == 0 && r->seen ? 1 : count;
 }
 
 static void take_list(struct member *m, const struct part_job *j)
@@ -169,11 +173,11 @@ static void take_list(struct member *m, const struct part_job *j)
     r->helped = false;
     for (size_t i = 0; i < r->count; i++) { /* merged into another, or of a state replaced */
         bool gone = !is_listed(j->parts, j->count, r->parts[i].file.name);
-        m->damage.parts_dropped += gone ? 1 : 0;
+        m->damage.parts_dropped += gone && !r->parts[i].is_awaited ? 1 : 0;
     }
     for (size_t i = 0; i < j->count; i++) {
         const struct tsdb_damage *d = &j->parts[i];
-        if (!is_listed(r->parts, r->count, d->file.name)) {
+        if (!d->is_awaited && !is_listed(r->parts, r->count, d->file.name)) {
             m->damage.parts_found++;
             log_error(m->log, "node", "part-damaged",
                       "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name,
@@ -440,13 +444,16 @@ static void check_part(struct member *m)
 static void give_up_part(struct member *m)
 {
     const struct part_repair *r = m->part_repair;
+    if (!member_is_installing(m) && tier_fetch_brings(m, part_of(r))) {
+        pass_part(m);
+        return;
+    }
     bool ahead = false;
     for (size_t i = 0; i < m->peers.count; i++) {
         ahead |= m->peers.items[i].connected &&
                  m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
-    bool comes = member_is_installing(m) || tier_fetch_brings(m, part_of(r));
-    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !comes) {
+    if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
         char why[ERR_TEXT_SIZE];
         (void)snprintf(why, sizeof why,
                        "%s of checkpoint %" PRIu64 " is corrupt, and no other node still has it",
@@ -578,11 +585,12 @@ static void done_use(struct job *job)
     struct part_job *j = (struct part_job *)job;
     struct member *m = j->member;
     if (part_job_ended(j)) {
+        unsigned counts = m->part_repair->parts[m->part_repair->at].is_awaited ? 0 : 1;
         if (j->code == ERR_OK) {
-            m->damage.parts_refilled++;
+            m->damage.parts_refilled += counts;
             end_part(m);
         } else if (j->code == ERR_NOT_FOUND) {
-            m->damage.parts_dropped++;
+            m->damage.parts_dropped += counts;
             end_part(m);
         } else {
             fail_part(m, j);
@@ -673,6 +681,12 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
         return;
     }
     const struct tsdb_damage *d = &r->parts[0];
+    if (d->is_awaited) {
+        (void)snprintf(dst, size,
+                       "the thawed %s waits for its file from the object store or a replica",
+                       d->file.name);
+        return;
+    }
     const char *what = "it is being repaired from a replica";
     if (!member_has_others(m)) {
         what = "no other node has it, so its rows cannot be read; all other rows can";
