@@ -71,6 +71,9 @@ TEST(tier_deleting, a_foreign_claim_blocks_until_it_is_dismissed)
     RUN_UNTIL(&t, ask.answered);
     EXPECT_OK(ask.reply.code);
     EXPECT_UINT(tiered_status(&t).foreign_claim_count, 0);
+    member_tier_dismiss(t.solo.member, FOREIGN_CLAIM, solo_request(&ask));
+    RUN_UNTIL(&t, ask.answered);
+    EXPECT_OK(ask.reply.code);
     RUN_UNTIL(&t, case_count_objects(&t, key) == 0);
     tiered_close(&t);
 }

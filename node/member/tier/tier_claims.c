@@ -47,10 +47,9 @@ static void draw_claim(struct member *m)
 {
     struct tier_mover *t = m->tier;
     struct tier_claimer *c = &t->deleter.claimer;
-    bool has_keys =
-        tier_state_part_count(t->state) + t->state->upload_count + t->state->retired_count > 0;
     bool is_periodic = c->is_listed && m->now_ms >= t->deleter.claim_ms + m->options.tier.claim_ms;
-    if (c->drawn == 0 && has_keys && tier_chores_may_lead(m) && (c->newest == 0 || is_periodic)) {
+    if (c->drawn == 0 && tier_has_keys(t->state) && tier_chores_may_lead(m) &&
+        (c->newest == 0 || is_periodic)) {
         c->drawn = io_entropy_u64(storage_io(m->storage)) | 1;
         c->is_periodic = is_periodic;
     }

@@ -54,6 +54,11 @@ void tier_mover_close(struct member *m)
     mem_free(t);
 }
 
+bool tier_has_keys(const struct tier_state *s)
+{
+    return tier_state_part_count(s) + s->upload_count + s->retired_count > 0;
+}
+
 void tier_mover_wake(struct member *m)
 {
     m->tier->is_woken = true;
@@ -114,9 +119,8 @@ static struct version *begin_tick(struct member *m)
     bool is_on = settings_value(m->settings.values, SETTING_KEY_TIER_COLD_AFTER) != 0;
     t->surveyor.is_stale |= is_on != t->is_on;
     t->is_on = is_on;
-    t->is_used =
-        is_on || m->tier_requests.moves.count + m->tier_requests.dismissals.count > 0 ||
-        tier_state_part_count(t->state) + t->state->upload_count + t->state->retired_count > 0;
+    t->is_used = is_on || m->tier_requests.moves.count + m->tier_requests.dismissals.count > 0 ||
+                 tier_has_keys(t->state);
     if (t->is_used) {
         t->index_durable = find_index_durable(m);
         tier_members_list(m);

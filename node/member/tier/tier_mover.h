@@ -92,6 +92,7 @@ struct tier_mover {
 
 /* --- for the modules above --- */
 
+bool tier_has_keys(const struct tier_state *s);
 void tier_mover_wake(struct member *m);
 /* Updates 'term'. A change ends the leader's work and its requests. */
 void tier_mover_follow_term(struct member *m);

@@ -14,14 +14,25 @@ enum {
     PATIENCE_RETRIES = 10, /* a request fails when it is blocked for so many times retry_ms */
 };
 
-static bool is_foreign(const struct member *m, uint64_t claim)
+/* A dismissal can be repeated. */
+static enum err_code check_claim(const struct member *m, uint64_t claim, struct err *e)
 {
-    for (size_t i = 0; i < m->tier->report.foreign_claim_count; i++) {
-        if (m->tier->report.foreign_claims[i] == claim) {
-            return true;
-        }
+    const struct tier_claimer *c = &m->tier->deleter.claimer;
+    struct version *v = tsdb_tier_pin(m->db);
+    const struct tier_claim *known = tier_state_find_claim(tier_state_of(v), claim);
+    bool is_foreign = known != NULL && known->is_dismissed;
+    bool has_keys = tier_has_keys(tier_state_of(v));
+    version_unpin(v);
+    for (size_t i = 0; i < c->foreign_count; i++) {
+        is_foreign |= c->foreign[i] == claim;
     }
-    return false;
+    if (is_foreign) {
+        return ERR_OK;
+    }
+    return has_keys && c->listed_ms == 0
+               ? err_set(e, ERR_UNAVAILABLE, "the leader has not listed the claims yet; retry")
+               : err_set(e, ERR_NOT_FOUND, "pg_stat_tier lists no foreign claim %016" PRIx64,
+                         claim);
 }
 
 static void serve(struct member *m, enum request_kind kind, uint64_t claim,
@@ -33,6 +44,7 @@ static void serve(struct member *m, enum request_kind kind, uint64_t claim,
                             r)) {
         return;
     }
+    struct err e;
     tier_mover_follow_term(m);
     if (m->tier->term == 0) {
         member_reply_error(r, ERR_UNAVAILABLE, "no leader is ready for tiering; retry");
@@ -40,9 +52,8 @@ static void serve(struct member *m, enum request_kind kind, uint64_t claim,
         member_reply_error(r, ERR_FULL, "too many requests wait for tiering");
     } else if (m->options.tier.stores == NULL) {
         member_reply_error(r, ERR_STATE, "%s " TIER_NO_STORE_TEXT, member_hard(m)->name);
-    } else if (kind == REQUEST_DISMISS && !is_foreign(m, claim)) {
-        member_reply_error(r, ERR_NOT_FOUND, "pg_stat_tier lists no foreign claim %016" PRIx64,
-                           claim);
+    } else if (kind == REQUEST_DISMISS && check_claim(m, claim, &e) != ERR_OK) {
+        member_reply_error(r, e.code, "%s", e.text);
     } else {
         r->index = m->applied_index + 1;
         r->token = claim;
