@@ -181,6 +181,7 @@ class ColdWrites(unittest.TestCase):
         self.sql("ALTER SYSTEM SET ts.tier.cold_after = '2d'")
         self.assertEqual(notices, [("WARNING", True)])
         self.assertIn(WARNING, cluster.run("settings", "set", "ts.tier.cold_after", "1d").stderr)
+        self.assert_fails("22023", "ALTER SYSTEM SET ts.tier.cold_after = 30")
         self.assert_fails("25001", "SELECT tier_now() FROM m")
         self.assert_fails("22023", "SELECT tier_dismiss_claim('12')")
         self.assert_fails("42704", "SELECT tier_dismiss_claim('0123456789abcdef')")

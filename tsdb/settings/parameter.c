@@ -80,6 +80,13 @@ static bool read_duration(const struct parameter *p, const char *text, uint64_t 
     return duration_parse(text, rules, ms);
 }
 
+/* A forgotten "d" would send all rows to the object store. */
+static bool lacks_unit(const struct parameter *p, const char *text)
+{
+    return p->setting->key == SETTING_KEY_TIER_COLD_AFTER &&
+           text[strspn(text, "0123456789.+ ")] == '\0';
+}
+
 bool parameter_read_size(const char *text, const char *bare_unit, int64_t *out)
 {
     const char *digits = text + strspn(text, " ");
@@ -143,7 +150,8 @@ const char *parameter_translate(const struct parameter *p, const char *text, boo
     }
     if (p->setting->type == SETTING_DURATION) {
         uint64_t ms = 0;
-        return read_duration(p, text, &ms) ? duration_print(ms, room) : text;
+        bool is_read = read_duration(p, text, &ms);
+        return is_read && (ms == 0 || !lacks_unit(p, text)) ? duration_print(ms, room) : text;
     }
     return p->unit != NULL ? translate_size(p, text, room) : translate_word(p, text);
 }

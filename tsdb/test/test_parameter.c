@@ -19,6 +19,15 @@ static const char *set(const char *name, const char *text, bool own_first)
     return code == ERR_OK ? canonical : err_name(code);
 }
 
+TEST(parameter, the_age_for_tiering_needs_a_unit)
+{
+    for (int own_first = 0; own_first <= 1; own_first++) {
+        EXPECT_STR(set("ts.tier.cold_after", "30", own_first), err_name(ERR_INVALID));
+        EXPECT_STR(set("ts.tier.cold_after", "30 days", own_first), "30d");
+        EXPECT_STR(set("ts.tier.cold_after", "0", own_first), "0ms");
+    }
+}
+
 TEST(parameter, values_are_read_in_the_units_of_postgresql)
 {
     static const char *const cases[][3] = {
