@@ -156,6 +156,18 @@ class Copies(unittest.TestCase):
                     self.assertLess(size_of(restored.data(0), "tsdb/part-*"), self.SIZE * 20)
                 restored.end()
 
+    def test_a_backup_reports_a_missing_object_once_and_with_advice(self):
+        node = self.tiered_node(make_bucket("holed"))
+        self.cool(node, range(0, 100))
+        key = next(key for key in server.keys("holed", "") if key.endswith("/000000"))
+        server.request("DELETE", f"/holed/{key}")
+        done = subprocess.run(node.command("backup", str(self.folder / "backup")),
+                              capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, f"{key}.*earlier versions")
+        self.assertEqual(done.stderr.count("retrying"), 1, done.stderr)
+        node.wait("the damage", lambda: tier(node, "damaged_parts") == 1)
+
     def test_a_salvaged_node_copies_the_old_objects_and_leaves_them(self):
         store = make_bucket("shared")
         node = self.tiered_node(store)

@@ -141,6 +141,7 @@ static enum err_code attempt(struct copy *c, uint64_t index_min, struct err *e)
 static enum err_code copy_checkpoint(struct copy *c, uint64_t index_min, struct err *e)
 {
     struct cli *cli = c->progress.cli;
+    struct err shown = {0};
     for (unsigned attempts = 1;; attempts++) {
         enum err_code code = attempt(c, index_min, e);
         bool broke = c->first != NULL && (code == ERR_UNAVAILABLE || code == ERR_DEADLINE);
@@ -150,7 +151,10 @@ static enum err_code copy_checkpoint(struct copy *c, uint64_t index_min, struct 
             attempts == ATTEMPTS_MAX) {
             return code;
         }
-        cli_note(cli, "%s%s; retrying", cli->progress ? "\r\x1b[K" : "", e->text);
+        if (strcmp(e->text, shown.text) != 0) {
+            cli_note(cli, "%s%s; retrying", cli->progress ? "\r\x1b[K" : "", e->text);
+            shown = *e;
+        }
         if (lacks_parts) {
             continue;
         }

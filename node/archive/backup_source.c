@@ -25,8 +25,9 @@ struct backup_source {
     size_t position; /* of the file that is read */
     uint64_t offset;
     bool is_open;
-    struct file *file;  /* NULL if it is open: it is read from the store */
-    struct buf fetched; /* the answer to the last request */
+    struct file *file;   /* NULL if it is open: it is read from the store */
+    bool was_from_store; /* the last read */
+    struct buf fetched;  /* the answer to the last request */
     size_t fetched_used;
     bool verifies; /* it is read from its beginning */
     struct content_hash hash;
@@ -173,6 +174,11 @@ bool backup_source_may_wait(const struct backup_source *s)
     return s->locations[s->position].object_size != 0;
 }
 
+const struct cold_key *backup_source_key(const struct backup_source *s)
+{
+    return s->was_from_store ? &s->locations[s->position].key : NULL;
+}
+
 static uint64_t lower(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -232,11 +238,10 @@ static enum err_code end_file(struct backup_source *s, struct err *e)
 {
     char hash[HASH128_TEXT_SIZE];
     hash128_text(content_hash_end(&s->hash), hash);
-    bool is_from_store = s->file == NULL;
     close_file(s);
     if (s->verifies && strcmp(hash, s->description.files[s->position]->hash) != 0) {
         return err_set(e, ERR_CORRUPT, "checksum mismatch%s",
-                       is_from_store ? " in the object store" : "");
+                       s->was_from_store ? " in the object store" : "");
     }
     return ERR_OK;
 }
@@ -247,6 +252,7 @@ enum err_code backup_source_read(struct backup_source *s, uint8_t *dst, struct e
     size_t size = backup_source_next_size(s);
     CHECK(size > 0);
     enum err_code code = s->is_open ? ERR_OK : open_file(s, e);
+    s->was_from_store = code == ERR_OK && s->file == NULL;
     if (code == ERR_OK) {
         code = s->file != NULL ? file_read_exact(s->file, s->offset, dst, size, e)
                                : read_from_store(s, dst, size, e);

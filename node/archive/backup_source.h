@@ -34,6 +34,8 @@ Tidemark__V1__BackupDescription *backup_source_description(struct backup_source 
 void backup_source_seek(struct backup_source *s, size_t file, uint64_t offset);
 /* Whether reading that file may wait for the store. */
 bool backup_source_may_wait(const struct backup_source *s);
+/* The key of its objects, if the last read went to the store. Otherwise NULL. Borrowed. */
+const struct cold_key *backup_source_key(const struct backup_source *s);
 /* The size of its next piece; 0 at its end. */
 size_t backup_source_next_size(const struct backup_source *s);
 /* Fills 'dst' with that piece. ERR_UNAVAILABLE, ERR_CANCELLED: the store has failed, and the call

@@ -9,6 +9,7 @@
 
 #include "node/archive/backup_source.h"
 #include "node/member/repair/member_part_repair.h"
+#include "node/member/tier/member_tier.h"
 #include "node/service/service_internal.h"
 #include "proto/tidemark/v1/admin.fields.h"
 
@@ -98,12 +99,29 @@ static bool find_piece(struct backup_call *b)
     return b->is_begun;
 }
 
+static void fail_for_objects(struct backup_call *b, const struct cold_key *key)
+{
+    struct cold_store *store = member_cold_store(b->call.member);
+    if (store != NULL) {
+        cold_store_report_damage(store, key);
+    }
+    struct err e;
+    (void)err_set(&e, ERR_CORRUPT, "a cold part is damaged (%.300s); " COLD_DAMAGE_ADVICE,
+                  b->err.text);
+    call_fail(&b->call, ERR_CORRUPT, e.text, NULL);
+}
+
 static void fail(struct backup_call *b)
 {
     const char *node = b->call.service->name;
     if (b->code == ERR_UNAVAILABLE || b->code == ERR_CANCELLED) {
         (void)err_wrap(&b->err, "node %s cannot fetch a cold part for the backup", node);
         call_fail(&b->call, ERR_UNAVAILABLE, b->err.text, NULL);
+        return;
+    }
+    const struct cold_key *key = b->source != NULL ? backup_source_key(b->source) : NULL;
+    if (key != NULL && b->code == ERR_CORRUPT) {
+        fail_for_objects(b, key);
         return;
     }
     const Tidemark__V1__BackupDescription *d =

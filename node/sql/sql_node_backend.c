@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sql/sql_node_backend.h"
 
+#include "node/member/tier/member_tier.h"
 #include "proto/cluster_status.h"
 #include "proto/cluster_version.h"
 #include "proto/table_steps.h"
@@ -382,11 +383,17 @@ static enum err_code checkpoint(void *self, struct err *e)
 }
 
 /* An attempt may take hours. Few follow, because each waits for a store that may be down. */
+/* The leader has already waited for a store that fails. */
+static bool may_repeat_tier(const struct sql_request *r)
+{
+    return is_failover(r->reply.code) && strstr(r->reply.text, MEMBER_TIER_BLOCKED) == NULL;
+}
+
 static enum err_code tier(void *self, struct sql_tier_call *call, struct err *e)
 {
     struct sql_node_backend *b = self;
     struct sql_request r = {.kind = SQL_REQUEST_TIER, .tier = *call};
-    for (unsigned i = 0; i == 0 || (i < TIER_ATTEMPTS_MAX && is_failover(r.reply.code)); i++) {
+    for (unsigned i = 0; i == 0 || (i < TIER_ATTEMPTS_MAX && may_repeat_tier(&r)); i++) {
         start_deadline(b);
         enum err_code code = repeat(b, &(struct sql_request){.kind = SQL_REQUEST_CATCH_UP}, e);
         if (code != ERR_OK) {

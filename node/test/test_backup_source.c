@@ -54,6 +54,10 @@ TEST(backup_source, a_wrong_or_missing_object_is_corruption)
     tiered_find_object(&t)->content.data[0] ^= 1;
     EXPECT_ERR(read_all(source, &content, &e), ERR_CORRUPT);
     EXPECT_CONTAINS(e.text, "checksum mismatch in the object store");
+    char key[COLD_KEY_TEXT_SIZE];
+    REQUIRE(backup_source_key(source) != NULL);
+    cold_key_text(backup_source_key(source), key);
+    EXPECT_CONTAINS(tiered_find_object(&t)->url, key);
     tiered_lose_object(&t);
     EXPECT_ERR(read_all(source, &content, &e), ERR_CORRUPT);
     buf_deinit(&content);

@@ -49,6 +49,26 @@ TEST(member_tier, tier_now_fails_during_an_outage_and_works_after_it)
     tiered_close(&t);
 }
 
+TEST(member_tier, a_failed_read_shows_in_the_status_at_once)
+{
+    struct tiered t;
+    case_open_cold(&t, 2);
+    solo_crash(&t.solo, false);
+    case_start(&t);
+    case_set_outage(&t, true);
+    t.solo.hold[LANE_TIER] = true;
+    EXPECT_INT(solo_count(&t.solo), -1);
+    EXPECT(tiered_status(&t).failing_ms > 0);
+    EXPECT_CONTAINS(tiered_status(&t).last_error, TIERED_URL);
+    EXPECT_CONTAINS(member_status(t.solo.member).message, "reads of cold rows fail");
+    case_set_outage(&t, false);
+    t.solo.hold[LANE_TIER] = false;
+    EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
+    EXPECT_UINT(tiered_status(&t).failing_ms, 0);
+    EXPECT_STR(member_status(t.solo.member).message, "");
+    tiered_close(&t);
+}
+
 TEST(member_tier, tier_now_names_a_view_that_keeps_the_files)
 {
     struct tiered t;

@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "io/io_posix.h"
+#include "node/member/tier/member_tier.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/wire.h"
@@ -14,7 +15,7 @@
  *
  *   a  applied    r  refused when applied    s  the session is unknown
  *   u  no leader  ?  unknown outcome         n  refused before the log: no disk space
- *   f  refused when applied: the lease has ended
+ *   f  refused when applied: the lease has ended          b  tiering is blocked by the store
  *
  * Each pause counts as a second. */
 struct fixture {
@@ -51,6 +52,7 @@ static enum err_code code_of(char answer)
     case 'f':
         return ERR_FENCED;
     case 'u':
+    case 'b':
         return ERR_UNAVAILABLE;
     case 'n':
         return ERR_NO_SPACE;
@@ -78,6 +80,8 @@ static void call(void *node, struct sql_request *r)
     }
     if (r->kind == SQL_REQUEST_PIN) {
         buf_printf(&f->trace, "pin@%" PRIu64 " ", r->index_min);
+    } else if (r->kind == SQL_REQUEST_TIER) {
+        buf_printf(&f->trace, "tier ");
     } else if (r->kind == SQL_REQUEST_LOCK) {
         buf_printf(&f->trace, "lock ");
         r->lock.lease = f->script[0] == 'a' ? 7 : 0;
@@ -90,6 +94,9 @@ static void call(void *node, struct sql_request *r)
     f->script += f->script[1] != 0 ? 1 : 0;
     r->index = strchr("arsf", answer) != NULL ? 9 : 0;
     r->result.session_unknown = answer == 's';
+    if (answer == 'b') {
+        (void)err_set(&r->reply, ERR_UNAVAILABLE, MEMBER_TIER_BLOCKED "no bucket");
+    }
     r->reply.code = code_of(answer);
 }
 
@@ -163,6 +170,16 @@ TEST(sql_node_backend, a_change_keeps_its_request_id_across_a_failover)
     EXPECT_OK(propose(f, "?uua"));
     EXPECT_ERR(propose(f, "?r"), ERR_EXISTS);
     close_with_trace(f, "1.1 1.1 1.1 1.1 1.2 1.2 ");
+}
+
+TEST(sql_node_backend, tier_now_is_repeated_after_a_failover_but_not_for_a_failing_store)
+{
+    struct fixture *f = fixture_open();
+    struct sql_tier_call request = {.action = SQL_TIER_NOW};
+    f->script = "uba";
+    EXPECT_ERR(f->calls.tier(f->calls.self, &request, &f->err), ERR_UNAVAILABLE);
+    EXPECT_CONTAINS(f->err.text, "no bucket");
+    close_with_trace(f, "tier tier ");
 }
 
 TEST(sql_node_backend, a_forgotten_session_is_replaced_unless_the_outcome_is_in_doubt)

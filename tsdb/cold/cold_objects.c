@@ -48,7 +48,9 @@ enum err_code cold_identity_check(const struct cold_place *p, uint64_t cluster_i
     if (code == ERR_NOT_FOUND ||
         (code == ERR_OK && !bytes_equal(buf_bytes(&found), print_identity(cluster_id, text)))) {
         code = err_set(e, ERR_UNAVAILABLE,
-                       "%.200s is missing or wrong, so this may not be the cluster's store", url);
+                       "%.200s is missing or wrong, so this may not be the cluster's store; check "
+                       "--object-store",
+                       url);
     }
     buf_deinit(&found);
     return cold_objects_result(code, e);

@@ -3,6 +3,7 @@
 #include "tsdb/cold/cold_store.h"
 
 #include <pthread.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/check.h"
@@ -15,6 +16,7 @@
 enum {
     RETRY_MS = 500,
     SILENCE_S = 10,
+    FAILURE_SHOWN_S = 60,   /* without further reads, nobody knows whether the store is back */
     CHANCE_US = 250 * 1000, /* how long a reader waits for a silent store */
     LOOK_US = 10 * 1000,    /* how often a waiting reader asks whether it is cancelled */
     PLANNED_MAX = 64,       /* requests that are queued, unless a reader waits for them */
@@ -64,6 +66,9 @@ struct cold_store {
     size_t kept_size;
     uint64_t heard_us; /* the last answer, or the start of a request while none was running */
     struct cold_store_counts totals;
+    struct err last_error;
+    bool is_failing; /* since the last answer */
+    uint64_t first_failure_us, last_failure_us;
     struct cold_key damaged[DAMAGED_MAX];
     size_t damaged_count;
 };
@@ -177,6 +182,30 @@ static struct request *request_pieces(struct cold_store *s, const struct cold_ra
     return add_request(s, PIECES, &pieces);
 }
 
+/* --- failures; the caller holds the lock --- */
+
+static bool is_failing(const struct cold_store *s, uint64_t now_us)
+{
+    return s->is_failing && now_us < s->last_failure_us + FAILURE_SHOWN_S * UINT64_C(1000000);
+}
+
+static void note_outcome(struct cold_store *s, const struct err *outcome)
+{
+    s->totals.failure_count += outcome->code != ERR_OK ? 1 : 0;
+    if (outcome->code == ERR_CANCELLED) {
+        return;
+    }
+    if (outcome->code != ERR_OK) {
+        s->last_error = *outcome;
+    }
+    if (outcome->code == ERR_UNAVAILABLE) {
+        uint64_t now_us = io_monotonic_us(s->options.io);
+        s->first_failure_us = is_failing(s, now_us) ? s->first_failure_us : now_us;
+        s->last_failure_us = now_us;
+    }
+    s->is_failing = outcome->code == ERR_UNAVAILABLE;
+}
+
 /* --- running requests --- */
 
 static bool is_fetch_cancelled(void *context)
@@ -263,7 +292,7 @@ static void run_request(struct cold_store *s, struct object_store *handle, struc
     lock(s);
     r->err.code = code;
     s->totals.request_count++;
-    s->totals.failure_count += code != ERR_OK ? 1 : 0;
+    note_outcome(s, &r->err);
     s->totals.fetched_size += r->content.size;
     if (code == ERR_UNAVAILABLE && handle->is_down) {
         fail_queued(s, &r->err);
@@ -320,8 +349,11 @@ static enum err_code wait_a_little(struct cold_store *s, uint64_t started_us, st
     uint64_t now_us = io_monotonic_us(s->options.io);
     if (s->counts[RUNNING] > 0 && now_us > s->heard_us + SILENCE_S * UINT64_C(1000000) &&
         now_us > started_us + CHANCE_US) {
-        return err_set(e, ERR_UNAVAILABLE, "%.200s has not answered for %d s", s->options.url,
-                       SILENCE_S);
+        struct err why;
+        (void)err_set(&why, ERR_UNAVAILABLE, "%.200s has not answered for %d s", s->options.url,
+                      SILENCE_S);
+        note_outcome(s, &why);
+        return err_set(e, why.code, "%s", why.text);
     }
     uint64_t until_us = now_us + LOOK_US;
     const struct timespec until = {(time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000};
@@ -366,19 +398,6 @@ static enum err_code take_answer(struct cold_store *s, struct request *r,
 
 /* --- cold_fetch.h --- */
 
-static void report_damage(struct cold_store *s, const struct cold_key *key)
-{
-    lock(s);
-    size_t at = 0;
-    while (at < s->damaged_count && !cold_key_equal(&s->damaged[at], key)) {
-        at++;
-    }
-    if (at == s->damaged_count && at < DAMAGED_MAX) {
-        s->damaged[s->damaged_count++] = *key;
-    }
-    unlock(s);
-}
-
 /* What every reader's error says. */
 static enum err_code explain(struct cold_store *s, const struct cold_key *key, enum err_code code,
                              const struct err *why, struct err *e)
@@ -387,17 +406,16 @@ static enum err_code explain(struct cold_store *s, const struct cold_key *key, e
     code = code == ERR_UNAVAILABLE && s->options.takes_outage_for_damage ? ERR_CORRUPT : code;
 #endif
     if (code == ERR_CORRUPT) {
-        report_damage(s, key);
+        cold_store_report_damage(s, key);
         cold_wait_count_damage();
         return err_set(e, code,
-                       "old rows are damaged in the object store (%.300s); restore the object from "
-                       "the bucket's versions or from a backup",
+                       "old rows are damaged in the object store (%.300s); " COLD_DAMAGE_ADVICE,
                        why->text);
     }
     if (code == ERR_UNAVAILABLE) {
         return err_set(e, code,
-                       "old rows cannot be read from the object store (%.300s); retry when the "
-                       "store is back, or query only recent times",
+                       "old rows cannot be read from the object store (%.300s); remove that "
+                       "cause, or retry when the store is back; recent rows stay readable",
                        why->text);
     }
     return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why->text);
@@ -464,7 +482,9 @@ enum err_code cold_fetch_read_origin(struct cold_store *s, const struct cold_ran
                                      struct err *e)
 {
     struct err why;
-    return explain(s, &r->key, ask_alone(s, ORIGIN, r, dst, &why), &why, e);
+    enum err_code code = ask_alone(s, ORIGIN, r, dst, &why);
+    return code == ERR_CORRUPT ? err_set(e, code, "%s", why.text)
+                               : explain(s, &r->key, code, &why, e);
 }
 
 enum err_code cold_fetch_judge(struct cold_store *s, const struct cold_key *key, struct err *e)
@@ -472,6 +492,11 @@ enum err_code cold_fetch_judge(struct cold_store *s, const struct cold_key *key,
     struct err why = {0};
     if (e != NULL) {
         why = *e;
+    }
+    char text[COLD_KEY_TEXT_SIZE];
+    cold_key_text(key, text);
+    if (strstr(why.text, text) == NULL) {
+        (void)err_wrap(&why, "%.150s/%s/", s->options.url, text);
     }
     enum err_code code = ask_alone(s, IDENTITY, &(struct cold_range){.key = *key}, NULL, &why);
     return explain(s, key, code == ERR_OK ? ERR_CORRUPT : code, &why, e);
@@ -616,6 +641,19 @@ void cold_store_yield(struct cold_store *s, uint64_t free_size)
     cold_cache_yield(s->cache, free_size);
 }
 
+void cold_store_report_damage(struct cold_store *s, const struct cold_key *key)
+{
+    lock(s);
+    size_t at = 0;
+    while (at < s->damaged_count && !cold_key_equal(&s->damaged[at], key)) {
+        at++;
+    }
+    if (at == s->damaged_count && at < DAMAGED_MAX) {
+        s->damaged[s->damaged_count++] = *key;
+    }
+    unlock(s);
+}
+
 bool cold_store_take_damaged(struct cold_store *s, struct cold_key *out)
 {
     lock(s);
@@ -635,4 +673,14 @@ struct cold_store_counts cold_store_counts(struct cold_store *s)
     counts.hit_count = atomic_load_explicit(&s->hit_count, memory_order_relaxed);
     counts.cache_size = cold_cache_size(s->cache);
     return counts;
+}
+
+uint64_t cold_store_failing_ms(struct cold_store *s, struct err *last)
+{
+    lock(s);
+    uint64_t now_us = io_monotonic_us(s->options.io);
+    uint64_t ms = is_failing(s, now_us) ? (now_us - s->first_failure_us) / 1000 + 1 : 0;
+    *last = s->last_error;
+    unlock(s);
+    return ms;
 }

@@ -13,6 +13,10 @@
 
 enum { COLD_PIECE_SIZE = 256 * 1024, COLD_FETCH_THREADS = 8 };
 
+/* What to do about damage, for the end of a message. */
+#define COLD_DAMAGE_ADVICE                                                                         \
+    "bring back the objects' earlier versions in the bucket, or restore the cluster from a backup"
+
 struct cold_store;
 
 /* The texts are copied. 'io' and 'stores' are borrowed. */
@@ -30,7 +34,7 @@ struct cold_store_options {
 
 struct cold_store_counts {
     uint64_t request_count;
-    uint64_t failure_count; /* of those */
+    uint64_t failure_count; /* of those, and of reads that gave up on a silent store */
     uint64_t fetched_size;
     uint64_t hit_count; /* reads of a piece that was cached */
     uint64_t miss_count;
@@ -53,6 +57,11 @@ void cold_store_yield(struct cold_store *s, uint64_t free_size);
 /* Takes a key under which a reader has found damage. False: there is none. A key is reported again
  * when another read fails. */
 bool cold_store_take_damaged(struct cold_store *s, struct cold_key *out);
+/* For a reader that goes past the store, such as a backup. */
+void cold_store_report_damage(struct cold_store *s, const struct cold_key *key);
 struct cold_store_counts cold_store_counts(struct cold_store *s);
+/* For how long reads have failed. 0: the last request was answered, or none has failed for a
+ * minute. 'last' gets the last error since the start, or ERR_OK. */
+uint64_t cold_store_failing_ms(struct cold_store *s, struct err *last);
 
 #endif

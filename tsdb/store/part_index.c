@@ -268,7 +268,7 @@ static enum err_code read_checked(const struct part_index *x, struct file *file,
     size_t size = count_items(x, number) * x->item_size;
     enum err_code code = file_read_exact(file, page_key(x, number).offset, dst, size, e);
     if (code == ERR_OK && crc32c(0, dst, size) != x->pages[number].crc) {
-        code = err_set(e, ERR_CORRUPT, "the index is damaged");
+        code = err_set(e, ERR_CORRUPT, "the part's index is damaged");
     }
     return code;
 }

@@ -228,11 +228,18 @@ TEST(cold_scans, a_bad_object_is_damage_only_beside_a_readable_identity)
         EXPECT_OK(object_store_remove(w->place.store, identity, NULL));
         EXPECT_ERR(world_scan(w, all).code, ERR_UNAVAILABLE);
         EXPECT_CONTAINS(w->f.err.text, identity);
+        EXPECT_CONTAINS(w->f.err.text, "check --object-store");
         expect_no_damage(w);
 
         EXPECT_OK(cold_identity_put(&w->place, WORLD_CLUSTER, NULL));
         EXPECT_ERR(world_scan(w, all).code, ERR_CORRUPT);
-        EXPECT_CONTAINS(w->f.err.text, "damaged in the object store");
+        const char *first = strstr(w->f.err.text, "damaged in the object store");
+        REQUIRE(first != NULL);
+        EXPECT(strstr(first + 1, "damaged in the object store") == NULL);
+        char text[COLD_KEY_TEXT_SIZE];
+        cold_key_text(&part_location(p)->key, text);
+        EXPECT_CONTAINS(w->f.err.text, text);
+        EXPECT_CONTAINS(w->f.err.text, COLD_DAMAGE_ADVICE);
         struct cold_key key;
         REQUIRE(cold_store_take_damaged(w->cold, &key));
         EXPECT(cold_key_equal(&key, &part_location(p)->key));

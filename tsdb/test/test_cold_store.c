@@ -175,6 +175,18 @@ TEST(cold_store, a_cancellation_or_a_stop_ends_a_wait)
     close_world(w);
 }
 
+TEST(cold_store, a_failure_is_shown_for_a_minute_without_further_reads)
+{
+    struct world *w = open_world();
+    struct err e;
+    EXPECT_ERR(read_hanging(w, pass_a_second, &e), ERR_UNAVAILABLE);
+    w->now_us += 59 * 1000 * 1000;
+    EXPECT_UINT(cold_store_failing_ms(w->store, &e), 59001);
+    w->now_us += 1000 * 1000;
+    EXPECT_UINT(cold_store_failing_ms(w->store, &e), 0);
+    close_world(w);
+}
+
 TEST(cold_store, a_silent_store_fails_the_first_read_late_and_the_next_soon)
 {
     struct world *w = open_world();
@@ -184,10 +196,15 @@ TEST(cold_store, a_silent_store_fails_the_first_read_late_and_the_next_soon)
     EXPECT_UINT(w->now_us, 11 * 1000 * 1000);
     EXPECT_ERR(read_hanging(w, pass_a_second, &e), ERR_UNAVAILABLE);
     EXPECT_UINT(w->now_us, 12 * 1000 * 1000);
+    EXPECT_UINT(cold_store_counts(w->store).failure_count, 2);
+    EXPECT_UINT(cold_store_failing_ms(w->store, &e), 1001);
+    EXPECT_CONTAINS(e.text, "has not answered");
     w->hangs = false;
     const struct cold_range range = range_of(1, 1);
     uint8_t byte = 0;
     EXPECT_OK(cold_fetch_read(w->store, &range, &byte, &e));
     EXPECT_UINT(byte, 1);
+    EXPECT_UINT(cold_store_failing_ms(w->store, &e), 0);
+    EXPECT_CONTAINS(e.text, "has not answered");
     close_world(w);
 }

@@ -33,6 +33,24 @@ struct cold_store *member_cold_store(const struct member *m)
     return m->options.tier.cold;
 }
 
+/* As cold_store_failing_ms(). */
+static uint64_t reads_failing_ms(const struct member *m, struct err *last)
+{
+    *last = (struct err){0};
+    return member_cold_store(m) != NULL ? cold_store_failing_ms(member_cold_store(m), last) : 0;
+}
+
+static void add_read_failures(const struct member *m, struct member_tier_status *out)
+{
+    struct err last;
+    uint64_t ms = reads_failing_ms(m, &last);
+    out->failing_ms = ms > out->failing_ms ? ms : out->failing_ms;
+    if (ms > 0 || out->last_error[0] == '\0') {
+        (void)snprintf(out->last_error, sizeof out->last_error, "%.*s",
+                       (int)sizeof out->last_error - 1, last.text);
+    }
+}
+
 void member_tier_status(const struct member *m, struct member_tier_status *out)
 {
     const struct tier_mover *t = m->tier;
@@ -53,6 +71,7 @@ void member_tier_status(const struct member *m, struct member_tier_status *out)
         .counters = t->counters,
     };
     memcpy(out->last_error, t->chores.last_error, sizeof out->last_error);
+    add_read_failures(m, out);
     if (member_cold_store(m) != NULL) {
         out->cache = cold_store_counts(member_cold_store(m));
     }
@@ -81,7 +100,11 @@ void member_tier_message(const struct member *m, char *dst, size_t size)
     }
     for (size_t i = 0; leader != NULL && i < TIER_WORK_COUNT && dst[0] == '\0'; i++) {
         if (leader->blockers[i].cause != TIER_UNBLOCKED) {
-            (void)snprintf(dst, size, "tiering is blocked: %s", leader->blockers[i].text);
+            (void)snprintf(dst, size, MEMBER_TIER_BLOCKED "%s", leader->blockers[i].text);
         }
+    }
+    struct err last;
+    if (dst[0] == '\0' && reads_failing_ms(m, &last) > 0) {
+        (void)snprintf(dst, size, "reads of cold rows fail: %s", last.text);
     }
 }

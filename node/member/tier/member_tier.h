@@ -13,6 +13,9 @@
 
 enum { MEMBER_TIER_TEXT_SIZE = 400, MEMBER_TIER_CLAIMS_MAX = 8 };
 
+/* Begins the error of a request that has waited in vain for a blocker to go. */
+#define MEMBER_TIER_BLOCKED "tiering is blocked: "
+
 enum tier_work { TIER_COOLING, TIER_THAWING, TIER_DELETING, TIER_WORK_COUNT };
 
 /* The values travel between nodes. */
@@ -77,7 +80,7 @@ void member_tier_status(const struct member *m, struct member_tier_status *out);
 const char *tier_cause_name(enum tier_cause cause); /* "no_store"; "" for TIER_UNBLOCKED */
 /* NULL without --object-store. */
 struct cold_store *member_cold_store(const struct member *m);
-/* For the node's status: damage in the store, or the first blocker. "": there is none. */
+/* For the node's status: damage in the store, the first blocker, or failing reads. "": none. */
 void member_tier_message(const struct member *m, char *dst, size_t size);
 
 /* The requests work on any node, and need an administrator as r->actor. They have no time limit

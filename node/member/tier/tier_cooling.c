@@ -277,7 +277,8 @@ static void find_blocker(struct member *m, struct tier_blocker *b)
     }
     for (size_t i = 0; i < s->borrowed.count; i++) {
         if (tier_mover_find(m, &s->borrowed.items[i].location.key, TIER_FACT_DAMAGED) != NULL) {
-            tier_block(b, TIER_DAMAGED, "", "the objects of a borrowed part are damaged");
+            tier_block(b, TIER_DAMAGED, "",
+                       "the objects of a borrowed part are damaged; " COLD_DAMAGE_ADVICE);
         }
     }
 }

@@ -176,7 +176,7 @@ static void follow_move(struct member *m, struct member_request *r)
                m->now_ms >= r->held_ms + PATIENCE_RETRIES * m->options.tier.retry_ms) {
         request_list_remove(&m->tier_requests.moves, r);
         member_reply_error(r, b.cause == TIER_STORE_FAILS ? ERR_UNAVAILABLE : ERR_STATE,
-                           "tiering is blocked: %s", b.text);
+                           MEMBER_TIER_BLOCKED "%s", b.text);
     }
 }
 

@@ -89,8 +89,9 @@ static void choose_thaws(struct member *m)
             continue;
         }
         if (tier_mover_find(m, &thaw.object.location.key, TIER_FACT_DAMAGED) != NULL) {
-            tier_block(b, TIER_DAMAGED, "",
-                       "the objects of a part that is to be rewritten are damaged");
+            tier_block(
+                b, TIER_DAMAGED, "",
+                "the objects of a part that is to be rewritten are damaged; " COLD_DAMAGE_ADVICE);
             continue;
         }
         open_count++;
