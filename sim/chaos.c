@@ -299,7 +299,7 @@ static bool hurt_log(struct node *n, char path[IO_PATH_MAX], uint64_t *offset)
     }
     *offset = wal_lsn_offset(&layout, pick.lsn) +
               random_below(&n->world->random, WAL_RECORD_HEADER_SIZE + pick.size);
-    return true;
+    return *offset < fake_disk_file_size(n->disk, path); /* a lost tail may have cut the slot */
 }
 
 static bool hurt_part(struct node *n, char path[IO_PATH_MAX], uint64_t *offset)
