@@ -23,8 +23,9 @@ struct version *tsdb_tier_pin(struct tsdb *db);
 /* --- what to do. The parts are borrowed from the version. These walk all parts. --- */
 
 struct tsdb_tier_question {
-    uint64_t now_ms;  /* since 1970 */
-    bool is_thorough; /* tier_now(): parts that compaction could still join are due too */
+    uint64_t now_ms;     /* since 1970 */
+    bool is_thorough;    /* tier_now(): parts that compaction could still join are due too */
+    uint64_t index_last; /* parts that begin after this index are left out; 0: none is */
 };
 
 /* Of the local parts that have no upload. */

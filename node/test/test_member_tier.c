@@ -69,6 +69,31 @@ TEST(member_tier, a_failed_read_shows_in_the_status_at_once)
     tiered_close(&t);
 }
 
+TEST(member_tier, tier_now_leaves_the_rows_that_arrive_while_it_waits)
+{
+    struct tiered t;
+    struct solo_ask ask;
+    case_open(&t, 2);
+    solo_crash(&t.solo, false);
+    t.solo.options.tier.is_thorough = false;
+    case_start(&t);
+    t.solo.hold[LANE_TIER] = true;
+    EXPECT_OK(solo_write_rows(&t.solo, 1, TIERED_BATCH));
+    t.row_count = TIERED_BATCH;
+    member_tier_now(t.solo.member, solo_request(&ask));
+    case_checkpoint(&t);
+    case_add_part(&t);
+    t.solo.hold[LANE_TIER] = false;
+    RUN_UNTIL(&t, ask.answered);
+    EXPECT_OK(ask.reply.code);
+    solo_run(&t.solo, 2000);
+    EXPECT_UINT(tiered_status(&t).cold.count, 1);
+    EXPECT_OK(case_tier_now(&t, &ask));
+    EXPECT_UINT(tiered_status(&t).cold.count, 2);
+    EXPECT_INT(solo_count(&t.solo), 2 * TIERED_BATCH);
+    tiered_close(&t);
+}
+
 TEST(member_tier, tier_now_names_a_view_that_keeps_the_files)
 {
     struct tiered t;

@@ -134,7 +134,7 @@ UNUSED_OK static void download_part(struct fixture *f, struct tier_bucket *b, co
 UNUSED_OK static struct tsdb_tier_due find_due(struct fixture *f,
                                                const struct part *out[TIER_DUE_MAX])
 {
-    const struct tsdb_tier_question question = {TIER_NOW_MS, true};
+    const struct tsdb_tier_question question = {.now_ms = TIER_NOW_MS, .is_thorough = true};
     return tsdb_tier_due(f->db->versions.current, &question, out, TIER_DUE_MAX);
 }
 

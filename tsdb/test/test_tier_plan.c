@@ -7,7 +7,7 @@
 
 static struct tsdb_tier_due due_at(struct fixture *f, uint64_t now_ms, bool is_thorough)
 {
-    const struct tsdb_tier_question question = {now_ms, is_thorough};
+    const struct tsdb_tier_question question = {.now_ms = now_ms, .is_thorough = is_thorough};
     return tsdb_tier_due(f->db->versions.current, &question, NULL, 0);
 }
 

@@ -144,7 +144,8 @@ struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_ti
         size_t joinable_count = q->is_thorough ? 0 : count_joinable(&p, i);
         for (size_t j = v->parts->local_counts[i]; j-- > 0;) {
             const struct part *part = v->parts->local[i][j];
-            if (!is_old(&p, part, time_ms) ||
+            bool is_later = q->index_last != 0 && part_info(part)->index_from > q->index_last;
+            if (is_later || !is_old(&p, part, time_ms) ||
                 tier_state_stage(p.tier, part_info(part)) != TIER_LOCAL) {
                 continue;
             }

@@ -155,13 +155,25 @@ static void done_survey(struct job *job)
     mem_free(j);
 }
 
+/* The checkpoints of a waiting tier_now() make small parts of the rows that arrive meanwhile.
+ * Those stay local, so that compaction can join them. */
+static uint64_t find_index_last(const struct member *m)
+{
+    uint64_t index = 0;
+    for (const struct member_request *r = m->tier_requests.moves.first; r != NULL; r = r->next) {
+        index = r->index > index ? r->index : index;
+    }
+    return m->options.tier.is_thorough ? 0 : index;
+}
+
 static void start_survey(struct member *m, bool is_thorough)
 {
     struct tier_surveyor *s = &m->tier->surveyor;
     struct survey_job *j = mem_zalloc(sizeof *j);
     j->member = m;
     j->db = m->db;
-    j->question = (struct tsdb_tier_question){member_time_of_voters_ms(m), is_thorough};
+    j->question =
+        (struct tsdb_tier_question){member_time_of_voters_ms(m), is_thorough, find_index_last(m)};
     j->result.checkpoint_index = m->divergence.index;
     j->result.is_thorough = is_thorough;
     j->result.files_index =
