@@ -345,7 +345,7 @@ uint64_t member_deadline_ms(const struct member *m)
     uint64_t at =
         m->jobs.ticked_ms + MEMBER_PROGRESS_MS; /* from now, it would move with each event */
     if (m->state == MEMBER_STOPPING || member_is_draining(m)) {
-        return m->now_ms + 10;
+        return earliest(at, m->now_ms + 10);
     }
     if (m->replica != NULL) {
         at = earliest(at, replica_deadline_ms(m->replica));

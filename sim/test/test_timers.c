@@ -11,6 +11,19 @@ static struct world *open_idle(void)
     return w;
 }
 
+/* Its deadline must not move with each event. */
+TEST(timers, a_node_that_has_failed_ends_although_events_never_pause)
+{
+    struct world *w = open_idle();
+    struct node *n = &w->nodes[0];
+    member_abort(n->member);
+    for (unsigned ms = 0; n->up && ms < 1000; ms++) {
+        world_run_for(w, WORLD_MS);
+    }
+    EXPECT(!n->up);
+    world_destroy(w);
+}
+
 /* That a change is committed a follower would hear with the next heartbeat. */
 TEST(timers, a_read_through_a_follower_waits_for_no_heartbeat)
 {
