@@ -2,6 +2,7 @@
 /* A scene for each safety rule of tiering (docs/internals/safety-rules-tier.md). It passes, and with
  * the rule disabled a check of every tiered world finds the violation. test_tier_copies.c has those
  * with a second cluster. */
+#include "node/member/member_internal.h"
 #include "sim/test/tier_stage.h"
 #include "tsdb/db.h"
 
@@ -229,6 +230,58 @@ static void erase_while_a_member_is_down(const struct world_options *options)
 TEST(tiering, o10_a_release_waits_for_every_member)
 {
     expect_rule(erase_while_a_member_is_down, "release", "an object is destroyed");
+}
+
+/* The node's log is complete, so it rebuilds its state from the start. */
+static void lose_checkpoint(struct world *w, struct node *n)
+{
+    uint64_t incarnation = n->incarnation;
+    CHECK(replica_status(n->member->replica).first_index == 1);
+    member_checkpoint_lost(n->member, "the test says so");
+    for (uint64_t since_us = w->now_us; n->incarnation == incarnation;) {
+        tier_script_wait(w, since_us, "a restart");
+    }
+}
+
+static uint64_t find_index_cooled(struct world *w, const struct cold_key *key)
+{
+    struct version *v = tsdb_tier_pin(member_tsdb(tier_script_leader(w)->member));
+    uint64_t index = tier_state_find_key(tier_state_of(v), key)->index;
+    version_unpin(v);
+    return index;
+}
+
+TEST(tiering, o10_a_node_that_rebuilds_its_state_needs_no_released_key)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    char path[IO_PATH_MAX];
+    cool(w);
+    struct cold_key key = cold_key(w);
+    uint64_t index_cooled = find_index_cooled(w, &key);
+    part_path(key.hash, path);
+    tier_script_change(w, (struct tier_change){.effect = TIER_DELETE, .slot_count = 1});
+    tier_script_run(w, "VACUUM (COLD)");
+    for (uint64_t since_us = w->now_us; tier_script_status(w).released.count == 0;) {
+        tier_script_wait(w, since_us, "the release");
+    }
+    struct node *n = follower(w);
+    lose_checkpoint(w, n);
+    while (!n->up || storage_control(n->storage)->checkpoint_index < index_cooled) {
+        CHECK(tier_bucket_find(w->tiering->bucket, &key) != NULL);
+        world_run_for(w, WORLD_MS);
+    }
+    EXPECT_UINT(storage_control(n->storage)->checkpoint_index, index_cooled);
+    node_crash(n, false);
+    for (uint64_t since_us = w->now_us; tier_bucket_find(w->tiering->bucket, &key) != NULL;) {
+        tier_script_wait(w, since_us, "the deletion");
+    }
+    node_start(n);
+    for (uint64_t since_us = w->now_us; !node_is_serving(n) || !check_is_converged(w);) {
+        tier_script_wait(w, since_us, "the rebuilt node");
+    }
+    EXPECT(!fake_disk_has(n->disk, path));
+    close_stage(w);
 }
 
 /* --- failures --- */

@@ -29,7 +29,8 @@ struct tier_checker {
     size_t seen_capacity;
     struct key_list verified; /* all keys that were listed */
     struct key_list thawed;
-    uint64_t index_joined[WORLD_NODES_MAX];
+    uint64_t index_reached[WORLD_NODES_MAX]; /* the newest checkpoint that the node has ever had */
+    uint64_t index_covered[WORLD_NODES_MAX]; /* rule O10 holds for its checkpoints from here on */
 };
 
 /* A checkpoint that is open on a copy of its disk. */
@@ -269,12 +270,24 @@ static void check_last_copies(struct tier_checker *a)
     }
 }
 
+/* A node that has given up its checkpoint writes the older ones again, whose keys it has released. */
+static void follow_cover(struct tier_checker *a, const struct node *n, uint64_t newest)
+{
+    uint64_t index = storage_control(n->storage)->checkpoint_index;
+    uint64_t *reached = &a->index_reached[n->number];
+    uint64_t *covered = &a->index_covered[n->number];
+    *reached = index > *reached ? index : *reached;
+    if (n->replaced) {
+        *covered = newest;
+    } else if (index == 0 && *reached > *covered) {
+        *covered = *reached;
+    }
+}
+
 void tier_checker_node(struct tier_checker *a, struct node *n, uint64_t checkpoint_index)
 {
     uint64_t newest = a->seen_count > 0 ? a->seen[a->seen_count - 1].index : 0;
-    if (n->replaced) {
-        a->index_joined[n->number] = newest;
-    }
+    follow_cover(a, n, newest);
     if (checkpoint_index > newest && !n->hurt) {
         see_checkpoint(a, n, checkpoint_index);
         check_last_copies(a);
@@ -305,7 +318,7 @@ static bool keeps(const struct tier_checker *a, const struct node *n, uint64_t i
 {
     char name[TSDB_NAME_SIZE];
     tsdb_manifest_name(index, name);
-    return !n->replaced && index >= a->index_joined[n->number] && has_file(n, name);
+    return !n->replaced && index >= a->index_covered[n->number] && has_file(n, name);
 }
 
 static void check_unneeded(struct tier_checker *a, const struct cold_key *key)

@@ -6,8 +6,8 @@
  *   - While a key is damaged, some member has the file of its part.
  *   - Checkpoints have the rows of the ledger.
  *
- * A member is not checked for checkpoints from before it joined, because it may have made them from
- * an old log (rule O10). A violation ends the run. */
+ * A member is not checked for checkpoints from before it joined, or from before one that it gave up.
+ * It may have made them from an old log (rule O10). A violation ends the run. */
 #ifndef TIDEMARK_SIM_TIER_TIER_CHECKER_H
 #define TIDEMARK_SIM_TIER_TIER_CHECKER_H
 
