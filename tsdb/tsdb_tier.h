@@ -2,13 +2,15 @@
 /* What a node asks the state about tiering, and what it tells it about its own files.
  *
  * tier/tier_state.h is the replicated state, and tier/tier_steps.h changes it. Any thread may call
- * these functions while the tsdb is open. None of them does I/O. */
+ * these functions while the tsdb is open. Only tsdb_tier_hold_found() does I/O. */
 #ifndef TIDEMARK_TSDB_TSDB_TIER_H
 #define TIDEMARK_TSDB_TSDB_TIER_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+#include "base/err.h"
 
 struct cold_key;
 struct part;
@@ -61,6 +63,11 @@ size_t tsdb_tier_thaws(const struct version *v, struct tsdb_thaw *out, size_t co
 
 /* --- this node's files. What it is told here lasts until the tsdb is closed. --- */
 
+/* Rule O5. tsdb_clean() keeps the part files that the directory has now, because a state that is
+ * rebuilt from the log may not know their cold parts yet. Call it before the tsdb is shared. */
+MUST_CHECK enum err_code tsdb_tier_hold_found(struct tsdb *db, struct err *e);
+/* Ends that hold, if there is one. Returns whether it has left files for another tsdb_clean(). */
+bool tsdb_tier_release_found(struct tsdb *db);
 /* Rule O5. This node has downloaded and verified the objects of an upload or of a cold part. Only
  * then may tsdb_clean() remove the files that have the part's rows. */
 void tsdb_tier_set_verified(struct tsdb *db, const struct cold_key *key);

@@ -11,6 +11,7 @@
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "tsdb/store/cold_transfer.h"
+#include "tsdb/tsdb_tier.h"
 
 enum { MEMBER_CACHE_SIZE = 32 << 20 }; /* bytes of applied entries cached for followers */
 
@@ -101,6 +102,11 @@ static void work_open(struct job *job)
         (void)!cold_download_clean(options.io, options.dir, NULL); /* a leftover only takes space */
     }
     o->code = tsdb_open(&options, &o->db, &o->err);
+    struct err e;
+    if (o->code == ERR_OK && m->options.tier.url != NULL &&
+        tsdb_tier_hold_found(o->db, &e) != ERR_OK) {
+        log_warn(m->log, "node", "parts-not-listed", "reason=\"%s\"", e.text);
+    }
     o->hash = member_manifest_hash(m, options.checkpoint_index);
 }
 

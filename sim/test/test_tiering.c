@@ -2,6 +2,7 @@
 /* A scene for each safety rule of tiering (docs/internals/safety-rules-tier.md). It passes, and with
  * the rule disabled a check of every tiered world finds the violation. test_tier_copies.c has those
  * with a second cluster. */
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "sim/test/tier_stage.h"
 #include "tsdb/db.h"
@@ -97,6 +98,47 @@ TEST(tiering, o5_a_node_unlinks_its_file_last)
 {
     expect_rule(damage_an_object_before_a_follower_returns, "last-unlink", "the last intact copy");
     expect_rule(damage_an_object_before_a_snapshot, "last-unlink", "the last intact copy");
+}
+
+/* The node's log is complete, so it rebuilds its state from the start. */
+static void lose_checkpoint(struct world *w, struct node *n)
+{
+    uint64_t incarnation = n->incarnation;
+    CHECK(replica_status(n->member->replica).first_index == 1);
+    member_checkpoint_lost(n->member, "the test says so");
+    for (uint64_t since_us = w->now_us; n->incarnation == incarnation;) {
+        tier_script_wait(w, since_us, "a restart");
+    }
+}
+
+TEST(tiering, o5_a_node_that_rebuilds_its_state_keeps_the_last_copy)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    char path[IO_PATH_MAX];
+    struct node *n = follower(w);
+    node_crash(n, false);
+    cool(w);
+    struct cold_key damaged = cold_key(w);
+    part_path(damaged.hash, path);
+    tier_bucket_damage(w->tiering->bucket, &damaged);
+    tier_bucket_set_down(w->tiering->bucket, true);
+    node_start(n);
+    for (uint64_t since_us = w->now_us; !node_is_serving(n);) {
+        tier_script_wait(w, since_us, "the follower");
+    }
+    lose_checkpoint(w, n);
+    /* The steps are shorter than a job, because the rebuild would soon make the file again. */
+    for (uint64_t since_us = w->now_us; !member_has_caught_up(n->member); world_run_for(w, 40)) {
+        CHECK(w->now_us < since_us + (10 * WORLD_SECOND));
+        CHECK(fake_disk_has(n->disk, path));
+    }
+    EXPECT(tiering_has_damage(w));
+    tier_bucket_set_down(w->tiering->bucket, false);
+    for (uint64_t since_us = w->now_us; tiering_has_damage(w);) {
+        tier_script_wait(w, since_us, "the repair");
+    }
+    close_stage(w);
 }
 
 /* --- the members together --- */
@@ -230,17 +272,6 @@ static void erase_while_a_member_is_down(const struct world_options *options)
 TEST(tiering, o10_a_release_waits_for_every_member)
 {
     expect_rule(erase_while_a_member_is_down, "release", "an object is destroyed");
-}
-
-/* The node's log is complete, so it rebuilds its state from the start. */
-static void lose_checkpoint(struct world *w, struct node *n)
-{
-    uint64_t incarnation = n->incarnation;
-    CHECK(replica_status(n->member->replica).first_index == 1);
-    member_checkpoint_lost(n->member, "the test says so");
-    for (uint64_t since_us = w->now_us; n->incarnation == incarnation;) {
-        tier_script_wait(w, since_us, "a restart");
-    }
 }
 
 static uint64_t find_index_cooled(struct world *w, const struct cold_key *key)

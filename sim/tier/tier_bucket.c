@@ -211,17 +211,6 @@ void tier_bucket_damage(struct tier_bucket *b, const struct cold_key *key)
     b->world->tier_counts.damaged_objects++;
 }
 
-void tier_bucket_undo_damage(struct tier_bucket *b)
-{
-    struct fake_object *o = b->damaged.count > 0 ? tier_bucket_find(b, b->damaged.items) : NULL;
-    if (o != NULL) {
-        world_say(b->world, "store: the earlier version of %s is put back", o->url);
-        buf_reset(&o->content);
-        buf_put_bytes(&o->content, buf_bytes(&b->intact));
-        b->damaged.count = 0;
-    }
-}
-
 /* --- inspecting --- */
 
 struct tier_inspection tier_bucket_begin_inspection(struct tier_bucket *b)

@@ -58,8 +58,6 @@ void tier_bucket_set_down(struct tier_bucket *b, bool is_down);
 struct fake_object *tier_bucket_find(struct tier_bucket *b, const struct cold_key *key);
 /* Damages that object. Once in a world. */
 void tier_bucket_damage(struct tier_bucket *b, const struct cold_key *key);
-/* Puts its intact version back, as an operator would. */
-void tier_bucket_undo_damage(struct tier_bucket *b);
 
 /* Between these two calls the store has no faults, and the caller may read it. */
 struct tier_inspection tier_bucket_begin_inspection(struct tier_bucket *b);

@@ -31,6 +31,7 @@ struct tier_checker {
     struct key_list thawed;
     uint64_t index_reached[WORLD_NODES_MAX]; /* the newest checkpoint that the node has ever had */
     uint64_t index_covered[WORLD_NODES_MAX]; /* rule O10 holds for its checkpoints from here on */
+    bool rebuilds_full[WORLD_NODES_MAX];     /* its disk has been full during the running rebuild */
 };
 
 /* A checkpoint that is open on a copy of its disk. */
@@ -262,7 +263,7 @@ static void check_last_copies(struct tier_checker *a)
         bool is_lost = key_list_has(&a->seen[a->seen_count - 1].keys, key);
         part_name(key->hash, name);
         for (size_t k = 0; k < w->node_count; k++) {
-            is_lost = is_lost && !has_file(&w->nodes[k], name);
+            is_lost = is_lost && !has_file(&w->nodes[k], name) && !a->rebuilds_full[k];
         }
         if (is_lost) {
             world_fail(w, "the last intact copy of %s is gone", name);
@@ -277,6 +278,8 @@ static void follow_cover(struct tier_checker *a, const struct node *n, uint64_t 
     uint64_t *reached = &a->index_reached[n->number];
     uint64_t *covered = &a->index_covered[n->number];
     *reached = index > *reached ? index : *reached;
+    bool was_full = a->rebuilds_full[n->number] || n->full_until_us != 0;
+    a->rebuilds_full[n->number] = index < *reached && !n->replaced && was_full;
     if (n->replaced) {
         *covered = newest;
     } else if (index == 0 && *reached > *covered) {

@@ -3,7 +3,8 @@
  *
  *   - Each key that a checkpoint lists has intact objects.
  *   - No object is removed or replaced while a member keeps a checkpoint that lists it.
- *   - While a key is damaged, some member has the file of its part.
+ *   - While a key is damaged, some member has the file of its part. A member that rebuilds its
+ *     state on a full disk may drop the file, but must have made it again when the rebuild ends.
  *   - Checkpoints have the rows of the ledger.
  *
  * A member is not checked for checkpoints from before it joined, or from before one that it gave up.

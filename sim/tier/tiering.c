@@ -186,10 +186,6 @@ void tiering_check_step(struct node *n, const struct member_status *s)
     if (index > t->ledger->index_max || (w->node_count == 1 && node_is_serving(n))) {
         t->ledger->index_max = index;
     }
-    /* A node that has given up its checkpoint may keep no file, which is a second loss. */
-    if (storage_control(n->storage)->checkpoint_index == 0) {
-        tier_bucket_undo_damage(t->bucket);
-    }
     t->hurt_us[n->number] = n->hurt ? w->now_us : t->hurt_us[n->number];
     tier_checker_store(t->checker);
     tier_checker_node(t->checker, n, s->checkpoint_index);

@@ -2,6 +2,7 @@
 #include "tsdb/tier/tier_files.h"
 
 #include <pthread.h>
+#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -23,6 +24,9 @@ struct tier_files {
     struct note *notes; /* by 'order' */
     size_t count;
     size_t capacity;
+    struct io_name *found; /* the files that were there at the start, sorted; NULL: none is held */
+    size_t found_count;
+    bool has_kept_found; /* a cleanup has left one of them only for that reason */
 };
 
 static size_t place_of(const struct tier_files *f, struct hash128 hash)
@@ -77,6 +81,7 @@ void tier_files_close(struct tier_files *f)
     if (f != NULL) {
         (void)pthread_mutex_destroy(&f->mutex);
         mem_free(f->notes);
+        mem_free(f->found);
         mem_free(f);
     }
 }
@@ -163,7 +168,7 @@ static bool keeps_hash(struct tier_files *f, const struct tier_state *s, struct 
     return false;
 }
 
-bool tier_files_keep(struct tsdb *db, const char *name)
+static bool keeps_for_cold_part(struct tsdb *db, const char *name)
 {
     const struct tier_state *s = tier_state_of(db->versions.current);
     struct part_info file = {0};
@@ -186,7 +191,46 @@ bool tier_files_keep(struct tsdb *db, const char *name)
            (file.vgroup < HASH_VGROUP_COUNT && keeps_range(db->tier_files, s, &file));
 }
 
+static int compare_names(const void *name, const void *item)
+{
+    return strcmp(name, ((const struct io_name *)item)->name);
+}
+
+static bool keeps_found(struct tier_files *f, const char *name)
+{
+    (void)pthread_mutex_lock(&f->mutex);
+    bool keeps = f->found != NULL &&
+                 bsearch(name, f->found, f->found_count, sizeof *f->found, compare_names) != NULL;
+    f->has_kept_found |= keeps;
+    (void)pthread_mutex_unlock(&f->mutex);
+    return keeps;
+}
+
+bool tier_files_keep(struct tsdb *db, const char *name)
+{
+    return keeps_for_cold_part(db, name) || keeps_found(db->tier_files, name);
+}
+
 /* --- tsdb_tier.h --- */
+
+enum err_code tsdb_tier_hold_found(struct tsdb *db, struct err *e)
+{
+    struct tier_files *f = db->tier_files;
+    CHECK(f->found == NULL);
+    return io_list(db->io, db->dir, &f->found, &f->found_count, e);
+}
+
+bool tsdb_tier_release_found(struct tsdb *db)
+{
+    struct tier_files *f = db->tier_files;
+    (void)pthread_mutex_lock(&f->mutex);
+    bool has_kept = f->has_kept_found;
+    mem_free(f->found);
+    f->found = NULL;
+    f->has_kept_found = false;
+    (void)pthread_mutex_unlock(&f->mutex);
+    return has_kept;
+}
 
 void tsdb_tier_set_verified(struct tsdb *db, const struct cold_key *key)
 {

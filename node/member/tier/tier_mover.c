@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
@@ -247,6 +248,15 @@ static void wind_up(struct member *m)
     }
 }
 
+/* Rule O5. A full disk must not keep the node from catching up. */
+static void release_found_files(struct member *m)
+{
+    bool needs_space = member_disk_space_is_tight(m) || member_checkpoint_lacks_space(m);
+    if ((member_has_caught_up(m) || needs_space) && tsdb_tier_release_found(m->db)) {
+        member_checkpoint_clean(m, 0);
+    }
+}
+
 void tier_mover_tick(struct member *m)
 {
     struct tier_mover *t = m->tier;
@@ -254,6 +264,9 @@ void tier_mover_tick(struct member *m)
     t->ticked_ms = m->now_ms;
     tier_mover_follow_term(m);
     bool takes_part = member_is_active(m) && member_may_view(m);
+    if (takes_part && m->options.tier.url != NULL) {
+        release_found_files(m);
+    }
     struct version *v = takes_part ? begin_tick(m) : NULL;
     if (t->term == 0 || !t->is_used) {
         tier_report_clear(&t->report);
