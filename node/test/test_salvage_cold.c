@@ -110,7 +110,7 @@ TEST(salvage_cold, a_restore_never_asks_for_a_key_of_its_parent)
         (void)tiered_prefix(&t, parent);
         t.store.watch = (struct fake_store_watch){.request = forbid_prefix, .context = parent};
         REQUIRE_OK(make_copy(&t, &c));
-        EXPECT_INT(solo_count(&t.solo), (c.replays ? 3 : 2) * TIERED_BATCH);
+        EXPECT_INT(solo_count(&t.solo), (c.replays ? 3 : 2) * (int64_t)TIERED_BATCH);
         EXPECT((tiered_status(&t).cold.count > 0) == c.has_store);
         EXPECT((strstr(report_of(&c), "cold_after is now 0") == NULL) == c.has_store);
         EXPECT_OK(solo_propose(&t.solo, COMMAND_DROP_DATABASE, bytes_str("\n\1t\20\1")));

@@ -340,6 +340,7 @@ TEST(transaction, a_recall_is_the_last_known_kind_and_changes_no_rows)
     EXPECT_UINT(transaction_lone_write(buf_bytes(&steps)).size, 0);
 
     buf_reset(&steps);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): that is the test */
     transaction_put_step(&steps, &(struct step){(enum step_kind)(STEP_RECALL + 1), {0}});
     c = cursor_of(buf_bytes(&steps));
     EXPECT(transaction_next_step(&c, &step, NULL) == ERR_INVALID);

@@ -76,7 +76,7 @@ TEST(list_plan, deletes_outlast_checkpoints_exactly_when_they_reach_into_many_co
     EXPECT_OK(change_rows(&f, "a 1 -", "5 1\n300500 1\n", NULL));
     for (int i = 0; i < 2; i++) {
         struct buf steps = {0};
-        step_delete(&steps, NULL, i * 200000, i * 200000 + 9);
+        step_delete(&steps, NULL, i * INT64_C(200000), i * INT64_C(200000) + 9);
         EXPECT_OK(commit_steps(&f, &steps));
     }
     for (int i = 0; i < 3; i++) {

@@ -46,7 +46,7 @@ bool cold_list_next(struct cursor *in, struct cold_entry *out, struct extents *e
     if (in->bad || in->size == 0) {
         return false;
     }
-    struct tier_step step = {0};
+    struct tier_step step = {.kind = TIER_STEP_COOL};
     tier_step_read_part(in, &step);
     *out = (struct cold_entry){
         .info = step.info, .location = step.location, .index = cursor_varint(in)};
@@ -144,10 +144,10 @@ enum err_code cold_list_read(struct io *io, const char *dir, const struct manife
     *out = (struct cold_entries){0};
     struct buf content = {0};
     enum err_code code = ERR_OK;
-    for (size_t i = m->part_count; i-- > 0 && m->parts[i].vgroup == PART_GROUP_LIST;) {
+    for (size_t i = m->part_count; i > 0 && m->parts[i - 1].vgroup == PART_GROUP_LIST; i--) {
         struct part *file = NULL;
         buf_reset(&content);
-        code = part_open(io, dir, &m->parts[i], &file, e);
+        code = part_open(io, dir, &m->parts[i - 1], &file, e);
         code = code == ERR_OK ? cold_list_load(file, &content, e) : code;
         code = code == ERR_OK ? add_entries(m, buf_bytes(&content), out, e) : code;
         part_close(file);

@@ -54,7 +54,7 @@ void tier_step_put(struct buf *steps, const struct tier_step *step)
 
 bool tier_step_next(struct cursor *in, struct tier_step *out)
 {
-    *out = (struct tier_step){0};
+    *out = (struct tier_step){.kind = TIER_STEP_END};
     if (in->bad || in->size == 0) {
         return false;
     }
