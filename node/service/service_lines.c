@@ -308,7 +308,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
 static size_t count_together(struct lines *l, const struct line_command *writes, size_t count)
 {
     struct tsdb *db = member_tsdb(l->call.member);
-    if (count < 2 || db == NULL) {
+    if (db == NULL) {
         return count;
     }
     struct version *v = tsdb_tier_pin(db);
@@ -326,7 +326,8 @@ static void write_some(struct lines *l)
     const struct line_command *writes = line_batch_writes(l->batch, &count);
     size_t from = l->write_next;
     size_t left = count - from;
-    size_t some = count_together(l, writes + from, left < PARTS_OUT_MAX ? left : PARTS_OUT_MAX);
+    size_t most = left < PARTS_OUT_MAX ? left : PARTS_OUT_MAX;
+    size_t some = most < 2 ? most : count_together(l, writes + from, most);
     l->state = WRITING;
     l->err = (struct err){.code = ERR_OK};
     l->write_next = from + some;
