@@ -4,6 +4,7 @@
  *   1   release 0.1.0: command kinds 1 to 17, manifest format 6
  *   2   release 0.2.0: later command kinds, manifest format 7
  *   3   release 0.3.0: manifest format 8, archive files that name their cluster
+ *   4   release 0.4.0: manifest format 9
  *
  * The version is replicated state (catalog_cluster_version(), tsdb_cluster_version()). It starts
  * at 1, and only a CLUSTER_VERSION command raises it, by one version or by several. At each
@@ -27,9 +28,10 @@ enum {
     CLUSTER_VERSION_1 = 1,
     CLUSTER_VERSION_2 = 2,
     CLUSTER_VERSION_3 = 3,
+    CLUSTER_VERSION_4 = 4,
     /* The range that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
-    CLUSTER_VERSION_MAX = CLUSTER_VERSION_3,
+    CLUSTER_VERSION_MAX = CLUSTER_VERSION_4,
 };
 
 /* Refuses a feature that needs a higher version. The text is "<format> needs cluster version

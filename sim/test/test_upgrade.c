@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finalizations that meet a snapshot, an old program or the loss of the leader. */
+#include "proto/cluster_version.h"
 #include "sim/test/change_case.h"
 
 static struct world *open_scene(void)
@@ -64,12 +65,12 @@ static struct node *finalize_without_one(struct world *w)
     return away;
 }
 
-static void end_at_version_3(struct world *w)
+static void end_at_newest_version(struct world *w)
 {
     world_run(w);
     for (size_t i = 0; i < w->node_count; i++) {
-        EXPECT_UINT(member_status(w->nodes[i].member).cluster_version, 3);
-        EXPECT_UINT(storage_cluster_version(w->nodes[i].storage), 3);
+        EXPECT_UINT(member_status(w->nodes[i].member).cluster_version, CLUSTER_VERSION_MAX);
+        EXPECT_UINT(storage_cluster_version(w->nodes[i].storage), CLUSTER_VERSION_MAX);
     }
     world_destroy(w);
 }
@@ -87,7 +88,7 @@ TEST(upgrade, finalize_waits_for_every_member)
     member_finalize(follower_of(w)->member, &a.request);
     EXPECT_ERR(a.code, ERR_NOT_LEADER);
     EXPECT_OK(finalize(w, &a));
-    end_at_version_3(w);
+    end_at_newest_version(w);
 }
 
 TEST(upgrade, a_snapshot_takes_a_node_across_the_finalization)
@@ -99,7 +100,7 @@ TEST(upgrade, a_snapshot_takes_a_node_across_the_finalization)
     EXPECT(wal_index_first(storage_wal(leading(w)->storage, STORAGE_RAFT)) > raised);
     restart(away, false);
     EXPECT_UINT(w->counts.crossing_snapshots, 1);
-    end_at_version_3(w);
+    end_at_newest_version(w);
 }
 
 TEST(upgrade, a_node_that_returns_with_the_old_program_is_refused_and_keeps_its_data)
@@ -111,13 +112,13 @@ TEST(upgrade, a_node_that_returns_with_the_old_program_is_refused_and_keeps_its_
     uint64_t last = wal_index_last(storage_wal(away->storage, STORAGE_RAFT));
     world_run_for(w, 10 * WORLD_SECOND);
     struct member_status s = member_status(away->member);
-    EXPECT_CONTAINS(s.message, "does not support cluster version 3");
+    EXPECT_CONTAINS(s.message, "does not support cluster version 4");
     EXPECT_UINT(s.directory_id, id);
     EXPECT_UINT(storage_cluster_version(away->storage), 1);
     EXPECT_UINT(wal_index_last(storage_wal(away->storage, STORAGE_RAFT)), last);
     restart(away, false);
     EXPECT_UINT(member_status(away->member).directory_id, id);
-    end_at_version_3(w);
+    end_at_newest_version(w);
 }
 
 TEST(upgrade, a_finalization_that_was_not_committed_can_be_repeated)
@@ -136,9 +137,9 @@ TEST(upgrade, a_finalization_that_was_not_committed_can_be_repeated)
     REQUIRE(first.done);
     EXPECT(first.code != ERR_OK);
     EXPECT_UINT(member_status(cut_off->member).cluster_version, 1);
-    EXPECT_UINT(storage_cluster_version(cut_off->storage), 3);
+    EXPECT_UINT(storage_cluster_version(cut_off->storage), CLUSTER_VERSION_MAX);
     EXPECT_OK(finalize(w, &again));
-    end_at_version_3(w);
+    end_at_newest_version(w);
 }
 
 TEST(upgrade, random_upgrades_finalize_under_faults)

@@ -15,11 +15,12 @@
  *                count varint | (id varint, index_created varint, tags blob) ...    by rising id
  *            | sections (sections.h), up to the end of the file            from format 7 on
  *
- * The version in the header is the format: 6, 7 and 8 at the cluster versions 1, 2 and 3.
- * Formats 7 and 8 list the series files (series_file.h) as the parts of VGroup 4. The series
- * in the manifest itself are those with higher ids than the files have. In format 8, the parts of
- * ordinary tables have VGroup 5, and are listed before the series files. The list files
- * (cold_list.h) come last, as VGroup 6. A cold part stands only in those, and a thawed one also here.
+ * The version in the header is the format: 6 to 9 at the cluster versions 1 to 4.
+ * From format 7 on, the series files (series_file.h) are listed as the parts of VGroup 4. The
+ * series in the manifest itself are those with higher ids than the files have. From format 8 on,
+ * the parts of ordinary tables have VGroup 5, and are listed before the series files. The list
+ * files (cold_list.h) come last, as VGroup 6. A cold part stands only in those, and a thawed one
+ * also here.
  * The crc covers magic, version, zero, size and body. Equal states are equal bytes. */
 #ifndef TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
 #define TIDEMARK_TSDB_CHECKPOINT_MANIFEST_H
@@ -35,7 +36,7 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 8 };
+enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 9 };
 
 /* A manifest read. Owns what it holds; a reader that keeps a piece sets it to NULL. */
 struct manifest {
