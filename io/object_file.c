@@ -170,8 +170,9 @@ static enum err_code append(struct file *file, uint64_t offset, const struct byt
 
 static enum err_code complete_parts(struct object_file *f, struct err *e)
 {
+    struct err why;
     enum err_code code =
-        object_store_upload(f->store, &f->upload, OBJECT_COMPLETE, bytes_str(""), e);
+        object_store_upload(f->store, &f->upload, OBJECT_COMPLETE, bytes_str(""), &why);
     /* An attempt whose answer was lost may have completed the upload. */
     struct object_info info;
     if (code == ERR_NOT_FOUND &&
@@ -180,10 +181,11 @@ static enum err_code complete_parts(struct object_file *f, struct err *e)
         info.size == f->info.size) {
         code = ERR_OK;
     }
-    if (code == ERR_OK) {
-        buf_reset(&f->upload.id);
+    if (code != ERR_OK) {
+        return err_set(e, code, "%s", why.text);
     }
-    return code;
+    buf_reset(&f->upload.id);
+    return ERR_OK;
 }
 
 static enum err_code complete(struct file *file, struct err *e)

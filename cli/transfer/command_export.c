@@ -20,7 +20,9 @@ static bool take_message(void *owner, struct pg_message m)
     }
     struct export_piece piece;
     while (m.type == PG_COPY_DATA && export_piece_next(&in, &piece)) {
-        if (export_writer_put(t->writer, piece, &t->connection.failure) != ERR_OK) {
+        struct err e;
+        if (export_writer_put(t->writer, piece, &e) != ERR_OK) {
+            t->connection.failure = e;
             return false;
         }
         transfer_count(t, piece);

@@ -27,9 +27,15 @@ static bool send_round(struct importing *im)
     size_t mark = pg_begin(out, PG_COPY_DATA);
     size_t empty_size = out->size;
     struct export_piece piece;
-    while (out->size < ROUND_SIZE &&
-           export_reader_next(im->reader, &piece, &c->failure) == ERR_OK &&
-           piece.kind != EXPORT_END) {
+    while (out->size < ROUND_SIZE) {
+        struct err e;
+        if (export_reader_next(im->reader, &piece, &e) != ERR_OK) {
+            c->failure = e;
+            break;
+        }
+        if (piece.kind == EXPORT_END) {
+            break;
+        }
         export_piece_put(out, piece);
         transfer_count(t, piece);
     }
@@ -89,7 +95,9 @@ static bool take_message(void *owner, struct pg_message m)
     }
     struct export_piece piece;
     while (m.type == PG_COPY_DATA && export_piece_next(&in, &piece)) {
-        if (store_rejects(im, piece, &im->transfer.connection.failure) != ERR_OK) {
+        struct err e;
+        if (store_rejects(im, piece, &e) != ERR_OK) {
+            im->transfer.connection.failure = e;
             return false;
         }
     }

@@ -11,7 +11,9 @@ static enum err_code write_object(struct store_fixture *f, const char *text)
     struct file *file = object_file_create(f->store, url, 4);
     struct bytes bytes = bytes_str(text);
     enum err_code code = file_write_at(file, 0, &bytes, 1, NULL);
-    code = code == ERR_OK ? file_sync(file, NULL) : code;
+    struct err e = {0};
+    code = code == ERR_OK ? file_sync(file, &e) : code;
+    EXPECT(code != ERR_OK || e.code == ERR_OK); /* a repeated completion leaves no error behind */
     file_close(file);
     return code;
 }
