@@ -10,6 +10,7 @@
 enum {
     PIECE_SIZE = 64 * 1024,
     MAGIC_SIZE = 4,
+    MAGIC_SIZE_MAX = 5,
     GZIP_WINDOW_BITS = 16 + MAX_WBITS,
     NOT_UTF8 = 0xff, /* stands for half a surrogate pair, so that its row is refused */
 };
@@ -88,9 +89,12 @@ static enum err_code find_compression(struct csv_decoder *d, struct err *e)
         {"\x28\xb5\x2f\xfd", "compressed with zstd: pipe it through zstdcat"},
         {"\xfd\x37zX", "compressed with xz: pipe it through xzcat"},
         {"BZh9", "compressed with bzip2: pipe it through bzcat"},
+        /* With the first byte of the structure after the mark, because PAR1 can name a column. */
+        {"PAR1\x15", "in Parquet format, which Tidemark writes but does not read: convert it to "
+                     "CSV, or export the table again as CSV"},
     };
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (starts_with(&d->input, others[i][0], MAGIC_SIZE)) {
+        if (starts_with(&d->input, others[i][0], strlen(others[i][0]))) {
             return err_set(e, ERR_INVALID, "the file is %s", others[i][1]);
         }
     }
@@ -246,7 +250,7 @@ enum err_code csv_decoder_next(struct csv_decoder *d, struct bytes *text, struct
     *text = (struct bytes){0};
     enum err_code code = ERR_OK;
     if (d->compression == CSV_COMPRESSION_AUTO) {
-        if (d->input.size < MAGIC_SIZE && !d->ended) {
+        if (d->input.size < MAGIC_SIZE_MAX && !d->ended) {
             return ERR_OK;
         }
         code = find_compression(d, e);

@@ -40,6 +40,15 @@ TEST(csv_decoder, gzip_members_are_read_in_any_pieces_and_damage_is_reported)
     buf_deinit(&file);
 }
 
+TEST(csv_decoder, a_parquet_file_is_named_and_a_column_may_have_its_mark_as_a_name)
+{
+    for (size_t piece = 1; piece <= 6; piece++) {
+        EXPECT_CONTAINS(reading_of(bytes_str("PAR1\x15\x04\x15"), &none, piece)->rows, "Parquet");
+        EXPECT_STR(reading_of(bytes_str("PAR1,ts\n25,1\n"), &none, piece)->rows,
+                   "1970-01-01T00:00:01|25\n");
+    }
+}
+
 TEST(csv_decoder, a_well_compressed_file_comes_in_small_pieces)
 {
     enum { SIZE = 16 * 1024 * 1024 };
