@@ -32,6 +32,7 @@ struct backup_upload {
     struct stored *stored; /* sorted by name */
     size_t stored_count;
     size_t stored_capacity;
+    size_t archived_count; /* of the listed chunks */
     const Tidemark__V1__BackupDescription *next;
     struct backup_chunks *files; /* of 'next' */
     size_t file_count;
@@ -142,7 +143,7 @@ static bool is_listed(const struct object_listing *listing, const char *name,
         char key[BACKUP_CHUNK_KEY_SIZE];
         const struct object_entry *entry =
             object_listing_find(listing, backup_chunk_key(name, &chunks->items[i], key));
-        if (entry == NULL || entry->size != chunks->items[i].size) {
+        if (entry == NULL || entry->is_archived || entry->size != chunks->items[i].size) {
             return false;
         }
     }
@@ -173,9 +174,9 @@ static void keep_interrupted(struct backup_upload *u, const struct object_listin
         char name[BACKUP_FILE_NAME_SIZE_MAX + 1];
         struct backup_chunk chunk;
         if (!backup_chunk_parse(listing->items[i].name, name, &chunk) ||
-            chunk.sequence != u->sequence || listing->items[i].size == 0 ||
-            listing->items[i].size > BACKUP_CHUNK_SIZE_MAX || !may_keep(u, name) ||
-            find_stored(u, previous_count, name) != NULL) {
+            chunk.sequence != u->sequence || listing->items[i].is_archived ||
+            listing->items[i].size == 0 || listing->items[i].size > BACKUP_CHUNK_SIZE_MAX ||
+            !may_keep(u, name) || find_stored(u, previous_count, name) != NULL) {
             continue;
         }
         chunk.size = listing->items[i].size;
@@ -204,6 +205,10 @@ enum err_code backup_upload_list(struct backup_upload *u, struct buf *request, s
         keep_previous(u, &listing);
         keep_interrupted(u, &listing);
     }
+    u->archived_count = 0;
+    for (size_t i = 0; i < listing.count; i++) {
+        u->archived_count += listing.items[i].is_archived ? 1 : 0;
+    }
     object_listing_deinit(&listing);
     for (size_t i = 0; i < u->stored_count; i++) {
         size_t mark = wire_begin(request, PB_BACKUP_REQUEST_HAVE);
@@ -212,6 +217,11 @@ enum err_code backup_upload_list(struct backup_upload *u, struct buf *request, s
         wire_end(request, mark);
     }
     return code;
+}
+
+size_t backup_upload_archived_count(const struct backup_upload *u)
+{
+    return u->archived_count;
 }
 
 /* --- copying --- */

@@ -6,7 +6,8 @@
  *             └─────── after an error ───────┘
  *
  * Each list() starts an *attempt*. It keeps the parts of the newest backup whose chunks are all
- * listed, and the chunks of interrupted attempts, also those of another process. An attempt that
+ * listed, and the chunks of interrupted attempts, also those of another process. It keeps no chunk
+ * in an archive storage class, because a restore could not read it. An attempt that
  * uploads a whole file checks its hash before the last chunk. A file from several attempts is
  * downloaded and checked at the end. No object is deleted or replaced. One thread at a time. */
 #ifndef TIDEMARK_BUCKET_BACKUP_UPLOAD_H
@@ -33,6 +34,8 @@ void backup_upload_close(struct backup_upload *u); /* NULL is fine */
 /* Appends the field 'have' of a BackupRequest. */
 MUST_CHECK enum err_code backup_upload_list(struct backup_upload *u, struct buf *request,
                                             struct err *e);
+/* The chunks of the last list that are in an archive storage class. */
+size_t backup_upload_archived_count(const struct backup_upload *u);
 /* Borrows 'd' until the next list or the close. *present gets the bytes that need no copy.
  * ERR_EXISTS: the place has backups of another cluster, or a newer one. */
 MUST_CHECK enum err_code backup_upload_begin(struct backup_upload *u,

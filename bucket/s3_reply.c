@@ -153,6 +153,10 @@ static void visit_entry_field(struct page *p, const char *name, struct bytes tex
         p->fact_count += digits_read(text, INT64_MAX, &p->entry.size) ? 1 : 0;
     } else if (strcmp(name, "LastModified") == 0) {
         p->fact_count += read_time(text, &p->entry.time_s) ? 1 : 0;
+    } else if (strcmp(name, "StorageClass") == 0) {
+        /* GLACIER_IR and Google's ARCHIVE can be read at once. */
+        p->entry.is_archived =
+            ascii_is_word(text, "glacier") || ascii_is_word(text, "deep_archive");
     }
 }
 
@@ -214,7 +218,9 @@ static const struct {
      "this machine's clock differs from the store's; correct it"},
     {"AuthorizationHeaderMalformed", ERR_INVALID, "the region is probably wrong; set AWS_REGION"},
     {"PermanentRedirect", ERR_INVALID, "the bucket is in another region; set AWS_REGION"},
-    {"InvalidObjectState", ERR_INVALID, "the object is in an offline storage class; restore it"},
+    {"InvalidObjectState", ERR_INVALID,
+     "the object is in an archive storage class; restore it there, and remove the lifecycle rule "
+     "that moves it"},
     {"RequestTimeout", ERR_UNAVAILABLE, "the store gave up waiting for the request"},
     {"XAmzContentSHA256Mismatch", ERR_UNAVAILABLE, "the request was damaged on the way"},
     {"BadDigest", ERR_UNAVAILABLE, "the request was damaged on the way"},

@@ -118,6 +118,20 @@ class Backup(unittest.TestCase):
             refused = node.run("backup", node.data(0), check=False)
             self.assertIn("neither empty nor a backup", refused.stderr)
 
+    def test_a_backup_with_more_names_than_a_request_holds_is_repeated(self):
+        with SqlCluster(PROGRAMS, 1, ["--message-size-max=64KiB"]) as node:
+            node.psql("CREATE DATABASE d; CREATE TABLE d.m (time timestamptz PRIMARY KEY, v float8);"
+                      "INSERT INTO d.m SELECT to_timestamp(g), random() "
+                      "FROM generate_series(1, 20000) g")
+            backup(node, self.folder)
+            for number in range(2000):  # parts that a compaction has replaced since
+                pathlib.Path(self.folder, "tsdb", f"part-{number:032x}").write_bytes(b"old")
+            node.psql("CREATE TABLE d.n (time timestamptz PRIMARY KEY);"
+                      "INSERT INTO d.n VALUES (now())")
+            second = backup(node, self.folder)
+            self.assertLess(second["bytes_copied"], second["bytes"] / 10)
+            self.assertEqual(restored_rows(self.folder), rows_of(node))
+
     def test_the_node_keeps_the_checkpoint_while_it_is_copied(self):
         with SqlCluster(PROGRAMS) as node:
             load(node, 0, 40000)  # more than the buffers between the two processes hold

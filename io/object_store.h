@@ -29,7 +29,8 @@ struct object_entry {
     char *name; /* the URL without the prefix that was listed */
     bool is_dir;
     uint64_t size;
-    int64_t time_s; /* of its upload, by the store's clock */
+    int64_t time_s;   /* of its upload, by the store's clock */
+    bool is_archived; /* its storage class needs a restore before the object can be read */
 };
 
 /* Starts as zeros. */

@@ -161,6 +161,9 @@ static enum err_code get(struct object_store *s, const char *url, struct object_
     if (o == NULL) {
         return err_set(e, ERR_NOT_FOUND, "the object does not exist");
     }
+    if (o->is_archived) {
+        return err_set(e, ERR_INVALID, "the object is in an archive storage class");
+    }
     *info = (struct object_info){o->content.size, hash64(buf_bytes(&o->content))};
     if (range.offset < o->content.size) {
         size_t left = o->content.size - (size_t)range.offset;
@@ -189,7 +192,8 @@ static enum err_code list(struct object_store *s, struct object_page *page, stru
             break;
         }
         size_t end = size + strcspn(o->url + size, page->is_recursive ? "" : "/");
-        struct object_entry entry = {NULL, o->url[end] == '/', o->content.size, o->time_s};
+        struct object_entry entry = {NULL, o->url[end] == '/', o->content.size, o->time_s,
+                                     o->is_archived};
         object_listing_add(page->listing, bytes_of(o->url + size, end - size), entry);
         while (entry.is_dir && i < all->count && strncmp(all->items[i].url, o->url, end + 1) == 0) {
             i++;

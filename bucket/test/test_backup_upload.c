@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "bucket/backup_upload.h"
 
+#include "bucket/backup_prune.h"
 #include "bucket/test/backup_fixture.h"
 #include "testkit/test.h"
 
@@ -42,6 +43,31 @@ TEST(backup_upload, a_part_is_shared_unless_a_chunk_of_it_is_gone)
     source_init(&s, 3);
     EXPECT_OK(source_back_up(&s, &f));
     EXPECT_UINT(s.sent_size, 3 * (uint64_t)FILE_SIZE);
+    store_fixture_deinit(&f);
+}
+
+TEST(backup_upload, a_chunk_in_an_archive_storage_class_is_not_shared)
+{
+    struct store_fixture f;
+    struct source s;
+    struct backup_upload *u = NULL;
+    struct backup_series series;
+    struct backup_prune_result pruned;
+    store_fixture_init(&f);
+    EXPECT_OK(back_up(&f, 1));
+    fake_store_find(&f.fake, PLACE "/files/part-2")->is_archived = true;
+    source_init(&s, 2);
+    REQUIRE_OK(backup_upload_open(
+        &(struct backup_upload_options){f.store, PLACE, CHUNK_SIZE, false}, &u, NULL));
+    EXPECT_OK(source_send(&s, u, NULL));
+    EXPECT_UINT(backup_upload_archived_count(u), 1);
+    backup_upload_close(u);
+    EXPECT_UINT(s.sent_size, 3 * (uint64_t)FILE_SIZE);
+    EXPECT_ERR(verify_all(&f), ERR_INVALID); /* the first backup */
+    EXPECT_OK(backup_series_init(&series, f.store, PLACE, true, NULL));
+    EXPECT_OK(backup_prune(&series, 1, false, &pruned, NULL));
+    backup_series_deinit(&series);
+    EXPECT_OK(verify_all(&f));
     store_fixture_deinit(&f);
 }
 

@@ -25,6 +25,22 @@ TEST(s3_reply, a_page_gives_its_objects_prefixes_and_token)
     buf_deinit(&page.token);
 }
 
+#define CLASSED(key, class)                                                                        \
+    "<Contents><Key>" key "</Key><LastModified>2001-09-09T01:46:40.000Z</LastModified>"            \
+    "<Size>4</Size><StorageClass>" class "</StorageClass></Contents>"
+
+TEST(s3_reply, a_page_says_which_objects_need_a_restore)
+{
+    struct object_listing l = {0};
+    const char *body = PAGE(CLASSED("p/a", "GLACIER") OBJECT("p/b") CLASSED("p/c", "DEEP_ARCHIVE")
+                                CLASSED("p/d", "GLACIER_IR"));
+    REQUIRE(s3_reply_page(bytes_str(body), bytes_str("p/"), &(struct object_page){.listing = &l}));
+    REQUIRE(l.count == 4);
+    EXPECT(l.items[0].is_archived && l.items[2].is_archived);
+    EXPECT(!l.items[1].is_archived && !l.items[3].is_archived);
+    object_listing_deinit(&l);
+}
+
 TEST(s3_reply, a_doubtful_page_is_not_taken_for_a_short_one)
 {
     static const char *const bodies[] = {"",

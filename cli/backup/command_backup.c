@@ -9,6 +9,7 @@
 #include "cli/backup/cli_store.h"
 #include "cli/commands.h"
 #include "io/io_posix.h"
+#include "proto/backup_request.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 
@@ -37,9 +38,10 @@ struct copy {
     struct backup_store *store; /* for a directory; or else these two */
     struct object_store *bucket;
     struct backup_upload *upload;
-    uint64_t rate;                       /* bytes a second; 0: no limit */
-    Tidemark__V1__BackupResponse *first; /* of the last attempt; has the description */
-    enum err_code code;                  /* of the store */
+    uint64_t rate;                              /* bytes a second; 0: no limit */
+    Tidemark__V1__BackupResponse *first;        /* of the last attempt; has the description */
+    Tidemark__V1__BackupRequest *short_request; /* of the running attempt; NULL: the long form */
+    enum err_code code;                         /* of the store */
     struct err err;
 };
 
@@ -51,11 +53,22 @@ static void forget_first(struct copy *c)
     }
 }
 
-static enum err_code take_description(struct copy *c, struct bytes message, struct err *e)
+static enum err_code read_description(struct copy *c, struct bytes message, struct err *e)
 {
     c->first = tidemark__v1__backup_response__unpack(NULL, message.size, message.data);
     if (c->first == NULL || c->first->description == NULL) {
         return err_set(e, ERR_CORRUPT, "the node sent no description");
+    }
+    return backup_description_check(c->first->description, e);
+}
+
+static enum err_code take_description(struct copy *c, struct bytes message, struct err *e)
+{
+    if (read_description(c, message, e) != ERR_OK) {
+        return ERR_CORRUPT;
+    }
+    if (c->short_request != NULL && !backup_request_fits(c->short_request, c->first->description)) {
+        return err_set(e, ERR_NOT_FOUND, "the node has written a newer checkpoint meanwhile");
     }
     const Tidemark__V1__BackupDescription *d = c->first->description;
     c->progress.size = backup_description_size(d);
@@ -112,24 +125,63 @@ static enum cluster_wish take_message(void *context, struct bytes message)
     return CLUSTER_GO_ON;
 }
 
+static enum cluster_wish take_only_description(void *context, struct bytes message)
+{
+    struct copy *c = context;
+    c->code = read_description(c, message, &c->err);
+    return CLUSTER_STOP;
+}
+
+static enum err_code stream(struct copy *c, const struct buf *message,
+                            enum cluster_wish (*take)(void *context, struct bytes message),
+                            struct err *e)
+{
+    struct cluster_request request = {"/tidemark.v1.Admin/Backup", buf_bytes(message),
+                                      CLUSTER_SLOW};
+    forget_first(c);
+    c->code = ERR_OK;
+    enum err_code code = cluster_stream(c->progress.cli->cluster, &request, take, c, e);
+    if (c->code != ERR_OK) {
+        *e = c->err;
+        return c->code;
+    }
+    return code;
+}
+
+/* Asks for the description alone, and brings the request into the short form for it. */
+static enum err_code shorten(struct copy *c, uint64_t index_min, struct buf *message, struct err *e)
+{
+    struct buf question = {0};
+    wire_put_uint(&question, PB_BACKUP_REQUEST_INDEX_MIN, index_min);
+    enum err_code code = stream(c, &question, take_only_description, e);
+    buf_deinit(&question);
+    if (c->first == NULL || c->code != ERR_OK) {
+        return code != ERR_OK ? code : err_set(e, ERR_CORRUPT, "the node sent no description");
+    }
+    backup_request_shorten(message, c->first->description);
+    c->short_request = backup_request_decode(buf_bytes(message));
+    return ERR_OK;
+}
+
 static enum err_code attempt(struct copy *c, uint64_t index_min, struct err *e)
 {
     struct buf message = {0};
     wire_put_uint(&message, PB_BACKUP_REQUEST_INDEX_MIN, index_min);
     forget_first(c);
-    c->code = ERR_OK;
     enum err_code code = c->upload != NULL ? backup_upload_list(c->upload, &message, e)
                                            : backup_store_list(c->store, &message, e);
     if (code == ERR_OK) {
-        struct cluster_request request = {"/tidemark.v1.Admin/Backup", buf_bytes(&message),
-                                          CLUSTER_SLOW};
-        code = cluster_stream(c->progress.cli->cluster, &request, take_message, c, e);
+        code = stream(c, &message, take_message, e);
+    }
+    if (code == ERR_FULL && c->first == NULL) { /* the request is too large for the node */
+        code = shorten(c, index_min, &message, e);
+        if (code == ERR_OK) {
+            code = stream(c, &message, take_message, e);
+        }
+        backup_request_free(c->short_request);
+        c->short_request = NULL;
     }
     buf_deinit(&message);
-    if (c->code != ERR_OK) {
-        *e = c->err;
-        return c->code;
-    }
     if (code != ERR_OK) {
         return code;
     }
@@ -196,6 +248,18 @@ static enum err_code open_target(struct copy *c, const char *target, struct err 
     return backup_upload_open(&options, &c->upload, e);
 }
 
+static void note_archived(const struct copy *c)
+{
+    size_t count = c->upload != NULL ? backup_upload_archived_count(c->upload) : 0;
+    if (count > 0) {
+        cli_note(c->progress.cli,
+                 "warning: %zu %s of earlier backups %s in an archive storage class, so this "
+                 "backup has its own copies. Those backups cannot be verified or restored until "
+                 "the store has restored the objects. Remove the lifecycle rule that moves them",
+                 count, count == 1 ? "object" : "objects", count == 1 ? "is" : "are");
+    }
+}
+
 static enum cli_exit run_backup(struct cli *cli)
 {
     enum cli_exit exit = CLI_OK;
@@ -223,6 +287,7 @@ static enum cli_exit run_backup(struct cli *cli)
         backup_progress_show(&c.progress, true);
     }
     if (code == ERR_OK && c.first != NULL) {
+        note_archived(&c);
         exit = print_summary(&c.progress, c.first->description, "bytes_copied");
     } else {
         exit = cli_fail(cli, &e);

@@ -4,13 +4,11 @@
  * One job runs at a time. The first reads the manifest, and each later one reads a piece of a file.
  * The next job starts when the client has taken enough of the output. The jobs run in the pool,
  * except for those of cold parts, which may wait for the store. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "node/archive/backup_source.h"
 #include "node/member/repair/member_part_repair.h"
 #include "node/member/tier/member_tier.h"
 #include "node/service/service_internal.h"
+#include "proto/backup_request.h"
 #include "proto/tidemark/v1/admin.fields.h"
 
 /* Short, because the client retries too, and scans wait for the same lane. */
@@ -19,8 +17,8 @@ enum { STORE_RETRY_MS = 1000 };
 struct backup_call {
     struct call call; /* first */
     struct backup_source_options options;
-    Tidemark__V1__BackupRequest *request; /* 'have' is sorted by name */
-    struct backup_source *source;         /* NULL: the manifest is not read yet */
+    Tidemark__V1__BackupRequest *request;
+    struct backup_source *source; /* NULL: the manifest is not read yet */
 
     size_t position; /* of the file that is sent next */
     uint64_t offset;
@@ -30,20 +28,6 @@ struct backup_call {
     enum err_code code;
     struct err err;
 };
-
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp((*(Tidemark__V1__BackupFile *const *)a)->name,
-                  (*(Tidemark__V1__BackupFile *const *)b)->name);
-}
-
-static uint64_t size_at_client(const struct backup_call *b, Tidemark__V1__BackupFile *file)
-{
-    const Tidemark__V1__BackupRequest *r = b->request;
-    Tidemark__V1__BackupFile *const *found =
-        r->n_have == 0 ? NULL : bsearch(&file, r->have, r->n_have, sizeof(void *), compare_names);
-    return found != NULL && (*found)->size <= file->size ? (*found)->size : 0;
-}
 
 /* --- jobs --- */
 
@@ -87,8 +71,11 @@ static bool is_abandoned(void *context)
 static bool find_piece(struct backup_call *b)
 {
     const Tidemark__V1__BackupDescription *d = backup_source_description(b->source);
+    if (!backup_request_fits(b->request, d)) {
+        return false;
+    }
     while (!b->is_begun && b->position < d->n_files) {
-        b->offset = size_at_client(b, d->files[b->position]);
+        b->offset = backup_request_size_present(b->request, d, b->position);
         b->is_begun = b->offset < d->files[b->position]->size;
         if (b->is_begun) {
             backup_source_seek(b->source, b->position, b->offset);
@@ -171,7 +158,7 @@ static void release(struct call *c)
 {
     struct backup_call *b = (struct backup_call *)c;
     member_checkpoint_release(c->member, b->options.held.index);
-    tidemark__v1__backup_request__free_unpacked(b->request, NULL);
+    backup_request_free(b->request);
     backup_source_close(b->source);
     object_store_close(b->options.place.store);
     buf_deinit(&b->response);
@@ -195,8 +182,7 @@ static void on_backup(struct grpc_call *grpc, struct bytes message, void *contex
     if (!service_is_ready(s, grpc)) {
         return;
     }
-    Tidemark__V1__BackupRequest *request = tidemark__v1__backup_request__unpack(
-        NULL, message.size, message.size > 0 ? message.data : (const uint8_t *)"");
+    Tidemark__V1__BackupRequest *request = backup_request_decode(message);
     if (request == NULL) {
         grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "BackupRequest: not a valid message");
         return;
@@ -204,12 +190,9 @@ static void on_backup(struct grpc_call *grpc, struct bytes message, void *contex
     struct member_checkpoint_held held;
     struct err e;
     if (member_checkpoint_hold(s->member, request->index_min, &held, &e) != ERR_OK) {
-        tidemark__v1__backup_request__free_unpacked(request, NULL);
+        backup_request_free(request);
         grpc_call_fail(grpc, &e);
         return;
-    }
-    if (request->n_have > 0) {
-        qsort(request->have, request->n_have, sizeof(void *), compare_names);
     }
     struct backup_call *b = mem_zalloc(sizeof *b);
     const struct storage *storage = member_storage(s->member);
