@@ -127,6 +127,8 @@ class Comparison(unittest.TestCase):
             print(text)
         self.assertEqual(len(self.differences), 0)
         self.assertIsNone(self.spills.problem())
+        if self.mode == "parallel":
+            self.assertGreater(modes.helper_threads(self.cluster, 0), 0, "no query ran in parallel")
 
 
 class Random(Comparison):

@@ -4,14 +4,18 @@
 plain     the defaults
 spill     so little memory that sorts, groups and joins keep their rows on disk
 portable  no vector instructions
+parallel  even small queries use several threads
 """
 
 import collections
+import contextlib
+import http.client
 import re
 
 import answers
 
-MODES = ("spill", "plain", "portable")
+TURNS = ("spill", "plain", "portable")
+MODES = (*TURNS, "parallel")
 WORK_MEM_MIN = "1B"
 # The names are those of EXPLAIN.
 SPILLING = ("Sort", "Aggregate", "Distinct", "Join")
@@ -20,13 +24,23 @@ PLAN_LINE = re.compile(r"\s*(?:-> +)?(.*?)  \(rows=(\d+)(.*)\)$")
 
 
 def mode_of(number, chosen=None):
-    """Without a choice, the modes take turns."""
-    return chosen or MODES[number % len(MODES)]
+    """Without a choice, some modes take turns."""
+    return chosen or TURNS[number % len(TURNS)]
 
 
 def variables_of(mode):
     """For the environment of a node."""
-    return {"TIDEMARK_VECTOR_INSTRUCTIONS": "off" if mode == "portable" else "on"}
+    return {"TIDEMARK_VECTOR_INSTRUCTIONS": "off" if mode == "portable" else "on",
+            "TIDEMARK_TEST_PARALLEL": "true" if mode == "parallel" else "false"}
+
+
+def helper_threads(cluster, node):
+    """How many threads the node has started for parts of queries. Release 0.3.0 does not say."""
+    with contextlib.closing(http.client.HTTPConnection(cluster.https[node], timeout=60)) as link:
+        link.request("GET", "/metrics")
+        found = re.search(rb"^tidemark_sql_helper_threads_total (\d+)$", link.getresponse().read(),
+                          re.MULTILINE)
+    return int(found[1]) if found else 0
 
 
 class Spills:

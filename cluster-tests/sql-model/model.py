@@ -48,8 +48,8 @@ def parse_arguments():
     parser.add_argument("--seeds", type=int, default=300, help="the number of seeds (300)")
     parser.add_argument("--only", choices=FAMILIES, help="play only this family of histories")
     parser.add_argument("--mode", choices=modes.MODES,
-                        help="for all seeds and nodes; without it, odd seeds spill, and one node "
-                             "has no vector instructions")
+                        help="for all seeds and nodes; without it, the modes take turns among "
+                             "the seeds and the nodes")
     parser.add_argument("--tier", action="store_true",
                         help="move parts to a real S3 server on loopback")
     parser.add_argument("--seconds", type=float, default=float("inf"),
@@ -169,6 +169,9 @@ def main():
     if problem := servers.spills.problem() or (
             arguments.tier and tiering.problem(test.outcomes, test.families)):
         print(f"FAILED: {problem}")
+        return 1
+    if arguments.mode == "parallel" and not test.outcomes["parallel queries"]:
+        print("FAILED: no query ran in parallel")
         return 1
     if not test.is_meaningful():
         print("FAILED: too many statements or queries were refused by both servers")

@@ -25,7 +25,7 @@ FLAGS = ["--wal-segment-size=4MiB"]
 ORACLE_SETTINGS = {"fsync": "off", "jit": "off", "autovacuum": "off"}
 SLOT = "model"
 SANITIZER_REPORT = re.compile(r"Sanitizer|runtime error:")
-PORTABLE_NODE = 1  # has no vector instructions, unless a mode is chosen
+NODE_MODES = ["plain", "portable", "parallel"]  # unless a mode is chosen
 
 
 class Difference(Exception):
@@ -122,9 +122,8 @@ class Servers(contextlib.ExitStack):
     def replace_cluster(self):
         self.cluster_stack.close()
         self.cluster = SqlCluster(self.programs, NODES, FLAGS + self.store_flags)
-        self.cluster.variables = {
-            i: modes.variables_of(self.mode or ("portable" if i == PORTABLE_NODE else "plain"))
-            for i in range(NODES)}
+        self.cluster.variables = {i: modes.variables_of(self.mode or NODE_MODES[i])
+                                  for i in range(NODES)}
         self.cluster_stack.enter_context(self.cluster)
         with connect(self.cluster, 0) as connection:
             succeed(connection, "ALTER SYSTEM SET wal_level = logical")
@@ -231,9 +230,15 @@ class Run:
             self.kinds[kind, expected[1]] += 1
         return expected[0]
 
+    def helper_threads(self):
+        is_parallel = (self.servers.mode or NODE_MODES[self.node]) == "parallel"
+        return modes.helper_threads(self.cluster, self.node) if is_parallel else 0
+
     def compare_query(self, text, ordered):
         expected = answers.ask(self.oracle.connection, answers.dialect(text, postgres=True))
+        threads = self.helper_threads()
         own = answers.ask(self.own, answers.dialect(text, postgres=False))
+        self.outcomes["parallel queries"] += self.helper_threads() > threads
         if found := answers.difference(own, expected, ordered):
             raise Difference(f"another answer ({own.error}, {expected.error})", found)
         if self.mode == "spill" and own.rows:

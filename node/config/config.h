@@ -76,6 +76,7 @@ struct config {
     uint64_t wal_segment_size;     /* of a new data directory */
     bool wal_segment_size_given;   /* then an older one must have it, too */
     bool test_small_segments;      /* not in --help: lets tests have segments of 64 KiB */
+    bool test_parallel;            /* not in --help: small queries use several threads too */
     uint64_t test_sql_memory;      /* not in --help: of all SQL statements; 0: the default */
     uint64_t test_log_keep;        /* not in --help: member_options.log_keep */
     uint64_t test_cluster_version; /* not in --help: of a new cluster; 0: the highest */

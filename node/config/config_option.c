@@ -162,6 +162,8 @@ static const struct config_option options[] = {
     {"test-sql-memory", OPTION_SIZE, FIELD(test_sql_memory), .min = LIMIT_MIB,
      .max = 1024 * LIMIT_MIB, .fallback_help = "by the memory of the machine",
      .help = "the memory of all SQL statements", .hidden = true, .exact_variable = true},
+    {"test-parallel", OPTION_SWITCH, FIELD(test_parallel), .fallback = "false",
+     .help = "lets small queries use several threads too", .hidden = true, .exact_variable = true},
     {"test-log-keep", OPTION_NUMBER, FIELD(test_log_keep), .min = 1, .max = 1000,
      .fallback_help = "1024", .help = "log entries that are kept below a checkpoint",
      .hidden = true},

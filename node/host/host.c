@@ -676,6 +676,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .buckets = c->allow_buckets[0] != '\0' ? &h->sql_stores.stores : NULL,
         .sql_may_be_taken = !c->listen_sql_given,
         .sql_memory_size = c->test_sql_memory,
+        .sql_always_parallel = c->test_parallel,
         .spill_size_max = c->spill_size_max,
         .name = c->name,
         .client_address = c->advertise_client,

@@ -39,6 +39,7 @@ struct service_options {
     const char *external_dir; /* of EXPORT and IMPORT; borrowed; may be NULL */
     bool sql_may_be_taken;    /* then there is no SQL port, and a warning */
     size_t sql_memory_size;   /* of all statements; 0: the default */
+    bool sql_always_parallel; /* for tests: small queries use several threads too */
     uint64_t spill_size_max;  /* of their files; 0: they do not spill */
     const char *name;         /* of the node, as these two until service_start() */
     const char *client_address;

@@ -419,6 +419,8 @@ static const struct metric sql_metrics[] = {
      OF_SQL(statements), false},
     {"tidemark_sql_errors_total", METRICS_COUNTER, "Errors sent to SQL clients.", OF_SQL(errors),
      false},
+    {"tidemark_sql_helper_threads_total", METRICS_COUNTER,
+     "Threads started to run a part of a query in parallel.", OF_SQL(helper_threads), false},
     {"tidemark_sql_memory_bytes", METRICS_GAUGE, "Memory that SQL statements hold.", OF_SQL(memory),
      false},
     {"tidemark_sql_spill_bytes", METRICS_GAUGE, "Disk space that spill files hold.",

@@ -50,6 +50,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
                                                          : service_limit(s, SQL_LIMIT_TOTAL_MEMORY),
         .data_dir = options->data_dir,
         .spill_size_max = options->spill_size_max,
+        .is_always_parallel = options->sql_always_parallel,
         .cluster_status = cluster_status,
         .owner = s,
         .throttle = s->access.throttle,

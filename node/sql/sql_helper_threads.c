@@ -11,7 +11,7 @@
 #include "sql/limits.h"
 #include "tsdb/cold/cold_wait.h"
 
-enum { ROUND_HELPERS_MAX = 8 };
+enum { ROUND_HELPERS_MAX = 8, EAGER_HELPER_COUNT = 3 };
 enum { PARALLEL_ROWS_MIN = 128 * 1024 }; /* take a few times as long as starting a thread */
 
 struct round {
@@ -62,7 +62,9 @@ static bool start_helper(struct sql_helper_threads *t, struct round *r, pthread_
     rv |= pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE);
     CHECK(rv == 0);
     bool started = t->spare-- > 0 && pthread_create(thread, &attributes, help, r) == 0;
-    if (!started) {
+    if (started) {
+        t->started_count++;
+    } else {
         t->spare++;
     }
     pthread_attr_destroy(&attributes);
@@ -103,6 +105,12 @@ void sql_helper_threads_init(struct sql_helper_threads *t, size_t count)
     count = count < SQL_HELPER_THREADS_MAX ? count : SQL_HELPER_THREADS_MAX;
     *t = (struct sql_helper_threads){.helpers = {run, t, count + 1, PARALLEL_ROWS_MIN},
                                      .spare = (long)count};
+}
+
+void sql_helper_threads_init_eager(struct sql_helper_threads *t)
+{
+    sql_helper_threads_init(t, EAGER_HELPER_COUNT);
+    t->helpers.rows_min = 1;
 }
 
 void sql_helper_threads_follow(struct sql_helper_threads *t, id_t statement_thread)

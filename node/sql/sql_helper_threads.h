@@ -16,12 +16,15 @@ enum { SQL_HELPER_THREADS_MAX = 256 };
 struct sql_helper_threads {
     struct sql_helpers helpers; /* for the sessions */
     atomic_long spare;          /* threads that may still be started */
+    atomic_uint_least64_t started_count;
     /* The thread ids of a statement, in the upper half, and of one of its helpers; 0: free. */
     atomic_uint_least64_t running[SQL_HELPER_THREADS_MAX];
 };
 
 /* At most 'count' helpers run at a time. The struct must not move, and needs no release. */
 void sql_helper_threads_init(struct sql_helper_threads *t, size_t count);
+/* For tests: the smallest queries get several helpers too, on any number of cores. */
+void sql_helper_threads_init_eager(struct sql_helper_threads *t);
 /* Gives the running helpers of a statement's thread the priority that this thread has now. */
 void sql_helper_threads_follow(struct sql_helper_threads *t, id_t statement_thread);
 

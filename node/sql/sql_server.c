@@ -613,7 +613,11 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
         io_join(s->spill.dir, options->data_dir, "spill", NULL) == ERR_OK) {
         s->spill.size_max = options->spill_size_max;
     }
-    sql_helper_threads_init(&s->helpers, uv_available_parallelism() - 1);
+    if (options->is_always_parallel) {
+        sql_helper_threads_init_eager(&s->helpers);
+    } else {
+        sql_helper_threads_init(&s->helpers, uv_available_parallelism() - 1);
+    }
     int rv = pthread_mutex_init(&s->mutex, NULL);
     rv |= pthread_mutex_init(&s->ids.mutex, NULL);
     CHECK(rv == 0);
@@ -672,6 +676,7 @@ struct sql_server_stats sql_server_stats(const struct sql_server *s)
         .spill_written = s->spill.written,
         .spill_files = s->spill.file_count,
         .spill_refused = s->spill.refused,
+        .helper_threads = s->helpers.started_count,
         .accepted = s->accepted_count,
         .refused = s->refused_count,
         .statements = s->counters.statements,

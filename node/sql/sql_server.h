@@ -35,6 +35,7 @@ struct sql_server_options {
     size_t memory_size_max;  /* of all statements */
     const char *data_dir;    /* spill files are in its subdirectory "spill" */
     uint64_t spill_size_max; /* of all statements; 0: they do not spill */
+    bool is_always_parallel; /* for tests: small queries use several threads too */
     /* Calls done() later with an encoded tidemark.v1.ClusterStatusResponse. */
     void (*cluster_status)(void *owner, void (*done)(void *context, struct bytes status),
                            void *context);
@@ -50,6 +51,7 @@ struct sql_server_stats {
     uint64_t lock_requests, deadlocks, leases_lost;     /* since the start */
     uint64_t spill_size;                                /* now */
     uint64_t spill_written, spill_files, spill_refused; /* since the start */
+    uint64_t helper_threads;                            /* since the start */
 };
 
 struct sql_server *sql_server_open(const struct sql_server_options *options);

@@ -136,6 +136,7 @@ static const struct sample samples[] = {
     {"log-format", {"json", "text", "json"}, false},
     {"spill-size-max", {"1MiB", "2GiB", "3MiB"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
+    {"test-parallel", {"true", "false", "true"}, true},
     {"test-log-keep", {"1", "2", "3"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
     {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},

@@ -49,6 +49,7 @@ TEST(sql_helper_threads, jobs_run_in_parallel_and_return_their_helpers)
     REQUIRE(pthread_barrier_init(&barrier, NULL, 3) == 0);
     t.helpers.run(t.helpers.threads, 3, meet, &barrier);
     EXPECT_INT(t.spare, 2);
+    EXPECT_UINT(t.started_count, 2);
     pthread_barrier_destroy(&barrier);
 }
 

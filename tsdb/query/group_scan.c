@@ -411,10 +411,13 @@ enum err_code group_scan_next(struct group_scan *g, size_t row_count_max, size_t
                               struct batch_builder *out, struct err *e)
 {
     CHECK(row_count_max > 0);
+    bool may_read = true;
     if (!g->prepared) {
         prepare(g);
+        /* A caller that wants next to nothing leaves the reading to the shares' threads. */
+        may_read = size_max > 1 || g->share_count < 2;
     }
-    enum err_code code = g->state == READING ? read_on(g, e) : ERR_OK;
+    enum err_code code = g->state == READING && may_read ? read_on(g, e) : ERR_OK;
     if (code == ERR_OK && g->state == RETURNING) {
         code = fill_batch(g, row_count_max, size_max, out, e);
     }

@@ -44,6 +44,11 @@ void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct
                       (1 + query->column_count + query->aggregate_count);
         r->fetch_size = size < FETCH_SIZE_MAX ? size : FETCH_SIZE_MAX;
     }
+    /* Helpers begin after the first batch. If a single row is worth them, that batch is tiny. */
+    const struct sql_helpers *helpers = op->run->context->settings->helpers;
+    if (helpers != NULL && helpers->rows_min == 1) {
+        r->fetch_size = 1;
+    }
     r->is_by_series = query->order == SCAN_BY_SERIES && query->aggregate_count == 0;
     struct err e;
     bool was_paused = sql_guard_pause();

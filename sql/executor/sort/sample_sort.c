@@ -239,6 +239,7 @@ static void classify_rows(struct sample_sort *s, struct sql_arena *a)
 {
     size_t count = s->rows->count;
     size_t class_rows = (CLASS_VALUES / (s->rows->width + 2)) + SAMPLES_PER_CLASS;
+    class_rows = smaller(class_rows, count / 2);
     const struct sql_helpers *helpers = s->context->settings->helpers;
     bool has_cores = helpers != NULL && helpers->core_count > 1;
     s->worker_count = has_cores ? smaller(helpers->core_count, WORKERS_MAX) : 1;
@@ -261,6 +262,15 @@ static void classify_rows(struct sample_sort *s, struct sql_arena *a)
     s->task = sort_class;
 }
 
+/* Helpers that take few rows get them too, if there are samples for two classes. */
+static bool is_worth_classes(const struct sample_sort *s)
+{
+    const struct sql_helpers *helpers = s->context->settings->helpers;
+    size_t count = s->rows->count;
+    return count >= CLASSIFIED_COUNT_MIN ||
+           (helpers != NULL && count >= helpers->rows_min && count / 2 >= SAMPLES_PER_CLASS);
+}
+
 struct sample_sort *sample_sort_open(struct sql_arena *arena, struct sql_rows *rows,
                                      struct sql_list keys)
 {
@@ -275,8 +285,7 @@ struct sample_sort *sample_sort_open(struct sql_arena *arena, struct sql_rows *r
     if (sql_failed(s->context)) {
         return s;
     }
-    if (rows->count >= CLASSIFIED_COUNT_MIN &&
-        sql_memory_left(s->context) >= classified_size(rows->count)) {
+    if (is_worth_classes(s) && sql_memory_left(s->context) >= classified_size(rows->count)) {
         classify_rows(s, arena);
     } else {
         s->order = sql_take(arena, rows->count * sizeof *s->order);
