@@ -34,6 +34,9 @@ static size_t find_rises(const struct version *v, uint64_t now_ms, struct rise *
         const struct table *t = catalog_stored_table(c, i);
         uint64_t step_ms = t->retention_ms / STEPS;
         uint64_t before_ms = now_ms - (step_ms < now_ms ? step_ms : now_ms);
+        if (before_ms < t->retention_start_ms && t->retention_start_ms <= now_ms) {
+            before_ms = t->retention_start_ms; /* the first step is not late */
+        }
         if (t->retention_ms > 0 && rollup_floor_at(v, t, before_ms) > t->time_floor) {
             rises[count++] = (struct rise){t->id, t->time_floor, rollup_floor_at(v, t, now_ms)};
         }

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/text/duration.h"
+#include "base/text/utc_text.h"
 #include "cli/client/table_definition.h"
 #include "cli/commands.h"
 #include "csv/value_text.h"
@@ -233,6 +234,15 @@ static unsigned precision_of(const Tidemark__V1__TableDefinition *t)
     return t->precision == 0 ? 3 : t->precision;
 }
 
+static void note_retention_start(struct cli *cli, const Tidemark__V1__TableDefinition *t)
+{
+    char time[UTC_TEXT_SIZE];
+    if (cli->format == FORMAT_TABLE && t->retention_start_ms > 0) {
+        (void)utc_text_print((int64_t)t->retention_start_ms, 3, time);
+        cli_note(cli, "the retention of %s.%s applies from %s on", t->database, t->table, time);
+    }
+}
+
 static enum cli_exit run_table_list(struct cli *cli)
 {
     static const char *const columns[] = {
@@ -271,6 +281,9 @@ static enum cli_exit run_table_list(struct cli *cli)
         }
     }
     record_close(w);
+    for (size_t i = 0; i < answer->n_tables; i++) {
+        note_retention_start(cli, answer->tables[i]);
+    }
     tidemark__v1__list_tables_response__free_unpacked(answer, NULL);
     return cli_done(cli);
 }
@@ -335,6 +348,9 @@ static enum cli_exit run_table_describe(struct cli *cli)
         json_put_uint(json, "precision", precision);
         json_put_uint(json, "version", lookup.table->version);
         json_put_uint(json, "retention_ms", lookup.table->retention_ms);
+        if (lookup.table->retention_start_ms > 0) {
+            json_put_uint(json, "retention_start_ms", lookup.table->retention_start_ms);
+        }
         json_put_bool(json, "joins_rows", lookup.table->joins_rows);
         json_put_str(json, "kind", table_kind_name(lookup.table));
         json_put_bool(json, "needs_sql", lookup.table->needs_sql);
@@ -356,6 +372,7 @@ static enum cli_exit run_table_describe(struct cli *cli)
                  ", timestamps have %u fractional digits, rows are kept for %s",
                  lookup.table->version, precision, retention);
     }
+    note_retention_start(cli, lookup.table);
     table_lookup_deinit(&lookup);
     return cli_done(cli);
 }

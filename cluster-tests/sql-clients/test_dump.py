@@ -35,7 +35,7 @@ CREATE TABLE events (id serial, "At" timestamp, kind text, device bigint REFEREN
 INSERT INTO events ("At", kind, device)
     SELECT '2024-01-01', k, 10 FROM unnest('{a,a,NULL}'::text[]) k;
 CREATE INDEX ON events (kind, "At" DESC);
-SELECT add_retention_policy('events', interval '90 years');
+SELECT add_retention_policy('events', interval '90 years', initial_start => '2200-01-01Z');
 CREATE TABLE converted (ts timestamptz(3), k varbytes(4), u uint64, PRIMARY KEY (ts, k));
 INSERT INTO converted VALUES ('2024-01-01 00:00:00.001Z', 'a', 18446744073709551615);
 SELECT create_hypertable('converted', 'ts', migrate_data => true);

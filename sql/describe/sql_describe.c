@@ -2,6 +2,7 @@
 #include "sql/describe/sql_describe.h"
 
 #include "base/text/duration.h"
+#include "base/text/utc_text.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_strings.h"
 #include "tsdb/catalog/catalog.h"
@@ -139,6 +140,16 @@ static void add_field_option(struct sql_arena *a, struct sql_list *options, cons
     buf_deinit(&value);
 }
 
+const char *sql_describe_retention_start(struct sql_arena *a, const struct table *t)
+{
+    char time[UTC_TEXT_SIZE];
+    if (t->retention_start_ms == 0) {
+        return NULL;
+    }
+    (void)utc_text_print((int64_t)t->retention_start_ms, 3, time);
+    return sql_string(a, bytes_str(time));
+}
+
 struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
 {
     struct sql_list options = {0};
@@ -146,6 +157,10 @@ struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
     if (t->retention_ms > 0) {
         char duration[DURATION_TEXT_SIZE];
         add_option(a, &options, "retentions", bytes_str(duration_print(t->retention_ms, duration)));
+    }
+    const char *start = sql_describe_retention_start(a, t);
+    if (start != NULL) {
+        add_option(a, &options, "retention_start", bytes_str(start));
     }
     if (table_has_row_ids(t)) {
         return options;

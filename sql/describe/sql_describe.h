@@ -34,6 +34,8 @@ bool sql_describe_is_identity(const struct catalog *catalog, const struct table 
 /* pg_class.reloptions, as strings "name=value": what the columns of a time-series table do not
  * show. CREATE TABLE takes them in WITH. */
 struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t);
+/* The value of the option retention_start, whatever the session's settings. NULL: there is none. */
+const char *sql_describe_retention_start(struct sql_arena *a, const struct table *t);
 
 /* --- constraints and indexes --- */
 

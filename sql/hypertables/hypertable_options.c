@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The options tsdb.* and timescaledb.* of CREATE TABLE and ALTER TABLE. */
 #include "sql/hypertables/hypertables.h"
+#include "sql/hypertables/retention_start.h"
 #include "sql/types/sql_text.h"
 
 enum meaning { MEANS_HYPERTABLE, MEANS_TIME, MEANS_TAGS, MEANS_COMPRESSION, MEANS_NOTHING };
@@ -102,6 +103,7 @@ void draft_apply_options(struct table_draft *d, const struct create_table *t)
         draft_make_hypertable(d, options->time != NULL ? options->time : first_time(d),
                               options->has_tags ? &options->tags : NULL);
         d->table->retention_ms = t->retention_ms;
+        retention_start_apply_option(d, t->options[OPTION_RETENTION_START]);
         d->notice = t->has_kind ? NULL : d->notice; /* a dump says all */
     }
 }

@@ -61,6 +61,7 @@ struct table_call {
     bool tolerant;      /* if_not_exists or if_exists */
     bool migrates;
     uint64_t retention_ms;
+    uint64_t retention_start_ms;
     int64_t first; /* times as stored, both included */
     int64_t last;
 };
@@ -76,6 +77,9 @@ struct table_call *table_call_later(struct sql_call *call, const struct table *t
 bool argument_is_given(const struct sql_call *call, size_t index);
 /* Converts one that is given. Fails with 42804 if it has an unfit type. */
 bool argument_as(struct sql_call *call, size_t index, enum sql_type type, union sql_value *out);
+/* For an argument that is accepted with any value. False, without an error: it is not given, or
+ * cannot be converted. */
+bool argument_try_as(struct sql_call *call, size_t index, enum sql_type type, union sql_value *out);
 bool argument_flag(struct sql_call *call, size_t index); /* false by default */
 /* Lives as long as the statement. NULL: it is not given. */
 const char *argument_name(struct sql_call *call, size_t index);

@@ -6,6 +6,7 @@
  * chunks deletes a range of time. The other functions check their table and send a notice. */
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/functions/sql_cast.h"
+#include "sql/hypertables/retention_start.h"
 #include "sql/rollups/rollups.h"
 #include "sql/types/sql_time.h"
 
@@ -21,13 +22,18 @@ static const struct table *need_time_series(struct sql_call *call, unsigned righ
 
 /* --- retention --- */
 
-static void set_retention(struct sql_execution *x, const struct table *t, uint64_t ms)
+static void set_retention(struct sql_execution *x, const struct table *t, uint64_t ms,
+                          uint64_t start_ms)
 {
     struct table_draft d;
+    if (!table_draft_change(&d, x, t)) {
+        return;
+    }
+    d.table->retention_ms = ms;
+    retention_start_apply_policy(&d, start_ms);
     if (table_is_rollup(t)) {
-        set_view_retention(x, t, ms);
-    } else if (table_draft_change(&d, x, t)) {
-        d.table->retention_ms = ms;
+        put_view_retention(&d);
+    } else {
         table_draft_put(&d);
     }
 }
@@ -39,7 +45,13 @@ static void add_policy(struct sql_execution *x, const struct table *t,
         return;
     }
     if (t->retention_ms == 0) {
-        set_retention(x, t, call->retention_ms);
+        set_retention(x, t, call->retention_ms, call->retention_start_ms);
+    } else if (call->tolerant && t->retention_ms == call->retention_ms &&
+               t->retention_start_ms < call->retention_start_ms) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_DUPLICATE_OBJECT,
+                           "\"%.63s\" already has that retention with an earlier start, skipping. "
+                           "To postpone it, call remove_retention_policy() first",
+                           t->name);
     } else if (call->tolerant) {
         sql_session_notice(x->session, t->retention_ms == call->retention_ms ? "NOTICE" : "WARNING",
                            SQLSTATE_DUPLICATE_OBJECT, "\"%s\" already has %s retention, skipping",
@@ -66,9 +78,21 @@ static uint64_t retention_of(struct sql_context *c, const struct sql_interval *i
     return sql_failed(c) ? 0 : (uint64_t)ms;
 }
 
+/* TimescaleDB drops rows once a day by default. With a rarer schedule, a user may count on them. */
+static void warn_of_schedule(struct sql_call *call, size_t index)
+{
+    union sql_value schedule;
+    if (argument_try_as(call, index, SQL_INTERVAL, &schedule) &&
+        sql_interval_span(schedule.interval) > SQL_DAY) {
+        sql_session_notice(table_call_execution(call)->session, "WARNING", SQLSTATE_WARNING,
+                           "schedule_interval has no effect: rows expire as soon as they are older "
+                           "than drop_after. To keep them longer, add the interval to drop_after");
+    }
+}
+
 static bool add_retention_policy(struct sql_call *call)
 {
-    enum { AGE = 1, TOLERANT, CREATED = 6 };
+    enum { AGE = 1, TOLERANT, SCHEDULE_INTERVAL, START, CREATED = 6 };
     const struct table *t = table_call_target(call, ACCESS_DEFINE);
     union sql_value age = {.interval = &(struct sql_interval){0}};
     if (t == NULL || !refuse_argument(call, CREATED, NO_CREATION) ||
@@ -78,6 +102,8 @@ static bool add_retention_policy(struct sql_call *call)
     struct table_call *later = table_call_later(call, t, ACCESS_DEFINE, add_policy);
     later->retention_ms = retention_of(call->context, age.interval);
     later->tolerant = argument_flag(call, TOLERANT);
+    later->retention_start_ms = retention_start_of_argument(call, START);
+    warn_of_schedule(call, SCHEDULE_INTERVAL);
     call->result.integer = t->retention_ms == 0 ? FIRST_JOB_ID + (int64_t)table_relation_id(t) : -1;
     return !sql_failed(call->context);
 }
@@ -86,7 +112,7 @@ static void remove_policy(struct sql_execution *x, const struct table *t,
                           const struct table_call *call)
 {
     if (t->retention_ms > 0) {
-        set_retention(x, t, 0);
+        set_retention(x, t, 0, 0);
     } else if (call->tolerant) {
         sql_notify(x, "\"%s\" has no retention, skipping", t->name);
     } else {

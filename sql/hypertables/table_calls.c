@@ -89,6 +89,17 @@ bool argument_as(struct sql_call *call, size_t index, enum sql_type type, union 
     return sql_cast(call->arena, from, type, out);
 }
 
+bool argument_try_as(struct sql_call *call, size_t index, enum sql_type type, union sql_value *out)
+{
+    struct sql_context *c = call->context;
+    if (sql_failed(c) || !argument_is_given(call, index)) {
+        return false;
+    }
+    bool fits = argument_as(call, index, type, out);
+    c->error = (struct sql_error){0};
+    return fits;
+}
+
 bool argument_flag(struct sql_call *call, size_t index)
 {
     union sql_value value;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CREATE and ALTER MATERIALIZED VIEW. */
+#include "sql/hypertables/retention_start.h"
 #include "sql/rollups/rollups.h"
 #include "tsdb/catalog/series.h"
 
 struct view_options {
     bool has_retention;
     uint64_t retention_ms;
-    bool is_needless; /* an option asks for what always holds, or never does */
+    const char *retention_start; /* as written; may be NULL */
+    bool is_needless;            /* an option asks for what always holds, or never does */
 };
 
 struct create_rollup {
@@ -53,6 +55,10 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
         parse_retention(p, o);
         return;
     }
+    if (sql_accept(p, "retention_start")) {
+        o->retention_start = parse_option_value(p);
+        return;
+    }
     bool has_prefix = sql_accept(p, "timescaledb .") || sql_accept(p, "tsdb .");
     const char *name = sql_parse_label(p);
     bool is_known = false;
@@ -67,7 +73,7 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
     if (!has_prefix || !is_known) {
         sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "unrecognized parameter \"%s\"", name);
-        sql_hint(p->arena->context, "A materialized view takes retentions and "
+        sql_hint(p->arena->context, "A materialized view takes retentions, retention_start and "
                                     "timescaledb.continuous.");
     }
 }
@@ -107,17 +113,15 @@ static void warn_of_short_retention(const struct sql_execution *x, const struct 
     }
 }
 
-void set_view_retention(struct sql_execution *x, const struct table *view, uint64_t retention_ms)
+void put_view_retention(struct table_draft *d)
 {
-    struct table_draft d;
-    if (!table_draft_change(&d, x, view)) {
+    struct sql_execution *x = d->x;
+    const struct table *view = d->before;
+    uint64_t retention_ms = d->table->retention_ms;
+    if (table_draft_put(d) == NULL) {
         return;
     }
-    d.table->retention_ms = retention_ms;
-    if (table_draft_put(&d) == NULL) {
-        return;
-    }
-    warn_of_short_retention(x, d.table);
+    warn_of_short_retention(x, d->table);
     if (view->time_floor > INT64_MIN && (retention_ms == 0 || retention_ms > view->retention_ms)) {
         sql_notify(x,
                    "buckets that have expired do not come back by themselves. REFRESH MATERIALIZED "
@@ -199,6 +203,7 @@ static void run_create(struct sql_execution *x)
     }
     draft_set_view_query(&d, &query);
     d.table->retention_ms = v->options.retention_ms;
+    retention_start_apply_option(&d, v->options.retention_start);
     if (!sql_failed(c) && rollup_define(d.table, c->catalog, source, &wish, &e) != ERR_OK) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
@@ -245,8 +250,14 @@ static void run_alter(struct sql_execution *x)
         return;
     }
     run_alter_actions(x, named, s->alter->actions);
-    if (s->options.has_retention) {
-        set_view_retention(x, named.table, s->options.retention_ms);
+    struct table_draft d;
+    if ((s->options.has_retention || s->options.retention_start != NULL) &&
+        table_draft_change(&d, x, named.table)) {
+        if (s->options.has_retention) {
+            d.table->retention_ms = s->options.retention_ms;
+        }
+        retention_start_apply_option(&d, s->options.retention_start);
+        put_view_retention(&d);
     }
     notify_of_options(x, &s->options);
 }

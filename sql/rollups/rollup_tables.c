@@ -102,6 +102,10 @@ static void fill_statistics(struct sql_row *r)
         if (view->retention_ms > 0) {
             set_span(r, "retention", (sql_wide)view->retention_ms * MS_NANOS);
         }
+        if (view->retention_start_ms > 0) {
+            sql_row_integer(r, "retention_start",
+                            sql_time_clamp((sql_wide)view->retention_start_ms * MS_NANOS));
+        }
         set_status(r, view, &status);
         sql_row_add(r);
     }
@@ -116,7 +120,7 @@ static const struct sql_virtual_table tables[] = {
      "relid:oid schemaname:name=public relname:name source:name bucket_width:interval "
      "retention:interval size_bytes:int8 stored_buckets:int8 dirty_buckets:int8 lag:interval "
      "expiry_delay:interval frozen_until:timestamptz stored_until:timestamptz "
-     "fill_series_done:int8 fill_series_total:int8",
+     "fill_series_done:int8 fill_series_total:int8 retention_start:timestamptz",
      fill_statistics},
 };
 const struct sql_virtual_set sql_rollup_tables = {tables, SQL_COUNT(tables), true};

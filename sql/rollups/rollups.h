@@ -44,7 +44,8 @@ void rollup_await_buckets(struct sql_execution *x, const struct table *view);
 
 /* The table or the view that the query of a materialized view names. */
 const struct table *rollup_source_of(const struct catalog *catalog, const struct table *view);
-void set_view_retention(struct sql_execution *x, const struct table *view, uint64_t retention_ms);
+/* Puts the draft of a materialized view whose retention has been changed. */
+void put_view_retention(struct table_draft *d);
 
 /* --- rollup_tables.c --- */
 

@@ -186,6 +186,18 @@ static void print_key(const struct table *t, bool with_time, struct buf *out)
     buf_put_u8(out, ')');
 }
 
+/* What follows RETENTIONS in a replacing table and in a materialized view. */
+static void print_last_options(struct sql_arena *a, const struct table *t, struct buf *out)
+{
+    const char *start = sql_describe_retention_start(a, t);
+    if (start != NULL) {
+        buf_printf(out, " WITH (retention_start = '%s'%s)", start,
+                   t->joins_rows ? ", joins_rows" : "");
+    } else if (t->joins_rows) {
+        buf_printf(out, " WITH (joins_rows)");
+    }
+}
+
 static void print_replacing(struct sql_arena *a, const struct table *t, bool states_retention,
                             struct buf *out)
 {
@@ -210,7 +222,7 @@ static void print_replacing(struct sql_arena *a, const struct table *t, bool sta
         buf_printf(out, " RETENTIONS ");
         sql_print_period(t->retention_ms, out);
     }
-    buf_printf(out, "%s", t->joins_rows ? " WITH (joins_rows)" : "");
+    print_last_options(a, t, out);
 }
 
 /* Such a key would make a replacing table. */
@@ -256,6 +268,7 @@ void sql_print_relation(struct sql_arena *a, const struct table *t, bool states_
             buf_printf(out, " RETENTIONS ");
             sql_print_period(t->retention_ms, out);
         }
+        print_last_options(a, t, out);
         buf_printf(out, " AS\n");
         sql_reprint_select(a, t->declared.query, style, out);
     } else {

@@ -2,6 +2,7 @@
 /* The SHOW statements on databases and tables. */
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -123,6 +124,16 @@ static void bind_retentions(struct sql_binding *b)
     return_texts(b, "table_name", "retention");
 }
 
+static void add_table_retention(struct sql_execution *x, const struct table *t)
+{
+    const char *start = sql_describe_retention_start(x->arena, t);
+    if (start != NULL) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "the retention of \"%.63s\" applies from %s on", t->name, start);
+    }
+    add_retention(x, t->name, t->retention_ms);
+}
+
 static void run_tables(struct sql_execution *x)
 {
     const struct database *d = need_database(x);
@@ -130,7 +141,7 @@ static void run_tables(struct sql_execution *x)
         const struct table *t = catalog_table(x->context->catalog, i);
         if (strcmp(t->database, d->name) == 0 && table_is_base_table(t) &&
             sql_may_see(x->context->settings, t->database, t->name)) {
-            add_retention(x, t->name, t->retention_ms);
+            add_table_retention(x, t);
         }
     }
 }
@@ -154,7 +165,7 @@ static void run_retentions(struct sql_execution *x)
     if (t != NULL && !table_is_base_table(t) && !table_is_rollup(t)) {
         sql_fail(x->context, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table", t->name);
     } else if (t != NULL) {
-        add_retention(x, t->name, t->retention_ms);
+        add_table_retention(x, t);
     }
 }
 

@@ -23,7 +23,8 @@ const struct constraint_clause *primary_key_clause(struct sql_context *c,
 
 static bool has_time_series_clause(const struct create_table *t)
 {
-    bool has = (t->has_retention && !t->hypertable.makes_one) || t->joins_rows;
+    bool expires = t->has_retention || t->options[OPTION_RETENTION_START] != NULL;
+    bool has = (expires && !t->hypertable.makes_one) || t->joins_rows;
     for (uint32_t i = 0; i < t->columns.count; i++) {
         has |= ((const struct column_clause *)t->columns.items[i])->field.is_tag;
     }

@@ -6,7 +6,7 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-#include "sql/tables/table_changes.h"
+#include "sql/hypertables/retention_start.h"
 
 struct time_series {
     struct sql_execution *x;
@@ -149,6 +149,7 @@ static bool create_by_step(const struct time_series *s)
     }
     d.table->precision = s->time->field.precision;
     d.table->retention_ms = retention_of(s);
+    retention_start_apply_option(&d, t->options[OPTION_RETENTION_START]);
     d.table->joins_rows = t->joins_rows;
     add_field(&d, s->time);
     for (uint32_t i = 0; i < t->columns.count && sql_continue(s->x->context); i++) {
@@ -203,7 +204,7 @@ void create_time_series(struct sql_execution *x, struct create_table *t, const c
         return;
     }
     complete_fields(&s);
-    bool is_plain = t->constraints.count == 0;
+    bool is_plain = t->constraints.count == 0 && t->options[OPTION_RETENTION_START] == NULL;
     for (uint32_t i = 0; i < t->columns.count; i++) {
         is_plain &= is_plain_column(x->context, column_at(t, i), s.time->field.precision);
     }

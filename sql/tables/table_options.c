@@ -18,6 +18,7 @@ static const char *const names[OPTION_COUNT] = {
     [OPTION_BYTE_LIMITS] = "byte_limits",
     [OPTION_TAGS_LAST] = "tags_last",
     [OPTION_JOINS_ROWS] = "joins_rows",
+    [OPTION_RETENTION_START] = "retention_start",
 };
 
 /* --- syntax --- */

@@ -98,6 +98,7 @@ enum table_option {
     OPTION_BYTE_LIMITS,
     OPTION_TAGS_LAST,
     OPTION_JOINS_ROWS,
+    OPTION_RETENTION_START,
     OPTION_COUNT,
 };
 

@@ -150,6 +150,7 @@ struct table *rollup_store_new(const struct table *view)
     store->index_created = view->index_created;
     store->precision = d->precision;
     store->retention_ms = view->retention_ms;
+    store->retention_start_ms = view->retention_start_ms;
     store->time_floor = view->time_floor;
     store->series = series_set_ref(view->series);
     table_edit_add_column(store, "start", VALUE_TIMESTAMP)->not_null = true;

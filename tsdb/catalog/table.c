@@ -338,6 +338,9 @@ enum err_code table_finish_plain(struct table *t, struct err *e)
         place_columns(t);
         table_index_positions(t);
     }
+    if (t->retention_ms == 0) {
+        t->retention_start_ms = 0;
+    }
     if (code == ERR_OK && t->series == NULL) {
         bool is_ordinary = table_has_row_ids(t) && !table_is_rollup(t);
         t->series = is_ordinary ? series_set_new_ordinary() : series_set_new();
@@ -379,6 +382,7 @@ struct table *table_copy(const struct table *t)
     n->joins_rows = t->joins_rows;
     n->internal = t->internal;
     n->retention_ms = t->retention_ms;
+    n->retention_start_ms = t->retention_start_ms;
     n->time_floor = t->time_floor;
     memcpy(n->database, t->database, sizeof n->database);
     memcpy(n->name, t->name, sizeof n->name);
@@ -419,7 +423,10 @@ int64_t table_floor_at(const struct table *t, uint64_t now_ms)
 {
     int64_t units = table_units_per_ms(t);
     int64_t last_ms = INT64_MAX / units;
-    if (t->retention_ms == 0 || now_ms > (uint64_t)last_ms) {
+    if (t->retention_ms == 0 || now_ms < t->retention_start_ms) {
+        return t->time_floor;
+    }
+    if (now_ms > (uint64_t)last_ms) {
         return t->time_floor; /* a clock that can't be right takes nothing away */
     }
     int64_t floor_ms = (int64_t)now_ms - (int64_t)t->retention_ms; /* it may be before 1970 */

@@ -4,12 +4,13 @@
  *
  *   encoded:  id varint | version varint | index_created varint | next column id varint
  *             | next tag id varint | database str | name str | precision and flags u8
- *             | retention varint | floor i64
+ *             | retention varint | retention start varint, if the flag says so | floor i64
  *             | columns varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *             | tags varint | (id varint, type u8, flags u8, size_max varint, name str) ...
  *             | declarations (declarations.h), if the table's flag says so
  *   flags:    1 not null, 2 primary, 4 a position varint follows size_max (cluster version 2);
- *             of the table, above the precision: 16 joins rows, 32 internal, 64 has declarations
+ *             of the table, above the precision: 16 joins rows, 32 internal, 64 has declarations,
+ *             128 has a retention start (cluster version 4)
  *
  * Column ids and tag ids are never reused within a table.
  *
@@ -67,7 +68,9 @@ struct table {
     bool internal;         /* it holds the change log, and its "times" are positions there */
     bool is_store;         /* it holds the buckets of the materialized view with its id */
     uint64_t retention_ms; /* 0: rows are kept for ever */
-    int64_t time_floor;    /* INT64_MIN: nothing has expired */
+    /* Since 1970. The floor does not rise before this time. It ends with the retention. 0: none */
+    uint64_t retention_start_ms;
+    int64_t time_floor; /* INT64_MIN: nothing has expired */
     size_t column_count;
     size_t tag_count;
     size_t primary_count;

@@ -16,6 +16,7 @@ enum {
     FLAG_JOINS_ROWS = 16,
     FLAG_INTERNAL = 32,
     FLAG_DECLARATIONS = 64,
+    FLAG_RETENTION_START = 128,
     PRECISION_DEFAULT = 3
 };
 
@@ -387,6 +388,7 @@ void table_put_definition(const struct table *t, const struct declared_printer *
     wire_put_uint(b, PB_TABLE_DEFINITION_VERSION, t->version);
     wire_put_uint(b, PB_TABLE_DEFINITION_TAGS_OPTIONAL, may_lack_all_tags(t) ? 1 : 0);
     wire_put_uint(b, PB_TABLE_DEFINITION_RETENTION_MS, t->retention_ms);
+    wire_put_uint(b, PB_TABLE_DEFINITION_RETENTION_START_MS, t->retention_start_ms);
     wire_put_uint(b, PB_TABLE_DEFINITION_JOINS_ROWS, t->joins_rows ? 1 : 0);
     wire_put_uint(b, PB_TABLE_DEFINITION_KIND, kinds[t->declared.kind]);
     wire_put_uint(b, PB_TABLE_DEFINITION_NEEDS_SQL, t->declared.needs_sql ? 1 : 0);
@@ -424,8 +426,12 @@ void table_encode(const struct table *t, struct buf *out)
     buf_put_str(out, t->name);
     buf_put_u8(out, (uint8_t)(t->precision | (t->joins_rows ? FLAG_JOINS_ROWS : 0) |
                               (t->internal ? FLAG_INTERNAL : 0) |
-                              (t->declared.size > 0 ? FLAG_DECLARATIONS : 0)));
+                              (t->declared.size > 0 ? FLAG_DECLARATIONS : 0) |
+                              (t->retention_start_ms > 0 ? FLAG_RETENTION_START : 0)));
     buf_put_varint(out, t->retention_ms);
+    if (t->retention_start_ms > 0) {
+        buf_put_varint(out, t->retention_start_ms);
+    }
     buf_put_u64(out, (uint64_t)t->time_floor);
     buf_put_varint(out, t->column_count);
     for (size_t i = 0; i < t->column_count; i++) {
@@ -529,10 +535,16 @@ enum err_code table_decode(struct cursor *in, struct table **out, struct err *e)
     cursor_str(in, t->database, sizeof t->database);
     cursor_str(in, t->name, sizeof t->name);
     uint8_t precision = cursor_u8(in);
-    t->precision = precision & ~(unsigned)(FLAG_JOINS_ROWS | FLAG_INTERNAL | FLAG_DECLARATIONS);
+    t->precision = precision & ~(unsigned)(FLAG_JOINS_ROWS | FLAG_INTERNAL | FLAG_DECLARATIONS |
+                                           FLAG_RETENTION_START);
     t->internal = (precision & FLAG_INTERNAL) != 0;
     t->joins_rows = (precision & FLAG_JOINS_ROWS) != 0;
     t->retention_ms = cursor_varint(in);
+    if ((precision & FLAG_RETENTION_START) != 0) {
+        t->retention_start_ms = cursor_varint(in);
+        in->bad = in->bad || t->retention_ms == 0 || t->retention_start_ms == 0 ||
+                  t->retention_start_ms > INT64_MAX;
+    }
     t->time_floor = (int64_t)cursor_u64(in);
     decode_columns(in, &d);
     decode_tags(in, &d);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 
 /* Takes 'added'. */
@@ -53,11 +54,18 @@ static enum err_code finish_and_exchange(struct catalog **c, const struct table 
     return exchange(c, removed, n, e);
 }
 
-static enum err_code decode(struct bytes encoded, struct table **out, struct err *e)
+/* Release 0.3.0 finds a definition malformed that has what only cluster version 4 stores. */
+static bool fits_cluster_version(const struct catalog *c, const struct table *t)
+{
+    return catalog_cluster_version(c) >= CLUSTER_VERSION_4 || t->retention_start_ms == 0;
+}
+
+static enum err_code decode(const struct catalog *c, struct bytes encoded, struct table **out,
+                            struct err *e)
 {
     struct cursor in = cursor_of(encoded);
     if (table_decode(&in, out, NULL) == ERR_OK && in.size == 0 && !(*out)->internal &&
-        (*out)->id < UINT32_MAX) {
+        (*out)->id < UINT32_MAX && fits_cluster_version(c, *out)) {
         return ERR_OK;
     }
     table_unref(*out);
@@ -142,7 +150,7 @@ enum err_code table_exchange_apply(struct catalog **c, const struct definition_s
     if (code != ERR_OK || d->added.size == 0) {
         return code == ERR_OK ? exchange(c, removed, NULL, e) : code;
     }
-    if (decode(d->added, &sent, e) != ERR_OK) {
+    if (decode(*c, d->added, &sent, e) != ERR_OK) {
         return ERR_INVALID;
     }
     CHECK(sent != NULL);
@@ -175,7 +183,7 @@ enum err_code table_exchange_begin_filling(struct catalog **c, const struct tabl
                                            uint64_t index, struct err *e)
 {
     struct table *sent = NULL;
-    if (decode(k->added, &sent, e) != ERR_OK) {
+    if (decode(*c, k->added, &sent, e) != ERR_OK) {
         return ERR_INVALID;
     }
     struct table *n = with_closure(sent, index, k->lease);

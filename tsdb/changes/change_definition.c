@@ -114,6 +114,9 @@ void change_definition_put(struct json_writer *j, const char *key, const struct 
         if (d->kind != TABLE_VIEW || table_is_rollup(t)) {
             json_put_uint(j, "retention_ms", t->retention_ms);
         }
+        if (t->retention_start_ms > 0) {
+            json_put_uint(j, "retention_start_ms", t->retention_start_ms);
+        }
         if (table_is_rollup(t)) {
             json_put_bool(j, "materialized", true);
         }

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The time before which nothing of a table or a materialized view expires (tsdb/catalog/table.h).
+ *
+ * It comes from the argument initial_start of add_retention_policy(), or from the option
+ * retention_start, which dumps and exports write. A time that has passed is not stored. Any other
+ * needs cluster version 4. Release 0.3.0 accepts the argument with any value, so it gives only
+ * warnings where the option gives errors. */
+#ifndef TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
+#define TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
+
+#include "sql/hypertables/hypertables.h"
+
+/* In milliseconds since 1970. 0: the retention applies at once. */
+uint64_t retention_start_of_argument(struct sql_call *call, size_t index);
+/* Both are called when the draft has its retention. A NULL option changes nothing. */
+void retention_start_apply_policy(struct table_draft *d, uint64_t start_ms);
+void retention_start_apply_option(struct table_draft *d, const char *value);
+
+#endif
