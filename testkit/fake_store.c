@@ -149,6 +149,14 @@ static enum err_code remove_object(struct object_store *s, const char *url, stru
     return request_change(fake_of(s), url, bytes_str(""), true, e);
 }
 
+static void garble(struct fake_store *f, const char *url, uint8_t *data, size_t size)
+{
+    if (f->garbled_count > 0 && size > 0 && strstr(url, "/identity") == NULL) {
+        f->garbled_count--;
+        data[(f->attempt_count / 8) % size] ^= (uint8_t)(1U << f->attempt_count % 8);
+    }
+}
+
 static enum err_code get(struct object_store *s, const char *url, struct object_range range,
                          struct buf *out, struct object_info *info, struct err *e)
 {
@@ -167,7 +175,9 @@ static enum err_code get(struct object_store *s, const char *url, struct object_
     *info = (struct object_info){o->content.size, hash64(buf_bytes(&o->content))};
     if (range.offset < o->content.size) {
         size_t left = o->content.size - (size_t)range.offset;
-        buf_put(out, o->content.data + range.offset, left < range.size ? left : range.size);
+        size_t size = left < range.size ? left : range.size;
+        buf_put(out, o->content.data + range.offset, size);
+        garble(fake_of(s), url, out->data + out->size - size, size);
     }
     return ERR_OK;
 }

@@ -66,6 +66,8 @@ struct fake_store {
     struct fake_store_faults faults;
     struct random random;
     uint64_t fault_count; /* that were drawn */
+    /* So many of the next reads of a part's objects get a wrong bit, each another one. */
+    uint64_t garbled_count;
     bool lists_stale;
     struct fake_objects stale; /* what listings show then */
     struct fake_store_watch watch;

@@ -67,3 +67,33 @@ TEST(tier_fetch, damage_that_a_read_finds_is_reported_until_the_object_is_back)
     EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
     tiered_close(&t);
 }
+
+TEST(tier_fetch, bits_that_flip_in_transit_are_an_outage_and_no_damage)
+{
+    struct tiered t;
+    struct cold_key key = crash_before_unlinking(&t);
+    t.store.garbled_count = UINT64_MAX;
+    case_start(&t);
+    RUN_UNTIL(&t, tiered_status(&t).counters.failure_count >= 2);
+    struct member_tier_status status = tiered_status(&t);
+    EXPECT_CONTAINS(status.last_error, "bytes change in transit");
+    EXPECT_UINT(status.counters.repaired_count, 0);
+    EXPECT_UINT(status.damaged_count, 0);
+    t.store.garbled_count = 1;
+    RUN_UNTIL(&t, !case_has_file(&t, key));
+    EXPECT(case_key(&t).random == key.random);
+    tiered_close(&t);
+}
+
+TEST(tier_fetch, a_read_tells_bits_that_flip_in_transit_from_damage)
+{
+    struct tiered t;
+    struct cold_key key;
+    case_open_cold(&t, 2);
+    t.store.garbled_count = UINT64_MAX;
+    EXPECT_INT(solo_count(&t.solo), -1);
+    EXPECT(!cold_store_take_damaged(t.cold, &key));
+    t.store.garbled_count = 3;
+    EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
+    tiered_close(&t);
+}

@@ -330,6 +330,32 @@ static void read_in_an_outage(const struct world_options *options)
     close_stage(w);
 }
 
+/* The others have rewritten the part, so only the store has it. */
+TEST(tiering, o14_a_node_that_lags_in_a_thaw_waits_through_an_outage)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    cool(w);
+    struct node *absent = follower(w);
+    node_crash(absent, false);
+    tier_script_change(w, (struct tier_change){.effect = TIER_DELETE, .slot_count = 1});
+    tier_script_run(w, "VACUUM (COLD)");
+    tier_script_pass_claims(w);
+    tier_bucket_set_down(w->tiering->bucket, true);
+    node_start(absent);
+    uint64_t incarnation = absent->incarnation;
+    tier_script_pass(w, 10000);
+    REQUIRE_UINT(absent->incarnation, incarnation); /* it has not given up its checkpoint */
+    struct member_status status = member_status(absent->member);
+    EXPECT_CONTAINS(status.message, "waits for its file from the object store");
+    EXPECT_CONTAINS(status.message, "the fake store is down");
+    tier_bucket_set_down(w->tiering->bucket, false);
+    tier_script_wait_for_deletion(w);
+    EXPECT_UINT(absent->incarnation, incarnation);
+    EXPECT_UINT(member_status(absent->member).damage.parts_found, 0);
+    close_stage(w);
+}
+
 TEST(tiering, o14_unreachable_is_not_corrupt)
 {
     expect_rule(read_in_an_outage, "outages", "reports damage where there is none");

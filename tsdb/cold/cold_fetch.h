@@ -25,7 +25,8 @@ struct cold_range {
 
 MUST_CHECK enum err_code cold_fetch_read(struct cold_store *s, const struct cold_range *r,
                                          void *dst, struct err *e);
-/* The same with a request of its own, whose result is not cached. After ERR_CORRUPT, the caller
+/* The same with requests of its own, whose results are not cached. It reads until two answers in a
+ * row agree, so wrong bytes are the object's and not the network's. After ERR_CORRUPT, the caller
  * calls cold_fetch_judge(), which explains and reports the damage. */
 MUST_CHECK enum err_code cold_fetch_read_origin(struct cold_store *s, const struct cold_range *r,
                                                 void *dst, struct err *e);

@@ -62,6 +62,17 @@ enum err_code cold_objects_judge(const struct cold_place *p, uint64_t cluster_id
     return code == ERR_OK ? set_code(e, ERR_CORRUPT) : code;
 }
 
+enum err_code cold_objects_fail_in_transit(const char *url, const struct cold_key *key,
+                                           struct err *e)
+{
+    char text[COLD_KEY_TEXT_SIZE];
+    cold_key_text(key, text);
+    return err_set(e, ERR_UNAVAILABLE,
+                   "bytes change in transit, so check the network and any proxy: repeated reads "
+                   "of %.100s/%s differ",
+                   url, text);
+}
+
 enum err_code cold_objects_get(const struct cold_place *p, const struct cold_key *key,
                                uint64_t number, struct object_range range, struct buf *out,
                                struct err *e)

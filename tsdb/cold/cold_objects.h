@@ -27,6 +27,10 @@ MUST_CHECK enum err_code cold_identity_check(const struct cold_place *p, uint64_
 MUST_CHECK enum err_code cold_objects_judge(const struct cold_place *p, uint64_t cluster_id,
                                             struct err *e);
 
+/* For a caller whose requests for the same bytes got different answers. ERR_UNAVAILABLE. */
+MUST_CHECK enum err_code cold_objects_fail_in_transit(const char *url, const struct cold_key *key,
+                                                      struct err *e);
+
 /* Turns the result of a function of object_store.h into ERR_OK or one of the last two codes. */
 MUST_CHECK enum err_code cold_objects_result(enum err_code code, struct err *e);
 /* Appends the whole range of one object, or nothing. */

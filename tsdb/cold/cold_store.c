@@ -22,6 +22,7 @@ enum {
     PLANNED_MAX = 64,       /* requests that are queued, unless a reader waits for them */
     KEPT_PIECES_MAX = 256,
     DAMAGED_MAX = 64,
+    ORIGIN_READS_MAX = 5,
 };
 
 enum kind { PIECES, ORIGIN, IDENTITY };
@@ -478,11 +479,29 @@ static enum err_code ask_alone(struct cold_store *s, enum kind kind, const struc
     return code;
 }
 
+static enum err_code ask_until_agreed(struct cold_store *s, const struct cold_range *r, void *dst,
+                                      struct err *e)
+{
+    uint8_t *before = mem_alloc(r->size);
+    enum err_code code = ask_alone(s, ORIGIN, r, dst, e);
+    bool agree = false;
+    for (unsigned count = 1; count < ORIGIN_READS_MAX && code == ERR_OK && !agree; count++) {
+        memcpy(before, dst, r->size);
+        code = ask_alone(s, ORIGIN, r, dst, e);
+        agree = memcmp(before, dst, r->size) == 0;
+    }
+    mem_free(before);
+    if (code == ERR_OK && !agree) {
+        return cold_objects_fail_in_transit(s->options.url, &r->key, e);
+    }
+    return code;
+}
+
 enum err_code cold_fetch_read_origin(struct cold_store *s, const struct cold_range *r, void *dst,
                                      struct err *e)
 {
     struct err why;
-    enum err_code code = ask_alone(s, ORIGIN, r, dst, &why);
+    enum err_code code = ask_until_agreed(s, r, dst, &why);
     return code == ERR_CORRUPT ? err_set(e, code, "%s", why.text)
                                : explain(s, &r->key, code, &why, e);
 }

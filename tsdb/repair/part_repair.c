@@ -27,7 +27,7 @@ size_t tsdb_damaged(struct tsdb *db, struct tsdb_damage out[TSDB_DAMAGE_MAX])
     for (size_t i = 0; i < parts->thawed_count && count < TSDB_DAMAGE_MAX; i++) {
         if (part_is_damaged(parts->thawed[i])) {
             add_damage(&out[count], parts->thawed[i]);
-            out[count++].is_awaited = part_indexes(parts->thawed[i]) == NULL;
+            out[count++].is_awaited = part_is_awaited(parts->thawed[i]);
         }
     }
     return count;

@@ -2,6 +2,7 @@
 #include "tsdb/store/cold_transfer.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -133,8 +134,9 @@ struct cold_download {
     struct content_hash hash;
     struct content_hash summary_hash;
     struct buf bytes;
-    bool has_part_bytes;
-    struct file *file; /* under its temporary name, which is: */
+    bool has_mismatch;       /* an earlier pass gave wrong bytes, which had these hashes: */
+    struct hash128 wrong[2]; /* of the part and of the summary */
+    struct file *file;       /* under its temporary name, which is: */
     char path[IO_PATH_MAX];
 };
 
@@ -220,9 +222,37 @@ static enum err_code fetch_next(struct cold_download *d, const struct cold_place
     } else if (code == ERR_OK) {
         content_hash_add(&d->summary_hash, buf_bytes(&d->bytes));
     }
-    d->has_part_bytes = code == ERR_OK && is_part;
     d->offset += code == ERR_OK ? range.size : 0;
     return code;
+}
+
+static void begin_again(struct cold_download *d)
+{
+    content_hash_deinit(&d->hash);
+    content_hash_deinit(&d->summary_hash);
+    d->hash = (struct content_hash){0};
+    d->summary_hash = (struct content_hash){0};
+    d->offset = 0;
+}
+
+/* A damaged object gives the same bytes each time, and a bad network does not (rule O14). So a
+ * mismatch counts only if the next pass repeats it. */
+static enum err_code end_pass(struct cold_download *d, const struct cold_place *place, bool *done,
+                              struct err *e)
+{
+    const struct hash128 found[] = {content_hash_end(&d->hash), content_hash_end(&d->summary_hash)};
+    *done = hash128_equal(found[0], d->location.key.hash) &&
+            hash128_equal(found[1], d->location.summary_hash);
+    bool is_first = !d->has_mismatch;
+    bool repeats =
+        !is_first && hash128_equal(found[0], d->wrong[0]) && hash128_equal(found[1], d->wrong[1]);
+    if (*done || repeats) {
+        return ERR_OK;
+    }
+    d->has_mismatch = true;
+    memcpy(d->wrong, found, sizeof found);
+    begin_again(d);
+    return is_first ? ERR_OK : cold_objects_fail_in_transit(place->url, &d->location.key, e);
 }
 
 enum err_code cold_download_step(struct cold_download *d, const struct cold_place *place,
@@ -235,11 +265,12 @@ enum err_code cold_download_step(struct cold_download *d, const struct cold_plac
     if (d->offset < end) {
         enum err_code code = fetch_next(d, place, e);
         out->size = d->bytes.size;
+        if (code == ERR_OK && d->offset == end) {
+            code = end_pass(d, place, &out->done, e);
+        }
         if (code != ERR_OK || d->offset < end) {
             return code;
         }
-        out->done = hash128_equal(content_hash_end(&d->hash), l->key.hash) &&
-                    hash128_equal(content_hash_end(&d->summary_hash), l->summary_hash);
     }
     if (out->done) {
         enum err_code code = d->dir != NULL ? publish_file(d, e) : ERR_OK;
@@ -252,11 +283,6 @@ enum err_code cold_download_step(struct cold_download *d, const struct cold_plac
     (void)err_set(e, ERR_CORRUPT, "checksum mismatch in the objects below %.200s/%s", place->url,
                   key);
     return cold_objects_judge(place, l->key.cluster_id, e);
-}
-
-struct bytes cold_download_bytes(const struct cold_download *d)
-{
-    return d->has_part_bytes ? buf_bytes(&d->bytes) : (struct bytes){0};
 }
 
 enum err_code cold_download_clean(struct io *io, const char *dir, struct err *e)

@@ -56,12 +56,11 @@ struct cold_download_options {
 struct cold_download *cold_download_open(const struct cold_download_options *options);
 void cold_download_close(struct cold_download *d); /* NULL is fine; removes an unfinished file */
 /* Fetches up to 8 MiB, past every cache. It is done when the part and its summary have their hashes.
- * ERR_CORRUPT: the objects are damaged. ERR_IO, ERR_NO_SPACE: the local file cannot be written. */
+ * After a mismatch it begins again, because the bytes may have changed in transit.
+ * ERR_CORRUPT: an object is missing, or two passes in a row gave the same wrong bytes.
+ * ERR_IO, ERR_NO_SPACE: the local file cannot be written. */
 MUST_CHECK enum err_code cold_download_step(struct cold_download *d, const struct cold_place *place,
                                             struct cold_progress *out, struct err *e);
-/* The bytes of the part that the last step fetched, in the order of the file. They are verified only
- * when the download is done. Valid until the next step. */
-struct bytes cold_download_bytes(const struct cold_download *d);
 /* Removes the unfinished files that a crash has left. No download into 'dir' may be open. */
 MUST_CHECK enum err_code cold_download_clean(struct io *io, const char *dir, struct err *e);
 

@@ -33,6 +33,7 @@ struct part {
     struct part_cache *cache;
     struct key_holder keys;
     char name[PART_NAME_SIZE];
+    bool was_awaited;
     bool is_cold; /* then it has no content */
     struct cold_store *store;
     struct cold_location location;
@@ -266,6 +267,18 @@ struct part *part_lost(const struct part_info *info)
     struct part *p = new_part(info);
     atomic_init(&p->damaged, true);
     return p;
+}
+
+struct part *part_awaited(const struct part_info *info)
+{
+    struct part *p = part_lost(info);
+    p->was_awaited = true;
+    return p;
+}
+
+bool part_is_awaited(const struct part *p)
+{
+    return p->was_awaited && part_indexes(p) == NULL;
 }
 
 struct part *part_cold(struct cold_store *store, const struct part_info *info,

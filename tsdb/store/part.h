@@ -95,6 +95,9 @@ MUST_CHECK enum err_code part_read_range(struct io *io, const char *dir, struct 
 /* One whose file can't be opened stands in for it: every read of its VGroup fails
  * with ERR_CORRUPT, because it may have rows of any series. */
 struct part *part_lost(const struct part_info *info);
+/* The same for a thawed part, whose file the node may never have had. */
+struct part *part_awaited(const struct part_info *info);
+bool part_is_awaited(const struct part *p); /* until part_reopen() */
 /* Its file is whole again: opened anew. On failure the part is as before. */
 MUST_CHECK enum err_code part_reopen(struct io *io, const char *dir, struct part *p, struct err *e);
 bool part_is_damaged(const struct part *p); /* any thread */

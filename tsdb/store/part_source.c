@@ -423,6 +423,11 @@ static enum err_code check_not_lost(const struct part_source *s, struct err *e)
     if (s->lost) {
         char name[PART_NAME_SIZE];
         part_name(part_info(s->part)->hash, name);
+        if (part_is_awaited(s->part)) {
+            return err_set(e, ERR_CORRUPT,
+                           "the thawed %s waits for its file from the object store or a replica",
+                           name);
+        }
         return err_set(e, ERR_CORRUPT,
                        "part %s is corrupt, and it is not known which rows it contains", name);
     }

@@ -36,7 +36,7 @@ static struct part *open_file(const struct tsdb *db, const struct part_set *befo
     struct err why;
     if (part_open(db->io, db->dir, part_info(cold), &p, &why) != ERR_OK) {
         log_info(db->log, "tsdb", "thawed-part-missing", "reason=\"%s\"", why.text);
-        p = part_lost(part_info(cold));
+        p = part_awaited(part_info(cold));
     }
     return complete(db, p, part_extents(cold));
 }

@@ -438,6 +438,42 @@ static void check_part(struct member *m)
 
 /* --- rebuilding --- */
 
+/* Of a thawed part that the store does not bring. */
+static const char *why_not_downloaded(const struct member *m)
+{
+    const char *trouble = tier_fetch_trouble(m);
+    return trouble[0] != '\0' ? trouble : "its objects are missing or wrong";
+}
+
+static void give_up_checkpoint(struct member *m)
+{
+    const struct part_repair *r = m->part_repair;
+    uint64_t index = member_control(m)->checkpoint_index;
+    struct err why;
+    if (r->parts[r->at].is_awaited) {
+        (void)err_set(&why, ERR_NOT_FOUND,
+                      "no other node still has the thawed %s of checkpoint %" PRIu64
+                      ", and it cannot be downloaded: %s",
+                      part_of(r), index, why_not_downloaded(m));
+    } else {
+        (void)err_set(&why, ERR_CORRUPT,
+                      "%s of checkpoint %" PRIu64 " is corrupt, and no other node still has it",
+                      part_of(r), index);
+    }
+    member_checkpoint_lost(m, why.text);
+}
+
+static const char *why_part_waits(const struct member *m)
+{
+    const struct part_repair *r = m->part_repair;
+    if (r->parts[r->at].is_awaited) {
+        return member_is_installing(m) ? "a snapshot is about to replace this thawed part"
+                                       : why_not_downloaded(m);
+    }
+    return r->peer_count > 0 ? "some range is corrupt or missing on every node that was asked"
+                             : "no other node is connected";
+}
+
 /* Nobody can help with this part. When all who were asked have merged it into others,
  * and one is ahead of us, its checkpoint can replace ours. One that is on its way already
  * takes over all parts that are whole: only without it ours is given up. */
@@ -445,6 +481,10 @@ static void give_up_part(struct member *m)
 {
     const struct part_repair *r = m->part_repair;
     if (!member_is_installing(m) && tier_fetch_brings(m, part_of(r))) {
+        if (tier_fetch_trouble(m)[0] != '\0') {
+            log_warn(m->log, "node", "part-waits", "part=%s reason=\"%s\"", part_of(r),
+                     tier_fetch_trouble(m));
+        }
         pass_part(m);
         return;
     }
@@ -454,16 +494,10 @@ static void give_up_part(struct member *m)
                  m->peers.items[i].checkpoint_index > member_control(m)->checkpoint_index;
     }
     if (r->peer_count > 0 && r->gone && r->reported == 0 && ahead && !member_is_installing(m)) {
-        char why[ERR_TEXT_SIZE];
-        (void)snprintf(why, sizeof why,
-                       "%s of checkpoint %" PRIu64 " is corrupt, and no other node still has it",
-                       part_of(r), member_control(m)->checkpoint_index);
-        member_checkpoint_lost(m, why);
+        give_up_checkpoint(m);
         return;
     }
-    log_warn(m->log, "node", "part-waits", "part=%s reason=\"%s\"", part_of(r),
-             r->peer_count > 0 ? "some range is corrupt or missing on every node that was asked"
-                               : "no other node is connected");
+    log_warn(m->log, "node", "part-waits", "part=%s reason=\"%s\"", part_of(r), why_part_waits(m));
     pass_part(m);
 }
 
@@ -682,9 +716,10 @@ void member_part_repair_message(const struct member *m, char *dst, size_t size)
     }
     const struct tsdb_damage *d = &r->parts[0];
     if (d->is_awaited) {
+        const char *trouble = tier_fetch_trouble(m);
         (void)snprintf(dst, size,
-                       "the thawed %s waits for its file from the object store or a replica",
-                       d->file.name);
+                       "the thawed %s waits for its file from the object store or a replica%s%s",
+                       d->file.name, trouble[0] != '\0' ? ": " : "", trouble);
         return;
     }
     const char *what = "it is being repaired from a replica";

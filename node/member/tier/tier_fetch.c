@@ -236,11 +236,13 @@ static bool is_thawed(const struct member *m, struct hash128 hash)
     return is_found;
 }
 
+/* A store that fails may come back, and its objects are then intact (rule O14). */
 bool tier_fetch_brings(struct member *m, const char *part)
 {
     struct tier_fetcher *f = &m->tier->fetcher;
     struct hash128 hash;
-    bool works = m->tier->report.trouble.cause == TIER_UNBLOCKED && part_hash(part, &hash);
+    enum tier_cause cause = m->tier->report.trouble.cause;
+    bool works = (cause == TIER_UNBLOCKED || cause == TIER_STORE_FAILS) && part_hash(part, &hash);
     for (size_t i = 0; i < f->count && works; i++) {
         struct tier_item *item = &f->items[i];
         if (!hash128_equal(key_of(item)->hash, hash) || (item->wanted & TIER_FACT_FILE) == 0) {
@@ -253,6 +255,11 @@ bool tier_fetch_brings(struct member *m, const char *part)
         return (item->facts & TIER_FACT_DAMAGED) == 0;
     }
     return works && is_thawed(m, hash); /* no tick has seen it yet */
+}
+
+const char *tier_fetch_trouble(const struct member *m)
+{
+    return m->tier->report.trouble.text;
 }
 
 void tier_fetch_forget(struct member *m)

@@ -36,8 +36,10 @@ bool tier_mover_delays_merge(const struct member *m);
 /* A vacuum can do nothing until a part is thawed. */
 bool tier_mover_delays_vacuum(const struct member *m);
 
-/* The file of that name is being downloaded from the store. */
+/* The file of that name is being downloaded from the store, or will be when the store answers. */
 bool tier_fetch_brings(struct member *m, const char *part);
+/* What keeps this node from downloading. "": nothing does. */
+const char *tier_fetch_trouble(const struct member *m);
 
 void tier_mover_take_report(struct member *m, uint64_t peer_id,
                             const Tidemark__Peer__V1__TierReport *report);

@@ -107,6 +107,9 @@ static void find_rewrite_blocker(const struct member *m, struct tier_blocker *b)
     const struct part_set *parts = m->tier->version->parts;
     const char *name = member_hard(m)->name;
     for (size_t i = 0; i < parts->thawed_count; i++) {
+        if (part_is_awaited(parts->thawed[i])) {
+            tier_chores_block(m, TIER_CHORE_FETCH, b);
+        }
         if (part_is_damaged(parts->thawed[i])) {
             tier_block(b, TIER_DAMAGED, name, "%s has no intact file of a thawed part", name);
         }
