@@ -16,6 +16,7 @@
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/command_handlers.h"
 #include "tsdb/db.h"
+#include "tsdb/gap_recall.h"
 #include "tsdb/leases.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_parsed.h"
@@ -101,7 +102,7 @@ static void apply_command(struct tsdb *db, const struct command *command,
     }
     /* Only now: a repeat gets its first answer, even if its lease has ended since (L3). */
     if (!is_fenced(db, command, result)) {
-        run_command(&(struct command_run){db, command, result, parsed});
+        gap_recall_run(&(struct command_run){db, command, result, parsed}, run_command);
     }
     if (verdict == SESSION_NEW && !result->cold) {
         sessions_record(db->sessions, command, result);
@@ -292,12 +293,16 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
         return err_set(e, ERR_STATE, "the checkpoint before is still being written");
     }
     note_commit_time(db, entry->payload);
+    gap_recall_note_entry(db, index);
     if (code == ERR_OK && first.kind == COMMAND_PART) {
         code = apply_part(db, index, term, first.body, results, e);
     } else if (code == ERR_OK && first.kind == COMMAND_PACKED) {
         code = apply_packed(db, entry, first.body, results, e);
     } else if (code == ERR_OK && !checkpoint) {
         code = apply_commands(db, entry, false, results, e);
+    }
+    if (code == ERR_OK) {
+        code = gap_recall_check(db, e);
     }
     if (code != ERR_OK) {
         (void)err_wrap(e, "log entry %" PRIu64, index);
@@ -321,6 +326,7 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
 
 void tsdb_expect_gaps(struct tsdb *db, uint64_t index)
 {
+    gap_recall_end(db);
     db->gaps_until = index;
     sessions_expect_gaps(db->sessions, index != 0);
 }
@@ -328,6 +334,7 @@ void tsdb_expect_gaps(struct tsdb *db, uint64_t index)
 void tsdb_apply_barrier(struct tsdb *db, uint64_t index, uint64_t term)
 {
     if (index > tsdb_applied_index(db)) {
+        gap_recall_note_entry(db, index);
         note_applied(db, index, term);
     }
 }

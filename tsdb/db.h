@@ -54,6 +54,7 @@ struct tsdb {
     _Atomic uint64_t commit_time_us;
     uint64_t gaps_until;      /* entries up to this index may follow one that is lost */
     uint64_t lease_ended_max; /* of those that this process has seen end; read only after gaps */
+    struct gap_recall *gap_recall; /* NULL but in a standalone node's replay with gaps */
     uint64_t series_id_next;
     uint64_t series_count;          /* of all tables */
     uint64_t series_size;           /* bytes of their tags */

@@ -15,6 +15,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/db.h"
 #include "tsdb/definitions.h"
+#include "tsdb/gap_recall.h"
 #include "tsdb/sections.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/store/key_cache.h"
@@ -250,6 +251,7 @@ void tsdb_close(struct tsdb *db)
     part_cache_close(db->part_cache);
     key_cache_close(db->key_cache);
     tier_files_close(db->tier_files);
+    gap_recall_end(db);
     archive_state_close(db->archive);
     change_log_close(db->changes);
     sessions_close(db->sessions);

@@ -2,9 +2,13 @@
 /* Writes over cold rows, on a standalone node. The times 1 to 60 of t.kv are cold. */
 #include "node/member/commit/member_recall.h"
 
+#include <inttypes.h>
+
 #include "node/test/solo_tiered.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
+#include "testkit/fake_disk_damage.h"
+#include "wal/wal_inspect.h"
 
 enum { COLD_ROWS = 2 * TIERED_BATCH };
 
@@ -142,5 +146,51 @@ TEST(member_recall, a_crash_ends_a_waiting_write)
     solo_run(&t.solo, 100);
     solo_crash(&t.solo, false);
     EXPECT(ask.answered && ask.reply.code != ERR_OK);
+    tiered_close(&t);
+}
+
+static bool note_recall(void *lsn, const struct wal_view *view)
+{
+    if (strcmp(view->kind, "command") == 0 && view->payload.size > 0 &&
+        view->payload.data[0] == COMMAND_TRANSACTION) {
+        *(uint64_t *)lsn = view->lsn;
+    }
+    return true;
+}
+
+static void damage_last_recall(struct tiered *t)
+{
+    uint64_t lsn = 0;
+    uint64_t segment_size = storage_control(t->solo.storage)->segment_size;
+    struct wal_report report;
+    char path[IO_PATH_MAX];
+    solo_crash(&t->solo, false);
+    REQUIRE_OK(wal_inspect(t->io, "/data/wal",
+                           &(struct wal_visitor){.slot = note_recall, .context = &lsn}, &report,
+                           NULL));
+    REQUIRE(lsn != 0);
+    (void)snprintf(path, sizeof path, "/data/wal/00000001%016" PRIX64, lsn / segment_size);
+    fake_disk_flip_bit(t->solo.disk, path, lsn % segment_size + 70, 1);
+}
+
+/* The first start meets an outage, and must not go on without the write. */
+TEST(member_recall, a_write_outlives_the_record_of_its_recall)
+{
+    struct tiered t;
+    open_merging(&t);
+    EXPECT_OK(solo_set(&t.solo, "ts.wal.recovery_mode", "skip_any_corrupted_records"));
+    EXPECT_OK(solo_write_rows(&t.solo, COLD_ROWS, 3));
+    damage_last_recall(&t);
+    cold_store_close(t.cold); /* with its cache */
+    t.cold = cold_store_open(
+        &(struct cold_store_options){.io = t.io, .stores = &t.store.stores, .url = TIERED_URL});
+    fake_store_fail(&t.store, 0, UINT32_MAX, FAKE_STORE_DROPPED);
+    tiered_start(&t, true);
+    REQUIRE(t.solo.stopped);
+    EXPECT_CONTAINS(t.solo.reason, "start the node again when the store answers");
+    solo_end(&t.solo);
+    fake_store_fail(&t.store, 0, 0, FAKE_STORE_DROPPED);
+    tiered_start(&t, true);
+    EXPECT_INT(solo_count(&t.solo), COLD_ROWS + 2);
     tiered_close(&t);
 }

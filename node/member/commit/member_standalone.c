@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
+#include "tsdb/gap_recall.h"
 #include "tsdb/loss_recovery.h"
 
 /* --- replay: the WAL behind the checkpoint --- */
@@ -170,7 +171,9 @@ void member_standalone_start(struct member *m)
     member_set_message(m, "replaying the local WAL from index %" PRIu64, m->applied_index + 1);
     m->standalone.replay_next = 0;
     m->standalone.replay_after = m->applied_index;
-    tsdb_expect_gaps(m->db, storage_report(m->storage, STORAGE_LOCAL)->index_gaps);
+    const struct wal_report *report = storage_report(m->storage, STORAGE_LOCAL);
+    tsdb_expect_gaps(m->db, report->index_gaps);
+    gap_recall_begin(m->db, !report->loss_found); /* an earlier start has found the gap */
     member_recovery_replay(m);
     replay_from(m, m->applied_index + 1);
 }
