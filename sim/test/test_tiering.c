@@ -349,6 +349,15 @@ TEST(tiering, o14_a_node_that_lags_in_a_thaw_waits_through_an_outage)
     struct member_status status = member_status(absent->member);
     EXPECT_CONTAINS(status.message, "waits for its file from the object store");
     EXPECT_CONTAINS(status.message, "the fake store is down");
+    struct event transfer = {.type = EVENT_TRANSFER,
+                             .id = member_hard(absent->member)->directory_id};
+    REQUIRE_OK(member_raft_step(tier_script_leader(w)->member, &transfer, NULL));
+    for (uint64_t since_us = w->now_us; !member_is_leader(absent->member);) {
+        tier_script_wait(w, since_us, "the transfer");
+    }
+    for (uint64_t since_us = w->now_us; member_is_leader(absent->member);) {
+        tier_script_wait(w, since_us, "a leader that can apply");
+    }
     tier_bucket_set_down(w->tiering->bucket, false);
     tier_script_wait_for_deletion(w);
     EXPECT_UINT(absent->incarnation, incarnation);

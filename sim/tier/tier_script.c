@@ -178,13 +178,28 @@ void tier_script_wait_for_deletion(struct world *w)
 
 /* --- the end of a seed --- */
 
+/* Only a minority may wait for the file of a thawed part (rules O7 and O14). */
+static bool have_checkpointed(const struct world *w, uint64_t index)
+{
+    size_t stalled_count = 0;
+    for (size_t i = 0; i < w->node_count; i++) {
+        const struct node *n = &w->nodes[i];
+        if (n->checkpoint_index > index) {
+            continue;
+        }
+        if (!n->up || !tier_fetch_stalls_checkpoint(n->member)) {
+            return false;
+        }
+        stalled_count++;
+    }
+    return 2 * stalled_count < w->node_count;
+}
+
 static void wait_for_checkpoints(struct world *w)
 {
     uint64_t index = w->tiering->ledger->index_max;
-    for (size_t i = 0; i < w->node_count; i++) {
-        for (uint64_t since_us = w->now_us; w->nodes[i].checkpoint_index <= index;) {
-            tier_script_wait(w, since_us, "a checkpoint during an outage");
-        }
+    for (uint64_t since_us = w->now_us; !have_checkpointed(w, index);) {
+        tier_script_wait(w, since_us, "a checkpoint during an outage");
     }
 }
 

@@ -257,6 +257,12 @@ bool tier_fetch_brings(struct member *m, const char *part)
     return works && is_thawed(m, hash); /* no tick has seen it yet */
 }
 
+bool tier_fetch_stalls_checkpoint(const struct member *m)
+{
+    return m->tier->report.trouble.cause == TIER_STORE_FAILS && member_checkpoint_is_blocked(m) &&
+           !member_checkpoint_lacks_space(m);
+}
+
 const char *tier_fetch_trouble(const struct member *m)
 {
     return m->tier->report.trouble.text;

@@ -38,6 +38,8 @@ bool tier_mover_delays_vacuum(const struct member *m);
 
 /* The file of that name is being downloaded from the store, or will be when the store answers. */
 bool tier_fetch_brings(struct member *m, const char *part);
+/* This node's checkpoint waits for the file of a thawed part, and the store fails. */
+bool tier_fetch_stalls_checkpoint(const struct member *m);
 /* What keeps this node from downloading. "": nothing does. */
 const char *tier_fetch_trouble(const struct member *m);
 

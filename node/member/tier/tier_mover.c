@@ -18,6 +18,7 @@ enum {
     RETRY_MS = 1000,
     LOOK_MS = 10000,
     GATHER_MS = 10000,
+    STALLED_MS = 1000,
 };
 
 static uint64_t or_default(uint64_t value, uint64_t fallback)
@@ -218,6 +219,45 @@ static void lead(struct member *m)
 
 /* --- ticks --- */
 
+/* The voter with the newest checkpoint, if that is newer than ours. 0: there is none. */
+static uint64_t find_voter_ahead(const struct member *m)
+{
+    uint64_t id = 0;
+    uint64_t index = member_control(m)->checkpoint_index;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        const struct peer *p = member_peer_find(m, s->id);
+        if (s->role == SERVER_VOTER && p != NULL && p->connected && p->checkpoint_index > index) {
+            id = s->id;
+            index = p->checkpoint_index;
+        }
+    }
+    return id;
+}
+
+/* A node whose checkpoint waits for the store applies nothing after the next one. Its log still
+ * grows, so it can win an election, and would then stop all writes. It hands the leadership to a
+ * voter that has got further, and fails the reads that would wait as long as the outage. */
+static void step_aside(struct member *m)
+{
+    struct tier_mover *t = m->tier;
+    if (!tier_fetch_stalls_checkpoint(m) || m->now_ms < t->stalled_ms + STALLED_MS) {
+        return;
+    }
+    if (t->stalled_index == m->applied_index) {
+        struct err why;
+        (void)err_set(&why, ERR_UNAVAILABLE, "this node lags, so use another one: %s",
+                      tier_fetch_trouble(m));
+        member_reads_fail_above(m, m->applied_index, why.text);
+    }
+    t->stalled_ms = m->now_ms;
+    t->stalled_index = m->applied_index;
+    struct event ev = {.type = EVENT_TRANSFER, .id = find_voter_ahead(m)};
+    if (member_is_leader(m) && ev.id != 0) {
+        (void)member_raft_step(m, &ev, NULL); /* refused while one is under way */
+    }
+}
+
 static void work(struct member *m)
 {
     struct tier_mover *t = m->tier;
@@ -281,6 +321,9 @@ void tier_mover_tick(struct member *m)
         end_tick(m, v);
     }
     tier_members_send_report(m);
+    if (v != NULL) {
+        step_aside(m);
+    }
 }
 
 uint64_t tier_mover_deadline_ms(const struct member *m)

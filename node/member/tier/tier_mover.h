@@ -79,6 +79,9 @@ struct tier_mover {
     uint64_t report_ms;                       /* when it is sent even without a change */
     struct tier_peer peers[MEMBER_PEERS_MAX]; /* in the order of member_peers */
     struct tier_pacing pacing;
+    /* While this node's checkpoint waits for the store. */
+    uint64_t stalled_ms;    /* when it last looked */
+    uint64_t stalled_index; /* what it had applied then */
     struct tier_counters counters;
 
     struct tier_surveyor surveyor;
