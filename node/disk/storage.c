@@ -624,9 +624,16 @@ enum err_code storage_raise_counter(struct storage *s, struct err *e)
     return code;
 }
 
+/* The position record is synced before a new checkpoint is named. Otherwise a power failure could
+ * leave a log that has lost its tail unnoticed and ends before the checkpoint. Startup would take
+ * it for a log that a snapshot has replaced, and discard it (safety-rules.md E3). */
 enum err_code storage_put_control(struct storage *s, const struct control *c, struct err *e)
 {
     enum err_code code = refuse_failed(s, e);
+    if (code == ERR_OK && control_log(c) == CONTROL_LOG_RAFT &&
+        c->checkpoint_index > control_get(s->control)->checkpoint_index) {
+        code = wal_position_file_sync(s->logs[STORAGE_RAFT].position, e);
+    }
     struct control next = *c;
     next.local_extent = control_get(s->control)->local_extent;
     return code != ERR_OK ? code : control_write(s->control, &next, e);

@@ -153,6 +153,70 @@ TEST(lost_tail, a_hole_below_the_checkpoint_goes_once_a_majority_has_that_checkp
     }
 }
 
+/* Runs until the first node alone has named a new checkpoint. False: the entry of that checkpoint
+ * is no longer in the last segment, where the fault could reach it. */
+static bool wait_for_lone_checkpoint(struct world *w)
+{
+    const struct node *n = &w->nodes[0];
+    w->end_us += 20 * WORLD_SECOND;
+    world_run_for(w, 5 * WORLD_SECOND);
+    for (size_t i = 1; i < 3; i++) { /* their checkpoints wait */
+        w->nodes[i].lane_free_us[LANE_POOL] = UINT64_MAX / 2;
+    }
+    while (storage_control(n->storage)->checkpoint_index <= w->cut_max) {
+        CHECK(w->now_us < 25 * WORLD_SECOND);
+        world_run_for(w, 100);
+    }
+    const struct wal *log = storage_wal(n->storage, STORAGE_RAFT);
+    uint64_t lsn = wal_lsn_at(log, storage_control(n->storage)->checkpoint_index);
+    return lsn / WORLD_SEGMENT_SIZE == wal_lsn_end(log) / WORLD_SEGMENT_SIZE;
+}
+
+/* The power fails just after one node has named a checkpoint. Its disk loses every unsynced write,
+ * and also the synced log from the checkpoint's own entry on. */
+static void play_log_short_of_checkpoint(void *arg)
+{
+    struct world_options options = {.seed = *(const uint64_t *)arg, .calm = true};
+    struct world *w = world_create(&options);
+    for (unsigned tries = 0; !wait_for_lone_checkpoint(w); tries++) {
+        CHECK(tries < 20);
+        world_destroy(w);
+        options.seed += 100;
+        w = world_create(&options);
+    }
+    struct node *n = &w->nodes[0];
+    uint64_t checkpoint = storage_control(n->storage)->checkpoint_index;
+    const struct wal *log = storage_wal(n->storage, STORAGE_RAFT);
+    uint64_t first = wal_index_first(log);
+    struct lost_tail loss = {LOST_TAIL_ZEROED, wal_lsn_end(log) - wal_lsn_at(log, checkpoint),
+                             true};
+    for (size_t i = 0; i < 3; i++) {
+        node_crash(&w->nodes[i], false);
+    }
+    fake_disk_power_fail_lose_all(n->disk);
+    CHECK(lost_tail_inflict(n, &loss));
+    node_start(n);
+    world_run_for(w, WORLD_SECOND); /* the world checks rule E3 after each step */
+    log = storage_wal(n->storage, STORAGE_RAFT);
+    CHECK(w->cut_max < checkpoint);
+    CHECK(wal_index_last(log) < checkpoint);
+    CHECK(wal_index_first(log) == first);
+    node_start(&w->nodes[1]);
+    node_start(&w->nodes[2]);
+    world_run(w);
+    world_destroy(w);
+}
+
+TEST(lost_tail, e3_a_log_that_ends_before_its_own_checkpoint_is_repaired_and_not_discarded)
+{
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        char text[TEXT_SIZE];
+        test_context("seed %llu", (unsigned long long)seed);
+        EXPECT(!test_aborts(play_log_short_of_checkpoint, &seed, text, sizeof text));
+        EXPECT_STR(text, "");
+    }
+}
+
 /* The position record never states more than was synced, so nobody waits for an entry that no
  * node has. */
 TEST(lost_tail, a_power_failure_of_all_nodes_at_any_call_never_blocks_the_cluster)

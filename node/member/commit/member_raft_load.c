@@ -78,8 +78,10 @@ static enum err_code read_entries(struct load_job *l, struct wal *w, uint64_t la
 }
 
 /* libraft's START: a log whose entry at the snapshot is missing or of another
- * term is not a continuation of it. (One that begins above the snapshot is a
- * matter for repair.) */
+ * term is not a continuation of it. A crash leaves such a log between naming a
+ * peer's snapshot and discarding the log. A lost tail does not: the position
+ * record covers the checkpoint (storage_put_control()), so the log has holes or
+ * an unknown end. Repair handles those, and a log that begins above the snapshot. */
 static bool log_is_void(const struct wal *w, uint64_t index, uint64_t term)
 {
     uint64_t found = 0;
