@@ -2,7 +2,6 @@
 """Clients that know several nodes: they find one that works, and cancel through any of them."""
 
 import concurrent.futures
-import contextlib
 import os
 import pathlib
 import shutil
@@ -97,26 +96,18 @@ class Routing(harness.ClientTest):
         self.connect(self.port, target_session_attrs="read-write")
 
     def remove_a_follower(self, password=None):
-        """Returns a new cluster, its removed and read-only follower, and the other follower.
-
-        A node may repeat its Hello a second after the cluster has formed. If it was removed by
-        then, it is refused and rejoins as a new node. Such a cluster is of no use here."""
-        for _ in range(6):
-            nodes = self.enterContext(
-                harness.SqlCluster(self.cluster.programs, count=3, password=password))
-            removed, other = nodes.followers()
-            connection = self.connect(nodes.sql_ports[removed], nodes.sql_ports[other],
-                                      user="admin", password=password,
-                                      target_session_attrs="read-write")
-            self.assertEqual(connection.info.port, nodes.sql_ports[removed])
-            nodes.run("node", "remove", f"n{removed + 1}")
-            with contextlib.suppress(psycopg.OperationalError):
-                nodes.wait("read-only", lambda: connection.execute(STATE).fetchone()[0])
-            if not nodes.log_lines(removed, 0, "identity-lost"):
-                self.assertEqual(connection.execute(STATE).fetchone(), (True, "on"))
-                return nodes, removed, other
-            nodes.end()
-        self.fail("every removed node has rejoined")
+        """Returns a new cluster, its removed and read-only follower, and the other follower."""
+        nodes = self.enterContext(
+            harness.SqlCluster(self.cluster.programs, count=3, password=password))
+        removed, other = nodes.followers()
+        connection = self.connect(nodes.sql_ports[removed], nodes.sql_ports[other],
+                                  user="admin", password=password,
+                                  target_session_attrs="read-write")
+        self.assertEqual(connection.info.port, nodes.sql_ports[removed])
+        nodes.run("node", "remove", f"n{removed + 1}")
+        nodes.wait("read-only", lambda: connection.execute(STATE).fetchone()[0])
+        self.assertEqual(connection.execute(STATE).fetchone(), (True, "on"))
+        return nodes, removed, other
 
     def test_clients_skip_a_removed_node(self):
         nodes, removed, other = self.remove_a_follower()

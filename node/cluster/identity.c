@@ -321,6 +321,9 @@ enum identity_fate identity_judge_refusal(const struct identity_standing *standi
         return fate_as(text, IDENTITY_GO_ON, "refused start %" PRIu64 ", which is not this one",
                        refusal->start_counter);
     }
+    if (refusal->removed && standing->linked_to_leader) {
+        return fate_as(text, IDENTITY_GO_ON, "removed, but still connected to the leader");
+    }
     if (refusal->removed) {
         return standing->leader ? fate_as(text, IDENTITY_GO_ON, "said to be removed while leading")
                                 : fate_as(text, IDENTITY_GONE,

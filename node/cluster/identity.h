@@ -123,13 +123,16 @@ enum identity_fate {
 struct identity_standing {
     const struct hard_state *state;
     bool leader;            /* we lead now */
+    bool linked_to_leader;  /* the link to the last leader that this process followed is up */
     const uint64_t *voters; /* of the configuration that our own log holds */
     size_t voter_count;
 };
 
 /* Only voters other than us can condemn; anyone can if our own log does not
  * name us a voter. A refusal of another start than the one in force is late and
- * says nothing. 'text' gets the line for the operator. */
+ * says nothing. A removed node keeps its id while it is linked to its last leader:
+ * it was removed while it ran, and is about to be stopped, so a late connection to
+ * another member must not make it rejoin. 'text' gets the line for the operator. */
 enum identity_fate identity_judge_refusal(const struct identity_standing *standing,
                                           uint64_t refuser_id, const struct peer_refusal *refusal,
                                           char text[IDENTITY_TEXT_SIZE]);

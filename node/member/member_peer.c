@@ -327,10 +327,14 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
             m->host.disconnect(m->host.context, hello->directory_id, judgement.text);
         }
         break;
+    case IDENTITY_REMOVED:
+        if (offer != 0) { /* to close an open link would make the removed node rejoin */
+            refuse_hello(m, offer, hello, &judgement);
+        }
+        break;
     case IDENTITY_UNPROVEN:
     case IDENTITY_ROLLED_BACK:
     case IDENTITY_FOREIGN:
-    case IDENTITY_REMOVED:
     case IDENTITY_OWN_ID:
     case IDENTITY_BAD:
         refuse_hello(m, offer, hello, &judgement);
@@ -372,6 +376,7 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
     struct identity_standing standing = {
         .state = member_hard(m),
         .leader = member_is_leader(m),
+        .linked_to_leader = member_peer_connected(m, m->peers.followed_id),
         .voters = voters,
         .voter_count = count,
     };

@@ -387,7 +387,8 @@ static struct peer_refusal rolled_back(void)
 static enum identity_fate fate(const struct fixture *f, uint64_t refuser,
                                const struct peer_refusal *refusal, size_t voter_count, bool leader)
 {
-    struct identity_standing standing = {&f->state, leader, voters, voter_count};
+    struct identity_standing standing = {
+        .state = &f->state, .leader = leader, .voters = voters, .voter_count = voter_count};
     char text[IDENTITY_TEXT_SIZE] = "";
     enum identity_fate fate = identity_judge_refusal(&standing, refuser, refusal, text);
     EXPECT(text[0] != '\0');
@@ -411,7 +412,8 @@ TEST(identity, a_condemnation_names_both_starts)
 {
     struct fixture *f = fixture_open();
     struct peer_refusal refusal = rolled_back();
-    struct identity_standing standing = {&f->state, false, voters, 3};
+    struct identity_standing standing = {
+        .state = &f->state, .leader = false, .voters = voters, .voter_count = 3};
     char text[IDENTITY_TEXT_SIZE];
     EXPECT_INT(identity_judge_refusal(&standing, PEER, &refusal, text), IDENTITY_CONDEMNED);
     EXPECT_STR(text, "directory 00000000000000aa, start 3, was restored from an image or copied: "

@@ -174,6 +174,7 @@ static void run_role(struct member *m, const struct action *a)
     log_info(m->log, "raft", "role", "role=%s term=%" PRIu64 " leader=%016" PRIx64, names[a->role],
              a->term, a->id);
     if (a->id != 0) {
+        m->peers.followed_id = a->id;
         member_leader_changed(m, a->id);
     }
     member_contradiction_leader(m, a->id);

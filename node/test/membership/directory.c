@@ -356,7 +356,8 @@ static void take_refusal(struct world *w, struct directory *d, const struct mess
         refusal.nonce = d->hard.starts[d->hard.start_count - 1].nonce;
         refusal.seen_counter = UINT64_MAX; /* nor is it noticed that our own start was seen */
     }
-    struct identity_standing standing = {&d->hard, d->role == LEADER, voters, count};
+    struct identity_standing standing = {
+        .state = &d->hard, .leader = d->role == LEADER, .voters = voters, .voter_count = count};
     char text[IDENTITY_TEXT_SIZE];
     switch (identity_judge_refusal(&standing, m->hello.directory_id, &refusal, text)) {
     case IDENTITY_GO_ON:
