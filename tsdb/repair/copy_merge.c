@@ -1,17 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/repair/copy_merge.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
+#include "base/crc32c.h"
 #include "base/mem.h"
+#include "base/sorted.h"
 
 enum {
     VERSIONS_MAX = COPY_MERGE_COPIES_MAX + 1, /* the copies and their majority */
     SEARCHED_MAX = 20,                        /* pieces; each has at least two versions */
     COMBINATIONS_CRC_MAX = 1 << SEARCHED_MAX,
     COMBINATIONS_OTHER_MAX = 256,
+    PAGE_BYTES = 4096,
+    CRC_HEADER_SIZE_MAX = 512,  /* see checked_range.is_crc */
+    TRIED_SIZE_MAX = 256 << 20, /* bytes that the search of pages may check without a CRC */
 };
 
-static const size_t piece_sizes[] = {1 << 20, 1 << 18, 1 << 16, 1 << 14, 4096, 512};
+static const size_t piece_sizes[] = {1 << 20, 1 << 18, 1 << 16, 1 << 14, PAGE_BYTES, 512};
+
+/* How much speaks for the first version of a piece. */
+enum support { NO_MAJORITY, MAJORITY_IN_NO_COPY, MAJORITY_IN_A_COPY, SUPPORT_COUNT };
 
 struct piece {
     size_t from; /* in the range */
@@ -20,7 +30,7 @@ struct piece {
     uint32_t effects[VERSIONS_MAX];        /* on the CRC, compared with the first version */
     size_t count;
     size_t chosen;
-    bool has_majority;
+    enum support support;
 };
 
 struct merge {
@@ -80,11 +90,14 @@ static struct piece piece_at(const struct merge *m, size_t from, size_t piece_si
             voters[voter_count++] = m->copies[i] + from;
         }
     }
-    p.has_majority = voter_count > 1 && vote(voters, voter_count, p.size, m->majority + from);
-    if (p.has_majority) {
+    if (voter_count > 1 && vote(voters, voter_count, p.size, m->majority + from)) {
+        p.support = MAJORITY_IN_NO_COPY;
         add_version(&p, m->majority + from);
     }
     for (size_t i = 0; i < voter_count; i++) {
+        if (p.support == MAJORITY_IN_NO_COPY && memcmp(voters[i], p.versions[0], p.size) == 0) {
+            p.support = MAJORITY_IN_A_COPY;
+        }
         add_version(&p, voters[i]);
     }
     for (size_t i = 0; i < m->count; i++) {
@@ -105,24 +118,25 @@ static uint32_t mismatch_of(const struct merge *m)
 }
 
 /* Writes the most likely versions and picks the pieces to search. A majority
- * can be wrong too, but under a CRC the pieces without one are searched first. */
+ * can be wrong too, but under a CRC the pieces with the least support are searched first. */
 static void choose_likely(struct merge *m, size_t piece_size)
 {
-    struct piece later[SEARCHED_MAX];
-    size_t later_count = 0;
-    m->searched_count = 0;
+    struct piece ranked[SUPPORT_COUNT][SEARCHED_MAX];
+    size_t counts[SUPPORT_COUNT] = {0};
     for (size_t from = 0; from < m->range->size;) {
         struct piece p = piece_at(m, from, piece_size);
         choose(m, &p, 0);
-        bool is_later = p.has_majority && m->range->is_crc;
-        size_t *count = is_later ? &later_count : &m->searched_count;
-        if (p.count > 1 && *count < SEARCHED_MAX) {
-            (is_later ? later : m->searched)[(*count)++] = p;
+        size_t rank = m->range->is_crc ? (size_t)p.support : 0;
+        if (p.count > 1 && counts[rank] < SEARCHED_MAX) {
+            ranked[rank][counts[rank]++] = p;
         }
         from += p.size;
     }
-    for (size_t i = 0; i < later_count && m->searched_count < SEARCHED_MAX; i++) {
-        m->searched[m->searched_count++] = later[i];
+    m->searched_count = 0;
+    for (size_t rank = 0; rank < SUPPORT_COUNT; rank++) {
+        for (size_t i = 0; i < counts[rank] && m->searched_count < SEARCHED_MAX; i++) {
+            m->searched[m->searched_count++] = ranked[rank][i];
+        }
     }
 }
 
@@ -175,6 +189,157 @@ static bool search(struct merge *m)
     return mismatch == 0;
 }
 
+/* --- one or two pages of the whole range --- */
+
+/* Another version of a page than the most likely one. */
+struct alternative {
+    uint64_t effect; /* on the CRC */
+    size_t from;
+    size_t size;
+    const uint8_t *likely;
+    const uint8_t *version;
+};
+
+/* Writes the most likely version of each page, and lists the others in the order of the pages.
+ * The caller owns the list. */
+static struct alternative *list_alternatives(struct merge *m, size_t *count)
+{
+    struct alternative *list = NULL;
+    size_t capacity = 0;
+    *count = 0;
+    for (size_t from = 0; from < m->range->size;) {
+        struct piece p = piece_at(m, from, PAGE_BYTES);
+        choose(m, &p, 0);
+        list = mem_grow(list, &capacity, *count + p.count, sizeof *list);
+        for (size_t i = 1; i < p.count; i++) {
+            list[(*count)++] = (struct alternative){0, from, p.size, p.versions[0], p.versions[i]};
+        }
+        from += p.size;
+    }
+    return list;
+}
+
+/* Puts both in, which may be the same one. If the range is still wrong, takes them out again. */
+static uint32_t try_pair(struct merge *m, const struct alternative *a, const struct alternative *b)
+{
+    memcpy(m->out + a->from, a->version, a->size);
+    memcpy(m->out + b->from, b->version, b->size);
+    uint32_t mismatch = mismatch_of(m);
+    if (mismatch != 0) {
+        memcpy(m->out + a->from, a->likely, a->size);
+        memcpy(m->out + b->from, b->likely, b->size);
+    }
+    return mismatch;
+}
+
+/* Checks each alternative alone, then the pairs, for as long as TRIED_SIZE_MAX allows. */
+static bool try_all_pairs(struct merge *m, const struct alternative *list, size_t count)
+{
+    size_t left = TRIED_SIZE_MAX / m->range->size;
+    for (size_t distance = 0; distance < count && left > 0; distance++) {
+        for (size_t i = distance; i < count && left > 0; i++, left--) {
+            if (try_pair(m, &list[i - distance], &list[i]) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* A CRC is a polynomial whose highest bit is the constant term. This multiplies one by x^(8 * size)
+ * modulo the generator, as running 'size' zeros through the CRC's register does. */
+static uint32_t shift_by_zeros(uint32_t polynomial, size_t size)
+{
+    static const uint8_t zeros[PAGE_BYTES];
+    while (size > 0) {
+        size_t step = size < sizeof zeros ? size : sizeof zeros;
+        polynomial = ~crc32c(~polynomial, zeros, step);
+        size -= step;
+    }
+    return polynomial;
+}
+
+static uint32_t multiply(uint32_t a, uint32_t b)
+{
+    const uint32_t generator = 0x82f63b78;
+    uint32_t product = 0;
+    for (; a != 0; a <<= 1) {
+        product ^= (a >> 31) * b;
+        b = (b >> 1) ^ ((b & 1) * generator);
+    }
+    return product;
+}
+
+/* A CRC is linear. Exchanging a page changes it by the difference between the CRCs of the two
+ * versions, times a factor that depends only on how many bytes follow. One walk from the end of the
+ * range therefore gives all effects. Those in a header are measured instead. */
+static void compute_effects(struct merge *m, struct alternative *list, size_t count,
+                            uint32_t mismatch)
+{
+    uint32_t factor = UINT32_C(1) << 31;
+    size_t end = m->range->size; /* the factor is that of a page which ends here */
+    for (size_t i = count; i-- > 0;) {
+        struct alternative *a = &list[i];
+        if (a->from < CRC_HEADER_SIZE_MAX) {
+            memcpy(m->out + a->from, a->version, a->size);
+            a->effect = mismatch_of(m) ^ mismatch;
+            memcpy(m->out + a->from, a->likely, a->size);
+            continue;
+        }
+        factor = shift_by_zeros(factor, end - (a->from + a->size));
+        end = a->from + a->size;
+        a->effect =
+            multiply(factor, crc32c(0, a->likely, a->size) ^ crc32c(0, a->version, a->size));
+    }
+}
+
+static int compare_effects(const void *left, const void *right)
+{
+    const struct alternative *a = left;
+    const struct alternative *b = right;
+    if (a->effect != b->effect) {
+        return a->effect < b->effect ? -1 : 1;
+    }
+    return (a->from > b->from) - (a->from < b->from);
+}
+
+/* 'list' is sorted by effect. NULL: no alternative has it. */
+static const struct alternative *find_effect(const struct alternative *list, size_t count,
+                                             uint64_t effect)
+{
+    size_t i = sorted_place(list, count, SORTED_BY(struct alternative, effect), effect);
+    return i < count && list[i].effect == effect ? &list[i] : NULL;
+}
+
+/* The right alternative has the mismatch as its effect, and the effects of the right pair add up to
+ * it. So each alternative needs one look-up for its partner, and no pair is enumerated. */
+static bool look_up_pairs(struct merge *m, struct alternative *list, size_t count)
+{
+    uint32_t mismatch = mismatch_of(m);
+    compute_effects(m, list, count, mismatch);
+    qsort(list, count, sizeof *list, compare_effects);
+    const struct alternative *a = find_effect(list, count, mismatch);
+    if (a != NULL) {
+        return try_pair(m, a, a) == 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct alternative *b = find_effect(list, count, list[i].effect ^ mismatch);
+        if (b != NULL && b->from != list[i].from) {
+            return try_pair(m, &list[i], b) == 0;
+        }
+    }
+    return false;
+}
+
+static bool search_pages(struct merge *m)
+{
+    size_t count = 0;
+    struct alternative *list = list_alternatives(m, &count);
+    bool found = m->range->is_crc ? look_up_pairs(m, list, count) : try_all_pairs(m, list, count);
+    mem_free(list);
+    return found;
+}
+
 bool copy_merge(const struct checked_range *range, const uint8_t *const *copies, size_t count,
                 uint8_t *out)
 {
@@ -189,6 +354,7 @@ bool copy_merge(const struct checked_range *range, const uint8_t *const *copies,
         choose_likely(&m, piece_sizes[i]);
         found = search(&m);
     }
+    found = found || search_pages(&m);
     mem_free(m.majority);
     return found;
 }

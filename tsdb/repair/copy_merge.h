@@ -8,9 +8,13 @@
  * version: the bytewise majority, else a copy that is not one repeated byte.
  * Other combinations of versions are then tried until the checksum matches.
  *
- * The search is limited to about a million combinations, which is 12 pieces
- * that differ in three copies. A 32-bit checksum can match by chance in such a
- * search, so the caller must verify the finished file by other means. */
+ * That search is limited to about a million combinations, which is 12 pieces
+ * that differ in three copies. If it fails, the other versions of each single
+ * page and of each pair of pages are tried, over the whole range. Under a CRC
+ * that takes a few passes over the range and one sort.
+ *
+ * A 32-bit checksum can match by chance in such a search, so the caller must
+ * verify the finished file by other means. */
 #ifndef TIDEMARK_TSDB_REPAIR_COPY_MERGE_H
 #define TIDEMARK_TSDB_REPAIR_COPY_MERGE_H
 
@@ -28,9 +32,10 @@ struct checked_range {
     /* Returns 0 if 'content' is what was written. */
     uint32_t (*mismatch)(const void *context, struct bytes content);
     const void *context;
-    /* 'mismatch' is the XOR of a computed and an expected CRC. The effect of
-     * each version is then computed once. Other functions are called for each
-     * combination, so only the first few pieces that differ are searched. */
+    /* 'mismatch' is the XOR of a computed and an expected CRC-32C. The CRC covers
+     * the range to its end, except perhaps for a header within the first 512 bytes.
+     * The effect of each version is then computed once. Other functions are called
+     * for each combination, so fewer combinations are searched. */
     bool is_crc;
 };
 

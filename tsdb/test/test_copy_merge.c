@@ -96,6 +96,50 @@ TEST(copy_merge, a_wrong_majority_is_overruled)
     }
 }
 
+/* Each page is intact in one copy. The other two have two flipped bits each, at different bytes. */
+static void flip_bits_in_every_page(void)
+{
+    start();
+    for (size_t page = 0; page < sizeof right / PAGE; page++) {
+        for (size_t i = 0; i < 4; i++) {
+            copies[(page + (i / 2)) % 3][(page * PAGE) + (i * 100)] ^= 4;
+        }
+    }
+}
+
+/* The two corrupt copies of the page become equal, so they outvote the intact one. */
+static void outvote(size_t page)
+{
+    memcpy(&copies[(page + 1) % 3][page * PAGE], &copies[page % 3][page * PAGE], 400);
+}
+
+TEST(copy_merge, a_wrong_majority_is_overruled_in_any_page_and_any_pair_of_pages)
+{
+    static const size_t pages[][2] = {{63, 63}, {40, 40}, {0, 62}, {30, 31}, {25, 57}};
+    for (size_t i = 0; i < sizeof pages / sizeof pages[0]; i++) {
+        test_context("pages %zu and %zu", pages[i][0], pages[i][1]);
+        flip_bits_in_every_page();
+        outvote(pages[i][0]);
+        outvote(pages[i][1]);
+        EXPECT(merges(sizeof right - 7, 3, true));
+    }
+    flip_bits_in_every_page();
+    outvote(17);
+    EXPECT(merges(24 * PAGE, 3, false));
+    outvote(22);
+    EXPECT(merges(24 * PAGE, 3, false));
+}
+
+TEST(copy_merge, pages_whose_majority_is_in_no_copy_are_searched_first)
+{
+    flip_bits_in_every_page();
+    for (size_t page = 30; page < 60; page += 5) { /* two copies flip the same byte */
+        copies[page % 3][(page * PAGE) + 50] ^= 1;
+        copies[(page + 1) % 3][(page * PAGE) + 50] ^= page % 2 == 0 ? 1 : 2;
+    }
+    EXPECT(merges(sizeof right, 3, true));
+}
+
 TEST(copy_merge, fails_if_a_byte_is_wrong_everywhere_or_the_search_is_too_large)
 {
     start();
