@@ -180,7 +180,7 @@ void sql_transaction_keep_closures(struct sql_transaction *t, size_t count)
     t->closure_count = count < t->closure_count ? count : t->closure_count;
 }
 
-/* --- the writers of time-series tables, which take no lock while a table is open --- */
+/* --- writers of time-series tables and users of sequences, which take no lock as a rule --- */
 
 static bool is_closed_by_other(const struct sql_transaction *t, const struct table *table)
 {
@@ -201,6 +201,12 @@ static bool await_reopening(struct sql_transaction *t, struct sql_context *c,
         t->backend->pause(t->backend->self, POLL_MS);
     }
     return !sql_failed(c);
+}
+
+bool sql_transaction_await_closure(struct sql_transaction *t, struct sql_context *c,
+                                   const struct table *relation)
+{
+    return is_closed_by_other(t, relation) && await_reopening(t, c, relation);
 }
 
 static void note_unlocked(struct sql_transaction *t, const struct table *table)
@@ -262,19 +268,45 @@ static void report_altered(struct sql_transaction *t, struct sql_context *c,
     }
 }
 
-bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context *c)
+/* With all acknowledged definitions; the caller's. NULL: the node cannot tell. */
+static struct catalog *newest_catalog(const struct sql_transaction *t)
 {
     const struct sql_backend *b = t->backend;
-    bool is_full = sqlstate_is(c->error.state, SQLSTATE_OUT_OF_MEMORY);
     struct tsdb_view *view = NULL;
     struct err e;
-    if (t->now.unlocked_count == 0 ||
-        (!is_full && !sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE)) ||
-        b->pin(b->self, false, &view, &e) != ERR_OK) {
-        return false;
+    if (b->pin(b->self, false, &view, &e) != ERR_OK) {
+        return NULL;
     }
     struct catalog *catalog = catalog_ref((struct catalog *)(uintptr_t)sql_view_catalog(view));
     b->unpin(b->self, view);
+    return catalog;
+}
+
+/* Outside a block no statement has validated its rows, so they may have been invalid all along. The
+ * next run finds that, unless the transaction alters the table itself each time. */
+bool sql_transaction_has_outdated_steps(struct sql_transaction *t)
+{
+    bool may_be_own =
+        t->state == SQL_IMPLICIT && (t->now.defined_count > 0 || t->now.deferred_count > 0);
+    struct catalog *catalog = t->now.unlocked_count > 0 && !may_be_own ? newest_catalog(t) : NULL;
+    bool is_outdated = false;
+    for (size_t i = 0; catalog != NULL && i < t->now.unlocked_count; i++) {
+        const struct table *now = catalog_table_of_id(catalog, t->unlocked[i].id);
+        is_outdated |= now != NULL && now->version > t->unlocked[i].version;
+    }
+    catalog_unref(catalog);
+    return is_outdated;
+}
+
+bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context *c)
+{
+    bool is_full = sqlstate_is(c->error.state, SQLSTATE_OUT_OF_MEMORY);
+    bool may_be_altered = is_full || sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE);
+    struct catalog *catalog =
+        t->now.unlocked_count > 0 && may_be_altered ? newest_catalog(t) : NULL;
+    if (catalog == NULL) {
+        return false;
+    }
     if (t->definitions.size == 0 && t->now.deferred_count == 0 &&
         catalog_cluster_version(catalog) >= CLUSTER_VERSION_3) {
         report_altered(t, c, catalog);

@@ -17,9 +17,12 @@ enum {
     PRECHECKED_SIZE = 256 * LIMIT_KIB, /* a larger transaction is not logged in vain, as a rule */
 };
 
-bool sql_transaction_fail_commit(struct sql_context *c, const struct err *e)
+bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *c,
+                                 const struct err *e)
 {
-    if (e->code == ERR_NOT_FOUND || e->code == ERR_STATE || e->code == ERR_EXISTS) {
+    bool is_outdated = e->code == ERR_INVALID && sql_transaction_has_outdated_steps(t);
+    t->conflicted |= is_outdated;
+    if (is_outdated || e->code == ERR_NOT_FOUND || e->code == ERR_STATE || e->code == ERR_EXISTS) {
         sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
                  "could not commit, because a definition has changed meanwhile: %s", e->text);
         sql_hint(c, "Run the transaction again.");
@@ -87,7 +90,7 @@ static bool propose_version_1(struct sql_transaction *t, struct sql_context *c)
     bool ok = code != ERR_UNSUPPORTED || refuse_version_1(c);
     if (ok) {
         code = code == ERR_OK ? propose(t, kind, buf_bytes(&single), &e) : code;
-        ok = code == ERR_OK || sql_transaction_fail_commit(c, &e);
+        ok = code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
     }
     buf_deinit(&single);
     return ok;
@@ -185,7 +188,7 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
         code = propose_with_stamp(t, &e);
     }
     return code == ERR_OK || (code == ERR_STATE ? sql_transaction_fail_conflict(t, c, &e)
-                                                : sql_transaction_fail_commit(c, &e));
+                                                : sql_transaction_fail_commit(t, c, &e));
 }
 
 /* Only a definition can have changed. */
@@ -194,7 +197,7 @@ static bool propose_unchecked(struct sql_transaction *t, struct sql_context *c)
     struct err e;
     enum err_code code = propose_with_stamp(t, &e);
     t->conflicted = code == ERR_STATE && t->now.has_versions;
-    return code == ERR_OK || sql_transaction_fail_commit(c, &e);
+    return code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
 }
 
 static bool is_version_1(const struct sql_transaction *t)
@@ -223,11 +226,11 @@ static bool try_rows(struct sql_transaction *t, struct sql_context *c)
     if (transaction_next_step(&cursor, &first, &e) == ERR_OK && cursor.size == 0 &&
         first.kind == STEP_WRITE && first.body.size <= LIMIT_MESSAGE_SIZE_MAX) {
         return propose(t, COMMAND_WRITE, first.body, &e) == ERR_OK ||
-               sql_transaction_fail_commit(c, &e);
+               sql_transaction_fail_commit(t, c, &e);
     }
     return is_version_1(t) ? propose_version_1(t, c)
                            : propose(t, COMMAND_TRANSACTION, steps, &e) == ERR_OK ||
-                                 sql_transaction_fail_commit(c, &e);
+                                 sql_transaction_fail_commit(t, c, &e);
 }
 
 static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
@@ -270,7 +273,8 @@ static bool propose_definition(struct sql_transaction *t, struct sql_context *c,
     struct err e;
     enum err_code code = propose(t, d->kind, buf_bytes(&d->body), &e);
     bool drops = d->kind == COMMAND_DROP_TABLE || d->kind == COMMAND_DROP_DATABASE;
-    return code == ERR_OK || (drops && code == ERR_NOT_FOUND) || sql_transaction_fail_commit(c, &e);
+    return code == ERR_OK || (drops && code == ERR_NOT_FOUND) ||
+           sql_transaction_fail_commit(t, c, &e);
 }
 
 /* What is known to fail must fail before a definition takes effect. */
@@ -286,7 +290,7 @@ static bool check_rows(struct sql_transaction *t, struct sql_context *c)
             : transaction_check(catalog, buf_bytes(&t->steps), &e);
     buf_deinit(&single);
     return code == ERR_OK ||
-           (code == ERR_UNSUPPORTED ? refuse_version_1(c) : sql_transaction_fail_commit(c, &e));
+           (code == ERR_UNSUPPORTED ? refuse_version_1(c) : sql_transaction_fail_commit(t, c, &e));
 }
 
 /* 40001 would invite the client to repeat what has taken effect. */

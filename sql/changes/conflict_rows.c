@@ -37,6 +37,8 @@ struct sql_upsert {
     struct row_lookup *lookup;
     struct key_fields *keys; /* of each arbiter */
     struct key_lookup **key_lookups;
+    struct tsdb_view *present; /* NULL: the statement's view is recent */
+    struct key_lookup **present_lookups;
     struct buf key;
     struct write_batch batch;
     struct index_map seen;    /* of struct row_key: the rows of the statement so far */
@@ -335,10 +337,48 @@ static bool write_in_order(struct sql_upsert *u, bool updates)
     return ok;
 }
 
+static bool has_same_values(const struct found_row *a, const struct found_row *b)
+{
+    bool same = a->rows->column_count == b->rows->column_count && bytes_equal(a->tags, b->tags) &&
+                a->rows->times[a->at] == b->rows->times[b->at];
+    for (size_t i = 0; same && i < a->rows->column_count; i++) {
+        const struct rows_column *x = &a->rows->columns[i];
+        const struct rows_column *y = &b->rows->columns[i];
+        same = x->type == y->type && x->nulls[a->at] == y->nulls[b->at];
+        if (same && x->nulls[a->at] == 0) {
+            same = value_is_long(x->type) ? bytes_equal(rows_string(a->rows, x->words[a->at]),
+                                                        rows_string(b->rows, y->words[b->at]))
+                                          : x->words[a->at] == y->words[b->at];
+        }
+    }
+    return same;
+}
+
+/* A row that is left out makes no step, so no later check finds that an old snapshot has misled the
+ * statement. The row with u->key must still exist, and be the same if its values have counted. */
+static bool confirm_skip(struct sql_upsert *u, size_t arbiter, const struct found_row *found)
+{
+    struct sql_transaction *t = u->execution->transaction;
+    struct sql_context *c = u->execution->context;
+    struct found_row now;
+    struct err e;
+    if (u->present == NULL || sql_failed(c)) {
+        return !sql_failed(c);
+    }
+    if (key_lookup_find(u->present_lookups[arbiter], buf_bytes(&u->key), &now, &e) != ERR_OK) {
+        return sql_fail_with(c, &e);
+    }
+    bool needs_values =
+        u->plan->query != NULL || strcmp(sql_transaction_isolation(t), "repeatable read") == 0;
+    return (now.rows != NULL && (!needs_values || has_same_values(found, &now))) ||
+           sql_transaction_ask_rerun(t, c, "the row that ON CONFLICT has found was changed");
+}
+
 static bool take_keyed_row(struct sql_upsert *u, size_t row)
 {
     struct sql_context *c = u->execution->context;
     struct found_row found = {0};
+    size_t arbiter = 0;
     bool is_repeat = false;
     for (size_t i = 0; i < u->plan->arbiters.count && found.rows == NULL && !is_repeat; i++) {
         if (!read_key(u, row, i)) {
@@ -346,6 +386,7 @@ static bool take_keyed_row(struct sql_upsert *u, size_t row)
         }
         struct bytes key = buf_bytes(&u->key);
         struct err e;
+        arbiter = i;
         is_repeat = is_seen(u, (struct row_key){key, (int64_t)i}, hash64(key), false);
         if (!is_repeat && key_lookup_find(u->key_lookups[i], key, &found, &e) != ERR_OK) {
             return sql_fail_with(c, &e);
@@ -354,15 +395,18 @@ static bool take_keyed_row(struct sql_upsert *u, size_t row)
     if (is_repeat && u->plan->query != NULL) {
         refuse_repeat(c);
     }
-    if (is_repeat || (found.rows != NULL && u->plan->query == NULL)) {
+    if (is_repeat) {
         return !sql_failed(c);
+    }
+    if (found.rows != NULL && u->plan->query == NULL) {
+        return confirm_skip(u, arbiter, &found);
     }
     sql_arena_reset(&u->scratch);
     read_proposed(u, row);
     if (found.rows != NULL) {
         read_stored(u, &found);
         if (!evaluate(u)) {
-            return !sql_failed(c);
+            return confirm_skip(u, arbiter, &found);
         }
     }
     remember_keys(u, row);
@@ -379,8 +423,35 @@ static void open_keys(struct sql_upsert *u)
         u->keys[i] = key_fields_of(u->table, arbiters.items[i]);
         u->key_lookups[i] = key_lookup_open(x->view, u->table, &u->keys[i]);
         key_lookup_set_stop(u->key_lookups[i], sql_scan_stop(x->context));
-        x->transaction->statement->upsert = u->plan;
         x->transaction->statement->upsert_index = tsdb_view_index(x->view);
+    }
+    x->transaction->statement->upsert = u->plan;
+}
+
+static void open_present(struct sql_upsert *u)
+{
+    struct sql_execution *x = u->execution;
+    struct sql_transaction *t = x->transaction;
+    uint32_t count = u->plan->arbiters.count;
+    if (count == 0 || t->statement->has_new_snapshot ||
+        !sql_transaction_see_present(t, x->context, SQL_ALL_COMMITS) || t->present == NULL) {
+        return;
+    }
+    struct tsdb_view *view = sql_transaction_present_view(t, x->context);
+    if (view == NULL) {
+        return;
+    }
+    const struct table *table = catalog_table_of_id(sql_view_catalog(view), u->table->id);
+    if (table == NULL || table->version != u->table->version) {
+        sql_transaction_release(t, view);
+        (void)sql_transaction_ask_rerun(t, x->context, "a table of the statement was altered");
+        return;
+    }
+    u->present = view;
+    u->present_lookups = sql_new(x->arena, count, sizeof(struct key_lookup *));
+    for (uint32_t i = 0; i < count; i++) {
+        u->present_lookups[i] = key_lookup_open(view, table, &u->keys[i]);
+        key_lookup_set_stop(u->present_lookups[i], sql_scan_stop(x->context));
     }
 }
 
@@ -453,6 +524,7 @@ struct sql_upsert *sql_upsert_open(struct sql_execution *x, const struct sql_con
     u->scratch.context = x->context;
     make_rows(u);
     open_keys(u);
+    open_present(u);
     sql_row_writer_divert(proposed, take_request, u);
     return u;
 }
@@ -467,6 +539,10 @@ uint64_t sql_upsert_close(struct sql_upsert *u)
     row_lookup_close(u->lookup);
     for (uint32_t i = 0; i < u->plan->arbiters.count; i++) {
         key_lookup_close(u->key_lookups[i]);
+        key_lookup_close(u->present != NULL ? u->present_lookups[i] : NULL);
+    }
+    if (u->present != NULL) {
+        sql_transaction_release(u->execution->transaction, u->present);
     }
     buf_deinit(&u->key);
     write_batch_deinit(&u->batch);

@@ -4,7 +4,10 @@
  * Under READ COMMITTED each statement gets a new snapshot, until one reads a replacing table. Those
  * take no locks, so a transaction that copies their rows and then deletes them needs one snapshot.
  *
- * The overlay catches up only when a statement asks for a view, so a transaction that only writes
+ * Keys must hold among the rows of now. So a transaction whose snapshot has to stay also keeps a
+ * newer view, the present, with an overlay of its own. No query reads it.
+ *
+ * An overlay catches up only when a statement asks for a view, so a transaction that only writes
  * has none. An overlay that a suspended portal still reads must not change. The next statement then
  * gets a new one. */
 #include "base/check.h"
@@ -42,10 +45,32 @@ static void unref_reading(struct sql_transaction *t, struct sql_reading *r)
     }
 }
 
+static void drop_reading(struct sql_transaction *t, struct sql_reading **r)
+{
+    unref_reading(t, *r);
+    *r = NULL;
+}
+
 void sql_transaction_drop_overlay(struct sql_transaction *t)
 {
-    unref_reading(t, t->own);
-    t->own = NULL;
+    drop_reading(t, &t->own);
+    drop_reading(t, &t->present_own);
+}
+
+void sql_transaction_rewind_overlays(struct sql_transaction *t, size_t steps_size)
+{
+    if (t->own != NULL && t->own->steps_size > steps_size) {
+        drop_reading(t, &t->own);
+    }
+    if (t->present_own != NULL && t->present_own->steps_size > steps_size) {
+        drop_reading(t, &t->present_own);
+    }
+}
+
+static void drop_present(struct sql_transaction *t)
+{
+    drop_reading(t, &t->present_own);
+    drop_reading(t, &t->present);
 }
 
 void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *catalog)
@@ -58,8 +83,8 @@ void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *cata
 void sql_transaction_drop_snapshot(struct sql_transaction *t)
 {
     sql_transaction_use_catalog(t, NULL);
-    unref_reading(t, t->snapshot);
-    t->snapshot = NULL;
+    drop_present(t);
+    drop_reading(t, &t->snapshot);
     t->is_fixed = false;
     t->is_blind = false;
     sql_transaction_show(t);
@@ -149,20 +174,20 @@ bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_conte
     if (conflicts_check_between(&search, &conflicts, &e) == ERR_OK) {
         return true;
     }
-    return conflicts ? sql_transaction_fail_conflict(t, c, &e) : sql_transaction_fail_commit(c, &e);
+    return conflicts ? sql_transaction_fail_conflict(t, c, &e)
+                     : sql_transaction_fail_commit(t, c, &e);
 }
 
-static void move_overlay(struct sql_transaction *t, struct sql_reading *to)
+/* False: there is no overlay, or it cannot move. */
+static bool move_overlay(struct sql_transaction *t, struct sql_reading *own, struct sql_reading *to)
 {
-    struct sql_reading *own = t->own;
-    if (own == NULL || own->references > 1 || t->catalog != NULL ||
-        !overlay_move(own->overlay, to->view)) {
-        sql_transaction_use_catalog(t, NULL);
-        return;
+    if (own == NULL || own->references > 1 || !overlay_move(own->overlay, to->view)) {
+        return false;
     }
     unref_reading(t, own->snapshot);
     own->snapshot = to;
     to->references++;
+    return true;
 }
 
 /* The state forgets who changed a row at each checkpoint, so the steps are checked up to there. */
@@ -170,6 +195,9 @@ bool sql_transaction_move_snapshot(struct sql_transaction *t, struct sql_context
                                    struct tsdb_view *view, bool is_checked)
 {
     struct sql_reading *before = t->snapshot;
+    if (t->statement != NULL) {
+        t->statement->has_moved = true;
+    }
     bool is_same = before != NULL && tsdb_view_index(view) <= tsdb_view_index(before->view);
     bool spans = before == NULL || conflicts_span_checkpoint(before->view, view);
     if (is_same || (spans && before != NULL && !is_checked &&
@@ -179,7 +207,10 @@ bool sql_transaction_move_snapshot(struct sql_transaction *t, struct sql_context
     }
     t->snapshot_floor = spans || is_checked ? tsdb_view_index(view) : t->snapshot_floor;
     t->snapshot = add_reading(t, view);
-    move_overlay(t, t->snapshot);
+    if (t->catalog != NULL || !move_overlay(t, t->own, t->snapshot)) {
+        sql_transaction_use_catalog(t, NULL);
+    }
+    drop_present(t);
     unref_reading(t, before);
     sql_transaction_show(t);
     return true;
@@ -200,6 +231,30 @@ static bool renew(struct sql_transaction *t, struct sql_context *c, bool stale)
 bool sql_transaction_refresh(struct sql_transaction *t, struct sql_context *c)
 {
     return renew(t, c, false);
+}
+
+/* Deferred definitions have made their catalog from the snapshot's, so it fits no newer view. */
+bool sql_transaction_see_present(struct sql_transaction *t, struct sql_context *c, uint64_t index)
+{
+    if (t->now.deferred_count > 0) {
+        drop_present(t);
+        return true;
+    }
+    struct tsdb_view *view = sql_transaction_pin_newer(t, c, index);
+    if (view == NULL || sql_transaction_may_move(t)) {
+        return view != NULL && sql_transaction_move_snapshot(t, c, view, false);
+    }
+    struct sql_reading *before = t->present;
+    if (tsdb_view_index(view) <= tsdb_view_index((before != NULL ? before : t->snapshot)->view)) {
+        t->backend->unpin(t->backend->self, view);
+        return true;
+    }
+    t->present = add_reading(t, view);
+    if (!move_overlay(t, t->present_own, t->present)) {
+        drop_reading(t, &t->present_own);
+    }
+    unref_reading(t, before);
+    return true;
 }
 
 uint64_t sql_transaction_snapshot_index(struct sql_transaction *t, struct sql_context *c)
@@ -226,25 +281,27 @@ struct catalog *sql_transaction_catalog(struct sql_transaction *t)
         sql_transaction_defined_on(t, t->catalog != NULL ? t->catalog : catalog_of(t->snapshot)));
 }
 
-static void open_overlay(struct sql_transaction *t)
+static struct sql_reading *open_overlay(struct sql_transaction *t, struct sql_reading *base,
+                                        struct catalog *catalog)
 {
     struct overlay *overlay =
-        overlay_open(t->snapshot->view, t->catalog != NULL ? t->catalog : catalog_of(t->snapshot));
-    t->own = add_reading(t, overlay_view(overlay));
-    t->own->overlay = overlay;
-    t->own->snapshot = t->snapshot;
-    t->snapshot->references++;
+        overlay_open(base->view, catalog != NULL ? catalog : catalog_of(base));
+    struct sql_reading *own = add_reading(t, overlay_view(overlay));
+    own->overlay = overlay;
+    own->snapshot = base;
+    base->references++;
+    return own;
 }
 
-static bool fail_outdated(const struct sql_transaction *t, struct sql_context *c,
-                          const struct err *e)
+static bool fail_outdated(struct sql_transaction *t, struct sql_context *c, const struct err *e)
 {
     if (t->now.rows_first) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "cannot read tables after %s of a table that this transaction changed",
                  t->deferred[0].statement);
         sql_hint(c, "Commit the transaction first.");
-    } else if (e->code == ERR_NOT_FOUND || e->code == ERR_STATE) {
+    } else if (e->code == ERR_NOT_FOUND || e->code == ERR_STATE ||
+               (e->code == ERR_INVALID && sql_transaction_has_outdated_steps(t))) {
         sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
                  "a table that this transaction changed was redefined: %s", e->text);
         sql_hint(c, "Run the transaction again.");
@@ -254,15 +311,18 @@ static bool fail_outdated(const struct sql_transaction *t, struct sql_context *c
     return false;
 }
 
-static bool update_overlay(struct sql_transaction *t, struct sql_context *c)
+/* Gives *own, the overlay on 'base', all steps. 'catalog' NULL: that of 'base'. */
+static bool update_overlay(struct sql_transaction *t, struct sql_context *c,
+                           struct sql_reading **own, struct sql_reading *base,
+                           struct catalog *catalog)
 {
-    if (t->own != NULL && t->own->steps_size < t->steps.size && t->own->references > 1) {
-        sql_transaction_drop_overlay(t);
+    if (*own != NULL && (*own)->steps_size < t->steps.size && (*own)->references > 1) {
+        drop_reading(t, own);
     }
-    if (t->own == NULL) {
-        open_overlay(t);
+    if (*own == NULL) {
+        *own = open_overlay(t, base, catalog);
     }
-    struct sql_reading *r = t->own;
+    struct sql_reading *r = *own;
     if (r->steps_size == t->steps.size) {
         return true;
     }
@@ -277,9 +337,28 @@ static bool update_overlay(struct sql_transaction *t, struct sql_context *c)
              ? sql_transaction_account(t, c, &r->accounted, overlay_size(r->overlay))
              : fail_outdated(t, c, &e));
     if (!ok) {
-        sql_transaction_drop_overlay(t);
+        drop_reading(t, own);
     }
     return ok;
+}
+
+static struct tsdb_view *view_with_changes(struct sql_transaction *t, struct sql_context *c,
+                                           struct sql_reading **own, struct sql_reading *base,
+                                           struct catalog *catalog)
+{
+    bool has_changes = t->steps.size > 0 || catalog != NULL;
+    if (has_changes && !update_overlay(t, c, own, base, catalog)) {
+        return NULL;
+    }
+    struct sql_reading *r = has_changes ? *own : base;
+    r->references++;
+    return r->view;
+}
+
+struct tsdb_view *sql_transaction_present_view(struct sql_transaction *t, struct sql_context *c)
+{
+    CHECK(t->present != NULL);
+    return view_with_changes(t, c, &t->present_own, t->present, NULL);
 }
 
 struct tsdb_view *sql_transaction_own_view(struct sql_transaction *t, struct sql_context *c)
@@ -292,13 +371,7 @@ struct tsdb_view *sql_transaction_own_view(struct sql_transaction *t, struct sql
         return NULL;
     }
     CHECK(t->snapshot != NULL);
-    bool has_changes = t->steps.size > 0 || t->catalog != NULL;
-    if (has_changes && !update_overlay(t, c)) {
-        return NULL;
-    }
-    struct sql_reading *r = has_changes ? t->own : t->snapshot;
-    r->references++;
-    return r->view;
+    return view_with_changes(t, c, &t->own, t->snapshot, t->catalog);
 }
 
 struct tsdb_view *sql_transaction_view(struct sql_transaction *t, struct sql_context *c, bool stale)

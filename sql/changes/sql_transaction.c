@@ -336,9 +336,7 @@ void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress
                            defined_count - to->defined_count == 1 ? "definition stays"
                                                                   : "definitions stay");
     }
-    if (t->own != NULL && t->own->steps_size > to->steps_size) {
-        sql_transaction_drop_overlay(t);
-    }
+    sql_transaction_rewind_overlays(t, to->steps_size);
     if (t->now.deferred_count > to->deferred_count) {
         sql_transaction_keep_deferred(t, to->deferred_count);
         sql_transaction_use_catalog(t, sql_transaction_definitions(t));

@@ -29,7 +29,12 @@ void sql_transaction_end_statement(struct sql_transaction *t)
 {
     struct sql_statement_run *s = t->statement;
     t->statement = s->outer;
-    t->is_fixed |= s->reads_replacing && t->snapshot != NULL;
+    if (s->is_action) { /* its cause can still run again, on a newer snapshot */
+        s->outer->reads_replacing |= s->reads_replacing;
+        s->outer->wants_rerun |= s->wants_rerun;
+    } else {
+        t->is_fixed |= s->reads_replacing && t->snapshot != NULL;
+    }
     index_map_deinit(&s->checks);
     sql_row_locks_close(s->row_locks);
     mem_free(s->locks);

@@ -88,13 +88,15 @@ struct sql_statement_run {
     struct sql_progress start;
     unsigned attempt;
     bool has_new_snapshot; /* it has renewed the snapshot, or was given a current one */
+    bool has_moved;        /* it has moved the snapshot at least to what this node had applied */
     bool reads_replacing;  /* the snapshot is fixed from its end on */
     bool is_final;         /* it cannot run again */
     bool wants_rerun;
     bool has_skipped; /* SKIP LOCKED has met a locked row */
     bool only_skips;  /* that is the only reason for a rerun, so it needs no newer snapshot */
-    const struct sql_conflict_plan *upsert; /* NULL: no ON CONFLICT has looked for keys */
-    uint64_t upsert_index;                  /* of the view in which it has */
+    const struct sql_conflict_plan *upsert; /* NULL: it has no ON CONFLICT */
+    uint64_t upsert_index;                  /* of the view in which it has looked for keys */
+    uint64_t actions_index;                 /* of the view of its first referential action */
     bool copies_rows;                       /* its steps store rows again that do not change */
     bool is_action;                         /* a referential action */
     bool changes_rows;                      /* it has updated or deleted single rows */
@@ -156,6 +158,9 @@ struct sql_transaction {
     struct sql_reading *readings; /* all, also those that outlive their transaction */
     struct sql_reading *snapshot; /* one reference each, or NULL */
     struct sql_reading *own;
+    struct sql_reading
+        *present; /* newer than a snapshot that has to stay; keys are checked on it */
+    struct sql_reading *present_own;
     struct catalog *catalog; /* one reference; NULL: that of the snapshot */
     uint64_t table_id_seen;  /* higher ids are of tables that deferred definitions create */
 
@@ -233,9 +238,16 @@ bool sql_transaction_move_snapshot(struct sql_transaction *t, struct sql_context
                                    struct tsdb_view *view, bool is_checked);
 /* The snapshot as it is, with the transaction's changes. Release it as any other view. */
 struct tsdb_view *sql_transaction_own_view(struct sql_transaction *t, struct sql_context *c);
+/* Takes a view as sql_transaction_pin_newer() does. It becomes the snapshot, or the present if the
+ * snapshot has to stay. */
+bool sql_transaction_see_present(struct sql_transaction *t, struct sql_context *c, uint64_t index);
+/* As sql_transaction_own_view(), for the present. There must be one. */
+struct tsdb_view *sql_transaction_present_view(struct sql_transaction *t, struct sql_context *c);
 /* Later views and plans use this catalog. Takes the reference. */
 void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *catalog);
 void sql_transaction_drop_overlay(struct sql_transaction *t);
+/* Drops the overlays that have more than that many bytes of the steps. */
+void sql_transaction_rewind_overlays(struct sql_transaction *t, size_t steps_size);
 void sql_transaction_drop_snapshot(struct sql_transaction *t);
 
 /* --- definitions.c --- */
@@ -270,6 +282,12 @@ void sql_transaction_keep_closures(struct sql_transaction *t, size_t count);
 /* If another session has closed the table, waits until it is open and asks for a rerun. */
 bool sql_transaction_await_open(struct sql_transaction *t, struct sql_context *c,
                                 const struct table *table);
+/* If another session has closed the relation, waits until it is open. False: there was no need
+ * to wait, or there is an error. */
+bool sql_transaction_await_closure(struct sql_transaction *t, struct sql_context *c,
+                                   const struct table *relation);
+/* Whether steps that are invalid now are so because another session has altered their table. */
+bool sql_transaction_has_outdated_steps(struct sql_transaction *t);
 /* After the state has refused the steps, with the error in 'c'. If one of their tables is closed, it
  * waits and returns true: propose them again. If one was altered, the error becomes a conflict. */
 bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context *c);
@@ -310,10 +328,12 @@ void sql_row_locks_close(struct sql_row_locks *r);
 
 /* --- commit.c --- */
 
-/* Both fail with 40001, the first for concurrent changes of rows, the second of definitions. */
+/* Fails with 40001, for a concurrent change of rows. */
 bool sql_transaction_fail_conflict(struct sql_transaction *t, struct sql_context *c,
                                    const struct err *e);
-bool sql_transaction_fail_commit(struct sql_context *c, const struct err *e);
+/* For steps that were refused. A concurrent change of definitions gives 40001. */
+bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *c,
+                                 const struct err *e);
 /* Proposes the steps and the deferred definitions, and drops the snapshot. */
 bool sql_transaction_propose(struct sql_transaction *t, struct sql_context *c);
 

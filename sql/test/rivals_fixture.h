@@ -51,6 +51,14 @@ UNUSED_OK static void while_a_waits(struct rivals *r, const char *text)
     r->node.while_waiting = rivals_run_other;
 }
 
+/* b runs it before the next command of a. */
+UNUSED_OK static void before_a_proposes(struct rivals *r, const char *text)
+{
+    r->meanwhile = text;
+    r->node.context = r;
+    r->node.before_proposal = rivals_run_other;
+}
+
 UNUSED_OK static void rivals_checkpoint(struct rivals *r)
 {
     EXPECT_RUN(&r->b, "CHECKPOINT", "CHECKPOINT");

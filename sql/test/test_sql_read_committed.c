@@ -167,3 +167,41 @@ TEST(sql_read_committed, a_writer_of_a_closed_time_series_table_waits_for_its_lo
     EXPECT_RUN(&r.a, "SELECT v FROM h ORDER BY ts", "0.0\n1.5");
     rivals_close(&r);
 }
+
+TEST(sql_read_committed, rows_that_a_concurrent_definition_refuses_are_a_conflict)
+{
+    static const char *const definitions[] = {
+        "ALTER v SET NOT NULL",        "ADD w int NOT NULL",
+        "ADD CHECK (v IS NOT NULL)",   "DROP COLUMN note",
+        "RENAME note TO remark",       "ALTER note TYPE varchar(2)",
+        "ALTER note TYPE int USING 1", "ADD FOREIGN KEY (k) REFERENCES p"};
+    static const char *const endings[] = {"COMMIT", "TABLE h; COMMIT",
+                                          "INSERT INTO p VALUES (4); COMMIT"};
+    static const char write[] = "INSERT INTO h (ts, v, note, k) VALUES (now(), NULL, 'long', 9)";
+    for (size_t i = 0; i < SQL_COUNT(definitions) * SQL_COUNT(endings) * 2; i++) {
+        const char *ending = endings[i / 2 % SQL_COUNT(endings)];
+        char text[128];
+        struct rivals r;
+        (void)snprintf(text, sizeof text, "ALTER TABLE h %s",
+                       definitions[i / 2 / SQL_COUNT(endings)]);
+        test_context("%zu: %s | %s", i, text, ending);
+        rivals_open(&r, "");
+        EXPECT_DONE(
+            &r.a, "CREATE TABLE h (ts timestamptz, v int, note text, k int, PRIMARY KEY (ts, k))");
+        EXPECT_DONE(&r.a, i % 2 == 0 ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE h");
+        EXPECT_DONE(&r.a, write);
+        EXPECT_DONE(&r.b, text);
+        EXPECT_CONTAINS(session_run(&r.a, ending), "ERROR 40001");
+        rivals_close(&r);
+    }
+}
+
+TEST(sql_read_committed, a_single_insert_obeys_a_definition_that_overtakes_it)
+{
+    struct rivals r;
+    rivals_open(&r, "");
+    EXPECT_DONE(&r.a, "CREATE TABLE h (ts timestamptz, v int, k int, PRIMARY KEY (ts, k))");
+    before_a_proposes(&r, "ALTER TABLE h ALTER v SET NOT NULL");
+    EXPECT_RUN(&r.a, "INSERT INTO h VALUES (now(), NULL, 1)", "ERROR 23502");
+    rivals_close(&r);
+}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checks of a transaction stand in one buffer:
  *
- *   check:  change u8 | claims u8 | relation id varint | constraint id varint | key blob
+ *   check:  change u8 | flags u8 | relation id varint | constraint id varint | key blob
  *           | claim u64 | new key blob
  *
  * A check names its constraint by id, and is void once that is dropped. */
@@ -15,11 +15,19 @@
 #include "sql/sql.h"
 #include "tsdb/query/key_lookup.h"
 
-enum { LOOKUPS_MAX = 16, CHECKS_BETWEEN_INTERRUPTIONS = 256, UPSERT_ATTEMPTS_MAX = 8 };
+enum { LOOKUPS_MAX = 16, CHECKS_BETWEEN_INTERRUPTIONS = 256, DOUBTFUL_ATTEMPTS_MAX = 8 };
+
+enum { FLAGS_OFFSET = 1 };
+
+enum entry_flag {
+    ENTRY_CLAIMS = 1 << 0,
+    ENTRY_ADAPTS = 1 << 1,   /* of an upsert or an action, which would have dealt with a rival */
+    ENTRY_DEFERRED = 1 << 2, /* its statement has not run it */
+};
 
 struct entry {
     enum sql_key_change change;
-    bool claims;
+    unsigned flags;
     uint64_t relation_id;
     uint32_t constraint_id;
     struct bytes key;
@@ -32,7 +40,7 @@ static struct entry read_entry(const struct sql_transaction *t, size_t *offset)
     struct cursor in = cursor_of(bytes_of(t->checks.data + *offset, t->checks.size - *offset));
     struct entry x;
     x.change = (enum sql_key_change)cursor_u8(&in);
-    x.claims = cursor_u8(&in) != 0;
+    x.flags = cursor_u8(&in);
     x.relation_id = cursor_varint(&in);
     x.constraint_id = (uint32_t)cursor_varint(&in);
     x.key = cursor_blob(&in);
@@ -46,14 +54,14 @@ static struct entry read_entry(const struct sql_transaction *t, size_t *offset)
 static void put_entry(struct sql_transaction *t, const struct entry *x)
 {
     buf_put_u8(&t->checks, (uint8_t)x->change);
-    buf_put_u8(&t->checks, x->claims ? 1 : 0);
+    buf_put_u8(&t->checks, (uint8_t)x->flags);
     buf_put_varint(&t->checks, x->relation_id);
     buf_put_varint(&t->checks, x->constraint_id);
     buf_put_blob(&t->checks, x->key);
     buf_put_u64(&t->checks, x->claim);
     buf_put_blob(&t->checks, x->new_key);
     t->now.checks_size = t->checks.size;
-    t->now.check_count += x->claims ? 1 : 0;
+    t->now.check_count += (x->flags & ENTRY_CLAIMS) != 0 ? 1 : 0;
 }
 
 void sql_key_checks_rewind(struct sql_transaction *t, size_t size)
@@ -128,6 +136,14 @@ static bool refuse_chain(struct sql_context *c, const struct sql_key_check *chec
     return false;
 }
 
+static enum referential_action action_of(const struct constraint *k, enum sql_key_change change)
+{
+    if (change == SQL_KEY_DELETED || change == SQL_KEY_UPDATED) {
+        return change == SQL_KEY_DELETED ? k->on_delete : k->on_update;
+    }
+    return REFERENCE_NO_ACTION;
+}
+
 bool sql_key_checks_note(struct sql_transaction *t, struct sql_context *c,
                          const struct sql_key_check *check, bool locks)
 {
@@ -136,8 +152,11 @@ bool sql_key_checks_note(struct sql_transaction *t, struct sql_context *c,
     uint64_t owner = is_unique ? table_relation_id(check->table) : k->parent_id;
     bool is_shared = !sql_transaction_has_created(t, owner);
     bool claims = check->change != SQL_KEY_UPDATED_TO && !key_is_series_and_time(check->table, k);
+    bool adapts = t->statement->upsert != NULL || t->statement->is_action ||
+                  action_of(k, check->change) >= REFERENCE_CASCADE;
     const struct entry x = {check->change,
-                            is_shared && claims,
+                            (is_shared && claims ? ENTRY_CLAIMS : 0U) |
+                                (adapts ? ENTRY_ADAPTS : 0U),
                             table_relation_id(check->table),
                             k->id,
                             check->key,
@@ -167,7 +186,7 @@ void sql_key_checks_put_claims(const struct sql_transaction *t, struct buf *step
     struct buf shared = {0};
     for (size_t offset = 0; offset < t->checks.size;) {
         struct entry x = read_entry(t, &offset);
-        if (x.claims) {
+        if ((x.flags & ENTRY_CLAIMS) != 0) {
             buf_put_u64(x.change == SQL_KEY_REFERRED ? &shared : &exclusive, x.claim);
         }
     }
@@ -200,6 +219,7 @@ struct checker {
     struct sql_transaction *transaction;
     struct sql_context *context;
     struct catalog *catalog;
+    bool reads_present;     /* and not the snapshot */
     struct tsdb_view *view; /* with the transaction's changes; NULL: not needed so far */
     struct resolved resolved[LOOKUPS_MAX];
     size_t resolved_total;
@@ -209,6 +229,16 @@ static void close_lookups(struct resolved *r)
 {
     key_lookup_close(r->lookup);
     key_lookup_close(r->parent_lookup);
+}
+
+static void close_checker(struct checker *k)
+{
+    for (size_t i = 0; i < k->resolved_total && i < LOOKUPS_MAX; i++) {
+        close_lookups(&k->resolved[i]);
+    }
+    if (k->view != NULL) {
+        sql_transaction_release(k->transaction, k->view);
+    }
 }
 
 static struct resolved *resolve(struct checker *k, const struct entry *x)
@@ -236,10 +266,13 @@ static struct key_lookup *open_lookup(struct checker *k, uint64_t relation_id, u
 {
     struct sql_transaction *t = k->transaction;
     const struct table *table = catalog_relation(k->catalog, relation_id);
-    const struct tsdb_view *view = t->snapshot->view;
+    const struct tsdb_view *view = (k->reads_present ? t->present : t->snapshot)->view;
     if (table == NULL || !table_has_row_ids(table) || t->now.has_ordinary_rows ||
         t->definitions.size > 0 || t->catalog != NULL) {
-        k->view = k->view != NULL ? k->view : sql_transaction_own_view(t, k->context);
+        if (k->view == NULL) {
+            k->view = k->reads_present ? sql_transaction_present_view(t, k->context)
+                                       : sql_transaction_own_view(t, k->context);
+        }
         view = k->view;
     }
     table = view != NULL ? catalog_relation(sql_view_catalog(view), relation_id) : NULL;
@@ -265,8 +298,9 @@ static bool has_row(struct checker *k, struct key_lookup *lookup, struct bytes k
 }
 
 /* 'restricts': another row of the parent may not stand in for the one that had the key. */
-static bool holds(struct checker *k, struct resolved *r, const struct entry *x, bool restricts)
+static bool holds(struct checker *k, const struct entry *x, bool restricts)
 {
+    struct resolved *r = resolve(k, x);
     const struct constraint *constraint = r->constraint;
     if (x->change != SQL_KEY_ADDED && !restricts) {
         r->parent_lookup =
@@ -290,15 +324,7 @@ static bool holds(struct checker *k, struct resolved *r, const struct entry *x, 
     return !repeats;
 }
 
-static enum referential_action action_of(const struct constraint *k, enum sql_key_change change)
-{
-    if (change == SQL_KEY_DELETED || change == SQL_KEY_UPDATED) {
-        return change == SQL_KEY_DELETED ? k->on_delete : k->on_update;
-    }
-    return REFERENCE_NO_ACTION;
-}
-
-enum selection { NEW_CHECKS, NO_LONGER_DEFERRED, DEFERRABLE_CHECKS, ALL_CHECKS, NEW_ARBITERS };
+enum selection { NEW_CHECKS, NO_LONGER_DEFERRED, DEFERRED_CHECKS, ALL_CHECKS, NEW_ARBITERS };
 
 static bool is_arbiter(const struct sql_conflict_plan *upsert, const struct entry *x)
 {
@@ -315,50 +341,103 @@ static bool is_selected(const struct sql_transaction *t, const struct entry *x,
     if (selection == NEW_ARBITERS) {
         return is_arbiter(t->statement->upsert, x);
     }
-    return x->change != SQL_KEY_ADDED || selection == NEW_CHECKS || selection == ALL_CHECKS;
+    return selection == NEW_CHECKS || selection == ALL_CHECKS || (x->flags & ENTRY_DEFERRED) != 0;
 }
 
-static void run_check(struct checker *k, const struct entry *x, enum selection selection)
+/* One run of a selection of the checks. */
+struct pass {
+    enum selection selection;
+    bool is_repeatable;
+    struct checker now;
+    struct checker past; /* of the snapshot; used only if 'now' reads the present */
+};
+
+/* Whether a child may have come while the actions took their locks. SET DEFAULT can also restore
+ * the key by itself, so it is not tried for ever. */
+static bool has_missed_child(const struct sql_transaction *t, enum referential_action action)
 {
-    struct sql_transaction *t = k->transaction;
-    struct resolved *r = resolve(k, x);
+    const struct sql_statement_run *s = t->statement;
+    return action >= REFERENCE_CASCADE && s->actions_index < tsdb_view_index(t->snapshot->view) &&
+           (action != REFERENCE_SET_DEFAULT || s->attempt < DOUBTFUL_ATTEMPTS_MAX);
+}
+
+/* A violation is a rival's doing if the check has held before: on the snapshot, or in its statement
+ * when the commit repeats it. An upsert or an action would have had another result with the rival's
+ * rows, so that is a conflict. Any other statement would have failed, so it keeps the violation.
+ * As in PostgreSQL, a parent that goes after the snapshot of REPEATABLE READ is a conflict too. */
+static void fail_check(struct pass *p, const struct entry *x, bool has_held)
+{
+    struct sql_transaction *t = p->now.transaction;
+    struct sql_context *c = p->now.context;
+    const struct resolved *r = resolve(&p->now, x);
+    bool adapts = (x->flags & ENTRY_ADAPTS) != 0;
+    bool has_lost_parent = p->is_repeatable && x->change == SQL_KEY_REFERRED;
+    if ((adapts && p->selection == ALL_CHECKS) || (has_held && (adapts || has_lost_parent)) ||
+        (p->selection == NEW_CHECKS && has_missed_child(t, action_of(r->constraint, x->change)))) {
+        struct err e;
+        (void)err_set(&e, ERR_STATE,
+                      "a concurrent transaction has changed the same key of constraint \"%s\"",
+                      r->constraint->name);
+        (void)sql_transaction_ask_rerun(t, c, e.text);
+        return;
+    }
+    if (has_held && t->statement != NULL) { /* its query may yield other rows on a new snapshot */
+        t->statement->wants_rerun = true;
+    }
+    sql_fail_key(c, p->now.catalog,
+                 &(struct sql_key_check){x->change, r->table, r->constraint, x->key, {0}});
+}
+
+static void run_check(struct pass *p, const struct entry *x, size_t offset)
+{
+    struct sql_transaction *t = p->now.transaction;
+    const struct resolved *r = resolve(&p->now, x);
     if (r->constraint == NULL || x->change == SQL_KEY_UPDATED_TO) {
         return;
     }
     enum referential_action action = action_of(r->constraint, x->change);
     bool is_deferrable = r->constraint->is_deferrable && action == REFERENCE_NO_ACTION;
-    if (selection <= NO_LONGER_DEFERRED && is_deferrable &&
+    if (p->selection <= NO_LONGER_DEFERRED && is_deferrable &&
         sql_constraint_is_deferred(t, r->table, r->constraint)) {
+        t->checks.data[offset + FLAGS_OFFSET] |= ENTRY_DEFERRED;
         t->now.has_deferred_checks = true;
         return;
     }
-    bool restricts = selection == NEW_CHECKS && action == REFERENCE_RESTRICT;
-    if (!holds(k, r, x, restricts)) {
-        sql_fail_key(k->context, k->catalog,
-                     &(struct sql_key_check){x->change, r->table, r->constraint, x->key, {0}});
+    bool restricts = p->selection == NEW_CHECKS && action == REFERENCE_RESTRICT;
+    bool has_past = p->now.reads_present;
+    if (!holds(&p->now, x, restricts)) {
+        fail_check(p, x, has_past && holds(&p->past, x, restricts));
+    } else if (has_past && p->is_repeatable && x->change == SQL_KEY_REFERRED &&
+               !holds(&p->past, x, restricts)) {
+        fail_check(p, x, false); /* the transaction must see the parent */
     }
 }
 
 static bool run_checks(struct sql_transaction *t, struct sql_context *c, enum selection selection)
 {
-    struct checker k = {.transaction = t, .context = c, .catalog = sql_transaction_catalog(t)};
+    struct catalog *catalog = sql_transaction_catalog(t);
+    struct pass p = {.selection = selection,
+                     .is_repeatable = t->present != NULL &&
+                                      strcmp(sql_transaction_isolation(t), "repeatable read") == 0,
+                     .now = {.transaction = t,
+                             .context = c,
+                             .catalog = catalog,
+                             .reads_present = t->present != NULL},
+                     .past = {.transaction = t, .context = c, .catalog = catalog}};
     size_t offset = selection == NEW_CHECKS || selection == NEW_ARBITERS ? t->now.checks_done : 0;
     for (size_t count = 1; offset < t->checks.size && !sql_failed(c); count++) {
+        size_t start = offset;
         struct entry x = read_entry(t, &offset);
         if (is_selected(t, &x, selection)) {
-            run_check(&k, &x, selection);
+            run_check(&p, &x, start);
         }
         if (count % CHECKS_BETWEEN_INTERRUPTIONS == 0) {
             (void)sql_continue(c);
         }
     }
-    for (size_t i = 0; i < k.resolved_total && i < LOOKUPS_MAX; i++) {
-        close_lookups(&k.resolved[i]);
-    }
-    if (k.view != NULL) {
-        sql_transaction_release(t, k.view);
-    }
-    catalog_unref(k.catalog);
+    close_checker(&p.now);
+    close_checker(&p.past);
+    catalog_unref(catalog);
     if (!sql_failed(c) && (t->checked_index == 0 || selection == ALL_CHECKS)) {
         t->checked_index = tsdb_view_index(t->snapshot->view);
     }
@@ -371,21 +450,28 @@ static bool is_violation(const struct sql_context *c)
            sqlstate_is(c->error.state, SQLSTATE_FOREIGN_KEY_VIOLATION);
 }
 
-/* The snapshot may lack a commit that took no key lock, so a violation is confirmed on a new one. */
+/* What this node has applied includes the commits of all earlier holders of the key locks. It may
+ * lack a commit that took none, so a violation is confirmed on a view of all commits. */
 static bool run_confirmed(struct sql_transaction *t, struct sql_context *c,
                           enum selection selection)
 {
-    if (run_checks(t, c, selection) || !is_violation(c) || !sql_transaction_may_move(t)) {
+    const struct sql_statement_run *s = t->statement;
+    bool is_recent = s != NULL && s->has_moved && sql_transaction_may_move(t);
+    if (!is_recent && !sql_transaction_see_present(t, c, 0)) {
+        return false;
+    }
+    if (run_checks(t, c, selection) || !is_violation(c)) {
         return !sql_failed(c);
     }
     c->error = (struct sql_error){0};
-    return sql_transaction_refresh(t, c) && run_checks(t, c, selection);
+    return sql_transaction_see_present(t, c, SQL_ALL_COMMITS) && run_checks(t, c, selection);
 }
 
 /* Each action is a statement, which may note further checks. */
 static bool run_actions(struct sql_transaction *t, struct sql_context *c)
 {
     struct buf keys = {0};
+    t->statement->actions_index = tsdb_view_index(t->snapshot->view);
     for (size_t offset = t->now.checks_done; offset < t->checks.size && !sql_failed(c);) {
         struct entry x = read_entry(t, &offset);
         if (x.change != SQL_KEY_DELETED && x.change != SQL_KEY_UPDATED) {
@@ -424,8 +510,8 @@ static bool need_snapshot(struct sql_transaction *t, struct sql_context *c)
 static bool has_missed_conflict(struct sql_transaction *t, struct sql_context *c)
 {
     const struct sql_statement_run *s = t->statement;
-    if (s->upsert == NULL || t->snapshot == NULL || s->attempt >= UPSERT_ATTEMPTS_MAX ||
-        s->upsert_index >= tsdb_view_index(t->snapshot->view) ||
+    if (s->upsert == NULL || t->snapshot == NULL || s->attempt >= DOUBTFUL_ATTEMPTS_MAX ||
+        s->upsert_index >= tsdb_view_index((t->present != NULL ? t->present : t->snapshot)->view) ||
         !sqlstate_is(c->error.state, SQLSTATE_UNIQUE_VIOLATION)) {
         return false;
     }
@@ -456,7 +542,7 @@ bool sql_key_checks_run_new(struct sql_transaction *t, struct sql_context *c)
 bool sql_key_checks_run_deferred(struct sql_transaction *t, struct sql_context *c, bool of_all)
 {
     return !t->now.has_deferred_checks ||
-           run_confirmed(t, c, of_all ? DEFERRABLE_CHECKS : NO_LONGER_DEFERRED);
+           run_confirmed(t, c, of_all ? DEFERRED_CHECKS : NO_LONGER_DEFERRED);
 }
 
 bool sql_key_checks_repeat(struct sql_transaction *t, struct sql_context *c)

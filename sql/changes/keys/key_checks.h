@@ -2,7 +2,7 @@
 /* Enforces unique keys and foreign keys.
  *
  * A statement notes the keys that its rows add and remove. When it has its locks, each key is checked
- * by reading the transaction's view:
+ * by reading the newest rows with the transaction's changes, even if its snapshot has to stay:
  *
  *   unique key    at most one row has it
  *   foreign key   if no row of the parent has it, no row of the child has it

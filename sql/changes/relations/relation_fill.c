@@ -88,7 +88,7 @@ static bool commit_slices(struct fill *f)
         }
         if (x->backend->propose(x->backend->self, COMMAND_TRANSACTION, buf_bytes(&steps), &result,
                                 &e) != ERR_OK) {
-            (void)sql_transaction_fail_commit(x->context, &e);
+            (void)sql_transaction_fail_commit(x->transaction, x->context, &e);
         }
         buf_reset(&steps);
     }
