@@ -63,10 +63,16 @@ bool sql_relation_truncate(struct sql_execution *x, const struct table *t);
 
 /* --- sequences. These may be called under a guard. --- */
 
-/* Draws from 1 to 'count' values, which follow *first by the increment. Returns their number.
- * 2200H: the sequence has reached its end. */
-uint64_t sql_sequence_draw(struct sql_transaction *t, struct sql_context *c,
-                           const struct table *sequence, uint64_t count, int64_t *first);
+struct sql_drawn {
+    int64_t first;
+    int64_t increment; /* another session may have altered that of the caller's definition */
+    uint64_t count;
+};
+
+/* Draws from 1 to 'count' values. 2200H: the sequence has reached its end. This call and the next
+ * wait for a transaction that has restarted the sequence or changed its options. */
+bool sql_sequence_draw(struct sql_transaction *t, struct sql_context *c,
+                       const struct table *sequence, uint64_t count, struct sql_drawn *out);
 /* As setval(). With 'restarts' as ALTER SEQUENCE RESTART: only the commit makes it public. */
 bool sql_sequence_set(struct sql_transaction *t, struct sql_context *c,
                       const struct table *sequence, struct counter counter, bool restarts);

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Row ids and the values of sequences. They are drawn through the log, so no two nodes get the same,
  * and a rollback does not return them. The transaction itself counts for a relation that it has
- * created or restarted, and its commit publishes those counters. */
+ * created or restarted, and its commit publishes those counters. It closes a sequence of others
+ * first, so their draws wait for its end. */
 #include <inttypes.h>
 
 #include "base/mem.h"
 #include "sql/access/sql_rights.h"
 #include "sql/changes/sql_relations.h"
 #include "sql/changes/transaction_state.h"
+#include "sql/core/sql_guard.h"
 #include "sql/session/sql_row_ids.h"
 #include "sql/sql.h"
 #include "tsdb/view.h"
+
+enum { ATTEMPTS_MAX = 1000 }; /* each but the first follows an ALTER SEQUENCE of another session */
 
 static struct sql_own_counter *find_own(const struct sql_transaction *t, uint64_t table_id)
 {
@@ -52,6 +56,27 @@ static bool sequence_options_equal(const struct sequence_options *a,
            a->cycles == b->cycles;
 }
 
+/* NULL: no table owns the sequence. */
+static const struct table *owner_of(const struct sql_context *c, const struct table *sequence)
+{
+    const struct declarations *d = &sequence->declared;
+    return d->dependency_count > 0 ? catalog_relation(c->catalog, d->dependencies[0].relation_id)
+                                   : NULL;
+}
+
+/* The right on the owning table admits it too. */
+static bool close_sequence(struct sql_transaction *t, struct sql_context *c,
+                           const struct table *sequence)
+{
+    const struct table *before = t->statement->parent;
+    if ((sql_rights_on(c->settings, sequence->database, sequence->name) & ACCESS_DEFINE) == 0) {
+        t->statement->parent = owner_of(c, sequence);
+    }
+    bool ok = sql_transaction_close_table(t, c, sequence);
+    t->statement->parent = before;
+    return ok;
+}
+
 bool sql_transaction_follow_sequence(struct sql_transaction *t, struct sql_context *c,
                                      const struct table *before, const struct table *after)
 {
@@ -59,7 +84,7 @@ bool sql_transaction_follow_sequence(struct sql_transaction *t, struct sql_conte
         sequence_options_equal(&before->declared.sequence, &after->declared.sequence)) {
         return true;
     }
-    if (!sql_transaction_close_table(t, c, before)) {
+    if (!close_sequence(t, c, before)) {
         return false;
     }
     struct tsdb_view *now = sql_transaction_pin_newer(t, c, 0);
@@ -132,59 +157,114 @@ uint64_t sql_transaction_take_row_ids(struct sql_transaction *t, struct sql_cont
 
 /* --- sequences --- */
 
-static uint64_t fail_at_end(struct sql_context *c, const struct table *sequence)
+static bool fail_at_end(struct sql_context *c, const struct table *sequence)
 {
     const struct sequence_options *s = &sequence->declared.sequence;
     sql_fail(c, SQLSTATE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED,
              "nextval: reached %s value of sequence \"%s\" (%" PRId64 ")",
              s->increment > 0 ? "maximum" : "minimum", sequence->name,
              s->increment > 0 ? s->maximum : s->minimum);
-    return 0;
+    return false;
 }
 
-/* A command for the sequence as others know it. The transaction may have altered its own copy. */
-static enum err_code control_sequence(struct sql_transaction *t, const struct sql_context *c,
-                                      const struct table *sequence, struct table_control k,
-                                      struct tsdb_result *result, struct err *e)
+/* A command for the counter of a sequence. */
+struct sequence_call {
+    struct table_control control;
+    struct sql_drawn *drawn; /* the result of a draw */
+};
+
+/* For the sequence as others know it. False without an error: that has changed, or was closed. */
+static bool try_control(struct sql_transaction *t, struct sql_context *c,
+                        const struct table *shared, struct sequence_call *call, struct err *e)
 {
-    const struct declarations *d = &sequence->declared;
-    const struct table *owner = d->dependency_count > 0
-                                    ? catalog_relation(c->catalog, d->dependencies[0].relation_id)
-                                    : NULL;
-    struct catalog *applied = t->backend->catalog(t->backend->self);
-    const struct table *shared = catalog_table_of_id(applied, sequence->id);
-    bool is_alike =
-        shared != NULL && sequence_options_equal(&shared->declared.sequence, &d->sequence);
+    struct table_control *k = &call->control;
+    const struct sequence_options *s = &shared->declared.sequence;
+    if (k->action == CONTROL_SET_COUNTER && (k->value < s->minimum || k->value > s->maximum)) {
+        return sql_transaction_ask_rerun(t, c, "the bounds of the sequence were altered");
+    }
+    struct tsdb_result result;
+    k->table_version = shared->version;
+    enum err_code code = sql_transaction_control(t, k, &result, e);
+    if (code == ERR_OK && k->action == CONTROL_DRAW) {
+        struct counter from = {(int64_t)result.rows, false};
+        call->drawn->count = counter_draw(&from, shared, k->count, &call->drawn->first);
+        call->drawn->increment = s->increment;
+    } else if (code == ERR_RANGE) {
+        (void)fail_at_end(c, shared);
+    } else if (code != ERR_OK && code != ERR_STATE && code != ERR_FULL) {
+        sql_fail_with(c, e);
+    }
+    return code == ERR_OK;
+}
+
+static bool catch_up(struct sql_transaction *t, struct sql_context *c)
+{
+    struct tsdb_view *view = sql_transaction_pin_newer(t, c, SQL_ALL_COMMITS);
+    if (view != NULL) {
+        t->backend->unpin(t->backend->self, view);
+    }
+    return view != NULL;
+}
+
+/* A sequence is not part of a snapshot, so the command follows the definition that this node has
+ * applied, and takes no lock. Only a refusal costs more. The node then catches up, waits for the
+ * session that has closed the sequence, and tries again with what that one has left. */
+static bool repeat_control(struct sql_transaction *t, struct sql_context *c,
+                           struct sequence_call *call)
+{
+    struct catalog *refused = NULL; /* under which the last command was made */
+    struct err e = {0};
+    bool is_done = false;
+    for (unsigned attempt = 0; !is_done && !sql_failed(c); attempt++) {
+        struct catalog *applied = t->backend->catalog(t->backend->self);
+        const struct table *shared = catalog_table_of_id(applied, call->control.table_id);
+        if (shared == NULL || attempt == ATTEMPTS_MAX) {
+            (void)sql_transaction_ask_rerun(t, c, "the sequence was altered or dropped");
+        } else if (sql_transaction_await_closure(t, c, shared) || sql_failed(c)) {
+            /* The next round reads the definition again. */
+        } else if (applied == refused) {
+            (void)fail_control(t, c, &e);
+        } else {
+            catalog_unref(refused);
+            refused = catalog_ref(applied);
+            is_done = try_control(t, c, shared, call, &e);
+            (void)(is_done || sql_failed(c) || catch_up(t, c));
+        }
+        catalog_unref(applied);
+    }
+    catalog_unref(refused);
+    return is_done;
+}
+
+static bool control_sequence(struct sql_transaction *t, struct sql_context *c,
+                             const struct table *sequence, struct sequence_call *call)
+{
+    const struct table *owner = owner_of(c, sequence);
+    struct table_control *k = &call->control;
     bool by_owner =
-        owner != NULL && k.action == CONTROL_DRAW &&
+        owner != NULL && k->action == CONTROL_DRAW &&
         sql_rights_on(c->settings, owner->database, owner->name) != 0 &&
         (sql_rights_on(c->settings, sequence->database, sequence->name) & ACCESS_UPDATE) == 0;
-    k.database = bytes_str(sequence->database);
-    k.table = bytes_str(by_owner ? owner->name : sequence->name);
-    k.table_id = sequence->id;
-    k.table_version = is_alike ? shared->version : sequence->version;
-    catalog_unref(applied);
-    return sql_transaction_control(t, &k, result, e);
+    k->database = bytes_str(sequence->database);
+    k->table = bytes_str(by_owner ? owner->name : sequence->name);
+    k->table_id = sequence->id;
+    bool was_paused = sql_guard_pause();
+    bool ok = repeat_control(t, c, call);
+    sql_guard_resume(was_paused);
+    return ok;
 }
 
-uint64_t sql_sequence_draw(struct sql_transaction *t, struct sql_context *c,
-                           const struct table *sequence, uint64_t count, int64_t *first)
+bool sql_sequence_draw(struct sql_transaction *t, struct sql_context *c,
+                       const struct table *sequence, uint64_t count, struct sql_drawn *out)
 {
     struct sql_own_counter *own = find_own(t, sequence->id);
     if (own != NULL) {
-        uint64_t drawn = counter_draw(&own->counter, sequence, count, first);
-        return drawn > 0 ? drawn : fail_at_end(c, sequence);
+        out->count = counter_draw(&own->counter, sequence, count, &out->first);
+        out->increment = sequence->declared.sequence.increment;
+        return out->count > 0 || fail_at_end(c, sequence);
     }
-    struct tsdb_result result;
-    struct err e;
-    enum err_code code = control_sequence(
-        t, c, sequence, (struct table_control){.action = CONTROL_DRAW, .count = count}, &result,
-        &e);
-    if (code != ERR_OK) {
-        return code == ERR_RANGE ? fail_at_end(c, sequence) : fail_control(t, c, &e);
-    }
-    struct counter from = {(int64_t)result.rows, false};
-    return counter_draw(&from, sequence, count, first);
+    struct sequence_call call = {{.action = CONTROL_DRAW, .count = count}, out};
+    return control_sequence(t, c, sequence, &call);
 }
 
 bool sql_sequence_set(struct sql_transaction *t, struct sql_context *c,
@@ -192,6 +272,9 @@ bool sql_sequence_set(struct sql_transaction *t, struct sql_context *c,
 {
     struct sql_own_counter *own = find_own(t, sequence->id);
     if (restarts) {
+        if (own == NULL && !close_sequence(t, c, sequence)) {
+            return false;
+        }
         add_own(t, sequence, counter, own != NULL && own->is_new);
         return true;
     }
@@ -199,10 +282,10 @@ bool sql_sequence_set(struct sql_transaction *t, struct sql_context *c,
         own->counter = counter;
         return true;
     }
-    const struct table_control k = {
-        .action = CONTROL_SET_COUNTER, .value = counter.value, .is_used = counter.is_used};
-    struct err e;
-    return control_sequence(t, c, sequence, k, NULL, &e) == ERR_OK || fail_control(t, c, &e);
+    struct sequence_call call = {.control = {.action = CONTROL_SET_COUNTER,
+                                             .value = counter.value,
+                                             .is_used = counter.is_used}};
+    return control_sequence(t, c, sequence, &call);
 }
 
 struct counter sql_sequence_get(const struct sql_transaction *t, const struct tsdb_view *view,

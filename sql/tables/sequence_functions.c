@@ -53,14 +53,13 @@ static bool draw(struct sql_call *call, int64_t oid, size_t count, union sql_val
         return false;
     }
     for (size_t done = 0; done < count;) {
-        int64_t first = 0;
-        uint64_t drawn = sql_sequence_draw(sql_context_transaction(c), c, t, count - done, &first);
-        if (drawn == 0) {
+        struct sql_drawn drawn;
+        if (!sql_sequence_draw(sql_context_transaction(c), c, t, count - done, &drawn)) {
             return false;
         }
-        for (uint64_t i = 0; i < drawn; i++) {
+        for (uint64_t i = 0; i < drawn.count; i++) {
             results[done++].integer =
-                (int64_t)((uint64_t)first + (i * (uint64_t)t->declared.sequence.increment));
+                (int64_t)((uint64_t)drawn.first + (i * (uint64_t)drawn.increment));
         }
         sql_drawn_values_set(sql_context_drawn_values(c), table_relation_id(t),
                              results[done - 1].integer, true);

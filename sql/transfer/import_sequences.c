@@ -30,11 +30,11 @@ bool import_sequence_pass(struct sql_execution *x, const struct table *sequence,
         return true;
     }
     sql_wide count = (((sql_wide)value - now.value) / s->increment) + (now.is_used ? 0 : 1);
-    int64_t first = 0;
+    struct sql_drawn drawn;
     if (count > DRAWN_MAX) {
         return sql_sequence_set(x->transaction, x->context, sequence, (struct counter){value, true},
                                 false);
     }
     return count == 0 ||
-           sql_sequence_draw(x->transaction, x->context, sequence, (uint64_t)count, &first) > 0;
+           sql_sequence_draw(x->transaction, x->context, sequence, (uint64_t)count, &drawn);
 }
