@@ -5,6 +5,7 @@
  *   relation      the sequences that it owns            views, foreign keys of other tables
  *   column        the same; its constraints, indexes    views
  *   unique key                                          foreign keys
+ *   primary key                                         also the views whose GROUP BY needs it
  *   sequence                                            the defaults that draw from it
  *
  *   struct sql_removal r = {.x = x, .cascades = true};
