@@ -258,8 +258,10 @@ static size_t find_savepoint(struct sql_execution *x, const char *statement)
 static void run_release(struct sql_execution *x)
 {
     size_t count = find_savepoint(x, "RELEASE SAVEPOINT");
+    struct sql_transaction *t = x->transaction;
     if (count > 0) {
-        sql_transaction_keep_savepoints(x->transaction, count - 1);
+        t->now.access = t->savepoints[count - 1].progress.access; /* as in PostgreSQL */
+        sql_transaction_keep_savepoints(t, count - 1);
     }
 }
 

@@ -205,3 +205,26 @@ TEST(sql_read_committed, a_single_insert_obeys_a_definition_that_overtakes_it)
     EXPECT_RUN(&r.a, "INSERT INTO h VALUES (now(), NULL, 1)", "ERROR 23502");
     rivals_close(&r);
 }
+
+TEST(sql_read_committed, analyze_knows_the_definitions_of_its_transaction)
+{
+    struct rivals r;
+    rivals_open(&r, "");
+    EXPECT_DONE(&r.a, "BEGIN; CREATE TABLE added AS SELECT 1 AS n; ALTER TABLE p RENAME TO q;"
+                      "ALTER TABLE c ADD w serial");
+    EXPECT_RUN(&r.a, "ANALYZE added; ANALYZE added, q, c (w); ANALYZE; COMMIT",
+               "ANALYZE\nANALYZE\nANALYZE\nCOMMIT");
+    EXPECT_RUN(&r.a, "SELECT reltuples FROM pg_class WHERE relname = 'q'", "3");
+    EXPECT_RUN(&r.a, "BEGIN; DROP TABLE added; ANALYZE added", "BEGIN\nDROP TABLE\nERROR 42P01");
+    rivals_close(&r);
+}
+
+TEST(sql_read_committed, read_only_ends_with_the_savepoint_after_which_it_was_set)
+{
+    struct rivals r;
+    rivals_open(&r, "");
+    EXPECT_DONE(&r.a, "BEGIN; SAVEPOINT a; SET TRANSACTION READ ONLY; SAVEPOINT b; RELEASE b");
+    EXPECT_RUN(&r.a, "SHOW transaction_read_only; RELEASE a; DELETE FROM c",
+               "on\nRELEASE\nDELETE 1");
+    rivals_close(&r);
+}

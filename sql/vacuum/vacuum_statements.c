@@ -194,6 +194,16 @@ static void add_visit(struct sql_execution *x, const struct tsdb_view *view, con
     sql_list_add(x->arena, visits, visit);
 }
 
+/* A table that the transaction has created or rewritten has no committed rows to count. */
+static void add_named_visit(struct sql_execution *x, const struct tsdb_view *view,
+                            const struct table *named, struct sql_list *visits)
+{
+    const struct table *committed = catalog_table_of_id(view->version->catalog, named->id);
+    if (committed != NULL && !committed->declared.is_filling) {
+        add_visit(x, view, committed, visits);
+    }
+}
+
 static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_view *view)
 {
     const struct vacuum_tree *v = x->tree;
@@ -211,6 +221,9 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
         add_visit(x, view, k.stored, &visits);
     }
+    struct catalog *own =
+        catalog_ref(sql_transaction_defined_on(x->transaction, view->version->catalog));
+    x->context->catalog = own;
     for (uint32_t i = 0; i < v->tables.count; i++) {
         struct sql_targets all;
         struct sql_table_name name = *(const struct sql_table_name *)v->tables.items[i];
@@ -221,10 +234,11 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
             sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                                "skipping \"%s\", which is not a table", name.name);
         } else if (!is_catalog && sql_targets_bind(x->arena, name, (struct sql_list){0}, &all)) {
-            add_visit(x, view, all.table, &visits);
+            add_named_visit(x, view, all.table, &visits);
         }
     }
     x->context->catalog = bound;
+    catalog_unref(own);
     return visits;
 }
 
@@ -410,8 +424,8 @@ static void run(struct sql_execution *x)
     }
     struct sql_list visits = list_visits(x, view);
     x->backend->unpin(x->backend->self, view);
-    bool only_catalogs = v->tables.count > 0 && visits.count == 0;
-    uint64_t index = sql_failed(x->context) || only_catalogs ? 0 : propose(x, visits);
+    bool has_no_work = v->tables.count > 0 && visits.count == 0;
+    uint64_t index = sql_failed(x->context) || has_no_work ? 0 : propose(x, visits);
     for (uint32_t i = 0; index != 0 && v->verbose && v->order.analyzes && i < visits.count; i++) {
         const struct visit *visit = visits.items[i];
         sql_session_notice(x->session, "INFO", SQLSTATE_SUCCESSFUL_COMPLETION,
