@@ -271,7 +271,7 @@ static void declare_key(struct table_draft *d)
         k.kind = field.not_null || i == 0 ? k.kind : CONSTRAINT_UNIQUE;
     }
     if (set_constraint_fields(d->x->context, &k, names) &&
-        check_constraint_name(d->x, d->table, k.name, true)) {
+        check_index_name(d->x, d->table, k.name)) {
         table_edit_add_constraint(d->table, &k);
     }
 }

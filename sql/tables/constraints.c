@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Adds checks and unique keys to a draft. */
+#include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 
 bool constraint_lists_any(const struct constraint *k, struct sql_list fields)
@@ -103,20 +104,42 @@ bool check_constraint_fields(struct sql_context *c, const struct table *t,
            check_replacing(c, t, k);
 }
 
-bool check_constraint_name(struct sql_execution *x, const struct table *t, const char *name,
-                           bool has_index)
+static bool fail_taken(struct sql_context *c, const struct table *t, const char *name)
 {
-    const struct constraint *same = declarations_constraint_named(t, name);
-    if (has_index && (strcmp(t->name, name) == 0 || (same != NULL && constraint_has_index(same)))) {
+    return sql_fail(c, SQLSTATE_DUPLICATE_OBJECT,
+                    "constraint \"%s\" for relation \"%s\" already exists", name, t->name);
+}
+
+/* The name of an index must differ from all relations, and that of a constraint from the other
+ * constraints of its table. A primary key or a unique constraint is both. */
+bool check_name_of(struct sql_execution *x, const struct table *t, const char *name,
+                   const struct constraint *k)
+{
+    struct sql_context *c = x->context;
+    if (constraint_has_index(k) &&
+        (strcmp(t->name, name) == 0 || references_index_of(t, name) != NULL)) {
         sql_name_report_taken(x, name, false);
         return false;
     }
-    if (has_index && !sql_name_check_free(x, t->database, name, false)) {
+    if (constraint_has_index(k) && !sql_name_check_free(x, t->database, name, false)) {
         return false;
     }
-    return same == NULL ||
-           sql_fail(x->context, SQLSTATE_DUPLICATE_OBJECT,
-                    "constraint \"%s\" for relation \"%s\" already exists", name, t->name);
+    const struct constraint *same = declarations_constraint_named(t, name);
+    bool may_share = same != NULL && constraint_is_index(k) != constraint_is_index(same);
+    if (same == NULL || (may_share && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4)) {
+        return true;
+    }
+    (void)fail_taken(c, t, name);
+    if (may_share) {
+        sql_hint(c, "An index can have the name of a constraint from cluster version 4 on. Choose "
+                    "another name, or run `tidemark upgrade finalize`.");
+    }
+    return false;
+}
+
+bool check_index_name(struct sql_execution *x, const struct table *t, const char *name)
+{
+    return check_name_of(x, t, name, &(struct constraint){.kind = CONSTRAINT_INDEX});
 }
 
 const struct constraint *draft_declare(struct table_draft *d, const struct constraint *k)
@@ -126,7 +149,7 @@ const struct constraint *draft_declare(struct table_draft *d, const struct const
         sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                  "a table may have at most %d constraints and indexes", TABLE_CONSTRAINTS_MAX);
     }
-    if (sql_failed(c) || !check_constraint_name(d->x, d->table, k->name, constraint_has_index(k)) ||
+    if (sql_failed(c) || !check_name_of(d->x, d->table, k->name, k) ||
         !check_constraint_fields(c, d->table, k)) {
         return NULL;
     }
@@ -174,8 +197,8 @@ static const struct constraint *need_unique_index(const struct table_draft *d, c
 {
     struct sql_context *c = d->x->context;
     const struct table *other = NULL;
-    const struct constraint *k = declarations_constraint_named(d->table, name);
-    if (k == NULL || !constraint_has_index(k)) {
+    const struct constraint *k = references_index_of(d->table, name);
+    if (k == NULL) {
         bool exists = references_find_index(c->catalog, d->table->database, name, &other) != NULL;
         sql_fail(c, exists ? SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE : SQLSTATE_UNDEFINED_OBJECT,
                  "table \"%s\" has no index \"%s\"", d->table->name, name);
@@ -196,7 +219,10 @@ static void adopt_index(struct table_draft *d, const struct constraint_clause *c
     if (index == NULL) {
         return;
     }
-    if (strcmp(name, index->name) != 0 && check_constraint_name(d->x, d->table, name, true)) {
+    if (strcmp(name, index->name) == 0 && declarations_constraint_named(d->table, name) != index) {
+        (void)fail_taken(d->x->context, d->table, name);
+    } else if (strcmp(name, index->name) != 0 &&
+               check_name_of(d->x, d->table, name, &clause->declared)) {
         sql_notify(d->x,
                    "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"%s\" to \"%s\"",
                    index->name, name);

@@ -6,8 +6,7 @@ void rename_constraint(struct sql_execution *x, const struct table *t, const str
                        const char *name)
 {
     struct table_draft d;
-    if (table_draft_change(&d, x, t) &&
-        check_constraint_name(x, t, name, constraint_has_index(k))) {
+    if (table_draft_change(&d, x, t) && check_name_of(x, t, name, k)) {
         table_edit_constraint(d.table, k->id)->name = declarations_keep_text(d.table, name);
         table_draft_put(&d);
     }

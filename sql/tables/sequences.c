@@ -197,7 +197,7 @@ const struct table *sequence_create_for(struct table_draft *owner, struct stored
     clause.options[SEQUENCE_TYPE].is_given = true;
     clause.type = sql_stored_type_of(t, index).type;
     struct table_draft d;
-    if (!check_constraint_name(x, t, name, true) || !begin_sequence(&d, x, t->database, name)) {
+    if (!check_index_name(x, t, name) || !begin_sequence(&d, x, t->database, name)) {
         return NULL;
     }
     d.authority = t->name;

@@ -104,9 +104,11 @@ bool set_constraint_fields(struct sql_context *c, struct constraint *k, struct s
 /* Fails with 0A000 unless the kind of the table and the types of the fields allow 'k'. */
 bool check_constraint_fields(struct sql_context *c, const struct table *t,
                              const struct constraint *k);
-/* Fails if a constraint or index of that name could not be added to the table. */
-bool check_constraint_name(struct sql_execution *x, const struct table *t, const char *name,
-                           bool has_index);
+/* Fails if the table cannot have 'k', or one of its kind, under that name. */
+bool check_name_of(struct sql_execution *x, const struct table *t, const char *name,
+                   const struct constraint *k);
+/* The same for a plain index. A sequence of the table follows the same rule. */
+bool check_index_name(struct sql_execution *x, const struct table *t, const char *name);
 /* Finds no index. If there is none, fails with 42704 or, with 'if_exists', gives a notice. */
 const struct constraint *need_constraint(struct sql_execution *x, const struct table *t,
                                          const char *name, bool if_exists);

@@ -165,8 +165,10 @@ static void validate_kinds(const struct table_draft *d, const struct table *t,
                            enum constraint_kind first, enum constraint_kind last)
 {
     for (uint32_t i = 0; i < d->unproved_constraints.count && !sql_failed(d->x->context); i++) {
-        const struct constraint *k =
-            declarations_constraint_named(t, sql_name_at(d->unproved_constraints, i));
+        const char *name = sql_name_at(d->unproved_constraints, i);
+        const struct constraint *k = last <= CONSTRAINT_UNIQUE_INDEX
+                                         ? references_index_of(t, name)
+                                         : declarations_constraint_named(t, name);
         if (k != NULL && k->kind >= first && k->kind <= last && !k->is_unvalidated) {
             sql_relation_validate(d->x, t, k);
         }

@@ -123,3 +123,32 @@ TEST(indexes, comments_are_stored_with_their_objects)
     EXPECT(stored_table(&f, "t")->declared.comment == NULL);
     session_fixture_close(&f);
 }
+
+TEST(indexes, an_index_can_have_the_name_of_a_foreign_key_or_a_check_from_version_4_on)
+{
+    static const char *const cases[][2] = {
+        {"CREATE UNIQUE INDEX link ON leaf (root)", "ERROR 23505"},
+        {"CREATE INDEX link ON leaf (root)", "CREATE INDEX"},
+        {"CREATE INDEX link ON leaf (n)", "ERROR 42P07"},
+        {"ALTER TABLE leaf ADD CONSTRAINT link CHECK (n > 0)", "ERROR 42710"},
+        {"CREATE UNIQUE INDEX small ON leaf (n)", "CREATE INDEX"},
+        {"ALTER TABLE leaf ADD CONSTRAINT small CHECK (n < 2)", "ERROR 23514"},
+        {"ALTER TABLE leaf ADD CONSTRAINT small CHECK (n < 9)", "ALTER TABLE"},
+        {"ALTER TABLE leaf ADD UNIQUE USING INDEX small", "ERROR 42710"},
+        {"SELECT pg_get_indexdef('link'::regclass)",
+         "CREATE INDEX link ON public.leaf USING btree (root)"},
+        {"DROP INDEX link; INSERT INTO leaf VALUES (5, 3)", "DROP INDEX\nERROR 23503"},
+        {"ALTER TABLE leaf DROP CONSTRAINT small; INSERT INTO leaf VALUES (1, 10)",
+         "ALTER TABLE\nINSERT 0 1"},
+        {"INSERT INTO leaf VALUES (1, 10)", "ERROR 23505"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE root (id int PRIMARY KEY); INSERT INTO root VALUES (1);"
+               "CREATE TABLE leaf (root int CONSTRAINT link REFERENCES root, n int);"
+               "INSERT INTO leaf VALUES (1, 1), (1, 2)");
+    EXPECT_RUN(c, "CREATE INDEX link ON leaf (root)", "ERROR 42710");
+    EXPECT_OK(raise_cluster_version(&f.node.store, 4));
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}

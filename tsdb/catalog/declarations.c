@@ -64,14 +64,17 @@ const struct constraint *declarations_constraint(const struct table *t, uint32_t
     return NULL;
 }
 
+/* A check or a foreign key comes before an index of the same name. */
 const struct constraint *declarations_constraint_named(const struct table *t, const char *name)
 {
+    const struct constraint *found = NULL;
     for (size_t i = 0; i < t->declared.constraint_count; i++) {
-        if (strcmp(t->declared.constraints[i].name, name) == 0) {
-            return &t->declared.constraints[i];
+        const struct constraint *k = &t->declared.constraints[i];
+        if (strcmp(k->name, name) == 0 && (found == NULL || !constraint_has_index(k))) {
+            found = k;
         }
     }
-    return NULL;
+    return found;
 }
 
 static struct declared_field *field_at(const struct table *t, size_t i)
@@ -277,6 +280,15 @@ void declarations_decode(struct cursor *in, struct table *t)
 
 /* --- checking --- */
 
+/* A check or a foreign key, and an index that is no constraint. Release 0.3.0 refuses such a pair,
+ * so SQL proposes none below cluster version 4. */
+static bool may_share_name(const struct constraint *a, const struct constraint *b)
+{
+    const struct constraint *index = constraint_has_index(a) ? a : b;
+    return constraint_has_index(a) != constraint_has_index(b) &&
+           index->kind != CONSTRAINT_PRIMARY_KEY && index->kind != CONSTRAINT_UNIQUE;
+}
+
 static enum err_code check_constraint(const struct table *t, const struct constraint *k,
                                       struct err *e)
 {
@@ -286,8 +298,10 @@ static enum err_code check_constraint(const struct table *t, const struct constr
         (k->kind == CONSTRAINT_CHECK && k->text == NULL)) {
         return err_set(e, ERR_INVALID, "constraint \"%.63s\" is malformed", k->name);
     }
-    if (declarations_constraint_named(t, k->name) != k) {
-        return err_set(e, ERR_INVALID, "two constraints have the name \"%s\"", k->name);
+    for (const struct constraint *other = t->declared.constraints; other < k; other++) {
+        if (strcmp(other->name, k->name) == 0 && !may_share_name(k, other)) {
+            return err_set(e, ERR_INVALID, "two constraints have the name \"%s\"", k->name);
+        }
     }
     for (size_t i = 0; i < k->field_count; i++) {
         struct stored_index index;

@@ -225,15 +225,25 @@ bool references_next_referrer(const struct catalog *c, uint64_t relation_id, str
     return false;
 }
 
+const struct constraint *references_index_of(const struct table *t, const char *name)
+{
+    for (size_t i = 0; i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        if (constraint_has_index(k) && strcmp(k->name, name) == 0) {
+            return k;
+        }
+    }
+    return NULL;
+}
+
 const struct constraint *references_find_index(const struct catalog *c, const char *database,
                                                const char *name, const struct table **table)
 {
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         *table = catalog_table(c, i);
-        const struct constraint *k = strcmp((*table)->database, database) == 0
-                                         ? declarations_constraint_named(*table, name)
-                                         : NULL;
-        if (k != NULL && constraint_has_index(k)) {
+        const struct constraint *k =
+            strcmp((*table)->database, database) == 0 ? references_index_of(*table, name) : NULL;
+        if (k != NULL) {
             return k;
         }
     }

@@ -30,5 +30,7 @@ bool references_next_referrer(const struct catalog *c, uint64_t relation_id, str
 /* The index of that name in a database, and its table; NULL: there is none. */
 const struct constraint *references_find_index(const struct catalog *c, const char *database,
                                                const char *name, const struct table **table);
+/* The same within one table. */
+const struct constraint *references_index_of(const struct table *t, const char *name);
 
 #endif
