@@ -428,7 +428,7 @@ class Archive(unittest.TestCase):
         with self.restored(f"--archive={archive}") as restored:
             self.assertEqual(rows_of(restored), rows_of(cluster))
 
-    def test_an_old_node_reports_a_directory_that_a_new_leader_has_made_anew(self):
+    def test_a_new_leader_learns_from_an_old_node_that_the_directory_has_vanished(self):
         cluster = self.node_with_an_archive()
         archive = self.folder / "a"
         cluster.run("settings", "set", "ts.wal.wal_level", "3")
@@ -438,11 +438,14 @@ class Archive(unittest.TestCase):
         self.assertFalse(archive.exists())
         cluster.run("--timeout=60s", "node", "transfer", "n2")
         write(cluster, BATCH, BATCH)
-        await_archive(cluster)
-        cluster.wait("the report", lambda: "has changed" in cluster.nodes()["n1"]["message"])
+        cluster.psql("SELECT pg_switch_wal()")
+        cluster.wait("a failure of the new node",
+                     lambda: cluster.log_lines(1, 0, "archive-failed .* is gone"))
+        cluster.wait("the alert", lambda: metric(cluster, "tidemark_archive_failing") == 1)
         self.assertTrue(cluster.log_lines(0, 0, "archive-dir-lost"))
-        shutil.copytree(self.folder / "away", archive, dirs_exist_ok=True)
-        next(archive.glob(".cluster-*")).write_text("")
+        self.assertFalse(archive.exists())
+        (self.folder / "away").rename(archive)
+        await_archive(cluster)
         cluster.wait("no report", lambda: not any(
             "archive" in node["message"] for node in cluster.nodes().values()))
         with self.restored(f"--archive={archive}") as restored:

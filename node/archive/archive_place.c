@@ -59,6 +59,12 @@ static enum err_code locate(const struct archive_place *p, struct mark *mark, st
     return code;
 }
 
+uint64_t archive_place_id(const struct archive_place *p)
+{
+    struct mark mark = {0};
+    return p->dir[0] != '\0' && locate(p, &mark, NULL) == ERR_OK ? hash64(bytes_str(mark.path)) : 0;
+}
+
 bool archive_place_is_missed(const struct archive_place *p, const char *failure)
 {
     struct mark mark = {0};

@@ -39,7 +39,7 @@ struct archive_place {
     uint64_t node_id;
     uint64_t stored_count; /* files that the cluster has stored, here or elsewhere */
     bool leads;            /* the node leads, and its state is current */
-    bool is_missed;        /* the result of archive_place_is_missed() */
+    bool is_missed;        /* by another node; see also archive_place_is_missed() */
     bool renews;           /* the check rewrites a mark in a bucket */
 };
 
@@ -47,6 +47,8 @@ struct archive_place {
  * repeats and reports it. The caller owns it. */
 struct object_store *archive_place_open_store(const struct archive_place *p);
 
+/* The hash64() of the mark's path, by which nodes name a place to each other. 0: there is none. */
+uint64_t archive_place_id(const struct archive_place *p);
 /* Whether the cluster's recorded failure is the loss of a mark with this path. Reads no file. */
 bool archive_place_is_missed(const struct archive_place *p, const char *failure);
 /* Remembers the mark. A leader makes and marks a directory that it has never used, and logs a

@@ -8,6 +8,7 @@
 #include "io/object_url.h"
 #include "node/archive/archive_copy.h"
 #include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
 #include "tsdb/settings/settings.h"
 
 enum {
@@ -15,6 +16,7 @@ enum {
     PAUSE_MS_MAX = 30000,
     PLACE_CHECK_MS = 10 * 60 * 1000,
     PLACE_LOST_CHECK_MS = 2000,
+    PLACE_REPORTS_WAIT_MS = 5000, /* of a new leader, for the checks of the other members */
     PLACE_RENEWAL_MS = 60 * 60 * 1000,
     BACKLOG_SHARE = 2, /* of archive_keep_size, from which the status reports the backlog */
 };
@@ -38,7 +40,8 @@ struct archiver {
     uint64_t place_check_ms;     /* when the next is due; UINT64_MAX: one is running */
     uint64_t place_renewal_ms;   /* when a mark in a bucket is rewritten next */
     uint64_t place_stored_count; /* of the cluster, at the last check */
-    bool is_place_lost;          /* at the last check ... */
+    uint64_t place_term;         /* in which the last finished check began */
+    uint64_t place_lost_id;      /* not 0: the directory was lost at the last check ... */
     struct err place_loss;       /* ... for this reason */
 };
 
@@ -130,10 +133,44 @@ static void end_attempt(struct member *m, enum archive_outcome outcome, const ch
 
 /* --- the directory --- */
 
+/* NULL: that member is this node, or is not connected. */
+static const struct peer *connected_member(const struct member *m, size_t position)
+{
+    const struct peer *p = member_peer_find(m, m->configuration.servers[position].id);
+    return p != NULL && p->connected ? p : NULL;
+}
+
+static bool awaits_reports(const struct member *m)
+{
+    if (tsdb_cluster_version(m->db) < CLUSTER_VERSION_4 ||
+        m->now_ms >= m->leadership.role_ms + PLACE_REPORTS_WAIT_MS) {
+        return false;
+    }
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct peer *p = connected_member(m, i);
+        if (p != NULL && p->archive_check_term < member_hard(m)->term) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_missed_by_member(const struct member *m, uint64_t place_id)
+{
+    for (size_t i = 0; i < m->configuration.count && place_id != 0; i++) {
+        const struct peer *p = connected_member(m, i);
+        if (p != NULL && p->archive_lost_id == place_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool may_start(const struct member *m)
 {
     return m->level == NULL && !member_is_draining(m) && member_may_propose(m) &&
-           (m->state == MEMBER_STANDALONE || !member_leadership_is_behind(m)) &&
+           (m->state == MEMBER_STANDALONE ||
+            (!member_leadership_is_behind(m) && !awaits_reports(m))) &&
            !member_is_open(m, m->archiver->proposed_index);
 }
 
@@ -149,7 +186,8 @@ static struct archive_place place_of(const struct member *m, const struct archiv
                               .node_id = member_hard(m)->directory_id,
                               .stored_count = s->stats.stored_count,
                               .leads = may_start(m)};
-    p.is_missed = archive_place_is_missed(&p, s->failure);
+    p.is_missed =
+        archive_place_is_missed(&p, s->failure) || is_missed_by_member(m, archive_place_id(&p));
     return p;
 }
 
@@ -157,6 +195,7 @@ struct place_job {
     struct job job;
     struct member *member;
     struct archive_place place;
+    uint64_t term;
     bool is_lost;
     struct err err;
 };
@@ -174,10 +213,11 @@ static void done_place(struct job *job)
     struct member *m = j->member;
     if (member_job_ended(m, job)) {
         struct archiver *a = m->archiver;
-        if (j->is_lost && !a->is_place_lost) {
+        if (j->is_lost && a->place_lost_id == 0) {
             log_warn(m->log, "node", "archive-dir-lost", "reason=\"%s\"", j->err.text);
         }
-        a->is_place_lost = j->is_lost;
+        a->place_term = j->term;
+        a->place_lost_id = j->is_lost ? archive_place_id(&j->place) : 0;
         a->place_loss = j->err;
         a->place_check_ms = m->now_ms + (j->is_lost ? PLACE_LOST_CHECK_MS : PLACE_CHECK_MS);
     }
@@ -185,24 +225,34 @@ static void done_place(struct job *job)
 }
 
 /* A follower must have seen the mark, to miss it when it leads. It looks after each stored file,
- * because the leader may have made the mark for that file. */
+ * because the leader may have made the mark for that file, and in each term for the new leader. */
 static void check_place(struct member *m, const struct archive_status *s)
 {
     struct archiver *a = m->archiver;
-    bool is_due =
-        m->now_ms >= a->place_check_ms ||
-        (a->place_check_ms != UINT64_MAX && a->place_stored_count != s->stats.stored_count);
+    bool has_news =
+        a->place_stored_count != s->stats.stored_count || a->place_term != member_hard(m)->term;
+    bool is_due = m->now_ms >= a->place_check_ms || (a->place_check_ms != UINT64_MAX && has_news);
     if (!s->on || a->dir[0] == '\0' || !is_due || m->level != NULL || member_is_draining(m)) {
         return;
     }
     struct place_job *j = mem_zalloc(sizeof *j);
     j->member = m;
+    j->term = member_hard(m)->term;
     j->place = place_of(m, s);
     j->place.renews = j->place.leads && m->now_ms >= a->place_renewal_ms;
     a->place_renewal_ms = j->place.renews ? m->now_ms + PLACE_RENEWAL_MS : a->place_renewal_ms;
     a->place_check_ms = UINT64_MAX;
     a->place_stored_count = s->stats.stored_count;
     member_submit(m, &j->job, LANE_ARCHIVE, work_place, done_place);
+}
+
+void archiver_put_progress(const struct member *m, Tidemark__Peer__V1__Progress *progress)
+{
+    const struct archiver *a = m->archiver;
+    if (m->db != NULL && tsdb_cluster_version(m->db) >= CLUSTER_VERSION_4) {
+        progress->archive_check_term = a->dir[0] != '\0' ? a->place_term : member_hard(m)->term;
+        progress->archive_lost_id = a->place_lost_id;
+    }
 }
 
 /* --- starting a copy --- */
@@ -321,6 +371,12 @@ void archiver_response(struct member *m, uint64_t peer_id,
     }
 }
 
+bool archiver_is_failing(const struct member *m)
+{
+    struct archive_status s = archiver_status(m);
+    return s.failure[0] != '\0' || (s.on && m->archiver->place_lost_id != 0);
+}
+
 void archiver_message(const struct member *m, char *dst, size_t size)
 {
     struct archive_status s = archiver_status(m);
@@ -335,7 +391,7 @@ void archiver_message(const struct member *m, char *dst, size_t size)
                        " MiB (archive_keep_size) the archive gets a gap",
                        s.failure[0] != '\0' ? "is failing: " : "is too slow", s.failure,
                        s.held_size / LIMIT_MIB, keep_size / LIMIT_MIB);
-    } else if (m->archiver->is_place_lost) {
+    } else if (m->archiver->place_lost_id != 0) {
         (void)snprintf(dst, size, "%s", m->archiver->place_loss.text);
     }
 }

@@ -4,7 +4,11 @@
  * The replicated state lists the files that are due (tsdb/archive_state.h). The leader, or a
  * standalone node, copies them one at a time, the oldest first (archive_copy.h). It reports each
  * outcome in the log, so a new leader continues where the last one stopped. A file is thus stored
- * at least once, and always with the same bytes. Every node keeps the entries of unstored files. */
+ * at least once, and always with the same bytes. Every node keeps the entries of unstored files.
+ *
+ * A leader that has never seen the archive directory cannot tell whether a missing one is new or
+ * has vanished (archive_place.h). So every node checks its directory again in each term, and
+ * reports the result. From cluster version 4 on, a new leader waits briefly for these reports. */
 #ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
 #define TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
 
@@ -25,9 +29,13 @@ uint64_t archiver_deadline_ms(const struct member *m);
 void archiver_applied(struct member *m, enum command_kind kind);
 void archiver_response(struct member *m, uint64_t peer_id,
                        const Tidemark__Peer__V1__ArchiveResponse *response);
+/* Adds what this node has found at the last check of its archive directory. */
+void archiver_put_progress(const struct member *m, Tidemark__Peer__V1__Progress *progress);
 
 /* As far as this node has applied the log; zeros while it has no state. */
 struct archive_status archiver_status(const struct member *m);
+/* The cluster's last attempt to store a file has failed, or this node misses its directory. */
+bool archiver_is_failing(const struct member *m);
 /* For the status: what is wrong with the archive. Leaves 'dst' as it is if nothing is. */
 void archiver_message(const struct member *m, char *dst, size_t size);
 

@@ -534,6 +534,7 @@ void member_send_progress(struct member *m)
     progress.no_merge_room = member_compaction_lacks_space(m);
     progress.clock_ms = member_wall_ms(m);
     progress.series_budget = m->options.series_budget;
+    archiver_put_progress(m, &progress);
     Tidemark__Peer__V1__PeerMessage message;
     tidemark__peer__v1__peer_message__init(&message);
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
@@ -611,6 +612,8 @@ static void take_progress(struct member *m, uint64_t peer_id,
         p->series_budget = progress->series_budget;
         p->clock_ms = progress->clock_ms;
         p->clock_at_ms = m->now_ms;
+        p->archive_check_term = progress->archive_check_term;
+        p->archive_lost_id = progress->archive_lost_id;
     }
 }
 

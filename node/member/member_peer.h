@@ -56,11 +56,13 @@ struct peer {
     /* From its last progress report. */
     uint64_t checkpoint_index; /* its newest durable checkpoint */
     uint64_t applied_index;
-    bool disk_full;          /* its disk is full */
-    uint64_t series_budget;  /* as in struct member_options */
-    bool compaction_blocked; /* it lacks space for the current compaction */
-    uint64_t clock_ms;       /* its wall clock, since 1970; 0: no report yet */
-    uint64_t clock_at_ms;    /* when the report arrived */
+    bool disk_full;              /* its disk is full */
+    uint64_t series_budget;      /* as in struct member_options */
+    bool compaction_blocked;     /* it lacks space for the current compaction */
+    uint64_t clock_ms;           /* its wall clock, since 1970; 0: no report yet */
+    uint64_t clock_at_ms;        /* when the report arrived */
+    uint64_t archive_check_term; /* in which it last checked its archive directory */
+    uint64_t archive_lost_id;    /* the archive_place_id() of the one that it misses; 0: none */
 
     /* For the divergence check; see struct member_divergence. */
     struct hash128 checkpoint_hash; /* of the manifest; 0: unknown */

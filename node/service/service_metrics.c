@@ -465,7 +465,8 @@ struct archive_values {
 
 static const struct metric archive_metrics[] = {
     {"tidemark_archive_on", METRICS_GAUGE, "1: archive_mode is on.", OF_ARCHIVE(on), false},
-    {"tidemark_archive_failing", METRICS_GAUGE, "1: the last attempt to store a file failed.",
+    {"tidemark_archive_failing", METRICS_GAUGE,
+     "1: the last attempt to store a file failed, or this node misses the archive directory.",
      OF_ARCHIVE(failing), false},
     {"tidemark_archive_files_total", METRICS_COUNTER, "Archive files that the cluster has stored.",
      OF_ARCHIVE(status.stats.stored_count), false},
@@ -495,7 +496,7 @@ static void put_archive(struct buf *out, const struct member *m)
     }
     struct archive_values v = {.status = archiver_status(m)};
     v.on = v.status.on;
-    v.failing = v.status.failure[0] != '\0';
+    v.failing = archiver_is_failing(m);
     v.keep_size = (uint64_t)tsdb_setting_value(db, SETTING_KEY_ARCHIVE_KEEP_SIZE);
     put_table(out, archive_metrics, COUNT(archive_metrics), &v);
 }

@@ -5,8 +5,6 @@
 #include <stdio.h>
 
 #include "base/hash.h"
-#include <inttypes.h>
-
 #include "node/test/solo_archive.h"
 #include "testkit/fake_store.h"
 
@@ -99,6 +97,87 @@ TEST(archive_place, an_emptied_bucket_fails_until_it_is_accepted_and_an_outage_i
     object_store_close(store);
     solo_close(&s);
     fake_store_deinit(&fake);
+}
+
+TEST(archive_place, a_node_that_misses_the_directory_counts_as_failing_without_a_waiting_file)
+{
+    struct solo s;
+    solo_open_archiving(&s, 2);
+    store_a_file(&s);
+    EXPECT(!archiver_is_failing(s.member));
+    solo_crash(&s, false);
+    REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/archive", "/away", NULL));
+    solo_start(&s);
+    solo_run(&s, 3000);
+    EXPECT_STR(archiver_status(s.member).failure, "");
+    EXPECT(archiver_is_failing(s.member));
+    REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/away", "/archive", NULL));
+    solo_run(&s, 3000);
+    EXPECT(!archiver_is_failing(s.member));
+    solo_close(&s);
+}
+
+enum { STANDBY = 2 };
+
+/* A leader that has never seen the directory, which is gone. A file waits, and the standby is
+ * connected but has not reported yet. */
+static void open_unaware_leader(struct solo *s)
+{
+    solo_open_archiving_at(s, 3, 4);
+    store_a_file(s);
+    solo_add_standby(s);
+    solo_crash(s, false);
+    fake_disk_remove(s->disk, "/data/archive-place");
+    REQUIRE_OK(io_rename(fake_disk_io(s->disk), "/archive", "/away", NULL));
+    solo_start(s);
+    solo_connect(s, STANDBY, "n2");
+    solo_run(s, 1500);
+    solo_point(s, "p");
+    solo_run(s, 1000);
+    EXPECT_UINT(archiver_status(s->member).pending_count, 1);
+    EXPECT(!fake_disk_has(s->disk, "/archive"));
+}
+
+static void report_loss_of(struct solo *s, const char *dir)
+{
+    struct member_status status = member_status(s->member);
+    Tidemark__Peer__V1__Progress progress = TIDEMARK__PEER__V1__PROGRESS__INIT;
+    progress.archive_check_term = status.replica.term;
+    progress.archive_lost_id =
+        archive_place_id(&(struct archive_place){.dir = dir, .cluster_id = status.cluster_id});
+    Tidemark__Peer__V1__PeerMessage message = TIDEMARK__PEER__V1__PEER_MESSAGE__INIT;
+    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
+    message.progress = &progress;
+    solo_say(s, STANDBY, &message);
+    solo_run(s, 1000);
+}
+
+TEST(archive_place, a_new_leader_does_not_make_a_directory_that_a_member_reports_as_lost)
+{
+    struct solo s;
+    open_unaware_leader(&s);
+    report_loss_of(&s, "/archive");
+    EXPECT_CONTAINS(archiver_status(s.member).failure, "is gone or was replaced");
+    EXPECT(!fake_disk_has(s.disk, "/archive"));
+    REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/away", "/archive", NULL));
+    expect_failure(&s, false);
+    solo_close(&s);
+}
+
+TEST(archive_place, a_new_leader_makes_its_directory_if_a_member_misses_another_one_or_is_silent)
+{
+    for (int is_silent = 0; is_silent < 2; is_silent++) {
+        struct solo s;
+        open_unaware_leader(&s);
+        if (is_silent != 0) {
+            solo_run(&s, 5000);
+        } else {
+            report_loss_of(&s, "/elsewhere");
+        }
+        EXPECT_UINT(archiver_status(s.member).pending_count, 0);
+        EXPECT(fake_disk_has(s.disk, "/archive"));
+        solo_close(&s);
+    }
 }
 
 static struct archive_place node_of(struct fake_disk *disk, const char *data_dir, uint64_t node_id)
