@@ -55,6 +55,19 @@ class Locks(unittest.TestCase):
         self.nodes.wait("a waiter", lambda: self.nodes.psql(waits) == "1")
         return future
 
+    def test_a_draw_waits_for_the_restart_of_its_sequence_on_another_node(self):
+        restarter, drawer = (self.connect(node) for node in self.nodes.followers())
+        restarter.execute("CREATE SEQUENCE numbers START 100")
+        restarter.execute("BEGIN; ALTER SEQUENCE numbers RESTART WITH 1 INCREMENT 3")
+        draw = "SELECT nextval('numbers')"
+        cancelled = self.start_waiting(drawer, draw)
+        drawer.cancel()
+        self.assertEqual(cancelled.result(WAIT_SECONDS), "57014")
+        waiting = self.start_waiting(drawer, draw)
+        self.assertEqual(value(restarter, draw), 1)
+        restarter.execute("COMMIT")
+        self.assertEqual(waiting.result(WAIT_SECONDS), 4)
+
     def count_up(self, node):
         connection = self.connect(node)
         connection.execute("SET stale_reads = on")

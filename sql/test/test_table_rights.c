@@ -77,3 +77,14 @@ TEST(table_rights, a_sequence_has_grants_of_its_own)
     EXPECT_RUN(&f.ann, "SELECT nextval('s')", "ERROR 42P01");
     access_fixture_close(&f);
 }
+
+TEST(table_rights, all_rights_on_a_table_admit_the_restart_of_its_sequences)
+{
+    struct access_fixture f;
+    open_with_grant(&f, "GRANT ALL ON alone TO ann");
+    PREPARE(&f.ann, "INSERT INTO alone DEFAULT VALUES");
+    PREPARE(&f.ann, "ALTER SEQUENCE alone_id_seq INCREMENT 2");
+    PREPARE(&f.ann, "TRUNCATE alone RESTART IDENTITY");
+    EXPECT_RUN(&f.ann, "INSERT INTO alone VALUES (DEFAULT), (DEFAULT) RETURNING id", "1\n3");
+    access_fixture_close(&f);
+}
