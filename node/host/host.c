@@ -1,444 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Connects the member to the libuv loop: timers, signals, peer links and the
- * client services. */
+/* Starts a node: opens its directory, ports and member, and runs the loop (host_loop.h). */
 #include "node/host/host.h"
 
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include <uv.h>
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/scram.h"
 #include "base/version.h"
-#include "bucket/s3_store.h"
 #include "io/secret_file.h"
 #include "node/disk/start_count.h"
-#include "node/disk/storage.h"
-#include "node/host/host_cold.h"
-#include "node/host/host_lanes.h"
-#include "node/host/host_notify.h"
-#include "node/host/host_tls.h"
-#include "node/member/commit/member_disk_space.h"
-#include "node/member/member.h"
-#include "node/service/service.h"
+#include "node/host/host_loop.h"
 #include "proto/cluster_version.h"
-#include "rpc/grpc_server.h"
-#include "rpc/peer_net.h"
-
-enum {
-    HUNG_DISK_GRACE_MS = 3000,
-    LONG_JOB_GRACE_MS = 15000,
-    HUNG_DISK_LOOK_MS = 100,
-    LOOKUP_GRACE_MS = 1000,
-    GIVE_BACK_MS = 30000
-};
-
-struct host {
-    const struct host_options *options;
-    uv_loop_t loop;
-    uv_prepare_t prepare;
-    uv_timer_t timer;
-    uv_signal_t term, interrupt, hang_up;
-    struct host_tls *tls; /* NULL: no TLS */
-    bool asked_to_stop;   /* by a signal */
-    struct storage *storage;
-    uint64_t start_count;                   /* of the directory */
-    const struct storage_progress *opening; /* while the directory is opened */
-    struct host_notify *notify;
-    struct host_lanes *lanes;
-    struct host_cold *cold; /* NULL: no object store */
-    struct member *member;
-    struct peer_net *net;
-    struct service *service;
-    struct s3_stores archive_stores;
-    struct s3_stores sql_stores;
-    size_t jobs_out;      /* of the member and of the services */
-    struct job give_back; /* of memory, now and then */
-    bool give_back_out;
-    uint64_t give_back_ms;
-    bool stopped;         /* the member has said so */
-    bool drained;         /* the gRPC server has ended its calls */
-    uint64_t stopping_ms; /* since when only jobs are waited for; 0: they are not */
-    int exit_code;
-    char dialed[2 * LIMIT_NODES_MAX][LIMIT_ADDRESS_SIZE_MAX + 1];
-    size_t dialed_count;
-};
-
-static uint64_t now_ms(const struct host *h)
-{
-    return uv_now(&h->loop);
-}
-
-/* --- what the member asks of the world --- */
-
-static void host_submit(void *context, struct job *job)
-{
-    struct host *h = context;
-    h->jobs_out++;
-    host_lanes_submit(h->lanes, job);
-}
-
-static bool host_send(void *context, uint64_t peer_id, struct bytes message)
-{
-    struct host *h = context;
-    return h->net != NULL && peer_net_send(h->net, peer_id, &message, 1);
-}
-
-static bool is_in(const char *const *addresses, size_t count, const char *address)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(addresses[i], address) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void host_dial(void *context, const char *const *addresses, size_t count)
-{
-    struct host *h = context;
-    for (size_t i = 0; i < h->dialed_count; i++) {
-        if (!is_in(addresses, count, h->dialed[i])) {
-            peer_net_forget(h->net, h->dialed[i]);
-        }
-    }
-    h->dialed_count = 0;
-    for (size_t i = 0; i < count; i++) {
-        struct err e;
-        host_tls_expect_peers(h->tls);
-        if (peer_net_dial(h->net, addresses[i], &e) != ERR_OK) {
-            log_warn(h->options->log, "node", "dial", "address=%s reason=\"%s\"", addresses[i],
-                     e.text);
-            continue;
-        }
-        (void)snprintf(h->dialed[h->dialed_count++], sizeof h->dialed[0], "%s", addresses[i]);
-    }
-}
-
-static void host_accept(void *context, uint64_t offer)
-{
-    peer_net_accept(((struct host *)context)->net, offer);
-}
-
-static void host_refuse(void *context, uint64_t offer, const struct peer_refusal *refusal)
-{
-    peer_net_refuse(((struct host *)context)->net, offer, refusal);
-}
-
-static void host_ask(void *context, uint64_t offer, uint64_t start_counter)
-{
-    peer_net_ask(((struct host *)context)->net, offer, start_counter);
-}
-
-static void host_hello_changed(void *context)
-{
-    struct host *h = context;
-    struct peer_hello hello;
-    member_make_hello(h->member, 0, &hello);
-    peer_net_set_hello(h->net, &hello);
-}
-
-static void host_disconnect(void *context, uint64_t peer_id, const char *reason)
-{
-    peer_net_disconnect(((struct host *)context)->net, peer_id, reason);
-}
-
-static void host_status(void *context, uint64_t peer_id, uint64_t token)
-{
-    service_status_asked(((struct host *)context)->service, peer_id, token);
-}
-
-static bool host_cancel_statement(void *context, uint32_t process_id, uint32_t secret)
-{
-    return service_cancel_statement(((struct host *)context)->service, process_id, secret);
-}
-
-static bool host_has_calls(void *context)
-{
-    return service_has_calls(((struct host *)context)->service);
-}
-
-static void host_settings_changed(void *context)
-{
-    service_settings_changed(((struct host *)context)->service);
-}
-
-static void end_if_done(struct host *h);
-
-static void host_stopped(void *context, int exit_code, const char *reason)
-{
-    struct host *h = context;
-    log_info(h->options->log, "node", "stopped", "code=%d reason=\"%s\"", exit_code, reason);
-    h->stopped = true;
-    h->exit_code = exit_code;
-}
-
-/* --- what the network tells the member --- */
-
-static void net_hello(void *context, uint64_t offer, const struct peer_hello *hello)
-{
-    member_hello(((struct host *)context)->member, offer, hello);
-}
-
-static void net_up(void *context, uint64_t id, const struct peer_hello *hello)
-{
-    struct host *h = context;
-    member_peer_up(h->member, hello);
-    service_peer_up(h->service, id);
-}
-
-static void net_down(void *context, uint64_t id, const char *reason)
-{
-    (void)reason;
-    member_peer_down(((struct host *)context)->member, id);
-}
-
-static void net_dead(void *context, uint64_t id)
-{
-    struct host *h = context;
-    member_time(h->member, now_ms(h));
-    member_peer_dead(h->member, id);
-}
-
-static void net_message(void *context, uint64_t id, struct bytes message)
-{
-    struct host *h = context;
-    member_time(h->member, now_ms(h));
-    member_peer_message(h->member, id, message);
-}
-
-static void net_refused(void *context, uint64_t id, const struct peer_refusal *refusal)
-{
-    member_refused(((struct host *)context)->member, id, refusal);
-}
-
-static uint64_t net_nonce_of(void *context, uint64_t start_counter)
-{
-    return member_nonce_of(((struct host *)context)->member, start_counter);
-}
-
-static const struct peer_events net_events = {
-    .hello = net_hello,
-    .up = net_up,
-    .down = net_down,
-    .dead = net_dead,
-    .message = net_message,
-    .refused = net_refused,
-    .nonce_of = net_nonce_of,
-};
-
-/* --- turns of the loop --- */
-
-static void on_finished(void *context)
-{
-    struct host *h = context;
-    member_time(h->member, now_ms(h));
-    struct job *finished = host_lanes_take(h->lanes);
-    service_review_rights(h->service);
-    for (struct job *job = finished, *next; job != NULL; job = next) {
-        next = job->next;
-        h->jobs_out--;
-        job->done(job);
-    }
-}
-
-static bool is_working(const struct host *h)
-{
-    return h->jobs_out > 0 || service_has_threads(h->service);
-}
-
-/* A disk that hangs holds a lane's thread for ever: nothing can be joined or
- * closed (safety-rules.md H2). What is durable is decided at the next start. Readers may take
- * longer, and so may a checkpoint that is being opened while the node is told to stop. */
-static void end_if_hung(struct host *h)
-{
-    bool ends = h->stopped || member_state(h->member) == MEMBER_STOPPING;
-    if (!ends || !is_working(h)) {
-        h->stopping_ms = 0;
-        return;
-    }
-    bool failed = !h->stopped && member_has_failed(h->member);
-    uint64_t grace_ms = failed ? HUNG_DISK_GRACE_MS : LONG_JOB_GRACE_MS;
-    if (h->stopping_ms == 0) {
-        h->stopping_ms = now_ms(h);
-    } else if (now_ms(h) > h->stopping_ms + grace_ms) {
-        log_error(h->options->log, "node", "killed", "reason=\"a disk operation does not end\"");
-        _exit(1);
-    }
-}
-
-static void work_give_back(struct job *job)
-{
-    (void)job;
-    mem_give_back();
-}
-
-static void done_give_back(struct job *job)
-{
-    ((struct host *)job->context)->give_back_out = false;
-}
-
-/* A start with a long log, or a merge, may leave some hundred megabytes behind. */
-static void give_back_memory(struct host *h)
-{
-    if (h->give_back_out || now_ms(h) < h->give_back_ms || h->asked_to_stop || h->stopped) {
-        return;
-    }
-    h->give_back_out = true;
-    h->give_back_ms = now_ms(h) + GIVE_BACK_MS;
-    h->give_back = (struct job){
-        .lane = LANE_POOL, .work = work_give_back, .done = done_give_back, .context = h};
-    host_submit(h, &h->give_back);
-}
-
-static void watch_certificates(struct host *h)
-{
-    bool ends = h->asked_to_stop || h->stopped || member_state(h->member) >= MEMBER_STOPPING;
-    struct job *job = ends ? NULL : host_tls_tick(h->tls, now_ms(h));
-    if (job != NULL) {
-        host_submit(h, job);
-    }
-}
-
-static void watch_cold_store(struct host *h)
-{
-    if (h->cold == NULL) {
-        return;
-    }
-    if (h->stopped || member_state(h->member) >= MEMBER_STOPPING) {
-        host_cold_stop(h->cold);
-        return;
-    }
-    struct job *job = host_cold_tick(h->cold, now_ms(h), member_disk_space_reserve(h->member));
-    if (job != NULL) {
-        host_submit(h, job);
-    }
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-    struct host *h = timer->data;
-    watch_cold_store(h);
-    give_back_memory(h);
-    watch_certificates(h);
-    member_tick(h->member, now_ms(h));
-    service_tick(h->service);
-    end_if_hung(h);
-}
-
-static void on_prepare(uv_prepare_t *prepare)
-{
-    struct host *h = prepare->data;
-    if (h->stopped) {
-        end_if_done(h);
-        return;
-    }
-    if (h->jobs_out == 0 && member_state(h->member) == MEMBER_STOPPING) {
-        member_tick(h->member, now_ms(h));
-    }
-    member_flush(h->member, now_ms(h));
-    if (member_has_read_logs(h->member)) {
-        host_notify_ready(h->notify);
-    }
-    uint64_t at = member_deadline_ms(h->member);
-    uint64_t now = now_ms(h);
-    uint64_t wait = at > now ? at - now : 0;
-    /* Never later than before: a deadline counted from now would move on with
-     * every turn, and never be reached while there is traffic. */
-    if (!uv_is_active((const uv_handle_t *)&h->timer) || wait < uv_timer_get_due_in(&h->timer)) {
-        (void)uv_timer_start(&h->timer, on_timer, wait, 0);
-    }
-}
-
-static void on_drained(void *context)
-{
-    ((struct host *)context)->drained = true;
-}
-
-static void begin_stop(struct host *h)
-{
-    const struct config *c = h->options->config;
-    service_drain(h->service, (unsigned)c->drain_limit_ms, on_drained, h);
-    member_stop(h->member, now_ms(h) + c->drain_limit_ms);
-}
-
-/* One that comes while the directory is opened takes effect after that. */
-static void on_signal(uv_signal_t *handle, int number)
-{
-    struct host *h = handle->data;
-    log_info(h->options->log, "node", "signal", "number=%d", number);
-    host_notify_stopping(h->notify, h->options->config->drain_limit_ms);
-    bool runs = h->member != NULL && h->service != NULL; /* nor has it ended by itself */
-    if (!h->asked_to_stop && runs) {
-        begin_stop(h);
-    }
-    h->asked_to_stop = true;
-}
-
-static void on_hang_up(uv_signal_t *handle, int number)
-{
-    (void)number;
-    host_tls_reload(((struct host *)handle->data)->tls);
-}
-
-/* --- the end --- */
-
-static void end_if_done(struct host *h)
-{
-    bool clean = h->asked_to_stop && h->exit_code == 0;
-    if (is_working(h) && !uv_is_active((const uv_handle_t *)&h->timer)) {
-        (void)uv_timer_start(&h->timer, on_timer, HUNG_DISK_LOOK_MS, 0); /* it may never end */
-    }
-    if (is_working(h) || (clean && !h->drained)) {
-        return; /* the last answers are still on their way */
-    }
-    service_close_server(h->service); /* ends every call */
-    peer_net_close(h->net);
-    h->net = NULL;
-    uv_close((uv_handle_t *)&h->prepare, NULL);
-    uv_close((uv_handle_t *)&h->timer, NULL);
-    host_lanes_close(h->lanes);
-    h->lanes = NULL;
-    service_close(h->service);
-    h->service = NULL;
-    uv_stop(&h->loop); /* a lookup of a name may be left, which is no reason to wait */
-}
-
-static void on_late(uv_timer_t *timer)
-{
-    uv_stop(timer->loop);
-}
-
-static void on_left(uv_handle_t *handle, void *context)
-{
-    (void)context;
-    PANIC("a %s is left open", uv_handle_type_name(handle->type));
-}
-
-/* False: a name is still being looked up. That can take minutes, and nobody can stop it. */
-static bool empty_loop(struct host *h)
-{
-    host_notify_close(h->notify);
-    uv_close((uv_handle_t *)&h->term, NULL);
-    uv_close((uv_handle_t *)&h->interrupt, NULL);
-    uv_close((uv_handle_t *)&h->hang_up, NULL);
-    uv_update_time(&h->loop);
-    int rv = uv_timer_init(&h->loop, &h->timer);
-    rv |= uv_timer_start(&h->timer, on_late, LOOKUP_GRACE_MS, 0);
-    CHECK(rv == 0);
-    uv_unref((uv_handle_t *)&h->timer);
-    (void)uv_run(&h->loop, UV_RUN_DEFAULT);
-    uv_close((uv_handle_t *)&h->timer, NULL);
-    bool empty = uv_run(&h->loop, UV_RUN_NOWAIT) == 0;
-    uv_walk(&h->loop, on_left, NULL);
-    return empty;
-}
-
-/* --- the beginning --- */
 
 /* The directory is opened in a thread of its own: that may take long, and meanwhile the
  * service tells who asks how far it is. */
@@ -542,7 +118,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         options.tier.stores = &h->archive_stores.stores;
         options.tier.cold = host_cold_store(h->cold);
     }
-    h->member = member_open(&options, now_ms(h));
+    h->member = member_open(&options, uv_now(&h->loop));
 }
 
 static enum err_code open_net(struct host *h, struct err *e)
@@ -554,7 +130,7 @@ static enum err_code open_net(struct host *h, struct err *e)
         .listen = c->listen_peer,
         .tls = host_tls_context(h->tls),
         .seed = io_entropy_u64(h->options->io),
-        .events = &net_events,
+        .events = &host_loop_net_events,
         .context = h,
     };
     struct identity_self self = {
@@ -565,37 +141,6 @@ static enum err_code open_net(struct host *h, struct err *e)
     };
     identity_hello_make(&self, 0, &options.hello);
     return peer_net_open(&options, &h->net, e);
-}
-
-static void open_turns(struct host *h)
-{
-    h->prepare.data = h;
-    h->timer.data = h;
-    int rv = uv_prepare_init(&h->loop, &h->prepare);
-    rv |= uv_timer_init(&h->loop, &h->timer);
-    rv |= uv_prepare_start(&h->prepare, on_prepare);
-    CHECK(rv == 0);
-}
-
-/* Before anything else, and until the end: the first process of a container never gets a
- * signal that it does not handle, and would go on as if nobody had told it to stop. */
-static void open_signals(struct host *h)
-{
-    h->term.data = h;
-    h->interrupt.data = h;
-    h->hang_up.data = h;
-    int rv = uv_signal_init(&h->loop, &h->term);
-    rv |= uv_signal_init(&h->loop, &h->interrupt);
-    rv |= uv_signal_start(&h->term, on_signal, SIGTERM);
-    rv |= uv_signal_start(&h->interrupt, on_signal, SIGINT);
-    rv |= uv_signal_init(&h->loop, &h->hang_up);
-    if (h->options->config->certs_dir[0] != '\0') {
-        rv |= uv_signal_start(&h->hang_up, on_hang_up, SIGHUP);
-    }
-    CHECK(rv == 0);
-    uv_unref((uv_handle_t *)&h->term); /* no reason for the loop to turn */
-    uv_unref((uv_handle_t *)&h->interrupt);
-    uv_unref((uv_handle_t *)&h->hang_up);
 }
 
 static void describe_start(void *context, struct buf *text)
@@ -612,22 +157,6 @@ static void describe_start(void *context, struct buf *text)
         buf_printf(text, "opening the data directory");
     }
 }
-
-static const struct member_host member_ops = {
-    .submit = host_submit,
-    .send = host_send,
-    .dial = host_dial,
-    .accept = host_accept,
-    .refuse = host_refuse,
-    .ask = host_ask,
-    .hello_changed = host_hello_changed,
-    .disconnect = host_disconnect,
-    .status = host_status,
-    .cancel_statement = host_cancel_statement,
-    .settings_changed = host_settings_changed,
-    .has_calls = host_has_calls,
-    .stopped = host_stopped,
-};
 
 static enum err_code fail_to_listen(struct err *e, const char *whom)
 {
@@ -713,7 +242,7 @@ static enum err_code open_all(struct host *h, struct err *e)
         code = fail_to_listen(e, "peers");
     }
     if (code == ERR_OK) {
-        code = host_lanes_open(&h->loop, h->storage, on_finished, h, &h->lanes, e);
+        code = host_lanes_open(&h->loop, h->storage, host_loop_take_finished, h, &h->lanes, e);
     }
     if (code != ERR_OK) {
         service_close_server(h->service);
@@ -733,19 +262,19 @@ static enum err_code run_member(struct host *h, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    struct member_host ops = member_ops;
+    struct member_host ops = host_loop_member_ops;
     ops.context = h;
     h->stopped = false;
     h->drained = false;
     h->stopping_ms = 0;
     h->dialed_count = 0;
-    open_turns(h);
+    host_loop_open_turns(h);
     h->cold = host_cold_open(options->config, options->io, &h->archive_stores.stores);
     open_member(h, &ops);
     service_set_start_count(h->service, h->start_count);
     service_start(h->service, h->member);
     if (h->asked_to_stop) {
-        begin_stop(h);
+        host_loop_begin_stop(h);
     }
     if (options->listening != NULL) {
         const struct host_ports ports = {.client = service_port(h->service),
@@ -772,7 +301,7 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
     h->sql_stores = s3_stores_of(options->s3_sources, options->config->allow_buckets);
     int rv = uv_loop_init(&h->loop);
     CHECK(rv == 0);
-    open_signals(h);
+    host_loop_open_signals(h);
     h->notify = host_notify_open(&(struct host_notify_options){.loop = &h->loop,
                                                                .log = options->log,
                                                                .address = options->notify_socket,
@@ -790,7 +319,7 @@ enum err_code host_run(const struct host_options *options, int *exit_code, struc
     *exit_code = again ? 0 : h->exit_code;
     host_tls_close(h->tls);
     h->tls = NULL;
-    if (empty_loop(h)) {
+    if (host_loop_empty(h)) {
         rv = uv_loop_close(&h->loop);
         CHECK(rv == 0);
         mem_free(h);

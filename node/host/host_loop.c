@@ -1,0 +1,435 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/host/host_loop.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "node/member/commit/member_disk_space.h"
+
+enum {
+    HUNG_DISK_GRACE_MS = 3000,
+    LONG_JOB_GRACE_MS = 15000,
+    HUNG_DISK_LOOK_MS = 100,
+    LOOKUP_GRACE_MS = 1000,
+    GIVE_BACK_MS = 30000
+};
+
+static uint64_t now_ms(const struct host *h)
+{
+    return uv_now(&h->loop);
+}
+
+/* --- what the member asks of the world --- */
+
+static void host_submit(void *context, struct job *job)
+{
+    struct host *h = context;
+    h->jobs_out++;
+    host_lanes_submit(h->lanes, job);
+}
+
+static bool host_send(void *context, uint64_t peer_id, struct bytes message)
+{
+    struct host *h = context;
+    return h->net != NULL && peer_net_send(h->net, peer_id, &message, 1);
+}
+
+static bool is_in(const char *const *addresses, size_t count, const char *address)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(addresses[i], address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void host_dial(void *context, const char *const *addresses, size_t count)
+{
+    struct host *h = context;
+    for (size_t i = 0; i < h->dialed_count; i++) {
+        if (!is_in(addresses, count, h->dialed[i])) {
+            peer_net_forget(h->net, h->dialed[i]);
+        }
+    }
+    h->dialed_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct err e;
+        host_tls_expect_peers(h->tls);
+        if (peer_net_dial(h->net, addresses[i], &e) != ERR_OK) {
+            log_warn(h->options->log, "node", "dial", "address=%s reason=\"%s\"", addresses[i],
+                     e.text);
+            continue;
+        }
+        (void)snprintf(h->dialed[h->dialed_count++], sizeof h->dialed[0], "%s", addresses[i]);
+    }
+}
+
+static void host_accept(void *context, uint64_t offer)
+{
+    peer_net_accept(((struct host *)context)->net, offer);
+}
+
+static void host_refuse(void *context, uint64_t offer, const struct peer_refusal *refusal)
+{
+    peer_net_refuse(((struct host *)context)->net, offer, refusal);
+}
+
+static void host_ask(void *context, uint64_t offer, uint64_t start_counter)
+{
+    peer_net_ask(((struct host *)context)->net, offer, start_counter);
+}
+
+static void host_hello_changed(void *context)
+{
+    struct host *h = context;
+    struct peer_hello hello;
+    member_make_hello(h->member, 0, &hello);
+    peer_net_set_hello(h->net, &hello);
+}
+
+static void host_disconnect(void *context, uint64_t peer_id, const char *reason)
+{
+    peer_net_disconnect(((struct host *)context)->net, peer_id, reason);
+}
+
+static void host_status(void *context, uint64_t peer_id, uint64_t token)
+{
+    service_status_asked(((struct host *)context)->service, peer_id, token);
+}
+
+static bool host_cancel_statement(void *context, uint32_t process_id, uint32_t secret)
+{
+    return service_cancel_statement(((struct host *)context)->service, process_id, secret);
+}
+
+static bool host_has_calls(void *context)
+{
+    return service_has_calls(((struct host *)context)->service);
+}
+
+static void host_settings_changed(void *context)
+{
+    service_settings_changed(((struct host *)context)->service);
+}
+
+static void end_if_done(struct host *h);
+
+static void host_stopped(void *context, int exit_code, const char *reason)
+{
+    struct host *h = context;
+    log_info(h->options->log, "node", "stopped", "code=%d reason=\"%s\"", exit_code, reason);
+    h->stopped = true;
+    h->exit_code = exit_code;
+}
+
+const struct member_host host_loop_member_ops = {
+    .submit = host_submit,
+    .send = host_send,
+    .dial = host_dial,
+    .accept = host_accept,
+    .refuse = host_refuse,
+    .ask = host_ask,
+    .hello_changed = host_hello_changed,
+    .disconnect = host_disconnect,
+    .status = host_status,
+    .cancel_statement = host_cancel_statement,
+    .settings_changed = host_settings_changed,
+    .has_calls = host_has_calls,
+    .stopped = host_stopped,
+};
+
+/* --- what the network tells the member --- */
+
+static void net_hello(void *context, uint64_t offer, const struct peer_hello *hello)
+{
+    member_hello(((struct host *)context)->member, offer, hello);
+}
+
+static void net_up(void *context, uint64_t id, const struct peer_hello *hello)
+{
+    struct host *h = context;
+    member_peer_up(h->member, hello);
+    service_peer_up(h->service, id);
+}
+
+static void net_down(void *context, uint64_t id, const char *reason)
+{
+    (void)reason;
+    member_peer_down(((struct host *)context)->member, id);
+}
+
+static void net_dead(void *context, uint64_t id)
+{
+    struct host *h = context;
+    member_time(h->member, now_ms(h));
+    member_peer_dead(h->member, id);
+}
+
+static void net_message(void *context, uint64_t id, struct bytes message)
+{
+    struct host *h = context;
+    member_time(h->member, now_ms(h));
+    member_peer_message(h->member, id, message);
+}
+
+static void net_refused(void *context, uint64_t id, const struct peer_refusal *refusal)
+{
+    member_refused(((struct host *)context)->member, id, refusal);
+}
+
+static uint64_t net_nonce_of(void *context, uint64_t start_counter)
+{
+    return member_nonce_of(((struct host *)context)->member, start_counter);
+}
+
+const struct peer_events host_loop_net_events = {
+    .hello = net_hello,
+    .up = net_up,
+    .down = net_down,
+    .dead = net_dead,
+    .message = net_message,
+    .refused = net_refused,
+    .nonce_of = net_nonce_of,
+};
+
+/* --- turns of the loop --- */
+
+void host_loop_take_finished(void *context)
+{
+    struct host *h = context;
+    member_time(h->member, now_ms(h));
+    struct job *finished = host_lanes_take(h->lanes);
+    service_review_rights(h->service);
+    for (struct job *job = finished, *next; job != NULL; job = next) {
+        next = job->next;
+        h->jobs_out--;
+        job->done(job);
+    }
+}
+
+static bool is_working(const struct host *h)
+{
+    return h->jobs_out > 0 || service_has_threads(h->service);
+}
+
+/* A disk that hangs holds a lane's thread for ever: nothing can be joined or
+ * closed (safety-rules.md H2). What is durable is decided at the next start. Readers may take
+ * longer, and so may a checkpoint that is being opened while the node is told to stop. */
+static void end_if_hung(struct host *h)
+{
+    bool ends = h->stopped || member_state(h->member) == MEMBER_STOPPING;
+    if (!ends || !is_working(h)) {
+        h->stopping_ms = 0;
+        return;
+    }
+    bool failed = !h->stopped && member_has_failed(h->member);
+    uint64_t grace_ms = failed ? HUNG_DISK_GRACE_MS : LONG_JOB_GRACE_MS;
+    if (h->stopping_ms == 0) {
+        h->stopping_ms = now_ms(h);
+    } else if (now_ms(h) > h->stopping_ms + grace_ms) {
+        log_error(h->options->log, "node", "killed", "reason=\"a disk operation does not end\"");
+        _exit(1);
+    }
+}
+
+static void work_give_back(struct job *job)
+{
+    (void)job;
+    mem_give_back();
+}
+
+static void done_give_back(struct job *job)
+{
+    ((struct host *)job->context)->give_back_out = false;
+}
+
+/* A start with a long log, or a merge, may leave some hundred megabytes behind. */
+static void give_back_memory(struct host *h)
+{
+    if (h->give_back_out || now_ms(h) < h->give_back_ms || h->asked_to_stop || h->stopped) {
+        return;
+    }
+    h->give_back_out = true;
+    h->give_back_ms = now_ms(h) + GIVE_BACK_MS;
+    h->give_back = (struct job){
+        .lane = LANE_POOL, .work = work_give_back, .done = done_give_back, .context = h};
+    host_submit(h, &h->give_back);
+}
+
+static void watch_certificates(struct host *h)
+{
+    bool ends = h->asked_to_stop || h->stopped || member_state(h->member) >= MEMBER_STOPPING;
+    struct job *job = ends ? NULL : host_tls_tick(h->tls, now_ms(h));
+    if (job != NULL) {
+        host_submit(h, job);
+    }
+}
+
+static void watch_cold_store(struct host *h)
+{
+    if (h->cold == NULL) {
+        return;
+    }
+    if (h->stopped || member_state(h->member) >= MEMBER_STOPPING) {
+        host_cold_stop(h->cold);
+        return;
+    }
+    struct job *job = host_cold_tick(h->cold, now_ms(h), member_disk_space_reserve(h->member));
+    if (job != NULL) {
+        host_submit(h, job);
+    }
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct host *h = timer->data;
+    watch_cold_store(h);
+    give_back_memory(h);
+    watch_certificates(h);
+    member_tick(h->member, now_ms(h));
+    service_tick(h->service);
+    end_if_hung(h);
+}
+
+static void on_prepare(uv_prepare_t *prepare)
+{
+    struct host *h = prepare->data;
+    if (h->stopped) {
+        end_if_done(h);
+        return;
+    }
+    if (h->jobs_out == 0 && member_state(h->member) == MEMBER_STOPPING) {
+        member_tick(h->member, now_ms(h));
+    }
+    member_flush(h->member, now_ms(h));
+    if (member_has_read_logs(h->member)) {
+        host_notify_ready(h->notify);
+    }
+    uint64_t at = member_deadline_ms(h->member);
+    uint64_t now = now_ms(h);
+    uint64_t wait = at > now ? at - now : 0;
+    /* Never later than before: a deadline counted from now would move on with
+     * every turn, and never be reached while there is traffic. */
+    if (!uv_is_active((const uv_handle_t *)&h->timer) || wait < uv_timer_get_due_in(&h->timer)) {
+        (void)uv_timer_start(&h->timer, on_timer, wait, 0);
+    }
+}
+
+static void on_drained(void *context)
+{
+    ((struct host *)context)->drained = true;
+}
+
+void host_loop_begin_stop(struct host *h)
+{
+    const struct config *c = h->options->config;
+    service_drain(h->service, (unsigned)c->drain_limit_ms, on_drained, h);
+    member_stop(h->member, now_ms(h) + c->drain_limit_ms);
+}
+
+/* One that comes while the directory is opened takes effect after that. */
+static void on_signal(uv_signal_t *handle, int number)
+{
+    struct host *h = handle->data;
+    log_info(h->options->log, "node", "signal", "number=%d", number);
+    host_notify_stopping(h->notify, h->options->config->drain_limit_ms);
+    bool runs = h->member != NULL && h->service != NULL; /* nor has it ended by itself */
+    if (!h->asked_to_stop && runs) {
+        host_loop_begin_stop(h);
+    }
+    h->asked_to_stop = true;
+}
+
+static void on_hang_up(uv_signal_t *handle, int number)
+{
+    (void)number;
+    host_tls_reload(((struct host *)handle->data)->tls);
+}
+
+void host_loop_open_turns(struct host *h)
+{
+    h->prepare.data = h;
+    h->timer.data = h;
+    int rv = uv_prepare_init(&h->loop, &h->prepare);
+    rv |= uv_timer_init(&h->loop, &h->timer);
+    rv |= uv_prepare_start(&h->prepare, on_prepare);
+    CHECK(rv == 0);
+}
+
+/* Before anything else, and until the end: the first process of a container never gets a
+ * signal that it does not handle, and would go on as if nobody had told it to stop. */
+void host_loop_open_signals(struct host *h)
+{
+    h->term.data = h;
+    h->interrupt.data = h;
+    h->hang_up.data = h;
+    int rv = uv_signal_init(&h->loop, &h->term);
+    rv |= uv_signal_init(&h->loop, &h->interrupt);
+    rv |= uv_signal_start(&h->term, on_signal, SIGTERM);
+    rv |= uv_signal_start(&h->interrupt, on_signal, SIGINT);
+    rv |= uv_signal_init(&h->loop, &h->hang_up);
+    if (h->options->config->certs_dir[0] != '\0') {
+        rv |= uv_signal_start(&h->hang_up, on_hang_up, SIGHUP);
+    }
+    CHECK(rv == 0);
+    uv_unref((uv_handle_t *)&h->term); /* no reason for the loop to turn */
+    uv_unref((uv_handle_t *)&h->interrupt);
+    uv_unref((uv_handle_t *)&h->hang_up);
+}
+
+/* --- the end --- */
+
+static void end_if_done(struct host *h)
+{
+    bool clean = h->asked_to_stop && h->exit_code == 0;
+    if (is_working(h) && !uv_is_active((const uv_handle_t *)&h->timer)) {
+        (void)uv_timer_start(&h->timer, on_timer, HUNG_DISK_LOOK_MS, 0); /* it may never end */
+    }
+    if (is_working(h) || (clean && !h->drained)) {
+        return; /* the last answers are still on their way */
+    }
+    service_close_server(h->service); /* ends every call */
+    peer_net_close(h->net);
+    h->net = NULL;
+    uv_close((uv_handle_t *)&h->prepare, NULL);
+    uv_close((uv_handle_t *)&h->timer, NULL);
+    host_lanes_close(h->lanes);
+    h->lanes = NULL;
+    service_close(h->service);
+    h->service = NULL;
+    uv_stop(&h->loop); /* a lookup of a name may be left, which is no reason to wait */
+}
+
+static void on_late(uv_timer_t *timer)
+{
+    uv_stop(timer->loop);
+}
+
+static void on_left(uv_handle_t *handle, void *context)
+{
+    (void)context;
+    PANIC("a %s is left open", uv_handle_type_name(handle->type));
+}
+
+bool host_loop_empty(struct host *h)
+{
+    host_notify_close(h->notify);
+    uv_close((uv_handle_t *)&h->term, NULL);
+    uv_close((uv_handle_t *)&h->interrupt, NULL);
+    uv_close((uv_handle_t *)&h->hang_up, NULL);
+    uv_update_time(&h->loop);
+    int rv = uv_timer_init(&h->loop, &h->timer);
+    rv |= uv_timer_start(&h->timer, on_late, LOOKUP_GRACE_MS, 0);
+    CHECK(rv == 0);
+    uv_unref((uv_handle_t *)&h->timer);
+    (void)uv_run(&h->loop, UV_RUN_DEFAULT);
+    uv_close((uv_handle_t *)&h->timer, NULL);
+    bool empty = uv_run(&h->loop, UV_RUN_NOWAIT) == 0;
+    uv_walk(&h->loop, on_left, NULL);
+    return empty;
+}
