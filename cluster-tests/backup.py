@@ -120,7 +120,8 @@ class Backup(unittest.TestCase):
 
     def test_a_backup_with_more_names_than_a_request_holds_is_repeated(self):
         with SqlCluster(PROGRAMS, 1, ["--message-size-max=64KiB"]) as node:
-            node.psql("CREATE DATABASE d; CREATE TABLE d.m (time timestamptz PRIMARY KEY, v float8);"
+            node.psql("CREATE DATABASE d;"
+                      "CREATE TABLE d.m (time timestamptz PRIMARY KEY, v float8);"
                       "INSERT INTO d.m SELECT to_timestamp(g), random() "
                       "FROM generate_series(1, 20000) g")
             backup(node, self.folder)

@@ -74,6 +74,38 @@ TEST(backup_request, the_short_form_says_the_same_of_its_checkpoint_and_nothing_
     mem_free(c);
 }
 
+TEST(backup_request, bits_and_sizes_that_do_not_fit_the_checkpoint_count_for_nothing)
+{
+    static char hash[] = "h";
+    static char name[] = "part-1";
+    Tidemark__V1__BackupFile file = {.name = name, .size = FILE_SIZE, .hash = hash};
+    Tidemark__V1__BackupFile *files[9];
+    for (size_t i = 0; i < 9; i++) {
+        files[i] = &file;
+    }
+    const Tidemark__V1__BackupDescription d = {.n_files = 9, .files = files};
+    struct buf message = {0};
+    size_t mark = wire_begin(&message, PB_BACKUP_REQUEST_HAVE);
+    wire_put_str(&message, PB_BACKUP_FILE_NAME, name);
+    wire_put_uint(&message, PB_BACKUP_FILE_SIZE, FILE_SIZE + 1);
+    wire_end(&message, mark);
+    wire_put_bytes(&message, PB_BACKUP_REQUEST_COMPLETE, bytes_str("\xff"));
+
+    Tidemark__V1__BackupRequest *r = backup_request_decode(buf_bytes(&message));
+    REQUIRE(r != NULL);
+    EXPECT(backup_request_fits(r, &d));
+    EXPECT_UINT(backup_request_size_present(r, &d, 0), 0); /* the bits name no checkpoint */
+    backup_request_free(r);
+
+    wire_put_str(&message, PB_BACKUP_REQUEST_MANIFEST_HASH, hash);
+    r = backup_request_decode(buf_bytes(&message));
+    REQUIRE(r != NULL);
+    EXPECT_UINT(backup_request_size_present(r, &d, 7), FILE_SIZE);
+    EXPECT_UINT(backup_request_size_present(r, &d, 8), 0); /* the bits end before it */
+    backup_request_free(r);
+    buf_deinit(&message);
+}
+
 TEST(backup_request, a_malformed_message_is_refused)
 {
     EXPECT(backup_request_decode(bytes_str("\x12\x7f")) == NULL);
