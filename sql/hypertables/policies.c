@@ -155,9 +155,7 @@ static bool delete_times(struct sql_execution *x, const struct table *t, int64_t
         struct series_change range = {.all_series = true, .first = first, .last = last};
         return sql_transaction_change(x->transaction, x->context, t, STEP_DELETE, range, &body);
     }
-    sql_put_bucket_change(
-        &body, t, (struct rollup_change){.action = ROLLUP_DELETE, .first = first, .last = last});
-    return sql_transaction_change_buckets(x->transaction, x->context, t, &body);
+    return rollup_drop_buckets(x, t, first, last);
 }
 
 /* As in TimescaleDB, the views keep the aggregates of what is dropped. */

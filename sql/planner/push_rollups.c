@@ -29,19 +29,6 @@ struct sql_expr *sql_bucket_input(const struct sql_expr *bucket)
     return sql_expr_at(bucket->args, (size_t)sql_bucket_time_argument(bucket->function));
 }
 
-void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view)
-{
-    struct sql_list buckets = {0};
-    for (; plan->left != NULL; plan = plan->left) {
-        for (uint32_t i = 0; plan->kind == SQL_PLAN_AGGREGATE && i < plan->values.count; i++) {
-            if (sql_bucket_shape_of(plan->values.items[i]).form == SQL_BUCKET_CALL) {
-                sql_list_add(p->arena, &buckets, plan->values.items[i]);
-            }
-        }
-    }
-    plan->scan.rollup = (struct sql_rollup_read){.view = view, .buckets = buckets};
-}
-
 bool sql_reads_rollup(const struct sql_plan *plan)
 {
     plan = plan->kind == SQL_PLAN_FILTER ? plan->left : plan;
@@ -62,6 +49,32 @@ static sql_wide reach_of(struct sql_program *p, const struct sql_plan *scan,
         e = sql_bucket_input(e);
     }
     return sql_expr_equal(e, scan->defined.items[0]) ? reach : 0;
+}
+
+/* Whether a key of an aggregation is a bucket of the scan's time, and not one of a tag. */
+static bool is_time_key(struct sql_program *p, const struct sql_plan *aggregation,
+                        struct sql_expr *key)
+{
+    const struct sql_plan *plan = aggregation->left;
+    for (; key != NULL && plan->left != NULL; plan = plan->left) {
+        if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_AGGREGATE) {
+            key = sql_substitute(p, key, plan->defined, plan->values);
+        }
+    }
+    return key != NULL && reach_of(p, plan, key) > 0;
+}
+
+void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view)
+{
+    struct sql_list buckets = {0};
+    for (; plan->left != NULL; plan = plan->left) {
+        for (uint32_t i = 0; plan->kind == SQL_PLAN_AGGREGATE && i < plan->values.count; i++) {
+            if (is_time_key(p, plan, plan->values.items[i])) {
+                sql_list_add(p->arena, &buckets, plan->values.items[i]);
+            }
+        }
+    }
+    plan->scan.rollup = (struct sql_rollup_read){.view = view, .buckets = buckets};
 }
 
 void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan, struct sql_list conditions)

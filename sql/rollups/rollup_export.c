@@ -6,6 +6,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/rollups/rollups.h"
+#include "sql/tables/sql_dependents.h"
 #include "tsdb/rollup/rollup_export.h"
 
 static void close_export(void *export)
@@ -39,14 +40,26 @@ static const struct table *find_view(struct sql_call *call)
                                                                                      : NULL;
 }
 
+/* The rest of a bucket whose start has expired is left out, unless a stacked view still needs it. */
+static int64_t first_exported(struct sql_arena *a, const struct table *view)
+{
+    if (view->time_floor == INT64_MIN ||
+        sql_dependent_rollup(a->context->catalog, view, NULL) != NULL) {
+        return INT64_MIN;
+    }
+    struct view_buckets buckets = sql_view_buckets(a, view);
+    return view_buckets_round_up(&buckets, view->time_floor);
+}
+
 static bool begin_export(struct sql_call *call)
 {
     const struct table *view = find_view(call);
     if (view == NULL) {
         return false;
     }
+    int64_t first = first_exported(call->arena, view);
     end_export(call->site);
-    call->site->cache = rollup_export_open(call->context->view, view);
+    call->site->cache = rollup_export_open(call->context->view, view, first);
     call->site->release = close_export;
     return true;
 }

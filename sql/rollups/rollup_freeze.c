@@ -17,11 +17,18 @@
 
 enum { WAITS_MAX = 100, PAUSE_MS = 100 };
 
+/* A view that reads the input. */
+struct reader {
+    struct view_buckets buckets;
+    int64_t end; /* of the buckets that it freezes */
+};
+
 struct freeze {
     struct sql_execution *x;
     const struct table *input;  /* that loses its times */
     const struct table *source; /* the table beneath all views */
-    struct sql_list readers;    /* the views that read the input */
+    struct view_buckets own;    /* of an input that is a view */
+    struct sql_list readers;    /* struct reader */
     int64_t last;               /* as requested */
     int64_t end;                /* the first time that stays */
 };
@@ -39,7 +46,9 @@ static void find_readers(struct freeze *f)
                                       &place)) != NULL) {
         if (table_is_rollup(view) && rollup_source_of(f->x->context->catalog, view) == f->input &&
             sql_need_rights(f->x->context, ACCESS_DEFINE, view->database, view->name)) {
-            sql_list_add(f->x->arena, &f->readers, (void *)(uintptr_t)view);
+            struct reader *r = sql_new(f->x->arena, 1, sizeof *r);
+            r->buckets = sql_view_buckets(f->x->arena, view);
+            sql_list_add(f->x->arena, &f->readers, r);
         }
     }
 }
@@ -49,8 +58,9 @@ static bool check_unchanged(const struct freeze *f, const struct tsdb_view *v)
 {
     bool is_changed = rollup_source_is_changed(v, f->source->id);
     for (uint32_t i = 0; i < f->readers.count; i++) {
+        const struct reader *r = f->readers.items[i];
         is_changed |=
-            sql_transaction_has_created(f->x->transaction, table_relation_id(f->readers.items[i]));
+            sql_transaction_has_created(f->x->transaction, table_relation_id(r->buckets.view));
     }
     if (is_changed) {
         sql_fail(f->x->context, SQLSTATE_ACTIVE_SQL_TRANSACTION,
@@ -62,30 +72,39 @@ static bool check_unchanged(const struct freeze *f, const struct tsdb_view *v)
     return !is_changed;
 }
 
-static int64_t frozen_end(const struct tsdb_view *v, const struct table *view)
+/* How far a reader can freeze, if 'wanted' is asked for. Expiry may have frozen a part of a bucket. */
+static int64_t allowed_end(const struct freeze *f, const struct tsdb_view *v,
+                           const struct view_buckets *b, int64_t wanted)
 {
-    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
-    return s != NULL ? s->frozen : INT64_MIN;
+    int64_t stored = rollup_watermark_at(b->view, sql_now_ms(f->x->context));
+    int64_t allowed = view_buckets_round_down(b, lower(wanted, stored));
+    return allowed > sql_frozen_end(v, b->view) ? allowed : sql_frozen_end(v, b->view);
 }
 
-/* A view gives up only its frozen buckets, so the views above it freeze no further. */
+/* A view gives up only whole frozen buckets, so the views above it freeze no further. */
 static void choose_end(struct freeze *f, const struct tsdb_view *v)
 {
     int64_t wanted = f->last < INT64_MAX ? f->last + 1 : INT64_MAX;
-    wanted = table_is_rollup(f->input) ? lower(wanted, frozen_end(v, f->input)) : wanted;
+    if (table_is_rollup(f->input)) {
+        wanted = view_buckets_round_down(&f->own, lower(wanted, sql_frozen_end(v, f->input)));
+    }
     f->end = wanted;
     for (uint32_t i = 0; i < f->readers.count; i++) {
-        const struct table *view = f->readers.items[i];
-        const struct bucket_scale scale = {view->declared.rollup.width,
-                                           view->declared.rollup.origin};
-        int64_t allowed = lower(rollup_round_down(&scale, wanted),
-                                rollup_watermark_at(view, sql_now_ms(f->x->context)));
-        f->end = lower(f->end, allowed > frozen_end(v, view) ? allowed : frozen_end(v, view));
+        struct reader *r = f->readers.items[i];
+        r->end = allowed_end(f, v, &r->buckets, wanted);
+        f->end = lower(f->end, r->end);
+    }
+    if (table_is_rollup(f->input)) {
+        f->end = view_buckets_round_down(&f->own, f->end);
+    }
+    for (uint32_t i = 0; i < f->readers.count; i++) {
+        struct reader *r = f->readers.items[i];
+        r->end = lower(r->end, view_buckets_round_up(&r->buckets, f->end));
     }
 }
 
 /* Chooses the end. Returns a view that must be refreshed first, or NULL. */
-static const struct table *survey(struct freeze *f)
+static const struct reader *survey(struct freeze *f)
 {
     struct sql_transaction *t = f->x->transaction;
     struct tsdb_view *v = sql_transaction_refresh(t, f->x->context)
@@ -94,13 +113,15 @@ static const struct table *survey(struct freeze *f)
     if (v == NULL) {
         return NULL;
     }
-    const struct table *dirty = NULL;
+    const struct reader *dirty = NULL;
     choose_end(f, v);
     bool freezes = check_unchanged(f, v) && f->end > INT64_MIN;
     for (uint32_t i = 0; freezes && i < f->readers.count; i++) {
-        const struct table *view = f->readers.items[i];
-        const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
-        dirty = s == NULL || !rollup_can_freeze(s, f->end - 1) ? view : dirty;
+        const struct reader *r = f->readers.items[i];
+        const struct rollup_state *s = rollups_find(v->version->rollups, r->buckets.view->id);
+        if (s == NULL || !rollup_can_freeze(s, r->end - 1)) {
+            dirty = r;
+        }
     }
     sql_transaction_release(t, v);
     return dirty;
@@ -110,12 +131,12 @@ static bool await_clean(struct freeze *f)
 {
     const struct sql_backend *b = f->x->backend;
     struct sql_context *c = f->x->context;
-    const struct table *dirty = NULL;
+    const struct reader *dirty = NULL;
     for (unsigned waits = 0; sql_continue(c) && (dirty = survey(f)) != NULL; waits++) {
         if (waits > f->readers.count && b->pause != NULL) { /* a watermark may be about to move */
             b->pause(b->self, PAUSE_MS);
         }
-        rollup_await_buckets(f->x, dirty);
+        (void)sql_await_buckets(f->x, dirty->buckets.view, dirty->end - 1);
         if (!sql_transaction_may_move(f->x->transaction)) {
             return sql_transaction_ask_rerun(f->x->transaction, c,
                                              "a materialized view had to be refreshed first");
@@ -123,7 +144,7 @@ static bool await_clean(struct freeze *f)
         if (waits == WAITS_MAX + f->readers.count) {
             sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
                      "drop_chunks() cannot freeze the buckets of \"%s\", because they stay dirty",
-                     dirty->name);
+                     dirty->buckets.view->name);
             sql_hint(c, "Stop the clients that change rows of that time, and call it again.");
         }
     }
@@ -147,15 +168,11 @@ static void explain(const struct freeze *f)
         sql_notify(x, "drop_chunks() deletes nothing, because no bucket of that time can go");
         return;
     }
-    struct sql_stored_type type = sql_stored_type_of(f->source, table_column_index(0));
-    struct sql_stored_value end = {.word = (uint64_t)f->end};
-    struct buf text = {0};
-    sql_format(x->context, type.type, sql_stored_decode(x->arena, &type, end).value, &text);
     sql_notify(x,
                "drop_chunks() deletes the %s before %s. The materialized views of \"%.63s\" keep "
                "that time in frozen buckets",
-               f->input == f->source ? "rows" : "buckets", sql_keep_buf(x->arena, &text),
-               f->input->name);
+               f->input == f->source ? "rows" : "buckets",
+               sql_view_time_text(x->arena, f->source, f->end), f->input->name);
 }
 
 bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64_t *last)
@@ -163,6 +180,7 @@ bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64
     struct freeze f = {.x = x, .input = t, .source = t, .last = *last};
     if (table_is_rollup(t)) {
         f.source = catalog_table_of_id(x->context->catalog, t->declared.rollup.source_id);
+        f.own = sql_view_buckets(x->arena, t);
     }
     find_readers(&f);
     if (!await_clean(&f) || !lock_out_writers(&f) || !await_clean(&f)) {
@@ -174,10 +192,11 @@ bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64
     }
     *last = f.end - 1;
     for (uint32_t i = 0; i < f.readers.count; i++) {
+        const struct reader *r = f.readers.items[i];
         struct buf body = {0};
-        sql_put_bucket_change(&body, f.readers.items[i],
-                              (struct rollup_change){.action = ROLLUP_FREEZE, .last = *last});
-        (void)sql_transaction_change_buckets(x->transaction, x->context, f.readers.items[i], &body);
+        sql_put_bucket_change(&body, r->buckets.view,
+                              (struct rollup_change){.action = ROLLUP_FREEZE, .last = r->end - 1});
+        (void)sql_transaction_change_buckets(x->transaction, x->context, r->buckets.view, &body);
     }
     return !sql_failed(x->context);
 }

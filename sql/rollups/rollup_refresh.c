@@ -5,33 +5,43 @@
 
 #include "sql/catalog/sql_class.h"
 #include "sql/changes/rollups/bucket_changes.h"
+#include "sql/executor/executor.h"
 #include "sql/rollups/rollups.h"
 #include "tsdb/rollup/rollup_state.h"
-#include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
 
-enum { POLL_MS_MAX = 100, PROGRESS_MS = 5000, FIRST_JOB_ID = 1000000 };
+enum { FIRST_JOB_ID = 1000000 };
 /* Buckets with fewer rows save little time, and take more space than the rows. */
 enum { WORTHWHILE_ROWS = 30, JUDGED_BUCKETS_MIN = 10000 };
 
 /* --- waiting --- */
 
-static void report_progress(const struct sql_execution *x, const struct table *view,
-                            const struct rollup_status *s)
+/* A view of months, or of hours or more in a time zone, stores the same however wide its buckets
+ * are. So does a view that is stacked on such a one. */
+static bool could_store_less(const struct view_buckets *b)
 {
-    if (s->is_filling) {
-        sql_notify(x, "filling \"%.63s\": %" PRIu64 " of %" PRIu64 " series", view->name,
-                   s->fill_done, s->fill_total);
-    } else {
-        sql_notify(x, "refreshing \"%.63s\": %" PRIu64 " buckets are dirty", view->name,
-                   s->dirty_count);
+    enum { WIDENING = 60 };
+    if (b->level_count == 0) {
+        return false;
     }
+    for (size_t i = 1; i < b->level_count; i++) {
+        if (b->levels[i].months != 0 || sql_grain_of_bucket(&b->levels[i]).since > INT64_MIN) {
+            return false;
+        }
+    }
+    struct sql_bucket wider = b->levels[0];
+    wider.width *= WIDENING;
+    return sql_grain_of_bucket(&wider).width > sql_grain_of_bucket(&b->levels[0]).width;
 }
 
-static void warn_of_small_buckets(struct sql_execution *x, const struct tsdb_view *snapshot,
-                                  const struct table *view)
+static void judge_buckets(struct sql_execution *x, const struct tsdb_view *snapshot,
+                          const struct view_buckets *b)
 {
     struct sql_context *c = x->context;
+    const struct table *view = catalog_table_of_id(snapshot->version->catalog, b->view->id);
+    if (view == NULL || sql_frozen_end(snapshot, view) > INT64_MIN) {
+        return;
+    }
     const struct tsdb_view *before = c->view;
     const struct table *source =
         catalog_table_of_id(snapshot->version->catalog, view->declared.rollup.source_id);
@@ -48,57 +58,21 @@ static void warn_of_small_buckets(struct sql_execution *x, const struct tsdb_vie
     }
 }
 
-/* True: the refresh that the entry 'index' has asked for is done, or cannot be awaited. */
-static bool has_ended(struct sql_execution *x, uint64_t view_id, uint64_t index, bool reports)
+static void warn_of_small_buckets(struct sql_execution *x, const struct table *view)
 {
     const struct sql_backend *b = x->backend;
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
     struct tsdb_view *snapshot = NULL;
     struct err e;
-    if (b->pin(b->self, false, &snapshot, &e) != ERR_OK) {
-        return !sql_fail_with(x->context, &e);
-    }
-    const struct table *view = catalog_table_of_id(snapshot->version->catalog, view_id);
-    struct rollup_status s = {0};
-    if (view == NULL) {
-        sql_fail(x->context, SQLSTATE_UNDEFINED_TABLE, "the materialized view was dropped");
-    } else {
-        s = rollup_status_of(snapshot->version, view, sql_now_ms(x->context));
-    }
-    if (view != NULL && s.pending_index > index && s.frozen == INT64_MIN) {
-        warn_of_small_buckets(x, snapshot, view);
-    } else if (view != NULL && s.pending_index <= index && reports) {
-        report_progress(x, view, &s);
-    }
-    b->unpin(b->self, snapshot);
-    return view == NULL || s.pending_index > index;
-}
-
-void rollup_await_buckets(struct sql_execution *x, const struct table *view)
-{
-    const struct sql_backend *b = x->backend;
-    struct tsdb_result result;
-    struct buf body = {0};
-    struct err e;
-    if (sql_failed(x->context) || b->pause == NULL) {
+    if (!could_store_less(&buckets)) {
         return;
     }
-    sql_put_bucket_change(&body, view, (struct rollup_change){.action = ROLLUP_HURRY});
-    enum err_code code = b->propose(b->self, COMMAND_ROLLUP, buf_bytes(&body), &result, &e);
-    buf_deinit(&body);
-    if (code != ERR_OK) {
+    if (b->pin(b->self, true, &snapshot, &e) != ERR_OK) {
         sql_fail_with(x->context, &e);
         return;
     }
-    uint64_t report_ms = b->monotonic_ms(b->self) + PROGRESS_MS;
-    for (uint64_t pause_ms = 1; sql_continue(x->context); pause_ms += pause_ms < POLL_MS_MAX) {
-        bool reports = b->monotonic_ms(b->self) >= report_ms;
-        if (has_ended(x, view->id, result.index, reports)) {
-            return;
-        }
-        report_ms += reports ? PROGRESS_MS : 0;
-        b->pause(b->self, pause_ms);
-    }
-    sql_hint(x->context, "The refresh goes on in the background.");
+    judge_buckets(x, snapshot, &buckets);
+    b->unpin(b->self, snapshot);
 }
 
 /* In a transaction it does nothing. The view may not be committed yet, and reads are exact anyway. */
@@ -106,7 +80,8 @@ static void await_refresh(struct sql_execution *x, const struct table *view)
 {
     if (sql_transaction_status(x->transaction) == 'I' &&
         sql_transaction_size(x->transaction) == 0) {
-        rollup_await_buckets(x, view);
+        (void)sql_await_buckets(x, view, INT64_MAX);
+        warn_of_small_buckets(x, view);
     }
 }
 
@@ -165,6 +140,19 @@ static void recompute(struct sql_execution *x, const struct table *view, const c
                  "no whole bucket of \"%s\" lies between the times of RECOMPUTE FROZEN",
                  view->name);
         sql_hint(x->context, "Give the start of the first bucket, and the end of the last.");
+        return;
+    }
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    first = view_buckets_round_up(&buckets, (int64_t)first);
+    if (end < INT64_MAX) {
+        end = view_buckets_round_down(&buckets, (int64_t)end);
+    }
+    if (first >= end) { /* no error, because programs for release 0.3.0 get none */
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "RECOMPUTE FROZEN changes nothing, because no whole bucket of \"%.63s\" "
+                           "lies between its times. Give the start of the first bucket, and the "
+                           "end of the last",
+                           view->name);
         return;
     }
     sql_put_bucket_change(&body, view,

@@ -118,11 +118,16 @@ void put_view_retention(struct table_draft *d)
     struct sql_execution *x = d->x;
     const struct table *view = d->before;
     uint64_t retention_ms = d->table->retention_ms;
+    bool loses_floor =
+        view->time_floor > INT64_MIN && (retention_ms == 0 || retention_ms > view->retention_ms);
+    if (loses_floor) {
+        rollup_drop_expired_rest(x, view);
+    }
     if (table_draft_put(d) == NULL) {
         return;
     }
     warn_of_short_retention(x, d->table);
-    if (view->time_floor > INT64_MIN && (retention_ms == 0 || retention_ms > view->retention_ms)) {
+    if (loses_floor) {
         sql_notify(x,
                    "buckets that have expired do not come back by themselves. REFRESH MATERIALIZED "
                    "VIEW ... RECOMPUTE FROZEN computes those whose source still exists");

@@ -7,14 +7,9 @@
 #ifndef TIDEMARK_SQL_ROLLUPS_ROLLUPS_H
 #define TIDEMARK_SQL_ROLLUPS_ROLLUPS_H
 
+#include "sql/changes/rollups/bucket_changes.h"
 #include "sql/hypertables/hypertables.h"
 #include "tsdb/rollup/rollup.h"
-
-static inline uint64_t sql_now_ms(const struct sql_context *c)
-{
-    const struct sql_backend *b = c->settings->backend;
-    return (uint64_t)(b != NULL ? b->now_ns(b->self) : c->settings->now) / 1000000;
-}
 
 /* --- rollup_query.c --- */
 
@@ -35,10 +30,14 @@ const struct table *rollup_wanted_tags(struct sql_arena *a, const struct sql_sel
  * False: an error, or no such bucket is left. */
 bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64_t *last);
 
-/* --- rollup_refresh.c --- */
+/* --- rollup_drop.c --- */
 
-/* Waits until the leader has stored the buckets of a committed view that are dirty now. */
-void rollup_await_buckets(struct sql_execution *x, const struct table *view);
+/* Adds the step that deletes the wholly frozen buckets which start within these times. */
+bool rollup_drop_buckets(struct sql_execution *x, const struct table *view, int64_t first,
+                         int64_t last);
+/* Before the view loses its floor, which hides what is left of a bucket whose start has expired.
+ * Adds the steps that delete that rest, or warns if it cannot be frozen. */
+void rollup_drop_expired_rest(struct sql_execution *x, const struct table *view);
 
 /* --- rollup_statements.c --- */
 

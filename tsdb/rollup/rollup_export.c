@@ -14,6 +14,7 @@ struct rollup_export {
     const struct tsdb_view *tsdb_view;
     const struct table *view;
     const struct table *source;
+    int64_t first;
     int64_t frozen;
     struct rollup_compute *compute;
     size_t position;             /* of the next series */
@@ -43,12 +44,14 @@ static uint64_t hash_definition(const struct rollup_definition *d)
 
 /* --- writing --- */
 
-struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view)
+struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
+                                         int64_t first)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
     struct rollup_export *x = mem_zalloc(sizeof *x);
     x->tsdb_view = v;
     x->view = view;
+    x->first = first;
     x->source = catalog_table_of_id(v->version->catalog, view->declared.rollup.source_id);
     x->frozen = s != NULL ? s->frozen : INT64_MIN;
     x->compute = rollup_compute_open(v, view, view->id);
@@ -113,7 +116,7 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     if (is_given && !*done) {
         x->series = series_ends ? series_set_at(x->source->series, x->position++) : x->series;
         x->given = 0;
-        code = rollup_compute_run(x->compute, x->series, series_ends ? INT64_MIN : x->reached + 1,
+        code = rollup_compute_run(x->compute, x->series, series_ends ? x->first : x->reached + 1,
                                   INT64_MAX, &x->reached, e);
     }
     if (x->given < rollup_compute_count(x->compute)) {

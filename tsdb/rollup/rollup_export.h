@@ -15,8 +15,10 @@
 
 struct rollup_export;
 
-/* The tsdb view must outlive it. 'view' belongs to its catalog. */
-struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view);
+/* The tsdb view must outlive it. 'view' belongs to its catalog. The buckets before 'first' are
+ * left out. */
+struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
+                                         int64_t first);
 void rollup_export_close(struct rollup_export *x); /* NULL is fine */
 
 /* The next record, which is valid until the next call. It is empty at the end, and while the search

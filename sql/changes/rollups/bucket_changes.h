@@ -6,6 +6,28 @@
 
 #include "proto/rollup_change.h"
 #include "sql/changes/row_changes.h"
+#include "sql/planner/view_buckets.h"
+
+static inline uint64_t sql_now_ms(const struct sql_context *c)
+{
+    const struct sql_backend *b = c->settings->backend;
+    return (uint64_t)(b != NULL ? b->now_ns(b->self) : c->settings->now) / 1000000;
+}
+
+/* --- bucket_times.c. Times are stored ones. --- */
+
+/* Binds the view's query. After an error, the result has only the stored buckets. */
+struct view_buckets sql_view_buckets(struct sql_arena *a, const struct table *view);
+/* Where the frozen buckets end. INT64_MIN: there are none. */
+int64_t sql_frozen_end(const struct tsdb_view *v, const struct table *view);
+/* For messages. 'view' may also be the table. */
+const char *sql_view_time_text(struct sql_arena *a, const struct table *view, int64_t time);
+
+/* --- bucket_wait.c --- */
+
+/* Waits until the leader has stored the buckets of a committed view that are dirty now, or at least
+ * those with times up to 'last'. Returns whether these can be frozen. */
+bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last);
 
 /* --- bucket_steps.c --- */
 

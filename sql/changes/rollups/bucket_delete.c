@@ -5,11 +5,9 @@
  * all reach the scan, as tests of tags or as a range of buckets. A second plan of the same query is
  * then cut off above the scan, so that it lists the selected buckets of each series. */
 #include "sql/access/sql_rights.h"
-#include "sql/catalog/sql_stored_type.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/planner/sql_plan.h"
 #include "sql/types/sql_text.h"
-#include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
 
 enum { KEYS_SIZE_MAX = 512 * LIMIT_KIB }; /* of one step */
@@ -113,17 +111,12 @@ static void refuse_live_bucket(struct sql_execution *x, const struct sql_bucket_
     sql_fail(x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
              "cannot delete buckets of \"%s\" that are not frozen: they follow its source",
              d->view->name);
-    struct sql_stored_type type = sql_stored_type_of(d->source, table_column_index(0));
-    struct buf hint = {0};
-    buf_printf(&hint, "Delete from the source instead.");
     if (frozen > INT64_MIN) {
-        struct sql_stored_value end = {.word = (uint64_t)frozen};
-        buf_printf(&hint, " The frozen buckets end at ");
-        sql_format(x->context, type.type, sql_stored_decode(x->arena, &type, end).value, &hint);
-        buf_put_u8(&hint, '.');
+        sql_hint(x->context, "Delete from the source instead. The frozen buckets end at %s.",
+                 sql_view_time_text(x->arena, d->view, frozen));
+    } else {
+        sql_hint(x->context, "Delete from the source instead.");
     }
-    sql_hint(x->context, "%.*s", (int)hint.size, (const char *)hint.data);
-    buf_deinit(&hint);
 }
 
 /* Returns the keys of the series, as struct bytes, if the statement selects some. */
@@ -163,10 +156,10 @@ void sql_run_bucket_delete(struct sql_execution *x, const struct sql_bucket_dele
     if (sql_failed(x->context) || range.first > range.last) {
         return;
     }
-    const struct table *view = catalog_table_of_id(sql_view_catalog(x->view), plan->view->id);
-    int64_t frozen = rollup_status_of(x->view->version, view, 0).frozen;
+    int64_t frozen = sql_frozen_end(x->view, plan->view);
     if (range.last >= frozen) {
-        refuse_live_bucket(x, plan, frozen);
+        struct view_buckets buckets = sql_view_buckets(x->arena, plan->view);
+        refuse_live_bucket(x, plan, view_buckets_round_down(&buckets, frozen));
         return;
     }
     x->row_count = count_rows(x, plan->count);

@@ -289,7 +289,7 @@ bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query)
     if (op->plan->scan.rollup.view != NULL) {
         /* A scan of rows would lack the frozen buckets. */
         possible = SQL_CHECK(op->run->context, op->plan->scan.aggregates.count > 0) && possible;
-        sql_widen_to_buckets(&op->plan->scan, query);
+        sql_widen_to_buckets(op, query);
     }
     return possible;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a scan does for a materialized view (sql/planner/push_rollups.c). */
 #include "sql/executor/scan/scans.h"
+#include "sql/planner/view_buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
@@ -12,14 +13,29 @@ static sql_wide bucket_start(const struct table *view, sql_wide time)
     return origin + (sql_floor_divide(time - origin, width) * width);
 }
 
-/* The plan still tests the buckets, so the range may be too wide. Whole buckets need no rows. */
-void sql_widen_to_buckets(const struct sql_scan *scan, struct tsdb_query *query)
+/* Stored buckets expire one by one. The bucket that has lost the first of them is gone as a whole.
+ * The floor rises without a new version of the view, so the plan's copy may be out of date. */
+static int64_t first_unexpired(const struct sql_operator *op)
 {
+    const struct sql_rollup_read *read = &op->plan->scan.rollup;
+    const struct table *now = catalog_table_of_id(op->run->view->version->catalog, read->view->id);
+    if (now == NULL || now->time_floor == INT64_MIN) {
+        return INT64_MIN;
+    }
+    struct view_buckets buckets = view_buckets_of_scan(op->run->context, read);
+    return view_buckets_round_up(&buckets, now->time_floor);
+}
+
+/* The plan still tests the buckets, so the range may be too wide. Whole buckets need no rows. */
+void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *query)
+{
+    const struct sql_scan *scan = &op->plan->scan;
+    int64_t first = first_unexpired(op);
     const struct table *view = scan->rollup.view;
     sql_wide from = bucket_start(view, query->from);
     sql_wide until = bucket_start(view, (sql_wide)query->until +
                                             (scan->rollup.reach / sql_time_unit(scan->table)) + 1);
-    query->from = from > INT64_MIN ? (int64_t)from : INT64_MIN;
+    query->from = from > first ? (int64_t)from : first;
     query->has_until = query->has_until && until < INT64_MAX;
     query->until = query->has_until && until > query->from ? (int64_t)until : query->from;
 }

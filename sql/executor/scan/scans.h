@@ -112,8 +112,9 @@ struct sql_series_list sql_list_series(struct sql_operator *op, const struct tsd
 
 /* --- scan_rollups.c. The first two are for a scan with a view in its struct sql_rollup_read. --- */
 
-/* Turns the bounds on the starts of buckets into a range of times. */
-void sql_widen_to_buckets(const struct sql_scan *scan, struct tsdb_query *query);
+/* Turns the bounds on the starts of buckets into a range of times. It leaves out a bucket whose
+ * start has expired. */
+void sql_widen_to_buckets(const struct sql_operator *op, struct tsdb_query *query);
 void sql_request_view_buckets(const struct sql_operator *op, struct tsdb_query *query);
 /* Whether it reads a view that the rows alone cannot give, because one of the two has expired. */
 bool sql_needs_view_buckets(const struct sql_operator *op);

@@ -127,6 +127,11 @@ static inline void utc_range(const struct sql_bucket *b, sql_wide utc, sql_wide 
     }
 }
 
+void sql_bucket_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2])
+{
+    utc_range(b, utc, range);
+}
+
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code)
 {
     sql_wide range[2];

@@ -30,6 +30,8 @@ int sql_bucket_time_argument(const struct sql_function *f);
 bool sql_bucket_of_call(struct sql_context *c, const struct sql_function *f,
                         const union sql_value *args, struct sql_bucket *out);
 
+/* The bucket of a time, from range[0] to before range[1]. All three are nanoseconds since 1970. */
+void sql_bucket_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2]);
 /* The first start of a bucket after a finite time. The buckets are not those of date_trunc(). */
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code);
 

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The times of the buckets of a materialized view, for statements that do not read the view. */
+#include "sql/binder/binder.h"
+#include "sql/catalog/sql_stored_type.h"
+#include "sql/changes/rollups/bucket_changes.h"
+#include "sql/core/sql_guard.h"
+#include "sql/core/sql_strings.h"
+#include "sql/types/sql_text.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
+
+struct bucket_search {
+    struct sql_arena *arena;
+    struct view_buckets found;
+};
+
+static void bind_buckets(void *argument)
+{
+    struct bucket_search *s = argument;
+    struct sql_context *c = s->arena->context;
+    struct sql_program program = {.arena = s->arena};
+    const struct sql_select top = {0};
+    struct sql_binder b = {.context = c, .arena = s->arena, .program = &program, .top = &top};
+    const struct sql_plan *plan = sql_bind_view(&b, s->found.view, 0).plan;
+    if (sql_failed(c)) {
+        return;
+    }
+    while (plan->left != NULL) {
+        plan = plan->left;
+    }
+    s->found = view_buckets_of_scan(c, &plan->scan.rollup);
+}
+
+struct view_buckets sql_view_buckets(struct sql_arena *a, const struct table *view)
+{
+    struct bucket_search s = {a, {.view = view}};
+    (void)(sql_failed(a->context) || sql_guard_run(a->context, bind_buckets, &s));
+    return s.found;
+}
+
+int64_t sql_frozen_end(const struct tsdb_view *v, const struct table *view)
+{
+    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
+    return s != NULL ? s->frozen : INT64_MIN;
+}
+
+const char *sql_view_time_text(struct sql_arena *a, const struct table *view, int64_t time)
+{
+    const struct table *source =
+        table_is_rollup(view)
+            ? catalog_table_of_id(a->context->catalog, view->declared.rollup.source_id)
+            : view;
+    struct sql_stored_type type = sql_stored_type_of(source, table_column_index(0));
+    struct sql_stored_value stored = {.word = (uint64_t)time};
+    struct buf text = {0};
+    sql_format(a->context, type.type, sql_stored_decode(a, &type, stored).value, &text);
+    return sql_keep_buf(a, &text);
+}

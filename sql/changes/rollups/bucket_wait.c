@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Waits for the leader to store the dirty buckets of a materialized view. */
+#include <inttypes.h>
+
+#include "sql/access/sql_rights.h"
+#include "sql/changes/rollups/bucket_changes.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_status.h"
+#include "tsdb/view.h"
+
+enum { POLL_MS_MAX = 100, PROGRESS_MS = 5000 };
+
+struct bucket_wait {
+    struct sql_execution *x;
+    uint64_t view_id;
+    int64_t last;
+    uint64_t index; /* later changes are not awaited */
+    bool can_freeze;
+};
+
+static bool needs_cold_rows(const struct tsdb_view *v, const struct rollup_state *s)
+{
+    int64_t cold_last = 0;
+    const struct table *source = catalog_table_of_id(v->version->catalog, s->source_id);
+    return series_span_cold_until(v, source, &cold_last) && !rollup_can_freeze(s, cold_last);
+}
+
+static void report_progress(const struct sql_execution *x, const struct tsdb_view *v,
+                            const struct table *view, const struct rollup_status *s)
+{
+    const char *cold = needs_cold_rows(v, rollups_find(v->version->rollups, view->id))
+                           ? ". Their rows may be cold, and then need the object store"
+                           : "";
+    if (s->is_filling) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "filling \"%.63s\": %" PRIu64 " of %" PRIu64 " series%s", view->name,
+                           s->fill_done, s->fill_total, cold);
+    } else {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "refreshing \"%.63s\": %" PRIu64 " buckets are dirty%s", view->name,
+                           s->dirty_count, cold);
+    }
+}
+
+/* True: the buckets are stored, or cannot be awaited. */
+static bool has_ended(struct bucket_wait *w, bool is_first, bool reports)
+{
+    struct sql_execution *x = w->x;
+    const struct sql_backend *b = x->backend;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (b->pin(b->self, false, &v, &e) != ERR_OK) {
+        return !sql_fail_with(x->context, &e);
+    }
+    const struct table *view = catalog_table_of_id(v->version->catalog, w->view_id);
+    bool ended = true;
+    if (view == NULL) {
+        sql_fail(x->context, SQLSTATE_UNDEFINED_TABLE, "the materialized view was dropped");
+    } else {
+        struct rollup_status s = rollup_status_of(v->version, view, sql_now_ms(x->context));
+        w->index = is_first ? v->index : w->index;
+        w->can_freeze = rollup_can_freeze(rollups_find(v->version->rollups, view->id), w->last);
+        ended = w->can_freeze || s.pending_index > w->index;
+        if (!ended && reports) {
+            report_progress(x, v, view, &s);
+        }
+    }
+    b->unpin(b->self, v);
+    return ended;
+}
+
+/* A user who may not refresh the view waits for the leader's normal pace. */
+static bool hurry(struct sql_execution *x, const struct table *view)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_result result;
+    struct buf body = {0};
+    struct err e;
+    if ((sql_rights_on(x->context->settings, view->database, view->name) & ACCESS_DEFINE) == 0) {
+        return true;
+    }
+    sql_put_bucket_change(&body, view, (struct rollup_change){.action = ROLLUP_HURRY});
+    enum err_code code = b->propose(b->self, COMMAND_ROLLUP, buf_bytes(&body), &result, &e);
+    buf_deinit(&body);
+    return code == ERR_OK || sql_fail_with(x->context, &e);
+}
+
+bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last)
+{
+    const struct sql_backend *b = x->backend;
+    struct bucket_wait w = {.x = x, .view_id = view->id, .last = last};
+    if (sql_failed(x->context) || has_ended(&w, true, false) || b->pause == NULL ||
+        !hurry(x, view)) {
+        return w.can_freeze;
+    }
+    uint64_t report_ms = b->monotonic_ms(b->self) + PROGRESS_MS;
+    for (uint64_t pause_ms = 1; sql_continue(x->context); pause_ms += pause_ms < POLL_MS_MAX) {
+        bool reports = b->monotonic_ms(b->self) >= report_ms;
+        if (has_ended(&w, false, reports)) {
+            return w.can_freeze;
+        }
+        report_ms += reports ? PROGRESS_MS : 0;
+        b->pause(b->self, pause_ms);
+    }
+    sql_hint(x->context, "The refresh goes on in the background.");
+    return false;
+}

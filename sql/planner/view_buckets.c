@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/planner/view_buckets.h"
+
+#include "sql/planner/push_down.h"
+
+/* Beyond every timestamp of SQL, so no calendar matters there. */
+#define CALENDAR_END ((sql_wide)SQL_DAY * 366 * 300000)
+
+struct view_buckets view_buckets_of_scan(struct sql_context *c, const struct sql_rollup_read *read)
+{
+    struct view_buckets b = {.view = read->view};
+    for (uint32_t i = 0; i < read->buckets.count && i < ROLLUP_LEVELS_MAX; i++) {
+        if (sql_constant_bucket(c, read->buckets.items[i], &b.levels[b.level_count])) {
+            b.level_count++;
+        }
+    }
+    return b;
+}
+
+/* Level 'level_count' stands for the stored buckets. */
+static void find_range(const struct view_buckets *b, size_t level, sql_wide nanos,
+                       sql_wide range[2])
+{
+    const struct rollup_definition *d = &b->view->declared.rollup;
+    sql_wide unit = SQL_SECOND / 1000 / table_units_per_ms(b->view->store);
+    const struct sql_bucket stored = {.width = d->width * unit, .origin = d->origin * unit};
+    sql_bucket_range(level < b->level_count ? &b->levels[level] : &stored, nanos, range);
+}
+
+/* A bucket of one level consists of those buckets of the level below that start within it. So the
+ * way up follows the starts, from the stored bucket of the time to the view's own bucket. The way
+ * down moves one edge of that bucket to the next start of each lower level. 'edge' is 0 for the
+ * start and 1 for the end. */
+static int64_t edge_of_bucket(const struct view_buckets *b, int64_t time, size_t edge)
+{
+    sql_wide unit = SQL_SECOND / 1000 / table_units_per_ms(b->view->store);
+    sql_wide range[2] = {time * unit, time * unit};
+    size_t top = range[0] > -CALENDAR_END && range[0] < CALENDAR_END ? 0 : b->level_count;
+    for (size_t level = b->level_count + 1; level-- > top;) {
+        find_range(b, level, range[0], range);
+    }
+    sql_wide nanos = range[edge];
+    for (size_t level = top + 1; level <= b->level_count; level++) {
+        find_range(b, level, nanos - 1, range);
+        nanos = range[1];
+    }
+    sql_wide stored = nanos / unit;
+    if (stored < INT64_MIN) {
+        return INT64_MIN;
+    }
+    return stored < INT64_MAX ? (int64_t)stored : INT64_MAX;
+}
+
+int64_t view_buckets_round_down(const struct view_buckets *b, int64_t time)
+{
+    return time == INT64_MIN || time == INT64_MAX ? time : edge_of_bucket(b, time, 0);
+}
+
+int64_t view_buckets_round_up(const struct view_buckets *b, int64_t time)
+{
+    return time == INT64_MIN || time == INT64_MAX ? time : edge_of_bucket(b, time - 1, 1);
+}
