@@ -17,6 +17,9 @@ enum rollup_action {
     ROLLUP_DELETE,    /* the frozen buckets that start within the times are removed */
     ROLLUP_LOAD,      /* exported buckets become frozen ones */
     ROLLUP_FREEZE,    /* the buckets up to 'last' become frozen; they must be stored and clean */
+    /* Cluster version 4. The same as far as they are stored, even if they are dirty. As a
+     * step it names the view's table as its authority, and needs the right to delete from that. */
+    ROLLUP_KEEP,
 };
 
 struct rollup_change {

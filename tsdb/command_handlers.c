@@ -17,6 +17,7 @@
 #include "tsdb/range_delete.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_policy.h"
 #include "tsdb/row_insert.h"
 #include "tsdb/sections.h"
 #include "tsdb/tag_change.h"
@@ -94,8 +95,9 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     row_insert_make_series(db, w, r->result->index);
     int64_t cutoff = rollup_admit_insert(db, w, r->result->index);
     row_insert_store_from(db, w, r->result->index, 0, w->row_count, cutoff);
-    write_losses_count(&r->result->losses, w, tsdb_commit_time_us(db), cutoff);
+    write_losses_count(&r->result->losses, w, rollup_expiry_time_us(db, w->table), cutoff);
     rollup_count_frozen(db, w, cutoff, &r->result->losses);
+    rollup_count_followed_rows(db, w, cutoff, &r->result->losses);
     change_capture_insert(db, w, cutoff);
     r->result->rows = w->row_count;
     return ERR_OK;
@@ -135,8 +137,9 @@ static enum err_code apply_delete(struct command_run *r, struct err *e)
         mark.series_first = deletion.ids.first;
         mark.series_last = deletion.ids.last;
         rollup_note_delete(r->db, deletion.table_id, mark);
-        rollup_count_frozen_delete(r->db, deletion.table_id,
-                                   (struct time_range){mark.first, mark.last}, &r->result->losses);
+        struct time_range times = {mark.first, mark.last};
+        rollup_count_frozen_delete(r->db, deletion.table_id, times, &r->result->losses);
+        rollup_count_followed_range(r->db, deletion.table_id, times, &r->result->losses);
     }
     return ERR_OK;
 }

@@ -73,8 +73,12 @@ void write_losses_add(struct write_losses *sum, const struct write_losses *more)
 
 bool write_losses_any(const struct write_losses *l)
 {
-    return l->of[WRITE_LOSS_EXPIRED_ROWS].count > 0 || l->of[WRITE_LOSS_TAG_VALUES].count > 0 ||
-           l->of[WRITE_LOSS_FROZEN_ROWS].count > 0 || l->of[WRITE_LOSS_FROZEN_DELETES].count > 0;
+    for (size_t kind = 0; kind < WRITE_LOSS_KIND_COUNT; kind++) {
+        if (l->of[kind].count > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* --- messages --- */
@@ -127,6 +131,17 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
         put_example(loss, false, catalog, out);
         buf_printf(out, ", because buckets of that time are frozen; DELETE on the view removes "
                         "those buckets");
+    } else if (kind == WRITE_LOSS_FOLLOWED) {
+        buf_printf(out, "a materialized view follows this change in buckets that are older than "
+                        "its start_offset");
+        put_example(loss, false, catalog, out);
+        buf_printf(out, "; only drop_chunks() and a DELETE of all rows before a time keep such "
+                        "buckets, if they are whole and stored");
+    } else if (kind == WRITE_LOSS_STALE_BUCKETS) {
+        buf_printf(out, "the DELETE has frozen buckets without the last changes of their rows");
+        put_example(loss, false, catalog, out);
+        buf_printf(out, ", because those were not stored yet; commit changes of old rows before "
+                        "such a DELETE begins");
     } else {
         buf_printf(out, "%" PRIu64 " tag %s not stored", loss->count,
                    one ? "value was" : "values were");

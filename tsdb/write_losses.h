@@ -6,6 +6,8 @@
  *   tag values     of a tag that is not primary, where the series exists with another value or none
  *   frozen rows    the table keeps them, but their bucket is frozen in a materialized view
  *   frozen deletes the times of a delete reach frozen buckets, which stay; one for each delete
+ *   followed       a view follows a change of rows that are older than its start_offset
+ *   stale buckets  a DELETE has frozen buckets that lack the last changes of their rows
  *
  * Losses are no part of the replicated state. They are neither stored nor hashed. */
 #ifndef TIDEMARK_TSDB_WRITE_LOSSES_H
@@ -25,12 +27,14 @@ enum write_loss_kind {
     WRITE_LOSS_TAG_VALUES,
     WRITE_LOSS_FROZEN_ROWS,
     WRITE_LOSS_FROZEN_DELETES,
+    WRITE_LOSS_FOLLOWED,
+    WRITE_LOSS_STALE_BUCKETS,
     WRITE_LOSS_KIND_COUNT
 };
 
 struct write_loss {
     uint64_t count;
-    uint64_t table_id; /* of the first one; of a frozen one, that of the view */
+    uint64_t table_id; /* of the first one; of a loss of buckets, that of the view */
     uint32_t tag_id;   /* the same, of a tag value */
 };
 

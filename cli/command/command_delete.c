@@ -82,6 +82,13 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
                     "sql'\n",
                     d->cli->err);
     }
+    if (answer->changes_old_buckets) {
+        (void)fputs(
+            "tidemark: warning: a materialized view follows this delete in buckets that are "
+            "older than its start_offset. To keep such buckets, use drop_chunks() in "
+            "'tidemark sql'\n",
+            d->cli->err);
+    }
     protobuf_c_message_free_unpacked(message, NULL);
     return ERR_OK;
 }

@@ -190,6 +190,20 @@ class BeforeExpiry(WithViews):
         self.assertEqual(self.query(f"SELECT {TODAY} - min(hour) FROM hourly"), "6 days")
         self.assertEqual(self.query(REFRESH + "SELECT * FROM daily ORDER BY 1, 2"), days)
 
+    def test_a_policy_is_dumped_and_exported_and_keeps_the_buckets_of_a_purge(self):
+        self.query("SELECT add_continuous_aggregate_policy('hourly', interval '2 days', NULL,"
+                   " interval '1 hour')")
+        copies = [self.restore_script(self.run_program("pg_dump", self.dsn).stdout),
+                  f"d{next(self.numbers)}"]
+        self.cluster.run("export", self.database, f"{self.folder}/export")
+        self.cluster.run("import", f"{self.folder}/export", "--database", copies[1])
+        for copy in copies:
+            self.cluster.psql(f"DELETE FROM cpu WHERE ts < {TODAY} - interval '4 days 30 min'",
+                              self.node, copy)
+            self.expect_copy(copy)
+        self.assertIn("older than its start_offset", self.cluster.run(
+            "delete", f"{self.database}.cpu", "--tags", "host=b").stderr)
+
     def test_drop_chunks_spares_a_bucket_that_has_not_ended(self):
         origin = self.query(f"SELECT {TODAY} - interval '30 days'")
         self.query(f"""CREATE MATERIALIZED VIEW ages AS SELECT count(*) FROM cpu

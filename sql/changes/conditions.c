@@ -99,3 +99,64 @@ struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
     }
     return out;
 }
+
+/* --- conditions by what they select --- */
+
+static struct sql_node *make_bound(struct sql_arena *a, const char *comparison,
+                                   struct sql_node *time, struct sql_node *value)
+{
+    return sql_make_node(a, SQL_NODE_OPERATOR, comparison, time, value);
+}
+
+/* Of a condition that reads the time alone. Returns whether it is only an upper bound. */
+static bool sort_time_condition(const struct sql_changed_table *t, struct sql_node *node,
+                                struct sql_condition_parts *out)
+{
+    struct sql_arena *a = t->binding->arena;
+    bool is_between = node->kind == SQL_NODE_BETWEEN;
+    bool has_range = is_range(t, node);
+    bool is_left = has_range && ((struct sql_node *)node->args.items[0])->kind == SQL_NODE_NAME;
+    if (!has_range || (is_between && (node->flag || !is_left))) {
+        sql_list_add(a, &out->ends, node);
+        return false;
+    }
+    if (is_between || node->text[0] == '=') {
+        struct sql_node *time = node->args.items[is_left ? 0 : 1];
+        struct sql_node *low = node->args.items[is_left ? 1 : 0];
+        sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));
+        sql_list_add(a, &out->ends,
+                     make_bound(a, "<=", time, is_between ? node->args.items[2] : low));
+        return false;
+    }
+    bool is_end = (node->text[0] == '<') == is_left;
+    sql_list_add(a, is_end ? &out->ends : &out->starts, node);
+    return is_end;
+}
+
+static void sort_condition(const struct sql_changed_table *t, struct sql_node *node,
+                           struct sql_condition_parts *out)
+{
+    if (node->kind == SQL_NODE_AND) {
+        for (uint32_t i = 0; i < node->args.count; i++) {
+            sort_condition(t, node->args.items[i], out);
+        }
+    } else if (reads_only(t, node, THE_TAGS)) {
+        sql_list_add(t->binding->arena, &out->of_tags, node);
+        out->is_prefix &= reads_only(t, node, NO_COLUMN);
+    } else if (reads_only(t, node, THE_TIME)) {
+        out->is_prefix &= sort_time_condition(t, node, out);
+    } else {
+        out->has_others = true;
+    }
+}
+
+struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
+                                               struct sql_node *where)
+{
+    struct sql_condition_parts out = {.has_others = t->others != NULL, .is_prefix = true};
+    if (where != NULL) {
+        sort_condition(t, where, &out);
+    }
+    out.is_prefix &= out.ends.count > 0 && !out.has_others;
+    return out;
+}

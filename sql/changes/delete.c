@@ -29,10 +29,12 @@ enum { COUNT_COLUMN, FIRST_COLUMN, LAST_COLUMN, KEY_COLUMNS };
 struct delete_plan {
     const struct table *table;
     const struct sql_edit_plan *rows;
-    const struct sql_query *returning;       /* may be NULL */
-    const struct sql_query *by_series;       /* the columns above; NULL: the rows are no range */
-    const struct sql_query *in_total;        /* the same without keys; NULL: not of all series */
-    const struct sql_bucket_delete *buckets; /* in place of all that, for a materialized view */
+    const struct sql_query *returning; /* may be NULL */
+    const struct sql_query *by_series; /* the columns above; NULL: the rows are no range */
+    const struct sql_query *in_total;  /* the same without keys; NULL: not of all series */
+    const struct sql_query *purged; /* as 'in_total'; NULL: no view keeps the buckets of the rows */
+    const struct sql_bucket_remains *remains; /* NULL: the table has no views */
+    const struct sql_bucket_delete *buckets;  /* in place of all that, for a materialized view */
 };
 
 static void *parse_delete(struct sql_parser *p)
@@ -85,6 +87,20 @@ static void bind_buckets(struct sql_binding *b, const struct table *view)
     b->plan = plan;
 }
 
+static void bind_for_views(const struct sql_changed_table *t, struct sql_node *where,
+                           struct delete_plan *plan)
+{
+    const struct catalog *catalog = t->binding->arena->context->catalog;
+    if (sql_next_view_of(catalog, t->table, &(size_t){0}) == NULL) {
+        return;
+    }
+    struct sql_condition_parts parts = sql_sort_conditions(t, where);
+    plan->remains = sql_bind_bucket_remains(t, &parts);
+    if (parts.is_prefix && sql_has_start_offset(catalog, t->table)) {
+        plan->purged = bind_range(t, where, true);
+    }
+}
+
 static void bind_delete(struct sql_binding *b)
 {
     const struct deletion_tree *d = b->tree;
@@ -105,8 +121,11 @@ static void bind_delete(struct sql_binding *b)
     *plan = (struct delete_plan){.table = t.table, .rows = sql_bind_edit(&t, d->where, NULL)};
     b->plan = plan;
     plan->returning = sql_bind_returning(b, d->returning, t.table, d->from->alias);
-    if (plan->rows->query == NULL || d->returning.count > 0 || d->others != NULL ||
-        table_has_row_ids(t.table)) {
+    if (plan->rows->query == NULL || table_has_row_ids(t.table)) {
+        return;
+    }
+    bind_for_views(&t, d->where, plan);
+    if (d->returning.count > 0 || d->others != NULL) {
         return;
     }
     struct sql_conditions conditions = sql_split_conditions(&t, d->where);
@@ -140,14 +159,12 @@ static void add_series(const struct table *t, struct selection *s, const struct 
     }
 }
 
-static void find_range(struct sql_execution *x, struct selection *s)
+static void find_range(struct sql_execution *x, const struct sql_query *query, struct selection *s)
 {
     const struct delete_plan *plan = x->plan;
     struct sql_tag_encoder tags;
     sql_tag_encoder_init(&tags, x->arena, plan->table);
-    struct sql_cursor *cursor =
-        sql_cursor_open(x->context, s->change.all_series ? plan->in_total : plan->by_series,
-                        x->view, x->parameters);
+    struct sql_cursor *cursor = sql_cursor_open(x->context, query, x->view, x->parameters);
     struct sql_batch batch;
     while (sql_cursor_next(cursor, &batch)) {
         for (size_t row = 0; row < batch.row_count; row++) {
@@ -165,13 +182,17 @@ static void find_range(struct sql_execution *x, struct selection *s)
     sql_tag_encoder_deinit(&tags);
 }
 
-static void run_delete(struct sql_execution *x)
+static void keep_buckets(struct sql_execution *x, const struct delete_plan *plan)
 {
-    const struct delete_plan *plan = x->plan;
-    if (plan->buckets != NULL) {
-        sql_run_bucket_delete(x, plan->buckets);
-        return;
+    struct selection s = {.change = {.all_series = true, .first = INT64_MAX, .last = INT64_MIN}};
+    find_range(x, plan->purged, &s);
+    if (s.change.row_count > 0) {
+        sql_keep_old_buckets(x, plan->table, s.change.last);
     }
+}
+
+static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
+{
     sql_return_rows(x, plan->returning);
     if (plan->by_series == NULL) {
         x->row_count = sql_run_edit(x, plan->rows);
@@ -183,7 +204,7 @@ static void run_delete(struct sql_execution *x)
     s.change.all_series =
         plan->in_total != NULL &&
         (is_version_1 || series_set_count(plan->table->series) > LISTED_SERIES_MAX);
-    find_range(x, &s);
+    find_range(x, s.change.all_series ? plan->in_total : plan->by_series, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count;
     bool is_range = is_version_1 || s.has_inexact_time ||
                     x->row_count > (uint64_t)sql_transaction_setting(
@@ -197,6 +218,22 @@ static void run_delete(struct sql_execution *x)
     }
     buf_deinit(&s.keys);
     buf_deinit(&s.lasts);
+}
+
+static void run_delete(struct sql_execution *x)
+{
+    const struct delete_plan *plan = x->plan;
+    if (plan->buckets != NULL) {
+        sql_run_bucket_delete(x, plan->buckets);
+        return;
+    }
+    if (plan->purged != NULL) {
+        keep_buckets(x, plan);
+    }
+    delete_rows(x, plan);
+    if (plan->remains != NULL) {
+        sql_report_bucket_remains(x, plan->remains);
+    }
 }
 
 static const struct sql_statement_kind kinds[] = {

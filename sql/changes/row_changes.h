@@ -59,9 +59,20 @@ struct sql_conditions {
     bool has_others; /* one neither does that, nor compares the time with a value */
 };
 
-/* For both, the statement must have been bound once, so that all parameters have types. */
+/* The same conditions as nodes, by what they select. */
+struct sql_condition_parts {
+    struct sql_list of_tags; /* read only tags, or no column */
+    struct sql_list starts;  /* lower bounds of the time */
+    struct sql_list ends;    /* its upper bounds, and whatever else reads only the time */
+    bool has_others;         /* some are in no list */
+    bool is_prefix;          /* together they select all rows before a time */
+};
+
+/* For all three, the statement must have been bound once, so that all parameters have types. */
 struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
                                            struct sql_node *where);
+struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
+                                               struct sql_node *where);
 bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value);
 
 /* --- stored_values.c: between SQL values and their stored form --- */

@@ -5,6 +5,7 @@
 #include "base/text/utc_text.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_strings.h"
+#include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
 
 struct sql_print_style sql_describe_style(const struct sql_context *c, bool pretty)
@@ -150,6 +151,25 @@ const char *sql_describe_retention_start(struct sql_arena *a, const struct table
     return sql_string(a, bytes_str(time));
 }
 
+const char *sql_describe_offset(struct sql_arena *a, const struct rollup_offset *offset)
+{
+    struct sql_settings settings = *a->context->settings;
+    struct sql_context c;
+    struct buf text = {0};
+    settings.interval_style = SQL_INTERVAL_POSTGRES; /* every style reads this form alike */
+    sql_context_init(&c, &settings, a->context->catalog);
+    sql_interval_print(&c, &(struct sql_interval){offset->months, offset->days, offset->micros, 0},
+                       &text);
+    sql_context_deinit(&c);
+    return sql_keep_buf(a, &text);
+}
+
+const char *sql_describe_start_offset(struct sql_arena *a, const struct table *t)
+{
+    const struct rollup_offset *offset = &t->declared.rollup.start_offset;
+    return offset->is_set ? sql_describe_offset(a, offset) : NULL;
+}
+
 struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
 {
     struct sql_list options = {0};
@@ -161,6 +181,10 @@ struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
     const char *start = sql_describe_retention_start(a, t);
     if (start != NULL) {
         add_option(a, &options, "retention_start", bytes_str(start));
+    }
+    const char *offset = sql_describe_start_offset(a, t);
+    if (offset != NULL) {
+        add_option(a, &options, "start_offset", bytes_str(offset));
     }
     if (table_has_row_ids(t)) {
         return options;

@@ -36,6 +36,9 @@ bool sql_describe_is_identity(const struct catalog *catalog, const struct table 
 struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t);
 /* The value of the option retention_start, whatever the session's settings. NULL: there is none. */
 const char *sql_describe_retention_start(struct sql_arena *a, const struct table *t);
+/* The same of the option start_offset of a materialized view. */
+const char *sql_describe_start_offset(struct sql_arena *a, const struct table *t);
+const char *sql_describe_offset(struct sql_arena *a, const struct rollup_offset *offset);
 
 /* --- constraints and indexes --- */
 

@@ -10,7 +10,6 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
-enum { FIRST_JOB_ID = 1000000 };
 /* Buckets with fewer rows save little time, and take more space than the rows. */
 enum { WORTHWHILE_ROWS = 30, JUDGED_BUCKETS_MIN = 10000 };
 
@@ -182,7 +181,7 @@ const struct sql_statement_set sql_refresh_statements = {kinds, SQL_COUNT(kinds)
 
 /* --- TimescaleDB's functions --- */
 
-static const struct table *need_rollup(struct sql_call *call)
+const struct table *rollup_call_target(struct sql_call *call)
 {
     const struct table *t = table_call_target(call, ACCESS_DEFINE);
     if (t != NULL && !table_is_rollup(t)) {
@@ -202,7 +201,7 @@ static void refresh_later(struct sql_execution *x, const struct table *t,
 /* The window is only checked. All dirty buckets are refreshed, and no frozen one. */
 static bool refresh_window(struct sql_call *call)
 {
-    const struct table *view = need_rollup(call);
+    const struct table *view = rollup_call_target(call);
     union sql_value time;
     for (size_t i = 1; i <= 2 && view != NULL; i++) {
         (void)(!argument_is_given(call, i) || call->types[i] == SQL_INTERVAL ||
@@ -212,20 +211,6 @@ static bool refresh_window(struct sql_call *call)
         table_call_later(call, view, ACCESS_DEFINE, refresh_later);
     }
     return sql_return_text(call, bytes_str("")) && !sql_failed(call->context);
-}
-
-static bool ignore_policy(struct sql_call *call)
-{
-    const struct table *view = need_rollup(call);
-    if (view == NULL) {
-        return false;
-    }
-    sql_notify(table_call_execution(call),
-               "%s() has no effect: a materialized view is always exact, and needs no schedule",
-               call->function->name);
-    return call->result_type == SQL_VOID
-               ? sql_return_text(call, bytes_str(""))
-               : sql_return_integer(call, FIRST_JOB_ID + (int64_t)table_relation_id(view));
 }
 
 #define OF_VIEW(name, result, call, names)                                                         \
@@ -239,11 +224,11 @@ static bool ignore_policy(struct sql_call *call)
 static const struct sql_function functions[] = {
     OF_VIEW("refresh_continuous_aggregate", SQL_VOID, refresh_window,
             "continuous_aggregate,window_start,window_end,force=,options="),
-    OF_VIEW("add_continuous_aggregate_policy", SQL_INT4, ignore_policy,
+    OF_VIEW("add_continuous_aggregate_policy", SQL_INT4, rollup_add_policy,
             "continuous_aggregate,start_offset,end_offset,schedule_interval,if_not_exists=,"
             "initial_start=,timezone=,include_tiered_data=,buckets_per_batch=,"
             "max_batches_per_execution=,refresh_newest_first="),
-    OF_VIEW("remove_continuous_aggregate_policy", SQL_VOID, ignore_policy,
+    OF_VIEW("remove_continuous_aggregate_policy", SQL_VOID, rollup_remove_policy,
             "continuous_aggregate,if_not_exists=,if_exists="),
 };
 const struct sql_function_set sql_refresh_functions = {functions, SQL_COUNT(functions)};

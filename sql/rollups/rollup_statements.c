@@ -8,6 +8,7 @@ struct view_options {
     bool has_retention;
     uint64_t retention_ms;
     const char *retention_start; /* as written; may be NULL */
+    const char *start_offset;    /* the same */
     bool is_needless;            /* an option asks for what always holds, or never does */
 };
 
@@ -59,6 +60,10 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
         o->retention_start = parse_option_value(p);
         return;
     }
+    if (sql_accept(p, "start_offset")) {
+        o->start_offset = parse_option_value(p);
+        return;
+    }
     bool has_prefix = sql_accept(p, "timescaledb .") || sql_accept(p, "tsdb .");
     const char *name = sql_parse_label(p);
     bool is_known = false;
@@ -73,8 +78,8 @@ static void parse_option(struct sql_parser *p, struct view_options *o)
     if (!has_prefix || !is_known) {
         sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "unrecognized parameter \"%s\"", name);
-        sql_hint(p->arena->context, "A materialized view takes retentions, retention_start and "
-                                    "timescaledb.continuous.");
+        sql_hint(p->arena->context, "A materialized view takes retentions, retention_start, "
+                                    "start_offset and timescaledb.continuous.");
     }
 }
 
@@ -212,6 +217,7 @@ static void run_create(struct sql_execution *x)
     if (!sql_failed(c) && rollup_define(d.table, c->catalog, source, &wish, &e) != ERR_OK) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
+    draft_set_start_offset(&d, v->options.start_offset);
     if (!sql_failed(c) && table_draft_put(&d) != NULL) {
         warn_of_short_retention(x, d.table);
         notify_of_options(x, &v->options);
@@ -256,12 +262,16 @@ static void run_alter(struct sql_execution *x)
     }
     run_alter_actions(x, named, s->alter->actions);
     struct table_draft d;
-    if ((s->options.has_retention || s->options.retention_start != NULL) &&
+    if ((s->options.has_retention || s->options.retention_start != NULL ||
+         s->options.start_offset != NULL) &&
         table_draft_change(&d, x, named.table)) {
         if (s->options.has_retention) {
             d.table->retention_ms = s->options.retention_ms;
         }
         retention_start_apply_option(&d, s->options.retention_start);
+        if (s->options.start_offset != NULL) {
+            draft_set_start_offset(&d, s->options.start_offset);
+        }
         put_view_retention(&d);
     }
     notify_of_options(x, &s->options);

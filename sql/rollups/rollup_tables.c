@@ -106,6 +106,12 @@ static void fill_statistics(struct sql_row *r)
             sql_row_integer(r, "retention_start",
                             sql_time_clamp((sql_wide)view->retention_start_ms * MS_NANOS));
         }
+        const struct rollup_offset *o = &view->declared.rollup.start_offset;
+        if (o->is_set) {
+            sql_row_value(r, "start_offset",
+                          sql_interval_value(
+                              r->arena, (struct sql_interval){o->months, o->days, o->micros, 0}));
+        }
         set_status(r, view, &status);
         sql_row_add(r);
     }
@@ -120,7 +126,8 @@ static const struct sql_virtual_table tables[] = {
      "relid:oid schemaname:name=public relname:name source:name bucket_width:interval "
      "retention:interval size_bytes:int8 stored_buckets:int8 dirty_buckets:int8 lag:interval "
      "expiry_delay:interval frozen_until:timestamptz stored_until:timestamptz "
-     "fill_series_done:int8 fill_series_total:int8 retention_start:timestamptz",
+     "fill_series_done:int8 fill_series_total:int8 retention_start:timestamptz "
+     "start_offset:interval",
      fill_statistics},
 };
 const struct sql_virtual_set sql_rollup_tables = {tables, SQL_COUNT(tables), true};

@@ -39,6 +39,18 @@ bool rollup_drop_buckets(struct sql_execution *x, const struct table *view, int6
  * Adds the steps that delete that rest, or warns if it cannot be frozen. */
 void rollup_drop_expired_rest(struct sql_execution *x, const struct table *view);
 
+/* --- rollup_policy_calls.c --- */
+
+bool rollup_add_policy(struct sql_call *call);
+bool rollup_remove_policy(struct sql_call *call);
+/* 'text' is an interval, or NULL for none. Before cluster version 4 it only warns. */
+void draft_set_start_offset(struct table_draft *d, const char *text);
+
+/* --- rollup_refresh.c --- */
+
+/* The materialized view of the first argument, which the user may define. NULL after an error. */
+const struct table *rollup_call_target(struct sql_call *call);
+
 /* --- rollup_statements.c --- */
 
 /* The table or the view that the query of a materialized view names. */

@@ -269,6 +269,10 @@ void sql_print_relation(struct sql_arena *a, const struct table *t, bool states_
             sql_print_period(t->retention_ms, out);
         }
         print_last_options(a, t, out);
+        const char *offset = sql_describe_start_offset(a, t);
+        if (offset != NULL) {
+            buf_printf(out, " WITH (start_offset = '%s')", offset);
+        }
         buf_printf(out, " AS\n");
         sql_reprint_select(a, t->declared.query, style, out);
     } else {

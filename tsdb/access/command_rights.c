@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/access/command_rights.h"
 
+#include "proto/rollup_change.h"
 #include "proto/table_steps.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -72,7 +73,11 @@ static enum err_code check_definition(const struct access *a, struct actor actor
     if (code != ERR_OK || d.command == COMMAND_ACCESS) {
         return code == ERR_OK ? check_changes(a, actor, d.body, e) : code;
     }
-    return access_need(a, actor, ACCESS_DEFINE, d.database, d.table, e);
+    struct rollup_change change;
+    bool keeps = d.command == COMMAND_ROLLUP &&
+                 rollup_change_read(d.body, &change, NULL) == ERR_OK &&
+                 change.action == ROLLUP_KEEP;
+    return access_need(a, actor, keeps ? ACCESS_DELETE : ACCESS_DEFINE, d.database, d.table, e);
 }
 
 /* Claims, counters and the end of a closure come with steps that need rights. A step that follows

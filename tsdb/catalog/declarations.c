@@ -7,7 +7,7 @@
 #include "tsdb/catalog/table_field.h"
 
 enum { FLAG_UNVALIDATED = 1, FLAG_MATCHES_FULL = 2, FLAG_DEFERRABLE = 4, FLAG_DEFERRED = 8 };
-enum { RELATION_FILLING = 1, RELATION_ROLLUP = 2 };
+enum { RELATION_FILLING = 1, RELATION_ROLLUP = 2, RELATION_OFFSET = 4 };
 enum { FIELD_OPAQUE = 1, FIELD_WAS_TIMESTAMP = 2 };
 
 struct kept_text {
@@ -143,7 +143,8 @@ void declarations_encode(const struct table *t, struct buf *out)
     const struct declarations *d = &t->declared;
     buf_put_u8(out, (uint8_t)d->kind);
     buf_put_u8(out, (uint8_t)((d->is_filling ? RELATION_FILLING : 0) |
-                              (table_is_rollup(t) ? RELATION_ROLLUP : 0)));
+                              (table_is_rollup(t) ? RELATION_ROLLUP : 0) |
+                              (d->rollup.start_offset.is_set ? RELATION_OFFSET : 0)));
     buf_put_varint(out, d->origin_id);
     buf_put_varint(out, d->closed_index);
     buf_put_varint(out, d->closed_lease);
@@ -248,7 +249,8 @@ void declarations_decode(struct cursor *in, struct table *t)
 {
     struct declarations *d = &t->declared;
     d->kind = (enum table_kind)get_byte(in, TABLE_SEQUENCE);
-    uint32_t flags = get_byte(in, RELATION_FILLING | RELATION_ROLLUP);
+    uint32_t flags = get_byte(in, RELATION_FILLING | RELATION_ROLLUP | RELATION_OFFSET);
+    in->bad = in->bad || (flags & (RELATION_ROLLUP | RELATION_OFFSET)) == RELATION_OFFSET;
     d->is_filling = (flags & RELATION_FILLING) != 0;
     d->origin_id = cursor_varint(in);
     d->closed_index = cursor_varint(in);
@@ -260,6 +262,7 @@ void declarations_decode(struct cursor *in, struct table *t)
         decode_sequence(in, &d->sequence);
     }
     if ((flags & RELATION_ROLLUP) != 0) {
+        d->rollup.start_offset.is_set = (flags & RELATION_OFFSET) != 0;
         rollup_definition_decode(in, &d->rollup);
     }
     for (size_t i = 0; i < table_field_count(t); i++) {

@@ -12,7 +12,7 @@
  *                | next constraint id | comment | query | sequence (if it is one)
  *                | rollup (rollup_definition.h, if the flags say so)
  *                | field ... (columns, then tags) | count | constraint ... | count | dependency ...
- *   flags:       1 is filling, 2 is a materialized view
+ *   flags:       1 is filling, 2 is a materialized view, 4 that view has a start offset
  *   field:       type OID | modifier u32 | flags u8 | identity u8 | sequence id | default
  *                | comment
  *   constraint:  id | kind u8 | flags u8 | name | count | field name ... | text | comment

@@ -181,6 +181,11 @@ void rollup_definition_encode(const struct rollup_definition *d, struct buf *out
         buf_put_u8(out, (uint8_t)m->type);
         buf_put_varint(out, m->column_id);
     }
+    if (d->start_offset.is_set) {
+        buf_put_u32(out, (uint32_t)d->start_offset.months);
+        buf_put_u32(out, (uint32_t)d->start_offset.days);
+        buf_put_u64(out, (uint64_t)d->start_offset.micros);
+    }
 }
 
 static void decode_measure(struct cursor *in, struct rollup_measure *m)
@@ -215,5 +220,10 @@ void rollup_definition_decode(struct cursor *in, struct rollup_definition *d)
     d->measures = mem_array(d->measure_count + 1, sizeof *d->measures);
     for (size_t i = 0; i < d->measure_count; i++) {
         decode_measure(in, &d->measures[i]);
+    }
+    if (d->start_offset.is_set) {
+        d->start_offset.months = (int32_t)cursor_u32(in);
+        d->start_offset.days = (int32_t)cursor_u32(in);
+        d->start_offset.micros = (int64_t)cursor_u64(in);
     }
 }

@@ -14,6 +14,7 @@
  *
  *   encoded:  source id | parent id | precision u8 | width i64 | origin i64 | count | measure ...
  *   measure:  function u8 | with nulls u8 | type u8 | column id
+ *   offset:   months i32 | days i32 | microseconds i64       if the flags of declarations.h say so
  *
  * Numbers without a size are varints. Any thread. */
 #ifndef TIDEMARK_TSDB_CATALOG_ROLLUP_DEFINITION_H
@@ -49,6 +50,14 @@ struct rollup_measure {
     uint32_t column_id;   /* in the source table */
 };
 
+/* The start_offset of a refresh policy, as an SQL interval. It needs cluster version 4. */
+struct rollup_offset {
+    bool is_set;
+    int32_t months;
+    int32_t days;
+    int64_t micros;
+};
+
 /* Zeros: the relation is no materialized view. */
 struct rollup_definition {
     uint64_t source_id; /* of the table that has the rows, also if there is a parent */
@@ -58,6 +67,7 @@ struct rollup_definition {
     int64_t origin;
     struct rollup_measure *measures; /* owned by the view */
     size_t measure_count;
+    struct rollup_offset start_offset;
 };
 
 size_t rollup_measure_word_count(const struct rollup_measure *m);
@@ -69,6 +79,7 @@ size_t rollup_find_word(const struct rollup_definition *d, const struct rollup_m
 /* Whether each bucket of that width and origin consists of whole buckets of 'd'. */
 bool rollup_divides(const struct rollup_definition *d, int64_t width, int64_t origin);
 
+/* Whether both store the same buckets. Their offsets may differ. */
 bool rollup_definitions_equal(const struct rollup_definition *a, const struct rollup_definition *b);
 
 /* Whether the catalog has the source, its columns and the parent as the view needs them.
@@ -82,7 +93,8 @@ MUST_CHECK enum err_code rollup_check_references(const struct catalog *c, const 
 struct table *rollup_store_new(const struct table *view);
 
 void rollup_definition_encode(const struct rollup_definition *d, struct buf *out);
-/* Sets in->bad if the bytes are malformed. */
+/* d->start_offset.is_set says whether the bytes have an offset. Sets in->bad if they are
+ * malformed. */
 void rollup_definition_decode(struct cursor *in, struct rollup_definition *d);
 
 #endif

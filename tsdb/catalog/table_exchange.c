@@ -57,7 +57,8 @@ static enum err_code finish_and_exchange(struct catalog **c, const struct table 
 /* Release 0.3.0 finds a definition malformed that has what only cluster version 4 stores. */
 static bool fits_cluster_version(const struct catalog *c, const struct table *t)
 {
-    return catalog_cluster_version(c) >= CLUSTER_VERSION_4 || t->retention_start_ms == 0;
+    return catalog_cluster_version(c) >= CLUSTER_VERSION_4 ||
+           (t->retention_start_ms == 0 && !t->declared.rollup.start_offset.is_set);
 }
 
 static enum err_code decode(const struct catalog *c, struct bytes encoded, struct table **out,

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/rollup/rollup_export.h"
@@ -165,6 +166,10 @@ static enum err_code read_request(const struct catalog *catalog, struct bytes bo
 {
     r->body = body;
     enum err_code code = rollup_change_read(body, &r->change, e);
+    if (code == ERR_OK && r->change.action == ROLLUP_KEEP &&
+        catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
+        code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_4, "keeping buckets");
+    }
     if (code == ERR_OK) {
         code = catalog_find(catalog, r->change.database, r->change.view, &r->view, e);
     }
@@ -250,6 +255,16 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
     mark_stacked(all, r->view->id, rollup_mark_of_all(c->db, c->index, range.first, range.last));
 }
 
+/* A stacked view may have counted what the dirty buckets lack, so it must read them again. */
+static void keep(const struct request *r, const struct store_change *c, struct rollups **all)
+{
+    int64_t dirty = rollup_first_dirty(rollups_find(*all, r->view->id));
+    rollups_freeze_stored(all, r->view->id, r->change.last);
+    if (dirty <= r->change.last) {
+        mark_stacked(all, r->view->id, rollup_mark_of_all(c->db, c->index, dirty, r->change.last));
+    }
+}
+
 static const struct series *make_series(const struct request *r, struct store_change *c,
                                         const struct rollup_record *record)
 {
@@ -311,6 +326,8 @@ enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint6
         rollups_edit(&v.rollups, r.view->id)->hurry_index = index;
     } else if (r.change.action == ROLLUP_FREEZE) {
         rollups_freeze_stored(&v.rollups, r.view->id, r.change.last);
+    } else if (r.change.action == ROLLUP_KEEP) {
+        keep(&r, &c, &v.rollups);
     } else {
         store_change_end(&c, &v);
     }

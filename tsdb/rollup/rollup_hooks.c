@@ -183,6 +183,11 @@ int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64
     return lowest < cutoff ? cutoff : INT64_MIN;
 }
 
+uint64_t rollup_expiry_time_us(const struct tsdb *db, const struct table *t)
+{
+    return rollup_is_source(db->versions.current, t->id) ? 0 : tsdb_commit_time_us(db);
+}
+
 /* The start of the first bucket that is within the retention of the view. */
 static int64_t first_kept(const struct version *v, const struct rollup_state *s, uint64_t now_ms)
 {
@@ -190,8 +195,8 @@ static int64_t first_kept(const struct version *v, const struct rollup_state *s,
                            table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
 }
 
-/* Rows past the retention of the table are reported as expired. Those past that of the view are not
- * missed. */
+/* Rows before the cutoff of the table are reported as expired. Those past the retention of the view
+ * are not missed. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                          struct write_losses *losses)
 {
@@ -200,7 +205,7 @@ void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int
     struct write_losses most = {0};
     for (size_t i = 0; i < rollups_count(v->rollups); i++) {
         const struct rollup_state *s = v->rollups->items[i];
-        int64_t first = s->source_id == w->table->id ? table_floor_at(w->table, now_ms) : INT64_MAX;
+        int64_t first = s->source_id == w->table->id ? w->table->time_floor : INT64_MAX;
         first = cutoff > first ? cutoff : first;
         if (first >= s->frozen) {
             continue;

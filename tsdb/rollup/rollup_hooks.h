@@ -15,6 +15,9 @@ struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int
 /* Marks the late rows of an insert whose series are set. Returns the time before which its rows
  * must be dropped, or INT64_MIN. */
 int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64_t index);
+/* The commit time for write_losses_count(). It is 0 for a table with views, which count a row that
+ * is older than the retention until its whole bucket expires. */
+uint64_t rollup_expiry_time_us(const struct tsdb *db, const struct table *t);
 /* Adds the rows of an insert or update which the table keeps, and a view misses in a frozen bucket. */
 void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                          struct write_losses *losses);

@@ -224,6 +224,18 @@ bool rollup_can_freeze(const struct rollup_state *s, int64_t last)
     return can;
 }
 
+int64_t rollup_first_dirty(const struct rollup_state *s)
+{
+    int64_t first = INT64_MAX;
+    for (size_t i = 0; i < s->marks.count; i++) {
+        const struct rollup_mark *m = &s->marks.items[i];
+        if (m->kind != MARK_THAW && m->first < first) {
+            first = m->first;
+        }
+    }
+    return first;
+}
+
 void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last)
 {
     struct rollup_state *s = rollups_edit(r, id);

@@ -76,6 +76,8 @@ void rollups_mark(struct rollups **r, uint64_t id, struct rollup_mark mark);
 void rollup_freeze(struct rollup_state *s, int64_t frozen);
 /* Whether all buckets with times up to 'last' are frozen, or stored and clean. */
 bool rollup_can_freeze(const struct rollup_state *s, int64_t last);
+/* The start of the first dirty bucket that is not frozen. INT64_MAX: there is none. */
+int64_t rollup_first_dirty(const struct rollup_state *s);
 /* Freezes those buckets of view 'id', as far as they are stored. */
 void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last);
 

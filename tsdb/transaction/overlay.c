@@ -364,9 +364,12 @@ static void add_bucket_change(struct overlay *o, const struct step *step)
         return;
     }
     note_change(o, source);
-    if (change.action == ROLLUP_FREEZE) {
+    /* The commit may find more buckets clean than this snapshot has. */
+    int64_t dirty = change.action == ROLLUP_KEEP ? rollup_first_dirty(s) : INT64_MAX;
+    if ((change.action == ROLLUP_FREEZE || change.action == ROLLUP_KEEP) && dirty > INT64_MIN) {
         o->rollups = o->rollups != NULL ? o->rollups : rollups_copy(o->version.rollups);
-        rollups_freeze_stored(&o->rollups, change.view_id, change.last);
+        rollups_freeze_stored(&o->rollups, change.view_id,
+                              change.last < dirty ? change.last : dirty - 1);
         o->version.rollups = o->rollups;
         o->is_movable = false;
     }

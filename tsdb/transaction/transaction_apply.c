@@ -8,6 +8,7 @@
 #include "tsdb/loss_recovery.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_policy.h"
 #include "tsdb/row_insert.h"
 #include "tsdb/sections.h"
 #include "tsdb/tag_change.h"
@@ -80,6 +81,7 @@ struct progress {
     uint64_t step;    /* its number, from 1 */
     bool has_removed; /* an earlier step has taken rows away */
     bool has_frozen;  /* a step has frozen buckets, so the next delete is meant to spare them */
+    uint64_t kept_table_id; /* its views keep buckets on purpose, from all later deletes */
     struct step_walk walk;
 };
 
@@ -144,8 +146,9 @@ static void apply_write(struct progress *p, struct bytes request)
     int64_t cutoff = store_rows(p, w);
     count_values(p, w);
     if (!p->walk.basis.copies) {
-        write_losses_count(p->losses, w, tsdb_commit_time_us(p->db), cutoff);
+        write_losses_count(p->losses, w, rollup_expiry_time_us(p->db, w->table), cutoff);
         rollup_count_frozen(p->db, w, cutoff, p->losses);
+        rollup_count_followed_rows(p->db, w, cutoff, p->losses);
         change_capture_insert(p->db, w, cutoff);
     }
 }
@@ -210,12 +213,16 @@ static void apply_rows(struct progress *p, const struct step *step)
     if (change->updates) {
         (void)store_rows(p, &change->new);
         count_values(p, &change->new); /* its insert may be lost */
-        write_losses_count_expired(p->losses, &change->new, tsdb_commit_time_us(p->db));
+        write_losses_count_expired(p->losses, &change->new,
+                                   rollup_expiry_time_us(p->db, change->new.table));
         rollup_count_frozen(p->db, &change->new, INT64_MIN, p->losses);
     } else {
         rollup_note_rows(p->db, &change->old, p->index);
+    }
+    if (!change->updates && change->old.table->id != p->kept_table_id) {
         rollup_count_frozen_removal(p->db, &change->old, p->losses);
     }
+    rollup_count_followed_rows(p->db, &change->old, INT64_MIN, p->losses);
     change_capture_rows(p->db, &change->old, change->updates ? &change->new : NULL);
 }
 
@@ -236,10 +243,11 @@ static void mark_buckets(struct progress *p, const struct series_step *change)
         mark.last = change->lasts[i] > mark.last ? change->lasts[i] : mark.last;
     }
     rollup_note_delete(p->db, change->table->id, mark);
-    if (!p->has_frozen) {
-        rollup_count_frozen_delete(p->db, change->table->id,
-                                   (struct time_range){mark.first, mark.last}, p->losses);
+    struct time_range times = {mark.first, mark.last};
+    if (!p->has_frozen && change->table->id != p->kept_table_id) {
+        rollup_count_frozen_delete(p->db, change->table->id, times, p->losses);
     }
+    rollup_count_followed_range(p->db, change->table->id, times, p->losses);
     p->has_frozen = false;
 }
 
@@ -302,6 +310,19 @@ static void apply_claims(struct progress *p, struct bytes body)
     claims_record(&p->db->versions.current->active->claims, &step, p->index);
 }
 
+static void apply_buckets(struct progress *p, struct bytes body)
+{
+    struct rollup_change change;
+    enum err_code code = rollup_change_read(body, &change, NULL);
+    CHECK(code == ERR_OK);
+    rollup_count_change(p->db, &change, p->losses);
+    p->has_frozen = rollup_apply_change(p->db, body, p->index) == ROLLUP_FREEZE;
+    const struct table *view = catalog_table_of_id(p->walk.catalog, change.view_id);
+    if (change.action == ROLLUP_KEEP && view != NULL) {
+        p->kept_table_id = view->declared.rollup.source_id;
+    }
+}
+
 static void apply_definition(struct progress *p, const struct step *step)
 {
     struct table_control k;
@@ -313,7 +334,7 @@ static void apply_definition(struct progress *p, const struct step *step)
     struct definition_step d;
     if (step->kind == STEP_DEFINITION && definition_step_read(step->body, &d, NULL) == ERR_OK &&
         d.command == COMMAND_ROLLUP) {
-        p->has_frozen = rollup_apply_change(p->db, d.body, p->index) == ROLLUP_FREEZE;
+        apply_buckets(p, d.body);
     }
     if (p->walk.access != p->db->versions.current->access) {
         db_put_access(p->db, access_ref(p->walk.access));

@@ -30,6 +30,8 @@ static void log_loss(struct member *m, const struct write_losses *losses, enum w
         log_warn(m->log, "node", "rows-in-frozen-buckets",
                  "view=\"%s\" rows=%" PRIu64 " total=%" PRIu64, table, losses->of[kind].count,
                  total);
+    } else if (kind == WRITE_LOSS_FOLLOWED) {
+        log_warn(m->log, "node", "old-buckets-changed", "view=\"%s\" total=%" PRIu64, table, total);
     } else if (kind == WRITE_LOSS_TAG_VALUES) {
         log_warn(m->log, "node", "tag-values-not-stored",
                  "table=\"%s\" values=%" PRIu64 " total=%" PRIu64, table, losses->of[kind].count,

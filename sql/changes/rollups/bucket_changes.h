@@ -37,11 +37,35 @@ void sql_put_bucket_change(struct buf *body, const struct table *view, struct ro
 bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_context *c,
                                     const struct table *view, struct buf *body);
 
+/* Adds a ROLLUP_KEEP for a view of 'table'. */
+bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context *c,
+                                  const struct table *table, const struct table *view,
+                                  int64_t last);
+
 /* Whether a statement with that list of columns loads exported buckets into the view. */
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view,
                        struct sql_list names);
 /* The one target of such a statement. A writer with it makes the bodies of steps. */
 bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sql_targets *out);
+
+/* --- bucket_keep.c --- */
+
+/* The views of a table, also the stacked ones. *place starts as 0. NULL: there is no more. */
+const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
+                                     size_t *place);
+bool sql_has_start_offset(const struct catalog *catalog, const struct table *t); /* one of them */
+/* Before a DELETE of all rows of a table up to the stored time 'last'. */
+void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t last);
+
+/* --- bucket_remains.c --- */
+
+struct sql_bucket_remains;
+
+/* For a DELETE on a table with views. */
+const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
+                                                         const struct sql_condition_parts *parts);
+/* After it has run: warns if it has selected frozen buckets. */
+void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r);
 
 /* --- bucket_delete.c --- */
 

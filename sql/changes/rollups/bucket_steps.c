@@ -13,11 +13,12 @@ void sql_put_bucket_change(struct buf *body, const struct table *view, struct ro
     rollup_change_put(body, &change);
 }
 
-bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_context *c,
-                                    const struct table *view, struct buf *body)
+/* The user's rights are checked on 'authority'. */
+static bool add_step(struct sql_transaction *t, struct sql_context *c,
+                     const struct table *authority, struct buf *body)
 {
-    const struct definition_step step = {.database = bytes_str(view->database),
-                                         .table = bytes_str(view->name),
+    const struct definition_step step = {.database = bytes_str(authority->database),
+                                         .table = bytes_str(authority->name),
                                          .command = COMMAND_ROLLUP,
                                          .body = buf_bytes(body)};
     struct err refusal = {0};
@@ -27,6 +28,20 @@ bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_contex
     }
     buf_deinit(body);
     return !sql_failed(c);
+}
+
+bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_context *c,
+                                    const struct table *view, struct buf *body)
+{
+    return add_step(t, c, view, body);
+}
+
+bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context *c,
+                                  const struct table *table, const struct table *view, int64_t last)
+{
+    struct buf body = {0};
+    sql_put_bucket_change(&body, view, (struct rollup_change){.action = ROLLUP_KEEP, .last = last});
+    return add_step(t, c, table, &body);
 }
 
 /* pg_dump --inserts names no column. */

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells the user of a DELETE that frozen buckets of its series remain.
+ *
+ * The rows of those buckets are gone, so the steps of the DELETE do not show that its conditions
+ * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
+ * tags of a series. The lower bounds of the time must hold at the end of the frozen buckets. The
+ * conditions on tags must hold for a series, and the upper bounds at its oldest frozen bucket. */
+#include "sql/catalog/sql_stored_type.h"
+#include "sql/changes/rollups/bucket_changes.h"
+#include "sql/changes/transaction_state.h"
+#include "sql/core/sql_guard.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/query/series_reader.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
+
+enum { TESTED_ROWS_MAX = 256 }; /* at a time */
+
+/* Each query gives a row for each supplied row that passes. */
+struct sql_bucket_remains {
+    const struct table *table;
+    const struct sql_query *starts;
+    const struct sql_query *of_tags;
+    const struct sql_query *ends;
+    bool is_prefix;
+    bool has_others;
+};
+
+struct made_rows {
+    size_t count;
+    const struct series *series[TESTED_ROWS_MAX]; /* NULL: the row has no tags */
+    int64_t times[TESTED_ROWS_MAX];
+};
+
+/* The time of a made-up row is its number, so that the result tells which rows have passed. */
+static const struct sql_query *bind_test(const struct sql_changed_table *t, struct sql_list nodes)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list values = {0};
+    sql_list_add(a, &values, sql_make_name(a, t->table->columns[0].name));
+    struct sql_select *select = sql_select_of(a, values);
+    select->from = sql_make_supplied(a, t->table, t->from->alias);
+    select->where = sql_make_and(a, nodes);
+    return sql_binding_query(t->binding, select, NULL, 0);
+}
+
+const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
+                                                         const struct sql_condition_parts *parts)
+{
+    struct sql_bucket_remains *r = sql_new(t->binding->arena, 1, sizeof *r);
+    *r = (struct sql_bucket_remains){
+        .table = t->table, .is_prefix = parts->is_prefix, .has_others = parts->has_others};
+    r->starts = bind_test(t, parts->starts);
+    r->of_tags = bind_test(t, parts->of_tags);
+    r->ends = bind_test(t, parts->ends);
+    return r;
+}
+
+/* --- testing made-up rows --- */
+
+static struct sql_batch make_batch(struct sql_arena *a, const struct tsdb_view *v,
+                                   const struct table *t, const struct made_rows *rows)
+{
+    size_t width = table_field_count(t);
+    size_t count = rows->count;
+    union sql_value *values = sql_new(a, width * count, sizeof *values);
+    uint8_t *nulls = memset(sql_take(a, width * count), 1, width * count);
+    struct sql_vector *vectors = sql_new(a, width, sizeof *vectors);
+    struct sql_datum *tags = sql_new(a, t->tag_count, sizeof *tags);
+    struct sql_stored_type type = sql_stored_type_of(t, table_column_index(0));
+    for (size_t i = 0; i < width; i++) {
+        vectors[i] = (struct sql_vector){values + (i * count), nulls + (i * count)};
+    }
+    for (size_t row = 0; row < count; row++) {
+        const struct series *s = rows->series[row];
+        struct sql_stored_value time = {.word = (uint64_t)rows->times[row]};
+        values[row] = sql_stored_decode(a, &type, time).value;
+        nulls[row] = 0;
+        sql_read_tags(a, t, s != NULL ? series_tags(s, v->index) : (struct bytes){0}, tags);
+        for (size_t i = 0; i < t->tag_count; i++) {
+            size_t at = (table_tag_index(t, i).in_storage * count) + row;
+            values[at] = tags[i].value;
+            nulls[at] = tags[i].null ? 1 : 0;
+        }
+    }
+    return (struct sql_batch){count, vectors};
+}
+
+/* Returns whether any row passes. 'passed' may be NULL, or else gets the times of those rows. A
+ * condition may be invalid for a series that has no rows. That is no error of the DELETE, and such
+ * rows count as passed. */
+static bool test_rows(struct sql_execution *x, const struct table *t, const struct sql_query *query,
+                      const struct made_rows *rows, bool passed[TESTED_ROWS_MAX])
+{
+    struct sql_context *c = x->context;
+    struct sql_arena a = {.context = c};
+    struct sql_batch batch;
+    bool any = false;
+    if (rows->count == 0 || sql_failed(c)) {
+        return false;
+    }
+    struct sql_cursor *cursor = sql_cursor_open(c, query, x->view, x->parameters);
+    sql_cursor_supply(cursor, make_batch(&a, x->view, t, rows));
+    while (sql_cursor_next(cursor, &batch)) {
+        any = true;
+        for (size_t row = 0; passed != NULL && row < batch.row_count; row++) {
+            passed[sql_first_stored_time(t, batch.columns[0].values[row].integer)] = true;
+        }
+    }
+    sql_cursor_close(cursor);
+    sql_arena_deinit(&a);
+    if (sql_failed(c) && (sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION) ||
+                          sqlstate_is(c->error.state, SQLSTATE_CARDINALITY_VIOLATION))) {
+        c->error = (struct sql_error){0};
+        any = true;
+        for (size_t row = 0; passed != NULL && row < rows->count; row++) {
+            passed[row] = true;
+        }
+    }
+    return any;
+}
+
+/* --- the search --- */
+
+/* The start of the oldest stored bucket of a series within those times. It is estimated if the
+ * buckets may be cold or cannot be read, because the DELETE does not depend on them. */
+static bool find_oldest(const struct tsdb_view *v, const struct scan_request *request,
+                        const struct series *twin, int64_t *out)
+{
+    int64_t cold_last = 0;
+    struct series_span span = {0};
+    bool was_paused = sql_guard_pause();
+    struct series_reader *reader = series_reader_new(v, request);
+    struct rows rows;
+    struct err e;
+    rows_init(&rows, request->table, NULL, 0);
+    series_reader_begin(reader, twin);
+    bool can_read = !series_span_cold_until(v, request->table, &cold_last);
+    for (bool done = false; can_read && !done && rows.count == 0;) {
+        can_read = series_reader_next(reader, &rows, 1, &done, &e) == ERR_OK;
+    }
+    if (!can_read) {
+        (void)series_span_add(&span, v, request, &twin, 1);
+    } else if (rows.count > 0) {
+        span = (struct series_span){.row_count = 1, .first = rows.times[0]};
+    }
+    rows_deinit(&rows);
+    series_reader_close(reader);
+    sql_guard_resume(was_paused);
+    *out = span.first;
+    return span.row_count > 0 && span.first <= request->until;
+}
+
+/* Tests the next series from *position on. */
+static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
+                        const struct scan_request *frozen, size_t *position)
+{
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    size_t count = view_series_count(x->view, t);
+    struct made_rows all = {0};
+    struct made_rows oldest = {0};
+    bool passed[TESTED_ROWS_MAX] = {false};
+    for (; *position < count && all.count < TESTED_ROWS_MAX; all.count++) {
+        all.series[all.count] = series_set_at(t->series, (*position)++);
+        all.times[all.count] = (int64_t)all.count;
+    }
+    (void)test_rows(x, t, r->of_tags, &all, passed);
+    for (size_t i = 0; i < all.count; i++) {
+        const struct series *twin =
+            passed[i] ? rollup_twin(frozen->table, all.series[i]->id) : NULL;
+        if (twin != NULL && find_oldest(x->view, frozen, twin, &oldest.times[oldest.count])) {
+            oldest.count++;
+        }
+    }
+    return test_rows(x, t, r->ends, &oldest, NULL);
+}
+
+static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
+                        const struct table *view)
+{
+    int64_t end = sql_frozen_end(x->view, view);
+    if (end == INT64_MIN ||
+        !test_rows(x, r->table, r->starts, &(struct made_rows){1, {NULL}, {end - 1}}, NULL)) {
+        return false;
+    }
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    const struct scan_request frozen = {.table = view->store,
+                                        .from = view_buckets_round_up(&buckets, view->time_floor),
+                                        .until = end - 1};
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    bool found = false;
+    for (size_t position = 0; frozen.from < end && !found && sql_continue(x->context) &&
+                              position < view_series_count(x->view, t);) {
+        found = test_series(x, r, &frozen, &position);
+    }
+    return found;
+}
+
+void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r)
+{
+    /* Whether a condition on a value has selected the expired rows cannot be known. */
+    if (r->has_others && x->row_count == 0) {
+        return;
+    }
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        bool is_meant = r->is_prefix && view->declared.rollup.start_offset.is_set;
+        if (!is_meant && has_remains(x, r, view)) {
+            write_losses_add(&x->transaction->losses,
+                             &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
+                                                        .count = 1, .table_id = view->id}});
+            return;
+        }
+    }
+}
