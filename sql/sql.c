@@ -64,7 +64,30 @@ bool sql_parse(struct sql_arena *a, struct bytes text, struct sql_list *out)
     return !sql_failed(a->context);
 }
 
-static struct sql_result bind_statement(struct sql_binder *b, const struct sql_bind_options *o)
+static struct sql_result coerce_to_targets(struct sql_binder *b, struct sql_result result)
+{
+    enum sql_type *types = sql_new(b->arena, result.columns.count, sizeof *types);
+    for (uint32_t i = 0; i < result.columns.count; i++) {
+        const struct sql_expr *column = result.columns.items[i];
+        types[i] = sql_target_type(b, i, column->type, column->position);
+    }
+    return sql_coerce_result(b, result, types, SQL_CAST_ASSIGNMENT);
+}
+
+static struct sql_result append_columns(struct sql_binder *b, struct sql_result input,
+                                        struct sql_list nodes)
+{
+    struct sql_scope scope = {0};
+    struct sql_list values = {0};
+    sql_list_extend(b->arena, &values, input.columns);
+    for (uint32_t i = 0; i < nodes.count; i++) {
+        sql_list_add(b->arena, &values, sql_bind_clause(b, &scope, nodes.items[i], "DEFAULT"));
+    }
+    return coerce_to_targets(b, sql_project(b, input.plan, values, (struct sql_list){0}));
+}
+
+static struct sql_result bind_statement(struct sql_binder *b, const struct sql_statement *statement,
+                                        const struct sql_bind_options *o)
 {
     b->targets = o->targets;
     b->target_count = o->target_count;
@@ -74,13 +97,10 @@ static struct sql_result bind_statement(struct sql_binder *b, const struct sql_b
     for (size_t i = 0; i < o->parameter_count; i++) {
         b->parameters[i] = o->parameter_types[i] != SQL_UNKNOWN ? o->parameter_types[i] : SQL_NONE;
     }
-    struct sql_result result = sql_bind_select(b, NULL, b->top);
-    enum sql_type *types = sql_new(b->arena, result.columns.count, sizeof *types);
-    for (uint32_t i = 0; i < result.columns.count; i++) {
-        const struct sql_expr *column = result.columns.items[i];
-        types[i] = sql_target_type(b, i, column->type, column->position);
+    struct sql_result result = coerce_to_targets(b, sql_bind_select(b, NULL, b->top));
+    if (statement->appended.count > 0) {
+        result = append_columns(b, result, statement->appended);
     }
-    result = sql_coerce_result(b, result, types, SQL_CAST_ASSIGNMENT);
     for (size_t i = 0; i < b->parameter_count; i++) {
         b->parameters[i] = b->parameters[i] != SQL_NONE ? b->parameters[i] : SQL_TEXT;
     }
@@ -104,7 +124,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     p->may_define = options != NULL && options->may_define;
     struct sql_binder b = {
         .context = a->context, .arena = a, .program = p, .top = statement->select};
-    struct sql_result result = bind_statement(&b, options != NULL ? options : &defaults);
+    struct sql_result result = bind_statement(&b, statement, options != NULL ? options : &defaults);
     p->root = result.plan;
     p->outputs = result.columns;
     const struct sql_origin *origins = p->explain ? NULL : sql_origins_find(p);
@@ -124,6 +144,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
         .parameter_count = b.parameter_count,
         .reads_tables = p->tables.count > 0 || p->reads_catalog,
         .is_volatile = p->is_volatile,
+        .depends_on_order = p->depends_on_order,
         .locks_rows = p->locks_rows,
         .defines = p->defines,
         .program = p,
@@ -198,6 +219,7 @@ struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query
     sql_run_init(&cursor->run, c, query->program, view, parameters);
     cursor->vectors = sql_new(&cursor->run.arena, query->column_count, sizeof *cursor->vectors);
     cursor->root = sql_operator_open(&cursor->run, query->program->root);
+    cursor->root->wanted = SIZE_MAX;
     if (query->reads_tables &&
         (view == NULL || !sql_query_is_current(query, sql_view_catalog(view)))) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -266,6 +288,13 @@ void sql_cursor_supply(struct sql_cursor *cursor, struct sql_batch rows)
 {
     cursor->run.supplied = rows.columns;
     cursor->run.supplied_count = rows.row_count;
+}
+
+void sql_cursor_expect(struct sql_cursor *cursor, size_t count)
+{
+    if (!cursor->run.program->explain) {
+        cursor->root->wanted = count;
+    }
 }
 
 void sql_cursor_close(struct sql_cursor *cursor)

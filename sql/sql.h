@@ -20,6 +20,7 @@ struct sql_statement {
     uint32_t start; /* its bytes in the text, without the semicolon */
     uint32_t end;
     struct sql_select *select; /* also of an EXPLAIN */
+    struct sql_list appended;  /* struct sql_node: further columns, computed after each row */
     bool explain;
     bool analyze;
 };
@@ -53,8 +54,10 @@ struct sql_query {
     size_t parameter_count;
     bool reads_tables; /* stored ones, or their descriptions: the cursor needs a view */
     bool is_volatile;  /* it calls a function such as random() */
-    bool locks_rows;   /* it must run to its end within its statement */
-    bool defines;      /* it calls a function such as create_hypertable() */
+    /* It calls a function such as nextval() or currval(), so it matters when a row is computed. */
+    bool depends_on_order;
+    bool locks_rows; /* it must run to its end within its statement */
+    bool defines;    /* it calls a function such as create_hypertable() */
     const struct sql_program *program;
 };
 
@@ -83,6 +86,9 @@ struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query
 /* Before the first batch: the rows of the query's SQL_FROM_SUPPLIED, with a vector for each field
  * of its table in storage order. Borrowed until the close. */
 void sql_cursor_supply(struct sql_cursor *cursor, struct sql_batch rows);
+/* The caller will read at least 'count' more rows, and functions with effects may run for those.
+ * At first that is SIZE_MAX. */
+void sql_cursor_expect(struct sql_cursor *cursor, size_t count);
 /* The batch is valid until the next call. False: the end, or an error if sql_failed(c). */
 MUST_CHECK bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out);
 void sql_cursor_close(struct sql_cursor *cursor); /* NULL is fine */

@@ -145,6 +145,8 @@ SELECT tier_dismiss_claim(c) FROM pg_stat_tier, unnest(foreign_claims || '{00c0f
 ANALYZE metrics (load, host)
 
 -- Locks
+SELECT host, pg_try_advisory_xact_lock(procs), set_config('app.host', host, true), current_setting('app.host') FROM metrics WHERE pg_try_advisory_xact_lock(fan) ORDER BY ts DESC LIMIT 2 OFFSET 1
+SELECT DISTINCT ON (host) host, generate_series(1, 2), pg_try_advisory_xact_lock(7) FROM metrics WHERE EXISTS (SELECT pg_advisory_unlock_all() FROM logs) ORDER BY host, ts
 BEGIN; LOCK TABLE metrics, ONLY logs IN ACCESS SHARE MODE NOWAIT; SELECT * FROM pg_locks; COMMIT
 LOCK mixed IN SHARE UPDATE EXCLUSIVE MODE; SELECT pg_try_advisory_xact_lock(1, 2)
 SELECT pg_advisory_lock(7), pg_advisory_unlock_shared(7), pg_advisory_unlock_all()

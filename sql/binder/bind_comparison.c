@@ -96,7 +96,8 @@ struct sql_expr *sql_bind_operator(struct sql_binder *b, const char *name, struc
     left = sql_coerce(b, left, type, SQL_CAST_IMPLICIT);
     right = sql_coerce(b, right, type, SQL_CAST_IMPLICIT);
     /* The side that varies comes first, which is the form that the optimizer looks for. */
-    bool swap = (left->traits & SQL_HAS_COLUMN) == 0 && (right->traits & SQL_HAS_COLUMN) != 0;
+    bool swap = (left->traits & SQL_HAS_COLUMN) == 0 && (right->traits & SQL_HAS_COLUMN) != 0 &&
+                !(b->program->has_effects && (left->traits & SQL_HAS_VOLATILE) != 0);
     struct sql_expr *e = logic(b, SQL_EXPR_COMPARE, swap ? right : left, swap ? left : right);
     e->comparison = swap ? sql_mirror_comparison(comparison) : comparison;
     return e;

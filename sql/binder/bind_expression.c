@@ -153,6 +153,7 @@ struct sql_result sql_bind_subquery(struct sql_binder *b, struct sql_scope *scop
     b->repeat_level--;
     scope->capture = NULL;
     subquery->plan = result.plan;
+    subquery->correlation.effects = sql_tree_effects(b->program, result.plan);
     subquery->repeatable = b->volatile_count == volatile_count && !subquery->correlation.dependent;
     return result;
 }
@@ -172,7 +173,10 @@ static struct sql_expr *bind_subquery(struct sql_binder *b, struct sql_scope *sc
         return bind_array_as(b, scope, node, SQL_NONE);
     }
     struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
+    const struct sql_select *tested = b->tested;
+    b->tested = node->kind == SQL_NODE_EXISTS ? node->select : NULL;
     struct sql_result result = sql_bind_subquery(b, scope, node->select, subquery);
+    b->tested = tested;
     if (node->kind == SQL_NODE_EXISTS) {
         subquery->kind = SQL_SUBQUERY_EXISTS;
         return sql_subquery_expr(b, subquery, SQL_BOOL);
@@ -364,7 +368,7 @@ struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *sco
         (node->args.count > 0 ? !sql_continue(b->context) : sql_failed(b->context))) {
         return sql_bind_null(b, SQL_UNKNOWN);
     }
-    struct sql_expr *e = binders[node->kind](b, scope, node);
+    struct sql_expr *e = sql_fold_effects(b, binders[node->kind](b, scope, node));
     e->position = e->position != 0 ? e->position : node->position;
     return b->notes != NULL ? sql_note_value(b->notes, node, e) : e;
 }

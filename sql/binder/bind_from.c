@@ -331,6 +331,8 @@ static struct sql_source bind_join(struct sql_binder *b, struct surroundings aro
     struct sql_source right =
         bind_item(b, (struct surroundings){around.outer, &beside}, from->right);
     correlation.is_volatile = b->volatile_count != volatile_count;
+    correlation.effects =
+        correlation.slots.count > 0 ? sql_tree_effects(b->program, right.plan) : 0;
     volatile_count = b->volatile_count;
     struct sql_plan *join = sql_plan_new(b->program, SQL_PLAN_JOIN, left.plan, right.plan);
     join->join = from->join;

@@ -2,10 +2,14 @@
 /* Binds one SELECT. Its plan has these steps, each only if it is needed:
  *
  *   FROM, WHERE, grouping, HAVING, gap fill, windows, set-returning functions, the select list,
- *   DISTINCT, ORDER BY, DISTINCT ON, LIMIT */
+ *   DISTINCT, ORDER BY, DISTINCT ON, LIMIT
+ *
+ * As in PostgreSQL, set-returning functions and the values that are no keys move to just before
+ * LIMIT if there is an ORDER BY. That is done only where it changes the result. */
 #include <stdlib.h>
 
 #include "sql/binder/sql_notes.h"
+#include "sql/planner/push_down.h"
 
 /* The select list, followed by the other expressions that ORDER BY and DISTINCT ON need. */
 struct outputs {
@@ -13,6 +17,8 @@ struct outputs {
     struct sql_list labels; /* only of the select list */
     size_t *order;          /* for each item of ORDER BY: its index in 'values' */
     size_t *distinct_on;
+    struct sql_list sets;   /* struct sql_plan_call: the set-returning calls that are not planned */
+    struct sql_list tests;  /* the conditions of WHERE that follow the sort */
     struct sql_list locked; /* struct sql_locked_table */
 };
 
@@ -204,45 +210,99 @@ static struct sql_plan *plan_limit(struct sql_binder *b, struct sql_scope *outer
                                    const struct sql_select *s, struct sql_plan *input,
                                    struct sql_list order)
 {
+    struct sql_plan *sort =
+        input->kind == SQL_PLAN_PROJECT && order.count > 0 ? input->left : input;
     struct sql_plan *plan = sql_plan_new(b->program, SQL_PLAN_LIMIT, input, NULL);
     plan->limit = bind_count(b, outer, s->limit, "LIMIT");
     plan->offset = bind_count(b, outer, s->offset, "OFFSET");
     plan->order = s->with_ties ? order : (struct sql_list){0};
     unsigned traits = (plan->limit != NULL ? plan->limit->traits : 0U) |
                       (plan->offset != NULL ? plan->offset->traits : 0U);
-    if (input->kind == SQL_PLAN_SORT && !s->with_ties && (traits & SQL_HAS_VOLATILE) == 0) {
-        input->limit = plan->limit;
-        input->offset = plan->offset;
+    if (sort->kind == SQL_PLAN_SORT && !s->with_ties && (traits & SQL_HAS_VOLATILE) == 0) {
+        sort->limit = plan->limit;
+        sort->offset = plan->offset;
     }
     return plan;
+}
+
+static struct sql_list sort_keys(struct sql_binder *b, const struct sql_select *s,
+                                 const struct outputs *o, struct sql_list columns)
+{
+    struct sql_list order = {0};
+    for (uint32_t i = 0; i < s->order.count; i++) {
+        const struct sql_order *item = s->order.items[i];
+        struct sql_sort_key *key = sql_take(b->arena, sizeof *key);
+        *key =
+            (struct sql_sort_key){columns.items[o->order[i]], item->descending, item->nulls_first};
+        sql_list_add(b->arena, &order, key);
+    }
+    return order;
+}
+
+/* DISTINCT, ORDER BY and DISTINCT ON. */
+static struct sql_plan *plan_order(struct sql_binder *b, const struct sql_select *s,
+                                   const struct outputs *o, struct sql_result r)
+{
+    if (s->distinct) {
+        r.plan = sql_plan_new(b->program, SQL_PLAN_DISTINCT, r.plan, NULL);
+        sql_list_extend(b->arena, &r.plan->values, r.columns);
+    }
+    if (s->order.count > 0) {
+        r.plan = sql_plan_new(b->program, SQL_PLAN_SORT, r.plan, NULL);
+        r.plan->order = sort_keys(b, s, o, r.columns);
+    }
+    return s->distinct_on.count > 0 ? plan_distinct_on(b, s, o, r) : r.plan;
+}
+
+/* The set-returning functions, the select list, and the order of the rows. */
+static struct sql_result plan_outputs(struct sql_binder *b, const struct sql_select *s,
+                                      const struct outputs *o, struct sql_plan *input)
+{
+    bool *is_key = sql_new(b->arena, o->values.count + o->tests.count, sizeof *is_key);
+    for (uint32_t i = 0; i < s->order.count + s->distinct_on.count; i++) {
+        is_key[i < s->order.count ? o->order[i] : o->distinct_on[i - s->order.count]] = true;
+    }
+    unsigned of_keys = 0;
+    unsigned of_others = 0;
+    for (uint32_t i = 0; i < o->values.count; i++) {
+        *(is_key[i] ? &of_keys : &of_others) |= sql_expr_at(o->values, i)->traits;
+    }
+    struct sql_list sets = o->sets;
+    if ((of_keys & SQL_HAS_SET) != 0) {
+        input = sql_plan_sets(b, input, sets);
+        sets.count = 0;
+    }
+    for (uint32_t i = 0; i < sets.count; i++) {
+        of_others |= ((const struct sql_plan_call *)sets.items[i])->call->traits;
+    }
+    bool postpones = s->order.count > 0 && !s->distinct &&
+                     ((of_others & SQL_HAS_EFFECT) != 0 || o->tests.count > 0 ||
+                      (sets.count > 0 && s->distinct_on.count > 0));
+    if (!postpones) {
+        struct sql_result r = sql_project(b, sql_plan_sets(b, input, sets), o->values, o->labels);
+        r.plan = plan_order(b, s, o, r);
+        return r;
+    }
+    struct sql_list values = {0};
+    sql_list_extend(b->arena, &values, o->values);
+    sql_list_extend(b->arena, &values, o->tests);
+    struct sql_late_list late = sql_postpone_values(b, input, values, is_key, sets);
+    struct sql_list tests = {0};
+    for (uint32_t i = o->values.count; i < values.count; i++) {
+        sql_list_add(b->arena, &tests, late.values.items[i]);
+    }
+    late.values.count = o->values.count;
+    struct sql_plan *plan = sql_plan_filter(b->program, plan_order(b, s, o, late.early), tests);
+    return sql_project(b, sql_plan_sets(b, plan, sets), late.values, o->labels);
 }
 
 static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,
                                 const struct sql_select *s, const struct outputs *o,
                                 struct sql_plan *input)
 {
-    struct sql_result r = sql_project(b, input, o->values, o->labels);
-    struct sql_list order = {0};
-    if (s->distinct) {
-        r.plan = sql_plan_new(b->program, SQL_PLAN_DISTINCT, r.plan, NULL);
-        sql_list_extend(b->arena, &r.plan->values, r.columns);
-    }
-    for (uint32_t i = 0; i < s->order.count; i++) {
-        const struct sql_order *item = s->order.items[i];
-        struct sql_sort_key *key = sql_take(b->arena, sizeof *key);
-        *key = (struct sql_sort_key){r.columns.items[o->order[i]], item->descending,
-                                     item->nulls_first};
-        sql_list_add(b->arena, &order, key);
-    }
-    if (order.count > 0) {
-        r.plan = sql_plan_new(b->program, SQL_PLAN_SORT, r.plan, NULL);
-        r.plan->order = order;
-    }
-    if (s->distinct_on.count > 0) {
-        r.plan = plan_distinct_on(b, s, o, r);
-    }
+    struct sql_result r = plan_outputs(b, s, o, input);
     if (s->limit != NULL || s->offset != NULL) {
-        r.plan = plan_limit(b, outer, s, r.plan, order);
+        r.plan = plan_limit(b, outer, s, r.plan, sort_keys(b, s, o, r.columns));
     }
     if (o->locked.count > 0) {
         r.plan = sql_plan_row_locks(b, r.plan, o->locked, r.columns);
@@ -319,6 +379,27 @@ static struct sql_plan *plan_locking(struct sql_binder *b, const struct sql_bloc
     return sql_plan_row_locks(b, input, o->locked, (struct sql_list){0});
 }
 
+/* For ORDER BY an indexed column with a LIMIT, PostgreSQL reads the index and stops early. A queue
+ * relies on that when WHERE calls pg_try_advisory_lock(). So such conditions follow the sort. */
+static void postpone_tests(struct sql_binder *b, const struct sql_block *block, struct outputs *o,
+                           struct sql_plan *filter)
+{
+    const struct sql_select *s = block->select;
+    if (!b->program->has_effects || sql_failed(b->context) || s->where == NULL ||
+        s->limit == NULL || s->order.count == 0 || s->distinct ||
+        s->distinct_on.count + block->windows.count + block->sets.count > 0 ||
+        is_grouped(block, o) ||
+        !sql_has_key_order(b->program, filter->left, o->values.items[o->order[0]])) {
+        return;
+    }
+    struct sql_list conditions = filter->conditions;
+    filter->conditions = (struct sql_list){0};
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        struct sql_expr *e = conditions.items[i];
+        sql_list_add(b->arena, sql_acts_by_row(e->traits) ? &o->tests : &filter->conditions, e);
+    }
+}
+
 struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
                                  const struct sql_select *select)
 {
@@ -339,14 +420,16 @@ struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
             sql_require(b, sql_bind_clause(b, &scope, select->where, name), SQL_BOOL, name));
     }
     bind_ordering(b, &scope, select, &o);
+    postpone_tests(b, &block, &o, plan);
     if (select->lockings.count > 0) {
         plan = plan_locking(b, &block, source, &o, plan);
     }
     if (is_grouped(&block, &o)) {
         plan = plan_grouping(b, &scope, &o, plan);
     }
-    plan = sql_plan_sets(b, sql_plan_windows(b, plan, block.windows), block.sets);
-    return finish(b, outer, select, &o, plan);
+    sql_drop_untested_effects(b, &block, o.values);
+    o.sets = block.sets;
+    return finish(b, outer, select, &o, sql_plan_windows(b, plan, block.windows));
 }
 
 struct sql_result sql_bind_tail(struct sql_binder *b, struct sql_scope *outer,

@@ -9,7 +9,7 @@
 
 #include "sql/functions/sql_cast.h"
 #include "sql/parser/sql_parser.h"
-#include "sql/planner/sql_plan.h"
+#include "sql/planner/effects.h"
 
 enum { SQL_VIEW_DEPTH_MAX = 32 }; /* of views that read views */
 
@@ -77,6 +77,7 @@ struct sql_binder {
     const struct sql_column *targets; /* as in struct sql_bind_options */
     size_t target_count;
     const struct sql_select *top;
+    const struct sql_select *tested; /* the query of the EXISTS that is being bound; may be NULL */
     struct sql_list *literals; /* takes the quoted literals as they get their types; may be NULL */
     const struct table *home;  /* whose stored text is being bound; NULL: the text is the user's */
     struct sql_notes *notes;   /* sql_notes.h; may be NULL */
@@ -260,6 +261,25 @@ enum sql_type sql_target_type(struct sql_binder *b, size_t index, enum sql_type 
 /* Binds a reference to a query of WITH. False: none has that name. */
 bool sql_bind_shared(struct sql_binder *b, struct sql_scope *scope, struct sql_table_name name,
                      struct sql_result *out);
+
+/* --- bind_effects.c --- */
+
+/* Removes or guards the calls with effects that PostgreSQL drops when it folds constants. */
+struct sql_expr *sql_fold_effects(struct sql_binder *b, struct sql_expr *e);
+/* Removes the effects from the values of a SELECT, if it is the simple query of an EXISTS. */
+void sql_drop_untested_effects(struct sql_binder *b, const struct sql_block *block,
+                               struct sql_list values);
+
+/* A select list whose keys are computed below the sort, and whose other values above it. */
+struct sql_late_list {
+    struct sql_result early; /* at the index of each key, that key */
+    struct sql_list values;  /* over 'early' and the results of the set-returning calls */
+};
+
+/* 'is_key' is by value. The calls in 'sets' get arguments over the early columns. */
+struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *input,
+                                         struct sql_list values, const bool *is_key,
+                                         struct sql_list sets);
 
 /* --- bind_asof.c --- */
 

@@ -165,6 +165,8 @@ static const struct sql_column keyword_columns[] = {
     {"word", SQL_TEXT, -1},    {"catcode", SQL_CHAR, -1},  {"barelabel", SQL_BOOL, -1},
     {"catdesc", SQL_TEXT, -1}, {"baredesc", SQL_TEXT, -1}, {NULL, SQL_NONE, -1}};
 
+enum { READS_SETTING = SQL_USES_SESSION | SQL_SEES_EFFECTS };
+
 static const struct sql_function functions[] = {
     {"version", SQL_TEXT, {SQL_NONE}, fact, .variant = VERSION},
     {"current_user", SQL_NAME, {SQL_NONE}, fact, .variant = USER},
@@ -174,14 +176,18 @@ static const struct sql_function functions[] = {
     {"current_database", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
     {"current_catalog", SQL_NAME, {SQL_NONE}, fact, .variant = DATABASE},
     {"current_schema", SQL_NAME, {SQL_NONE}, fact, .variant = SCHEMA},
-    {"current_schemas", SQL_ARRAY_OF(SQL_NAME), {SQL_BOOL}, .call = current_schemas},
-    {"current_setting", SQL_TEXT, {SQL_TEXT}, .call = current_setting},
-    {"current_setting", SQL_TEXT, {SQL_TEXT, SQL_BOOL}, .call = current_setting},
+    {"current_schemas",
+     SQL_ARRAY_OF(SQL_NAME),
+     {SQL_BOOL},
+     current_schemas,
+     .flags = READS_SETTING},
+    {"current_setting", SQL_TEXT, {SQL_TEXT}, current_setting, .flags = READS_SETTING},
+    {"current_setting", SQL_TEXT, {SQL_TEXT, SQL_BOOL}, current_setting, .flags = READS_SETTING},
     {"set_config",
      SQL_TEXT,
      {SQL_TEXT, SQL_TEXT, SQL_BOOL},
      set_config,
-     .flags = SQL_CALLED_ON_NULL | SQL_VOLATILE},
+     .flags = SQL_CALLED_ON_NULL | SQL_VOLATILE | SQL_EFFECTS},
     {"pg_backend_pid", SQL_INT4, {SQL_NONE}, .call = backend_pid},
     {"pg_get_userbyid", SQL_NAME, {SQL_OID}, .call = user_by_id},
     {"pg_get_keywords",
@@ -190,12 +196,12 @@ static const struct sql_function functions[] = {
      keywords,
      SQL_RETURNS_SET,
      .columns = keyword_columns},
-    {"pg_client_encoding", SQL_NAME, {SQL_NONE}, .call = client_encoding},
+    {"pg_client_encoding", SQL_NAME, {SQL_NONE}, client_encoding, .flags = READS_SETTING},
     {"getdatabaseencoding", SQL_NAME, {SQL_NONE}, fact, .variant = ENCODING},
     {"pg_encoding_to_char", SQL_NAME, {SQL_INT4}, .call = encoding_to_char},
     {"pg_char_to_encoding", SQL_INT4, {SQL_NAME}, .call = char_to_encoding},
     {"pg_tablespace_location", SQL_TEXT, {SQL_OID}, fact, .variant = EMPTY},
-    {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, .call = is_in_recovery},
+    {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, is_in_recovery, .flags = SQL_USES_SESSION},
     {"pg_my_temp_schema", SQL_OID, {SQL_NONE}, return_variant, .variant = 0},
     {"pg_is_other_temp_schema", SQL_BOOL, {SQL_OID}, return_variant, .variant = false},
 };

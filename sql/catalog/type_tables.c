@@ -64,6 +64,7 @@ static void set_signature(struct sql_row *r, const struct sql_function *f)
     sql_row_integer(r, "proisstrict", (f->flags & SQL_CALLED_ON_NULL) == 0);
     sql_row_integer(r, "proretset", (f->flags & SQL_RETURNS_SET) != 0);
     sql_row_char(r, "provolatile", (f->flags & SQL_VOLATILE) != 0 ? 'v' : 's');
+    sql_row_char(r, "proparallel", (f->flags & SQL_NOT_PARALLEL) != 0 ? 'r' : 's');
     sql_row_integer(r, "pronargs", (int64_t)arity);
     sql_row_integer(r, "prorettype", sql_signature_oid(f->result));
     sql_row_value(r, "proargtypes", (union sql_value){.array = types});

@@ -3,7 +3,8 @@
  *
  * A writer has these fields after those of its targets. A default that is not volatile is computed
  * once. A volatile one is computed for all rows of a request together, so that nextval() needs one
- * draw for many rows. */
+ * draw for many rows. Several defaults whose order matters are the columns of one query, which
+ * computes them row by row in the order of the table's columns. */
 #include <inttypes.h>
 
 #include "sql/catalog/sql_catalog.h"
@@ -18,7 +19,14 @@ enum { ROW_IDS_AT_ONCE_MAX = 64 * ROW_IDS_PER_SERIES, VOLATILE_VALUE_SIZE = 48 /
 struct row_default {
     const struct sql_query *query; /* NULL: it is a hidden field */
     bool is_known;
+    bool is_joint; /* w->joint computes it */
     struct sql_datum value;
+};
+
+struct joint_defaults {
+    const struct sql_query *query;
+    size_t *targets; /* of its columns */
+    bool has_tag;    /* a row cannot end without it */
 };
 
 struct sql_node *sql_parse_stored_expression(struct sql_arena *a, const char *text)
@@ -76,13 +84,13 @@ bool sql_may_assign(struct sql_context *c, const struct table *t, struct stored_
 }
 
 const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list values,
-                                        const struct table *table, const struct sql_column *target)
+                                        const struct table *table, const struct sql_column *targets)
 {
     struct sql_statement *statement = sql_new(a, 1, sizeof *statement);
     statement->select = sql_select_of(a, values);
     statement->select->from = sql_make_supplied(a, table, NULL);
-    const struct sql_bind_options options = {.targets = target,
-                                             .target_count = target != NULL ? 1 : 0};
+    const struct sql_bind_options options = {.targets = targets,
+                                             .target_count = targets != NULL ? values.count : 0};
     const struct sql_query *bound =
         sql_failed(a->context) ? NULL : sql_bind(a, statement, &options);
     if (bound == NULL) {
@@ -93,6 +101,62 @@ const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list val
     *query = *bound;
     query->reads_tables = false; /* a name of a relation needs only the context's catalog */
     return query;
+}
+
+static const struct sql_query *bind_default(struct sql_arena *a, const struct table *t,
+                                            struct stored_index index,
+                                            const struct sql_column *target)
+{
+    struct sql_list values = {0};
+    sql_list_add(a, &values, sql_default_of(a, t, index));
+    return sql_bind_stored(a, values, NULL, target);
+}
+
+struct sql_targets sql_with_ordered_defaults(struct sql_arena *a, const struct sql_targets *given)
+{
+    const struct table *t = given->table;
+    struct stored_index *indexes = sql_new(a, table_field_count(t), sizeof *indexes);
+    bool *is_given = sql_new(a, table_field_count(t), sizeof *is_given);
+    size_t count = given->count;
+    for (size_t i = 0; i < count; i++) {
+        indexes[i] = given->indexes[i];
+        is_given[indexes[i].in_storage] = true;
+    }
+    for (size_t i = 0; i < table_declared_count(t) && !table_is_rollup(t); i++) {
+        struct stored_index index = table_stored_index(t, (struct declared_index){i});
+        if (is_given[index.in_storage] || !has_default(table_field(t, index).declared)) {
+            continue;
+        }
+        const struct sql_query *query = bind_default(a, t, index, NULL);
+        if (query != NULL && query->depends_on_order) {
+            indexes[count++] = index;
+        }
+    }
+    return sql_targets_of(a, t, indexes, count);
+}
+
+size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *targets)
+{
+    const struct table *t = targets->table;
+    size_t *places = sql_new(a, table_field_count(t), sizeof *places); /* from 1, by storage */
+    size_t *order = sql_new(a, targets->count, sizeof *order);
+    for (size_t i = 0; i < targets->count; i++) {
+        places[targets->indexes[i].in_storage] = i + 1;
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < table_declared_count(t); i++) {
+        size_t *place = &places[table_stored_index(t, (struct declared_index){i}).in_storage];
+        if (*place > 0) {
+            order[count++] = *place - 1;
+            *place = 0;
+        }
+    }
+    for (size_t i = 0; i < table_field_count(t); i++) { /* the hidden ones */
+        if (places[i] > 0) {
+            order[count++] = places[i] - 1;
+        }
+    }
+    return order;
 }
 
 /* --- in a writer --- */
@@ -117,20 +181,45 @@ struct sql_targets sql_row_defaults_extend(struct sql_arena *a, const struct sql
     return sql_targets_of(a, t, indexes, count);
 }
 
+static void bind_joint(struct sql_row_writer *w)
+{
+    struct sql_arena *a = &w->arena;
+    const size_t *order = sql_declared_order(a, w->targets);
+    struct joint_defaults *j = w->joint = sql_new(a, 1, sizeof *j);
+    struct sql_column *columns = sql_new(a, w->targets->count, sizeof *columns);
+    struct sql_list values = {0};
+    j->targets = sql_new(a, w->targets->count, sizeof *j->targets);
+    for (size_t i = 0; i < w->targets->count; i++) {
+        size_t target = order[i];
+        struct row_default *d = &w->defaults[target];
+        if (d->query != NULL && d->query->depends_on_order) {
+            d->is_joint = true;
+            j->has_tag |= w->fields[target].column == NULL;
+            j->targets[values.count] = target;
+            columns[values.count] = w->targets->columns[target];
+            sql_list_add(a, &values, sql_default_of(a, w->table, w->targets->indexes[target]));
+        }
+    }
+    j->query = sql_bind_stored(a, values, NULL, columns);
+}
+
 void sql_row_defaults_bind(struct sql_row_writer *w)
 {
     struct sql_arena *a = &w->arena;
     w->defaults = sql_new(a, w->targets->count, sizeof *w->defaults);
+    size_t ordered_count = 0;
     for (size_t i = w->given_count; i < w->targets->count; i++) {
         struct stored_index index = w->targets->indexes[i];
         if (table_field_is_hidden(w->table, index)) {
             continue;
         }
-        struct sql_list values = {0};
-        sql_list_add(a, &values, sql_default_of(a, w->table, index));
-        const struct sql_query *query = sql_bind_stored(a, values, NULL, &w->targets->columns[i]);
+        const struct sql_query *query = bind_default(a, w->table, index, &w->targets->columns[i]);
         w->defaults[i].query = query;
         w->pending_row_size += query != NULL && query->is_volatile ? VOLATILE_VALUE_SIZE : 0;
+        ordered_count += query != NULL && query->depends_on_order ? 1 : 0;
+    }
+    if (ordered_count > 1) {
+        bind_joint(w);
     }
 }
 
@@ -165,6 +254,26 @@ static bool compute(struct sql_row_writer *w, size_t target, size_t count)
     return !sql_failed(w->context);
 }
 
+static bool compute_joint(struct sql_row_writer *w, size_t count)
+{
+    const struct joint_defaults *j = w->joint;
+    const struct tsdb_view *view_before = w->context->view;
+    struct sql_cursor *cursor = sql_cursor_open(w->context, j->query, NULL, NULL);
+    struct sql_batch batch;
+    bool ok = true;
+    sql_cursor_supply(cursor, (struct sql_batch){count, NULL});
+    while (ok && sql_cursor_next(cursor, &batch)) {
+        for (size_t i = 0; i < j->query->column_count; i++) {
+            for (size_t row = 0; ok && row < batch.row_count; row++) {
+                ok = put_datum(w, j->targets[i], sql_datum_at(batch.columns[i], row));
+            }
+        }
+    }
+    sql_cursor_close(cursor);
+    w->context->view = view_before;
+    return !sql_failed(w->context);
+}
+
 /* A long statement takes more ids at once. */
 static bool put_hidden(struct sql_row_writer *w, size_t target)
 {
@@ -187,8 +296,9 @@ static bool put_hidden(struct sql_row_writer *w, size_t target)
 
 static bool is_pending(const struct sql_row_writer *w, size_t target)
 {
-    const struct sql_query *query = w->defaults[target].query;
-    return query != NULL && query->is_volatile && w->fields[target].column != NULL;
+    const struct row_default *d = &w->defaults[target];
+    return d->query != NULL && d->query->is_volatile && !d->is_joint &&
+           w->fields[target].column != NULL;
 }
 
 bool sql_row_defaults_put(struct sql_row_writer *w)
@@ -198,22 +308,23 @@ bool sql_row_defaults_put(struct sql_row_writer *w)
         const struct row_default *d = &w->defaults[i];
         if (d->query == NULL) {
             ok = put_hidden(w, i);
-        } else if (!is_pending(w, i)) {
+        } else if (!d->is_joint && !is_pending(w, i)) {
             ok = d->is_known ? put_datum(w, i, d->value) : compute(w, i, 1);
         }
     }
-    return ok;
+    return ok && (w->joint == NULL || !w->joint->has_tag || compute_joint(w, 1));
 }
 
 bool sql_row_defaults_put_pending(struct sql_row_writer *w)
 {
     bool ok = true;
-    for (size_t i = w->given_count; i < w->targets->count; i++) {
-        for (size_t left = is_pending(w, i) ? w->request.row_count : 0; ok && left > 0;) {
-            size_t count = left < SQL_LIMIT_BATCH_ROWS ? left : SQL_LIMIT_BATCH_ROWS;
-            ok = compute(w, i, count);
-            left -= count;
+    for (size_t left = w->request.row_count; ok && left > 0;) {
+        size_t count = left < SQL_LIMIT_BATCH_ROWS ? left : SQL_LIMIT_BATCH_ROWS;
+        for (size_t i = w->given_count; ok && i < w->targets->count; i++) {
+            ok = !is_pending(w, i) || compute(w, i, count);
         }
+        ok = ok && (w->joint == NULL || w->joint->has_tag || compute_joint(w, count));
+        left -= count;
     }
     return ok;
 }

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "sql/changes/hypertables/hypertable_editor.h"
+#include "sql/changes/row_writer_state.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/query/row_key.h"
 #include "tsdb/query/row_lookup.h"
@@ -20,6 +21,7 @@ struct sql_row_editor {
     struct sql_execution *execution;
     const struct table *table;
     bool updates;
+    bool goes_by_row; /* see sql_returns_by_row() */
     bool keys_only;   /* the rest of a very large removal leaves out the values that can be null */
     int64_t time_max; /* that SQL shows exactly, as stored */
     bool *assigned;   /* by place of the column */
@@ -146,7 +148,7 @@ static void take_row(struct sql_row_editor *r, const struct sql_sorted_row *row)
     if (r->updates) {
         add_row(r, &r->new_rows, row->row, &found, true);
     }
-    if (is_full(r->old_rows) || is_full(r->new_rows)) {
+    if (r->goes_by_row || is_full(r->old_rows) || is_full(r->new_rows)) {
         end_step(r);
         save_room(r);
     }
@@ -322,6 +324,9 @@ void sql_write_query(struct sql_execution *x, const struct sql_query *query,
     struct sql_cursor *cursor = sql_cursor_open(x->context, query, x->view, x->parameters);
     struct sql_batch batch;
     bool ok = true;
+    if (w->request_rows_max == 1) { /* each row is stored before the next is computed */
+        sql_cursor_expect(cursor, 1);
+    }
     while (ok && sql_cursor_next(cursor, &batch)) {
         ok = write_batch(w, query, batch);
     }
@@ -335,6 +340,10 @@ uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan)
     }
     struct sql_row_editor *r =
         sql_row_editor_open(x, &plan->given, plan->assigned.count > 0 ? &plan->assigned : NULL);
+    if (sql_returns_by_row(x, plan->query)) {
+        r->goes_by_row = true;
+        sql_row_writer_limit_requests(r->writer, 1);
+    }
     sql_write_query(x, plan->query, r->writer);
     return sql_row_editor_close(r);
 }

@@ -111,8 +111,11 @@ static bool is_not_skipped(struct sql_call *call)
     return t != NULL;
 }
 
-const struct sql_function sql_lock_row = {
-    "lock_row", SQL_BOOL, {SQL_INT8, SQL_INT8, SQL_INT8}, .call = lock_row, .flags = SQL_VOLATILE};
+const struct sql_function sql_lock_row = {"lock_row",
+                                          SQL_BOOL,
+                                          {SQL_INT8, SQL_INT8, SQL_INT8},
+                                          .call = lock_row,
+                                          .flags = SQL_VOLATILE | SQL_EFFECTS};
 const struct sql_function sql_row_is_not_skipped = {"is_not_skipped",
                                                     SQL_BOOL,
                                                     {SQL_INT8, SQL_INT8, SQL_INT8},

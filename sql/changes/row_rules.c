@@ -173,6 +173,12 @@ bool sql_returns_rows(const struct sql_execution *x)
     return x->transaction->statement->returning != NULL;
 }
 
+bool sql_returns_by_row(const struct sql_execution *x, const struct sql_query *rows)
+{
+    return sql_returns_rows(x) && x->transaction->statement->returning->depends_on_order &&
+           rows->depends_on_order;
+}
+
 static void take_returned(void *statement, struct sql_batch result)
 {
     const struct sql_statement_run *s = statement;

@@ -28,8 +28,12 @@ const struct sql_query *sql_bind_returning(struct sql_binding *b, struct sql_lis
 /* The rows that the running statement changes from now on yield its result. NULL is fine. */
 void sql_return_rows(struct sql_execution *x, const struct sql_query *returning);
 bool sql_returns_rows(const struct sql_execution *x);
+/* Whether RETURNING must be computed for each row of a query before the query computes the next. */
+bool sql_returns_by_row(const struct sql_execution *x, const struct sql_query *rows);
 
 /* --- row_defaults.c --- */
+
+struct sql_targets;
 
 /* A stored expression. */
 struct sql_node *sql_parse_stored_expression(struct sql_arena *a, const char *text);
@@ -38,8 +42,15 @@ struct sql_node *sql_default_of(struct sql_arena *a, const struct table *t,
                                 struct stored_index index);
 /* Fails with 428C9 if the field is GENERATED ALWAYS. */
 bool sql_may_assign(struct sql_context *c, const struct table *t, struct stored_index index);
-/* Binds expressions that read nothing but the supplied rows of 'table', which may be NULL. */
+/* Binds expressions that read nothing but the supplied rows of 'table', which may be NULL.
+ * 'targets' is NULL, or has a column for each value. */
 const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list values,
-                                        const struct table *table, const struct sql_column *target);
+                                        const struct table *table,
+                                        const struct sql_column *targets);
+/* The given targets, and then the other columns whose defaults depend on the order of the calls
+ * (struct sql_query), in declared order. */
+struct sql_targets sql_with_ordered_defaults(struct sql_arena *a, const struct sql_targets *given);
+/* The places of the targets in the list, sorted by the declared order of their columns. */
+size_t *sql_declared_order(struct sql_arena *a, const struct sql_targets *targets);
 
 #endif

@@ -42,6 +42,7 @@ struct sql_row_writer {
     struct sql_targets extended; /* the given targets, and then the fields that it fills in */
     size_t given_count;
     struct row_default *defaults; /* for each target */
+    struct joint_defaults *joint; /* may be NULL */
     size_t pending_row_size;      /* of the volatile defaults of a row, about */
     int64_t row_id_next;
     uint64_t row_id_count;

@@ -100,6 +100,25 @@ static void bind_tags(const struct sql_changed_table *t, struct sql_node *where,
     plan->query = sql_binding_query(b, select, targets->columns, targets->count);
 }
 
+/* PostgreSQL computes the new values in the order of the table's columns. */
+static const struct sql_edit_plan *bind_columns(const struct sql_changed_table *t,
+                                                struct sql_node *where,
+                                                const struct sql_assignments *columns)
+{
+    struct sql_arena *a = t->binding->arena;
+    const struct sql_edit_plan *plan = sql_bind_edit(t, where, columns);
+    if (sql_failed(a->context) || !plan->query->depends_on_order || columns->names.count == 1) {
+        return plan;
+    }
+    const size_t *order = sql_declared_order(a, &plan->assigned);
+    struct sql_assignments sorted = {0};
+    for (size_t i = 0; i < plan->assigned.count; i++) {
+        sql_list_add(a, &sorted.names, columns->names.items[order[i]]);
+        sql_list_add(a, &sorted.values, columns->values.items[order[i]]);
+    }
+    return sql_bind_edit(t, where, &sorted);
+}
+
 static void bind_update(struct sql_binding *b)
 {
     const struct update *u = b->tree;
@@ -125,7 +144,7 @@ static void bind_update(struct sql_binding *b)
         sql_list_add(a, &to->values, values.items[i]);
     }
     if (columns.names.count > 0) {
-        plan->rows = sql_bind_edit(&t, u->where, &columns);
+        plan->rows = bind_columns(&t, u->where, &columns);
     }
     if (tags.names.count > 0 && (u->returning.count > 0 || u->others != NULL)) {
         sql_fail_at(a->context, u->assignments.position, SQLSTATE_FEATURE_NOT_SUPPORTED,

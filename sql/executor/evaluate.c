@@ -5,6 +5,7 @@
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
+#include "sql/planner/effects.h"
 #include "sql/types/sql_loops.h"
 
 enum { EAGER_SIZE_MAX = 32 }; /* nodes of an expression */
@@ -483,7 +484,8 @@ struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr 
         return state->constant;
     }
     struct sql_datum datum = sql_datum_at(eval_rows(op, e, sql_all_rows(1)), 0);
-    if ((e->traits & SQL_VARIES) == 0) {
+    unsigned varies = SQL_VARIES | (run->program->has_effects ? SQL_HAS_OBSERVER : 0);
+    if ((e->traits & varies) == 0) {
         if (!datum.null) {
             datum.value = sql_copy(&run->arena, e->type, datum.value);
         }
@@ -508,9 +510,33 @@ struct sql_vector sql_eval(struct sql_operator *op, const struct sql_expr *e,
                : sql_repeat(&op->scratch, sql_eval_single(op, e), s.count);
 }
 
+/* The pairs of an outer join come in batches, even if its inputs are paced. */
+static struct sql_selection select_row_by_row(struct sql_operator *op, struct sql_list conditions,
+                                              size_t count)
+{
+    uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
+    size_t kept = 0;
+    for (uint32_t row = 0; row < count; row++) {
+        bool holds = true;
+        for (uint32_t c = 0; holds && c < conditions.count; c++) {
+            struct sql_vector v =
+                sql_eval(op, conditions.items[c], (struct sql_selection){&row, 1});
+            holds = !sql_is_null(v, 0) && v.values[0].integer != 0;
+        }
+        if (holds) {
+            rows[kept++] = row;
+        }
+    }
+    return (struct sql_selection){rows, kept};
+}
+
 struct sql_selection sql_eval_conditions(struct sql_operator *op, struct sql_list conditions,
                                          size_t count)
 {
+    if (count > 1 && conditions.count > 0 && op->run->program->goes_by_row &&
+        sql_node_acts(op->plan)) {
+        return select_row_by_row(op, conditions, count);
+    }
     struct sql_selection s = sql_all_rows(count);
     for (uint32_t c = 0; c < conditions.count && s.count > 0; c++) {
         s.rows = s.count < count ? s.rows : NULL;

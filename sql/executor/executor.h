@@ -7,6 +7,8 @@
  * until the operator is pulled again. A reader may overwrite the entries, for example with the
  * rows that pass a filter, so an operator that needs its input twice keeps copies of the entries.
  *
+ * The batches of a paced node (planner/effects.h) reach its reader in pieces. pacing.c cuts them.
+ *
  * To run a part of the plan again, its operator is closed and opened. */
 #ifndef TIDEMARK_SQL_EXECUTOR_EXECUTOR_H
 #define TIDEMARK_SQL_EXECUTOR_EXECUTOR_H
@@ -66,6 +68,13 @@ struct sql_run {
     const struct sql_rows **working; /* the same: the previous repetition of a recursive one */
 };
 
+/* What is left of the batch of a paced operator. */
+struct sql_held_rows {
+    struct sql_vector *vectors; /* for the columns of the plan */
+    size_t first;
+    size_t count;
+};
+
 /* The first member of each operator's struct, which starts as zeros. */
 struct sql_operator {
     struct sql_run *run;
@@ -76,6 +85,10 @@ struct sql_operator {
     struct sql_arena scratch;   /* reset before each batch */
     bool started;               /* next() was called before */
     bool ended;
+    /* Rows that the reader is sure to take from now on, if they exist. SIZE_MAX: all; 0: as 1. */
+    size_t wanted;
+    size_t rows_ahead; /* that are sure to follow its batch */
+    struct sql_held_rows held;
 };
 
 struct sql_operator_type {
@@ -118,6 +131,7 @@ void sql_operator_close(struct sql_operator *op); /* NULL is fine */
 size_t sql_pull(struct sql_operator *op);
 size_t sql_pull_left(struct sql_operator *op);
 size_t sql_pull_right(struct sql_operator *op);
+size_t sql_pull_left_for(struct sql_operator *op, size_t wanted); /* see op->wanted */
 
 static inline size_t sql_batch_size(size_t rows_left)
 {
@@ -138,6 +152,16 @@ void sql_emit_rows(struct sql_operator *op, struct sql_list columns, const struc
 size_t sql_emit_defined(struct sql_operator *op, const struct sql_rows *rows, size_t *position);
 /* Limit plus offset of the operator's plan; SIZE_MAX: no limit. */
 size_t sql_rows_needed(struct sql_operator *op, size_t *offset);
+
+/* --- pacing.c --- */
+
+/* The rows that an operator is sure to take from an input. */
+size_t sql_wanted_of_input(const struct sql_operator *op);
+/* Keeps the operator's new batch, and outputs the next piece of what it keeps. */
+void sql_hold_rows(struct sql_operator *op, size_t count);
+size_t sql_release_rows(struct sql_operator *op);
+/* Sets 'calls_ahead' in the sites of a projection that has pulled 'count' rows. */
+void sql_announce_calls(struct sql_operator *op, size_t count);
 
 /* --- evaluate.c, quantified.c, subquery.c. Results are in op->scratch; after an error they are null. --- */
 

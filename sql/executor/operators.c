@@ -69,7 +69,7 @@ void sql_operator_close(struct sql_operator *op)
     mem_free(op);
 }
 
-size_t sql_pull(struct sql_operator *op)
+static size_t pull_batch(struct sql_operator *op)
 {
     if (op->ended || !sql_continue(op->run->context)) {
         return 0;
@@ -84,15 +84,33 @@ size_t sql_pull(struct sql_operator *op)
     return count;
 }
 
-size_t sql_pull_left(struct sql_operator *op)
+size_t sql_pull(struct sql_operator *op)
+{
+    if (!op->plan->is_paced) {
+        return pull_batch(op);
+    }
+    if (op->held.count == 0) {
+        sql_hold_rows(op, pull_batch(op));
+    }
+    return op->held.count > 0 && !sql_failed(op->run->context) ? sql_release_rows(op) : 0;
+}
+
+size_t sql_pull_left_for(struct sql_operator *op, size_t wanted)
 {
     op->left = op->left != NULL ? op->left : sql_operator_open(op->run, op->plan->left);
+    op->left->wanted = wanted;
     return sql_pull(op->left);
+}
+
+size_t sql_pull_left(struct sql_operator *op)
+{
+    return sql_pull_left_for(op, sql_wanted_of_input(op));
 }
 
 size_t sql_pull_right(struct sql_operator *op)
 {
     op->right = op->right != NULL ? op->right : sql_operator_open(op->run, op->plan->right);
+    op->right->wanted = sql_wanted_of_input(op);
     return sql_pull(op->right);
 }
 

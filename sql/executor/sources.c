@@ -14,6 +14,10 @@ static size_t values_next(struct sql_operator *op)
     struct stored_source *s = (struct stored_source *)op;
     const struct sql_plan *plan = op->plan;
     size_t count = sql_batch_size(plan->row_count - s->position);
+    if (plan->is_paced && count > 0) {
+        count = 1;
+    }
+    op->rows_ahead = plan->row_count - s->position - count;
     for (uint32_t i = 0; i < plan->defined.count; i++) {
         union sql_value *values = sql_take(&op->scratch, count * sizeof *values);
         uint8_t *nulls = sql_take(&op->scratch, count);

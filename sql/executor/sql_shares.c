@@ -42,7 +42,7 @@ struct inspection {
     bool is_safe;
 };
 
-/* Subqueries and functions that call the node stay on the statement's thread. */
+/* Subqueries and the functions that say so stay on the statement's thread. */
 static void inspect(void *context, struct sql_expr **at)
 {
     struct inspection *x = context;
@@ -50,9 +50,8 @@ static void inspect(void *context, struct sql_expr **at)
     if (e->kind < SQL_EXPR_CALL || x->run->states[e->id].known) {
         return;
     }
-    x->is_safe &=
-        e->kind != SQL_EXPR_SUBQUERY && (e->traits & SQL_HAS_VOLATILE) == 0 &&
-        (e->kind != SQL_EXPR_CALL || (e->function->flags & (SQL_DEFINES | SQL_READS_CATALOG)) == 0);
+    x->is_safe &= e->kind != SQL_EXPR_SUBQUERY &&
+                  (e->kind != SQL_EXPR_CALL || (e->function->flags & SQL_NOT_PARALLEL) == 0);
     for (uint32_t i = 0; i < e->args.count && x->is_safe; i++) {
         struct sql_expr *arg = e->args.items[i];
         inspect(x, &arg);
@@ -137,6 +136,8 @@ static void share_init(struct sql_share *share, struct attempt *a, size_t memory
     share->settings.memory_limit = memory_limit;
     share->settings.spill = NULL;
     share->settings.helpers = NULL;
+    share->settings.backend = NULL; /* with a backend, 'session' is taken for a real one */
+    share->settings.activities = NULL;
     share->settings.session = share;
     share->settings.interrupted = ask_interrupted;
     share->settings.setting = refuse_setting;

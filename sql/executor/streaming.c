@@ -29,6 +29,9 @@ const struct sql_operator_type sql_filter_operator = {sizeof(struct sql_operator
 static size_t project_next(struct sql_operator *op)
 {
     size_t count = sql_pull_left(op);
+    if (count > 0 && op->run->program->has_effects) {
+        sql_announce_calls(op, count);
+    }
     if (count > 0) {
         sql_emit_selected(op, op->plan->defined, sql_eval_all(op, op->plan->values, count), NULL,
                           count);
@@ -90,6 +93,14 @@ static void extend_over_ties(struct limit *l, size_t count)
     }
 }
 
+/* The rows before the offset are read too. */
+static size_t wanted_of_input(const struct limit *l)
+{
+    size_t skipped = l->offset > l->seen ? l->offset - l->seen : 0;
+    size_t left = l->end == SIZE_MAX ? SIZE_MAX : l->end - l->seen;
+    return l->op.wanted < left - skipped ? skipped + l->op.wanted : left;
+}
+
 static size_t limit_next(struct sql_operator *op)
 {
     struct limit *l = (struct limit *)op;
@@ -99,7 +110,7 @@ static size_t limit_next(struct sql_operator *op)
         l->full = l->end == l->offset;
     }
     while (!l->full) {
-        size_t count = sql_pull_left(op);
+        size_t count = sql_pull_left_for(op, wanted_of_input(l));
         if (count == 0) {
             break;
         }

@@ -33,6 +33,7 @@ static struct sql_datum read_array(struct sql_operator *op, const struct sql_sub
                                    struct sql_operator *root)
 {
     struct sql_rows rows;
+    root->wanted = SIZE_MAX;
     sql_rows_init(&rows, op->run->context, &q->column->type, 1);
     for (size_t count = sql_pull(root); count > 0; count = sql_pull(root)) {
         sql_rows_append(&rows, &op->run->columns[q->column->id], NULL, count);

@@ -46,6 +46,7 @@ static size_t shared_next(struct sql_operator *op)
     struct reader *r = (struct reader *)op;
     const struct sql_shared *shared = op->plan->shared;
     struct sql_store *store = op->run->stores[shared->index];
+    store->source->wanted = sql_wanted_of_input(op);
     size_t count = r->position == store->rows.count ? sql_pull(store->source) : 0;
     if (count > 0) {
         sql_rows_append(&store->rows, sql_eval_all(op, shared->columns, count), NULL, count);

@@ -16,6 +16,9 @@
  *   };
  *   const struct sql_function_set sql_example_functions = {functions, SQL_COUNT(functions)};
  *
+ * The flags are all that the planner knows about a function. Without flags, it may be called on any
+ * thread, in any order, more often than the query says, or not at all.
+ *
  * An implementation fails with "return sql_fail(call->context, ...)". */
 #ifndef TIDEMARK_SQL_FUNCTIONS_SQL_FUNCTION_H
 #define TIDEMARK_SQL_FUNCTIONS_SQL_FUNCTION_H
@@ -34,6 +37,13 @@ enum sql_function_flag {
         32,           /* the executor implements it; 'variant' is its enum sql_window_function */
     SQL_DEFINES = 64, /* it may call sql_execution_run_later(), so only a query may have it */
     SQL_READS_CATALOG = 128, /* the statement needs a view, for a current catalog or for sizes */
+    /* With SQL_VOLATILE: a call changes something, or waits. It runs as often and in the same order
+     * as in PostgreSQL, also if nothing reads its result (planner/effects.h). */
+    SQL_EFFECTS = 256,
+    SQL_SEES_EFFECTS = 512,  /* its result depends on the calls with effects before it */
+    SQL_USES_SESSION = 1024, /* it reads settings by name, the backend or the sessions' activity */
+    /* A function with one of these runs only on the statement's thread. */
+    SQL_NOT_PARALLEL = SQL_VOLATILE | SQL_DEFINES | SQL_READS_CATALOG | SQL_USES_SESSION,
 };
 
 struct sql_function;
@@ -44,6 +54,9 @@ struct sql_site {
     struct sql_arena *arena; /* lives as long as the statement */
     /* May be NULL. For a volatile function whose cache must not outlive the cursor's view. */
     void (*release)(void *cache);
+    /* Of a function with effects: the calls with these arguments that follow the current ones,
+     * unless the statement fails. There may be more. */
+    size_t calls_ahead;
 };
 
 struct sql_call {
@@ -126,7 +139,8 @@ struct sql_function {
     unsigned flags;
     int variant; /* lets several entries share one implementation */
     /* In place of 'call', or beside it, and faster: computes 'count' results at once. args[i] has
-     * the values of argument i, none of which is null. No result can be null. */
+     * the values of argument i, none of which is null. No result can be null. The effects are
+     * those of one call after the other. */
     bool (*kernel)(struct sql_call *call, const union sql_value *const *args, size_t count,
                    union sql_value *results);
     /* The names of the arguments, for name => value, with the texts of defaults: "a,b=0". */

@@ -48,7 +48,10 @@ void alter_hypertable_options(struct sql_execution *x, const struct table *t,
  * Such a function reads its arguments and returns the result that it expects. The change follows
  * when the query has ended, on the newest catalog. If it fails, the client gets no result. */
 
-enum { TABLE_CALL_FLAGS = SQL_VOLATILE | SQL_READS_CATALOG | SQL_DEFINES | SQL_CALLED_ON_NULL };
+enum {
+    TABLE_CALL_FLAGS =
+        SQL_VOLATILE | SQL_EFFECTS | SQL_READS_CATALOG | SQL_DEFINES | SQL_CALLED_ON_NULL
+};
 
 struct table_call {
     void (*run)(struct sql_execution *x, const struct table *t, const struct table_call *call);

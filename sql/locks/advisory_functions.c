@@ -85,8 +85,8 @@ static bool unlock_all(struct sql_call *call)
 
 /* clang-format off */
 #define BOTH_FORMS(name, result, call, kind)                                                       \
-    {name, result, {SQL_INT8}, call, SQL_VOLATILE, .variant = (kind)},                             \
-    {name, result, {SQL_INT4, SQL_INT4}, call, SQL_VOLATILE, .variant = (kind)}
+    {name, result, {SQL_INT8}, call, SQL_VOLATILE | SQL_EFFECTS, .variant = (kind)},                             \
+    {name, result, {SQL_INT4, SQL_INT4}, call, SQL_VOLATILE | SQL_EFFECTS, .variant = (kind)}
 /* clang-format on */
 
 static const struct sql_function functions[] = {
@@ -101,7 +101,11 @@ static const struct sql_function functions[] = {
                OF_TRANSACTION | TRIES | SHARED),
     BOTH_FORMS("pg_advisory_unlock", SQL_BOOL, unlock_key, 0),
     BOTH_FORMS("pg_advisory_unlock_shared", SQL_BOOL, unlock_key, SHARED),
-    {"pg_advisory_unlock_all", SQL_VOID, {SQL_NONE}, unlock_all, .flags = SQL_VOLATILE},
+    {"pg_advisory_unlock_all",
+     SQL_VOID,
+     {SQL_NONE},
+     unlock_all,
+     .flags = SQL_VOLATILE | SQL_EFFECTS},
 };
 
 const struct sql_function_set sql_advisory_functions = {functions, SQL_COUNT(functions)};

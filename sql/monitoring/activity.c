@@ -196,13 +196,27 @@ static bool signal_backend(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"inet_client_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, .variant = CLIENT},
-    {"inet_client_port", SQL_INT4, {SQL_NONE}, own_endpoint, .variant = CLIENT},
-    {"inet_server_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, .variant = SERVER},
-    {"inet_server_port", SQL_INT4, {SQL_NONE}, own_endpoint, .variant = SERVER},
-    {"pg_postmaster_start_time", SQL_TIMESTAMPTZ, {SQL_NONE}, .call = start_time},
-    {"pg_cancel_backend", SQL_BOOL, {SQL_INT4}, signal_backend, SQL_VOLATILE, .variant = false},
-    {"pg_terminate_backend", SQL_BOOL, {SQL_INT4}, signal_backend, SQL_VOLATILE, .variant = true},
+    {"inet_client_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, SQL_USES_SESSION, .variant = CLIENT},
+    {"inet_client_port", SQL_INT4, {SQL_NONE}, own_endpoint, SQL_USES_SESSION, .variant = CLIENT},
+    {"inet_server_addr", SQL_TEXT, {SQL_NONE}, own_endpoint, SQL_USES_SESSION, .variant = SERVER},
+    {"inet_server_port", SQL_INT4, {SQL_NONE}, own_endpoint, SQL_USES_SESSION, .variant = SERVER},
+    {"pg_postmaster_start_time",
+     SQL_TIMESTAMPTZ,
+     {SQL_NONE},
+     start_time,
+     .flags = SQL_USES_SESSION},
+    {"pg_cancel_backend",
+     SQL_BOOL,
+     {SQL_INT4},
+     signal_backend,
+     SQL_VOLATILE | SQL_EFFECTS,
+     .variant = false},
+    {"pg_terminate_backend",
+     SQL_BOOL,
+     {SQL_INT4},
+     signal_backend,
+     SQL_VOLATILE | SQL_EFFECTS,
+     .variant = true},
 };
 
 const struct sql_function_set sql_activity_functions = {functions, SQL_COUNT(functions)};

@@ -50,12 +50,16 @@ static bool create_restore_point(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"pg_switch_wal", SQL_LSN, {SQL_NONE}, .call = switch_file, .flags = SQL_VOLATILE},
+    {"pg_switch_wal",
+     SQL_LSN,
+     {SQL_NONE},
+     .call = switch_file,
+     .flags = SQL_VOLATILE | SQL_EFFECTS},
     {"pg_create_restore_point",
      SQL_LSN,
      {SQL_TEXT},
      .call = create_restore_point,
-     .flags = SQL_VOLATILE},
+     .flags = SQL_VOLATILE | SQL_EFFECTS},
 };
 
 const struct sql_function_set sql_archive_functions = {functions, SQL_COUNT(functions)};

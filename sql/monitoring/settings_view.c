@@ -155,7 +155,7 @@ static bool reload(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"pg_reload_conf", SQL_BOOL, {SQL_NONE}, reload, .flags = SQL_VOLATILE},
+    {"pg_reload_conf", SQL_BOOL, {SQL_NONE}, reload, .flags = SQL_VOLATILE | SQL_EFFECTS},
 };
 
 const struct sql_function_set sql_settings_functions = {functions, SQL_COUNT(functions)};

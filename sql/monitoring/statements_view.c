@@ -101,7 +101,7 @@ static bool reset(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"pg_stat_statements_reset", SQL_VOID, {SQL_NONE}, reset, .flags = SQL_VOLATILE},
+    {"pg_stat_statements_reset", SQL_VOID, {SQL_NONE}, reset, .flags = SQL_VOLATILE | SQL_EFFECTS},
 };
 
 const struct sql_function_set sql_statement_functions = {functions, SQL_COUNT(functions)};

@@ -378,10 +378,15 @@ static void find_key_buckets(struct sql_program *p, struct sql_plan *plan)
 
 void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation)
 {
+    if (sql_tree_acts(p, aggregation)) {
+        return;
+    }
     struct sql_plan *scan = sql_scan_below(aggregation->left);
     struct sql_plan *input = aggregation->left;
-    while (input->kind == SQL_PLAN_PROJECT) {
-        input = input->left;
+    for (; input->kind == SQL_PLAN_PROJECT; input = input->left) {
+        if ((sql_plan_traits(input) & SQL_HAS_EFFECT) != 0) {
+            return; /* the projection must stay, even for a subquery that runs once */
+        }
     }
     if (scan != NULL) {
         (void)push_into_scan(p, aggregation, scan, NULL);

@@ -39,7 +39,7 @@ bool sql_reads_only_tags(const struct sql_program *p, const struct sql_plan *sca
 
 struct sql_plan *sql_scan_below(struct sql_plan *plan)
 {
-    while (plan->kind == SQL_PLAN_PROJECT) {
+    while (plan->kind == SQL_PLAN_PROJECT && !sql_node_acts(plan)) {
         plan = plan->left;
     }
     return plan->kind == SQL_PLAN_SCAN && plan->scan.aggregates.count == 0 ? plan : NULL;

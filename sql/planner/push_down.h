@@ -16,7 +16,7 @@
 #define TIDEMARK_SQL_PLANNER_PUSH_DOWN_H
 
 #include "sql/functions/time/sql_bucket.h"
-#include "sql/planner/sql_plan.h"
+#include "sql/planner/effects.h"
 
 /* --- push_conditions.c --- */
 
@@ -32,7 +32,7 @@ unsigned sql_reads(const struct sql_program *p, const struct sql_plan *scan,
 /* Whether there is an expression, and it is the same for all rows of a series. */
 bool sql_reads_only_tags(const struct sql_program *p, const struct sql_plan *scan,
                          const struct sql_expr *e);
-/* The scan of rows that a node reads through nothing but projections, or NULL. */
+/* The scan of rows that a node reads through nothing but projections without effects, or NULL. */
 struct sql_plan *sql_scan_below(struct sql_plan *plan);
 /* An expression over the columns of 'plan', in terms of the first node from there down that is no
  * projection. NULL: it cannot be moved. */
@@ -52,6 +52,9 @@ struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan
 bool sql_constraint_finds_rows(const struct constraint *k);
 /* Sets scan->keys from its tests. Call it again when there are more. */
 void sql_choose_keys(struct sql_program *p, struct sql_plan *scan);
+/* Whether an index gives the rows of a scan in the order of an expression. */
+bool sql_has_key_order(const struct sql_program *p, const struct sql_plan *scan,
+                       const struct sql_expr *key);
 /* Lets the scan below a sort with a limit stop early. False: it has no index on the first key. */
 bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort);
 

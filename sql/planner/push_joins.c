@@ -124,7 +124,7 @@ static void pass_through_join(struct passing *s, struct sql_plan *join, const st
 static void pass_key(struct passing *s, struct sql_plan *plan, const struct sql_expr *e)
 {
     e = sql_stored_column_of(e);
-    if (e == NULL) {
+    if (e == NULL || (s->program->has_effects && sql_node_acts(plan))) {
         return;
     }
     if (plan->kind == SQL_PLAN_SCAN) {

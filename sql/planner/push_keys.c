@@ -158,6 +158,14 @@ static const struct constraint *find_ordered(const struct table *t, size_t sourc
     return NULL;
 }
 
+bool sql_has_key_order(const struct sql_program *p, const struct sql_plan *scan,
+                       const struct sql_expr *key)
+{
+    return scan->kind == SQL_PLAN_SCAN && table_has_row_ids(scan->scan.table) &&
+           key->kind == SQL_EXPR_COLUMN && sql_reads_only(key, scan->defined) &&
+           find_ordered(scan->scan.table, sql_info(p, key)->source) != NULL;
+}
+
 bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort)
 {
     if (sort->order.count == 0) {
@@ -167,7 +175,9 @@ bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort)
     struct sql_plan *scan = sort->left;
     for (; scan->kind == SQL_PLAN_PROJECT || scan->kind == SQL_PLAN_FILTER; scan = scan->left) {
         if (scan->kind == SQL_PLAN_PROJECT && key.value != NULL) {
-            key.value = sql_substitute(p, key.value, scan->defined, scan->values);
+            key.value = sql_node_acts(scan)
+                            ? NULL
+                            : sql_substitute(p, key.value, scan->defined, scan->values);
         }
     }
     if (scan->kind != SQL_PLAN_SCAN || !may_use_keys(scan) || key.value == NULL ||

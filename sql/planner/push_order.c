@@ -119,7 +119,9 @@ static uint32_t count_common_keys(struct sql_list a, struct sql_list b)
 
 static uint32_t provide(struct sql_program *p, struct sql_plan *plan, struct request r)
 {
-    if (r.keys.count < r.count_min) {
+    /* A filter with effects sees its rows in any order, as it would above an index. */
+    if (r.keys.count < r.count_min || (p->has_effects && plan->kind != SQL_PLAN_FILTER &&
+                                       plan->kind != SQL_PLAN_SORT && sql_node_acts(plan))) {
         return 0;
     }
     if (plan->kind == SQL_PLAN_SCAN) {

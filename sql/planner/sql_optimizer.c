@@ -95,6 +95,8 @@ static void split_at_join(struct sql_program *p, struct sql_plan *join, struct s
             sql_list_add(p->arena, &s->left, e);
         } else if (!keeps_right && can_move(e, join->right->columns)) {
             sql_list_add(p->arena, &s->right, e);
+        } else if (join->join == SQL_JOIN_INNER && sql_acts_by_row(e->traits)) {
+            sql_list_add(p->arena, &s->above, e); /* a filter can stop after any pair */
         } else if (!take_join_key(p, join, e)) {
             sql_list_add(p->arena, &join->conditions, e);
         }
@@ -149,6 +151,12 @@ static struct sql_expr *move_below(struct sql_program *p, const struct sql_plan 
 {
     if ((e->traits & SQL_HAS_VOLATILE) != 0) {
         return NULL;
+    }
+    if (plan->kind == SQL_PLAN_PROJECT && p->has_effects &&
+        (plan->left->kind == SQL_PLAN_WINDOW || plan->left->kind == SQL_PLAN_EXPAND) &&
+        sql_node_acts(plan)) { /* in PostgreSQL, these two steps include the select list */
+        struct sql_expr *below = sql_substitute(p, e, plan->defined, plan->values);
+        return below != NULL && move_below(p, plan->left, below) != NULL ? below : NULL;
     }
     bool grouped =
         plan->kind == SQL_PLAN_AGGREGATE && plan->values.count > 0 && plan->sets.count == 0;
@@ -216,6 +224,9 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         plan->kind = SQL_PLAN_PROJECT;
         plan->left = plan->shared->plan;
         plan->values = plan->shared->columns;
+        if (sql_tree_acts(p, plan->left)) { /* its readers do not choose its rows */
+            return sql_plan_filter(p, rewrite(p, plan, (struct sql_list){0}), conditions);
+        }
     }
     bool pushes = !p->arena->context->settings->push_down_off;
     if (plan->kind == SQL_PLAN_SCAN && plan->scan.rollup.view != NULL) {
@@ -238,7 +249,7 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
         !sql_failed(p->arena->context)) {
         sql_push_aggregates(p, plan);
     }
-    if (plan->kind == SQL_PLAN_JOIN && pushes && !plan->merge.is_used) {
+    if (plan->kind == SQL_PLAN_JOIN && pushes && !plan->merge.is_used && !sql_tree_acts(p, plan)) {
         sql_choose_merge(p, plan);
     }
     if (plan->merge.is_used) {
@@ -297,6 +308,11 @@ static struct sql_list keep_needed(const struct pruner *r, struct sql_list colum
 /* Works from the root down, so that a node's readers have marked their columns before its turn. */
 static void prune(struct pruner *r, struct sql_plan *plan)
 {
+    for (uint32_t i = 0; plan->kind == SQL_PLAN_PROJECT && i < plan->values.count; i++) {
+        if ((sql_expr_at(plan->values, i)->traits & SQL_HAS_EFFECT) != 0) {
+            r->needed[sql_expr_at(plan->defined, i)->id] = true;
+        }
+    }
     plan->columns = keep_needed(r, plan->columns, plan->columns);
     if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND) {
         plan->values = keep_needed(r, plan->defined, plan->values);
@@ -329,4 +345,5 @@ void sql_optimize(struct sql_program *p)
     struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};
     mark_columns(&r, p->outputs);
     prune(&r, p->root);
+    sql_pace_effects(p);
 }

@@ -59,14 +59,26 @@ struct sql_expr *sql_column_new(struct sql_program *p, const char *name, enum sq
     return e;
 }
 
-static uint8_t own_traits(const struct sql_expr *e)
+/* A subquery without arguments runs once, whatever it calls. */
+static uint16_t subquery_traits(const struct sql_correlation *c)
+{
+    unsigned traits = SQL_HAS_SUBQUERY | (c->dependent ? SQL_HAS_OUTER : 0);
+    if (c->args.count == 0) {
+        return (uint16_t)(traits | (c->effects & SQL_HAS_EFFECT));
+    }
+    return (uint16_t)(traits | c->effects |
+                      ((c->effects & SQL_HAS_EFFECT) != 0 ? SQL_HAS_VOLATILE : 0));
+}
+
+static uint16_t own_traits(const struct sql_expr *e)
 {
     if (e->kind == SQL_EXPR_SUBQUERY) {
-        return (uint8_t)(SQL_HAS_SUBQUERY |
-                         (e->subquery->correlation.dependent ? SQL_HAS_OUTER : 0));
+        return subquery_traits(&e->subquery->correlation);
     }
-    return e->kind == SQL_EXPR_CALL && (e->function->flags & SQL_VOLATILE) != 0 ? SQL_HAS_VOLATILE
-                                                                                : 0;
+    unsigned flags = e->kind == SQL_EXPR_CALL ? e->function->flags : 0;
+    return (uint16_t)(((flags & SQL_VOLATILE) != 0 ? SQL_HAS_VOLATILE : 0) |
+                      ((flags & SQL_EFFECTS) != 0 ? SQL_HAS_EFFECT : 0) |
+                      ((flags & SQL_SEES_EFFECTS) != 0 ? SQL_HAS_OBSERVER : 0));
 }
 
 struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *f,
@@ -78,6 +90,9 @@ struct sql_expr *sql_call_new(struct sql_program *p, const struct sql_function *
     p->defines |= (f->flags & SQL_DEFINES) != 0;
     e->traits |= own_traits(e);
     p->is_volatile |= (f->flags & SQL_VOLATILE) != 0;
+    p->has_effects |= (f->flags & SQL_EFFECTS) != 0;
+    p->depends_on_order |=
+        (f->flags & SQL_VOLATILE) != 0 && (f->flags & (SQL_EFFECTS | SQL_SEES_EFFECTS)) != 0;
     return e;
 }
 
@@ -330,5 +345,8 @@ unsigned sql_plan_traits(struct sql_plan *plan)
 {
     unsigned traits = 0;
     sql_plan_visit(plan, add_traits, &traits);
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        traits |= ((const struct sql_plan_call *)plan->calls.items[i])->call->traits;
+    }
     return traits;
 }

@@ -57,6 +57,8 @@ enum sql_trait {
     SQL_HAS_AGGREGATE = 16, /* this and the next two: the column of such a result, while binding */
     SQL_HAS_WINDOW = 32,
     SQL_HAS_SET = 64,
+    SQL_HAS_EFFECT = 128,   /* without SQL_HAS_VOLATILE: in a subquery that runs only once */
+    SQL_HAS_OBSERVER = 256, /* a function with SQL_SEES_EFFECTS */
     SQL_VARIES_BY_ROW = SQL_HAS_COLUMN | SQL_HAS_VOLATILE,
     SQL_VARIES = SQL_VARIES_BY_ROW | SQL_HAS_OUTER,
 };
@@ -68,7 +70,7 @@ struct sql_expr {
     uint32_t position;
     uint32_t id;   /* see the kinds. Of an expression with arguments: its site in the executor. */
     uint32_t size; /* nodes of the tree, counting shared ones each time */
-    uint8_t traits;
+    uint16_t traits;
     uint8_t comparison;
     struct sql_list args; /* struct sql_expr */
     union {
@@ -83,6 +85,7 @@ struct sql_correlation {
     struct sql_list slots; /* struct sql_expr of kind OUTER, one for each argument */
     bool dependent;        /* it reads slots or rows that belong to a query further out */
     bool is_volatile;      /* of a lateral join: its right input calls a volatile function */
+    uint16_t effects; /* SQL_HAS_EFFECT and SQL_HAS_OBSERVER, of the plan that gets the slots */
 };
 
 enum sql_subquery_kind { SQL_SUBQUERY_SCALAR, SQL_SUBQUERY_EXISTS, SQL_SUBQUERY_ARRAY };
@@ -250,6 +253,7 @@ struct sql_plan {
     struct sql_expr *offset;
     size_t row_count;
     bool all;
+    bool is_paced; /* it outputs no row before its reader needs that row (effects.h) */
     enum sql_join_kind join;
     enum sql_key_source key_source;
     struct sql_merge merge;
@@ -283,8 +287,11 @@ struct sql_program {
     uint32_t subquery_count;
     bool may_define; /* it may call functions with SQL_DEFINES */
     bool defines;
-    bool reads_catalog; /* by a virtual table or a function that describes stored tables */
-    bool is_volatile;   /* it calls a volatile function somewhere */
+    bool reads_catalog;    /* by a virtual table or a function that describes stored tables */
+    bool is_volatile;      /* it calls a volatile function somewhere */
+    bool has_effects;      /* the same for SQL_EFFECTS */
+    bool depends_on_order; /* as in struct sql_query */
+    bool goes_by_row;      /* a paced node outputs one row at a time */
     bool locks_rows;
     bool explain;
     bool analyze;
@@ -345,7 +352,7 @@ typedef void sql_expr_visitor(void *context, struct sql_expr **e);
 /* Visits the expressions that a node or a call evaluates, but not their arguments. */
 void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *context);
 void sql_call_visit(struct sql_plan_call *call, sql_expr_visitor *visit, void *context);
-/* The traits of all expressions that a node evaluates. */
+/* The traits of all expressions that a node evaluates, and of its calls. */
 unsigned sql_plan_traits(struct sql_plan *plan);
 
 #endif

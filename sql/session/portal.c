@@ -316,7 +316,9 @@ bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch 
     struct sql_execution *x = &portal->execution;
     size_t count = 0;
     sql_note_statement(portal->prepared->parsed);
-    wanted = wanted < SQL_LIMIT_BATCH_ROWS ? wanted : SQL_LIMIT_BATCH_ROWS;
+    if (x->next == NULL && wanted > SQL_LIMIT_BATCH_ROWS) { /* a source has its own batches */
+        wanted = SQL_LIMIT_BATCH_ROWS;
+    }
     if (portal->state == SQL_PORTAL_RUNNING && portal->shape.returns_rows &&
         sql_continue(x->context) && sql_execution_check_rights(x)) {
         count = (x->next != NULL ? take_streamed : take_added)(portal, wanted);

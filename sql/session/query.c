@@ -21,7 +21,7 @@ static void bind_query(struct sql_binding *b)
 
 static bool next_rows(void *cursor, size_t wanted, struct sql_batch *out)
 {
-    (void)wanted;
+    sql_cursor_expect(cursor, wanted);
     return sql_cursor_next(cursor, out);
 }
 

@@ -199,7 +199,7 @@ static const struct sql_column binary_columns[] = {
 static const struct sql_column text_columns[] = {
     {"lsn", SQL_LSN, -1}, {"xid", SQL_INT8, -1}, {"data", SQL_TEXT, -1}, {NULL, SQL_NONE, -1}};
 
-enum { FLAGS = SQL_RETURNS_SET | SQL_VOLATILE | SQL_CALLED_ON_NULL };
+enum { FLAGS = SQL_RETURNS_SET | SQL_VOLATILE | SQL_EFFECTS | SQL_CALLED_ON_NULL };
 
 #define READER(name, manner, result)                                                               \
     {name,                                                                                         \

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* INSERT. Rows of literals and parameters take the short path of sql_literal_rows.h, and all others
- * are the result of a query. */
+ * are the result of a query.
+ *
+ * The writer computes defaults for many rows at once, and RETURNING and ON CONFLICT follow later.
+ * If a query calls a function such as nextval() or currval(), it therefore computes the defaults
+ * of that kind itself. If one of the two clauses does, each row is written by itself. */
 #include "sql/changes/row_changes.h"
 #include "sql/changes/sql_row_writer.h"
 #include "sql/session/sql_statement_kind.h"
@@ -25,6 +29,7 @@ struct insert_plan {
     const enum sql_type *parameter_types;
     const struct sql_conflict_plan *conflict; /* may be NULL, and so may the next */
     const struct sql_query *returning;
+    bool goes_by_row;
 };
 
 static void *parse_insert(struct sql_parser *p)
@@ -124,6 +129,66 @@ static size_t values_width(const struct sql_select *select)
     return is_values ? ((const struct sql_node *)select->rows.items[0])->args.count : 0;
 }
 
+/* A single row of VALUES is computed in the order of the table's columns. */
+static struct sql_select *in_declared_order(struct sql_arena *a, const struct sql_select *select,
+                                            struct sql_list defaults, struct sql_targets *targets)
+{
+    const struct sql_node *given = select->rows.items[0];
+    const size_t *order = sql_declared_order(a, targets);
+    struct stored_index *indexes = sql_new(a, targets->count, sizeof *indexes);
+    struct sql_node *row = sql_make_node(a, SQL_NODE_ROW, NULL, NULL, NULL);
+    for (size_t i = 0; i < targets->count; i++) {
+        size_t place = order[i];
+        indexes[i] = targets->indexes[place];
+        sql_list_add(a, &row->args,
+                     place < given->args.count ? given->args.items[place]
+                                               : defaults.items[place - given->args.count]);
+    }
+    *targets = sql_targets_of(a, targets->table, indexes, targets->count);
+    struct sql_select *copy = sql_take(a, sizeof *copy);
+    *copy = *select;
+    copy->rows = (struct sql_list){0};
+    sql_list_add(a, &copy->rows, row);
+    return copy;
+}
+
+/* Binds the query again, with the defaults whose order matters as further columns. */
+static void bind_with_ordered_defaults(struct sql_binding *b, struct sql_select *select,
+                                       struct insert_plan *plan)
+{
+    struct sql_arena *a = b->arena;
+    struct sql_targets all = sql_with_ordered_defaults(a, &plan->targets);
+    struct sql_statement statement = {.select = with_defaults(a, select, &plan->targets)};
+    for (size_t i = plan->targets.count; i < all.count; i++) {
+        sql_list_add(a, &statement.appended, sql_default_of(a, all.table, all.indexes[i]));
+    }
+    if (select->kind == SQL_SELECT_VALUES && select->rows.count == 1) {
+        statement.select = in_declared_order(a, statement.select, statement.appended, &all);
+        statement.appended.count = 0;
+    } else if (statement.appended.count == 0) {
+        return;
+    }
+    plan->targets = all;
+    plan->query = sql_binding_statement(b, &statement, all.columns, all.count);
+}
+
+static bool depends_on_order(const struct sql_query *query)
+{
+    return query != NULL && query->depends_on_order;
+}
+
+/* Whether two of these depend on the order: the rows, ON CONFLICT and RETURNING. */
+static bool must_go_by_row(struct sql_arena *a, const struct insert_plan *plan)
+{
+    bool in_conflict = plan->conflict != NULL && depends_on_order(plan->conflict->query);
+    bool in_returning = depends_on_order(plan->returning);
+    if (in_conflict == in_returning) {
+        return in_conflict;
+    }
+    return depends_on_order(plan->query) ||
+           sql_with_ordered_defaults(a, &plan->targets).count > plan->targets.count;
+}
+
 static void bind_insert(struct sql_binding *b)
 {
     const struct insert *insert = b->tree;
@@ -153,12 +218,16 @@ static void bind_insert(struct sql_binding *b)
         sql_literal_rows_bind(insert->literals, targets, b);
     }
     check_identities(c, insert, targets);
+    if (!sql_failed(c) && depends_on_order(plan->query)) {
+        bind_with_ordered_defaults(b, insert->select, plan);
+    }
     /* Before ON CONFLICT, whose own parameters follow all others. */
     plan->returning = sql_bind_returning(b, insert->returning, targets->table, insert->alias);
     if (insert->conflict != NULL && !sql_failed(c)) {
         plan->conflict = sql_bind_conflict(b, insert->conflict, insert->table, insert->alias);
     }
     plan->parameter_types = b->parameter_types;
+    plan->goes_by_row = !sql_failed(c) && must_go_by_row(b->arena, plan);
 }
 
 static void run_insert(struct sql_execution *x)
@@ -169,6 +238,9 @@ static void run_insert(struct sql_execution *x)
     struct sql_row_writer *w = sql_row_writer_open(x->context, x->transaction, &plan->targets);
     struct sql_upsert *upsert =
         plan->conflict != NULL ? sql_upsert_open(x, plan->conflict, w) : NULL;
+    if (plan->goes_by_row) {
+        sql_row_writer_limit_requests(w, 1);
+    }
     if (insert->literals != NULL) {
         sql_literal_rows_write(insert->literals, &plan->targets, plan->parameter_types, x, w);
     } else {

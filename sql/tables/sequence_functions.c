@@ -44,6 +44,34 @@ static bool may_write(const struct sql_call *call)
                     "cannot execute %s() in a read-only transaction", call->function->name);
 }
 
+/* A draw goes through the log. So nextval() also draws for the calls that are sure to follow, and
+ * the statement keeps those values here. All its calls for one sequence share the stock. */
+struct stock {
+    int64_t oid;
+    struct sql_drawn values;
+};
+
+static bool is_stock_of(const void *stock, struct bytes oid)
+{
+    return memcmp(&((const struct stock *)stock)->oid, oid.data, oid.size) == 0;
+}
+
+static void free_stock(void *stock)
+{
+    mem_free(stock);
+}
+
+static struct stock *stock_of(struct sql_context *c, int64_t oid)
+{
+    struct stock *s = sql_find_deferred(c, free_stock, is_stock_of, bytes_of(&oid, sizeof oid));
+    if (s == NULL) {
+        s = mem_zalloc(sizeof *s);
+        s->oid = oid;
+        sql_defer(c, free_stock, s);
+    }
+    return s;
+}
+
 static bool draw(struct sql_call *call, int64_t oid, size_t count, union sql_value *results)
 {
     struct sql_context *c = call->context;
@@ -52,14 +80,16 @@ static bool draw(struct sql_call *call, int64_t oid, size_t count, union sql_val
     if (t == NULL || !may_write(call)) {
         return false;
     }
+    struct sql_drawn *left = &stock_of(c, oid)->values;
     for (size_t done = 0; done < count;) {
-        struct sql_drawn drawn;
-        if (!sql_sequence_draw(sql_context_transaction(c), c, t, count - done, &drawn)) {
+        if (left->count == 0 && !sql_sequence_draw(sql_context_transaction(c), c, t,
+                                                   count - done + call->site->calls_ahead, left)) {
+            left->count = 0;
             return false;
         }
-        for (uint64_t i = 0; i < drawn.count; i++) {
-            results[done++].integer =
-                (int64_t)((uint64_t)drawn.first + (i * (uint64_t)drawn.increment));
+        for (; left->count > 0 && done < count; left->count--) {
+            results[done++].integer = left->first;
+            left->first = (int64_t)((uint64_t)left->first + (uint64_t)left->increment);
         }
         sql_drawn_values_set(sql_context_drawn_values(c), table_relation_id(t),
                              results[done - 1].integer, true);
@@ -117,6 +147,7 @@ static bool set_value(struct sql_call *call)
                         "..%" PRId64 ")",
                         counter.value, t->name, s->minimum, s->maximum);
     }
+    stock_of(c, call->args[0].integer)->values.count = 0;
     if (sql_sequence_set(sql_context_transaction(c), c, t, counter, false) && counter.is_used) {
         sql_drawn_values_set(sql_context_drawn_values(c), table_relation_id(t), counter.value,
                              false);
@@ -171,14 +202,17 @@ static bool serial_sequence(struct sql_call *call)
     return sql_return_null(call);
 }
 
-enum { FLAGS = SQL_VOLATILE | SQL_READS_CATALOG };
+enum {
+    CHANGES = SQL_VOLATILE | SQL_EFFECTS | SQL_READS_CATALOG,
+    READS = SQL_VOLATILE | SQL_SEES_EFFECTS | SQL_READS_CATALOG,
+};
 
 static const struct sql_function functions[] = {
-    {"nextval", SQL_INT8, {SQL_REGCLASS}, .flags = FLAGS, .kernel = next_values},
-    {"currval", SQL_INT8, {SQL_REGCLASS}, current_value, .flags = FLAGS},
-    {"lastval", SQL_INT8, {SQL_NONE}, last_value, .flags = FLAGS},
-    {"setval", SQL_INT8, {SQL_REGCLASS, SQL_INT8}, set_value, .flags = FLAGS},
-    {"setval", SQL_INT8, {SQL_REGCLASS, SQL_INT8, SQL_BOOL}, set_value, .flags = FLAGS},
+    {"nextval", SQL_INT8, {SQL_REGCLASS}, .flags = CHANGES, .kernel = next_values},
+    {"currval", SQL_INT8, {SQL_REGCLASS}, current_value, .flags = READS},
+    {"lastval", SQL_INT8, {SQL_NONE}, last_value, .flags = READS},
+    {"setval", SQL_INT8, {SQL_REGCLASS, SQL_INT8}, set_value, .flags = CHANGES},
+    {"setval", SQL_INT8, {SQL_REGCLASS, SQL_INT8, SQL_BOOL}, set_value, .flags = CHANGES},
     {"pg_get_serial_sequence",
      SQL_TEXT,
      {SQL_TEXT, SQL_TEXT},

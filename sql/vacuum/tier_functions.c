@@ -59,8 +59,12 @@ static bool dismiss_claim(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"tier_now", SQL_INT8, {SQL_NONE}, .call = tier_now, .flags = SQL_VOLATILE},
-    {"tier_dismiss_claim", SQL_BOOL, {SQL_TEXT}, .call = dismiss_claim, .flags = SQL_VOLATILE},
+    {"tier_now", SQL_INT8, {SQL_NONE}, .call = tier_now, .flags = SQL_VOLATILE | SQL_EFFECTS},
+    {"tier_dismiss_claim",
+     SQL_BOOL,
+     {SQL_TEXT},
+     .call = dismiss_claim,
+     .flags = SQL_VOLATILE | SQL_EFFECTS},
 };
 
 const struct sql_function_set sql_tier_functions = {functions, SQL_COUNT(functions)};

@@ -181,10 +181,13 @@ uint64_t sql_run_hypertable_edit(struct sql_execution *x, const struct sql_edit_
     struct sql_batch batch;
     bool ok = SQL_CHECK(x->context,
                         plan->query->column_count == plan->assigned.count + plan->given.count);
+    bool goes_by_row = sql_returns_by_row(x, plan->query);
+    sql_cursor_expect(cursor, goes_by_row ? 1 : SIZE_MAX);
     while (ok && sql_cursor_next(cursor, &batch)) {
         for (size_t row = 0; ok && row < batch.row_count; row++) {
             read_row(plan, batch, row, before, after);
-            ok = sql_hypertable_editor_put(h, &before, plan->assigned.count > 0 ? &after : NULL);
+            ok = sql_hypertable_editor_put(h, &before, plan->assigned.count > 0 ? &after : NULL) &&
+                 (!goes_by_row || flush(h));
         }
     }
     sql_cursor_close(cursor);

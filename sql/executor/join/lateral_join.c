@@ -141,7 +141,8 @@ static void find_pairs(struct lateral *l, struct sql_pairs *p)
             continue;
         }
         bool full = is_full(l);
-        if ((full && p->count > 0) || (!l->has_begun && run_count == l->run_count_max)) {
+        bool acts = (l->op.plan->correlation.effects & SQL_HAS_EFFECT) != 0;
+        if (((full || acts) && p->count > 0) || (!l->has_begun && run_count == l->run_count_max)) {
             break;
         }
         if (full) {

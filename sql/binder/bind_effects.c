@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The forms of a query in which PostgreSQL calls a function with effects later than the text
+ * suggests, or never. planner/effects.h describes the rest. */
+#include "sql/binder/binder.h"
+
+static bool is_null_constant(const struct sql_expr *e)
+{
+    return e->kind == SQL_EXPR_CONSTANT && e->constant.null;
+}
+
+static bool is_strict(const struct sql_expr *e)
+{
+    return e->kind == SQL_EXPR_COMPARE ||
+           (e->kind == SQL_EXPR_CALL && (e->function->flags & SQL_CALLED_ON_NULL) == 0);
+}
+
+/* A constant operand of AND or OR that decides the result then keeps the others from running. */
+static struct sql_expr *with_constants_first(struct sql_binder *b, const struct sql_expr *e)
+{
+    struct sql_list args = {0};
+    struct sql_list others = {0};
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        struct sql_expr *arg = e->args.items[i];
+        sql_list_add(b->arena, arg->traits == 0 ? &args : &others, arg);
+    }
+    sql_list_extend(b->arena, &args, others);
+    return sql_expr_with(b->program, e, args);
+}
+
+struct sql_expr *sql_fold_effects(struct sql_binder *b, struct sql_expr *e)
+{
+    if ((e->traits & SQL_HAS_EFFECT) == 0 || b->notes != NULL) {
+        return e;
+    }
+    if (e->kind == SQL_EXPR_AND || e->kind == SQL_EXPR_OR) {
+        return with_constants_first(b, e);
+    }
+    bool may_vanish =
+        is_strict(e) && (e->traits & (SQL_HAS_AGGREGATE | SQL_HAS_WINDOW | SQL_HAS_SET)) == 0;
+    for (uint32_t i = 0; may_vanish && i < e->args.count; i++) {
+        if (is_null_constant(e->args.items[i])) {
+            return sql_bind_null(b, e->type);
+        }
+    }
+    return e;
+}
+
+void sql_drop_untested_effects(struct sql_binder *b, const struct sql_block *block,
+                               struct sql_list values)
+{
+    const struct sql_select *s = block->select;
+    if (s != b->tested || block->aggregates.count + block->windows.count + block->sets.count > 0 ||
+        s->having != NULL || s->offset != NULL || s->lockings.count > 0 ||
+        (s->limit != NULL && s->limit->kind != SQL_NODE_NUMBER)) {
+        return;
+    }
+    for (uint32_t i = 0; i < values.count; i++) {
+        const struct sql_expr *e = values.items[i];
+        if ((e->traits & SQL_HAS_EFFECT) != 0) {
+            values.items[i] = sql_bind_null(b, e->type);
+        }
+    }
+}
+
+/* --- the select list above the sort --- */
+
+struct renaming {
+    struct sql_program *program;
+    struct sql_list from;
+    struct sql_list to;
+};
+
+static void rename_columns(void *context, struct sql_expr **at)
+{
+    const struct renaming *r = context;
+    struct sql_expr *e = sql_substitute(r->program, *at, r->from, r->to);
+    if (e != NULL) { /* it is NULL only after an error */
+        *at = e;
+    }
+}
+
+/* The early projection has the keys, nulls in place of the other values, and then a copy of each
+ * column of the input. The optimizer removes those that nothing reads. */
+struct sql_late_list sql_postpone_values(struct sql_binder *b, struct sql_plan *input,
+                                         struct sql_list values, const bool *is_key,
+                                         struct sql_list sets)
+{
+    struct sql_list early = {0};
+    for (uint32_t i = 0; i < values.count; i++) {
+        sql_list_add(b->arena, &early, is_key[i] ? values.items[i] : sql_bind_null(b, SQL_BOOL));
+    }
+    sql_list_extend(b->arena, &early, input->columns);
+    struct sql_late_list late = {.early = sql_project(b, input, early, (struct sql_list){0})};
+    struct renaming r = {.program = b->program};
+    for (uint32_t i = values.count; i < early.count; i++) {
+        sql_list_add(b->arena, &r.from, early.items[i]);
+        sql_list_add(b->arena, &r.to, late.early.columns.items[i]);
+    }
+    for (uint32_t i = 0; i < sets.count; i++) { /* a call is listed after those in its arguments */
+        struct sql_plan_call *call = sets.items[i];
+        sql_call_visit(call, rename_columns, &r);
+        sql_list_extend(b->arena, &r.from, call->results);
+        sql_list_extend(b->arena, &r.to, call->results);
+    }
+    for (uint32_t i = 0; i < values.count; i++) {
+        struct sql_expr *e = is_key[i] ? late.early.columns.items[i] : values.items[i];
+        if (!is_key[i]) {
+            rename_columns(&r, &e);
+        }
+        sql_list_add(b->arena, &late.values, e);
+    }
+    return late;
+}
