@@ -16,6 +16,7 @@ TEST(sql_text, values_are_read)
     EXPECT_SQL(
         "SELECT '{a, \"b c\",NULL,\"null\",\"\"}'::text[], ROW(1, 'a\"b', NULL), '1 2'::int2vector",
         "{a,\"b c\",NULL,\"null\",\"\"}|(1,\"a\"\"b\",)|1 2");
+    EXPECT_SQL("SELECT '\\172'::\"char\", '\\000'::\"char\", '\\18'::\"char\"", "z||\\");
     EXPECT_SQL("SELECT '32768'::int2", "ERROR 22003");
     EXPECT_SQL("SELECT '1x'::float8", "ERROR 22P02");
 }

@@ -158,6 +158,13 @@ static bool input_inet(struct sql_arena *a, enum sql_type type, struct bytes tex
     return false;
 }
 
+/* From \000 to \177. A higher byte would be no UTF-8. */
+static bool is_ascii_escape(struct bytes text)
+{
+    return text.size == 4 && text.data[0] == '\\' && (text.data[1] & ~1) == '0' &&
+           (text.data[2] & ~7) == '0' && (text.data[3] & ~7) == '0';
+}
+
 static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes text,
                          union sql_value *out)
 {
@@ -180,6 +187,12 @@ static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes t
         bool ok = (hex ? decode_hex : decode_escapes)(a->context, text, data, &size);
         *out = sql_text_ref(a, bytes_of(data, size));
         return ok;
+    }
+    if (type == SQL_CHAR && is_ascii_escape(text)) {
+        uint8_t code =
+            (uint8_t)((text.data[1] & 1) << 6 | (text.data[2] & 7) << 3 | (text.data[3] & 7));
+        *out = sql_text(a, bytes_of(&code, code != 0 ? 1 : 0));
+        return true;
     }
     size_t size = type == SQL_CHAR ? 1 : SQL_LIMIT_NAME_SIZE;
     if ((type == SQL_CHAR || type == SQL_NAME) && text.size > size) {
