@@ -33,7 +33,6 @@ struct made_rows {
     int64_t times[TESTED_ROWS_MAX];
 };
 
-/* The time of a made-up row is its number, so that the result tells which rows have passed. */
 static const struct sql_query *bind_test(const struct sql_changed_table *t, struct sql_list nodes)
 {
     struct sql_arena *a = t->binding->arena;
@@ -152,7 +151,8 @@ static bool find_oldest(const struct tsdb_view *v, const struct scan_request *re
     return span.row_count > 0 && span.first <= request->until;
 }
 
-/* Tests the next series from *position on. */
+/* Tests the next series from *position on. In the test of the tags, the time of a row is its number,
+ * so that the result tells which rows have passed. */
 static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
                         const struct scan_request *frozen, size_t *position)
 {

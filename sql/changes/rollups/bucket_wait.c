@@ -15,7 +15,7 @@ struct bucket_wait {
     struct sql_execution *x;
     uint64_t view_id;
     int64_t last;
-    uint64_t index; /* later changes are not awaited */
+    uint64_t index; /* of the first look; later changes are not awaited */
     bool can_freeze;
 };
 
@@ -44,7 +44,7 @@ static void report_progress(const struct sql_execution *x, const struct tsdb_vie
 }
 
 /* True: the buckets are stored, or cannot be awaited. */
-static bool has_ended(struct bucket_wait *w, bool is_first, bool reports)
+static bool has_ended(struct bucket_wait *w, bool reports)
 {
     struct sql_execution *x = w->x;
     const struct sql_backend *b = x->backend;
@@ -59,7 +59,9 @@ static bool has_ended(struct bucket_wait *w, bool is_first, bool reports)
         sql_fail(x->context, SQLSTATE_UNDEFINED_TABLE, "the materialized view was dropped");
     } else {
         struct rollup_status s = rollup_status_of(v->version, view, sql_now_ms(x->context));
-        w->index = is_first ? v->index : w->index;
+        if (w->index == 0) {
+            w->index = v->index;
+        }
         w->can_freeze = rollup_can_freeze(rollups_find(v->version->rollups, view->id), w->last);
         ended = w->can_freeze || s.pending_index > w->index;
         if (!ended && reports) {
@@ -90,14 +92,13 @@ bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_
 {
     const struct sql_backend *b = x->backend;
     struct bucket_wait w = {.x = x, .view_id = view->id, .last = last};
-    if (sql_failed(x->context) || has_ended(&w, true, false) || b->pause == NULL ||
-        !hurry(x, view)) {
+    if (sql_failed(x->context) || has_ended(&w, false) || b->pause == NULL || !hurry(x, view)) {
         return w.can_freeze;
     }
     uint64_t report_ms = b->monotonic_ms(b->self) + PROGRESS_MS;
     for (uint64_t pause_ms = 1; sql_continue(x->context); pause_ms += pause_ms < POLL_MS_MAX) {
         bool reports = b->monotonic_ms(b->self) >= report_ms;
-        if (has_ended(&w, false, reports)) {
+        if (has_ended(&w, reports)) {
             return w.can_freeze;
         }
         report_ms += reports ? PROGRESS_MS : 0;
