@@ -44,6 +44,44 @@ static bool are_rows(struct sql_binder *b, const struct sql_expr *left,
                        "unequal number of entries in row expressions");
 }
 
+static bool any_acts(struct sql_list fields)
+{
+    bool acts = false;
+    for (uint32_t i = 0; i < fields.count; i++) {
+        acts |= sql_acts_by_row(sql_expr_at(fields, i)->traits);
+    }
+    return acts;
+}
+
+/* Orders two rows and evaluates no field twice. COALESCE finds the first pair that is not equal,
+ * and CASE turns its difference into the result. */
+static struct sql_expr *order_rows_once(struct sql_binder *b, const char *name,
+                                        struct sql_list left, struct sql_list right,
+                                        uint32_t position)
+{
+    enum { ALL_EQUAL = 2 };
+    static const int outcomes[][2] = {{-1, SQL_LESS}, {ALL_EQUAL, SQL_EQUAL}, {1, SQL_GREATER}};
+    struct sql_list differences = {0};
+    for (uint32_t i = 0; i < left.count; i++) {
+        enum sql_type type = comparable_type(b, sql_expr_at(left, i)->type,
+                                             sql_expr_at(right, i)->type, name, position);
+        struct sql_list pair =
+            sql_list_of(b->program, sql_coerce(b, left.items[i], type, SQL_CAST_IMPLICIT),
+                        sql_coerce(b, right.items[i], type, SQL_CAST_IMPLICIT));
+        sql_list_add(b->arena, &differences, sql_resolve(b, "difference of", pair, NULL, position));
+    }
+    sql_list_add(b->arena, &differences, sql_bind_integer(b, SQL_INT4, ALL_EQUAL));
+    struct sql_list args = sql_list_of(
+        b->program, sql_expr_new(b->program, SQL_EXPR_COALESCE, SQL_INT4, differences), NULL);
+    for (size_t i = 0; i < SQL_COUNT(outcomes); i++) {
+        sql_list_add(b->arena, &args, sql_bind_integer(b, SQL_INT4, outcomes[i][0]));
+        sql_list_add(b->arena, &args,
+                     sql_bind_integer(b, SQL_BOOL, (comparison_of(name) & outcomes[i][1]) != 0));
+    }
+    sql_list_add(b->arena, &args, sql_bind_null(b, SQL_BOOL));
+    return sql_expr_new(b->program, SQL_EXPR_CASE, SQL_BOOL, args);
+}
+
 static struct sql_expr *compare_rows(struct sql_binder *b, const char *name, struct sql_list left,
                                      struct sql_list right, uint32_t position)
 {
@@ -56,6 +94,9 @@ static struct sql_expr *compare_rows(struct sql_binder *b, const char *name, str
         }
         return sql_expr_new(b->program, comparison == SQL_EQUAL ? SQL_EXPR_AND : SQL_EXPR_OR,
                             SQL_BOOL, fields);
+    }
+    if (any_acts(left) || any_acts(right)) {
+        return order_rows_once(b, name, left, right, position);
     }
     /* The first field that is unequal or null decides. */
     struct sql_list steps = {0};

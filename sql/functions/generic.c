@@ -34,6 +34,16 @@ static bool is_distinct(struct sql_call *call)
     return true;
 }
 
+/* Null if the values are equal, 0 if one is null, and else -1 or 1. */
+static bool difference_of(struct sql_call *call)
+{
+    if (call->nulls[0] != 0 || call->nulls[1] != 0) {
+        return sql_return_integer(call, 0);
+    }
+    int order = sql_compare(call->types[0], call->args[0], call->args[1]);
+    return order != 0 ? sql_return_integer(call, order) : sql_return_null(call);
+}
+
 static bool count_nulls(struct sql_call *call)
 {
     call->result.integer = 0;
@@ -160,6 +170,11 @@ static const struct sql_function functions[] = {
      overlaps,
      .flags = SQL_CALLED_ON_NULL},
     {"pg_typeof", SQL_REGTYPE, {SQL_ANY}, type_of, .flags = SQL_CALLED_ON_NULL},
+    {"difference of",
+     SQL_INT4,
+     {SQL_ANYELEMENT, SQL_ANYELEMENT},
+     difference_of,
+     .flags = SQL_CALLED_ON_NULL},
     {"is distinct",
      SQL_BOOL,
      {SQL_ANYELEMENT, SQL_ANYELEMENT},

@@ -188,6 +188,10 @@ TEST(effects, calls_run_row_by_row_and_from_left_to_right)
         {"SELECT nextval('s'), nextval('other') * 0, lastval() = currval('other') FROM t",
          "1|0|t\n2|0|t\n3|0|t\n4|0|t", 4},
         {"SELECT nextval('s') - nextval('s') * 2 FROM t", "-3\n-5\n-7\n-9", 8},
+        {"SELECT (nextval('s'), 1) < (3, 2), (k, nextval('s')) >= (10, 3), (nullif(id, 2), "
+         "nextval('s')) > (3, 0) FROM t",
+         "t|t|f\nt|t|NULL\nf|t|t\nf|t|t", 7},
+        {"SELECT (nextval('s'), 'a') <= (2, 'a') FROM t", "t\nt\nf\nf", 4},
         {"SELECT nextval('s') < id * 0 + nextval('s') FROM t", "t\nt\nt\nt", 8},
         {"SELECT setval('s', k), nextval('s'), nextval('s') FROM t",
          "30|31|32\n10|11|12\n20|21|22\n10|11|12", 12},
