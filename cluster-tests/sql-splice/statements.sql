@@ -176,6 +176,7 @@ SELECT histogram(f8, 0, 10, 4), delta(counter_agg(ts, i4)), rate(counter_agg(ts,
 SELECT time, value FROM unnest((SELECT lttb(ts, f8, 5) FROM mixed))
 SELECT time_bucket_gapfill('2 hours', ts) AS slot, k, locf(max(s)), interpolate(avg(f8)), interpolate(min(i4), 'prev') FROM mixed WHERE ts >= '2025-03-29 18:00' AND ts < '2025-03-30 12:00' GROUP BY slot, k
 SELECT time_bucket_gapfill(3, i4, 0, 20), locf(sum(u8), 0, true), count(*) FROM mixed GROUP BY 1 ORDER BY 1 DESC
+SELECT time_bucket_gapfill('1 day', a.ts::date) AS slot, a.k, interpolate(avg(a.f8), (SELECT (ts::date, f8) FROM mixed m WHERE m.k = a.k ORDER BY ts LIMIT 1), next => (date '2025-04-09', 0)), locf(min(a.i4), (SELECT max(i4) FROM mixed)), max(time_bucket('1 day', a.ts, 'Europe/Berlin', NULL, NULL)) FROM mixed a JOIN (VALUES (1)) b (n) ON a.ts::date > timestamptz '2025-03-27 10:00:00.1234567' WHERE a.ts::date <= '2025-04-02' GROUP BY 1, 2
 SELECT time_bucket('1 day', ts, 'Europe/Berlin') AS day, dev, sum(v), max(note), first(v, ts) FROM readings WHERE g <> 'x' GROUP BY day, dev ORDER BY dev, day LIMIT 5
 SELECT sum(f8) OVER w, nth_value(s, 2) OVER w, ntile(3) OVER (PARTITION BY k), lead(u8, 2, 0) OVER (ORDER BY ts) FROM mixed WINDOW w AS (PARTITION BY b ORDER BY u8 RANGE BETWEEN 2 PRECEDING AND 3 FOLLOWING EXCLUDE TIES)
 SELECT array_agg(v) FILTER (WHERE v > 2) OVER (ORDER BY k GROUPS BETWEEN 1 PRECEDING AND CURRENT ROW), sum(sum(v)) OVER (ORDER BY k ROWS UNBOUNDED PRECEDING) FROM t GROUP BY k, v

@@ -6,6 +6,8 @@
 #include <strings.h>
 
 #include "sql/binder/binder.h"
+#include "sql/functions/time/sql_bucket.h"
+#include "sql/planner/gap_role.h"
 
 enum { WIDTH, TIME, ZONE, START, FINISH, GAPFILL_ARGUMENTS };
 
@@ -76,29 +78,53 @@ static void swap_time_and_width(struct sql_binder *b, struct sql_expr **args)
     args[WIDTH] = width;
 }
 
-static struct sql_expr *bind_bucket(struct sql_binder *b, struct sql_expr **args, uint32_t position)
+/* Dates give dates, unless another argument needs a time of day. */
+static bool fits_dates(struct sql_expr *const *args)
 {
-    enum sql_type type = args[TIME]->type == SQL_DATE ? SQL_TIMESTAMP : args[TIME]->type;
+    const struct sql_expr *width = args[WIDTH];
+    bool fits =
+        args[ZONE] == NULL && (width->kind != SQL_EXPR_CONSTANT || width->constant.null ||
+                               sql_interval_nanos(width->constant.value.interval) % SQL_DAY == 0);
+    for (size_t i = START; i <= FINISH; i++) {
+        fits &= args[i] == NULL || args[i]->type == SQL_DATE || args[i]->type == SQL_UNKNOWN;
+    }
+    return fits;
+}
+
+static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps *gaps,
+                                    struct sql_expr **args, uint32_t position)
+{
+    const char *clause = "time_bucket_gapfill()";
+    enum sql_type type = args[TIME]->type;
+    if (is_timestamp(type)) {
+        args[WIDTH] = sql_require(b, args[WIDTH], SQL_INTERVAL, clause);
+    }
+    if (type == SQL_DATE && !(gaps->bounded_by_where && fits_dates(args))) {
+        type = SQL_TIMESTAMP;
+    }
     if (!is_timestamp(type) && (type < SQL_INT2 || type > SQL_INT8)) {
         sql_fail_at(b->context, position, SQLSTATE_UNDEFINED_FUNCTION,
                     "time_bucket_gapfill() needs a timestamp or an integer, not %s",
                     sql_type_name(type));
     }
     for (size_t i = 0; i < GAPFILL_ARGUMENTS; i++) {
-        if (i != TIME && args[i] != NULL && (args[i]->traits & SQL_VARIES_BY_ROW) != 0) {
+        unsigned unfit = i >= START ? SQL_HAS_COLUMN : SQL_VARIES_BY_ROW;
+        if (i != TIME && args[i] != NULL && (args[i]->traits & unfit) != 0) {
             sql_fail_at(b->context, args[i]->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                         "only the time of time_bucket_gapfill() may vary from row to row");
         }
     }
-    const char *clause = "time_bucket_gapfill()";
-    struct sql_list list = sql_list_of(
-        b->program,
-        is_timestamp(type) ? sql_require(b, args[WIDTH], SQL_INTERVAL, clause) : args[WIDTH],
-        sql_coerce(b, args[TIME], type, SQL_CAST_IMPLICIT));
+    struct sql_list list =
+        sql_list_of(b->program, args[WIDTH], sql_coerce(b, args[TIME], type, SQL_CAST_IMPLICIT));
     if (args[ZONE] != NULL) {
         sql_list_add(b->arena, &list, sql_require(b, args[ZONE], SQL_TEXT, clause));
     }
-    return sql_resolve(b, "time_bucket", list, NULL, position);
+    if (type != SQL_DATE) {
+        return sql_resolve(b, "time_bucket", list, NULL, position);
+    }
+    struct sql_expr *bucket = sql_call_new(b->program, &sql_gap_date_function, SQL_DATE, list);
+    bucket->position = position;
+    return bucket;
 }
 
 static struct sql_expr *bind_gapfill(struct sql_binder *b, struct sql_scope *scope,
@@ -118,7 +144,7 @@ static struct sql_expr *bind_gapfill(struct sql_binder *b, struct sql_scope *sco
     if (!gaps->bounded_by_where) {
         swap_time_and_width(b, args);
     }
-    struct sql_expr *bucket = bind_bucket(b, args, node->position);
+    struct sql_expr *bucket = bind_bucket(b, gaps, args, node->position);
     if (gaps->bucket != NULL && !sql_expr_equal(gaps->bucket, bucket)) {
         sql_fail_at(b->context, node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "different calls of time_bucket_gapfill() in one query are not supported");
@@ -133,17 +159,36 @@ static struct sql_expr *bind_gapfill(struct sql_binder *b, struct sql_scope *sco
     return bucket;
 }
 
-/* 'known' selects the rows that keep their value; NULL: those that gap filling has not added. */
+static struct sql_expr *has_role(struct sql_binder *b, struct sql_gaps *gaps,
+                                 enum sql_gap_role role)
+{
+    if (gaps->role == NULL) {
+        gaps->role = sql_column_new(b->program, "role in gap filling", SQL_INT4);
+    }
+    struct sql_expr *bit = sql_bind_integer(b, SQL_INT4, role);
+    return sql_bind_operator(b, "=", sql_bind_operator(b, "&", gaps->role, bit, 0), bit, 0);
+}
+
+/* For prev and next, which are often costly subqueries: null, and not computed, unless the row has
+ * that role and lacks a value. */
+static struct sql_expr *only_where_needed(struct sql_binder *b, struct sql_gaps *gaps,
+                                          struct sql_expr *outside, enum sql_gap_role role,
+                                          struct sql_expr *known)
+{
+    struct sql_expr *null = sql_bind_null(b, outside->type);
+    struct sql_list steps = sql_list_of(b->program, known, null);
+    sql_list_extend(b->arena, &steps, sql_list_of(b->program, has_role(b, gaps, role), outside));
+    sql_list_add(b->arena, &steps, null);
+    return sql_expr_new(b->program, SQL_EXPR_CASE, outside->type, steps);
+}
+
+/* 'known' selects the rows that keep their value. */
 static struct sql_expr *collect_fill(struct sql_binder *b, struct sql_block *block,
                                      const char *name, struct sql_list args, struct sql_expr *known)
 {
-    struct sql_gaps *gaps = block->gaps;
-    if (known == NULL && gaps->real_row == NULL) {
-        gaps->real_row = sql_column_new(b->program, "is no gap", SQL_BOOL);
-    }
     struct sql_plan_call *call = sql_new(b->arena, 1, sizeof *call);
     call->call = sql_resolve(b, name, args, NULL, sql_expr_at(args, 0)->position);
-    call->filter = known != NULL ? known : gaps->real_row;
+    call->filter = known;
     if ((call->call->traits & (SQL_HAS_WINDOW | SQL_HAS_SET)) != 0) {
         sql_fail_at(b->context, call->call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "locf() and interpolate() cannot contain window or set-returning functions");
@@ -175,8 +220,15 @@ static struct sql_expr *bind_locf(struct sql_binder *b, struct sql_scope *scope,
     }
     bool skips_nulls =
         nodes[2] != NULL && nodes[2]->kind == SQL_NODE_BOOL && nodes[2]->text[0] == 't';
-    return collect_fill(b, scope->block, "fill previous", args,
-                        skips_nulls ? is_not_null(b, value) : NULL);
+    struct sql_gaps *gaps = scope->block->gaps;
+    struct sql_expr *known = skips_nulls ? is_not_null(b, value) : has_role(b, gaps, SQL_GAP_REAL);
+    if (args.count > 1) {
+        args = sql_resolve(b, "fill previous", args, NULL, value->position)->args;
+    }
+    if (args.count > 1) { /* it has its type now */
+        args.items[1] = only_where_needed(b, gaps, args.items[1], SQL_GAP_START, known);
+    }
+    return args.count > 0 ? collect_fill(b, scope->block, "fill previous", args, known) : value;
 }
 
 /* KWDB names a method, with or without quotes, or gives a constant. */
@@ -187,23 +239,47 @@ static bool is_method(const struct sql_node *node, const char *name)
            strcasecmp(node->text, name) == 0;
 }
 
-static struct sql_expr *bind_interpolate(struct sql_binder *b, struct sql_scope *scope,
-                                         const struct sql_node *const *nodes,
-                                         struct sql_expr *value)
+static struct sql_list linear_arguments(struct sql_binder *b, struct sql_expr *value)
 {
-    const struct sql_node *method = nodes[1];
-    if (nodes[2] != NULL ||
-        (method != NULL && (method->kind == SQL_NODE_SUBQUERY || method->kind == SQL_NODE_ROW))) {
-        sql_fail_at(b->context, value->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "the arguments prev and next of interpolate() are not supported");
+    bool exact = value->type >= SQL_INT2 && value->type <= SQL_FLOAT4 && value->type != SQL_NUMERIC;
+    return sql_list_of(b->program,
+                       exact ? value : sql_require(b, value, SQL_FLOAT8, "interpolate()"), NULL);
+}
+
+/* TimescaleDB's form. Its prev and next are records of a time and a value. */
+static struct sql_expr *bind_line(struct sql_binder *b, struct sql_scope *scope,
+                                  const struct sql_node *const *nodes, struct sql_expr *value)
+{
+    struct sql_gaps *gaps = scope->block->gaps;
+    struct sql_expr *known = has_role(b, gaps, SQL_GAP_REAL);
+    struct sql_list args = linear_arguments(b, value);
+    for (size_t i = 1; i <= 2 && (nodes[1] != NULL || nodes[2] != NULL); i++) {
+        struct sql_expr *point = nodes[i] != NULL
+                                     ? sql_require(b, sql_bind_expression(b, scope, nodes[i]),
+                                                   SQL_RECORD, "interpolate()")
+                                     : sql_bind_null(b, SQL_RECORD);
+        sql_list_add(
+            b->arena, &args,
+            only_where_needed(b, gaps, point, i == 1 ? SQL_GAP_START : SQL_GAP_TAIL, known));
     }
-    struct sql_expr *known = method != NULL ? is_not_null(b, value) : NULL;
-    if (method == NULL || is_method(method, "linear")) {
-        bool exact =
-            value->type >= SQL_INT2 && value->type <= SQL_FLOAT4 && value->type != SQL_NUMERIC;
-        value = exact ? value : sql_require(b, value, SQL_FLOAT8, "interpolate()");
-        return collect_fill(b, scope->block, "fill linear", sql_list_of(b->program, value, NULL),
-                            known);
+    return collect_fill(b, scope->block, "fill linear", args, known);
+}
+
+/* KWDB has no named arguments, so prev => NULL is not its method NULL. */
+static bool names_method(const struct sql_node *call, const struct sql_node *const *nodes)
+{
+    const struct sql_node *second = nodes[1];
+    return second != NULL && nodes[2] == NULL && second->kind != SQL_NODE_SUBQUERY &&
+           second->kind != SQL_NODE_ROW &&
+           (second->kind != SQL_NODE_NULL || call->args.items[1] == second);
+}
+
+static struct sql_expr *bind_method(struct sql_binder *b, struct sql_scope *scope,
+                                    const struct sql_node *method, struct sql_expr *value)
+{
+    struct sql_expr *known = is_not_null(b, value);
+    if (is_method(method, "linear")) {
+        return collect_fill(b, scope->block, "fill linear", linear_arguments(b, value), known);
     }
     if (is_method(method, "prev") || is_method(method, "next")) {
         return collect_fill(b, scope->block,
@@ -243,7 +319,13 @@ struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
     } else {
         uint32_t before = block->fills.count;
         struct sql_expr *value = sql_settle(b, sql_bind_expression(b, scope, nodes[0]));
-        value = locf ? bind_locf(b, scope, nodes, value) : bind_interpolate(b, scope, nodes, value);
+        if (locf) {
+            value = bind_locf(b, scope, nodes, value);
+        } else if (names_method(node, nodes)) {
+            value = bind_method(b, scope, nodes[1], value);
+        } else {
+            value = bind_line(b, scope, nodes, value);
+        }
         if (block->fills.count > before + 1) {
             sql_fail_at(b->context, node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                         "calls of locf() and interpolate() cannot be nested");
@@ -251,42 +333,6 @@ struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
         return value;
     }
     return sql_bind_null(b, SQL_UNKNOWN);
-}
-
-/* The next value after a time or an integer. */
-static struct sql_expr *successor(struct sql_binder *b, struct sql_expr *e)
-{
-    struct sql_datum step = {.value = sql_integer(1)};
-    if (is_timestamp(e->type)) {
-        step.value = sql_interval_value(b->arena, (struct sql_interval){.nanos = 1});
-    }
-    return sql_bind_operator(
-        b, "+", e, sql_constant(b->program, is_timestamp(e->type) ? SQL_INTERVAL : SQL_INT4, step),
-        e->position);
-}
-
-/* The start (0) or the exclusive finish (1): from the call, else the tightest one in WHERE. */
-static struct sql_expr *find_bound(struct sql_binder *b, const struct sql_gaps *gaps,
-                                   const struct sql_plan *where, size_t side)
-{
-    const struct sql_expr *time = gaps->bucket->args.items[1];
-    struct sql_list found = sql_list_of(b->program, sql_bind_null(b, gaps->bucket->type), NULL);
-    bool searches = gaps->bounded_by_where && where->kind == SQL_PLAN_FILTER;
-    for (uint32_t i = 0; searches && i < where->conditions.count; i++) {
-        const struct sql_expr *e = where->conditions.items[i];
-        if (e->kind != SQL_EXPR_COMPARE ||
-            (e->comparison & (side == 0 ? SQL_LESS : SQL_GREATER)) != 0 ||
-            !sql_expr_equal(e->args.items[0], time) ||
-            (sql_expr_at(e->args, 1)->traits & SQL_VARIES_BY_ROW) != 0) {
-            continue;
-        }
-        bool inclusive = (e->comparison & SQL_EQUAL) != 0;
-        sql_list_add(b->arena, &found,
-                     inclusive == (side == 1) ? successor(b, e->args.items[1]) : e->args.items[1]);
-    }
-    struct sql_expr *tightest = sql_resolve(b, side == 0 ? "greatest" : "least", found, NULL, 0);
-    return sql_expr_new(b->program, SQL_EXPR_COALESCE, tightest->type,
-                        sql_list_of(b->program, gaps->bounds[side], tightest));
 }
 
 static struct sql_plan *plan_gaps(struct sql_binder *b, const struct sql_gaps *gaps,
@@ -298,9 +344,9 @@ static struct sql_plan *plan_gaps(struct sql_binder *b, const struct sql_gaps *g
     args.items[1] = sql_bind_null(b, sql_expr_at(args, 1)->type);
     plan->order = sorted->order;
     plan->values = sql_list_of(b->program, sql_expr_with(b->program, gaps->bucket, args),
-                               find_bound(b, gaps, aggregate->left, 0));
-    sql_list_add(b->arena, &plan->values, find_bound(b, gaps, aggregate->left, 1));
-    plan->counter = gaps->real_row;
+                               sql_gap_bound(b, gaps, aggregate->left, 0));
+    sql_list_add(b->arena, &plan->values, sql_gap_bound(b, gaps, aggregate->left, 1));
+    plan->counter = gaps->role;
     if (plan->counter != NULL) {
         sql_list_add(b->arena, &plan->columns, plan->counter);
     }

@@ -33,7 +33,7 @@ struct sql_gaps {
     struct sql_expr *bucket;    /* time_bucket(width, time [, zone]); NULL: there is no such call */
     struct sql_expr *bounds[2]; /* start and finish, if the call has them */
     bool bounded_by_where;      /* TimescaleDB's form, where WHERE supplies missing bounds */
-    struct sql_expr *real_row;  /* a column that is null in the added rows; made on demand */
+    struct sql_expr *role;      /* a column with the bits of gap_role.h; made on demand */
 };
 
 /* What the clauses of one SELECT collect while they are bound. */
@@ -207,7 +207,7 @@ struct sql_expr *sql_record_field(struct sql_binder *b, struct sql_expr *record,
 bool sql_expand_record(struct sql_binder *b, struct sql_expr *record, struct sql_list *values,
                        struct sql_list *labels);
 
-/* --- bind_group.c, bind_gap_fill.c --- */
+/* --- bind_group.c, bind_gap_fill.c, bind_gap_bounds.c --- */
 
 struct sql_grouping {
     struct sql_binder *binder;
@@ -224,6 +224,10 @@ void sql_regroup(void *grouping, struct sql_expr **e);
 /* Binds a call of time_bucket_gapfill(), locf() or interpolate(). NULL: it is another call. */
 struct sql_expr *sql_bind_fill(struct sql_binder *b, struct sql_scope *scope,
                                const struct sql_node *node);
+/* The start (0) or the exclusive finish (1): that of the call, else the tightest one in the
+ * conditions of the grouping's input. Its value is null if there is none. */
+struct sql_expr *sql_gap_bound(struct sql_binder *b, const struct sql_gaps *gaps,
+                               const struct sql_plan *input, size_t side);
 /* Adds the missing buckets above 'input', if a key is a call of time_bucket_gapfill(). */
 struct sql_plan *sql_plan_gap_fill(struct sql_binder *b, struct sql_block *block,
                                    struct sql_grouping grouping, struct sql_plan *input);

@@ -5,9 +5,10 @@
  * The input is sorted by plan->order: the keys of the groups, then the bucket. plan->values has the
  * call of time_bucket() with a null for the time, the start, and the finish, which is exclusive.
  * Without a start or a finish, the gaps begin or end at the rows of each group. plan->counter, if
- * there is one, is true in the rows of the input. */
+ * there is one, has the role of each row (gap_role.h). */
 #include "sql/executor/executor.h"
 #include "sql/functions/time/sql_bucket.h"
+#include "sql/planner/gap_role.h"
 
 struct gap_fill {
     struct sql_operator op;
@@ -21,13 +22,19 @@ struct gap_fill {
     size_t position;       /* the next input row */
     uint32_t group;        /* the first row of the current group; SQL_NO_ROW: it has none */
     struct sql_datum next; /* the next bucket that the group needs; null: none is known */
+    bool is_in_tail;       /* a row has been added after the last input row of the group */
 };
 
 static struct sql_datum bucket_after(struct gap_fill *g, int64_t bucket)
 {
     struct sql_datum next = {0};
-    if (g->bucket.call.types[0] == SQL_INTERVAL) {
-        next.value.integer = sql_bucket_next(g->op.run->context, &g->times, bucket);
+    struct sql_context *c = g->op.run->context;
+    if (g->bucket.call.result_type == SQL_DATE) {
+        int64_t end_of_day = sql_time_make(c, ((sql_wide)bucket + 1) * SQL_DAY) - 1;
+        int64_t time = sql_bucket_next(c, &g->times, end_of_day);
+        next.value.integer = (int64_t)sql_floor_divide(sql_time_nanos(time), SQL_DAY);
+    } else if (g->bucket.call.types[0] == SQL_INTERVAL) {
+        next.value.integer = sql_bucket_next(c, &g->times, bucket);
     } else {
         next.null = __builtin_add_overflow(bucket, g->bucket.args[0].integer, &next.value.integer);
     }
@@ -121,7 +128,27 @@ static bool next_row(struct gap_fill *g, struct output_row *out)
         }
         g->group = row;
         g->next = g->start;
+        g->is_in_tail = false;
     }
+}
+
+/* Of the row that next_row() has just returned. */
+static int64_t role_of(struct gap_fill *g, const struct output_row *out)
+{
+    uint32_t next = (uint32_t)g->position;
+    bool is_start = g->start.null
+                        ? out->row == out->group
+                        : !out->bucket.null && out->bucket.value.integer == g->start.value.integer;
+    int64_t role = is_start ? SQL_GAP_START : 0;
+    if (out->row != SQL_NO_ROW) {
+        return role | SQL_GAP_REAL;
+    }
+    if (!g->is_in_tail &&
+        (next == g->rows.count || sql_compare_rows(&g->groups, g->group, next) != 0)) {
+        g->is_in_tail = true;
+        role |= SQL_GAP_TAIL;
+    }
+    return role;
 }
 
 static size_t gap_fill_next(struct sql_operator *op)
@@ -133,7 +160,7 @@ static size_t gap_fill_next(struct sql_operator *op)
     uint32_t *groups = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *groups);
     uint32_t *rows = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *rows);
     union sql_value *buckets = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *buckets);
-    union sql_value *real = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *real);
+    union sql_value *roles = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *roles);
     uint8_t *nulls = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS);
     size_t count = 0;
     struct output_row out;
@@ -142,7 +169,7 @@ static size_t gap_fill_next(struct sql_operator *op)
         rows[count] = out.row;
         buckets[count] = out.bucket.value;
         nulls[count] = out.bucket.null;
-        real[count++].integer = out.row != SQL_NO_ROW;
+        roles[count++].integer = role_of(g, &out);
     }
     size_t bucket = g->groups.keys.count;
     for (uint32_t i = 0; i < g->stored.count; i++) {
@@ -155,7 +182,7 @@ static size_t gap_fill_next(struct sql_operator *op)
         }
     }
     if (op->plan->counter != NULL) {
-        sql_emit(op, op->plan->counter, (struct sql_vector){real, NULL}, SQL_BOOL, count);
+        sql_emit(op, op->plan->counter, (struct sql_vector){roles, NULL}, SQL_INT4, count);
     }
     return count;
 }

@@ -33,6 +33,7 @@ static const struct sql_function functions[] = {
     WINDOW("fill previous", PREVIOUS, SQL_ANYELEMENT, SQL_ANYELEMENT, SQL_ANYELEMENT),
     WINDOW("fill next", NEXT, SQL_ANYELEMENT, SQL_ANYELEMENT),
     WINDOW("fill linear", LINEAR, SQL_ANYELEMENT, SQL_ANYELEMENT),
+    WINDOW("fill linear", LINEAR, SQL_ANYELEMENT, SQL_ANYELEMENT, SQL_RECORD, SQL_RECORD),
     {"grouping", SQL_INT4, {SQL_ANY}, grouping, .flags = SQL_VARIADIC},
 };
 

@@ -167,6 +167,72 @@ TEST(sql_queries, gaps_are_filled_within_the_bounds_of_where_or_of_the_call)
     EXPECT_SQL("SELECT " SECONDS ") FROM m", "ERROR 42803");
 }
 
+/* 'r' has one row, at 12 and on 2021-06-12. */
+#define ONE_ROW "(SELECT 12 n, 12::int2 s, date '2021-06-12' d, timestamp '2021-06-12' t) r"
+#define BUCKETS(call, rest)                                                                        \
+    "SELECT min(b), max(b), count(*) FROM (SELECT time_bucket_gapfill(" call ") b FROM " rest      \
+    " GROUP BY 1) g"
+
+TEST(sql_queries, a_bound_of_gap_filling_may_have_another_type)
+{
+    EXPECT_SQL(BUCKETS("2, n", ONE_ROW " WHERE n > 7::int8 AND 16::int8 >= n"), "8|16|5");
+    EXPECT_SQL(BUCKETS("2, s", ONE_ROW " WHERE s BETWEEN 10::int2 AND 15::int8"), "10|14|3");
+    EXPECT_SQL(BUCKETS("2, n", ONE_ROW " WHERE n >= 8 AND n <= 9223372036854775807"), "8|12|3");
+    EXPECT_SQL(BUCKETS("'1 day', t", ONE_ROW " WHERE t > timestamptz '2021-06-09 23:59:59.999999Z' "
+                                             "AND t < date '2021-06-15'"),
+               "2021-06-10 00:00:00|2021-06-14 00:00:00|5");
+    EXPECT_SQL(BUCKETS("'1 day', d", ONE_ROW " WHERE d > timestamptz '2021-06-09 10:00Z' AND d <= "
+                                             "'2021-06-15'"),
+               "2021-06-10|2021-06-15|6");
+    EXPECT_SQL(BUCKETS("'1 month', d, '1969-11-05', '2022-01-01'", ONE_ROW),
+               "1969-11-01|2021-12-01|626");
+    EXPECT_SQL(BUCKETS("2 * interval '6 hours', d", ONE_ROW " WHERE d >= '2021-06-10'"),
+               "2021-06-10|2021-06-12|3");
+    EXPECT_SQL(BUCKETS("'12 hours', d", ONE_ROW " WHERE d >= '2021-06-11'"),
+               "2021-06-11 00:00:00|2021-06-12 00:00:00|3");
+    EXPECT_SQL(BUCKETS("'1 day', t", ONE_ROW " WHERE t::date >= '2021-06-01'"),
+               "2021-06-12 00:00:00|2021-06-12 00:00:00|1");
+}
+
+TEST(sql_queries, a_bound_of_gap_filling_may_stand_in_an_inner_join_or_a_subquery)
+{
+    EXPECT_SQL(BUCKETS("1, n", ONE_ROW " JOIN (SELECT 1) x ON n > 9 JOIN (SELECT 2) y ON n < 99 "
+                                       "WHERE n < 14"),
+               "10|13|4");
+    EXPECT_SQL(BUCKETS("1, n", ONE_ROW " LEFT JOIN (SELECT 1) x ON n > 9"), "12|12|1");
+    EXPECT_SQL(BUCKETS("1, k", "(SELECT n k FROM " ONE_ROW " WHERE n > (SELECT 9)) x"), "10|12|3");
+    EXPECT_SQL("WITH w AS (SELECT * FROM " ONE_ROW " WHERE n < 15) " BUCKETS("1, n", "w"),
+               "12|14|3");
+    EXPECT_SQL(BUCKETS("1, n", "(SELECT 3 o) x, LATERAL (SELECT * FROM " ONE_ROW " WHERE n > o) y"),
+               "12|12|1");
+    EXPECT_SQL(BUCKETS("1, n", ONE_ROW " WHERE n >= (10 + random() / 4)::int"), "10|12|3");
+}
+
+#define FILLED(start, value, rows)                                                                 \
+    "SELECT string_agg(coalesce(v::text, '-'), ' ' ORDER BY k, b) FROM (SELECT k, "                \
+    "time_bucket_gapfill(10, n, " start ", 50) b, " value " v FROM (VALUES " rows                  \
+    ") r (k, n, x) GROUP BY 1, 2) g"
+
+TEST(sql_queries, prev_and_next_count_only_at_the_ends_of_the_range)
+{
+    EXPECT_SQL(FILLED("20", "locf(min(x), -k, true)", "(1, 0, NULL), (1, 40, 4), (2, 10, 7)"),
+               "- -1 -1 4 7 7 7 7");
+    EXPECT_SQL(FILLED("20", "locf(min(x), 8)", "(1, 0, NULL::int), (1, 30, NULL)"), "- 8 - -");
+    EXPECT_SQL(FILLED("30", "locf(min(x), (SELECT 6 / (k - 1)))", "(1, 30, 5), (2, 40, 9)"),
+               "5 5 6 9");
+    EXPECT_SQL(FILLED("10", "interpolate(min(x), (SELECT (0, k)), (SELECT (60, 0)))",
+                      "(0, 20, 8), (4, 40, 0)"),
+               "4 8 6 4 3 2 1 0");
+    EXPECT_SQL(FILLED("20", "interpolate(avg(x), prev => NULL, next => (70, 0))", "(1, 30, 2)"),
+               "- 2 1.5");
+    EXPECT_SQL(FILLED("20", "interpolate(min(x), (SELECT (0, 1 / (k - 1))), (1, 2, 3))",
+                      "(1, 20, 2), (1, 40, 4)"),
+               "2 3 4");
+    EXPECT_SQL(FILLED("20", "interpolate(min(x), (1, 2, 3))", "(1, 30, 2)"), "ERROR 22023");
+    EXPECT_SQL(FILLED("20", "interpolate(min(x), (now(), 2))", "(1, 30, 2)"), "ERROR 22023");
+    EXPECT_SQL(FILLED("20", "interpolate(min(x), (30, 2))", "(1, 30, 2)"), "ERROR 22012");
+}
+
 TEST(sql_queries, the_form_of_kwdb_fills_between_the_rows_of_each_group)
 {
     EXPECT_SQL(

@@ -29,6 +29,7 @@ struct sql_window_progress {
     struct sql_span summed; /* the rows that the aggregate's state contains */
     size_t known_before;    /* gap filling: 1 + the last row with a value; 0: none */
     size_t known_after;     /* the next such row, or the number of rows */
+    size_t outside[2];      /* 1 + the row that has prev, and that has next; 0: none */
 };
 
 struct sql_window_call {
@@ -48,6 +49,12 @@ struct sql_window_call {
     uint8_t *nulls;
 };
 
+static inline bool sql_window_passes_filter(const struct sql_window_call *w, size_t row)
+{
+    return w->plan->filter == NULL ||
+           (!sql_is_null(w->filter, row) && w->filter.values[row].integer != 0);
+}
+
 /* --- window_frame.c --- */
 
 /* Evaluates and checks the offsets of the frame. */
@@ -58,6 +65,12 @@ struct sql_span sql_frame_peers(const struct sql_partition *p, struct sql_window
 /* The frame of a row, as up to three spans that are not empty. Returns their number. */
 size_t sql_frame_find(const struct sql_partition *p, struct sql_window_call *w, size_t row,
                       struct sql_span spans[3]);
+
+/* --- window_fill.c --- */
+
+/* The value of locf() or interpolate() in a row. */
+struct sql_datum sql_window_fill(const struct sql_partition *p, struct sql_window_call *w,
+                                 size_t row);
 
 /* --- window_functions.c --- */
 

@@ -3,8 +3,6 @@
  *
  * An aggregate keeps its state while the frame only grows at its end. Otherwise it starts again,
  * because subtracting the rows that leave would change the rounding of floats. */
-#include <math.h>
-
 #include "sql/core/sql_guard.h"
 #include "sql/executor/window/partition.h"
 
@@ -117,60 +115,6 @@ static struct sql_datum frame_value(const struct sql_partition *p, struct sql_wi
     return null_datum;
 }
 
-static bool passes_filter(const struct sql_window_call *w, size_t row)
-{
-    return w->plan->filter == NULL ||
-           (!sql_is_null(w->filter, row) && w->filter.values[row].integer != 0);
-}
-
-static struct sql_datum interpolate(const struct sql_partition *p, const struct sql_window_call *w,
-                                    size_t before, size_t row, size_t after)
-{
-    const struct sql_vector y = w->args[0];
-    if (sql_is_null(y, before) || sql_is_null(y, after) || sql_is_null(p->key, after)) {
-        return null_datum;
-    }
-    const union sql_value *x = p->key.values;
-    double share = (double)((sql_wide)x[row].integer - x[before].integer) /
-                   (double)((sql_wide)x[after].integer - x[before].integer);
-    enum sql_type type = w->plan->call->type;
-    if (type <= SQL_INT8) {
-        long double low = (long double)y.values[before].integer;
-        long double rise = (long double)y.values[after].integer - low;
-        return (struct sql_datum){.value = sql_integer(llroundl(low + (rise * share)))};
-    }
-    double low = y.values[before].real;
-    double high = y.values[after].real;
-    double value = low == high ? low : (low * (1 - share)) + (high * share);
-    return (struct sql_datum){.value = sql_real(type == SQL_FLOAT4 ? (float)value : value)};
-}
-
-/* The rows that pass the filter keep their values, and the others get theirs from those. */
-static struct sql_datum filled(const struct sql_partition *p, struct sql_window_call *w, size_t row)
-{
-    struct sql_window_progress *at = &w->progress;
-    if (passes_filter(w, row)) {
-        at->known_before = row + 1;
-        return sql_datum_at(w->args[0], row);
-    }
-    enum sql_window_function f = function_of(w->plan);
-    if (f == SQL_WINDOW_PREVIOUS) {
-        if (at->known_before > 0) {
-            return sql_datum_at(w->args[0], at->known_before - 1);
-        }
-        return w->invocation.call.count > 1 ? sql_datum_at(w->args[1], row) : null_datum;
-    }
-    while (at->known_after < p->count &&
-           (at->known_after <= row || !passes_filter(w, at->known_after))) {
-        at->known_after++;
-    }
-    if (at->known_after == p->count || (f == SQL_WINDOW_LINEAR && at->known_before == 0)) {
-        return null_datum;
-    }
-    return f == SQL_WINDOW_NEXT ? sql_datum_at(w->args[0], at->known_after)
-                                : interpolate(p, w, at->known_before - 1, row, at->known_after);
-}
-
 static void step_runs(struct sql_window_call *w, const struct sql_aggregate *methods,
                       struct sql_span rows)
 {
@@ -200,7 +144,7 @@ static void step_rows(struct sql_window_call *w, struct sql_span rows)
         return;
     }
     for (size_t row = rows.start; row < rows.end && !sql_failed(call->context); row++) {
-        if (passes_filter(w, row) && sql_invocation_load(&w->invocation, w->args, row)) {
+        if (sql_window_passes_filter(w, row) && sql_invocation_load(&w->invocation, w->args, row)) {
             f->aggregate->step(call, w->state);
         }
     }
@@ -268,9 +212,9 @@ void sql_window_compute(const struct sql_partition *p, struct sql_window_call *w
         [SQL_WINDOW_FIRST_VALUE] = frame_value,
         [SQL_WINDOW_LAST_VALUE] = frame_value,
         [SQL_WINDOW_NTH_VALUE] = frame_value,
-        [SQL_WINDOW_PREVIOUS] = filled,
-        [SQL_WINDOW_NEXT] = filled,
-        [SQL_WINDOW_LINEAR] = filled,
+        [SQL_WINDOW_PREVIOUS] = sql_window_fill,
+        [SQL_WINDOW_NEXT] = sql_window_fill,
+        [SQL_WINDOW_LINEAR] = sql_window_fill,
     };
     if (w->plan->call->function->aggregate != NULL) {
         aggregate_frames(p, w, rows, place);

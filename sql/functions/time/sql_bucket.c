@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/functions/time/sql_bucket.h"
 
+#include "sql/functions/sql_cast.h"
 #include "sql/functions/time/sql_time_unit.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_zone.h"
@@ -310,7 +311,7 @@ static bool bucket_date(struct sql_call *call)
     if (!sql_bucket_of_call(call->context, call->function, call->args, &b)) {
         return false;
     }
-    if (b.width % SQL_DAY != 0) {
+    if (b.width % SQL_DAY != 0 && call->function != &sql_gap_date_function) {
         return sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                         "a bucket of dates must have whole days");
     }
@@ -337,6 +338,29 @@ static bool bucket_integer(struct sql_call *call)
             sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, "bigint out of range")) &&
            sql_check_integer(call->context, call->result_type, (int64_t)start) &&
            sql_return_integer(call, (int64_t)start);
+}
+
+/* Converts a bound of gap filling to the type of the buckets, and adds the second argument, which
+ * counts nanoseconds for a timestamp. As in TimescaleDB, a bound of dates loses its time of day.
+ * A bound that the type cannot hold is null, because it limits nothing. */
+static bool gap_bound(struct sql_call *call)
+{
+    enum sql_type type = call->result_type;
+    union sql_value value = call->args[0];
+    if (type > SQL_INT8 && !sql_cast(call->arena, call->types[0], type, &value)) {
+        return false;
+    }
+    int64_t bound = value.integer;
+    int64_t step = call->args[1].integer;
+    if (!sql_time_is_finite(bound)) {
+        call->result_null = true;
+        return true;
+    }
+    bool is_timestamp = type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
+    bound = is_timestamp ? sql_time_clamp(sql_time_nanos(bound) + step) : bound + step;
+    call->result_null = type == SQL_INT4 && (bound < INT32_MIN || bound > INT32_MAX);
+    call->result.integer = bound;
+    return true;
 }
 
 static bool truncate_interval(struct sql_call *call)
@@ -401,3 +425,8 @@ static const struct sql_function functions[] = {
 };
 
 const struct sql_function_set sql_bucket_functions = {functions, SQL_COUNT(functions)};
+
+const struct sql_function sql_gap_bound_function = {
+    "gap bound", SQL_ANY, {SQL_ANY, SQL_INT4}, .call = gap_bound};
+const struct sql_function sql_gap_date_function = {
+    "time_bucket", SQL_DATE, {SQL_INTERVAL, SQL_DATE}, .call = bucket_date};

@@ -35,4 +35,9 @@ void sql_bucket_range(const struct sql_bucket *b, sql_wide utc, sql_wide range[2
 /* The first start of a bucket after a finite time. The buckets are not those of date_trunc(). */
 int64_t sql_bucket_next(struct sql_context *c, const struct sql_bucket *b, int64_t code);
 
+/* Gap filling calls these two, and SQL cannot. The first takes a bound and a step to add. The second
+ * is time_bucket() of a date with any width: the date on which the bucket starts. */
+extern const struct sql_function sql_gap_bound_function;
+extern const struct sql_function sql_gap_date_function;
+
 #endif
