@@ -125,6 +125,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     struct sql_binder b = {
         .context = a->context, .arena = a, .program = p, .top = statement->select};
     struct sql_result result = bind_statement(&b, statement, options != NULL ? options : &defaults);
+    bool rounds_times = sql_round_time_literals(&b);
     p->root = result.plan;
     p->outputs = result.columns;
     const struct sql_origin *origins = p->explain ? NULL : sql_origins_find(p);
@@ -147,6 +148,7 @@ static const struct sql_query *bind_query(struct sql_arena *a,
         .depends_on_order = p->depends_on_order,
         .locks_rows = p->locks_rows,
         .defines = p->defines,
+        .rounds_times = rounds_times,
         .program = p,
     };
     p->arena = NULL;
@@ -211,12 +213,25 @@ struct sql_cursor {
     size_t lines_sent;
 };
 
+static void round_parameters(struct sql_run *run, const struct sql_query *query)
+{
+    struct sql_datum *rounded = sql_new(&run->arena, query->parameter_count, sizeof *rounded);
+    for (size_t i = 0; i < query->parameter_count; i++) {
+        rounded[i] = run->parameters[i];
+        sql_round_to_microseconds(&run->arena, query->parameter_types[i], &rounded[i]);
+    }
+    run->parameters = rounded;
+}
+
 struct sql_cursor *sql_cursor_open(struct sql_context *c, const struct sql_query *query,
                                    struct tsdb_view *view, const struct sql_datum *parameters)
 {
     struct sql_cursor *cursor = mem_zalloc(sizeof *cursor);
     c->view = view;
     sql_run_init(&cursor->run, c, query->program, view, parameters);
+    if (query->rounds_times && parameters != NULL) {
+        round_parameters(&cursor->run, query);
+    }
     cursor->vectors = sql_new(&cursor->run.arena, query->column_count, sizeof *cursor->vectors);
     cursor->root = sql_operator_open(&cursor->run, query->program->root);
     cursor->root->wanted = SIZE_MAX;

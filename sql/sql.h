@@ -37,7 +37,7 @@ struct sql_bind_options {
     const enum sql_type *parameter_types;
     size_t parameter_count;
     /* For INSERT and UPDATE: the first columns of the result get these types by assignment casts,
-     * and DEFAULT in VALUES is null. Modifiers are not applied. An integer that is assigned to a
+     * and DEFAULT in VALUES is null. Modifiers are not applied, but that of a time tells its precision. An integer that is assigned to a
      * timestamp stays a bigint. The caller checks the number of columns. */
     const struct sql_column *targets;
     size_t target_count;
@@ -56,8 +56,9 @@ struct sql_query {
     bool is_volatile;  /* it calls a function such as random() */
     /* It calls a function such as nextval() or currval(), so it matters when a row is computed. */
     bool depends_on_order;
-    bool locks_rows; /* it must run to its end within its statement */
-    bool defines;    /* it calls a function such as create_hypertable() */
+    bool locks_rows;   /* it must run to its end within its statement */
+    bool defines;      /* it calls a function such as create_hypertable() */
+    bool rounds_times; /* its parameters to microseconds (binder/bind_times.c) */
     const struct sql_program *program;
 };
 

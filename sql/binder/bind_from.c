@@ -177,6 +177,7 @@ static const char *label_of_call(const struct sql_from *from, const struct sql_n
 static struct sql_result bind_supplied(struct sql_binder *b, const struct table *t)
 {
     struct sql_result result = {.plan = sql_plan_new(b->program, SQL_PLAN_SUPPLIED, NULL, NULL)};
+    sql_note_time_digits(b, t != NULL ? (int32_t)t->precision : 0);
     for (size_t i = 0; t != NULL && i < table_field_count(t); i++) {
         struct sql_column c = sql_stored_attribute(t, (struct stored_index){i}).column;
         sql_plan_define(b->program, result.plan, c.name, c.type)->modifier = c.modifier;

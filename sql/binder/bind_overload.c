@@ -297,6 +297,7 @@ static struct sql_expr *build_call(struct sql_binder *b, const struct candidate 
     }
     struct sql_expr *call =
         sql_call_new(b->program, c->function, concrete_type(c, c->function->result), args);
+    sql_adjust_time_call(b, &call);
     call->position = position;
     return call;
 }

@@ -98,6 +98,9 @@ static struct sql_expr *convert(struct sql_binder *b, struct sql_expr *e, enum s
     if (b->literals != NULL && e->type == SQL_UNKNOWN && !converted->constant.null) {
         sql_list_add(b->arena, b->literals, converted);
     }
+    if (sql_has_time_of_day(type)) {
+        sql_list_add(b->arena, &b->times, converted);
+    }
     return converted;
 }
 

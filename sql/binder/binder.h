@@ -86,6 +86,8 @@ struct sql_binder {
     uint32_t repeat_level;     /* enclosing parts that may run once for each row of something */
     uint32_t volatile_count;   /* calls of volatile functions so far */
     uint32_t with_depth;       /* the greatest depth of the queries of WITH read so far */
+    struct sql_list times;     /* the constants that have a time of day; see bind_times.c */
+    bool has_nanoseconds;      /* something in the query needs all their digits */
 };
 
 /* A bound query. The names of its columns are in their struct sql_column_info. */
@@ -124,6 +126,17 @@ enum sql_type sql_merged_type(enum sql_type left, enum sql_type right);
 enum sql_type sql_operand_type(enum sql_type a, enum sql_type b);
 /* Converts the expressions to their common type, in place, and returns it. */
 enum sql_type sql_unify(struct sql_binder *b, struct sql_list list, const char *construct);
+
+/* --- bind_times.c --- */
+
+bool sql_has_time_of_day(enum sql_type type); /* or is an array of such a type */
+/* The query has a table or a cast with that precision. */
+void sql_note_time_digits(struct sql_binder *b, int32_t digits);
+/* After the whole query is bound. True: it has no nanoseconds, so its parameters are rounded too. */
+bool sql_round_time_literals(struct sql_binder *b);
+void sql_round_to_microseconds(struct sql_arena *a, enum sql_type type, struct sql_datum *datum);
+/* For each call that has been resolved. */
+void sql_adjust_time_call(struct sql_binder *b, struct sql_expr **call);
 
 /* --- bind_overload.c --- */
 

@@ -5,6 +5,7 @@
 #include "base/suggestion.h"
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"
+#include "sql/binder/binder.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/row_writer_state.h"
 #include "sql/session/sql_transaction.h"
@@ -53,6 +54,9 @@ struct sql_targets sql_targets_of(struct sql_arena *a, const struct table *t,
     struct sql_column *columns = sql_new(a, count, sizeof *columns);
     for (size_t i = 0; i < count; i++) {
         columns[i] = sql_stored_column(t, indexes[i]);
+        if (columns[i].modifier < 0 && sql_has_time_of_day(columns[i].type)) {
+            columns[i].modifier = (int32_t)t->precision;
+        }
     }
     return (struct sql_targets){t, count, indexes, columns};
 }

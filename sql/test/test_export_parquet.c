@@ -92,10 +92,10 @@ TEST(export_parquet, a_value_that_does_not_fit_fails_the_export_and_leaves_no_fi
     EXPECT_STR(c->message, "column \"x\" of table \"t\" has the value NaN, which a Parquet "
                            "DECIMAL(30, 2) cannot hold");
     EXPECT_STR(scratch_dir_read(&f.dir, "x"), "");
-    EXPECT_RUN(c, EXPORT("x") "SELECT timestamptz '2026-01-01 00:00:00.000000001' AS ts",
+    EXPECT_RUN(c, EXPORT("x") "SELECT timestamptz(9) '2026-01-01 00:00:00.000000001' AS ts",
                "ERROR 22008");
     EXPECT_CONTAINS(c->message, "column \"ts\" of the query has a value with nanoseconds");
-    EXPECT_RUN(c, EXPORT("x") "SELECT ARRAY[time '00:00:00.000000001']", "ERROR 22008");
+    EXPECT_RUN(c, EXPORT("x") "SELECT ARRAY[time '00:00' + interval '1 ns']", "ERROR 22008");
     EXPECT_RUN(c, EXPORT("x") "SELECT interval '0.000000001 s'", "ERROR 22008");
     EXPECT_RUN(c, EXPORT("x") "SELECT nullif(x, 'NaN')::numeric(30, 2) FROM t", "succeed");
     EXPECT_STR(scratch_dir_read(&f.dir, "x"), "_SUCCESS n1.0.parquet ");

@@ -3,7 +3,7 @@
 
 TEST(sql_time, timestamps_keep_nanoseconds_and_reach_far)
 {
-    EXPECT_SQL("SELECT t, t > '2024-02-29 10:00:00.123456Z' FROM (SELECT timestamptz "
+    EXPECT_SQL("SELECT t, t > '2024-02-29 10:00:00.123456Z' FROM (SELECT timestamptz(9) "
                "'2024-02-29T12:00:00.123456789+02' t) v",
                "2024-02-29 10:00:00.123456+00|t");
     EXPECT_SQL("SELECT timestamp '9999-12-31 23:59:59.999999', date 'March 15, 0044 BC', timestamp "

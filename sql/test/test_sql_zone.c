@@ -12,6 +12,13 @@ TEST(sql_zone, an_abbreviation_has_the_offset_that_it_had_at_the_time)
     EXPECT_SQL("SELECT timestamptz '2020-02-01 12:00 WIB'", "2020-02-01 05:00:00+00");
 }
 
+TEST(sql_zone, in_a_skipped_hour_an_abbreviation_has_its_new_offset)
+{
+    EXPECT_SQL("SELECT timestamptz '2011-03-27 02:10 YEKT', timestamp '2016-05-01 02:45' AT TIME "
+               "ZONE 'VET', timestamptz '2011-03-27 02:10 Asia/Yekaterinburg'",
+               "2011-03-26 20:10:00+00|2016-05-01 06:45:00+00|2011-03-26 21:10:00+00");
+}
+
 TEST(sql_zone, abbreviations_and_rules_need_no_files)
 {
     const struct sql_settings settings = {0};

@@ -7,6 +7,7 @@
 
 #include "base/text/calendar.h"
 #include "base/text/digits.h"
+#include "sql/types/sql_zone.h"
 
 enum { DAY_FIRST = -2440588, DAY_END = 2933263 };
 
@@ -110,9 +111,10 @@ sql_wide sql_to_utc(const struct time_zone *zone, sql_wide local)
     }
     int64_t seconds = (int64_t)sql_floor_divide(local, SQL_SECOND);
     struct time_zone_utc utc = time_zone_to_utc(zone, seconds);
+    /* A skipped time lies after the change, where an abbreviation has its new meaning. */
+    bool takes_old_offset = utc.match == TIME_ZONE_SKIPPED && !sql_zone_follows_place(zone);
     return local +
-           ((sql_wide)((utc.match == TIME_ZONE_SKIPPED ? utc.before_s : utc.after_s) - seconds) *
-            SQL_SECOND);
+           ((sql_wide)((takes_old_offset ? utc.before_s : utc.after_s) - seconds) * SQL_SECOND);
 }
 
 struct sql_interval sql_interval_make(struct sql_context *c, int64_t months, int64_t days,

@@ -105,6 +105,12 @@ bool sql_zone_is_abbreviation(const char *name)
     return find_abbreviation(name) != NULL;
 }
 
+bool sql_zone_follows_place(const struct time_zone *zone)
+{
+    const struct abbreviation *found = find_abbreviation(time_zone_name(zone));
+    return found != NULL && found->place != NULL;
+}
+
 static struct time_zone *open_named(const struct sql_context *c, const char *name)
 {
     struct time_zone *zone = NULL;

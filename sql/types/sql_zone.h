@@ -21,5 +21,7 @@ const struct time_zone *sql_zone_find_for_session(struct sql_context *c, const c
 struct time_zone *sql_zone_open_for_session(struct sql_context *c, const char *name,
                                             bool *abbreviated);
 bool sql_zone_is_abbreviation(const char *name);
+/* Whether the zone is an abbreviation such as MSK, whose offset has changed. */
+bool sql_zone_follows_place(const struct time_zone *zone);
 
 #endif
