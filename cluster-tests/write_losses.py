@@ -76,6 +76,42 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.metric("tidemark_rows_expired_on_arrival_total"), before + 2)
         self.assertTrue(self.logged('rows-expired-on-arrival table="defaultdb.kiln"'))
 
+    def test_a_write_to_another_retention_policy_warns(self):
+        def warning(target):
+            with contextlib.closing(http_connect(self.nodes, self.node, "127.0.0.1")) as connection:
+                connection.request("POST", target, "sorted v=1")
+                response = connection.getresponse()
+                self.assertEqual(response.status, 204)
+                return response.getheader("X-Tidemark-Warning")
+
+        self.assertIn("policy is ignored", warning("/write?db=ruled&rp=years"))
+        self.assertIn("policy is ignored", warning("/api/v2/write?bucket=ruled/years"))
+        self.assertIsNone(warning("/write?db=ruled&rp=autogen"))
+        self.assertIsNone(warning("/write?db=ruled&rp="))
+        self.assertTrue(self.logged('policy-ignored database="ruled"'))
+
+    def test_no_row_is_reported_before_the_retention_starts(self):
+        self.warnings("SELECT remove_retention_policy('kiln')")
+        self.warnings("SELECT add_retention_policy('kiln', '7d', initial_start => '2199-01-01Z')")
+        old = f"INSERT INTO kiln VALUES (to_timestamp({OLD}), 1, 'k')"
+        self.assertEqual(self.warnings(old), [])
+        described = self.nodes.run("--format", "table", "table", "describe", "defaultdb.kiln")
+        self.assertIn("applies from 2199-01-01", described.stderr)
+
+    def test_the_command_line_warns_of_options_that_it_does_not_follow(self):
+        def errors(line):
+            return self.nodes.run("--quiet", *line.split()).stderr
+
+        database = "db create lasting --if-not-exists --retention "
+        self.assertEqual(errors(database + "2d"), "")
+        self.assertIn("keeps its shorter retention of 2d", errors(database + "3d"))
+        self.assertIn("keeps its shorter retention of 7d", errors(
+            "table create defaultdb.kiln --column v:double --tag id:string:primary --if-not-exists "
+            "--retention 0"))
+        path = self.file("untagged.lp", "plain v=1\n")
+        self.assertIn("--tag-value has no effect",
+                      errors(f"import --lines lasting --tag-value site=a {path}"))
+
     def test_an_update_of_an_expired_row_warns(self):
         self.warnings("BEGIN")
         self.warnings(f"INSERT INTO kiln VALUES (to_timestamp({OLD}), 1, 'updated')")

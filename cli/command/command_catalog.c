@@ -24,7 +24,59 @@ static void put_retention(struct record_writer *w, uint64_t ms)
     }
 }
 
+/* For a command that has succeeded and has left an existing retention as it was. */
+static void warn_of_kept_retention(struct cli *cli, const char *kind, const char *name,
+                                   uint64_t kept_ms)
+{
+    const char *wanted = flag_text(cli->flags, "retention");
+    char kept[DURATION_TEXT_SIZE];
+    uint64_t wanted_ms = 0;
+    struct err e;
+    if (wanted != NULL && table_read_retention(wanted, &wanted_ms, &e) == ERR_OK && kept_ms > 0 &&
+        (wanted_ms == 0 || wanted_ms > kept_ms)) {
+        (void)fprintf(
+            cli->err,
+            "tidemark: warning: %s '%s' keeps its shorter retention of %s. Change it with "
+            "'tidemark %s alter --retention'\n",
+            kind, name, duration_print(kept_ms, kept), kind);
+    }
+}
+
+static bool may_have_kept_retention(const struct cli *cli, enum cli_exit exit)
+{
+    return exit == CLI_OK && flag_switch(cli->flags, "if-not-exists") &&
+           flag_is_set(cli->flags, "retention");
+}
+
 /* --- databases --- */
+
+/* The caller frees *out. */
+static enum err_code list_databases(struct cli *cli, Tidemark__V1__ListDatabasesResponse **out,
+                                    struct err *e)
+{
+    Tidemark__V1__ListDatabasesRequest request;
+    tidemark__v1__list_databases_request__init(&request);
+    ProtobufCMessage *message = NULL;
+    enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ListDatabases", &request.base,
+                                 &tidemark__v1__list_databases_response__descriptor, &message, e);
+    *out = (Tidemark__V1__ListDatabasesResponse *)message;
+    return code;
+}
+
+static void compare_database_retention(struct cli *cli, const char *name)
+{
+    Tidemark__V1__ListDatabasesResponse *all = NULL;
+    struct err e = {0};
+    if (list_databases(cli, &all, &e) != ERR_OK) {
+        return; /* the command itself has succeeded */
+    }
+    for (size_t i = 0; i < all->n_databases && i < all->n_retention_ms; i++) {
+        if (strcmp(all->databases[i], name) == 0) {
+            warn_of_kept_retention(cli, "db", name, all->retention_ms[i]);
+        }
+    }
+    tidemark__v1__list_databases_response__free_unpacked(all, NULL);
+}
 
 static enum cli_exit run_db_create(struct cli *cli)
 {
@@ -39,7 +91,12 @@ static enum cli_exit run_db_create(struct cli *cli)
     }
     struct buf message = {0};
     cluster_pack(&request.base, &message);
-    return cli_change(cli, "/tidemark.v1.Admin/CreateDatabase", &message, ERR_EXISTS, "created");
+    enum cli_exit exit =
+        cli_change(cli, "/tidemark.v1.Admin/CreateDatabase", &message, ERR_EXISTS, "created");
+    if (may_have_kept_retention(cli, exit)) {
+        compare_database_retention(cli, request.database);
+    }
+    return exit;
 }
 
 static enum cli_exit run_db_alter(struct cli *cli)
@@ -57,7 +114,12 @@ static enum cli_exit run_db_alter(struct cli *cli)
     }
     struct buf message = {0};
     cluster_pack(&request.base, &message);
-    return cli_change(cli, "/tidemark.v1.Admin/AlterDatabase", &message, ERR_OK, "altered");
+    enum cli_exit exit =
+        cli_change(cli, "/tidemark.v1.Admin/AlterDatabase", &message, ERR_OK, "altered");
+    if (exit == CLI_OK && cli->format == FORMAT_TABLE) {
+        cli_note(cli, "the retention applies to new tables; existing tables keep theirs");
+    }
+    return exit;
 }
 
 static enum cli_exit run_db_drop(struct cli *cli)
@@ -82,15 +144,11 @@ static enum cli_exit run_db_list(struct cli *cli)
 {
     static const char *const columns[] = {"database", "retention"};
     bool with_retention = flag_switch(cli->flags, "retention");
-    Tidemark__V1__ListDatabasesRequest request;
-    tidemark__v1__list_databases_request__init(&request);
-    ProtobufCMessage *message = NULL;
+    Tidemark__V1__ListDatabasesResponse *answer = NULL;
     struct err e = {0};
-    if (cli_ask(cli, "/tidemark.v1.Admin/ListDatabases", &request.base,
-                &tidemark__v1__list_databases_response__descriptor, &message, &e) != ERR_OK) {
+    if (list_databases(cli, &answer, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
-    Tidemark__V1__ListDatabasesResponse *answer = (Tidemark__V1__ListDatabasesResponse *)message;
     struct record_writer *w = cli_list(cli, "databases", columns, with_retention ? 2 : 1);
     for (size_t i = 0; i < answer->n_databases; i++) {
         record_str(w, answer->databases[i]);
@@ -159,6 +217,12 @@ static enum cli_exit run_table_create(struct cli *cli)
                                         : cli_change(cli, "/tidemark.v1.Admin/CreateTable",
                                                      &message, ERR_EXISTS, "created");
     buf_deinit(&message);
+    struct table_lookup kept;
+    if (may_have_kept_retention(cli, exit) &&
+        table_lookup(cli, &name, false, &kept, &e) == ERR_OK) {
+        warn_of_kept_retention(cli, "table", name.table, kept.table->retention_ms);
+        table_lookup_deinit(&kept);
+    }
     return exit;
 }
 

@@ -136,6 +136,17 @@ static enum cli_exit run_lines(struct cli *cli)
             return cli_usage(cli, "--%s applies to CSV files, not to --lines", csv_only[i]);
         }
     }
+    /* These are accepted. Without the tag of --tag-value, rows of two files replace each other. */
+    static const char *const unused[] = {"tag-value", "tags",        "types",
+                                         "skip",      "time-column", "separator"};
+    for (size_t i = 0; i < sizeof unused / sizeof unused[0]; i++) {
+        if (flag_is_set(cli->flags, unused[i])) {
+            (void)fprintf(cli->err,
+                          "tidemark: warning: --%s has no effect with --lines: the lines are "
+                          "stored as they are. Change the file instead\n",
+                          unused[i]);
+        }
+    }
     return command_import_lines(cli);
 }
 

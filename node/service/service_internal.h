@@ -88,7 +88,8 @@ struct service {
     struct watcher *watchers;
     struct service_access access;
     struct scan_runner scans;
-    size_t line_requests; /* open writes in the line protocol */
+    size_t line_requests;            /* open writes in the line protocol */
+    uint64_t policy_warning_next_us; /* monotonic; until then policy-ignored is not logged */
     size_t core_count;
     bool hashing;         /* a state hash is being computed */
     uint64_t memory_size; /* that this process may use; 0: unknown */

@@ -31,6 +31,7 @@
 #include "node/service/service_internal.h"
 #include "proto/line_protocol.h"
 #include "proto/tidemark/v1/data.fields.h"
+#include "tsdb/catalog/catalog.h"
 #include "tsdb/lines/line_batch.h"
 #include "tsdb/lines/line_pieces.h"
 #include "tsdb/store/parsed_write.h"
@@ -148,6 +149,38 @@ static void put_count(struct lines *l, const char *header, uint64_t count)
     }
 }
 
+/* "rp" of version 1, or what follows the slash in "bucket". NULL: the request names none. */
+static const char *policy_of(struct http_request *r)
+{
+    const char *bucket = http_request_parameter(r, "bucket");
+    const char *slash = bucket != NULL ? strchr(bucket, '/') : NULL;
+    const char *policy = slash != NULL ? slash + 1 : http_request_parameter(r, "rp");
+    return policy != NULL && policy[0] != '\0' ? policy : NULL;
+}
+
+/* InfluxDB keeps the rows of each policy apart, and for a time of their own. Few of its clients
+ * show a header, so the operator is told too. */
+static void warn_of_other_policy(struct lines *l)
+{
+    static const char warning[] =
+        "the retention policy is ignored: the rows share the tables and "
+        "the retention of the default policy; write them to another database";
+    const uint64_t pause_us = UINT64_C(60) * 1000 * 1000;
+    const char *policy = call_is_open(&l->call) ? policy_of(l->call.http) : NULL;
+    const struct database *d =
+        policy != NULL ? catalog_find_database(l->catalog, l->options.database) : NULL;
+    if (d == NULL || strcmp(policy, database_policy(d)) == 0) {
+        return;
+    }
+    http_request_put_header(l->call.http, "X-Tidemark-Warning", warning);
+    struct service *s = l->call.service;
+    if (io_monotonic_us(s->io) >= s->policy_warning_next_us) {
+        s->policy_warning_next_us = io_monotonic_us(s->io) + pause_us;
+        log_warn(s->log, "node", "policy-ignored", "database=\"%s\" reason=\"%s\"", d->name,
+                 warning);
+    }
+}
+
 static void answer(struct lines *l)
 {
     if (l->call.grpc != NULL) {
@@ -159,6 +192,7 @@ static void answer(struct lines *l)
     put_count(l, "X-Tidemark-Expired-Rows", expired);
     put_count(l, "X-Tidemark-Dropped-Tag-Values", l->losses.of[WRITE_LOSS_TAG_VALUES].count);
     put_count(l, "X-Tidemark-Frozen-Rows", l->losses.of[WRITE_LOSS_FROZEN_ROWS].count);
+    warn_of_other_policy(l);
     uint64_t dropped = counts->refused + (l->fails_for_expired ? expired : 0);
     char text[HTTP_ERROR_SIZE];
     if (dropped == 0) {

@@ -196,9 +196,16 @@ static void run_create(struct sql_execution *x)
     struct rollup_wish wish;
     struct table_draft d;
     struct err e;
-    if (!view_may_create(x, database, "a materialized view") ||
-        !sql_name_prepare(x, database, v->name.name, v->if_not_exists) ||
-        !sql_normal_query_of(x->arena, v->query.at, database, v->labels, &query)) {
+    if (!view_may_create(x, database, "a materialized view")) {
+        return;
+    }
+    if (!sql_name_prepare(x, database, v->name.name, v->if_not_exists)) {
+        if (v->options.has_retention) {
+            sql_name_compare_retention(x, database, v->name.name, v->options.retention_ms);
+        }
+        return;
+    }
+    if (!sql_normal_query_of(x->arena, v->query.at, database, v->labels, &query)) {
         return;
     }
     choose_tags(x, v->query.select);

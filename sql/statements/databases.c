@@ -214,6 +214,11 @@ static void create_database(struct sql_execution *x, const struct database_chang
     } else if (!sql_failed(x->context)) {
         sql_session_notice(x->session, "NOTICE", SQLSTATE_DUPLICATE_DATABASE,
                            "database \"%s\" already exists, skipping", d->name);
+        const struct database *kept =
+            catalog_find_database(x->context->catalog, bytes_str(d->name));
+        if (d->has_retention && kept != NULL) {
+            sql_warn_of_kept_retention(x, d->name, kept->retention_ms, d->retention_ms);
+        }
     }
 }
 

@@ -14,6 +14,17 @@ void sql_notice_ignored(struct sql_execution *x, const char *clause)
     }
 }
 
+void sql_warn_of_kept_retention(struct sql_execution *x, const char *name, uint64_t kept_ms,
+                                uint64_t wanted_ms)
+{
+    if (kept_ms > 0 && (wanted_ms == 0 || wanted_ms > kept_ms) && !sql_failed(x->context)) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "\"%.63s\" exists and keeps its shorter retention, so its rows expire "
+                           "earlier than this statement says. Use ALTER ... SET RETENTIONS",
+                           name);
+    }
+}
+
 struct sql_field sql_field_of(const struct table *t, struct declared_index index)
 {
     struct table_field field = table_declared_field(t, index);

@@ -45,6 +45,9 @@ const char *sql_parse_ignored_clause(struct sql_parser *p);
 /* --- definition_commands.c --- */
 
 void sql_notice_ignored(struct sql_execution *x, const char *clause); /* NULL is fine */
+/* After IF NOT EXISTS has skipped a definition: warns if rows expire earlier than it asks for. */
+void sql_warn_of_kept_retention(struct sql_execution *x, const char *name, uint64_t kept_ms,
+                                uint64_t wanted_ms);
 /* Its written type is the declared one, if it has any. */
 struct sql_field sql_field_of(const struct table *t, struct declared_index index);
 /* The field as the commands CREATE_TABLE and ALTER_TABLE take it. They know only stored types and

@@ -172,6 +172,9 @@ static void create(struct sql_execution *x, const struct create_table *tree, con
     struct create_table t = *tree;
     x->tag = t.query != NULL ? "CREATE TABLE AS" : x->tag;
     if (!sql_name_prepare(x, database, t.name.name, t.if_not_exists)) {
+        if (t.has_retention) {
+            sql_name_compare_retention(x, database, t.name.name, t.retention_ms);
+        }
         return;
     }
     if (!check_options(x->context, &t)) {

@@ -174,6 +174,18 @@ bool sql_name_prepare(struct sql_execution *x, const char *database, const char 
            sql_name_check_free(x, database, name, if_not_exists);
 }
 
+void sql_name_compare_retention(struct sql_execution *x, const char *database, const char *name,
+                                uint64_t wanted_ms)
+{
+    if (database == NULL || sql_failed(x->context)) {
+        return;
+    }
+    const struct table *t = look_up(x->context->catalog, database, name).table;
+    if (t != NULL) {
+        sql_warn_of_kept_retention(x, name, t->retention_ms, wanted_ms);
+    }
+}
+
 static bool is_constraint_name(const struct catalog *catalog, const char *database,
                                const char *name)
 {

@@ -45,6 +45,9 @@ const char *sql_database_of_name(struct sql_context *c, struct sql_table_name na
  * error, after the notice that the name is taken. */
 bool sql_name_prepare(struct sql_execution *x, const char *database, const char *name,
                       bool if_not_exists);
+/* After IF NOT EXISTS has found the name taken: see sql_warn_of_kept_retention(). */
+void sql_name_compare_retention(struct sql_execution *x, const char *database, const char *name,
+                                uint64_t wanted_ms);
 /* Fails with 42P07 if the name is taken, or gives a notice with 'if_not_exists'. */
 bool sql_name_check_free(struct sql_execution *x, const char *database, const char *name,
                          bool if_not_exists);

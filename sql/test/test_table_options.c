@@ -86,3 +86,25 @@ TEST(table_options, the_kind_decides_whether_a_key_replaces_rows)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(table_options, if_not_exists_warns_when_it_keeps_a_shorter_retention)
+{
+#define TABLE_R "CREATE TABLE IF NOT EXISTS r (ts timestamptz PRIMARY KEY, v int)"
+#define VIEW_B(period)                                                                             \
+    "CREATE MATERIALIZED VIEW IF NOT EXISTS b RETENTIONS " period                                  \
+    " AS SELECT time_bucket('1h', ts), sum(v) FROM r GROUP BY 1"
+    static const char *const cases[][2] = {
+        {TABLE_R, "NOTICE 42P07\nCREATE TABLE"},
+        {TABLE_R " RETENTIONS 3d", "NOTICE 42P07\nCREATE TABLE"},
+        {TABLE_R " RETENTIONS 0", "NOTICE 42P07\nWARNING 01000\nCREATE TABLE"},
+        {VIEW_B("2y"), "NOTICE 42P07\nWARNING 01000\nCREATE MATERIALIZED VIEW"},
+        {"CREATE DATABASE IF NOT EXISTS e RETENTIONS 9d",
+         "NOTICE 42P04\nWARNING 01000\nCREATE DATABASE"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    PREPARE(c, "CREATE DATABASE e RETENTIONS 8d");
+    PREPARE(c, TABLE_R " RETENTIONS 3d; " VIEW_B("1y"));
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
