@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Starts a node: opens its directory, ports and member, and runs the loop (host_loop.h). */
+/* Starts a node: opens its directory, ports and member, and runs the loop (host_loop.c). */
 #include "node/host/host.h"
 
 #include <inttypes.h>
@@ -13,7 +13,7 @@
 #include "base/version.h"
 #include "io/secret_file.h"
 #include "node/disk/start_count.h"
-#include "node/host/host_loop.h"
+#include "node/host/host_internal.h"
 #include "proto/cluster_version.h"
 
 /* The directory is opened in a thread of its own: that may take long, and meanwhile the

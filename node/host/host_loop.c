@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "node/host/host_loop.h"
-
+/* Connects the member to the libuv loop: timers, signals, peer links and the client services. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "node/host/host_internal.h"
 #include "node/member/commit/member_disk_space.h"
 
 enum {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The running host: connects the member to the libuv loop, with its timers, signals, peer links and
- * client services. host.c opens those parts. Only the loop's thread uses this. */
-#ifndef TIDEMARK_NODE_HOST_HOST_LOOP_H
-#define TIDEMARK_NODE_HOST_HOST_LOOP_H
+/* What the two sources of the host share. host.c opens the parts, and host_loop.c connects them
+ * while the node runs. Only the loop's thread uses this. */
+#ifndef TIDEMARK_NODE_HOST_HOST_INTERNAL_H
+#define TIDEMARK_NODE_HOST_HOST_INTERNAL_H
 
 #include <uv.h>
 
