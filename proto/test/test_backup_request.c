@@ -106,6 +106,19 @@ TEST(backup_request, bits_and_sizes_that_do_not_fit_the_checkpoint_count_for_not
     buf_deinit(&message);
 }
 
+TEST(backup_request, an_empty_message_asks_for_every_byte)
+{
+    static char text[] = "x";
+    Tidemark__V1__BackupFile file = {.name = text, .size = FILE_SIZE, .hash = text};
+    Tidemark__V1__BackupFile *files[] = {&file};
+    const Tidemark__V1__BackupDescription d = {.n_files = 1, .files = files};
+    Tidemark__V1__BackupRequest *r = backup_request_decode((struct bytes){0});
+    REQUIRE(r != NULL);
+    EXPECT(backup_request_fits(r, &d));
+    EXPECT_UINT(backup_request_size_present(r, &d, 0), 0);
+    backup_request_free(r);
+}
+
 TEST(backup_request, a_malformed_message_is_refused)
 {
     EXPECT(backup_request_decode(bytes_str("\x12\x7f")) == NULL);
