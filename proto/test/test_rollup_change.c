@@ -30,7 +30,7 @@ static enum err_code read_body(struct bytes body)
 
 TEST(rollup_change, a_body_gives_back_its_fields)
 {
-    for (enum rollup_action action = ROLLUP_HURRY; action <= ROLLUP_FREEZE; action++) {
+    for (enum rollup_action action = ROLLUP_HURRY; action <= ROLLUP_KEEP; action++) {
         struct buf body = make_body(action);
         struct rollup_change read;
         struct err e;
@@ -65,6 +65,12 @@ TEST(rollup_change, the_generated_code_reads_the_same)
     EXPECT_UINT(read->n_records, 1);
     tidemark__log__v1__rollup_change__free_unpacked(read, NULL);
     buf_deinit(&body);
+}
+
+TEST(rollup_change, the_actions_that_freeze_have_their_numbers_of_the_log)
+{
+    EXPECT_UINT(ROLLUP_FREEZE, TIDEMARK__LOG__V1__ROLLUP_CHANGE__ACTION__FREEZE);
+    EXPECT_UINT(ROLLUP_KEEP, TIDEMARK__LOG__V1__ROLLUP_CHANGE__ACTION__KEEP);
 }
 
 TEST(rollup_change, keys_and_records_come_in_their_order_wherever_they_stand)
@@ -105,7 +111,7 @@ TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);
     struct buf body = make_body(ROLLUP_HURRY);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_FREEZE + 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_KEEP + 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }
