@@ -178,6 +178,13 @@ static bool rows(void *self, const struct sql_context *c, const struct sql_shape
     return charge(r);
 }
 
+static bool is_last_result_cut(void *self, uint64_t *rows_kept)
+{
+    const struct sql_http_response *r = self;
+    *rows_kept = r->row_count;
+    return r->truncated;
+}
+
 static void complete(void *self, const char *tag)
 {
     struct sql_http_response *r = self;
@@ -232,6 +239,7 @@ struct sql_client sql_http_response_client(struct sql_http_response *r)
         .row_limit = r->row_limit + 1, /* the extra row shows that the result goes on */
         .describe = describe,
         .rows = rows,
+        .is_last_result_cut = is_last_result_cut,
         .complete = complete,
         .report = report,
         .parameter = parameter,

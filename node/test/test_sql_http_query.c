@@ -27,6 +27,40 @@ TEST(sql_http_query, a_change_commits_even_if_a_result_is_cut_off)
     live_http_close(&f);
 }
 
+#define GET "SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL)"
+
+static void expect_changes_left(struct live_http *f, const char *rows)
+{
+    EXPECT_INT(live_http_sql(f, "SELECT count(*) FROM pg_logical_slot_peek_changes('s')"), 200);
+    EXPECT_CONTAINS(f->body, rows);
+}
+
+TEST(sql_http_query, a_slot_keeps_the_changes_that_the_response_leaves_out)
+{
+    struct live_http f;
+    open_with_table(&f);
+    EXPECT_INT(live_http_sql(&f, "ALTER SYSTEM SET wal_level = logical"), 200);
+    EXPECT_INT(live_http_sql(&f, "SELECT pg_create_logical_replication_slot('s')"), 200);
+    for (int i = 0; i < 4; i++) { /* three changes each */
+        EXPECT_INT(live_http_sql(&f, INSERT), 200);
+    }
+    EXPECT_INT(live_http_sql(&f, GET "; SELECT 1"), 200);
+    EXPECT_CONTAINS(f.body, "keeps the changes after");
+    EXPECT_INT(live_http_sql(&f, "BEGIN; " GET), 400);
+    expect_changes_left(&f, "[[\"12\"]]");
+    EXPECT_INT(live_http_post(&f, "{\"sql\":\"" GET "\",\"limit\":5}"), 200);
+    EXPECT_CONTAINS(f.body, "\"truncated\":true");
+    expect_changes_left(&f, "[[\"9\"]]");
+    /* Four such rows fit in the size limit. */
+    EXPECT_INT(live_http_sql(&f, "SELECT lpad(data, 4000000) FROM "
+                                 "pg_logical_slot_get_changes('s', NULL, NULL)"),
+               200);
+    expect_changes_left(&f, "[[\"6\"]]");
+    EXPECT_INT(live_http_sql(&f, "BEGIN; " GET "; COMMIT"), 200);
+    expect_changes_left(&f, "[[\"0\"]]");
+    live_http_close(&f);
+}
+
 TEST(sql_http_query, an_open_transaction_is_rolled_back_with_an_error)
 {
     struct live_http f;

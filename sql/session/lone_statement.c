@@ -50,6 +50,7 @@ static bool run_again(void *session, struct sql_context *c)
 {
     struct sql_session *s = session;
     struct sql_lone_statement *lone = &s->lone;
+    sql_slot_advances_clear(&s->slot_advances); /* it reads the same changes again */
     struct sql_portal *portal = sql_portal_new(s, lone->prepared);
     for (size_t i = 0; lone->portal != NULL && i < lone->prepared->parameter_count; i++) {
         portal->parameters[i] = lone->portal->parameters[i];

@@ -50,6 +50,7 @@ struct sql_portal *sql_portal_new(struct sql_session *s, struct sql_prepared *pr
 static void stop(struct sql_portal *portal)
 {
     struct sql_execution *x = &portal->execution;
+    sql_slot_advances_stop(portal, true);
     if (x->close != NULL) {
         x->close(x->source);
     }
@@ -60,6 +61,13 @@ static void stop(struct sql_portal *portal)
     }
     x->view = NULL;
     portal->state = SQL_PORTAL_DONE;
+}
+
+/* The portal has given all its rows, or has failed. */
+static void finish(struct sql_portal *portal)
+{
+    sql_slot_advances_stop(portal, sql_failed(&portal->context));
+    stop(portal);
 }
 
 void sql_portal_free(struct sql_portal *portal)
@@ -108,6 +116,15 @@ void sql_portal_close_all(struct sql_session *s)
 {
     for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
         portal->closed = true;
+    }
+}
+
+void sql_portal_stop_closed(struct sql_session *s)
+{
+    for (struct sql_portal *portal = s->portals; portal != NULL; portal = portal->next) {
+        if (portal->closed) {
+            stop(portal);
+        }
     }
 }
 
@@ -184,6 +201,7 @@ static void attempt(struct sql_portal *portal)
 
 static void start_over(struct sql_portal *portal)
 {
+    sql_slot_advances_undo(portal);
     stop(portal);
     sql_rows_deinit(&portal->rows);
     portal->rows = (struct sql_rows){0};
@@ -324,12 +342,26 @@ bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch 
         count = (x->next != NULL ? take_streamed : take_added)(portal, wanted);
     }
     if (count == 0 || sql_failed(x->context)) {
-        stop(portal);
+        finish(portal);
         return false;
     }
     x->row_count += count;
+    portal->rows_given += count;
     *out = (struct sql_batch){count, portal->vectors};
     return true;
+}
+
+void sql_portal_look_ahead(struct sql_portal *portal)
+{
+    bool has_more = portal->rows_taken < portal->rows.count;
+    if (portal->execution.next != NULL) {
+        size_t count = take_streamed(portal, 1);
+        portal->batch_taken -= count;
+        has_more = count > 0;
+    }
+    if (!has_more) {
+        finish(portal);
+    }
 }
 
 bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to)

@@ -12,6 +12,7 @@
 #include "sql/locks/sql_locks.h"
 #include "sql/session/sql_drawn_values.h"
 #include "sql/session/sql_session.h"
+#include "sql/session/sql_slot_advances.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/session/sql_variables.h"
@@ -75,7 +76,8 @@ struct sql_portal {
     struct sql_datum *parameters;
     struct sql_rows rows; /* from sql_execution_add_row() */
     size_t rows_taken;
-    int64_t run_ns; /* of its Execute messages so far, and their rows */
+    uint64_t rows_given; /* by sql_portal_pull(), in all */
+    int64_t run_ns;      /* of its Execute messages so far, and their rows */
     uint64_t run_rows;
     struct sql_batch batch; /* from the source, and how much of it was passed on */
     size_t batch_taken;
@@ -99,6 +101,7 @@ struct sql_session {
     struct sql_transaction *transaction;
     struct sql_lone_statement lone;
     struct sql_drawn_values drawn_values;
+    struct sql_slot_advances slot_advances;
     bool transaction_has_time; /* settings.now is fixed until the transaction ends */
 
     struct sql_variables *variables;
@@ -166,10 +169,13 @@ void sql_portal_free(struct sql_portal *portal);
 bool sql_portal_add(struct sql_session *s, struct sql_portal *portal, const char *name);
 struct sql_portal *sql_portal_find(struct sql_session *s, const char *name);
 void sql_portal_close_all(struct sql_session *s);
-void sql_portal_sweep(struct sql_session *s); /* frees the closed portals */
+void sql_portal_sweep(struct sql_session *s);       /* frees the closed portals */
+void sql_portal_stop_closed(struct sql_session *s); /* they give no more rows, but stay */
 bool sql_portal_start(struct sql_portal *portal);
 /* The next rows, at most 'wanted'. False: the end, or an error. */
 bool sql_portal_pull(struct sql_portal *portal, size_t wanted, struct sql_batch *out);
+/* Ends a running portal if it has no further row. This may compute the next batch. */
+void sql_portal_look_ahead(struct sql_portal *portal);
 /* Passes the error of a portal to the statement that reads it, and closes it. True: it has none. */
 bool sql_portal_pass_error(struct sql_portal *portal, struct sql_context *to);
 void sql_portal_tag(const struct sql_portal *portal, char tag[SQL_TAG_SIZE]);
@@ -250,7 +256,8 @@ void sql_request_announce(const struct sql_request *r);
 bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal);
 /* Passes rows of a started portal to the client. 'limit' 0: all. */
 bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uint64_t limit);
-bool sql_request_commit(struct sql_request *r); /* unless a transaction block is open */
+/* Commits unless a transaction block is open, and then advances slots (sql_slot_advances.h). */
+bool sql_request_commit(struct sql_request *r);
 /* Reports the error, if there is one, and the settings that have changed. False after an error. */
 bool sql_request_end(struct sql_request *r);
 

@@ -192,6 +192,7 @@ bool sql_request_end(struct sql_request *r)
     sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
         sql_session_release_lone(s);
+        sql_slot_advances_clear(&s->slot_advances);
         log_internal_error(s, &r->context.error);
         report(s, "ERROR", &r->context.error, r->text, r->where);
         sql_transaction_fail(s->transaction);
@@ -216,13 +217,17 @@ bool sql_request_end(struct sql_request *r)
 bool sql_request_commit(struct sql_request *r)
 {
     struct sql_session *s = r->session;
+    bool writes = s->transaction_writes;
     if (!sql_session_finish(s, &r->context)) {
         return false;
     }
-    if (sql_transaction_status(s->transaction) == 'I') {
+    bool has_ended = sql_transaction_status(s->transaction) == 'I';
+    if (has_ended) {
         sql_session_transaction_ended(s, true);
+    } else if (s->client.is_last_result_cut != NULL) {
+        sql_slot_advances_clear(&s->slot_advances); /* the client drops its result */
     }
-    return true;
+    return sql_slot_advances_make(s, &r->context, has_ended && writes);
 }
 
 bool sql_request_adopt(struct sql_request *r, struct sql_portal *portal)
@@ -251,6 +256,9 @@ bool sql_request_send_rows(struct sql_request *r, struct sql_portal *portal, uin
                           batch.row_count)) {
             sql_fail_without_client(&portal->context);
         }
+    }
+    if (left == 0 && sql_slot_advances_await(portal)) { /* drivers fetch one value with limit 1 */
+        sql_portal_look_ahead(portal);
     }
     return sql_request_adopt(r, portal);
 }
@@ -306,6 +314,7 @@ void sql_session_close(struct sql_session *s)
     sql_transaction_close(s->transaction);
     sql_locks_close(s->locks);
     sql_drawn_values_clear(&s->drawn_values);
+    sql_slot_advances_clear(&s->slot_advances);
     sql_variables_close(s->variables);
     sql_context_deinit(&s->zones);
     sql_activity_close(s->activity);
@@ -330,11 +339,18 @@ static bool send_result(struct sql_request *r, struct sql_portal *portal)
         return sql_fail(&r->context, SQLSTATE_UNDEFINED_PARAMETER, "there is no parameter $%zu",
                         portal->prepared->parameter_count);
     }
+    size_t advance_count = r->session->slot_advances.count;
     if (sql_portal_start(portal) && portal->shape.returns_rows &&
         !client->describe(client->self, &portal->shape)) {
         sql_fail_without_client(&portal->context);
     }
-    return sql_request_adopt(r, portal) && sql_request_send_rows(r, portal, client->row_limit);
+    if (!sql_request_adopt(r, portal) || !sql_request_send_rows(r, portal, client->row_limit)) {
+        return false;
+    }
+    if (client->is_last_result_cut != NULL && portal->shape.returns_rows) {
+        sql_slot_advances_keep_last(portal, advance_count);
+    }
+    return true;
 }
 
 /* The last statement commits before its tag is sent, so that the tag is an acknowledgement. */

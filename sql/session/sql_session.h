@@ -59,6 +59,9 @@ struct sql_client {
     /* 'count' rows of one vector for each column. 'c' is for sql_format(). */
     bool (*rows)(void *self, const struct sql_context *c, const struct sql_shape *shape,
                  const struct sql_vector *columns, size_t count);
+    /* Only for a client that keeps just the last result of a text, and none if the text leaves a
+     * transaction open; else NULL. Whether it has left rows out, and how many it has kept. */
+    bool (*is_last_result_cut)(void *self, uint64_t *rows_kept);
     /* CommandComplete. 'tag' NULL: EmptyQueryResponse. */
     void (*complete)(void *self, const char *tag);
     void (*report)(void *self, const struct sql_report *report);

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the SQL functions on replication slots share. They act at once, outside the session's
- * transaction. Functions that return false or NULL have set the context's error. */
+/* What the SQL functions on replication slots share. They act outside the session's transaction.
+ * Functions that return false or NULL have set the context's error. */
 #ifndef TIDEMARK_SQL_SLOTS_SLOT_CALLS_H
 #define TIDEMARK_SQL_SLOTS_SLOT_CALLS_H
 
 #include "sql/functions/sql_function.h"
 #include "sql/session/sql_backend.h"
+#include "sql/session/sql_slot_advances.h"
 #include "tsdb/changes/slots.h"
 
 const struct sql_backend *sql_slots_backend(struct sql_context *c);
-/* Proposes the change. *lsn is the slot's confirmed LSN afterwards. */
-bool sql_slots_change(struct sql_context *c, const struct slot_change *change, uint64_t *lsn);
 
 #endif

@@ -2,8 +2,8 @@
 /* pg_logical_slot_get_changes() and pg_logical_slot_peek_changes(), and their binary forms.
  *
  * All stream their rows from one view, so memory stays flat. To get changes, a first pass finds
- * the last LSN and proves that the changes can be read. The slot is then advanced, unless another
- * consumer has moved it. Only after that does the second pass return rows. */
+ * the last LSN and proves that the changes can be read. The second pass returns the rows. The
+ * session advances the slot once the client has them (sql/session/sql_slot_advances.h). */
 #include "base/mem.h"
 #include "sql/catalog/sql_declared_printer.h"
 #include "sql/slots/slot_calls.h"
@@ -27,6 +27,7 @@ struct reading {
     const struct sql_backend *backend;
     struct tsdb_view *view; /* NULL: it has ended */
     struct change_reader *reader;
+    uint64_t after_lsn; /* 0: the confirmed LSN of the slot */
     uint64_t until_lsn;
     uint64_t count_max; /* reached at the end of an LSN at the earliest */
     uint64_t count;
@@ -102,7 +103,8 @@ static bool start_pass(struct sql_call *call, struct reading *r)
     change_reader_close(r->reader);
     r->count = 0;
     r->last_lsn = 0;
-    return change_reader_open(r->view, sql_text_arg(call, 0), 0, &r->reader, &e) == ERR_OK ||
+    return change_reader_open(r->view, sql_text_arg(call, 0), r->after_lsn, &r->reader, &e) ==
+               ERR_OK ||
            sql_fail_with(call->context, &e);
 }
 
@@ -128,13 +130,19 @@ static bool consume(struct sql_call *call, struct reading *r)
 {
     while (next_change(call, r) != NULL) {
     }
-    uint64_t lsn = 0;
-    const struct slot_change change = {.action = SLOT_ADVANCE,
-                                       .name = sql_text_arg(call, 0),
-                                       .lsn = r->last_lsn,
-                                       .from_lsn = change_reader_slot(r->reader)->confirmed_lsn};
-    return !sql_failed(call->context) &&
-           (r->count == 0 || sql_slots_change(call->context, &change, &lsn)) && start_pass(call, r);
+    if (sql_failed(call->context)) {
+        return false;
+    }
+    const struct slot_change change = {
+        .action = SLOT_ADVANCE,
+        .name = sql_text_arg(call, 0),
+        .lsn = r->last_lsn,
+        .from_lsn =
+            r->after_lsn != 0 ? r->after_lsn : change_reader_slot(r->reader)->confirmed_lsn};
+    if (r->count > 0) {
+        sql_slot_advances_add(call->context, &change);
+    }
+    return start_pass(call, r);
 }
 
 static bool begin_reading(struct sql_call *call, struct reading *r)
@@ -149,6 +157,7 @@ static bool begin_reading(struct sql_call *call, struct reading *r)
     if (call->nulls[0] != 0) {
         return sql_fail(c, SQLSTATE_NULL_VALUE_NOT_ALLOWED, "slot name must not be null");
     }
+    r->after_lsn = sql_slot_advances_position(c, sql_text_arg(call, 0));
     r->until_lsn = call->nulls[1] != 0 ? UINT64_MAX : (uint64_t)call->args[1].integer;
     r->count_max = call->nulls[2] != 0 || call->args[2].integer <= 0
                        ? UINT64_MAX

@@ -14,30 +14,13 @@ const struct sql_backend *sql_slots_backend(struct sql_context *c)
     return c->settings->backend;
 }
 
-bool sql_slots_change(struct sql_context *c, const struct slot_change *change, uint64_t *lsn)
+static bool change_slot(struct sql_context *c, const struct slot_change *change, uint64_t *lsn)
 {
-    const struct sql_backend *backend = sql_slots_backend(c);
-    if (backend == NULL) {
+    if (sql_slots_backend(c) == NULL) {
         return false;
     }
-    struct buf body = {0};
-    struct slot_change checked;
-    struct tsdb_result result = {0};
-    struct err e;
-    slot_change_put(&body, change);
-    enum err_code code = slot_change_read(buf_bytes(&body), &checked, &e);
-    if (code == ERR_OK) {
-        code = backend->propose(backend->self, COMMAND_SLOT, buf_bytes(&body), &result, &e);
-    }
-    buf_deinit(&body);
-    *lsn = result.rows;
-    if (code == ERR_RANGE) {
-        return sql_fail(c,
-                        change->action == SLOT_CREATE ? SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED
-                                                      : SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                        "%s", e.text);
-    }
-    return code == ERR_OK || sql_fail_with(c, &e);
+    sql_slot_advances_forget(c, change->name);
+    return sql_slot_propose(c, change, lsn);
 }
 
 /* --- functions --- */
@@ -47,7 +30,7 @@ static bool return_slot(struct sql_call *call, const struct slot_change *change)
 {
     uint64_t lsn = 0;
     call->done = call->index > 0;
-    if (call->done || !sql_slots_change(call->context, change, &lsn)) {
+    if (call->done || !change_slot(call->context, change, &lsn)) {
         return call->done;
     }
     call->row[0] = (struct sql_datum){.value = sql_text(call->arena, change->name)};
@@ -77,7 +60,7 @@ static bool drop_slot(struct sql_call *call)
 {
     uint64_t lsn = 0;
     const struct slot_change change = {.action = SLOT_DROP, .name = sql_text_arg(call, 0)};
-    return sql_slots_change(call->context, &change, &lsn) && sql_return_text(call, bytes_str(""));
+    return change_slot(call->context, &change, &lsn) && sql_return_text(call, bytes_str(""));
 }
 
 static const struct sql_column created_columns[] = {
