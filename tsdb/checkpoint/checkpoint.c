@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "tsdb/checkpoint/cache_sweep.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/manifest.h"
@@ -532,6 +533,14 @@ static enum err_code write_manifest(struct tsdb *db, struct freeze *f, struct er
     return code;
 }
 
+static void sweep_caches(const struct tsdb *db, const struct freeze *f)
+{
+    struct part_list lists[VGROUP_COUNT];
+    list_parts_then(db, f, lists);
+    cache_sweep(db->part_cache, db->last_rows, lists, VGROUP_COUNT);
+    free_lists(lists);
+}
+
 enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct tsdb_checkpoint *out,
                                    bool *done, struct err *e)
 {
@@ -573,6 +582,7 @@ enum err_code tsdb_checkpoint_step(struct tsdb *db, uint64_t size_max, struct ts
     *done = whole;
     f->written = whole;
     if (whole) {
+        sweep_caches(db, f);
         log_info(db->log, "tsdb", "checkpoint-written",
                  "index=%" PRIu64 " parts-written=%u parts-kept=%u bytes=%" PRIu64, f->index,
                  out->parts_written, out->parts_kept, out->bytes_written);

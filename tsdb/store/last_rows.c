@@ -11,6 +11,7 @@ enum {
     SHARES = 64,
     SHARE_SIZE = LIMIT_LAST_ROWS_SIZE_MAX / SHARES,
     LISTS = SHARE_SIZE / 128, /* about two rows of a column or two in each */
+    LISTS_SIZE = LISTS * sizeof(uint32_t),
     ROW_SIZE_MAX = SHARE_SIZE / 8,
     ALIGNMENT = 8
 };
@@ -32,14 +33,16 @@ struct kept_row {
 
 struct share {
     pthread_mutex_t mutex;
-    uint8_t *data; /* places of the first rows of each list, then rows; NULL: there was none yet */
+    uint8_t *data; /* places of the first rows of each list, then rows; NULL: it has no row */
     size_t size;   /* in use */
+    size_t capacity;
 };
 
 struct last_rows {
     struct share shares[SHARES];
 };
 
+_Static_assert((SHARE_SIZE & (SHARE_SIZE - 1)) == 0, "doubling a capacity never passes it");
 _Static_assert(sizeof(struct last_rows_key) == 32, "keys are hashed as they are, without gaps");
 _Static_assert(sizeof(struct kept_row) % ALIGNMENT == 0, "what follows a row is aligned");
 
@@ -78,9 +81,24 @@ static struct kept_row *row_at(struct share *s, uint32_t place)
 
 static void empty(struct share *s)
 {
-    s->data = s->data == NULL ? mem_alloc(SHARE_SIZE) : s->data;
-    s->size = LISTS * sizeof(uint32_t);
+    s->data = mem_grow(s->data, &s->capacity, LISTS_SIZE, 1);
+    s->size = LISTS_SIZE;
     memset(s->data, 0, s->size);
+}
+
+static size_t row_size(size_t column_count, size_t string_size)
+{
+    size_t size = sizeof(struct kept_row) + column_count * sizeof(struct kept_value) + string_size;
+    return (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+}
+
+/* Adds the row that was written behind the last one to its list. */
+static void link_row(struct share *s, uint64_t hash, size_t size)
+{
+    uint32_t *list = list_of(s, hash);
+    row_at(s, (uint32_t)s->size)->next = *list;
+    *list = (uint32_t)s->size;
+    s->size += size;
 }
 
 static void fill(struct kept_row *k, const struct rows *rows)
@@ -107,9 +125,7 @@ static void fill(struct kept_row *k, const struct rows *rows)
 void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const struct rows *rows)
 {
     CHECK(rows->count == 1);
-    size_t size = sizeof(struct kept_row) + rows->column_count * sizeof(struct kept_value) +
-                  rows_string_size(rows, 0);
-    size = (size + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+    size_t size = row_size(rows->column_count, rows_string_size(rows, 0));
     if (size > ROW_SIZE_MAX) {
         return;
     }
@@ -119,13 +135,11 @@ void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const s
     if (s->data == NULL || size > SHARE_SIZE - s->size) {
         empty(s);
     }
-    uint32_t *list = list_of(s, hash);
+    s->data = mem_grow(s->data, &s->capacity, s->size + size, 1);
     struct kept_row *k = row_at(s, (uint32_t)s->size);
     k->key = *key;
-    k->next = *list;
     fill(k, rows);
-    *list = (uint32_t)s->size;
-    s->size += size;
+    link_row(s, hash, size);
     (void)pthread_mutex_unlock(&s->mutex);
 }
 
@@ -178,4 +192,52 @@ bool last_rows_find(struct last_rows *l, const struct last_rows_key *key, struct
     }
     (void)pthread_mutex_unlock(&s->mutex);
     return place != 0;
+}
+
+/* --- sweeping --- */
+
+static size_t size_of(const struct kept_row *k)
+{
+    size_t string_size = 0;
+    for (size_t i = 0; i < k->column_count; i++) {
+        const struct kept_value *v = &k->values[i];
+        string_size += value_is_long((enum value_type)v->type) && v->null == 0 ? v->word : 0;
+    }
+    return row_size(k->column_count, string_size);
+}
+
+/* Moves the rows that stay to the front, in their order, and builds the lists again. */
+static void sweep_share(struct share *s, bool (*keeps)(const void *context, struct hash128 part),
+                        const void *context)
+{
+    size_t end = s->size;
+    empty(s);
+    for (size_t place = LISTS_SIZE; place < end;) {
+        const struct kept_row *k = row_at(s, (uint32_t)place);
+        size_t size = size_of(k);
+        if (keeps(context, k->key.part)) {
+            uint64_t hash = hash64(bytes_of(&k->key, sizeof k->key));
+            memmove(s->data + s->size, k, size);
+            link_row(s, hash, size);
+        }
+        place += size;
+    }
+    if (s->size == LISTS_SIZE) {
+        mem_free(s->data);
+        s->data = NULL;
+        s->capacity = 0;
+    }
+}
+
+void last_rows_sweep(struct last_rows *l, bool (*keeps)(const void *context, struct hash128 part),
+                     const void *context)
+{
+    for (size_t i = 0; i < SHARES; i++) {
+        struct share *s = &l->shares[i];
+        (void)pthread_mutex_lock(&s->mutex);
+        if (s->data != NULL) {
+            sweep_share(s, keeps, context);
+        }
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
 }

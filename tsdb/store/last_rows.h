@@ -32,5 +32,8 @@ void last_rows_close(struct last_rows *l); /* NULL is fine */
 void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const struct rows *rows);
 /* Puts the row in place of what 'rows' holds; false: it was not kept with just these columns. */
 bool last_rows_find(struct last_rows *l, const struct last_rows_key *key, struct rows *rows);
+/* Frees the rows of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */
+void last_rows_sweep(struct last_rows *l, bool (*keeps)(const void *context, struct hash128 part),
+                     const void *context);
 
 #endif

@@ -108,9 +108,8 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
     return item;
 }
 
-static void evict_oldest(struct shard *s)
+static void evict(struct shard *s, struct cached *item)
 {
-    struct cached *item = s->oldest;
     CHECK(item != NULL);
     leave_order(s, item);
     *find_link(s, &item->key) = item->next_in_list;
@@ -126,7 +125,7 @@ void part_cache_put(struct part_cache *c, struct cached *item)
     }
     struct shard *s = lock_shard(c, hash_of(&item->key));
     while (s->size + item->size > c->shard_size_max) {
-        evict_oldest(s);
+        evict(s, s->oldest);
     }
     struct cached **link = find_link(s, &item->key);
     if (*link == NULL) {
@@ -148,4 +147,21 @@ size_t part_cache_size(struct part_cache *c)
         (void)pthread_mutex_unlock(&s->mutex);
     }
     return size;
+}
+
+void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, struct hash128 part),
+                      const void *context)
+{
+    for (size_t i = 0; i < SHARDS; i++) {
+        struct shard *s = lock_shard(c, i);
+        struct cached *item = s->newest;
+        while (item != NULL) {
+            struct cached *older = item->older;
+            if (!keeps(context, item->key.part)) {
+                evict(s, item);
+            }
+            item = older;
+        }
+        (void)pthread_mutex_unlock(&s->mutex);
+    }
 }

@@ -3,7 +3,8 @@
  * decoded blocks in which single rows were looked up.
  *
  * Parts are immutable, so nothing invalidates an item. The cache evicts the least recently used
- * items beyond its size limit. An item lives on while a reader holds a reference. Any thread. */
+ * items beyond its size limit, and a sweep those of parts that are gone. An item lives on while a
+ * reader holds a reference. Any thread. */
 #ifndef TIDEMARK_TSDB_STORE_PART_CACHE_H
 #define TIDEMARK_TSDB_STORE_PART_CACHE_H
 
@@ -39,6 +40,9 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
  * unless that is NULL or has the key already. */
 void part_cache_put(struct part_cache *c, struct cached *item);
 size_t part_cache_size(struct part_cache *c); /* bytes */
+/* Evicts the items of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */
+void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, struct hash128 part),
+                      const void *context);
 
 void cached_unref(struct cached *item); /* NULL is fine */
 

@@ -144,6 +144,42 @@ TEST(last_rows, it_never_takes_more_than_its_limit)
     table_unref(t);
 }
 
+static bool is_part(const void *context, struct hash128 part)
+{
+    return part.low == *(const uint64_t *)context;
+}
+
+TEST(last_rows, a_sweep_frees_the_rows_of_other_parts)
+{
+    struct table *t = example_table();
+    struct last_rows *l = last_rows_new();
+    struct random random = random_seeded(2);
+    struct rows all;
+    struct rows one;
+    rows_init(&all, t, all_places, EXAMPLE_COLUMNS);
+    rows_init(&one, t, all_places, EXAMPLE_COLUMNS);
+    add_random_rows(&all, 900, &random);
+    for (uint64_t i = 0; i < all.count; i++) {
+        rows_clear(&one);
+        rows_append(&one, &all, i, i + 1);
+        last_rows_put(l, &(struct last_rows_key){.part.low = i % 3, .block = i}, &one);
+    }
+    last_rows_sweep(l, is_part, &(uint64_t){1});
+    for (uint64_t i = 0; i < all.count; i++) {
+        const struct last_rows_key key = {.part.low = i % 3, .block = i};
+        bool found = last_rows_find(l, &key, &one);
+        EXPECT(found == (i % 3 == 1));
+        EXPECT(!found || same_row(&one, 0, &all, i));
+    }
+    size_t before = mem_in_use();
+    last_rows_sweep(l, is_part, &(uint64_t){0});
+    EXPECT(mem_in_use() + LIMIT_MIB < before);
+    rows_deinit(&all);
+    rows_deinit(&one);
+    last_rows_close(l);
+    table_unref(t);
+}
+
 enum { READERS = 4, KEYS = 300 };
 
 struct reader {

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/checkpoint/cache_sweep.h"
+
+#include <stdlib.h>
+
+#include "base/mem.h"
+#include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/store/last_rows.h"
+#include "tsdb/store/part.h"
+#include "tsdb/store/part_cache.h"
+
+/* The low halves of the hashes of the parts, sorted. A collision only keeps an item longer. */
+struct live_parts {
+    uint64_t *hashes;
+    size_t count;
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return (x > y) - (x < y);
+}
+
+static bool is_live(const void *context, struct hash128 part)
+{
+    const struct live_parts *live = context;
+    return bsearch(&part.low, live->hashes, live->count, sizeof part.low, compare_hashes) != NULL;
+}
+
+void cache_sweep(struct part_cache *blocks, struct last_rows *last_rows,
+                 const struct part_list *lists, size_t list_count)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < list_count; i++) {
+        count += lists[i].count;
+    }
+    struct live_parts live = {.hashes = mem_array(count, sizeof *live.hashes)};
+    for (size_t i = 0; i < list_count; i++) {
+        for (size_t j = 0; j < lists[i].count; j++) {
+            live.hashes[live.count++] = part_info(lists[i].items[j])->hash.low;
+        }
+    }
+    qsort(live.hashes, live.count, sizeof *live.hashes, compare_hashes);
+    part_cache_sweep(blocks, is_live, &live);
+    last_rows_sweep(last_rows, is_live, &live);
+    mem_free(live.hashes);
+}
