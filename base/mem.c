@@ -13,9 +13,9 @@
 #include <sys/resource.h>
 
 #include "base/check.h"
+#include "base/heap_trim.h"
 
 enum {
-    KEPT_SIZE_MAX = 32 * 1024 * 1024,
     SMALL_PAGE_SIZE = 4096,
     PRIVATE_COUNTERS = 32,
     SHARED_COUNTERS = 16,
@@ -40,6 +40,7 @@ static void count(size_t change)
         size_t number = atomic_fetch_add(&counters_taken, 1);
         own_counter =
             &counters[number < COUNTERS ? number : PRIVATE_COUNTERS + number % SHARED_COUNTERS];
+        heap_trim_add_thread();
     }
     atomic_size_t *size = &own_counter->size;
     if (own_counter < &counters[PRIVATE_COUNTERS]) {
@@ -109,14 +110,12 @@ void *mem_large(size_t size)
 void mem_keep_freed(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MEM_LARGE_SIZE);
-    (void)mallopt(M_TRIM_THRESHOLD, KEPT_SIZE_MAX);
+    (void)mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_SIZE_MAX);
 }
 
 void mem_give_back(void)
 {
-    if (mallinfo2().fordblks > (size_t)2 * KEPT_SIZE_MAX) {
-        (void)malloc_trim(0);
-    }
+    heap_trim();
 }
 
 void *mem_resize(void *p, size_t size)

@@ -45,7 +45,7 @@ RESTRICTED = {
     **dict.fromkeys(("getrandom", "getentropy"), (("io/",), "entropy goes through io/")),
     **dict.fromkeys(("malloc", "calloc", "realloc", "strdup", "strndup", "asprintf", "vasprintf",
                      "aligned_alloc", "posix_memalign", "free"),
-                    (("base/mem.c",), "memory goes through base/mem.h")),
+                    (("base/mem.c", "base/heap_trim.c"), "memory goes through base/mem.h")),
 }
 CALL = re.compile(r"(?<![\w.>])(" + "|".join(list(BANNED) + list(RESTRICTED)) + r")\s*\(")
 
