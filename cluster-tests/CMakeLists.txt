@@ -114,6 +114,9 @@ set_tests_properties(cluster.sql-model-tier PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-splice/splice.py" "${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster.sql-splice PROPERTIES RUN_SERIAL ON)
+# How the soak test judges growth. The soak itself is a part of scripts/nightly.
+tidemark_add_ctest(check.soak_growth check 60 python3 -B
+    "${CMAKE_CURRENT_SOURCE_DIR}/soak/test_growth.py")
 # The manual: its SQL examples run, and its list of metrics is that of a node.
 tidemark_add_ctest(cluster.manual.sql cluster ${SECONDS_MAX}
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/manual_sql.py" "${CMAKE_BINARY_DIR}/bin")

@@ -1,0 +1,226 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs all features on three nodes with kills, on a bounded amount of data. Fails if memory, files,
+threads or disk use grow in the second half, if a result is wrong, or if a feature has not run."""
+
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import http.client
+import logging
+import os
+import pathlib
+import random
+import shutil
+import signal
+import sys
+
+sys.dont_write_bytecode = True
+TESTS = pathlib.Path(__file__).resolve().parent.parent
+sys.path[1:1] = map(str, [TESTS, TESTS.parent / "scripts"])
+import admin_load  # noqa: E402
+import s3_server  # noqa: E402
+import series_load  # noqa: E402
+import sql_load  # noqa: E402
+from growth import LIMITS, MIB, judge  # noqa: E402
+from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong  # noqa: E402
+from nodes import Failure, tail  # noqa: E402
+from servers import Servers, measure_folder  # noqa: E402
+
+LOADS = (admin_load, series_load, sql_load)
+SAMPLE_SECONDS = 3
+PROGRESS_SECONDS = 60
+LEADING_SHARE_MIN = 0.25  # of the second half, for n1
+COPIES = "backup and archive"
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("programs", help="the directory of tidemarkd and tidemark")
+    parser.add_argument("--seconds", type=float, default=3600,
+                        help="the length of the load (3600); the data stops growing after about "
+                             "150, so a soak of less than 300 may fail")
+    parser.add_argument("--speed", type=float, default=1,
+                        help="a factor for the rate of all operations (1)")
+    parser.add_argument("--seed", type=int, default=random.randrange(10**9),
+                        help="repeats the random choices, but not the timing")
+    parser.add_argument("--keep", metavar="DIR", type=pathlib.Path,
+                        help="save the logs, the interruptions and the samples in this directory")
+    return parser.parse_args()
+
+
+def start_store(stack):
+    """Returns its URL. The environment then names this store and no other."""
+    server = stack.enter_context(s3_server.S3Server())
+    s3_server.clear_environment(server.folder)
+    os.environ.update(server.variables())
+    server.start()
+    server.request("PUT", "/soak")
+    return "s3://soak/cold"
+
+
+def create_schema(cluster):
+    with Client(cluster, 0).connect() as connection:
+        for load in LOADS:
+            for statement in load.SCHEMA:
+                connection.execute(statement)
+
+
+def watch(cluster, clock, lanes, samples):
+    """Measures until the time is over. 'samples' gets a list for each subject and measurement."""
+    progress = PROGRESS_SECONDS
+    while clock.wait_until(clock.now() + SAMPLE_SECONDS):
+        for node in cluster.ended():
+            raise Failure(f"n{node + 1} ended by itself; it said last:\n{tail(cluster.log(node))}")
+        measured = {COPIES: measure_folder(cluster.copies)}
+        for node in sorted(cluster.serving):
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                measured[f"n{node + 1}"] = cluster.measure(node)
+        for subject, values in measured.items():
+            for name, value in values.items():
+                samples[subject, name].append((clock.now(), value))
+        if clock.now() >= progress:
+            progress += PROGRESS_SECONDS
+            print_progress(clock, lanes, measured)
+
+
+def print_progress(clock, lanes, measured):
+    operations = sum(sum(feature.ran) for lane in lanes for feature in lane.features)
+    nodes = [f"{subject}{'*' if m['leads'] else ''} {m['resident MiB'] / MIB:.0f}/"
+             f"{m['allocated MiB'] / MIB:.0f}/{m['disk MiB'] / MIB:.0f}"
+             for subject, m in measured.items() if subject != COPIES]
+    print(f"{clock.now():5.0f} s {operations:7} operations   resident/allocated/disk MiB:", *nodes)
+
+
+def report_features(lanes):
+    """Prints a table and yields the problems, as report_growth() does."""
+    print(f"\n{'feature':28}{'first half':>12}{'second half':>12}{'interrupted':>12}{'failed':>8}")
+    for lane in lanes:
+        if lane.is_alive():
+            yield f"one of these hangs: {', '.join(feature.name for feature in lane.features)}"
+        for f in lane.features:
+            interrupted = len(f.interruptions)
+            print(f"{f.name:28}{f.ran[0]:12}{f.ran[1]:12}{interrupted:12}{f.fault_count:8}")
+            last = f"; the last interruption was {f.interruptions[-1]}" if interrupted else ""
+            if f.fault_count:
+                yield f"{f.name}: failed {f.fault_count} times; the first is printed above"
+            elif not f.ran[1]:
+                yield f"{f.name}: did not run in the second half{last}"
+            elif interrupted > sum(f.ran):
+                yield f"{f.name}: was interrupted more often than not{last}"
+
+
+def print_rate(lanes, options):
+    features = [feature for lane in lanes for feature in lane.features]
+    planned = sum(options.speed / feature.period_seconds for feature in features)
+    reached = sum(feature.ran[1] for feature in features) / (options.seconds / 2)
+    print(f"operations a second in the second half: {reached:.1f} of {planned:.1f}")
+
+
+def report_growth(samples, seconds):
+    print(f"\n{'floors in the second half':34}{'first':>9}{'last':>9}{'a minute':>10}"
+          f"{'allowed rise':>14}{'peak':>9}")
+    on_disk = ("files", "disk MiB")
+    for subject, names in (("n1", LIMITS), ("n2", LIMITS), ("n3", on_disk), (COPIES, on_disk)):
+        for name in names:
+            title = f"{subject}: {name}"
+            try:
+                v = judge(samples[subject, name], seconds, LIMITS[name])
+            except ValueError as error:
+                yield f"{title}: {error}"
+                continue
+            peak = max(value for _, value in samples[subject, name]) / LIMITS[name].unit
+            print(f"{title:34}{v.before:9.1f}{v.after:9.1f}{v.per_minute:+10.2f}{v.allowed:14.1f}"
+                  f"{peak:9.1f}{'  GROWS' if v.grows else ''}")
+            if v.grows:
+                yield f"{title}: grows by {v.per_minute:.2f} a minute"
+
+
+def report_roles(cluster, samples, seconds):
+    leads = [value for second, value in samples["n1", "leads"] if second > seconds / 2]
+    share = sum(leads) / max(len(leads), 1)
+    print(f"\nkills: {cluster.kills['leader']} of a leader, {cluster.kills['follower']} of a "
+          f"follower; n1 has led for {share:.0%} of the second half")
+    if share < LEADING_SHARE_MIN:
+        yield "n1 has led too little"
+    for role, count in cluster.kills.items():
+        if not count:
+            yield f"no {role} was killed"
+
+
+def check_end(cluster):
+    """The state of all nodes after the last kill."""
+    def are_equal():
+        with contextlib.suppress(Interrupted):
+            admin_load.compare_hashes(Client(cluster, 0))
+            return True
+        return False
+
+    try:
+        cluster.wait("the hashes of all nodes", are_equal, 2 * TIMEOUT_SECONDS)
+    except (Failure, Wrong) as error:
+        yield f"at the end: {error}"
+
+
+def save(cluster, lanes, samples, folder):
+    folder.mkdir(parents=True, exist_ok=True)
+    for node in range(cluster.count):
+        shutil.copy(cluster.log(node), folder)
+    (folder / "interruptions.txt").write_text("".join(
+        f"{feature.name} {message}\n"
+        for lane in lanes for feature in lane.features for message in feature.interruptions))
+    (folder / "samples.csv").write_text("".join(
+        f"{subject},{name},{second:.0f},{value:.0f}\n"
+        for (subject, name), pairs in samples.items() for second, value in pairs))
+
+
+def soak(cluster, options, stack):
+    """Returns the problems."""
+    create_schema(cluster)
+    clock = Clock(options.seconds)
+    lanes = [Lane(Client(cluster, f"{options.seed} {features[0].name}"), features, clock,
+                  options.speed) for load in LOADS for features in load.lanes()]
+    samples = collections.defaultdict(list)
+    if options.keep:
+        stack.callback(save, cluster, lanes, samples, options.keep)
+    for lane in lanes:
+        lane.start()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        kills = pool.submit(cluster.run_kills, clock)
+        kills.add_done_callback(lambda _: clock.stopped.set())
+        try:
+            watch(cluster, clock, lanes, samples)
+        finally:
+            clock.stopped.set()
+    kills.result()
+    for lane in lanes:
+        lane.join(3 * TIMEOUT_SECONDS)
+    problems = [*report_features(lanes), *report_growth(samples, options.seconds),
+                *report_roles(cluster, samples, options.seconds)]
+    print_rate(lanes, options)
+    return [*problems, *check_end(cluster)]
+
+
+def main():
+    options = parse_arguments()
+    if reason := s3_server.missing():
+        sys.exit(f"soak: {reason}")
+    sys.stdout.reconfigure(line_buffering=True)
+    logging.getLogger("psycopg").setLevel(logging.ERROR)  # it warns of each lost connection
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    print(f"soak: {options.seconds:.0f} s with --seed {options.seed}; * marks the leader")
+    with contextlib.ExitStack() as stack:
+        cluster = Servers(os.path.abspath(options.programs), start_store(stack))
+        stack.enter_context(cluster)
+        try:
+            problems = soak(cluster, options, stack)
+        except Failure as failure:
+            problems = [str(failure)]
+    for problem in problems:
+        print(f"FAILED: {problem}")
+    print("soak failed" if problems else "soak passed")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
