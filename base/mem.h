@@ -32,9 +32,9 @@ MUST_CHECK void *mem_grow(void *p, size_t *capacity, size_t count_min, size_t it
 /* For a program that takes and frees buffers of a megabyte all the time: some tens
  * of megabytes of freed memory are kept for the next ones. Once, at the start. */
 void mem_keep_freed(void);
-/* Gives back to the system what was freed, if it is much: what is still in use above it
- * would keep it, after work that took more than what comes then. Any thread; may take some
- * milliseconds, in which others that take memory may wait. */
+/* Returns the freed memory of all threads to the system, including what mem_keep_freed() keeps.
+ * Call it now and then, after mem_keep_freed(). Any thread. It may take some milliseconds, in
+ * which other threads that allocate may wait. */
 void mem_give_back(void);
 
 /* Bytes now held through this module, for limits and status; approximate. */
