@@ -220,7 +220,7 @@ class SmallDisks(SqlCluster):
 
 class Capacity(unittest.TestCase):
     SIZE = 32 * 1024
-    BATCH = 48  # rows; with the space that a node reserves for it, far below the limit
+    BATCH = 96
 
     def append(self, count=BATCH, node=None):
         c = self.cluster

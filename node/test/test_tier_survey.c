@@ -27,3 +27,20 @@ TEST(tier_survey, the_file_of_a_cold_part_goes_without_another_checkpoint)
                 t.solo.member->tier->surveyor.last.index_cooled);
     tiered_close(&t);
 }
+
+TEST(tier_survey, writes_can_use_the_space_of_the_moved_parts_when_tier_now_returns)
+{
+    struct tiered t;
+    struct solo_ask ask;
+    case_open(&t, 2);
+    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0ms"));
+    fake_disk_set_capacity(t.solo.disk, 64 * LIMIT_MIB);
+    case_add_part(&t);
+    solo_run(&t.solo, 1500);
+    EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "1h"));
+    EXPECT_OK(case_tier_now(&t, &ask));
+    uint64_t free_size = 0;
+    EXPECT_OK(io_space(t.io, "/data", &free_size, NULL));
+    EXPECT_UINT(member_disk_space_free(t.solo.member), free_size);
+    tiered_close(&t);
+}

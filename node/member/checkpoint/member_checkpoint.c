@@ -157,6 +157,7 @@ static void done_finish(struct job *job)
         return;
     }
     member_send_progress(m);
+    member_disk_space_cleaned(m);
     tier_mover_cleaned(m);
     member_schedule_reply(m, member_control(m)->checkpoint_index);
     member_apply_pump(m);
@@ -405,6 +406,7 @@ static void done_clean(struct job *job)
     }
     mem_free(c);
     if (go) {
+        member_disk_space_cleaned(m);
         tier_mover_cleaned(m);
         member_checkpoint_resume(m);
     }

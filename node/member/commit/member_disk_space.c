@@ -14,8 +14,8 @@
  * fail.
  *
  * The log lane measures the space and prepares the next segments, every second
- * and after each eighth of a segment, or STEP_SIZE if that is less. Appends
- * since the last measurement are counted here. */
+ * after each cleanup, and after each eighth of a segment, or STEP_SIZE if that is
+ * less. Appends since the last measurement are counted here. */
 #include "node/member/commit/member_disk_space.h"
 
 #include <inttypes.h>
@@ -37,6 +37,7 @@ struct measure_job {
     struct job job;
     struct member *member;
     bool ahead; /* the disk has room for more than the next segments */
+    uint64_t cleanup_count;
     struct storage_room found;
 };
 
@@ -84,6 +85,7 @@ static void done_measure(struct job *job)
     m->disk_space.measuring = false;
     if (member_job_ended(m, job)) {
         m->disk_space.measured = r->found;
+        m->disk_space.cleanups_measured = r->cleanup_count;
         m->disk_space.appended -= m->disk_space.appended_before;
         uint64_t pause_ms = m->disk_space.appended_before > STEP_SIZE ? STEP_PAUSE_MS : 0;
         m->disk_space.next_ms = m->now_ms + (r->found.done ? ASK_MS : pause_ms);
@@ -102,11 +104,22 @@ static bool is_watched(const struct member *m)
     return serves && !is_weakened(m->options.weaken, WEAKEN_ROOM);
 }
 
+void member_disk_space_cleaned(struct member *m)
+{
+    m->disk_space.cleanup_count++;
+}
+
+bool member_disk_space_is_outdated(const struct member *m)
+{
+    return is_watched(m) && m->disk_space.cleanups_measured != m->disk_space.cleanup_count;
+}
+
 static bool is_time(const struct member *m)
 {
     bool much = m->disk_space.appended > m->disk_space.measured.segment / SEGMENT_SHARE ||
                 m->disk_space.appended > STEP_SIZE;
-    return !m->disk_space.measuring && (m->now_ms >= m->disk_space.next_ms || much);
+    return !m->disk_space.measuring &&
+           (m->now_ms >= m->disk_space.next_ms || much || member_disk_space_is_outdated(m));
 }
 
 /* --- who leads --- */
@@ -156,6 +169,7 @@ void member_disk_space_tick(struct member *m)
     if (is_time(m)) {
         struct measure_job *r = mem_zalloc(sizeof *r);
         r->member = m;
+        r->cleanup_count = m->disk_space.cleanup_count;
         /* One of each log; what they have taken is not given back at once. */
         m->disk_space.ahead = member_disk_space_beside(
             m, m->disk_space.ahead ? 0 : 2 * m->disk_space.measured.segment);
@@ -175,7 +189,8 @@ void member_disk_space_forget(struct member *m)
 
 uint64_t member_disk_space_deadline_ms(const struct member *m)
 {
-    uint64_t at = is_watched(m) && !m->disk_space.measuring ? m->disk_space.next_ms : UINT64_MAX;
+    uint64_t next_ms = member_disk_space_is_outdated(m) ? m->now_ms : m->disk_space.next_ms;
+    uint64_t at = is_watched(m) && !m->disk_space.measuring ? next_ms : UINT64_MAX;
     return m->disk_space.blocked.first != NULL && m->disk_space.retry_ms < at
                ? m->disk_space.retry_ms
                : at;

@@ -19,6 +19,8 @@ enum { MEMBER_DISK_FULL_CHECKPOINT_MS = 10000 }; /* between checkpoints made to 
 struct member_disk_space {
     struct storage_room measured; /* unit 0: not measured yet */
     bool measuring;               /* a measurement is in flight */
+    uint64_t cleanup_count;       /* how often files were removed */
+    uint64_t cleanups_measured;   /* how many of those the last measurement has seen */
     uint64_t next_ms;             /* when to measure again */
     uint64_t appended;            /* bytes submitted to the log lane since the last measurement */
     uint64_t appended_before;     /* of those, the bytes before the measurement in flight */
@@ -36,6 +38,10 @@ uint64_t member_disk_space_deadline_ms(const struct member *m);
 /* The log was reset. A follower accepts no entries until the next measurement,
  * which starts at once. */
 void member_disk_space_forget(struct member *m);
+/* Files may have been removed. It measures again at once, so that no write is refused for them. */
+void member_disk_space_cleaned(struct member *m);
+/* That measurement has not ended yet. */
+bool member_disk_space_is_outdated(const struct member *m);
 /* Counts a record that is submitted to the log lane. */
 void member_disk_space_appended(struct member *m, size_t payload_size);
 /* Whether a change of that size fits. ERR_NO_SPACE names the directory and the

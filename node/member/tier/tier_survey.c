@@ -205,7 +205,8 @@ void tier_survey_tick(struct member *m)
 {
     struct tier_surveyor *s = &m->tier->surveyor;
     bool is_thorough = m->options.tier.is_thorough || m->tier_requests.moves.first != NULL;
-    if (!s->is_running &&
+    /* A survey lets tier_now() return, whose caller counts on the space of the removed files. */
+    if (!s->is_running && !member_disk_space_is_outdated(m) &&
         (s->is_stale || m->now_ms >= s->next_ms || is_thorough != s->last.is_thorough)) {
         start_survey(m, is_thorough);
     }
