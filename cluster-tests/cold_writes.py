@@ -174,6 +174,26 @@ class ColdWrites(unittest.TestCase):
             self.assertEqual(self.value("SELECT approximate_row_count('m')"), stored)
         self.assertEqual(self.rows(), [(1, -1), (2, -2), (3, -3)])
 
+    def test_a_cold_vacuum_in_an_outage_blocks_no_other_vacuum(self):
+        self.cool()
+        self.sql("DELETE FROM m WHERE a > 3")
+        self.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2)")
+        self.sql("CHECKPOINT")
+        self.sql("DELETE FROM t WHERE id = 1")
+        cold = self.enterContext(
+            psycopg.connect(cluster.dsn(self.node, self.database), autocommit=True)).pgconn
+        with self.outage():
+            cold.send_query(b"VACUUM (COLD) m")
+            cluster.wait("the thaw", lambda: self.value("SELECT thaw_due_parts FROM pg_stat_tier"))
+            self.sql("SET statement_timeout = '60s'")
+            self.sql("VACUUM t")
+            self.assertEqual(self.value("SELECT approximate_row_count('t')"), 1)
+            cold.consume_input()
+            self.assertTrue(cold.is_busy())
+        self.assertEqual(cold.get_result().status, psycopg.pq.ExecStatus.COMMAND_OK)
+        self.assertIsNone(cold.get_result())
+        self.assertEqual(self.value("SELECT approximate_row_count('m')"), 3)
+
     def test_turning_it_on_warns_and_mistakes_are_refused(self):
         notices = []
         self.connection.add_notice_handler(

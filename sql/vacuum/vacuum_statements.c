@@ -328,7 +328,8 @@ static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list v
         tell_thawing(x, &w);
         struct tsdb_view *view = pin(x, true);
         if (view != NULL) {
-            ended = view->version->vacuum != NULL && view->version->vacuum->index_done >= index;
+            ended = vacuum_state_has_done(view->version->vacuum, index,
+                                          ((const struct vacuum_tree *)x->tree)->order.cold);
             tell_progress(x, view, visits, &w);
             b->unpin(b->self, view);
         }

@@ -34,18 +34,30 @@ static struct merge_part look_at(const struct policy *p, const struct part *part
     return merge_look(&p->rules, part_info(part)->size, part_extents(part));
 }
 
+static bool is_vacuumed(const struct policy *p, const struct part *part)
+{
+    const struct version *v = p->version;
+    const struct vacuum_state *run = v->vacuum;
+    if (run == NULL) {
+        return false;
+    }
+    if (part_is_cold(part) && run->deferred != NULL) {
+        return vacuum_plan_has_dead_rows(run->deferred, v->tombstones, &p->rules, part);
+    }
+    return run->phase == VACUUM_REWRITING && (run->cold || !part_is_cold(part)) &&
+           vacuum_plan_has_dead_rows(run, v->tombstones, &p->rules, part);
+}
+
 /* Whether compaction would rewrite the part if it were local, and why. */
 static bool wants_rewrite(const struct policy *p, const struct part *part,
                           enum tsdb_thaw_reason *reason)
 {
     const struct version *v = p->version;
-    bool vacuums = v->vacuum != NULL && v->vacuum->phase == VACUUM_REWRITING &&
-                   (v->vacuum->cold || !part_is_cold(part));
     if (p->has_many_deletes && part_has_deletes(part, v->tombstones)) {
         *reason = TSDB_THAW_DELETES;
         return true;
     }
-    if (vacuums && vacuum_plan_has_dead_rows(v->vacuum, v->tombstones, &p->rules, part)) {
+    if (is_vacuumed(p, part)) {
         *reason = TSDB_THAW_VACUUM;
         return true;
     }

@@ -87,7 +87,16 @@ static void note_visit(struct vacuum_table *t, enum vacuum_visit visit, uint64_t
     t->counts[visit]++;
 }
 
-static void visit_table(struct vacuum_table *t, const struct vacuum_order *order, uint64_t index,
+static void add_to_run(struct vacuum_table *t, uint64_t index)
+{
+    if (t->index_wanted == t->index_clean) {
+        t->freed = (struct stored_amount){0};
+        t->seen = (struct stored_amount){0};
+    }
+    t->index_wanted = index;
+}
+
+static void visit_table(struct vacuum_table *t, const struct vacuum_order *order,
                         uint64_t live_rows)
 {
     if (order->analyzes) {
@@ -96,17 +105,13 @@ static void visit_table(struct vacuum_table *t, const struct vacuum_order *order
     }
     if (order->vacuums) {
         note_visit(t, order->automatic ? VISIT_AUTOVACUUM : VISIT_VACUUM, order->time_ms);
-        if (t->index_wanted == t->index_clean) {
-            t->freed = (struct stored_amount){0};
-            t->seen = (struct stored_amount){0};
-        }
-        t->index_wanted = index;
     }
 }
 
 static bool mark_vacuumed(void *state, struct undo_entry *x)
 {
-    x->vacuumed = vacuum_state_covers(state, x->table_id);
+    const struct vacuum_state *s = state;
+    x->vacuumed = vacuum_state_covers(s, x->table_id) && x->index <= s->index;
     return true;
 }
 
@@ -116,6 +121,65 @@ static void edit_undo(struct version *next, undo_editor *editor, void *context)
     next->undo = before == NULL ? NULL : undo_list_edit(before, editor, context);
     undo_list_unref(before);
 }
+
+/* --- deferring a cold run --- */
+
+static void defer_run(struct vacuum_state *s)
+{
+    vacuum_state_unref(s->deferred);
+    s->deferred = vacuum_state_copy(NULL);
+    s->deferred->index = s->index;
+    s->deferred->full = s->full;
+    for (size_t i = 0; i < s->count; i++) {
+        struct vacuum_table *t = &s->tables[i];
+        if (t->index_wanted > t->index_clean) {
+            add_to_run(vacuum_state_record(s->deferred, t->id), t->index_wanted);
+            t->index_wanted = t->index_clean;
+        }
+    }
+    s->full = false;
+    s->cold = false;
+}
+
+/* The run that the command joins: 's' itself, or the one that it defers. */
+static struct vacuum_state *choose_run(const struct tsdb *db, struct vacuum_state *s,
+                                       const struct vacuum_order *order)
+{
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_4 || !order->vacuums ||
+        !vacuum_state_is_running(s) || order->cold == s->cold) {
+        return s;
+    }
+    if (s->cold) {
+        defer_run(s);
+        return s;
+    }
+    struct vacuum_state *before = s->deferred;
+    s->deferred = vacuum_state_copy(before);
+    vacuum_state_unref(before);
+    return s->deferred;
+}
+
+/* The other run may have vacuumed the same tables, and so have passed the deferred one's index. */
+static void resume_run(struct version *next)
+{
+    struct vacuum_state *s = vacuum_state_copy(next->vacuum);
+    struct vacuum_state *deferred = s->deferred;
+    for (size_t i = 0; i < deferred->count; i++) {
+        struct vacuum_table *t = vacuum_state_record(s, deferred->tables[i].id);
+        add_to_run(t, deferred->index > t->index_clean ? deferred->index : t->index_clean + 1);
+    }
+    s->phase = VACUUM_REWRITING;
+    s->index = deferred->index;
+    s->full = deferred->full;
+    s->cold = true;
+    s->deferred = NULL;
+    vacuum_state_unref(deferred);
+    vacuum_state_unref(next->vacuum);
+    next->vacuum = s;
+    edit_undo(next, mark_vacuumed, s);
+}
+
+/* --- applying --- */
 
 enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, struct err *e)
 {
@@ -129,9 +193,14 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     c.bad =
         !read_order(body, &order) || (order.cold && tsdb_cluster_version(db) < CLUSTER_VERSION_3);
     compaction_rules_init(&tables, now->catalog, 1);
+    struct vacuum_state *run = choose_run(db, s, &order);
     while (vacuum_next_table(&c, &id, &live_rows)) {
-        if (compaction_rules_table(&tables, id) != NULL) {
-            visit_table(vacuum_state_record(s, id), &order, index, live_rows);
+        if (compaction_rules_table(&tables, id) == NULL) {
+            continue;
+        }
+        visit_table(vacuum_state_record(s, id), &order, live_rows);
+        if (order.vacuums) {
+            add_to_run(vacuum_state_record(run, id), index);
         }
     }
     compaction_rules_deinit(&tables);
@@ -143,11 +212,11 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     vacuum_state_unref(next.vacuum);
     next.vacuum = s;
     if (order.vacuums) {
-        s->phase = VACUUM_REWRITING;
-        s->index = index;
-        s->awaits_thaw = false;
-        s->full = s->full || order.full;
-        s->cold = s->cold || order.cold;
+        run->phase = VACUUM_REWRITING;
+        run->index = index;
+        run->awaits_thaw = false;
+        run->full = run->full || order.full;
+        run->cold = run->cold || order.cold;
         edit_undo(&next, mark_vacuumed, s);
     }
     versions_put(&db->versions, next);
@@ -279,7 +348,9 @@ static void move_run(const struct tsdb *db, struct version *next,
         s->phase = VACUUM_IDLE;
         s->full = false;
         s->cold = false;
-        s->index_done = s->index;
+        if (s->index > s->index_done) { /* a deferred run ends after later ones */
+            s->index_done = s->index;
+        }
     } else if (s->phase == VACUUM_REWRITING && !has_work_left(db, next, lost)) {
         s->awaits_thaw = needs_thaw(next, tables);
         s->phase = s->awaits_thaw ? VACUUM_REWRITING : VACUUM_SETTLING;
@@ -374,6 +445,10 @@ void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
     }
     edit_undo(next, has_stored_rows,
               &(struct undo_pruning){next, &tables, tsdb_checkpoint_index(db), 0, 0});
+    if (next->vacuum != NULL && next->vacuum->deferred != NULL &&
+        !vacuum_state_is_running(next->vacuum)) {
+        resume_run(next);
+    }
     compaction_rules_deinit(&tables);
 }
 
@@ -447,7 +522,9 @@ bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
 {
     struct version *v = versions_pin(&db->versions);
     size_t size = body->size;
-    bool may_start = undo_list_count(v->undo) > 0 && !vacuum_state_is_running(v->vacuum);
+    bool is_free = !vacuum_state_is_running(v->vacuum) ||
+                   (v->vacuum->awaits_thaw && tsdb_cluster_version(db) >= CLUSTER_VERSION_4);
+    bool may_start = undo_list_count(v->undo) > 0 && is_free;
     for (size_t i = 0; may_start && i < catalog_table_count(v->catalog); i++) {
         const struct table *t = catalog_table(v->catalog, i);
         if (is_due(v, t)) {

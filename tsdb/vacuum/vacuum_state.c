@@ -4,7 +4,13 @@
 #include "base/mem.h"
 #include "base/sorted.h"
 
-enum { FIELD_COUNT = 8 + 2 * VISIT_KINDS, FLAG_FULL = 1, FLAG_COLD = 2, FLAG_AWAITS_THAW = 4 };
+enum {
+    FIELD_COUNT = 8 + 2 * VISIT_KINDS,
+    FLAG_FULL = 1,
+    FLAG_COLD = 2,
+    FLAG_AWAITS_THAW = 4,
+    FLAG_DEFERRED = 8
+};
 
 struct vacuum_state *vacuum_state_ref(struct vacuum_state *s)
 {
@@ -16,15 +22,22 @@ struct vacuum_state *vacuum_state_ref(struct vacuum_state *s)
 
 void vacuum_state_unref(struct vacuum_state *s)
 {
-    if (s != NULL && --s->references == 0) {
+    while (s != NULL && --s->references == 0) {
+        struct vacuum_state *deferred = s->deferred;
         mem_free(s->tables);
         mem_free(s);
+        s = deferred;
     }
 }
 
 bool vacuum_state_is_running(const struct vacuum_state *s)
 {
     return s != NULL && s->phase != VACUUM_IDLE;
+}
+
+bool vacuum_state_has_done(const struct vacuum_state *s, uint64_t index, bool is_cold)
+{
+    return s != NULL && s->index_done >= index && !(is_cold && (s->cold || s->deferred != NULL));
 }
 
 static size_t position_of(const struct vacuum_state *s, uint64_t table_id)
@@ -51,6 +64,7 @@ struct vacuum_state *vacuum_state_copy(const struct vacuum_state *s)
         *copy = *s;
         copy->tables = s->count == 0 ? NULL : mem_dup(s->tables, s->count * sizeof *s->tables);
         copy->capacity = s->count;
+        copy->deferred = vacuum_state_ref(s->deferred);
     }
     copy->references = 1;
     return copy;
@@ -85,16 +99,17 @@ static void list_fields(struct vacuum_table *t, uint64_t *out[FIELD_COUNT])
     *out = &t->seen.size;
 }
 
-void vacuum_state_encode(const struct vacuum_state *s, struct buf *out)
+static void encode_run(const struct vacuum_state *s, struct bytes deferred, struct buf *out)
 {
-    if (s == NULL) {
-        return;
-    }
     buf_put_u8(out, (uint8_t)s->phase);
     buf_put_u8(out, (uint8_t)((s->full ? FLAG_FULL : 0) | (s->cold ? FLAG_COLD : 0) |
-                              (s->awaits_thaw ? FLAG_AWAITS_THAW : 0)));
+                              (s->awaits_thaw ? FLAG_AWAITS_THAW : 0) |
+                              (deferred.size > 0 ? FLAG_DEFERRED : 0)));
     buf_put_varint(out, s->index);
     buf_put_varint(out, s->index_done);
+    if (deferred.size > 0) {
+        buf_put_blob(out, deferred);
+    }
     for (size_t i = 0; i < s->count; i++) {
         struct vacuum_table t = s->tables[i];
         uint64_t *fields[FIELD_COUNT];
@@ -105,7 +120,20 @@ void vacuum_state_encode(const struct vacuum_state *s, struct buf *out)
     }
 }
 
-struct vacuum_state *vacuum_state_decode(struct cursor *in)
+void vacuum_state_encode(const struct vacuum_state *s, struct buf *out)
+{
+    if (s == NULL) {
+        return;
+    }
+    struct buf deferred = {0};
+    if (s->deferred != NULL) {
+        encode_run(s->deferred, (struct bytes){0}, &deferred);
+    }
+    encode_run(s, buf_bytes(&deferred), out);
+    buf_deinit(&deferred);
+}
+
+static struct vacuum_state *decode_run(struct cursor *in, struct bytes *deferred)
 {
     struct vacuum_state *s = vacuum_state_copy(NULL);
     uint8_t phase = cursor_u8(in);
@@ -117,6 +145,7 @@ struct vacuum_state *vacuum_state_decode(struct cursor *in)
     s->awaits_thaw = (flags & FLAG_AWAITS_THAW) != 0;
     s->index = cursor_varint(in);
     s->index_done = cursor_varint(in);
+    *deferred = (flags & FLAG_DEFERRED) != 0 ? cursor_blob(in) : (struct bytes){0};
     for (uint64_t before = 0; in->size > 0 && !in->bad;) {
         struct vacuum_table t;
         uint64_t *fields[FIELD_COUNT];
@@ -127,6 +156,18 @@ struct vacuum_state *vacuum_state_decode(struct cursor *in)
         in->bad = in->bad || t.id <= before;
         *vacuum_state_record(s, t.id) = t;
         before = t.id;
+    }
+    return s;
+}
+
+struct vacuum_state *vacuum_state_decode(struct cursor *in)
+{
+    struct bytes deferred;
+    struct vacuum_state *s = decode_run(in, &deferred);
+    if (deferred.size > 0) {
+        struct cursor c = cursor_of(deferred);
+        s->deferred = decode_run(&c, &deferred);
+        in->bad = in->bad || c.bad || deferred.size > 0;
     }
     return s;
 }

@@ -7,8 +7,14 @@
  *
  * A command during a run widens that run and moves its index.
  *
- *   encoded:  phase u8 | flags u8 | index varint | index_done varint | record ...   by table id
- *   flags:    1 full, 2 cold, 4 awaits a thaw (both from cluster version 3 on)
+ * From cluster version 4 on, a cold run and any other run never join, because the cold one may wait
+ * for the store. It is *deferred* while the other lasts, and then goes on. Its parts are thawed
+ * meanwhile.
+ *
+ *   encoded:  phase u8 | flags u8 | index varint | index_done varint | [deferred blob]
+ *             | record ...   by table id
+ *   flags:    1 full, 2 cold, 4 awaits a thaw (both from cluster version 3 on),
+ *             8 has a deferred run, which is encoded in the same way
  *   record:   the fields of struct vacuum_table in their order, varint each
  *
  * A state in a version is immutable. The apply lane counts its references, and any thread may read
@@ -46,6 +52,8 @@ struct vacuum_state {
     bool awaits_thaw;    /* the last checkpoint found no other work */
     uint64_t index;      /* of the run's last command */
     uint64_t index_done; /* all commands up to it are carried out */
+    /* Only its index, 'full' and which tables it covers have a meaning. NULL: there is none. */
+    struct vacuum_state *deferred;
     struct vacuum_table *tables;
     size_t count;
     size_t capacity;
@@ -55,6 +63,8 @@ struct vacuum_state {
 struct vacuum_state *vacuum_state_ref(struct vacuum_state *s);
 void vacuum_state_unref(struct vacuum_state *s);
 bool vacuum_state_is_running(const struct vacuum_state *s);
+/* Whether the command at 'index' is carried out. A cold one also waits for later cold ones. */
+bool vacuum_state_has_done(const struct vacuum_state *s, uint64_t index, bool is_cold);
 /* NULL: the table has no record. */
 const struct vacuum_table *vacuum_state_find(const struct vacuum_state *s, uint64_t table_id);
 bool vacuum_state_covers(const struct vacuum_state *s, uint64_t table_id); /* by the run */

@@ -8,6 +8,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/vacuum/vacuum.h"
 
 enum {
     POLL_MS = 20,
@@ -390,5 +391,6 @@ bool tier_mover_delays_merge(const struct member *m)
 
 bool tier_mover_delays_vacuum(const struct member *m)
 {
-    return m->tier->surveyor.last.vacuum_waits && tsdb_compaction_index(m->db) == 0;
+    return m->tier->surveyor.last.vacuum_waits && tsdb_compaction_index(m->db) == 0 &&
+           tsdb_vacuum_awaits_thaw(m->db);
 }
