@@ -150,6 +150,33 @@ class ColdWrites(unittest.TestCase):
         self.sql("DROP TABLE m, h")  # their current rows would keep other parts local
         self.sql("VACUUM FULL")
 
+    def test_an_outage_keeps_the_current_lines_if_a_repeat_adds_no_rows(self):
+        self.sql("CREATE TABLE h (ts timestamptz NOT NULL, a int8) WITH (tsdb.hypertable)")
+        self.assertEqual(self.post("other v=0i 1"), 204)
+        self.cool()
+        now = int(self.value("SELECT extract(epoch FROM now())"))
+        late = "m,host=a a=0i 3\n"
+        mixed = f"m,host=a a=1i {now}\n{late}other v=1i {now}\nfresh v=1i {now}\n"
+
+        def count_current():
+            return [self.value(f"SELECT count(*) FROM {table} WHERE {time} > '2000-01-01'")
+                    for table, time in (("m", "ts"), ("other", "time"), ("h", "ts"))]
+
+        with self.outage():
+            for first in ("other v=1i", f"h a=1i {now}", "m,host=a a=1i"):
+                self.assertEqual(self.post(f"{first}\nm,host=a a=1i {now}\n{late}"), 503)
+                self.assertEqual(count_current(), [0, 0, 0], first)
+            for _ in range(2):
+                self.assertEqual(self.post(mixed), 503)
+                self.assertEqual(count_current(), [1, 1, 0])
+                self.assertEqual(self.value("SELECT count(*) FROM fresh"), 1)
+        self.assertEqual(self.rows()[2], (3, -3))
+        self.assertEqual(self.post(mixed), 204)
+        self.assertEqual(self.rows()[2], (0, -3))
+        self.assertEqual(count_current(), [1, 1, 0])
+        self.sql("DROP TABLE m, other, fresh")  # their current rows would keep other parts local
+        self.sql("VACUUM FULL")
+
     def test_a_view_over_cold_rows_follows_their_changes(self):
         self.cool()
         self.sql("CREATE MATERIALIZED VIEW v AS SELECT time_bucket('1 hour', ts) AS hour,"

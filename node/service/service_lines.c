@@ -21,7 +21,10 @@
  *
  * Parsing a batch again rewrites rows that are already stored, which is idempotent. For the
  * same reason, clients may resend a request that got no response. They are told to retry
- * whenever that can help, and get 400 only for lines that can never be stored. */
+ * whenever that can help, and get 400 only for lines that can never be stored.
+ *
+ * If a write fails for lack of cold rows, the batch is read again without the cold times, and the
+ * request fails only at its end (tsdb/lines/line_outage.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -33,6 +36,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/lines/line_batch.h"
+#include "tsdb/lines/line_outage.h"
 #include "tsdb/lines/line_pieces.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
@@ -79,8 +83,12 @@ struct lines {
     struct write_losses batch_losses; /* of this one, since it was last read */
     bool fails_for_expired;           /* HTTP answers 400 if rows have expired */
     unsigned rounds;
-    bool caught_up; /* the lines are read with all that was acknowledged before they came */
-    struct err err; /* of the writes: one that a new catalog can't help, if there is any */
+    bool caught_up;       /* the lines are read with all that was acknowledged before they came */
+    struct err err;       /* of the writes: one that a new catalog can't help, if there is any */
+    bool lacks_cold_rows; /* that is the reason of 'err' */
+    struct err outage;    /* the first such error; no code: there was none */
+    struct extents cold_times; /* that are left out since then */
+    bool is_repeatable;        /* checked since then */
 };
 
 /* --- the end --- */
@@ -97,6 +105,7 @@ static void release(struct call *c)
     catalog_unref(l->catalog);
     access_unref(l->access);
     buf_deinit(&l->refusals);
+    extents_deinit(&l->cold_times);
     mem_free(l);
 }
 
@@ -303,9 +312,29 @@ static void end_batch(struct lines *l)
     l->rounds = 0;
     if (l->options.before.size < l->text.size) {
         read_text(l);
+    } else if (l->outage.code != ERR_OK) {
+        (void)err_wrap(&l->outage, "only the current lines are stored, so repeat the request");
+        fail(l, &l->outage);
     } else {
         answer(l);
     }
+}
+
+static void leave_out_cold_times(struct job *job)
+{
+    struct lines *l = job_ended(job);
+    if (l == NULL) {
+        return;
+    }
+    struct tsdb *db = member_tsdb(l->call.member);
+    if (db != NULL) {
+        struct version *v = tsdb_tier_pin(db);
+        l->cold_times = line_outage_times(v);
+        version_unpin(v);
+    }
+    l->outage = l->err;
+    l->options.left_out = &l->cold_times;
+    read_text(l);
 }
 
 static void end_writes(struct lines *l)
@@ -318,6 +347,8 @@ static void end_writes(struct lines *l)
         end_batch(l);
     } else if (is_outdated(l->err.code)) {
         call_defer(&l->call, catch_up);
+    } else if (l->lacks_cold_rows && l->outage.code == ERR_OK) {
+        call_defer(&l->call, leave_out_cold_times);
     } else {
         fail(l, &l->err);
     }
@@ -332,6 +363,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     write_losses_add(&l->batch_losses, &reply->result.losses);
     if (reply->code != ERR_OK && (l->err.code == ERR_OK || is_outdated(l->err.code))) {
         (void)err_set(&l->err, reply->code, "%s", reply->text);
+        l->lacks_cold_rows = reply->code == ERR_UNAVAILABLE && reply->result.cold;
     }
     if (l->parts_out == 0) {
         end_writes(l);
@@ -354,8 +386,21 @@ static size_t count_together(struct lines *l, const struct line_command *writes,
     return together;
 }
 
+static void order_writes(struct lines *l)
+{
+    struct tsdb *db = member_tsdb(l->call.member);
+    if (db != NULL) {
+        struct version *v = tsdb_tier_pin(db);
+        line_outage_order(l->batch, v);
+        version_unpin(v);
+    }
+}
+
 static void write_some(struct lines *l)
 {
+    if (l->write_next == 0) {
+        order_writes(l);
+    }
     size_t count = 0;
     const struct line_command *writes = line_batch_writes(l->batch, &count);
     size_t from = l->write_next;
@@ -451,6 +496,13 @@ static void work_read(struct job *job)
                                                l->text, &l->err) != ERR_OK) {
         return;
     }
+    if (l->outage.code != ERR_OK && !l->is_repeatable) {
+        l->is_repeatable = line_outage_is_repeatable(l->catalog, &l->options, l->text);
+        if (!l->is_repeatable) {
+            l->err = l->outage;
+            return;
+        }
+    }
     if (l->pieces != NULL && line_pieces_join(l->pieces, l->batch)) {
         l->options.end = l->text.size;
         return;
@@ -498,7 +550,7 @@ static void submit_reading(struct lines *l)
 {
     const struct service *s = l->call.service;
     const struct member_host *host = member_host(l->call.member);
-    bool is_first = l->rounds == 0 && l->options.before.size == 0;
+    bool is_first = l->rounds == 0 && l->options.before.size == 0 && l->outage.code == ERR_OK;
     if (is_first && s->line_requests == 1) {
         l->pieces = line_pieces_open(l->catalog, &l->options, l->text, s->core_count);
     }

@@ -9,6 +9,7 @@
 #include "tsdb/lines/line_fields.h"
 #include "tsdb/lines/line_series.h"
 #include "tsdb/lines/line_value.h"
+#include "tsdb/store/extent.h"
 #include "tsdb/store/parsed_write.h"
 
 enum {
@@ -88,6 +89,16 @@ const struct line_command *line_batch_writes(const struct line_batch *b, size_t 
     return b->writes.items;
 }
 
+void line_batch_move_write(struct line_batch *b, size_t from, size_t to)
+{
+    CHECK(to <= from);
+    CHECK(from < b->writes.count);
+    struct line_command *items = b->writes.items;
+    struct line_command moved = items[from];
+    memmove(items + to + 1, items + to, (from - to) * sizeof moved);
+    items[to] = moved;
+}
+
 void line_batch_drop_writes(struct line_batch *b)
 {
     free_commands(&b->writes);
@@ -125,6 +136,7 @@ void line_batch_append(struct line_batch *b, struct line_batch *next)
     next->writes.count = 0;
     b->counts.lines += next->counts.lines;
     b->counts.size = next->counts.size;
+    b->counts.uses_clock |= next->counts.uses_clock;
 }
 
 /* --- rows --- */
@@ -207,6 +219,16 @@ static enum err_code store_row(struct line_batch *b, const struct line_series *s
     return ERR_OK;
 }
 
+/* Of a table in the catalog, or of a new one if 't' is NULL. */
+static bool is_left_out(const struct line_batch *b, const struct table *t, int64_t time)
+{
+    if (b->options.left_out == NULL || t == NULL) {
+        return false;
+    }
+    const struct extent *x = extents_find(b->options.left_out, t->id);
+    return x != NULL && time >= x->time_first && time <= x->time_last;
+}
+
 /* ERR_STATE: the batch is full, and this line for the next one. Lines of one row stay together,
  * unless others that are refused among them take as much again. */
 static enum err_code read_line(struct line_batch *b, struct line_reader *r, struct err *e)
@@ -242,10 +264,11 @@ static enum err_code read_line(struct line_batch *b, struct line_reader *r, stru
     if (code == ERR_OK && full && !row_draft_goes_on(&s->table->draft, s->draft, time)) {
         code = ERR_STATE;
     }
-    if (code != ERR_OK) {
+    if (code != ERR_OK || is_left_out(b, s->table->draft.table, time)) {
         line_series_forget(&b->series, &made);
         return code;
     }
+    b->counts.uses_clock |= !r->has_time;
     if (new) {
         line_series_keep(&b->series, &b->tables, r->series, s);
     }

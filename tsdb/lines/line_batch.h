@@ -34,6 +34,7 @@
 /* What a batch holds when it leaves the lines that follow to the next one. */
 enum { LINE_BATCH_SIZE = 16 * LIMIT_MIB };
 
+struct extents;
 struct line_batch;
 struct parsed_write;
 
@@ -42,6 +43,7 @@ struct line_counts {
     uint64_t refused;   /* of them */
     struct err reason;  /* of the first one: "line 17: ..." */
     bool type_conflict; /* that reason is a value of another type than its column */
+    bool uses_clock;    /* a stored line has no time */
     size_t size;        /* of the text that was read; less than all: another batch is needed */
     uint64_t number;    /* of the first line behind it */
 };
@@ -58,6 +60,8 @@ struct line_options {
     /* 0, or where the batch ended when it was read before: it ends no later, but for lines of a
      * row that goes on there. */
     size_t end;
+    /* The lines within these times of their tables are skipped (line_outage.h). May be NULL. */
+    const struct extents *left_out;
     /* Told of each line that is refused. NULL: nobody is. */
     void (*refused)(void *context, uint64_t line, const char *reason);
     void *context;
@@ -85,6 +89,8 @@ const struct line_command *line_batch_changes(const struct line_batch *b, size_t
 /* In this order, once no change is needed. What is one row is in one of them. ERR_STATE: the table
  * was made anew meanwhile. */
 const struct line_command *line_batch_writes(const struct line_batch *b, size_t *count);
+/* Moves a write to an earlier place. Those between the two follow it. */
+void line_batch_move_write(struct line_batch *b, size_t from, size_t to);
 /* Parses the writes (store/parsed_write.h), which spares that work to the thread that proposes
  * them. It does nothing while changes are needed. */
 void line_batch_parse_writes(struct line_batch *b, const struct catalog *catalog);
