@@ -39,7 +39,15 @@ struct tsdb_tier_due {
     size_t joinable_count; /* compaction could still join them; 0 if the question is thorough */
     size_t change_count;   /* they have live change records */
     size_t damaged_count;  /* on this node */
+    /* The parts with old rows that a newer row or a change record keeps local. */
+    size_t held_count;
+    uint64_t held_size;
+    int64_t held_until_ms; /* since 1970: when their newest row is old enough; 0: all rows are */
 };
+
+/* Says why the held parts stay local and what to do. "": there are none. */
+void tsdb_tier_explain_held(const struct tsdb_tier_due *due, uint64_t now_ms, char *dst,
+                            size_t size);
 
 /* Rule O1. Puts up to 'count_max' of the due parts into 'out', the oldest of a VGroup first. */
 struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_tier_question *q,

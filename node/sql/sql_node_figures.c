@@ -144,10 +144,13 @@ static void read_tier(struct member *m, void *figures)
         {"recalled_writes", member_recall_count(m)},
         {"failed_requests", s.counters.failure_count + s.cache.failure_count},
         {"failing_ms", s.failing_ms},
+        {"held_parts", s.held.count},
+        {"held_bytes", s.held.size},
     };
     _Static_assert(sizeof numbers <= sizeof f->numbers, "room for all numbers");
     _Static_assert(sizeof s.foreign_claims == sizeof f->foreign_claims, "room for all claims");
     memcpy(f->numbers, numbers, sizeof numbers);
+    (void)snprintf(f->held_detail, sizeof f->held_detail, "%s", s.held_text);
     f->number_count = SQL_COUNT(numbers);
     memcpy(f->foreign_claims, s.foreign_claims, sizeof s.foreign_claims);
     f->foreign_claim_count = s.foreign_claim_count;

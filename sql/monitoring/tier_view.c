@@ -39,6 +39,7 @@ static void fill_tier(struct sql_row *r)
     set_text(r, "deleting_detail", f.deleting.text);
     set_claims(r, &f);
     set_text(r, "last_error", f.last_error);
+    set_text(r, "held_detail", f.held_detail);
     sql_row_add(r);
 }
 
@@ -52,7 +53,8 @@ static const struct sql_virtual_table tables[] = {
      "deleting_blocked_by:text deleting_detail:text foreign_claims:_text "
      "unverified_parts:int8 uploaded_bytes:int8 downloaded_bytes:int8 scrubbed_bytes:int8 "
      "fetched_bytes:int8 cache_bytes:int8 cache_hits:int8 cache_misses:int8 recalled_writes:int8 "
-     "failed_requests:int8 failing_ms:int8 last_error:text",
+     "failed_requests:int8 failing_ms:int8 last_error:text "
+     "held_parts:int8 held_bytes:int8 held_detail:text",
      fill_tier},
 };
 

@@ -86,6 +86,7 @@ struct sql_tier_figures {
     struct sql_tier_number numbers[SQL_TIER_NUMBERS_MAX];
     size_t number_count;
     struct sql_tier_blocker cooling, thawing, deleting;
+    char held_detail[SQL_TIER_TEXT_SIZE];
     uint64_t foreign_claims[SQL_TIER_CLAIMS_MAX];
     size_t foreign_claim_count;
     char last_error[SQL_TIER_TEXT_SIZE];

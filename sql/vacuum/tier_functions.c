@@ -2,8 +2,11 @@
 /* tier_now() and tier_dismiss_claim(). The leader does the work of both. */
 #include "sql/changes/transaction_state.h"
 #include "sql/functions/sql_function.h"
+#include "sql/session/sql_figures.h"
+#include "tsdb/tsdb_tier.h"
+#include "tsdb/view.h"
 
-enum { CLAIM_DIGITS = 16 };
+enum { CLAIM_DIGITS = 16, POLL_MS = 10, POLLS_MAX = 500 };
 
 static bool ask_node(struct sql_call *call, struct sql_tier_call *request)
 {
@@ -34,11 +37,50 @@ static bool drop_snapshot(struct sql_call *call)
     return false;
 }
 
+/* A follower may still be writing the parts of the call's checkpoint. NULL: there is no view. */
+static struct tsdb_view *pin_checkpointed(struct sql_context *c)
+{
+    const struct sql_backend *b = c->settings->backend;
+    struct tsdb_view *view = NULL;
+    struct err e;
+    for (unsigned polls = 0; b->pin(b->self, polls > 0, &view, &e) == ERR_OK; polls++) {
+        if (view->version->frozen == NULL || b->pause == NULL || polls == POLLS_MAX ||
+            !sql_continue(c)) {
+            return view;
+        }
+        b->unpin(b->self, view);
+        b->pause(b->self, POLL_MS);
+    }
+    return NULL;
+}
+
+static void tell_held_parts(struct sql_context *c)
+{
+    const struct sql_backend *b = c->settings->backend;
+    struct tsdb_view *view = pin_checkpointed(c);
+    if (view == NULL) {
+        return;
+    }
+    const struct tsdb_tier_question q = {.now_ms = (uint64_t)(b->now_ns(b->self) / 1000000),
+                                         .is_thorough = true};
+    const struct tsdb_tier_due due = tsdb_tier_due(view->version, &q, NULL, 0);
+    b->unpin(b->self, view);
+    if (due.held_count > 0) {
+        char text[SQL_TIER_TEXT_SIZE];
+        tsdb_tier_explain_held(&due, q.now_ms, text, sizeof text);
+        sql_session_notice(c->settings->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, "%s",
+                           text);
+    }
+}
+
 static bool tier_now(struct sql_call *call)
 {
     struct sql_tier_call request = {.action = SQL_TIER_NOW};
-    return drop_snapshot(call) && ask_node(call, &request) &&
-           sql_return_integer(call, (int64_t)request.count);
+    if (!drop_snapshot(call) || !ask_node(call, &request)) {
+        return false;
+    }
+    tell_held_parts(call->context);
+    return sql_return_integer(call, (int64_t)request.count);
 }
 
 static bool dismiss_claim(struct sql_call *call)

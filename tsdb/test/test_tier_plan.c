@@ -136,6 +136,70 @@ TEST(tier_plan, a_cold_vacuum_lasts_until_its_parts_are_thawed_and_rewritten)
     tier_bucket_close(b);
 }
 
+TEST(tier_plan, a_part_with_old_and_newer_rows_is_reported_as_held)
+{
+    enum { HOUR_MS = 3600 * 1000 };
+    struct fixture f = open_with_local_part(NULL);
+    char text[400];
+    EXPECT_UINT(due_at(&f, HOUR_MS + 1, true).held_count, 0);
+    EXPECT_UINT(due_at(&f, HOUR_MS + 3, true).held_count, 0);
+    struct tsdb_tier_due due = due_at(&f, HOUR_MS + 2, true);
+    EXPECT_UINT(due.held_size, part_info(part_at(&f, 0))->size);
+    tsdb_tier_explain_held(&due, HOUR_MS, text, sizeof text);
+    EXPECT_CONTAINS(text, "they also have newer rows: 1; they move within 1 h");
+    fixture_close(&f);
+}
+
+static uint64_t order_vacuum(struct fixture *f, bool is_cold)
+{
+    struct buf body = {0};
+    vacuum_put_order(&body, &(struct vacuum_order){.vacuums = true, .cold = is_cold});
+    vacuum_put_table(&body, id_of_m(f), 0);
+    EXPECT_OK(apply_body(f, COMMAND_VACUUM, buf_bytes(&body)));
+    buf_deinit(&body);
+    return f->index;
+}
+
+/* After some checkpoints, each of which is loaded again. */
+static bool gets_done(struct fixture *f, uint64_t index, bool is_cold)
+{
+    for (int i = 0; i < 6; i++) {
+        EXPECT_OK(checkpoint(f, NULL));
+        struct hash128 hash = state_hash(f);
+        restart(f);
+        EXPECT_SAME_HASH(state_hash(f), hash);
+    }
+    return vacuum_state_has_done(f->db->versions.current->vacuum, index, is_cold);
+}
+
+TEST(tier_plan, from_version_4_on_a_cold_vacuum_delays_no_other)
+{
+    for (unsigned i = 0; i < 4; i++) {
+        test_context("case %u", i);
+        bool is_new = i < 2;
+        bool cold_is_first = i % 2 == 0;
+        struct tier_bucket *b = tier_bucket_open();
+        struct fixture f = open_with_cold_part(b);
+        if (is_new) {
+            EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+        }
+        EXPECT_OK(delete_rows(&f, NULL, NULL, 1, 2));
+        uint64_t first = order_vacuum(&f, cold_is_first);
+        uint64_t second = order_vacuum(&f, !cold_is_first);
+        uint64_t cold = cold_is_first ? first : second;
+        uint64_t plain = cold_is_first ? second : first;
+        EXPECT_UINT(count_thaws(&f, TSDB_THAW_VACUUM), 1);
+        EXPECT(gets_done(&f, plain, false) == is_new);
+        EXPECT(!gets_done(&f, cold, true));
+        thaw_and_rewrite(&f, b);
+        EXPECT(gets_done(&f, cold, true));
+        EXPECT(gets_done(&f, plain, false));
+        EXPECT_UINT(stored_rows(&f), 1);
+        fixture_close(&f);
+        tier_bucket_close(b);
+    }
+}
+
 TEST(tier_plan, many_tombstones_a_dead_half_and_turning_tiering_off_thaw_a_part)
 {
     static const enum tsdb_thaw_reason reasons[] = {TSDB_THAW_DELETES, TSDB_THAW_WORN,

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/tier/tier_plan.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "base/mem.h"
 #include "tsdb/checkpoint/compaction_task.h"
 #include "tsdb/db.h"
@@ -85,23 +88,44 @@ struct version *tsdb_tier_pin(struct tsdb *db)
 
 /* --- cooling --- */
 
-/* Whether it has rows of users, and all of them are older than 'time_ms'. */
-static bool is_old(const struct policy *p, const struct part *part, int64_t time_ms)
+/* The times of a part's rows of users. Without such rows, the first is above the last. */
+struct row_times {
+    int64_t first_ms;
+    int64_t last_ms;
+};
+
+static struct row_times find_times(const struct policy *p, const struct part *part)
 {
     const struct extents *all = part_extents(part);
-    bool has_rows = false;
+    struct row_times times = {INT64_MAX, INT64_MIN};
     for (size_t i = 0; i < all->count; i++) {
         const struct extent *x = &all->items[i];
         const struct table *t = compaction_rules_table(&p->rules, x->table_id);
         if (t == NULL || t->internal || x->time_last < t->time_floor) {
             continue;
         }
-        if (table_time_ms(t, x->time_last) >= time_ms) {
-            return false;
-        }
-        has_rows = true;
+        int64_t first_ms =
+            table_time_ms(t, x->time_first > t->time_floor ? x->time_first : t->time_floor);
+        int64_t last_ms = table_time_ms(t, x->time_last);
+        times.first_ms = first_ms < times.first_ms ? first_ms : times.first_ms;
+        times.last_ms = last_ms > times.last_ms ? last_ms : times.last_ms;
     }
-    return has_rows;
+    return times;
+}
+
+static void note_held(const struct part *part, struct tsdb_tier_due *due)
+{
+    due->held_count++;
+    due->held_size += part_info(part)->size;
+}
+
+static void note_newer_row(const struct policy *p, int64_t last_ms, struct tsdb_tier_due *due)
+{
+    int64_t until_ms =
+        last_ms > INT64_MAX - p->cold_after_ms ? INT64_MAX : last_ms + p->cold_after_ms;
+    if (until_ms > due->held_until_ms) {
+        due->held_until_ms = until_ms;
+    }
 }
 
 /* How many of the newest parts compaction could still join. They are all local. */
@@ -145,6 +169,44 @@ static size_t *count_for(const struct policy *p, const struct part *part, bool i
     return is_joinable ? &due->joinable_count : &due->count;
 }
 
+/* Returns whether it is due. */
+static bool add_old_part(const struct policy *p, const struct part *part, bool is_joinable,
+                         struct tsdb_tier_due *due)
+{
+    size_t *count = count_for(p, part, is_joinable, due);
+    (*count)++;
+    if (count == &due->change_count) {
+        note_held(part, due);
+    } else if (count == &due->count) {
+        due->size += part_info(part)->size;
+    }
+    return count == &due->count;
+}
+
+void tsdb_tier_explain_held(const struct tsdb_tier_due *due, uint64_t now_ms, char *dst,
+                            size_t size)
+{
+    enum { HOUR_MS = 3600 * 1000 };
+    struct buf text = {0};
+    if (due->held_count > due->change_count) {
+        uint64_t until_ms = (uint64_t)due->held_until_ms;
+        uint64_t hours = until_ms > now_ms ? (until_ms - now_ms + HOUR_MS - 1) / HOUR_MS : 0;
+        buf_printf(&text,
+                   "parts with old rows that stay local because they also have newer rows: %zu; "
+                   "they move within %" PRIu64 " h, or sooner with a lower ts.tier.cold_after; "
+                   "load history while other writes pause, with CHECKPOINT before and "
+                   "tier_now() after it",
+                   due->held_count - due->change_count, hours);
+    }
+    if (due->change_count > 0) {
+        buf_printf(&text,
+                   "%sold parts that stay local for a replication slot: %zu; read or drop the slot",
+                   text.size > 0 ? "; " : "", due->change_count);
+    }
+    (void)snprintf(dst, size, "%.*s", (int)text.size, text.size > 0 ? (char *)text.data : "");
+    buf_deinit(&text);
+}
+
 struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_tier_question *q,
                                    const struct part **out, size_t count_max)
 {
@@ -157,16 +219,17 @@ struct tsdb_tier_due tsdb_tier_due(const struct version *v, const struct tsdb_ti
         for (size_t j = v->parts->local_counts[i]; j-- > 0;) {
             const struct part *part = v->parts->local[i][j];
             bool is_later = q->index_last != 0 && part_info(part)->index_from > q->index_last;
-            if (is_later || !is_old(&p, part, time_ms) ||
+            struct row_times times = find_times(&p, part);
+            if (is_later || times.first_ms >= time_ms ||
                 tier_state_stage(p.tier, part_info(part)) != TIER_LOCAL) {
                 continue;
             }
-            size_t *count = count_for(&p, part, j < joinable_count, &due);
-            if (count == &due.count && due.count < count_max) {
-                out[due.count] = part;
+            if (times.last_ms >= time_ms) {
+                note_held(part, &due);
+                note_newer_row(&p, times.last_ms, &due);
+            } else if (add_old_part(&p, part, j < joinable_count, &due) && due.count <= count_max) {
+                out[due.count - 1] = part;
             }
-            due.size += count == &due.count ? part_info(part)->size : 0;
-            (*count)++;
         }
     }
     compaction_rules_deinit(&p.rules);

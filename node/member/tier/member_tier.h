@@ -57,8 +57,10 @@ struct member_tier_status {
 
     /* The replicated state, as of this node's last checkpoint entry. */
     struct tier_amount cold, uploading, thawed, borrowed, retired, released;
-    struct tier_amount due;        /* local parts that are to become cold, with 'uploading' */
-    struct tier_amount due_thaw;   /* cold parts that are to be rewritten */
+    struct tier_amount due;  /* local parts that are to become cold, with 'uploading' */
+    struct tier_amount held; /* local parts with old rows that are not due */
+    char held_text[MEMBER_TIER_TEXT_SIZE]; /* why, and what to do */
+    struct tier_amount due_thaw;           /* cold parts that are to be rewritten */
     struct tier_amount unverified; /* cold parts whose files this node still keeps (rule O5) */
 
     /* As the leader sees it. A follower repeats the leader's last report. */

@@ -175,6 +175,7 @@ static void start_survey(struct member *m, bool is_thorough)
     j->question =
         (struct tsdb_tier_question){member_time_of_voters_ms(m), is_thorough, find_index_last(m)};
     j->result.checkpoint_index = m->divergence.index;
+    j->result.time_ms = j->question.now_ms;
     j->result.is_thorough = is_thorough;
     j->result.files_index =
         member_checkpoint_is_to_clean(m) ? s->last.files_index : s->index_cleaned;

@@ -20,6 +20,7 @@ struct tier_sample {
 
 struct tier_survey {
     uint64_t checkpoint_index; /* that was complete here when the survey began */
+    uint64_t time_ms;          /* since 1970 */
     bool is_thorough;
 
     struct tsdb_tier_due due;
