@@ -311,6 +311,10 @@ TEST(tiering, o10_a_node_that_rebuilds_its_state_needs_no_released_key)
     for (uint64_t since_us = w->now_us; !node_is_serving(n) || !check_is_converged(w);) {
         tier_script_wait(w, since_us, "the rebuilt node");
     }
+    for (uint64_t since_us = w->now_us;
+         member_checkpoint_is_running(n->member) || member_checkpoint_is_to_clean(n->member);) {
+        tier_script_wait(w, since_us, "the end of its last checkpoint");
+    }
     EXPECT(!fake_disk_has(n->disk, path));
     close_stage(w);
 }
