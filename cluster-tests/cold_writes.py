@@ -177,6 +177,34 @@ class ColdWrites(unittest.TestCase):
         self.sql("DROP TABLE m, other, fresh")  # their current rows would keep other parts local
         self.sql("VACUUM FULL")
 
+    def test_the_newest_row_needs_no_store_beside_a_series_with_only_cold_rows(self):
+        self.sql("INSERT INTO m VALUES (to_timestamp(20), 'retired', 20, 0)")
+        self.cool()
+        newest = "SELECT a FROM m {} ORDER BY ts DESC LIMIT 1"
+        self.assertEqual(self.value(newest.format("")), 20)
+        self.sql("INSERT INTO m VALUES (to_timestamp(30), 'a', 30, 0)")
+        self.assertEqual(self.value(newest.format("WHERE a < 20")), 9)
+        self.assertEqual(self.value("SELECT a FROM m ORDER BY host DESC, ts DESC LIMIT 1"), 20)
+        self.assertEqual(self.sql("SELECT max(host), last(a, ts) FROM m").fetchone(),
+                         ("retired", 30))
+        self.node = cluster.followers()[1]  # it has nothing in its caches
+        with self.outage():
+            for query in (newest.format(""), newest.format("WHERE host <> 'b'"),
+                          "SELECT extract(epoch FROM max(ts))::int FROM m",
+                          "SELECT last(a, ts) FROM m"):
+                self.assertEqual(cluster.psql(query, self.node, self.database), "30")
+
+    def test_old_rows_that_a_current_one_keeps_local_are_reported(self):
+        notices = []
+        self.connection.add_notice_handler(lambda n: notices.append(n.message_primary))
+        self.sql("INSERT INTO m VALUES (now(), 'a', 0, 0)")
+        self.sql("SELECT tier_now()")
+        self.assertRegex(" ".join(notices), "also have newer rows: 1; they move within 24 h")
+        cluster.wait("the report", lambda: self.value("SELECT held_parts FROM pg_stat_tier") == 1)
+        self.assertEqual(self.value("SELECT held_detail FROM pg_stat_tier")[:20], notices[0][:20])
+        self.sql("DROP TABLE m")  # its current row would keep other parts local
+        self.sql("VACUUM FULL")
+
     def test_a_view_over_cold_rows_follows_their_changes(self):
         self.cool()
         self.sql("CREATE MATERIALIZED VIEW v AS SELECT time_bucket('1 hour', ts) AS hour,"

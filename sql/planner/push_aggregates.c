@@ -269,6 +269,20 @@ static bool push_newest(const struct splitter *s, struct sql_list keys, struct s
     return newest;
 }
 
+/* Of calls that need only the newest rows: whether those of the latest time are enough. */
+static bool need_only_latest_time(const struct splitter *s, struct sql_list calls)
+{
+    for (uint32_t i = 0; i < calls.count; i++) {
+        const struct sql_plan_call *call = calls.items[i];
+        struct sql_list args = call->call->args;
+        if (!(sql_is_call(call->call, "max") || sql_is_call(call->call, "last")) ||
+            !is_time(s, args.items[args.count - 1]) || call->filter != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The way from the aggregation down to a scan: joins and filters, the lowest first. */
 struct way {
     struct sql_plan *plan;
@@ -299,6 +313,8 @@ static bool push_into_scan(struct sql_program *p, struct sql_plan *plan, struct 
     }
     if (push_newest(&s, keys, calls)) {
         scan->scan.newest = true;
+        scan->scan.newest_of_all =
+            way == NULL && keys.count == 0 && need_only_latest_time(&s, calls);
         return true;
     }
     for (uint32_t i = 0; i < keys.count && !s.failed; i++) {

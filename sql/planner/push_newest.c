@@ -100,11 +100,20 @@ static struct sql_plan *find_input(struct sql_program *p, const struct sql_plan 
                : NULL;
 }
 
+static bool sorts_by_time_first(struct sql_program *p, const struct sql_plan *sort)
+{
+    const struct sql_sort_key *key = sort->order.items[0];
+    return !sql_reads_only_tags(p, sql_scan_below(sort->left),
+                                sql_below_projections(p, sort->left, key->value));
+}
+
 void sql_push_newest(struct sql_program *p, struct sql_plan *plan)
 {
     struct sql_plan *input = find_input(p, plan);
     struct sql_plan *scan = input != NULL ? sql_scan_below(input) : NULL;
     if (scan != NULL) {
         scan->scan.newest = true;
+        scan->scan.newest_of_all =
+            plan->kind == SQL_PLAN_LIMIT && sorts_by_time_first(p, plan->left);
     }
 }

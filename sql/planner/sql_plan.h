@@ -181,6 +181,7 @@ struct sql_scan {
     const struct table *table;
     struct sql_list pushed; /* struct sql_pushed */
     bool newest;            /* only the last row of each series */
+    bool newest_of_all;     /* of those, the plan uses only the rows of the latest time */
     int time_order;         /* 1: ascending; -1: descending; 0: series by series */
     uint32_t leading_keys;  /* with a time order: the keys of the series that rank above the time */
     /* With aggregates, a row stands for the rows of one group of series in one span of time. The

@@ -5,6 +5,7 @@
  * one scan for each such set of series. An index of an ordinary table may also ask for several. */
 #include "sql/executor/scan/scans.h"
 #include "sql/executor/sql_shares.h"
+#include "tsdb/query/series_span.h"
 
 struct table_scan {
     struct sql_operator op;
@@ -12,7 +13,9 @@ struct table_scan {
     size_t *places; /* by source: the position among the columns or the tags of a batch */
     struct sql_series_list list; /* without series: all that the query selects */
     size_t series_read;
-    bool more; /* another scan is to be opened */
+    bool more;                   /* another scan is to be opened */
+    bool has_cold_rest;          /* unless the query gives a row, this one follows: */
+    struct tsdb_query cold_rest; /* the same for the times of the cold parts */
     struct sql_key_reader keys;
     struct sql_reader reader;
 };
@@ -48,6 +51,25 @@ static void request_rows(struct table_scan *s)
     }
 }
 
+/* The newest row of all is found without the object store if any row is newer than the cold parts.
+ * The series that have only cold rows are then not read. */
+static void put_off_cold_times(struct table_scan *s)
+{
+    struct tsdb_query *q = &s->query;
+    int64_t last = 0;
+    if (!series_span_cold_until(s->op.run->view, s->op.plan->scan.table, &last) ||
+        last == INT64_MAX || (q->has_from && q->from > last) ||
+        (q->has_until && q->until <= last + 1)) {
+        return;
+    }
+    s->has_cold_rest = true;
+    s->cold_rest = *q;
+    s->cold_rest.has_until = true;
+    s->cold_rest.until = last + 1;
+    q->has_from = true;
+    q->from = last + 1;
+}
+
 static void prepare(struct table_scan *s)
 {
     struct sql_operator *op = &s->op;
@@ -81,6 +103,9 @@ static void prepare(struct table_scan *s)
     size_t needed = sql_rows_needed(op, &offset);
     s->query.rows_expected = needed < SIZE_MAX ? needed : 0;
     s->more = s->list.series == NULL || s->list.count > 0;
+    if (s->more && s->query.newest && plan->scan.newest_of_all) {
+        put_off_cold_times(s);
+    }
 }
 
 static void open_next(struct table_scan *s)
@@ -151,7 +176,12 @@ static size_t scan_next(struct sql_operator *op)
         prepare(s);
     }
     size_t count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
-    while (count == 0 && s->more && !sql_failed(op->run->context)) {
+    while (count == 0 && (s->more || s->has_cold_rest) && !sql_failed(op->run->context)) {
+        if (!s->more) {
+            s->query = s->cold_rest;
+            s->series_read = 0;
+            s->has_cold_rest = false;
+        }
         if (s->keys.phase != SQL_KEYS_UNUSED) {
             open_next_by_key(s);
         } else {
@@ -160,6 +190,7 @@ static size_t scan_next(struct sql_operator *op)
         count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
     }
     if (count > 0) {
+        s->has_cold_rest = false;
         emit_columns(s);
     }
     return count;
@@ -168,7 +199,7 @@ static size_t scan_next(struct sql_operator *op)
 struct tsdb_scan *sql_scan_divisible(const struct sql_operator *op)
 {
     const struct table_scan *s = (const struct table_scan *)op;
-    return s->more || op->plan->limit != NULL ? NULL : s->reader.scan;
+    return s->more || s->has_cold_rest || op->plan->limit != NULL ? NULL : s->reader.scan;
 }
 
 void sql_scan_fork(const struct sql_operator *op, struct sql_operator *copy, struct tsdb_scan *fork)
