@@ -73,6 +73,7 @@ void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count)
 static void discard(struct sql_transaction *t)
 {
     sql_transaction_keep_closures(t, 0); /* first, because it may give up the lease of the locks */
+    sql_transaction_end_attempts(t);
     sql_locks_end_transaction(t->locks);
     sql_transaction_keep_savepoints(t, 0);
     sql_transaction_keep_deferred(t, 0);
@@ -377,14 +378,17 @@ static bool retry(struct sql_transaction *t, struct sql_context *c, const struct
     uint64_t end_ms = b->monotonic_ms(b->self) +
                       (uint64_t)sql_transaction_setting(t, SETTING_KEY_XACT_RETRY_TIMEOUT);
     bool committed = false;
+    t->attempts.is_retrying = true;
     for (uint64_t count = 0; t->conflicted && b->monotonic_ms(b->self) < end_ms; count++) {
         t->conflicted = false;
         c->error = (struct sql_error){0};
         sql_transaction_rewind(t, &(struct sql_progress){.defined_count = t->now.defined_count,
                                                          .access = t->now.access});
+        sql_transaction_undo_attempt(t);
         pause_before_retry(t, count);
         committed = rerun->run(rerun->self, c) && sql_transaction_propose(t, c);
     }
+    t->attempts.is_retrying = false;
     return committed;
 }
 

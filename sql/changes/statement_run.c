@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "sql/changes/keys/key_checks.h"
 #include "sql/session/sql_trial.h"
+#include "sql/session/sql_variables.h"
 #include "sql/sql.h"
 #include "tsdb/catalog/references.h"
 
@@ -18,11 +19,67 @@ enum {
     FINE_LOCKS_MAX = 10000,
 };
 
-void sql_transaction_begin_statement(struct sql_transaction *t, struct sql_execution *x)
+/* --- effects on the session ---
+ *
+ * Only the last attempt of a statement leaves its mark on advisory locks and settings. A referential
+ * action counts as a part of the statement that has caused it. The first statement that changes
+ * something outside a block may be run again by its commit, so its effects stay open until the
+ * next statement or the end of the transaction. */
+
+static void begin_attempts(struct sql_transaction *t)
+{
+    if (t->attempts.is_open && t->attempts.is_retrying) {
+        return;
+    }
+    sql_transaction_end_attempts(t);
+    t->attempts.is_open = true;
+    t->attempts.variables = sql_session_mark(t->session).variables;
+    sql_locks_begin_attempts(t->locks);
+}
+
+void sql_transaction_undo_attempt(struct sql_transaction *t)
+{
+    if (t->attempts.is_open) {
+        sql_locks_undo_attempt(t->locks);
+        sql_session_rewind(t->session, (struct sql_session_mark){.variables = t->attempts.variables,
+                                                                 .portal_serial = UINT64_MAX});
+    }
+}
+
+void sql_transaction_end_attempts(struct sql_transaction *t)
+{
+    if (t->attempts.is_open) {
+        sql_locks_end_attempts(t->locks);
+        sql_variables_free_mark(t->attempts.variables);
+        t->attempts.variables = NULL;
+        t->attempts.is_open = false;
+    }
+}
+
+static bool commit_may_rerun(const struct sql_transaction *t, const struct sql_statement_run *s)
+{
+    return t->state == SQL_IMPLICIT && s->start.steps_size == 0 && t->steps.size > 0;
+}
+
+/* --- beginning and ending --- */
+
+static void push_statement(struct sql_transaction *t, struct sql_execution *x)
 {
     struct sql_statement_run *s = mem_alloc(sizeof *s);
     *s = (struct sql_statement_run){.outer = t->statement, .execution = x, .start = t->now};
     t->statement = s;
+}
+
+void sql_transaction_begin_statement(struct sql_transaction *t, struct sql_execution *x)
+{
+    begin_attempts(t);
+    push_statement(t, x);
+}
+
+void sql_transaction_begin_action(struct sql_transaction *t, struct sql_execution *x)
+{
+    push_statement(t, x);
+    t->statement->is_action = true;
 }
 
 void sql_transaction_end_statement(struct sql_transaction *t)
@@ -34,6 +91,9 @@ void sql_transaction_end_statement(struct sql_transaction *t)
         s->outer->wants_rerun |= s->wants_rerun;
     } else {
         t->is_fixed |= s->reads_replacing && t->snapshot != NULL;
+        if (!commit_may_rerun(t, s)) {
+            sql_transaction_end_attempts(t);
+        }
     }
     index_map_deinit(&s->checks);
     sql_row_locks_close(s->row_locks);
@@ -276,6 +336,9 @@ static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c)
     start.access = t->now.access;
     c->error = (struct sql_error){0};
     sql_transaction_rewind(t, &start);
+    if (!s->is_action) {
+        sql_transaction_undo_attempt(t);
+    }
     index_map_deinit(&s->checks);
     sql_row_locks_reset(s->row_locks);
     *s = (struct sql_statement_run){.outer = s->outer,

@@ -118,6 +118,13 @@ struct sql_statement_run {
     const struct sql_query *returning;
 };
 
+/* What a rerun of the latest statement restores in the session. */
+struct sql_attempts {
+    bool is_open;     /* the statement may still run again */
+    bool is_retrying; /* its commit is running it again */
+    struct sql_variables_mark *variables;
+};
+
 struct sql_savepoint {
     char *name;
     struct sql_progress progress;
@@ -145,10 +152,11 @@ struct sql_transaction {
     struct sql_progress now;
     enum sql_isolation isolation;
     struct sql_statement_run *statement; /* the innermost; NULL: none is running */
-    struct buf steps;                    /* proto/transaction.h */
-    uint64_t id;                         /* 0: it has reserved none */
-    bool conflicted;                     /* the last commit has failed with a write conflict */
-    bool shown;                          /* in pg_stat_activity */
+    struct sql_attempts attempts;
+    struct buf steps; /* proto/transaction.h */
+    uint64_t id;      /* 0: it has reserved none */
+    bool conflicted;  /* the last commit has failed with a write conflict */
+    bool shown;       /* in pg_stat_activity */
     struct sql_deferred *deferred;
     size_t deferred_capacity;
     struct sql_savepoint *savepoints;
@@ -218,6 +226,12 @@ void sql_transaction_keep_savepoints(struct sql_transaction *t, size_t count);
 /* Both end the transaction, also if the commit fails. */
 bool sql_transaction_commit(struct sql_transaction *t, struct sql_context *c,
                             const struct sql_rerun *rerun);
+/* As sql_transaction_begin_statement(), for a referential action of the running statement. */
+void sql_transaction_begin_action(struct sql_transaction *t, struct sql_execution *x);
+/* Undoes what the latest statement has done to advisory locks and settings, before its rerun. */
+void sql_transaction_undo_attempt(struct sql_transaction *t);
+/* Makes those effects final. */
+void sql_transaction_end_attempts(struct sql_transaction *t);
 void sql_transaction_roll_back(struct sql_transaction *t);
 
 /* --- snapshot.c --- */

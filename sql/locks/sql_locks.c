@@ -23,6 +23,11 @@ struct held {
     bool of_transaction;
     uint64_t session_grants;
     LIST_ENTRY(held) of_session; /* while it has such grants */
+
+    bool is_changed;          /* by the attempts of the running statement */
+    bool is_kept;             /* until they end, even without a grant */
+    uint64_t grants_before;   /* them */
+    LIST_ENTRY(held) changed; /* while 'is_changed' */
 };
 
 struct sql_locks {
@@ -42,6 +47,10 @@ struct sql_locks {
     size_t taken_capacity;
     size_t space_counts[LOCK_SPACE_COUNT]; /* of those */
 
+    bool has_attempts;   /* a statement may run again */
+    size_t taken_before; /* that statement */
+    LIST_HEAD(, held) changed;
+
     struct lock released[RELEASE_BATCH]; /* of which the backend has not been told */
     size_t released_count;
 };
@@ -56,6 +65,7 @@ struct sql_locks *sql_locks_open(const struct sql_backend *backend, struct sql_a
 
 void sql_locks_close(struct sql_locks *l)
 {
+    sql_locks_end_attempts(l);
     sql_locks_end_transaction(l);
     sql_locks_release_all_for_session(l);
     lock_map_deinit(&l->held);
@@ -101,6 +111,27 @@ size_t sql_locks_count(const struct sql_locks *l, enum lock_space space)
     return l->space_counts[space];
 }
 
+static void note_change(struct sql_locks *l, struct held *h)
+{
+    if (l->has_attempts && !h->is_changed) {
+        h->is_changed = true;
+        h->is_kept = h->session_grants > 0;
+        h->grants_before = h->session_grants;
+        LIST_INSERT_HEAD(&l->changed, h, changed);
+    }
+}
+
+static void set_grants(struct sql_locks *l, struct held *h, uint64_t count)
+{
+    note_change(l, h);
+    if (h->session_grants == 0 && count > 0) {
+        LIST_INSERT_HEAD(&l->of_session, h, of_session);
+    } else if (h->session_grants > 0 && count == 0) {
+        LIST_REMOVE(h, of_session);
+    }
+    h->session_grants = count;
+}
+
 static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
 {
     struct held *h = find_held(l, lock);
@@ -109,8 +140,8 @@ static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
         *h = (struct held){.lock = lock};
         lock_map_add(&l->held, &h->entry, key_of(lock));
     }
-    if (for_session && h->session_grants++ == 0) {
-        LIST_INSERT_HEAD(&l->of_session, h, of_session);
+    if (for_session) {
+        set_grants(l, h, h->session_grants + 1);
     }
     if (!for_session && !h->of_transaction) {
         h->of_transaction = true;
@@ -373,8 +404,11 @@ static void send_releases(struct sql_locks *l)
 
 static void release_if_unused(struct sql_locks *l, struct held *h)
 {
-    if (h->of_transaction || h->session_grants > 0) {
+    if (h->of_transaction || h->session_grants > 0 || h->is_kept) {
         return;
+    }
+    if (h->is_changed) {
+        LIST_REMOVE(h, changed);
     }
     l->released[l->released_count++] = h->lock;
     lock_map_remove(&l->held, &h->entry);
@@ -415,11 +449,8 @@ void sql_locks_end_transaction(struct sql_locks *l)
 
 static void release_grants(struct sql_locks *l, struct held *h, uint64_t count)
 {
-    h->session_grants -= count;
-    if (h->session_grants == 0) {
-        LIST_REMOVE(h, of_session);
-        release_if_unused(l, h);
-    }
+    set_grants(l, h, h->session_grants - count);
+    release_if_unused(l, h);
 }
 
 bool sql_locks_release_for_session(struct sql_locks *l, struct lock lock)
@@ -440,6 +471,61 @@ void sql_locks_release_all_for_session(struct sql_locks *l)
         next = LIST_NEXT(h, of_session);
         release_grants(l, h, h->session_grants);
     }
+    send_releases(l);
+    follow_lease(l);
+}
+
+/* --- attempts --- */
+
+void sql_locks_begin_attempts(struct sql_locks *l)
+{
+    CHECK(!l->has_attempts);
+    l->has_attempts = true;
+    l->taken_before = l->taken_count;
+}
+
+/* The statement keeps its locks on tables, rows and keys, in their order. */
+static void undo_transaction_grants(struct sql_locks *l)
+{
+    for (size_t i = l->taken_before, end = l->taken_count, count = i; i < end; i++) {
+        struct lock lock = l->taken[i];
+        if (lock.space != LOCK_SPACE_ADVISORY && lock.space != LOCK_SPACE_ADVISORY_PAIR) {
+            l->taken[count++] = lock;
+            continue;
+        }
+        struct held *h = find_held(l, lock);
+        CHECK(h != NULL);
+        note_change(l, h);
+        h->of_transaction = false;
+        l->space_counts[lock.space]--;
+        l->taken_count--;
+    }
+}
+
+void sql_locks_undo_attempt(struct sql_locks *l)
+{
+    CHECK(l->has_attempts);
+    undo_transaction_grants(l);
+    for (struct held *h = LIST_FIRST(&l->changed); h != NULL; h = LIST_NEXT(h, changed)) {
+        set_grants(l, h, h->grants_before);
+        h->is_kept = true;
+    }
+    follow_lease(l);
+}
+
+void sql_locks_end_attempts(struct sql_locks *l)
+{
+    l->has_attempts = false;
+    if (LIST_EMPTY(&l->changed)) {
+        return;
+    }
+    for (struct held *h = LIST_FIRST(&l->changed), *next; h != NULL; h = next) {
+        next = LIST_NEXT(h, changed);
+        h->is_changed = false;
+        h->is_kept = false;
+        release_if_unused(l, h);
+    }
+    LIST_INIT(&l->changed);
     send_releases(l);
     follow_lease(l);
 }

@@ -69,4 +69,15 @@ bool sql_locks_acquire_for_session(struct sql_locks *l, struct sql_context *c,
 bool sql_locks_release_for_session(struct sql_locks *l, struct lock lock);
 void sql_locks_release_all_for_session(struct sql_locks *l);
 
+/* --- advisory locks in a statement that may run again ---
+ *
+ * Between begin and end, an undo restores the advisory locks that the session had at the begin.
+ * Another session must not get one of those meanwhile, so the leader learns of an unlock only at
+ * the end. It also learns only then of the locks that an undo has taken back. The next attempt
+ * holds row locks, so it could cause a deadlock if it had to wait for them again. */
+
+void sql_locks_begin_attempts(struct sql_locks *l);
+void sql_locks_undo_attempt(struct sql_locks *l);
+void sql_locks_end_attempts(struct sql_locks *l);
+
 #endif

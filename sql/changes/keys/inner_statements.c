@@ -143,8 +143,7 @@ bool sql_run_referential_action(struct sql_transaction *t, struct sql_context *c
                                   .parameters = a.parameters,
                                   .tag = parsed->kind->tag};
         const struct table *cause = t->statement->changed;
-        sql_transaction_begin_statement(t, &x);
-        t->statement->is_action = true;
+        sql_transaction_begin_action(t, &x);
         t->statement->parent = cause != NULL ? cause : parent;
         do {
             attempt(&a, parsed, &x);
