@@ -236,6 +236,31 @@ static struct sql_expr *quantify(struct sql_binder *b, const struct sql_node *no
     return e;
 }
 
+/* The order of PostgreSQL, which shows if there are effects. Two or more items without columns
+ * come first, as one array. The left side is then evaluated anew for each of the other items. */
+static struct sql_expr *match_in_turn(struct sql_binder *b, const struct sql_node *node,
+                                      struct sql_expr *left, struct sql_list items)
+{
+    struct sql_list fixed = {0};
+    struct sql_list varying = {0};
+    for (uint32_t i = 0; i < items.count; i++) {
+        struct sql_expr *item = items.items[i];
+        sql_list_add(b->arena, (item->traits & SQL_HAS_COLUMN) != 0 ? &varying : &fixed, item);
+    }
+    struct sql_list tests = {0};
+    if (fixed.count > 1) {
+        struct sql_expr *array = sql_resolve(b, "array of", fixed, NULL, node->position);
+        sql_list_add(b->arena, &tests, quantify(b, node, left, array));
+        items = varying;
+    }
+    for (uint32_t i = 0; i < items.count; i++) {
+        sql_list_add(b->arena, &tests,
+                     sql_bind_operator(b, "=", left, items.items[i], node->position));
+    }
+    return tests.count == 1 ? tests.items[0]
+                            : sql_expr_new(b->program, SQL_EXPR_OR, SQL_BOOL, tests);
+}
+
 static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *node,
                                 struct sql_list args)
 {
@@ -256,6 +281,9 @@ static struct sql_expr *bind_in(struct sql_binder *b, const struct sql_node *nod
         items.items[i] = sql_coerce(b, items.items[i],
                                     type == SQL_UNKNOWN || type == SQL_VARCHAR ? SQL_TEXT : type,
                                     SQL_CAST_IMPLICIT);
+    }
+    if (any_acts(args) && b->notes == NULL) {
+        return match_in_turn(b, node, left, items);
     }
     return quantify(b, node, left, sql_resolve(b, "array of", items, NULL, node->position));
 }
@@ -305,29 +333,71 @@ static struct sql_expr *quantify_subquery(struct sql_binder *b, struct sql_scope
                     sql_subquery_expr(b, subquery, SQL_ARRAY_OF(subquery->column->type)));
 }
 
-/* (a, b) = (SELECT x, y): the row of the subquery becomes a record, which is split again. */
-static struct sql_expr *bind_row_subquery(struct sql_binder *b, struct sql_scope *scope,
-                                          const struct sql_node *node)
+/* Rewrites a value of 'scope' for the subquery that the scope is capturing for. Calls with effects
+ * and their observers move into the subquery. All else becomes an argument of it. */
+static struct sql_expr *move_inside(struct sql_binder *b, struct sql_scope *scope,
+                                    struct sql_expr *e)
 {
-    struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
-    struct sql_result result = sql_bind_subquery(b, scope, node->select, subquery);
-    if (result.columns.count == 0) {
-        sql_fail_at(b->context, node->position, SQLSTATE_SYNTAX_ERROR,
-                    "subquery has too few columns");
-        return sql_bind_null(b, SQL_UNKNOWN);
+    if (e->traits == 0) {
+        return e;
     }
-    struct sql_expr *row = sql_resolve(b, "row of", result.columns, NULL, node->position);
-    struct sql_result packed =
-        sql_project(b, result.plan, sql_list_of(b->program, row, NULL), (struct sql_list){0});
-    subquery->plan = packed.plan;
-    subquery->column = packed.columns.items[0];
-    struct sql_expr *record = sql_subquery_expr(b, subquery, SQL_RECORD);
+    if (e->kind == SQL_EXPR_SUBQUERY || (e->traits & (SQL_HAS_EFFECT | SQL_HAS_OBSERVER)) == 0) {
+        return sql_capture(b, scope, scope, e);
+    }
+    struct sql_list args = {0};
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        sql_list_add(b->arena, &args, move_inside(b, scope, e->args.items[i]));
+    }
+    return sql_expr_with(b->program, e, args);
+}
+
+/* Makes a scalar subquery that computes 'value' from the row of its plan. */
+static struct sql_expr *select_value(struct sql_binder *b, struct sql_subquery *subquery,
+                                     struct sql_expr *value)
+{
+    struct sql_result r =
+        sql_project(b, subquery->plan, sql_list_of(b->program, value, NULL), (struct sql_list){0});
+    subquery->plan = r.plan;
+    subquery->column = r.columns.items[0];
+    return sql_subquery_expr(b, subquery, value->type);
+}
+
+/* (a, b) = (SELECT x, y): the row of the subquery becomes a record, which is split again. That runs
+ * a correlated subquery once for each field. So if it has effects, it makes the comparison itself. */
+static struct sql_expr *compare_with_subquery(struct sql_binder *b, struct sql_scope *scope,
+                                              const struct sql_node *node, struct sql_expr *left)
+{
+    const struct sql_node *right = node->args.items[1];
+    struct sql_subquery *subquery = sql_new(b->arena, 1, sizeof *subquery);
+    struct sql_result result = sql_bind_subquery(b, scope, right->select, subquery);
+    if (result.columns.count == 0) {
+        sql_fail_at(b->context, right->position, SQLSTATE_SYNTAX_ERROR,
+                    "subquery has too few columns");
+        return sql_bind_null(b, SQL_BOOL);
+    }
+    struct sql_expr *row = sql_resolve(b, "row of", result.columns, NULL, right->position);
+    struct sql_correlation *c = &subquery->correlation;
+    if ((c->effects & SQL_HAS_EFFECT) != 0 && c->args.count > 0 && b->notes == NULL &&
+        comparison_of(node->text) != 0) {
+        struct sql_list inside = {0};
+        scope->capture = c;
+        for (uint32_t i = 0; i < left->args.count; i++) {
+            sql_list_add(b->arena, &inside, move_inside(b, scope, left->args.items[i]));
+        }
+        scope->capture = NULL;
+        c->effects |= (uint16_t)(left->traits & SQL_HAS_OBSERVER);
+        left = sql_expr_with(b->program, left, inside);
+        return select_value(b, subquery,
+                            sql_bind_operator(b, node->text, left, row, node->position));
+    }
+    struct sql_expr *record = select_value(b, subquery, row);
     struct sql_list fields = {0};
     for (uint32_t i = 0; i < result.columns.count; i++) {
         sql_list_add(b->arena, &fields,
                      sql_record_field(b, record, i, sql_expr_at(result.columns, i)->type));
     }
-    return sql_resolve(b, "row of", fields, NULL, node->position);
+    row = sql_resolve(b, "row of", fields, NULL, right->position);
+    return sql_bind_operator(b, node->text, left, row, node->position);
 }
 
 struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scope,
@@ -337,10 +407,11 @@ struct sql_expr *sql_bind_predicate(struct sql_binder *b, struct sql_scope *scop
         sql_list_of(b->program, bind_operand(b, scope, node->args.items[0]), NULL);
     for (uint32_t i = 1; i < node->args.count; i++) {
         const struct sql_node *arg = node->args.items[i];
-        bool is_row = node->kind == SQL_NODE_OPERATOR && arg->kind == SQL_NODE_SUBQUERY &&
-                      sql_is_call(args.items[0], "row of");
-        sql_list_add(b->arena, &args,
-                     is_row ? bind_row_subquery(b, scope, arg) : bind_operand(b, scope, arg));
+        if (node->kind == SQL_NODE_OPERATOR && arg->kind == SQL_NODE_SUBQUERY &&
+            sql_is_call(args.items[0], "row of")) {
+            return compare_with_subquery(b, scope, node, args.items[0]);
+        }
+        sql_list_add(b->arena, &args, bind_operand(b, scope, arg));
     }
     struct sql_expr *left = args.items[0];
     if (node->kind == SQL_NODE_IS) {

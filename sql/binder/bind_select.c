@@ -275,11 +275,12 @@ static struct sql_result plan_outputs(struct sql_binder *b, const struct sql_sel
     for (uint32_t i = 0; i < sets.count; i++) {
         of_others |= ((const struct sql_plan_call *)sets.items[i])->call->traits;
     }
-    bool postpones = s->order.count > 0 && !s->distinct &&
-                     ((of_others & SQL_HAS_EFFECT) != 0 || o->tests.count > 0 ||
-                      (sets.count > 0 && s->distinct_on.count > 0));
+    bool postpones =
+        s->order.count > 0 && !s->distinct &&
+        ((of_others & SQL_HAS_EFFECT) != 0 || o->tests.count > 0 ||
+         (sets.count > 0 && (s->distinct_on.count > 0 || (of_keys & SQL_HAS_EFFECT) != 0)));
     if (!postpones) {
-        struct sql_result r = sql_project(b, sql_plan_sets(b, input, sets), o->values, o->labels);
+        struct sql_result r = sql_project_sets(b, input, sets, o->values, o->labels);
         r.plan = plan_order(b, s, o, r);
         return r;
     }
@@ -293,7 +294,7 @@ static struct sql_result plan_outputs(struct sql_binder *b, const struct sql_sel
     }
     late.values.count = o->values.count;
     struct sql_plan *plan = sql_plan_filter(b->program, plan_order(b, s, o, late.early), tests);
-    return sql_project(b, sql_plan_sets(b, plan, sets), late.values, o->labels);
+    return sql_project_sets(b, plan, sets, late.values, o->labels);
 }
 
 static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,

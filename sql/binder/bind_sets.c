@@ -40,6 +40,61 @@ struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, str
     return input;
 }
 
+static bool mark_end(struct sql_call *call)
+{
+    return sql_return_integer(call, 1);
+}
+
+/* As the last call of a node, it adds a row after the results of each input row. It is null in all
+ * other rows. */
+static const struct sql_function end_of_sets = {
+    "end of sets", SQL_BOOL, {SQL_NONE}, .call = mark_end, .flags = SQL_RETURNS_SET};
+
+/* PostgreSQL computes the select list in the same step as the outermost calls, unless one of those
+ * is inside an expression. It notices the end of the results only after it has computed the list
+ * once more. That shows if the list has effects. */
+static bool acts_after_sets(const struct sql_binder *b, const struct sql_plan *expand,
+                            struct sql_list values)
+{
+    const struct sql_plan_call *outermost = expand->calls.items[0];
+    size_t depth = set_depth(b, outermost->results.items[0]);
+    bool acts = false;
+    for (uint32_t i = 0; i < values.count; i++) {
+        const struct sql_expr *e = values.items[i];
+        if (e->kind != SQL_EXPR_COLUMN && set_depth(b, e) == depth) {
+            return false;
+        }
+        acts |= sql_acts_by_row(e->traits);
+    }
+    return acts;
+}
+
+struct sql_result sql_project_sets(struct sql_binder *b, struct sql_plan *input,
+                                   struct sql_list calls, struct sql_list values,
+                                   struct sql_list labels)
+{
+    struct sql_plan *expand = sql_plan_sets(b, input, calls);
+    if (expand == input || sql_failed(b->context) || !acts_after_sets(b, expand, values)) {
+        return sql_project(b, expand, values, labels);
+    }
+    struct sql_program *p = b->program;
+    struct sql_plan_call *end = sql_new(b->arena, 1, sizeof *end);
+    end->call = sql_call_new(p, &end_of_sets, SQL_BOOL, (struct sql_list){0});
+    end->results = sql_list_of(p, sql_column_new(p, end_of_sets.name, SQL_BOOL), NULL);
+    sql_list_add(b->arena, &expand->calls, end);
+    sql_list_extend(b->arena, &expand->columns, end->results);
+
+    struct sql_list marked = {0};
+    sql_list_extend(b->arena, &marked, values);
+    sql_list_extend(b->arena, &marked, end->results);
+    struct sql_result r = sql_project(b, expand, marked, labels);
+    struct sql_expr *is_result = sql_expr_new(p, SQL_EXPR_IS_NULL, SQL_BOOL,
+                                              sql_list_of(p, r.columns.items[values.count], NULL));
+    r.plan = sql_plan_filter(p, r.plan, sql_list_of(p, is_result, NULL));
+    r.columns.count = values.count;
+    return r;
+}
+
 static void mark_sets(struct sql_list expressions, bool *used)
 {
     for (uint32_t i = 0; i < expressions.count; i++) {

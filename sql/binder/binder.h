@@ -211,6 +211,10 @@ struct sql_expr *sql_bind_home_class(struct sql_binder *b, const struct sql_expr
 /* --- bind_sets.c --- */
 
 struct sql_plan *sql_plan_sets(struct sql_binder *b, struct sql_plan *input, struct sql_list calls);
+/* Plans those calls, and above them the select list. */
+struct sql_result sql_project_sets(struct sql_binder *b, struct sql_plan *input,
+                                   struct sql_list calls, struct sql_list values,
+                                   struct sql_list labels);
 /* Plans the calls that the keys of GROUP BY contain, and removes them from the list. */
 struct sql_plan *sql_plan_sets_of_keys(struct sql_binder *b, struct sql_plan *input,
                                        struct sql_list keys, struct sql_list *calls);

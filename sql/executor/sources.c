@@ -162,16 +162,25 @@ static size_t expand_rows(struct expand *x)
         g->values = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS * sizeof *g->values);
         g->nulls = sql_take(&op->scratch, SQL_LIMIT_BATCH_ROWS);
     }
+    uint32_t last = plan->calls.count - 1;
+    bool marks_ends = /* see binder/bind_sets.c */
+        sql_is_call(((const struct sql_plan_call *)plan->calls.items[last])->call, "end of sets");
+    uint32_t set_count = marks_ends ? last : last + 1;
     size_t count = 0;
     while (count < SQL_LIMIT_BATCH_ROWS && x->row < x->count && !sql_failed(op->run->context)) {
         bool any = false;
-        for (uint32_t i = 0; i < plan->calls.count; i++) {
+        for (uint32_t i = 0; i < set_count; i++) {
             any |= generate(x, &x->generators[i], count);
+        }
+        if (marks_ends) {
+            struct generator *end = &x->generators[last];
+            end->values[count] = any ? sql_integer(0) : sql_invoke(&end->invocation).value;
+            end->nulls[count] = any;
         }
         x->index = any ? x->index + 1 : 0;
         rows[count] = (uint32_t)x->row;
         numbers[count].integer = (int64_t)x->index;
-        count += any ? 1 : 0;
+        count += any || marks_ends ? 1 : 0;
         x->row += any ? 0 : 1;
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {

@@ -275,6 +275,122 @@ TEST(effects, distinct_on_keeps_all_rows_of_a_set_returning_function)
     expect_answers(answers, SQL_COUNT(answers));
 }
 
+TEST(effects, the_left_side_of_in_runs_again_for_each_item_with_columns)
+{
+    static const struct answer answers[] = {
+        {"SELECT nextval('s') IN (id, k) FROM t", "t\nt\nt\nt", 4},
+        {"SELECT nextval('s') IN (k, id, 7, 2) FROM t", "f\nf\nt\nf", 10},
+        {"SELECT nextval('s') IN (k, 3) FROM t", "f\nf\nf\nf", 8},
+        {"SELECT nextval('s') NOT IN (k, id + 1) FROM t", "f\nt\nt\nt", 8},
+        {"SELECT nextval('s') IN (2, 3, NULL) FROM t", "NULL\nt\nt\nNULL", 4},
+        {"SELECT id IN (nextval('s'), nextval('s') + k, 2) FROM t", "t\nt\nt\nt", 4},
+        {"SELECT id IN (nextval('s'), nextval('s')) FROM t", "t\nf\nf\nf", 8},
+        {"SELECT (SELECT nextval('s') IN (id, k)) FROM t", "t\nt\nt\nt", 4},
+        {"SELECT nextval('s') IN (min(id), max(id)) FROM t", "t", 1},
+        {"SELECT nextval('s') IN (k, '2', '9') FROM t", "f\nf\nf\nf", 8},
+    };
+    expect_answers(answers, SQL_COUNT(answers));
+}
+
+TEST(effects, a_subquery_that_is_compared_with_a_row_runs_once)
+{
+    static const struct answer answers[] = {
+        {"SELECT (1, 30) = (SELECT nextval('s'), k) FROM t", "t\nf\nf\nf", 4},
+        {"SELECT (id, k, 0) <> (SELECT nextval('s'), k, 0) FROM t", "f\nf\nf\nf", 4},
+        {"SELECT (id, 15) < (SELECT nextval('s'), k) FROM t", "t\nf\nt\nf", 4},
+        {"SELECT (id, 15) >= (SELECT nextval('s'), nullif(k, 20) WHERE id < 4) FROM t",
+         "f\nt\nNULL\nNULL", 3},
+        {"SELECT (id, 10) = (SELECT nextval('s'), nullif(k, 20) WHERE id < 4) FROM t",
+         "f\nt\nNULL\nNULL", 3},
+        {"SELECT (nextval('s'), nextval('s')) < (SELECT nextval('s'), k) FROM t", "f\nf\nf\nf", 8},
+        {"SELECT (id, '10') = (SELECT nextval('s') * 1.0, k) FROM t", "f\nt\nf\nt", 4},
+        {"SELECT (1, 2) = (SELECT nextval('s'), nextval('s')) FROM t", "t\nt\nt\nt", 2},
+        {"SELECT (k + 1, 2) = (SELECT 11, nextval('s') * 0 + count(t.id)) FROM t WHERE k = 10 "
+         "GROUP BY k + 1",
+         "t", 1},
+        {"SELECT (SELECT (t.id, g) = (SELECT nextval('s'), g) FROM generate_series(1, 1) g) FROM t",
+         "t\nt\nt\nt", 4},
+        {"SELECT (currval('s'), k) = (SELECT nextval('s'), k) FROM t", "t\nt\nt\nt", 4},
+        {"SELECT id FROM t WHERE (id, 10) = (SELECT nextval('s'), k)", "2\n4", 4},
+    };
+    expect_answers(answers, SQL_COUNT(answers));
+}
+
+TEST(effects, the_select_list_runs_once_more_after_the_results_of_a_set)
+{
+    static const struct answer answers[] = {
+        {"SELECT nextval('s'), generate_series(1, 2) FROM t",
+         "1|1\n2|2\n4|1\n5|2\n7|1\n8|2\n10|1\n11|2", 12},
+        {"SELECT generate_series(1, 2) + nextval('s') FROM t", "2\n4\n4\n6\n6\n8\n8\n10", 8},
+        {"SELECT nextval('s'), generate_series(1, id - 2) FROM t", "3|1\n5|1\n6|2", 7},
+        {"SELECT nextval('s'), generate_series(1, 2) FROM t LIMIT 3", "1|1\n2|2\n4|1", 4},
+        {"SELECT nextval('s'), generate_series(1, 2) + 1 FROM t",
+         "1|2\n2|3\n3|2\n4|3\n5|2\n6|3\n7|2\n8|3", 8},
+        {"SELECT nextval('s'), generate_series(1, 2), generate_series(1, 2) + 1 FROM t",
+         "1|1|2\n2|2|3\n3|1|2\n4|2|3\n5|1|2\n6|2|3\n7|1|2\n8|2|3", 8},
+        {"SELECT nextval('s'), unnest(ARRAY[7, 8]) FROM t",
+         "1|7\n2|8\n4|7\n5|8\n7|7\n8|8\n10|7\n11|8", 12},
+        {"SELECT nextval('s'), generate_series(1, 2)", "1|1\n2|2", 3},
+        {"SELECT nextval('s'), generate_series(1, generate_series(1, 2))", "1|1\n3|1\n4|2", 5},
+        {"SELECT nextval('s'), generate_series(1, 2) FROM t WHERE id < 3 ORDER BY 1 DESC",
+         "2|1\n2|2\n1|1\n1|2", 2},
+        {"SELECT nextval('s'), generate_series(1, 2), 'a' FROM t WHERE id < 3 ORDER BY k",
+         "1|1|a\n2|2|a\n4|1|a\n5|2|a", 6},
+        {"SELECT DISTINCT nextval('s') / 9, generate_series(1, 1) FROM t", "0|1", 8},
+        {"SELECT count(*) FROM (SELECT nextval('s'), generate_series(1, 700) FROM t) q", "2800",
+         2804},
+        {"SELECT * FROM (SELECT nextval('s'), generate_series(1, 2) g FROM t) q WHERE g = 2",
+         "2|2\n5|2\n8|2\n11|2", 12},
+        {"SELECT nextval('s'), generate_series(1, 1), '5' UNION ALL SELECT 0, 0, 0", "1|1|5\n0|0|0",
+         2},
+        {"SELECT nextval('s'), generate_series(1, 2) FROM t LIMIT 2", "1|1\n2|2", 2},
+    };
+    expect_answers(answers, SQL_COUNT(answers));
+}
+
+TEST(effects, a_window_function_evaluates_its_arguments_at_each_use)
+{
+    static const struct answer answers[] = {
+        {"SELECT lag(nextval('s')) OVER (ORDER BY id) FROM t", "NULL\n1\n2\n3", 3},
+        {"SELECT lead(nextval('s')) OVER (ORDER BY id) FROM t", "1\n2\n3\nNULL", 3},
+        {"SELECT lag(nextval('s'), 2, -nextval('s')) OVER (ORDER BY id) FROM t", "-1\n-2\n3\n4", 4},
+        {"SELECT lag(nextval('s') * 100 + id) OVER (PARTITION BY k ORDER BY id) FROM t",
+         "NULL\n102\nNULL\nNULL", 1},
+        {"SELECT lag(id, 1, nextval('s')::int) OVER (ORDER BY id) FROM t", "1\n1\n2\n3", 1},
+        {"SELECT lag(id, nextval('s')::int % 2) OVER (ORDER BY id) FROM t", "NULL\n2\n2\n4", 4},
+        {"SELECT first_value(nextval('s') * 100 + id) OVER (ORDER BY id) FROM t",
+         "101\n201\n301\n401", 4},
+        {"SELECT last_value(nextval('s')) OVER (ORDER BY k) FROM t", "1\n2\n3\n4", 4},
+        {"SELECT nth_value(nextval('s') * 100 + id, 2) OVER (ORDER BY id) FROM t",
+         "NULL\n102\n202\n302", 3},
+        {"SELECT ntile(nextval('s')::int + 1) OVER (ORDER BY id) FROM t", "1\n1\n2\n2", 1},
+        {"SELECT sum(nextval('s')) OVER (ORDER BY id) FROM t", "1\n3\n6\n10", 4},
+        {"SELECT sum(nextval('s')) OVER (ORDER BY id ROWS 1 PRECEDING) FROM t", "1\n3\n7\n11", 6},
+        {"SELECT sum(nextval('s')) FILTER (WHERE k = 10) OVER (ORDER BY id) FROM t",
+         "NULL\n1\n1\n3", 2},
+        {"SELECT lag(nextval('s')) OVER w, lead(nextval('s')) OVER w, nextval('s') FROM t WINDOW w "
+         "AS (ORDER BY id)",
+         "NULL|1|2\n3|4|5\n6|7|8\n9|NULL|10", 10},
+        {"SELECT lag(nextval('s')) OVER w, lag(nextval('s')) OVER w FROM t WINDOW w AS (ORDER BY "
+         "id)",
+         "NULL|NULL\n1|2\n3|4\n5|6", 6},
+        {"SELECT lead(nextval('s')) OVER (ORDER BY id) FROM t LIMIT 2", "1\n2", 2},
+        {"SELECT sum(nextval('s')) OVER (ORDER BY id) FROM t LIMIT 2", "1\n3", 2},
+        {"SELECT lead(nextval('s') || repeat('x', id)) OVER (ORDER BY id) FROM t",
+         "1xx\n2xxx\n3xxxx\nNULL", 3},
+        {"SELECT sum(id) FILTER (WHERE nextval('s') % 2 = 0) OVER (ORDER BY id ROWS 1 PRECEDING) "
+         "FROM t",
+         "NULL\n2\n3\n4", 6},
+        {"SELECT nextval('s'), max(currval('s') || '') OVER (ORDER BY id) FROM t WHERE "
+         "nextval('s') > 0 AND id = 1",
+         "2|1", 2},
+        {"SELECT count(*), sum(n) FROM (SELECT lead(nextval('s') + g, 2) OVER (PARTITION BY g / "
+         "700 ORDER BY g) n FROM generate_series(1, 1500) g) q",
+         "1500|2238310", 1494},
+    };
+    expect_answers(answers, SQL_COUNT(answers));
+}
+
 TEST(effects, a_lock_is_taken_for_the_returned_rows_only)
 {
     static const char *const cases[][2] = {

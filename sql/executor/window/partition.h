@@ -27,6 +27,7 @@ struct sql_window_progress {
     size_t group;           /* of the current row */
     size_t edges[2];        /* of the previous frame, in RANGE mode with an offset */
     struct sql_span summed; /* the rows that the aggregate's state contains */
+    int64_t tile_count;     /* of ntile(); 0: unknown */
     size_t known_before;    /* gap filling: 1 + the last row with a value; 0: none */
     size_t known_after;     /* the next such row, or the number of rows */
     size_t outside[2];      /* 1 + the row that has prev, and that has next; 0: none */
@@ -35,7 +36,10 @@ struct sql_window_progress {
 struct sql_window_call {
     const struct sql_plan_call *plan;
     struct sql_datum offsets[2];
-    /* The rows of the partition. 'filter' and 'bounds' are set if the plan has them. */
+    /* Its arguments and its filter have effects or see them, so they are evaluated at each use. */
+    bool is_lazy;
+    /* The rows of the partition. A lazy call has no 'args' and no 'filter'.
+     * 'filter' and 'bounds' are set if the plan has them. */
     struct sql_vector *args;
     struct sql_vector filter;
     struct sql_vector bounds[2];
@@ -54,6 +58,12 @@ static inline bool sql_window_passes_filter(const struct sql_window_call *w, siz
     return w->plan->filter == NULL ||
            (!sql_is_null(w->filter, row) && w->filter.values[row].integer != 0);
 }
+
+/* --- window.c --- */
+
+/* Evaluates an expression over the operator's input for one row. Only for a lazy call. */
+struct sql_vector sql_window_eval(const struct sql_partition *p, const struct sql_expr *e,
+                                  size_t row);
 
 /* --- window_frame.c --- */
 
@@ -74,6 +84,8 @@ struct sql_datum sql_window_fill(const struct sql_partition *p, struct sql_windo
 
 /* --- window_functions.c --- */
 
+/* Whether the call is one for gap filling. */
+bool sql_window_fills(const struct sql_plan_call *call);
 bool sql_window_needs_groups(const struct sql_plan_call *call);
 /* Stores the results of some rows, from index 'place' of the output on. */
 void sql_window_compute(const struct sql_partition *p, struct sql_window_call *w,

@@ -1,7 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The window operator. The rows of a partition must be adjacent in its input, and in the window's
- * order. It holds one partition and the rest of the batch in which that partition ends. */
+ * order. It holds one partition and the rest of the batch in which that partition ends.
+ *
+ * Arguments are evaluated once for each input row. PostgreSQL evaluates them whenever a function
+ * needs them, which shows if they have effects. Such a call is lazy: the operator stores its whole
+ * input, evaluates at each use, and outputs one row at a time. */
 #include "sql/executor/window/partition.h"
+#include "sql/planner/effects.h"
 
 struct window {
     struct sql_operator op;
@@ -11,6 +16,7 @@ struct window {
     size_t *output_columns; /* in 'rows', of each output column; SIZE_MAX for a result */
     size_t *key_columns;    /* the partition keys, then the order keys */
     size_t **call_columns;  /* for each call: the arguments, the filter, the two bounds */
+    size_t *input_columns;  /* of each column of the input; NULL: no call is lazy */
     struct sql_window_call *calls;
     bool needs_groups;
     bool input_ended;
@@ -36,18 +42,49 @@ static size_t store(struct window *w, struct sql_expr *e)
     return index;
 }
 
+static bool is_lazy(const struct sql_program *p, const struct sql_plan_call *call)
+{
+    unsigned traits = call->call->traits | (call->filter != NULL ? call->filter->traits : 0U);
+    return p->has_effects && !sql_window_fills(call) &&
+           (sql_acts_by_row(traits) || (traits & SQL_HAS_OBSERVER) != 0);
+}
+
+static void store_input(struct window *w)
+{
+    struct sql_list columns = w->op.plan->left->columns;
+    w->input_columns = sql_new(&w->op.arena, columns.count + 1, sizeof *w->input_columns);
+    for (uint32_t i = 0; i < columns.count; i++) {
+        w->input_columns[i] = store(w, columns.items[i]);
+    }
+}
+
+struct sql_vector sql_window_eval(const struct sql_partition *p, const struct sql_expr *e,
+                                  size_t row)
+{
+    struct window *w = (struct window *)p->op;
+    struct sql_list columns = w->op.plan->left->columns;
+    for (uint32_t i = 0; i < columns.count; i++) {
+        sql_emit_stored(&w->op, columns.items[i], &w->rows, w->input_columns[i], w->first + row);
+    }
+    return sql_eval(&w->op, e, sql_all_rows(1));
+}
+
 static void prepare_call(struct window *w, size_t index)
 {
     struct sql_operator *op = &w->op;
     struct sql_window_call *c = &w->calls[index];
     c->plan = op->plan->calls.items[index];
     c->state_arena.context = op->run->context;
+    c->is_lazy = is_lazy(op->run->program, c->plan);
+    if (c->is_lazy && w->input_columns == NULL) {
+        store_input(w);
+    }
     struct sql_list args = c->plan->call->args;
     size_t *columns = sql_take(&op->arena, (args.count + 3) * sizeof *columns);
     for (uint32_t i = 0; i < args.count; i++) {
-        columns[i] = store(w, args.items[i]);
+        columns[i] = store(w, c->is_lazy ? NULL : args.items[i]);
     }
-    columns[args.count] = store(w, c->plan->filter);
+    columns[args.count] = store(w, c->is_lazy ? NULL : c->plan->filter);
     columns[args.count + 1] = store(w, c->plan->bounds[0]);
     columns[args.count + 2] = store(w, c->plan->bounds[1]);
     w->call_columns[index] = columns;
@@ -239,13 +276,7 @@ static size_t window_next(struct sql_operator *op)
     if (rows_left(w) == 0 && !read_partition(w)) {
         return 0;
     }
-    for (uint32_t i = 0; i < plan->columns.count; i++) {
-        if (w->output_columns[i] != SIZE_MAX) {
-            sql_emit_stored(op, plan->columns.items[i], &w->rows, w->output_columns[i],
-                            w->position);
-        }
-    }
-    size_t size = sql_batch_size(w->rows.count - w->position);
+    size_t size = w->input_columns != NULL ? 1 : sql_batch_size(w->rows.count - w->position);
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         w->calls[i].values = sql_new(&op->scratch, size, sizeof(union sql_value));
         w->calls[i].nulls = sql_new(&op->scratch, size, 1);
@@ -259,6 +290,12 @@ static size_t window_next(struct sql_operator *op)
         }
         w->position += more;
         count += more;
+    }
+    for (uint32_t i = 0; i < plan->columns.count; i++) {
+        if (w->output_columns[i] != SIZE_MAX) {
+            sql_emit_stored(op, plan->columns.items[i], &w->rows, w->output_columns[i],
+                            w->position - count);
+        }
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         const struct sql_window_call *c = &w->calls[i];

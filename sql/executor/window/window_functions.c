@@ -16,6 +16,13 @@ static enum sql_window_function function_of(const struct sql_plan_call *call)
     return (enum sql_window_function)call->call->function->variant;
 }
 
+bool sql_window_fills(const struct sql_plan_call *call)
+{
+    enum sql_window_function f = function_of(call);
+    return call->call->function->aggregate == NULL &&
+           (f == SQL_WINDOW_PREVIOUS || f == SQL_WINDOW_NEXT || f == SQL_WINDOW_LINEAR);
+}
+
 bool sql_window_needs_groups(const struct sql_plan_call *call)
 {
     enum sql_window_function f = function_of(call);
@@ -29,6 +36,15 @@ bool sql_window_needs_groups(const struct sql_plan_call *call)
 static struct sql_datum integer_datum(size_t value)
 {
     return (struct sql_datum){.value = sql_integer((int64_t)value)};
+}
+
+static inline struct sql_datum argument(const struct sql_partition *p,
+                                        const struct sql_window_call *w, size_t index, size_t row)
+{
+    if (w->is_lazy) {
+        return sql_datum_at(sql_window_eval(p, w->plan->call->args.items[index], row), 0);
+    }
+    return sql_datum_at(w->args[index], row);
 }
 
 static struct sql_datum row_number(const struct sql_partition *p, struct sql_window_call *w,
@@ -56,7 +72,9 @@ static struct sql_datum rank(const struct sql_partition *p, struct sql_window_ca
 /* The first tiles have one row more than the others. */
 static struct sql_datum tile(const struct sql_partition *p, struct sql_window_call *w, size_t row)
 {
-    struct sql_datum tiles = sql_datum_at(w->args[0], 0);
+    struct sql_datum tiles = w->progress.tile_count > 0
+                                 ? (struct sql_datum){.value = sql_integer(w->progress.tile_count)}
+                                 : argument(p, w, 0, 0);
     if (tiles.null) {
         return null_datum;
     }
@@ -65,6 +83,7 @@ static struct sql_datum tile(const struct sql_partition *p, struct sql_window_ca
                  "argument of ntile must be greater than zero");
         return null_datum;
     }
+    w->progress.tile_count = tiles.value.integer;
     size_t size = p->count / (size_t)tiles.value.integer;
     size_t larger = p->count % (size_t)tiles.value.integer;
     return integer_datum(
@@ -75,15 +94,16 @@ static struct sql_datum shifted(const struct sql_partition *p, struct sql_window
                                 size_t row)
 {
     size_t count = w->invocation.call.count;
-    if (count > 1 && sql_is_null(w->args[1], row)) {
+    struct sql_datum distance = count > 1 ? argument(p, w, 1, row) : integer_datum(1);
+    if (distance.null) {
         return null_datum;
     }
-    int64_t offset = count > 1 ? w->args[1].values[row].integer : 1;
+    int64_t offset = distance.value.integer;
     int64_t at = (int64_t)row + (function_of(w->plan) == SQL_WINDOW_LAG ? -offset : offset);
     if (at >= 0 && at < (int64_t)p->count) {
-        return sql_datum_at(w->args[0], (size_t)at);
+        return argument(p, w, 0, (size_t)at);
     }
-    return count > 2 ? sql_datum_at(w->args[2], row) : null_datum;
+    return count > 2 ? argument(p, w, 2, row) : null_datum;
 }
 
 static struct sql_datum frame_value(const struct sql_partition *p, struct sql_window_call *w,
@@ -93,10 +113,9 @@ static struct sql_datum frame_value(const struct sql_partition *p, struct sql_wi
     size_t count = sql_frame_find(p, w, row, spans);
     enum sql_window_function f = function_of(w->plan);
     if (f == SQL_WINDOW_LAST_VALUE) {
-        return count > 0 ? sql_datum_at(w->args[0], spans[count - 1].end - 1) : null_datum;
+        return count > 0 ? argument(p, w, 0, spans[count - 1].end - 1) : null_datum;
     }
-    struct sql_datum n =
-        f == SQL_WINDOW_NTH_VALUE ? sql_datum_at(w->args[1], row) : integer_datum(1);
+    struct sql_datum n = f == SQL_WINDOW_NTH_VALUE ? argument(p, w, 1, row) : integer_datum(1);
     if (n.null) {
         return null_datum;
     }
@@ -108,7 +127,7 @@ static struct sql_datum frame_value(const struct sql_partition *p, struct sql_wi
     size_t skip = (size_t)n.value.integer - 1;
     for (size_t i = 0; i < count; i++) {
         if (skip < spans[i].end - spans[i].start) {
-            return sql_datum_at(w->args[0], spans[i].start + skip);
+            return argument(p, w, 0, spans[i].start + skip);
         }
         skip -= spans[i].end - spans[i].start;
     }
@@ -133,38 +152,62 @@ static void step_runs(struct sql_window_call *w, const struct sql_aggregate *met
     }
 }
 
-static void step_rows(struct sql_window_call *w, struct sql_span rows)
+static void step_lazily(const struct sql_partition *p, struct sql_window_call *w, size_t row)
+{
+    if (w->plan->filter != NULL) {
+        struct sql_datum passes = sql_datum_at(sql_window_eval(p, w->plan->filter, row), 0);
+        if (passes.null || passes.value.integer == 0) {
+            return;
+        }
+    }
+    struct sql_list args = w->plan->call->args;
+    struct sql_vector *values = sql_take(&p->op->scratch, args.count * sizeof *values);
+    for (uint32_t i = 0; i < args.count; i++) {
+        values[i] = sql_window_eval(p, args.items[i], row);
+    }
+    if (!sql_failed(p->op->run->context) && sql_invocation_load(&w->invocation, values, 0)) {
+        w->plan->call->function->aggregate->step(&w->invocation.call, w->state);
+    }
+}
+
+static void step_rows(const struct sql_partition *p, struct sql_window_call *w,
+                      struct sql_span rows)
 {
     const struct sql_function *f = w->plan->call->function;
     struct sql_call *call = &w->invocation.call;
     sql_charge(rows.end - rows.start);
     call->arena = &w->state_arena;
-    if (f->aggregate->step_many != NULL && call->count <= 1 && w->plan->filter == NULL) {
+    if (!w->is_lazy && f->aggregate->step_many != NULL && call->count <= 1 &&
+        w->plan->filter == NULL) {
         step_runs(w, f->aggregate, rows);
         return;
     }
     for (size_t row = rows.start; row < rows.end && !sql_failed(call->context); row++) {
-        if (sql_window_passes_filter(w, row) && sql_invocation_load(&w->invocation, w->args, row)) {
+        if (w->is_lazy) {
+            step_lazily(p, w, row);
+        } else if (sql_window_passes_filter(w, row) &&
+                   sql_invocation_load(&w->invocation, w->args, row)) {
             f->aggregate->step(call, w->state);
         }
     }
 }
 
 /* Makes the state that of the frame. False: it was that already. */
-static bool move_frame(struct sql_window_call *w, const struct sql_span *spans, size_t count)
+static bool move_frame(const struct sql_partition *p, struct sql_window_call *w,
+                       const struct sql_span *spans, size_t count)
 {
     struct sql_span *summed = &w->progress.summed;
     if (w->state != NULL && count == 1 && spans[0].start == summed->start &&
         spans[0].end >= summed->end) {
         struct sql_span more = {summed->end, spans[0].end};
-        step_rows(w, more);
+        step_rows(p, w, more);
         summed->end = more.end;
         return more.start < more.end;
     }
     sql_arena_reset(&w->state_arena);
     w->state = sql_new(&w->state_arena, 1, w->plan->call->function->aggregate->state_size);
     for (size_t i = 0; i < count; i++) {
-        step_rows(w, spans[i]);
+        step_rows(p, w, spans[i]);
     }
     *summed = count == 1 ? spans[0] : (struct sql_span){SIZE_MAX, SIZE_MAX};
     return true;
@@ -177,7 +220,7 @@ static void aggregate_frames(const struct sql_partition *p, struct sql_window_ca
     bool by_pointer = sql_type_storage(call->result_type) > SQL_AS_REAL;
     for (size_t row = rows.start; row < rows.end; row++, place++) {
         struct sql_span spans[3];
-        bool moved = move_frame(w, spans, sql_frame_find(p, w, row, spans));
+        bool moved = move_frame(p, w, spans, sql_frame_find(p, w, row, spans));
         if (sql_failed(call->context)) {
             return;
         }
