@@ -35,7 +35,8 @@ TEST(tier_survey, writes_can_use_the_space_of_the_moved_parts_when_tier_now_retu
     case_open(&t, 2);
     EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "0ms"));
     fake_disk_set_capacity(t.solo.disk, 64 * LIMIT_MIB);
-    case_add_part(&t);
+    EXPECT_OK(solo_write_series(&t.solo, 1, 40)); /* a part in each VGroup */
+    case_checkpoint(&t);
     solo_run(&t.solo, 1500);
     EXPECT_OK(solo_set(&t.solo, "ts.tier.cold_after", "1h"));
     EXPECT_OK(case_tier_now(&t, &ask));
