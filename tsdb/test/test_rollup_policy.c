@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_policy.h"
 
+#include "tsdb/test/fixture_steps.h"
 #include "tsdb/test/rollup_fixture.h"
 
 /* At the time 1300, the rows before 200 are older than the offset of d.fine. */
@@ -19,11 +20,68 @@ static enum err_code keep_up_to(struct fixture *f, int64_t last)
     return ask_view(f, "fine", ROLLUP_KEEP, 0, last);
 }
 
+static enum err_code commit_keep(struct fixture *f, int64_t last)
+{
+    struct buf change = {0};
+    struct buf body = {0};
+    struct buf steps = {0};
+    const struct table *source =
+        catalog_table_of_id(f->db->versions.current->catalog, state_of(f, FINE)->source_id);
+    put_change(&change, "fine", (struct rollup_change){.action = ROLLUP_KEEP, .last = last});
+    definition_step_put(&body, &(struct definition_step){.database = bytes_str(source->database),
+                                                         .table = bytes_str(source->name),
+                                                         .command = COMMAND_ROLLUP,
+                                                         .body = buf_bytes(&change)});
+    end_step(&steps, STEP_DEFINITION, &body);
+    buf_deinit(&change);
+    return commit_steps(f, &steps);
+}
+
 TEST(rollup_policy, cluster_version_3_refuses_the_offset_and_the_step)
 {
     struct fixture f = open_frozen();
     EXPECT_UINT(set_offset(&f), ERR_INVALID);
     EXPECT_UINT(keep_up_to(&f, 109), ERR_INVALID);
+    fixture_close(&f);
+}
+
+static enum err_code set_retention_start(struct fixture *f)
+{
+    struct buf steps = {0};
+    struct table *view = table_next_version(relation(f, FINE));
+    view->retention_ms = 70000;
+    view->retention_start_ms = 5000;
+    step_exchange(&steps, relation(f, FINE), view);
+    return commit_steps(f, &steps);
+}
+
+TEST(rollup_policy, cluster_version_3_refuses_a_retention_start_and_a_step_that_keeps)
+{
+    struct fixture f = open_frozen();
+    int64_t frozen = state_of(&f, FINE)->frozen;
+    EXPECT_UINT(set_retention_start(&f), ERR_INVALID);
+    EXPECT_UINT(commit_keep(&f, 199), ERR_INVALID);
+    EXPECT_INT(state_of(&f, FINE)->frozen, frozen);
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    EXPECT_OK(set_retention_start(&f));
+    EXPECT_OK(commit_keep(&f, 199));
+    EXPECT_INT(state_of(&f, FINE)->frozen, 200);
+    fixture_close(&f);
+}
+
+TEST(rollup_policy, a_checkpoint_has_the_offset_and_the_retention_start_of_one_view)
+{
+    struct fixture f = open_frozen();
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    EXPECT_OK(set_offset(&f));
+    EXPECT_OK(set_retention_start(&f));
+    EXPECT_OK(checkpoint(&f, NULL));
+    restart(&f);
+    const struct table *view = relation(&f, FINE);
+    EXPECT(view->declared.rollup.start_offset.is_set);
+    EXPECT_INT(view->declared.rollup.start_offset.micros, 1100000);
+    EXPECT_UINT(view->retention_start_ms, 5000);
+    EXPECT_UINT(view->store->retention_start_ms, 5000);
     fixture_close(&f);
 }
 
