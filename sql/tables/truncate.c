@@ -2,6 +2,7 @@
 /* TRUNCATE. */
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
+#include "sql/changes/rollups/bucket_changes.h"
 #include "sql/tables/table_changes.h"
 
 struct truncation {
@@ -128,6 +129,7 @@ static void run_truncate(struct sql_execution *x)
     }
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         const struct table *t = tables.items[i];
+        sql_report_truncated_buckets(x, t);
         if (t->declared.needs_sql) {
             truncate_declared(x, t, tables);
         } else {

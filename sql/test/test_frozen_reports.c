@@ -65,3 +65,67 @@ TEST(frozen_reports, a_row_is_reported_as_not_kept_only_if_the_view_does_not_cou
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+/* December is frozen before the 13th. */
+static struct session_client *open_half_frozen(struct session_fixture *f, const char *table,
+                                               const char *views)
+{
+    struct session_client *c = views_fixture_open(f, 3, table, views);
+    PREPARE(c, "SELECT add_retention_policy('r', interval '20 days')");
+    lead_and_expire(&f->node);
+    return c;
+}
+
+TEST(frozen_reports, a_statement_names_the_month_that_it_cuts_and_the_view_can_delete_it)
+{
+    /* The warning that names the month comes before the tag. */
+    static const char *const cases[][2] = {
+        {"TRUNCATE r", "WARNING 01000\nTRUNCATE TABLE" WARNED},
+        {"DELETE FROM r", "WARNING 01000\nDELETE 76" WARNED},
+        {"DELETE FROM r WHERE k = 'a'", "WARNING 01000\nDELETE 76" WARNED},
+        {"DELETE FROM r WHERE ts >= '2023-12-13' AND ts < '2024-01-01'",
+         "WARNING 01000\nDELETE 76"},
+    };
+    for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
+        struct session_fixture f;
+        struct session_client *c =
+            open_half_frozen(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE, MONTHS);
+        EXPECT_RUN(c, cases[i / 2][0], cases[i / 2][1]);
+        if (i / 2 == SQL_COUNT(cases) - 1) {
+            EXPECT_CONTAINS(c->message, "2023-12-01 00:00:00+00 of \"months\" is now incomplete");
+        }
+        EXPECT_RUN(c, "DELETE FROM months WHERE b = '2023-12-01'", "DELETE 1");
+        EXPECT_RUN(c, "SELECT max(b) FROM months", "2023-11-01 00:00:00+00");
+        session_fixture_close(&f);
+    }
+}
+
+TEST(frozen_reports, a_delete_that_leaves_a_month_exact_does_not_name_it)
+{
+    static const char *const cases[][2] = {
+        {"INSERT INTO r VALUES ('2023-12-20', 1, 'new')", "INSERT 0 1"},
+        {"DELETE FROM r WHERE k = 'new'", "DELETE 1"},
+        {"DELETE FROM r WHERE ts = '2023-12-13'", "DELETE 1"},
+        {"DELETE FROM r WHERE ts >= '2023-12-31'", "DELETE 4"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_half_frozen(&f, HYPERTABLE, MONTHS);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+TEST(frozen_reports, the_cut_month_of_a_stacked_view_is_removed_from_the_view_beneath_it)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        open_half_frozen(&f, HYPERTABLE,
+                         DAYS "; CREATE MATERIALIZED VIEW x AS SELECT time_bucket('1 month', b) b, "
+                              "sum(n) n FROM days GROUP BY 1");
+    PREPARE(c, "BEGIN; TRUNCATE r");
+    EXPECT_CONTAINS(c->message, "of \"x\" is now incomplete");
+    EXPECT_CONTAINS(c->message, "DELETE on \"days\"");
+    PREPARE(c, "COMMIT");
+    PREPARE(c, "DELETE FROM days WHERE b >= '2023-12-01'");
+    EXPECT_RUN(c, "SELECT max(b) FROM x", "2023-11-01 00:00:00+00");
+    session_fixture_close(&f);
+}

@@ -58,6 +58,23 @@ TEST(start_offset, a_purge_keeps_the_months_of_a_stacked_view_whose_source_follo
     session_fixture_close(&f);
 }
 
+TEST(start_offset, r14_a_purge_keeps_a_month_that_is_only_partly_older_than_the_offset)
+{
+    static const char *const cases[][2] = {
+        {POLICY("months", "interval '10 days'"), NOTICED "t"},
+        {"DELETE FROM r WHERE ts < '2023-12-05 09:00'", NOTICED "DELETE 630"},
+        {"DELETE FROM r WHERE ts < '2023-12-23'", NOTICED "DELETE 70"},
+        {"SELECT n FROM months WHERE b = '2023-12-01'", "124"},
+        {"BEGIN; DELETE FROM r WHERE ts < '2023-12-25'",
+         "BEGIN\n" NOTICED "WARNING 01000\nDELETE 8"},
+    };
+    struct session_fixture f;
+    struct session_client *c = views_fixture_open(&f, 4, HYPERTABLE, MONTHS);
+    EXPECT_CASES(c, cases);
+    EXPECT_CONTAINS(c->message, "2023-12-01 00:00:00+00 of \"months\" is now incomplete");
+    session_fixture_close(&f);
+}
+
 TEST(start_offset, the_view_follows_other_changes_of_old_buckets_with_a_warning)
 {
     static const char *const cases[][2] = {

@@ -54,6 +54,8 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
 const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
                                      size_t *place);
 bool sql_has_start_offset(const struct catalog *catalog, const struct table *t); /* one of them */
+/* Where the stored buckets end that are older than the offset. INT64_MIN: the view has none. */
+int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const struct table *view);
 /* Before a DELETE of all rows of a table up to the stored time 'last'. */
 void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t last);
 
@@ -64,8 +66,10 @@ struct sql_bucket_remains;
 /* For a DELETE on a table with views. */
 const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
                                                          const struct sql_condition_parts *parts);
-/* After it has run: warns if it has selected frozen buckets. */
+/* After it has run: warns if it has selected frozen buckets, and names those that it has cut. */
 void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r);
+/* Names the buckets that a TRUNCATE of the table cuts. */
+void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t);
 
 /* --- bucket_delete.c --- */
 

@@ -3,14 +3,17 @@
  * (docs/internals/safety-rules-rollups.md R14).
  *
  * A view keeps the whole buckets that are older than its offset, up to the bucket of the last
- * deleted row. The statement waits until they are stored. Its step freezes them even if one has
- * become dirty since, because the DELETE must not fail for a view. The commit then warns. */
+ * deleted row. If that is a month or a local day that is only partly older, it keeps the stored
+ * buckets that are older and lose rows, as expiry does. The statement waits until they are stored.
+ * Its step freezes them even if one has become dirty since, because the DELETE must not fail for a
+ * view. The commit then warns. */
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/transaction_state.h"
 #include "sql/functions/sql_cast.h"
 #include "tsdb/rollup/rollup_apply.h"
+#include "tsdb/rollup/rollup_state.h"
 
 const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
                                      size_t *place)
@@ -54,14 +57,26 @@ static int64_t offset_start(struct sql_execution *x, const struct table *t,
     return first < INT64_MAX ? (int64_t)first : INT64_MAX;
 }
 
+int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const struct table *view)
+{
+    const struct rollup_definition *d = &view->declared.rollup;
+    int64_t old = d->start_offset.is_set ? offset_start(x, t, &d->start_offset) : INT64_MIN;
+    int64_t stored = rollup_watermark_at(view, sql_now_ms(x->context));
+    return old < stored ? rollup_round_down(&(struct bucket_scale){d->width, d->origin}, old)
+                        : stored;
+}
+
 static int64_t kept_end(struct sql_execution *x, const struct table *t, const struct table *view,
                         int64_t last)
 {
+    const struct bucket_scale scale = {view->declared.rollup.width, view->declared.rollup.origin};
     struct view_buckets buckets = sql_view_buckets(x->arena, view);
-    int64_t old = offset_start(x, t, &view->declared.rollup.start_offset);
-    int64_t stored = rollup_watermark_at(view, sql_now_ms(x->context));
-    int64_t end = view_buckets_round_down(&buckets, old < stored ? old : stored);
-    return last < end ? view_buckets_round_up(&buckets, last + 1) : end;
+    int64_t end = sql_keepable_end(x, t, view);
+    if (last >= end) {
+        return end;
+    }
+    int64_t whole = view_buckets_round_up(&buckets, last + 1);
+    return whole <= end ? whole : rollup_round_up(&scale, last + 1);
 }
 
 void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t last)

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tells the user of a DELETE that frozen buckets of its series remain.
+/* Tells the user of a DELETE that frozen buckets of its series remain, and which buckets a DELETE
+ * or a TRUNCATE leaves incomplete.
  *
  * The rows of those buckets are gone, so the steps of the DELETE do not show that its conditions
  * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
  * tags of a series. The lower bounds of the time must hold at the end of the frozen buckets. The
  * conditions on tags must hold for a series, and the upper bounds at its oldest frozen bucket. */
+#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/transaction_state.h"
@@ -154,7 +156,8 @@ static bool find_oldest(const struct tsdb_view *v, const struct scan_request *re
 /* Tests the next series from *position on. In the test of the tags, the time of a row is its number,
  * so that the result tells which rows have passed. */
 static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
-                        const struct scan_request *frozen, size_t *position)
+                        const struct scan_request *frozen, const struct sql_query *of_times,
+                        size_t *position)
 {
     const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
     size_t count = view_series_count(x->view, t);
@@ -173,28 +176,145 @@ static bool test_series(struct sql_execution *x, const struct sql_bucket_remains
             oldest.count++;
         }
     }
-    return test_rows(x, t, r->ends, &oldest, NULL);
+    return of_times != NULL ? test_rows(x, t, of_times, &oldest, NULL) : oldest.count > 0;
+}
+
+static bool holds_at(struct sql_execution *x, const struct sql_bucket_remains *r,
+                     const struct sql_query *bounds, int64_t time)
+{
+    return test_rows(x, r->table, bounds, &(struct made_rows){1, {NULL}, {time}}, NULL);
+}
+
+/* 'of_times' tests the time of a series' oldest bucket. NULL: any time passes. */
+static bool selects_buckets(struct sql_execution *x, const struct sql_bucket_remains *r,
+                            const struct scan_request *frozen, const struct sql_query *of_times)
+{
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    bool found = false;
+    for (size_t position = 0;
+         !found && sql_continue(x->context) && position < view_series_count(x->view, t);) {
+        found = test_series(x, r, frozen, of_times, &position);
+    }
+    return found;
 }
 
 static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
                         const struct table *view)
 {
     int64_t end = sql_frozen_end(x->view, view);
-    if (end == INT64_MIN ||
-        !test_rows(x, r->table, r->starts, &(struct made_rows){1, {NULL}, {end - 1}}, NULL)) {
+    if (end == INT64_MIN || !holds_at(x, r, r->starts, end - 1)) {
         return false;
     }
     struct view_buckets buckets = sql_view_buckets(x->arena, view);
     const struct scan_request frozen = {.table = view->store,
                                         .from = view_buckets_round_up(&buckets, view->time_floor),
                                         .until = end - 1};
-    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    return frozen.from < end && selects_buckets(x, r, &frozen, r->ends);
+}
+
+/* --- buckets that are frozen only in part --- */
+
+/* Expiry freezes a month day by day. A stacked view has such a bucket too if the frozen buckets of
+ * a view beneath it end within one of its own. */
+struct cut_bucket {
+    const struct table *view;
+    const struct table *holder; /* the view that has the frozen part */
+    struct scan_request frozen; /* that part, in the holder's store */
+    int64_t last;               /* of the bucket */
+};
+
+/* 'purged': the table whose old buckets the statement keeps, or NULL. False: there is none. */
+static bool find_cut(struct sql_execution *x, const struct tsdb_view *v, const struct table *view,
+                     const struct table *purged, struct cut_bucket *out)
+{
+    const struct catalog *catalog = v->version->catalog;
+    int64_t end = INT64_MIN;
+    *out = (struct cut_bucket){.view = view};
+    for (const struct table *level = catalog_table_of_id(catalog, view->id);
+         level != NULL && table_is_rollup(level);
+         level = catalog_table_of_id(catalog, level->declared.rollup.parent_id)) {
+        int64_t frozen = sql_frozen_end(v, level);
+        int64_t kept = purged != NULL ? sql_keepable_end(x, purged, level) : INT64_MIN;
+        if (frozen > end || kept > end) {
+            end = frozen > kept ? frozen : kept;
+            out->holder = level;
+        }
+    }
+    if (out->holder == NULL || !sql_may_see(x->context->settings, view->database, view->name)) {
+        return false;
+    }
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    int64_t start = view_buckets_round_down(&buckets, end);
+    out->frozen =
+        (struct scan_request){.table = out->holder->store, .from = start, .until = end - 1};
+    out->last = view_buckets_round_up(&buckets, end) - 1;
+    return start < end && start >= view->time_floor && !sql_failed(x->context);
+}
+
+static void warn_of_cut(struct sql_execution *x, const struct cut_bucket *b, bool is_certain)
+{
+    sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                       "the bucket %s of \"%.63s\" %s incomplete: it keeps its frozen part before "
+                       "%s, and loses the deleted rows after that. To remove that part, use DELETE "
+                       "on \"%.63s\", or RECOMPUTE FROZEN if the bucket still has rows",
+                       sql_view_time_text(x->arena, b->view, b->frozen.from), b->view->name,
+                       is_certain ? "is now" : "may now be",
+                       sql_view_time_text(x->arena, b->view, b->frozen.until + 1), b->holder->name);
+}
+
+/* A DELETE cuts a bucket if its times reach across the end of the frozen part, or cover all that
+ * follows it. Any other leaves a bucket that counts exactly the rows that nobody has deleted. */
+static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains *r)
+{
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        struct cut_bucket b;
+        if (!find_cut(x, x->view, view, r->is_prefix ? r->table : NULL, &b)) {
+            continue;
+        }
+        int64_t live = b.frozen.until + 1;
+        if (holds_at(x, r, r->starts, live) && holds_at(x, r, r->ends, live) &&
+            (holds_at(x, r, r->starts, live - 1) || holds_at(x, r, r->ends, b.last)) &&
+            selects_buckets(x, r, &b.frozen, NULL)) {
+            warn_of_cut(x, &b, !r->has_others);
+        }
+    }
+}
+
+static bool has_frozen_part(const struct tsdb_view *v, const struct cut_bucket *b)
+{
     bool found = false;
-    for (size_t position = 0; frozen.from < end && !found && sql_continue(x->context) &&
-                              position < view_series_count(x->view, t);) {
-        found = test_series(x, r, &frozen, &position);
+    for (size_t i = 0; !found && i < view_series_count(v, b->frozen.table); i++) {
+        int64_t oldest = 0;
+        found = find_oldest(v, &b->frozen, series_set_at(b->frozen.table->series, i), &oldest);
     }
     return found;
+}
+
+void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t)
+{
+    const struct catalog *catalog = x->context->catalog;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (sql_failed(x->context) || sql_next_view_of(catalog, t, &(size_t){0}) == NULL) {
+        return;
+    }
+    if (x->backend->pin(x->backend->self, false, &v, &e) != ERR_OK) {
+        (void)sql_fail_with(x->context, &e);
+        return;
+    }
+    bool was_paused = sql_guard_pause(); /* nothing may leave while the view is pinned */
+    const struct table *view = NULL;
+    for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
+        struct cut_bucket b;
+        if (find_cut(x, v, view, NULL, &b) && has_frozen_part(v, &b)) {
+            warn_of_cut(x, &b, true);
+        }
+    }
+    sql_guard_resume(was_paused);
+    x->backend->unpin(x->backend->self, v);
 }
 
 void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r)
@@ -202,6 +322,9 @@ void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_
     /* Whether a condition on a value has selected the expired rows cannot be known. */
     if (r->has_others && x->row_count == 0) {
         return;
+    }
+    if (x->row_count > 0) {
+        report_cuts(x, r);
     }
     const struct table *view = NULL;
     for (size_t place = 0;
