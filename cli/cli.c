@@ -434,7 +434,13 @@ enum cli_exit cli_change(struct cli *cli, const char *path, struct buf *message,
     struct cursor c = cursor_of(buf_bytes(&reply));
     struct wire_field f;
     while (wire_next(&c, &f)) {
-        index = f.number == PB_CHANGE_RESPONSE_INDEX ? wire_uint(&c, &f) : index;
+        if (f.number == PB_CHANGE_RESPONSE_INDEX) {
+            index = wire_uint(&c, &f);
+        } else if (f.number == PB_CHANGE_RESPONSE_WARNING) {
+            struct bytes text = wire_bytes(&c, &f);
+            (void)fprintf(cli->err, "tidemark: warning: %.*s\n", (int)text.size,
+                          (const char *)text.data);
+        }
     }
     buf_deinit(&reply);
     buf_deinit(message);

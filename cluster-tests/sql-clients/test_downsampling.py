@@ -169,6 +169,31 @@ class BeforeExpiry(WithViews):
                    " FROM '-infinity' TO 'infinity'")
         self.expect_copy(self.database)
 
+    def test_a_longer_retention_through_grpc_deletes_the_rest_of_a_bucket_or_warns(self):
+        origin = self.query(f"SELECT {TODAY} - interval '9 days'")
+        for view, width in (("ended", "6 days"), ("running", "60 days")):
+            self.query(f"""CREATE MATERIALIZED VIEW {view} AS SELECT count(*) AS n,
+                time_bucket('{width}', ts, 'Asia/Tokyo', timestamptz '{origin}') AS b
+                FROM cpu GROUP BY 2""")
+        self.query("""CREATE MATERIALIZED VIEW above AS SELECT sum(n) AS n FROM ended
+                GROUP BY time_bucket('1 year', b, 'Asia/Tokyo');
+            REFRESH MATERIALIZED VIEW ended; REFRESH MATERIALIZED VIEW running;
+            REFRESH MATERIALIZED VIEW above; ALTER MATERIALIZED VIEW ended SET RETENTIONS 7d;
+            ALTER MATERIALIZED VIEW running SET RETENTIONS 7d; CHECKPOINT""")
+        self.cluster.wait("the expiry", lambda: "1|0" == self.query(
+            "SELECT (SELECT count(*) FROM ended), count(*) FROM running"))
+        whole = self.query("TABLE ended")
+        copy = self.restore_script(self.run_program("pg_dump", self.dsn).stdout)
+        both = "TABLE ended; TABLE above"
+        self.assertEqual(self.cluster.psql(both, self.node, copy), self.query(both))
+        alter = ("table", "alter", "--retention=0")
+        self.assertNotIn("warning", self.cluster.run(*alter, f"{self.database}.ended").stderr)
+        self.assertEqual(self.query("TABLE ended"), whole)
+        self.assertEqual(self.query("SELECT sum(n) FROM above"),
+                         self.query("SELECT count(*) FROM cpu"))
+        self.assertIn('warning: the oldest bucket of "running" is incomplete',
+                      self.cluster.run(*alter, f"{self.database}.running").stderr)
+
     def test_drop_chunks_keeps_the_buckets_of_dirty_and_stacked_views(self):
         self.query(REFRESH + "UPDATE cpu SET usage = 7 WHERE host = 'b'")
         self.buckets = self.query(BUCKETS)

@@ -220,7 +220,9 @@ static void on_drop_table(struct grpc_call *grpc, struct bytes message, void *co
 
 static void on_alter_table(struct grpc_call *grpc, struct bytes message, void *context)
 {
-    change(grpc, message, context, COMMAND_ALTER_TABLE);
+    if (service_is_ready(context, grpc) && !service_take_view_retention(context, grpc, message)) {
+        change(grpc, message, context, COMMAND_ALTER_TABLE);
+    }
 }
 
 /* All membership requests number their fields as AddNodeRequest does. */

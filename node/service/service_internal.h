@@ -7,6 +7,7 @@
  *   service_data.c         OpenSession, Write, Delete, SetTags
  *   service_scan.c         Scan, StateHash
  *   service_admin.c        settings, catalog, members, checkpoints
+ *   views/                 AlterTable for the retention of a materialized view
  *   service_backup.c       sending a checkpoint to a backup
  *   changes/               replication slots and the change stream
  *   service_upgrade.c      the cluster version
@@ -164,6 +165,8 @@ size_t service_upgrade_add(struct service *s, struct grpc_method *methods);
 size_t service_acknowledge_add(struct service *s, struct grpc_method *methods);
 size_t service_users_add(struct service *s, struct grpc_method *methods);
 size_t service_status_add(struct service *s, struct grpc_method *methods);
+/* False: the AlterTableRequest sets no retention of a view, and the call is left to the caller. */
+bool service_take_view_retention(struct service *s, struct grpc_call *grpc, struct bytes message);
 /* Calls that would never end by themselves. */
 void service_end_watches(struct service *s);
 

@@ -6,8 +6,8 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/rollups/rollups.h"
-#include "sql/tables/sql_dependents.h"
 #include "tsdb/rollup/rollup_export.h"
+#include "tsdb/rollup/rollup_state.h"
 
 static void close_export(void *export)
 {
@@ -40,15 +40,25 @@ static const struct table *find_view(struct sql_call *call)
                                                                                      : NULL;
 }
 
-/* The rest of a bucket whose start has expired is left out, unless a stacked view still needs it. */
+/* The rest of a bucket whose start has expired is left out. The import freezes that time, so that
+ * it does not compute the rest again, and the stacked views bring their own buckets of it. That is
+ * impossible while one of those can still take rows. INT64_MIN: nothing is left out. */
 static int64_t first_exported(struct sql_arena *a, const struct table *view)
 {
-    if (view->time_floor == INT64_MIN ||
-        sql_dependent_rollup(a->context->catalog, view, NULL) != NULL) {
+    if (view->time_floor == INT64_MIN) {
         return INT64_MIN;
     }
     struct view_buckets buckets = sql_view_buckets(a, view);
-    return view_buckets_round_up(&buckets, view->time_floor);
+    int64_t first = view_buckets_round_up(&buckets, view->time_floor);
+    struct sql_list views = rollup_with_readers(a, view);
+    for (uint32_t i = 1; i < views.count; i++) {
+        const struct table *reader = views.items[i];
+        const struct rollup_state *s = rollups_find(a->context->view->version->rollups, reader->id);
+        if (s == NULL || s->watermark < first) {
+            return INT64_MIN;
+        }
+    }
+    return first;
 }
 
 static bool begin_export(struct sql_call *call)
@@ -58,8 +68,10 @@ static bool begin_export(struct sql_call *call)
         return false;
     }
     int64_t first = first_exported(call->arena, view);
+    const struct table *source = rollup_source_of(call->context->catalog, view);
+    int64_t frozen = table_is_rollup(source) ? first_exported(call->arena, source) : INT64_MIN;
     end_export(call->site);
-    call->site->cache = rollup_export_open(call->context->view, view, first);
+    call->site->cache = rollup_export_open(call->context->view, view, first, frozen);
     call->site->release = close_export;
     return true;
 }

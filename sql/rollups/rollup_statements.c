@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CREATE and ALTER MATERIALIZED VIEW. */
 #include "sql/hypertables/retention_start.h"
+#include "sql/rollups/rollup_drop.h"
 #include "sql/rollups/rollups.h"
 #include "tsdb/catalog/series.h"
 
@@ -122,9 +123,7 @@ void put_view_retention(struct table_draft *d)
 {
     struct sql_execution *x = d->x;
     const struct table *view = d->before;
-    uint64_t retention_ms = d->table->retention_ms;
-    bool loses_floor =
-        view->time_floor > INT64_MIN && (retention_ms == 0 || retention_ms > view->retention_ms);
+    bool loses_floor = rollup_loses_floor(view, d->table->retention_ms);
     if (loses_floor) {
         rollup_drop_expired_rest(x, view);
     }
@@ -225,6 +224,9 @@ static void run_create(struct sql_execution *x)
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
     draft_set_start_offset(&d, v->options.start_offset);
+    if (!sql_failed(c)) {
+        rollup_drop_rest_of_source(x, source, v->name.name);
+    }
     if (!sql_failed(c) && table_draft_put(&d) != NULL) {
         warn_of_short_retention(x, d.table);
         notify_of_options(x, &v->options);

@@ -38,6 +38,11 @@ bool rollup_drop_buckets(struct sql_execution *x, const struct table *view, int6
 /* Before the view loses its floor, which hides what is left of a bucket whose start has expired.
  * Adds the steps that delete that rest, or warns if it cannot be frozen. */
 void rollup_drop_expired_rest(struct sql_execution *x, const struct table *view);
+/* The same before the view 'name' is created on a table or a view. It would count that rest. */
+void rollup_drop_rest_of_source(struct sql_execution *x, const struct table *source,
+                                const char *name);
+/* The view, and then the materialized views whose query names it. */
+struct sql_list rollup_with_readers(struct sql_arena *a, const struct table *view);
 
 /* --- rollup_policy_calls.c --- */
 

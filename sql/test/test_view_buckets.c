@@ -2,6 +2,7 @@
 /* A bucket that a view shows is whole or gone. All of it holds at cluster version 3. */
 #include "sql/planner/view_buckets.h"
 
+#include "sql/test/transfer_fixture.h"
 #include "sql/test/views_fixture.h"
 
 #define OLDEST(view) "SELECT b, n FROM " view " ORDER BY b LIMIT 1"
@@ -49,6 +50,64 @@ TEST(view_buckets, a_stacked_view_keeps_all_days_of_an_expired_month)
     session_fixture_close(&f);
 }
 
+TEST(view_buckets, stay_away_when_the_retention_shrinks_and_grows_in_turn)
+{
+    static const char *const cases[][2] = {
+        {"110d", "2023-10-01 00:00:00+00|124"}, {"170d", "2023-10-01 00:00:00+00|124"},
+        {"80d", "2023-11-01 00:00:00+00|120"},  {"85d", "2023-11-01 00:00:00+00|120"},
+        {"50d", "2023-12-01 00:00:00+00|124"},  {"0", "2023-12-01 00:00:00+00|124"},
+    };
+    struct session_fixture f;
+    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, MONTHS);
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        char text[80];
+        (void)snprintf(text, sizeof text, "ALTER MATERIALIZED VIEW months SET RETENTIONS %s",
+                       cases[i][0]);
+        PREPARE(c, text);
+        lead_and_expire(&f.node);
+        EXPECT_RUN(c, OLDEST("months"), cases[i][1]);
+    }
+    session_fixture_close(&f);
+}
+
+TEST(view_buckets, a_view_that_is_stacked_later_equals_its_query)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 3, HYPERTABLE, MONTHS STACKED("early", "'1 year', b", "months"));
+    PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
+    lead_and_expire(&f.node);
+    PREPARE(c, STACKED("late", "'1 year', b", "months"));
+    for (int i = 0; i < 2; i++) {
+        EXPECT_RUN(c, "SELECT sum(n) FROM months; SELECT n FROM late; SELECT n FROM early",
+                   "368\n368\n736");
+        lead(&f.node);
+    }
+    session_fixture_close(&f);
+}
+
+TEST(view_buckets, an_import_does_not_show_the_rest_of_an_expired_bucket)
+{
+    for (int stacks = 0; stacks < 2; stacks++) {
+        struct transfer_fixture f;
+        struct session_client *c = transfer_fixture_open(&f, 3);
+        PREPARE(c, HYPERTABLE "; " HALF_YEAR);
+        PREPARE(c, stacks ? MONTHS STACKED("years", "'1 year', b", "months") : MONTHS);
+        PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
+        lead_and_expire(&f.session.node);
+        PREPARE(c, "EXPORT INTO CSV " URL("x") " FROM DATABASE d");
+        PREPARE(c, "DROP DATABASE d CASCADE");
+        PREPARE(c, "IMPORT DATABASE CSV DATA (" URL("x") ")");
+        PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 0");
+        lead(&f.session.node);
+        EXPECT_RUN(c, OLDEST("months"), "2023-10-01 00:00:00+00|124");
+        if (stacks) {
+            EXPECT_RUN(c, "SELECT n FROM years", "736");
+        }
+        transfer_fixture_close(&f);
+    }
+}
+
 TEST(view_buckets, a_cut_bucket_that_has_not_ended_returns_with_a_warning)
 {
     struct session_fixture f;
@@ -57,6 +116,8 @@ TEST(view_buckets, a_cut_bucket_that_has_not_ended_returns_with_a_warning)
     PREPARE(c, "ALTER MATERIALIZED VIEW x SET RETENTIONS 110d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "TABLE x", "");
+    EXPECT_CONTAINS(session_run(c, STACKED("y", "'2 years', b, timestamptz '2000-07-01Z'", "x")),
+                    "WARNING 01000");
     EXPECT_RUN(c, "ALTER MATERIALIZED VIEW x SET RETENTIONS 0",
                "WARNING 01000\nNOTICE 00000\nALTER MATERIALIZED VIEW");
     session_fixture_close(&f);

@@ -45,7 +45,7 @@ static uint64_t hash_definition(const struct rollup_definition *d)
 /* --- writing --- */
 
 struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
-                                         int64_t first)
+                                         int64_t first, int64_t frozen)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
     struct rollup_export *x = mem_zalloc(sizeof *x);
@@ -53,7 +53,10 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
     x->view = view;
     x->first = first;
     x->source = catalog_table_of_id(v->version->catalog, view->declared.rollup.source_id);
-    x->frozen = s != NULL ? s->frozen : INT64_MIN;
+    x->frozen = first > frozen ? first : frozen;
+    if (s != NULL && s->frozen > x->frozen) {
+        x->frozen = s->frozen;
+    }
     x->compute = rollup_compute_open(v, view, view->id);
     x->reached = INT64_MAX;
     return x;

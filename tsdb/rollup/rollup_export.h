@@ -16,9 +16,9 @@
 struct rollup_export;
 
 /* The tsdb view must outlive it. 'view' belongs to its catalog. The buckets before 'first' are
- * left out. */
+ * left out. A load freezes at least the times before 'first' and before 'frozen'. */
 struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct table *view,
-                                         int64_t first);
+                                         int64_t first, int64_t frozen);
 void rollup_export_close(struct rollup_export *x); /* NULL is fine */
 
 /* The next record, which is valid until the next call. It is empty at the end, and while the search
