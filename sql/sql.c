@@ -112,22 +112,57 @@ static struct sql_result bind_statement(struct sql_binder *b, const struct sql_s
     return result;
 }
 
-static const struct sql_query *bind_query(struct sql_arena *a,
-                                          const struct sql_statement *statement,
-                                          const struct sql_bind_options *options)
+/* Starts the binder anew, with a new program. Returns whether the query rounds its times. */
+static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *statement,
+                          const struct sql_bind_options *options, struct sql_rules rules)
 {
     static const struct sql_bind_options defaults = {0};
-    static const struct sql_column plan_column = {"QUERY PLAN", SQL_TEXT, -1};
+    struct sql_arena *a = b->arena;
     struct sql_program *p = sql_take(a, sizeof *p);
     *p = (struct sql_program){
         .arena = a, .explain = statement->explain, .analyze = statement->analyze};
     p->may_define = options != NULL && options->may_define;
-    struct sql_binder b = {
-        .context = a->context, .arena = a, .program = p, .top = statement->select};
-    struct sql_result result = bind_statement(&b, statement, options != NULL ? options : &defaults);
-    bool rounds_times = sql_round_time_literals(&b);
+    *b = (struct sql_binder){
+        .context = a->context, .arena = a, .program = p, .top = statement->select, .rules = rules};
+    struct sql_result result = bind_statement(b, statement, options != NULL ? options : &defaults);
     p->root = result.plan;
     p->outputs = result.columns;
+    return sql_round_time_literals(b);
+}
+
+/* Release 0.3.0 filled the gaps of dates with timestamps. A query that is valid only so gets them. */
+static bool needs_timestamps(const struct sql_binder *b)
+{
+    const char *state = b->context->error.state;
+    return b->has_date_gaps &&
+           (sql_failed(b->context) ? sqlstate_is(state, SQLSTATE_CLASS_SYNTAX_OR_ACCESS_RULE) ||
+                                         sqlstate_is(state, SQLSTATE_CLASS_DATA_EXCEPTION)
+                                   : b->needs_time_of_gaps);
+}
+
+static const struct sql_query *bind_query(struct sql_arena *a,
+                                          const struct sql_statement *statement,
+                                          const struct sql_bind_options *options)
+{
+    static const struct sql_column plan_column = {"QUERY PLAN", SQL_TEXT, -1};
+    struct sql_context *c = a->context;
+    struct sql_binder b = {.arena = a};
+    struct sql_rules rules = {0};
+    bool rounds_times = bind_by_rules(&b, statement, options, rules);
+    if (needs_timestamps(&b)) {
+        struct sql_error first = c->error;
+        c->error = (struct sql_error){0};
+        rules.fills_timestamps = true;
+        rounds_times = bind_by_rules(&b, statement, options, rules);
+        if (sql_failed(c) && first.state[0] != 0) {
+            c->error = first;
+        }
+    }
+    if (rounds_times && b.has_casts_to_round && !sql_failed(c)) {
+        rules.rounds_casts = true;
+        rounds_times = bind_by_rules(&b, statement, options, rules);
+    }
+    struct sql_program *p = b.program;
     const struct sql_origin *origins = p->explain ? NULL : sql_origins_find(p);
     sql_optimize(p);
     sql_plan_check(p, b.parameters, b.parameter_count);

@@ -136,7 +136,7 @@ static struct sql_expr *bind_cast(struct sql_binder *b, struct sql_scope *scope,
         e = sql_call_new(b->program, &sql_cast_function, type.type,
                          sql_list_of(b->program, e, NULL));
         e->modifier = type.modifier;
-        sql_note_time_digits(b, sql_has_time_of_day(type.type) ? type.modifier : 0);
+        sql_note_time_digits(b, sql_has_seconds(type.type) ? type.modifier : 0);
     } else if (e->kind == SQL_EXPR_COLUMN && e->modifier >= 0) {
         e = sql_relabel(b, e, type.type);
     }

@@ -434,6 +434,7 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
         source = source_of(b, bind_table(b, around.outer, from), from->table.name);
     } else if (from->kind == SQL_FROM_SUPPLIED) {
         source = source_of(b, bind_supplied(b, from->supplied), from->table.name);
+        b->has_nanoseconds |= from->table.name == NULL; /* checks and defaults keep their digits */
     } else if (from->kind == SQL_FROM_FUNCTION) {
         source = source_of(b, bind_functions(b, around.lateral, from),
                            sql_column_label(from->function->args.items[0]));

@@ -99,7 +99,9 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     if (is_timestamp(type)) {
         args[WIDTH] = sql_require(b, args[WIDTH], SQL_INTERVAL, clause);
     }
-    if (type == SQL_DATE && !(gaps->bounded_by_where && fits_dates(args))) {
+    /* Release 0.3.0 gave a timestamp. Nothing tells its views, stored or dumped, from newer ones. */
+    bool keeps_timestamp = b->rules.fills_timestamps || b->view_count > 0;
+    if (type == SQL_DATE && (keeps_timestamp || !gaps->bounded_by_where || !fits_dates(args))) {
         type = SQL_TIMESTAMP;
     }
     if (!is_timestamp(type) && (type < SQL_INT2 || type > SQL_INT8)) {
@@ -124,6 +126,7 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     }
     struct sql_expr *bucket = sql_call_new(b->program, &sql_gap_date_function, SQL_DATE, list);
     bucket->position = position;
+    b->has_date_gaps = true;
     return bucket;
 }
 

@@ -5,16 +5,20 @@
  * A query that has nothing to do with nanoseconds does the same with its literals and parameters,
  * so that it finds a time under the text that stored it. Only the whole query shows whether that is
  * so. The binder therefore collects the literals, and rounds them before the optimizer sees them.
+ * That is too late for a literal that was converted further, and misses a text that is converted
+ * while the query runs. A query with one of those is bound again, and then rounds in each cast.
+ * Checks, defaults and materialized views keep their digits, because stored rows rely on them.
  *
  * With a zone, the origin and the offset of time_bucket() take their defaults if they are null. */
 #include "sql/binder/binder.h"
+#include "sql/functions/time/sql_time_unit.h"
 
-enum { MICROSECOND_DIGITS = 6 };
+enum { MICROSECOND = 1000, MICROSECOND_DIGITS = 6 };
 
-bool sql_has_time_of_day(enum sql_type type)
+bool sql_has_seconds(enum sql_type type)
 {
     enum sql_type item = type >= SQL_ARRAY ? sql_type_element(type) : type;
-    return item >= SQL_TIMESTAMP && item <= SQL_TIME;
+    return item >= SQL_TIMESTAMP && item <= SQL_INTERVAL;
 }
 
 void sql_note_time_digits(struct sql_binder *b, int32_t digits)
@@ -22,10 +26,74 @@ void sql_note_time_digits(struct sql_binder *b, int32_t digits)
     b->has_nanoseconds |= digits > MICROSECOND_DIGITS;
 }
 
+/* An interval below a microsecond stays, because zero is no valid width or step. */
+static bool may_have_extra_digits(enum sql_type type, struct sql_datum datum)
+{
+    if (datum.null || !sql_has_seconds(type)) {
+        return false;
+    }
+    if (type == SQL_INTERVAL) {
+        sql_wide nanos = sql_interval_nanos(datum.value.interval);
+        return nanos % MICROSECOND != 0 &&
+               (nanos / MICROSECOND != 0 || datum.value.interval->days != 0 ||
+                datum.value.interval->months != 0);
+    }
+    return type >= SQL_ARRAY || (sql_time_is_finite(datum.value.integer) &&
+                                 sql_time_nanos(datum.value.integer) % MICROSECOND != 0);
+}
+
 void sql_round_to_microseconds(struct sql_arena *a, enum sql_type type, struct sql_datum *datum)
 {
-    if (!datum->null && sql_has_time_of_day(type)) {
+    if (may_have_extra_digits(type, *datum)) {
         (void)sql_apply_modifier(a, type, MICROSECOND_DIGITS, &datum->value);
+    }
+}
+
+static bool cast_and_round(struct sql_call *call)
+{
+    struct sql_datum datum = {.value = call->args[0]};
+    if (sql_cast(call->arena, call->types[0], call->result_type, &datum.value)) {
+        sql_round_to_microseconds(call->arena, call->result_type, &datum);
+    }
+    call->result = datum.value;
+    return !sql_failed(call->context);
+}
+
+/* As in '1500 ns', which PostgreSQL does not read. */
+static bool names_nanoseconds(const struct sql_expr *source, const struct sql_expr *result)
+{
+    if (source->type != SQL_UNKNOWN || result->type != SQL_INTERVAL ||
+        !may_have_extra_digits(result->type, result->constant)) {
+        return false;
+    }
+    struct bytes text = *source->constant.value.text;
+    return memchr(text.data, '.', text.size) == NULL;
+}
+
+void sql_adjust_time_cast(struct sql_binder *b, const struct sql_expr *source,
+                          struct sql_expr *result)
+{
+    static const struct sql_function rounding_cast = {
+        "cast", SQL_ANY, {SQL_ANY}, .call = cast_and_round};
+    /* The text of a view does not show whether its author wrote an interval in nanoseconds. */
+    if (b->home != NULL && (table_is_rollup(b->home) || result->type == SQL_INTERVAL)) {
+        return;
+    }
+    if (result->kind == SQL_EXPR_CONSTANT) {
+        b->has_casts_to_round |= may_have_extra_digits(source->type, source->constant);
+        b->has_nanoseconds |= names_nanoseconds(source, result);
+        if (b->rules.rounds_casts) {
+            sql_round_to_microseconds(b->arena, result->type, &result->constant);
+        } else if (may_have_extra_digits(result->type, result->constant)) {
+            sql_list_add(b->arena, &b->times, result);
+        }
+    } else if (sql_has_seconds(result->type) &&
+               sql_type_category(source->type >= SQL_ARRAY ? sql_type_element(source->type)
+                                                           : source->type) == 'S') {
+        b->has_casts_to_round = true;
+        if (b->rules.rounds_casts) {
+            result->function = &rounding_cast;
+        }
     }
 }
 
@@ -39,7 +107,7 @@ bool sql_round_time_literals(struct sql_binder *b)
     }
     for (size_t i = 0; i < b->target_count; i++) {
         const struct sql_column *target = &b->targets[i];
-        b->has_nanoseconds |= sql_has_time_of_day(target->type) &&
+        b->has_nanoseconds |= sql_has_seconds(target->type) &&
                               (target->modifier < 0 || target->modifier > MICROSECOND_DIGITS);
     }
     if (b->has_nanoseconds || b->program->defines) {
@@ -63,10 +131,22 @@ static struct sql_expr *or_default(struct sql_binder *b, struct sql_expr *e, uni
                         sql_list_of(b->program, e, fallback));
 }
 
+/* Such a call fails only when it runs. */
+static bool may_extract_time_of_date(const struct sql_expr *call)
+{
+    if (!sql_is_call(call, "extract") || sql_expr_at(call->args, 1)->type != SQL_DATE) {
+        return false;
+    }
+    const struct sql_expr *unit = call->args.items[0];
+    return unit->kind != SQL_EXPR_CONSTANT ||
+           (!unit->constant.null && sql_time_unit_of(*unit->constant.value.text) < SQL_UNIT_DAY);
+}
+
 void sql_adjust_time_call(struct sql_binder *b, struct sql_expr **call)
 {
     enum { ORIGIN = 3, OFFSET, ARGUMENTS };
     b->has_nanoseconds |= sql_is_call(*call, "epoch_ns");
+    b->needs_time_of_gaps |= may_extract_time_of_date(*call);
     if (!sql_is_call(*call, "time_bucket") || (*call)->args.count != ARGUMENTS) {
         return;
     }

@@ -85,7 +85,10 @@ static struct sql_expr *convert(struct sql_binder *b, struct sql_expr *e, enum s
     }
     /* A conversion of a literal is done now, so that a bad one is reported with its position. */
     if (e->kind != SQL_EXPR_CONSTANT) {
-        return sql_call_new(b->program, &sql_cast_function, type, sql_list_of(b->program, e, NULL));
+        struct sql_expr *call =
+            sql_call_new(b->program, &sql_cast_function, type, sql_list_of(b->program, e, NULL));
+        sql_adjust_time_cast(b, e, call);
+        return call;
     }
     if (b->home != NULL && type == SQL_REGCLASS && e->type == SQL_UNKNOWN && !e->constant.null) {
         return sql_bind_home_class(b, e);
@@ -98,9 +101,7 @@ static struct sql_expr *convert(struct sql_binder *b, struct sql_expr *e, enum s
     if (b->literals != NULL && e->type == SQL_UNKNOWN && !converted->constant.null) {
         sql_list_add(b->arena, b->literals, converted);
     }
-    if (sql_has_time_of_day(type)) {
-        sql_list_add(b->arena, &b->times, converted);
-    }
+    sql_adjust_time_cast(b, e, converted);
     return converted;
 }
 

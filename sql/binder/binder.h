@@ -67,6 +67,12 @@ struct sql_scope {
     struct sql_block *block;
 };
 
+/* Choices that only a whole statement can settle. The first binding finds them out for a second. */
+struct sql_rules {
+    bool fills_timestamps; /* time_bucket_gapfill() of a date gives a timestamp */
+    bool rounds_casts;     /* a time is rounded to microseconds as soon as it is read from a text */
+};
+
 struct sql_binder {
     struct sql_context *context;
     struct sql_arena *arena;
@@ -86,8 +92,12 @@ struct sql_binder {
     uint32_t repeat_level;     /* enclosing parts that may run once for each row of something */
     uint32_t volatile_count;   /* calls of volatile functions so far */
     uint32_t with_depth;       /* the greatest depth of the queries of WITH read so far */
-    struct sql_list times;     /* the constants that have a time of day; see bind_times.c */
+    struct sql_list times;     /* the constants that have seconds; see bind_times.c */
     bool has_nanoseconds;      /* something in the query needs all their digits */
+    bool has_casts_to_round;   /* rounding those constants afterwards is not enough */
+    bool has_date_gaps;        /* a call of time_bucket_gapfill() gives a date */
+    bool needs_time_of_gaps;   /* the query may ask such a date for its time of day */
+    struct sql_rules rules;
 };
 
 /* A bound query. The names of its columns are in their struct sql_column_info. */
@@ -129,12 +139,15 @@ enum sql_type sql_unify(struct sql_binder *b, struct sql_list list, const char *
 
 /* --- bind_times.c --- */
 
-bool sql_has_time_of_day(enum sql_type type); /* or is an array of such a type */
+bool sql_has_seconds(enum sql_type type); /* a timestamp, a time, an interval or an array of them */
 /* The query has a table or a cast with that precision. */
 void sql_note_time_digits(struct sql_binder *b, int32_t digits);
 /* After the whole query is bound. True: it has no nanoseconds, so its parameters are rounded too. */
 bool sql_round_time_literals(struct sql_binder *b);
 void sql_round_to_microseconds(struct sql_arena *a, enum sql_type type, struct sql_datum *datum);
+/* For each conversion. The result is a constant or a call that nothing else refers to yet. */
+void sql_adjust_time_cast(struct sql_binder *b, const struct sql_expr *source,
+                          struct sql_expr *result);
 /* For each call that has been resolved. */
 void sql_adjust_time_call(struct sql_binder *b, struct sql_expr **call);
 

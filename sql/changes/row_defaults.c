@@ -89,6 +89,7 @@ const struct sql_query *sql_bind_stored(struct sql_arena *a, struct sql_list val
     struct sql_statement *statement = sql_new(a, 1, sizeof *statement);
     statement->select = sql_select_of(a, values);
     statement->select->from = sql_make_supplied(a, table, NULL);
+    statement->select->from->table.name = NULL; /* marks the expressions as stored ones */
     const struct sql_bind_options options = {.targets = targets,
                                              .target_count = targets != NULL ? values.count : 0};
     const struct sql_query *bound =

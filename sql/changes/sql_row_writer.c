@@ -54,7 +54,7 @@ struct sql_targets sql_targets_of(struct sql_arena *a, const struct table *t,
     struct sql_column *columns = sql_new(a, count, sizeof *columns);
     for (size_t i = 0; i < count; i++) {
         columns[i] = sql_stored_column(t, indexes[i]);
-        if (columns[i].modifier < 0 && sql_has_time_of_day(columns[i].type)) {
+        if (columns[i].modifier < 0 && sql_has_seconds(columns[i].type)) {
             columns[i].modifier = (int32_t)t->precision;
         }
     }

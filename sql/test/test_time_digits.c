@@ -26,6 +26,46 @@ TEST(time_digits, a_query_without_nanoseconds_rounds_as_storing_does)
     session_fixture_close(&f);
 }
 
+TEST(time_digits, a_time_is_rounded_before_it_is_converted_further)
+{
+    static const char *const cases[][2] = {
+        {"SELECT timestamp '2021-02-28 23:59:59.9999997'::date, timestamp " FINE "::text, "
+         "timestamp '2021-02-28 23:59:59.9999997'::time",
+         "2021-03-01|2022-05-06 07:08:10|00:00:00"},
+        {"SELECT z = s::timestamptz, z = ANY (ARRAY[s]::timestamptz[]), i = '2.0000017 s' FROM o",
+         "t|t|t"},
+        {"SELECT max(s)::timestamptz, s::time FROM o GROUP BY s",
+         "2022-05-06 07:08:10+00|07:08:10"},
+        {"PREPARE p AS SELECT i = $1 FROM o; EXECUTE p('2.0000017 s')", "PREPARE\nt"},
+        {"SELECT epoch_ns(s::timestamptz) % 1000 FROM o", "610"},
+        {"SELECT interval '1700 ns' * 1000, interval '0.0000002 s' * 1000",
+         "00:00:00.0017|00:00:00.0002"},
+        {"CREATE VIEW w AS SELECT interval '1700 ns' * 1000; TABLE w",
+         "CREATE VIEW\n00:00:00.0017"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE o (z timestamptz, s text, i interval);"
+               "INSERT INTO o VALUES (" FINE ", " FINE ", '2.0000017 s')");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+/* Release 0.3.0 has stored rows that pass only so. */
+TEST(time_digits, a_check_keeps_all_digits)
+{
+    static const char *const cases[][2] = {
+        {"INSERT INTO o VALUES ('2022-05-06 07:08:10Z')", "INSERT 0 1"},
+        {"ALTER TABLE o ADD CHECK (z <> " FINE ")", "ALTER TABLE"},
+        {"ALTER TABLE o ADD CHECK (z <= " FINE ")", "ERROR 23514"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE o (z timestamptz CHECK (z > " FINE "))");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
 TEST(time_digits, a_table_with_nanoseconds_gets_all_digits)
 {
     static const char *const cases[][2] = {

@@ -239,6 +239,31 @@ TEST(views, an_asof_join_stays_one_in_the_stored_query)
     session_fixture_close(&f);
 }
 
+#define DAYS "(SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1)"
+
+TEST(views, gaps_of_dates_are_timestamps_in_a_view_and_where_a_query_needs_that)
+{
+    static const char *const cases[][2] = {
+        {"SELECT max(b), max(b) - min(b), max(extract(day FROM b)) FROM " DAYS " g",
+         "2023-02-03|2|3"},
+        {"SELECT max(b), max(extract(minute FROM b)) FROM " DAYS " g", "2023-02-03 00:00:00|0"},
+        {"SELECT max(b) - min(b) > interval '47 hours' FROM " DAYS " g", "t"},
+        {"SELECT max(b) + 1, nothing FROM " DAYS " g", "ERROR 42703"},
+        {"CREATE VIEW days AS " DAYS "; CREATE VIEW span AS SELECT max(b) - min(b), min(b::time) "
+         "FROM days; TABLE span",
+         "CREATE VIEW\nCREATE VIEW\n2 days|00:00:00"},
+        {"CREATE VIEW hours AS SELECT sum(extract(hour FROM b)), max(b) - min(b) FROM " DAYS
+         " g; TABLE hours",
+         "CREATE VIEW\n0|2 days"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE visits (d date);"
+               "INSERT INTO visits VALUES ('2023-02-01'), ('2023-02-03')");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
 TEST(views, a_primary_key_that_a_group_by_needs_goes_only_with_the_view)
 {
     static const char *const cases[][2] = {
