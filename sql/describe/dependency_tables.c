@@ -3,6 +3,7 @@
  * pg_rewrite, whose rules carry the dependencies of views. */
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/describe/sql_describe.h"
+#include "sql/normal/grouping_views.h"
 #include "tsdb/catalog/catalog.h"
 
 struct object {
@@ -105,6 +106,20 @@ static void add_fields(struct sql_row *r, struct object self, const struct sql_c
     }
 }
 
+/* pg_dump adds a primary key after the rows, and must hold back the views that need it. */
+static void add_grouping_views(struct sql_row *r, struct object self,
+                               const struct sql_constraint *k)
+{
+    struct sql_arena scratch = {.context = r->context};
+    struct sql_list views = sql_grouping_views(&scratch, k->table, k->declared);
+    for (uint32_t i = 0; i < views.count; i++) {
+        if (sql_class_may_see(r->context, views.items[i])) {
+            add(r, rule_of(views.items[i]), self, NORMAL);
+        }
+    }
+    sql_arena_deinit(&scratch);
+}
+
 static void add_constraint(struct sql_row *r, const struct sql_constraint *k)
 {
     struct object index = {SQL_OID_PG_CLASS, k->index_oid, 0};
@@ -115,6 +130,9 @@ static void add_constraint(struct sql_row *r, const struct sql_constraint *k)
     }
     if (k->declared->kind == CONSTRAINT_CHECK && k->field_count > 0) {
         add_fields(r, self, k, NORMAL);
+    }
+    if (k->declared->kind == CONSTRAINT_PRIMARY_KEY) {
+        add_grouping_views(r, self, k);
     }
     struct sql_constraint parent;
     if (k->declared->kind == CONSTRAINT_FOREIGN_KEY &&

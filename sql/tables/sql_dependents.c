@@ -3,7 +3,7 @@
 
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-#include "sql/changes/keys/key_checks.h"
+#include "sql/normal/grouping_views.h"
 #include "sql/tables/table_changes.h"
 
 enum object_kind { OBJECT_RELATION, OBJECT_COLUMN, OBJECT_DEFAULT, OBJECT_CONSTRAINT };
@@ -179,51 +179,12 @@ static void add_defaults(struct sql_removal *r, const struct object *o, const st
     }
 }
 
-/* Whether the view has a column outside its GROUP BY that no key of that catalog determines. */
-static bool lacks_key(struct sql_context *c, const struct catalog *catalog,
-                      const struct table *view)
-{
-    struct sql_inner inner;
-    struct sql_normal_query query;
-    sql_inner_init(&inner, c);
-    inner.context.catalog = catalog;
-    (void)sql_normal_query_renamed(&inner.arena, view, (struct sql_renaming){0}, &query);
-    bool lacks = sqlstate_is(inner.context.error.state, SQLSTATE_GROUPING_ERROR);
-    if (sqlstate_is(inner.context.error.state, SQLSTATE_CLASS_SYNTAX_OR_ACCESS_RULE)) {
-        inner.context.error = (struct sql_error){0};
-    }
-    return sql_inner_deinit(&inner, c) && lacks;
-}
-
-/* A view that groups by a primary key may read the other columns of its table. No view stores that
- * it does. So each view of the table is bound to a catalog without the key, and needs the key if
- * only that makes it invalid. */
 static void add_grouping_views(struct sql_removal *r, const struct object *o)
 {
-    struct sql_context *c = r->x->context;
-    const struct table *table = catalog_table_of_id(c->catalog, o->table->id);
-    if (table == NULL || declarations_constraint(table, o->constraint->id) == NULL) {
-        return; /* the put finds that it has changed */
+    struct sql_list views = sql_grouping_views(r->x->arena, o->table, o->constraint);
+    for (uint32_t i = 0; i < views.count; i++) {
+        add(r, (struct object){OBJECT_RELATION, views.items[i], .authority = o->authority});
     }
-    struct table *keyless = table_copy(table);
-    struct err e;
-    table_edit_drop_constraint(keyless, o->constraint->id);
-    if (table_finish(keyless, &e) != ERR_OK) {
-        table_unref(keyless);
-        sql_fail_with(c, &e);
-        return;
-    }
-    struct catalog *without = catalog_with_table(c->catalog, keyless);
-    const struct table *t = NULL;
-    size_t place = 0;
-    while (sql_continue(c) && (t = sql_next_dependent(c->catalog, table_relation_id(o->table), NULL,
-                                                      &place)) != NULL) {
-        if (t->declared.kind == TABLE_VIEW && lacks_key(c, without, t) &&
-            !lacks_key(c, c->catalog, t)) {
-            add(r, (struct object){OBJECT_RELATION, t, .authority = o->authority});
-        }
-    }
-    catalog_unref(without);
 }
 
 static void add_users(struct sql_removal *r, const struct object *o)

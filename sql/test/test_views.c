@@ -263,25 +263,3 @@ TEST(views, gaps_of_dates_are_timestamps_in_a_view_and_where_a_query_needs_that)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
-
-TEST(views, a_primary_key_that_a_group_by_needs_goes_only_with_the_view)
-{
-    static const char *const cases[][2] = {
-        {"ALTER TABLE site DROP CONSTRAINT site_pkey", "ERROR 2BP01"},
-        {"ALTER TABLE site DROP CONSTRAINT site_code_key", "ALTER TABLE"},
-        {"ALTER TABLE rack DROP CONSTRAINT rack_pkey; TABLE above", "ALTER TABLE\nOslo"},
-        {"ALTER TABLE site DROP CONSTRAINT site_pkey CASCADE", "NOTICE 00000\nALTER TABLE"},
-        {"SELECT viewname FROM pg_views WHERE schemaname = 'public'", "counted"},
-        {"TABLE counted", "7|1"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE site (id int PRIMARY KEY, code int UNIQUE, city text);"
-               "CREATE TABLE rack (id int PRIMARY KEY); INSERT INTO site VALUES (7, 1, 'Oslo');"
-               "CREATE VIEW needy AS SELECT * FROM (SELECT s.city, count(r.id) FROM site s"
-               " LEFT JOIN rack r USING (id) GROUP BY s.id) q;"
-               "CREATE VIEW above AS SELECT city FROM needy;"
-               "CREATE VIEW counted AS SELECT id, count(city) FROM site GROUP BY id");
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the views whose GROUP BY is valid only because of a primary key. */
+#ifndef TIDEMARK_SQL_NORMAL_GROUPING_VIEWS_H
+#define TIDEMARK_SQL_NORMAL_GROUPING_VIEWS_H
+
+#include "sql/parser/sql_parser.h"
+#include "tsdb/catalog/table.h"
+
+/* 'key' is the primary key of 'owner'. The items are struct table, of the context's catalog. */
+struct sql_list sql_grouping_views(struct sql_arena *a, const struct table *owner,
+                                   const struct constraint *key);
+
+#endif
