@@ -9,6 +9,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/cold/cold_objects.h"
 #include "tsdb/core/arena.h"
+#include "tsdb/store/cold_transfer.h"
 #include "tsdb/tier/cold_list.h"
 #include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_install.h"
@@ -265,4 +266,23 @@ enum err_code backup_source_read(struct backup_source *s, uint8_t *dst, struct e
         code = s->offset == f->size ? end_file(s, e) : ERR_OK;
     }
     return code == ERR_OK ? ERR_OK : err_wrap(e, "%s", f->name);
+}
+
+enum err_code backup_source_confirm_damage(struct backup_source *s, struct err *e)
+{
+    CHECK(s->was_from_store);
+    const struct cold_download_options options = {.location = s->locations[s->position],
+                                                  .size = s->description.files[s->position]->size};
+    struct cold_download *download = cold_download_open(&options);
+    struct cold_progress progress = {0};
+    struct err why;
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && !progress.done) {
+        code = cold_download_step(download, &s->options.place, &progress, &why);
+    }
+    cold_download_close(download);
+    if (code == ERR_OK) {
+        return cold_objects_fail_in_transit(s->options.place.url, &options.location.key, e);
+    }
+    return code == ERR_CORRUPT ? ERR_CORRUPT : err_set(e, code, "%s", why.text);
 }

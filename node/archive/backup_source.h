@@ -41,5 +41,9 @@ size_t backup_source_next_size(const struct backup_source *s);
 /* Fills 'dst' with that piece. ERR_UNAVAILABLE, ERR_CANCELLED: the store has failed, and the call
  * can be repeated. ERR_NOT_FOUND: the checkpoint was removed. Other errors mean damage. */
 MUST_CHECK enum err_code backup_source_read(struct backup_source *s, uint8_t *dst, struct err *e);
+/* After damage in a read from the store: downloads the part again, because its bytes may have
+ * changed in transit (rule O14). ERR_CORRUPT: the objects are damaged, and 'e' stays as it is.
+ * Otherwise ERR_UNAVAILABLE or ERR_CANCELLED, and the file must be read from its beginning. */
+MUST_CHECK enum err_code backup_source_confirm_damage(struct backup_source *s, struct err *e);
 
 #endif

@@ -53,6 +53,9 @@ static void work_piece(struct job *job)
     wire_put_tag(&b->response, PB_BACKUP_RESPONSE_DATA, WIRE_BYTES);
     buf_put_varint(&b->response, size);
     b->code = backup_source_read(b->source, buf_extend(&b->response, size), &b->err);
+    if (b->code == ERR_CORRUPT && backup_source_key(b->source) != NULL) {
+        b->code = backup_source_confirm_damage(b->source, &b->err);
+    }
     b->offset += size;
     if (b->code == ERR_OK && backup_source_next_size(b->source) == 0) {
         b->position++;

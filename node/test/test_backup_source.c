@@ -53,6 +53,7 @@ TEST(backup_source, a_wrong_or_missing_object_is_corruption)
     REQUIRE_OK(tiered_open_source(&t, &source, &e));
     tiered_find_object(&t)->content.data[0] ^= 1;
     EXPECT_ERR(read_all(source, &content, &e), ERR_CORRUPT);
+    EXPECT_ERR(backup_source_confirm_damage(source, &e), ERR_CORRUPT);
     EXPECT_CONTAINS(e.text, "checksum mismatch in the object store");
     char key[COLD_KEY_TEXT_SIZE];
     REQUIRE(backup_source_key(source) != NULL);
@@ -60,6 +61,24 @@ TEST(backup_source, a_wrong_or_missing_object_is_corruption)
     EXPECT_CONTAINS(tiered_find_object(&t)->url, key);
     tiered_lose_object(&t);
     EXPECT_ERR(read_all(source, &content, &e), ERR_CORRUPT);
+    buf_deinit(&content);
+    tiered_close_source(&t, source);
+    tiered_close(&t);
+}
+
+TEST(backup_source, a_bit_that_flips_in_transit_is_no_damage)
+{
+    struct tiered t;
+    struct backup_source *source = NULL;
+    struct buf content = {0};
+    struct err e;
+    tiered_open(&t);
+    REQUIRE_OK(tiered_open_source(&t, &source, &e));
+    t.store.garbled_count = 1;
+    EXPECT_ERR(read_all(source, &content, &e), ERR_CORRUPT);
+    EXPECT_ERR(backup_source_confirm_damage(source, &e), ERR_UNAVAILABLE);
+    EXPECT_CONTAINS(e.text, "bytes change in transit");
+    EXPECT_OK(read_all(source, &content, &e));
     buf_deinit(&content);
     tiered_close_source(&t, source);
     tiered_close(&t);

@@ -86,7 +86,8 @@ TEST(sql_depth, statements_run_or_are_refused_without_overflowing_the_stack)
     pthread_t thread;
     REQUIRE(pthread_attr_init(&attributes) == 0);
     REQUIRE(pthread_attr_setstacksize(&attributes, SQL_LIMIT_STACK_SIZE) == 0);
-    REQUIRE(pthread_create(&thread, &attributes, try_shapes, NULL) == 0);
-    EXPECT(pthread_join(thread, NULL) == 0);
+    /* The thread makes assertions, so this one makes none while it runs. */
+    EXPECT(pthread_create(&thread, &attributes, try_shapes, NULL) == 0 &&
+           pthread_join(thread, NULL) == 0);
     EXPECT(pthread_attr_destroy(&attributes) == 0);
 }
