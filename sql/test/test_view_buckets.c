@@ -136,6 +136,20 @@ TEST(view_buckets, an_export_leaves_out_the_rest_of_an_expired_bucket)
     session_fixture_close(&f);
 }
 
+TEST(view_buckets, that_have_all_expired_stay_away_after_an_export)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 3, HYPERTABLE, "DELETE FROM r WHERE ts >= '2023-09-01Z'; " MONTHS);
+    EXPECT_RUN(c, "SELECT count(*) FROM months", "2");
+    PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
+    lead_and_expire(&f.node);
+    PREPARE(c, VIEW_OF("x", "'1 month', ts"));
+    PREPARE(c, "INSERT INTO x (\"stored buckets\") SELECT export_buckets('months')");
+    EXPECT_RUN(c, "SELECT count(*) FROM months; SELECT count(*) FROM x", "0\n0");
+    session_fixture_close(&f);
+}
+
 TEST(view_buckets, are_dropped_and_frozen_as_a_whole)
 {
     static const char *const cases[][2] = {

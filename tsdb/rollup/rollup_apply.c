@@ -277,6 +277,21 @@ static const struct series *make_series(const struct request *r, struct store_ch
     return s.series;
 }
 
+/* The refresher may have stored buckets from the imported rows before the load. Those that the load
+ * is about to freeze would bring back what the exported view had deleted or never counted. */
+static void remove_computed(const struct request *r, struct store_change *c,
+                            const struct rollup_state *s, int64_t frozen)
+{
+    if (frozen <= s->frozen ||
+        catalog_cluster_version(c->db->versions.current->catalog) < CLUSTER_VERSION_4) {
+        return;
+    }
+    for (size_t i = 0; i < series_set_count(r->view->series); i++) {
+        store_change_remove(c, series_set_at(r->view->series, i),
+                            (struct time_range){s->frozen, frozen - 1});
+    }
+}
+
 /* The buckets whose rows have expired since the export become frozen too, but none that can still
  * take rows. */
 static void load(const struct request *r, struct store_change *c, struct rollups **all)
@@ -295,6 +310,7 @@ static void load(const struct request *r, struct store_change *c, struct rollups
         enum err_code code = rollup_record_read(&record, r->view, r->source, encoded, NULL);
         CHECK(code == ERR_OK);
         int64_t end = rollup_round_up(&s->scale, record.frozen > due ? record.frozen : due);
+        remove_computed(r, c, s, record.frozen);
         rollup_freeze(s, end);
         if (record.start < end) {
             struct time_range range = {INT64_MIN, end - 1};

@@ -21,6 +21,7 @@ struct rollup_export {
     const struct series *series; /* of the computed buckets */
     int64_t reached;             /* by them */
     size_t given;
+    bool has_told_frozen; /* a record has carried that boundary */
     struct buf record;
     struct buf text; /* scratch */
 };
@@ -92,13 +93,30 @@ static void put_tags(struct rollup_export *x)
     }
 }
 
+static void begin_record(struct rollup_export *x)
+{
+    buf_put_u8(&x->record, FORMAT);
+    buf_put_u64(&x->record, hash_definition(&x->view->declared.rollup));
+    buf_put_u64(&x->record, (uint64_t)x->frozen);
+    put_tags(x);
+    x->has_told_frozen = true;
+}
+
+/* For a view without any bucket. A load that did not learn its frozen boundary would compute the
+ * deleted and expired buckets again from the rows. A run cannot be empty, so it has a bucket
+ * without rows. */
+static void put_frozen_record(struct rollup_export *x)
+{
+    const struct rollup_definition *d = &x->view->declared.rollup;
+    int64_t start = rollup_round_down(&(struct bucket_scale){d->width, d->origin}, x->frozen);
+    begin_record(x);
+    rollup_run_put(&x->record, &(int64_t){INT64_MIN}, start, NULL, 0);
+}
+
 static void put_record(struct rollup_export *x)
 {
     const struct rollup_definition *d = &x->view->declared.rollup;
-    buf_put_u8(&x->record, FORMAT);
-    buf_put_u64(&x->record, hash_definition(d));
-    buf_put_u64(&x->record, (uint64_t)x->frozen);
-    put_tags(x);
+    begin_record(x);
     size_t word_count = rollup_word_count(d);
     size_t size_max = x->record.size + RECORD_SIZE;
     int64_t before = INT64_MIN;
@@ -116,6 +134,12 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     bool series_ends = is_given && x->reached == INT64_MAX;
     *done = series_ends && x->position == view_series_count(x->tsdb_view, x->source);
     buf_reset(&x->record);
+    if (*done && !x->has_told_frozen && x->frozen > INT64_MIN && x->series != NULL) {
+        put_frozen_record(x);
+        *record = buf_bytes(&x->record);
+        *done = false;
+        return ERR_OK;
+    }
     if (is_given && !*done) {
         x->series = series_ends ? series_set_at(x->source->series, x->position++) : x->series;
         x->given = 0;

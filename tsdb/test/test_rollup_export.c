@@ -49,6 +49,36 @@ TEST(rollup_export, a_load_gives_equal_buckets_however_late_it_comes)
     fixture_close(&from);
 }
 
+/* The row of c came too late for the exported view. Version 3 applies a load as 0.3.0 does. */
+TEST(rollup_export, a_load_replaces_what_the_refresher_has_stored_of_the_frozen_time)
+{
+    struct fixture from = open_frozen();
+    struct buf body = export_view(&from, FINE, 0);
+    for (uint32_t version = CLUSTER_VERSION_3; version <= CLUSTER_VERSION_4; version++) {
+        struct fixture f = open_views();
+        if (version == CLUSTER_VERSION_4) {
+            EXPECT_OK(raise_cluster_version(&f, version));
+        }
+        put_value(&f, "a", 5, 64);
+        put_value(&f, "b", 25, 4);
+        put_value(&f, "c", 35, 32);
+        put_value(&f, "a", 105, 8);
+        put_value(&f, "a", 205, 16);
+        advance(&f, 300);
+        (void)refresh(&f);
+        EXPECT_OK(apply_body(&f, COMMAND_ROLLUP, buf_bytes(&body)));
+        for (int i = 0; i < 2; i++) {
+            EXPECT_STR(content(&f, FINE),
+                       version == CLUSTER_VERSION_4 ? FROZEN_FINE : FROZEN_FINE "c 30 1 32\n");
+            EXPECT_OK(checkpoint(&f, NULL));
+            restart(&f);
+        }
+        fixture_close(&f);
+    }
+    buf_deinit(&body);
+    fixture_close(&from);
+}
+
 TEST(rollup_export, a_transaction_may_create_a_view_and_load_it_unless_its_definition_differs)
 {
     struct fixture from = open_frozen();
