@@ -104,7 +104,7 @@ foreach(part Corpus Listed Random Types Views)
 endforeach()
 # Random tables and histories, compared with PostgreSQL. TIDEMARK_ROUNDS=full plays 300 seeds.
 tidemark_add_ctest(cluster.sql-model sanitized ${SECONDS_MAX} /usr/bin/python3
-    "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 55)
+    "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --seconds 45)
 set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 1000 SKIP_RETURN_CODE 77)
 # The same with old parts in a bucket.
 tidemark_add_ctest(cluster.sql-model-tier cluster ${SECONDS_MAX} /usr/bin/python3

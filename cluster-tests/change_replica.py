@@ -126,6 +126,10 @@ class TableWithDuplicates(Table):
             if (change["series"] is not None and tags != self.by_id("tags", change["series"]))
             or (first and values[time_id] < first) or (last and values[time_id] > last)]
 
+    def expire(self, change):
+        time_id = self.definition["columns"][0]["id"]
+        self.stored = [row for row in self.stored if row[0][time_id] >= moment(change["before"])]
+
     def rows(self):
         return [self.named(row) for row in self.stored]
 

@@ -18,18 +18,20 @@ from nodes import WAIT_SECONDS
 from runner import (FLAGS, SLOT, Difference, connect, expect_answers, expect_no_report, expect_rows,
                     shut_down, succeed)
 from sql_nodes import SqlCluster
+from tables import UTC
 
 # For each type's oid, what turns both PostgreSQL's text and a Replica's value into one value.
 BOOL, TIMESTAMPTZ = 16, 1184
 CANONICAL = {
     BOOL: lambda value: value in ("t", True),
-    TIMESTAMPTZ: lambda value: datetime.datetime.fromisoformat(str(value)).isoformat(),
+    TIMESTAMPTZ: lambda value: datetime.datetime.fromisoformat(str(value)).astimezone(UTC),
     answers.FLOAT4: lambda value: float32(float(value)),
     answers.FLOAT8: float,
 }
 
 
 def expect_tables(place, connection, run, database):
+    succeed(connection, f"SET TIME ZONE '{run.zone}'")
     listed = succeed(connection, f"SHOW TABLES FROM {database}").rows
     if sorted(row[0].decode() for row in listed) != sorted(run.tables):
         raise Difference(f"other tables {place}", f"{listed}, the oracle has {list(run.tables)}")

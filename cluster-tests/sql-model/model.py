@@ -22,6 +22,7 @@ except ModuleNotFoundError as missing:
         raise
     print(f"skipped: {missing}; scripts/setup installs it")
     sys.exit(SKIPPED)
+import frozen.history  # noqa: E402
 import history  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
@@ -29,12 +30,19 @@ import relational.history  # noqa: E402
 import rollups  # noqa: E402
 import s3_server  # noqa: E402
 import tiering  # noqa: E402
+import writers  # noqa: E402
 from end_checks import END_CHECKS  # noqa: E402
 from shrink import shrink  # noqa: E402
 
 # A seed has a history of each family. These functions take the seed and the Oracle.
 FAMILIES = {"series": history.steps_of, "relational": relational.history.steps_of,
-            "rollups": rollups.steps_of}
+            "rollups": rollups.steps_of, "frozen": frozen.history.steps_of,
+            "writers": writers.steps_of}
+# What a long run of a family must have met.
+EVIDENCE = {"rollups": ["stored buckets", "dropped rows"],
+            "frozen": ["compared frozen rows", "dropped buckets", "expiries", "protected rows",
+                       "recomputed rows"],
+            "writers": ["concurrent commits", "retries"]}
 BATCH_SEEDS = 25
 REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, in a long run
 
@@ -92,7 +100,8 @@ class Test:
 
     def report(self, run, batch_first, difference, end_check=None):
         self.failures += 1
-        print(f"\nFAILED: seed {run.seed}, after step {len(run.steps)}: {difference}\n"
+        print(f"\nFAILED: seed {run.seed}, {run.family}, in the zone {run.zone},"
+              f" after step {len(run.steps)}: {difference}\n"
               f"To replay it: {self.replay_command(run.seed, run.seed, run.family)}\n"
               f"With the seeds before it on its cluster:"
               f" {self.replay_command(batch_first, run.seed, self.arguments.only)}", flush=True)
@@ -143,8 +152,8 @@ class Test:
             self.outcomes["refused statements"] <= REFUSED_MAX * self.outcomes["statements"]
             and self.outcomes["refused queries"] <= REFUSED_MAX * self.outcomes["queries with rows"]
             and self.outcomes["compared rows"] > 0
-            and ("rollups" not in self.families
-                 or min(self.outcomes["stored buckets"], self.outcomes["dropped rows"]) > 0))
+            and all(self.outcomes[name] > 0
+                    for family in self.families for name in EVIDENCE.get(family, [])))
 
 
 def main():
@@ -174,7 +183,7 @@ def main():
         print("FAILED: no query ran in parallel")
         return 1
     if not test.is_meaningful():
-        print("FAILED: too many statements or queries were refused by both servers")
+        print("FAILED: both servers refused too many statements, or a family missed its cases")
         return 1
     return 0 if test.passed and not test.failures else 1
 

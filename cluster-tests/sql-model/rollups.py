@@ -78,7 +78,7 @@ class Refresh:
 
 @dataclasses.dataclass
 class Drop:
-    """drop_chunks(), which must leave every view as it is. No stored bucket exceeds a week."""
+    """drop_chunks(), which must leave every view as it is. No bucket exceeds a quarter."""
     table: str
     time: str
     cutoff: str
@@ -99,7 +99,7 @@ class Drop:
         if self.ending != "ROLLBACK":
             [[end]] = run.succeed(run.own, f"""
                 SELECT greatest(least(min(frozen_until), {self.cutoff}),
-                                {self.cutoff} - interval '7 days')::text
+                                {self.cutoff} - interval '93 days')::text
                 FROM pg_stat_materialized_views WHERE source = '{self.table}'""").rows
             run.outcomes["dropped rows"] += run.oracle.connection.execute(
                 f"DELETE FROM {self.table} WHERE {self.time} < '{end.decode()}'").rowcount
@@ -118,6 +118,7 @@ class Views:
     """
     drops: list
     reads: list  # of the tables, after the drops
+    has_block = True  # see outages.py
 
     def play(self, run):
         run.end_transaction()

@@ -4,8 +4,10 @@
 import collections
 import contextlib
 import itertools
+import random
 import re
 import signal
+import time
 import urllib.error
 import urllib.request
 
@@ -14,6 +16,7 @@ import catalog_checks
 import modes
 import postgres
 import psycopg
+from expressions import ZONES
 from history import NODES
 from nodes import WAIT_SECONDS, Failure
 from oracle import Oracle
@@ -25,6 +28,9 @@ FLAGS = ["--wal-segment-size=4MiB"]
 ORACLE_SETTINGS = {"fsync": "off", "jit": "off", "autovacuum": "off"}
 SLOT = "model"
 SANITIZER_REPORT = re.compile(r"Sanitizer|runtime error:")
+# The events by which a node says that data is corrupt. No history damages any.
+CORRUPTION = re.compile(r"\b(checkpoint-lost|(part|manifest|tier-object)-damaged)\b")
+RETRY_SECONDS = 0.1
 NODE_MODES = ["plain", "portable", "parallel"]  # unless a mode is chosen
 
 
@@ -77,7 +83,7 @@ def expect_answers(place, connection, expected):
 
 
 def expect_no_report(cluster):
-    """A node must not end by itself, print a sanitizer's report or differ from its peers."""
+    """A node must not end by itself, report a fault or corruption, or differ from its peers."""
     for node, process in enumerate(cluster.processes):
         with open(cluster.log(node), errors="replace") as file:
             lines = file.readlines()
@@ -86,6 +92,8 @@ def expect_no_report(cluster):
             raise Difference("a sanitizer's report", "".join(lines[report:report + 40]))
         if line := next((line for line in lines if "checkpoints-differ" in line), None):
             raise Difference("the nodes wrote different parts", line)
+        if line := next(filter(CORRUPTION.search, lines), None):
+            raise Difference("a report of corruption", line)
         if process is not None and process.poll() is not None:
             raise Difference("a node ended", f"n{node + 1} with status {process.returncode}:\n"
                              + "".join(lines[-12:]))
@@ -111,7 +119,7 @@ class Servers(contextlib.ExitStack):
         self.numbers = itertools.count(1)
         self.cluster = self.postgres = None
         self.changed_settings = set()
-        self.store_flags, self.tier_counts = [], {}  # see tiering.py
+        self.store_flags, self.tier_counts, self.proxy = [], {}, None  # see tiering.py
         self.cluster_stack = self.enter_context(contextlib.ExitStack())
 
     def start_postgres(self):
@@ -152,9 +160,12 @@ class Run:
         self.servers, self.cluster = servers, servers.cluster
         self.seed, self.family = seed, family
         self.mode = servers.mode or ("spill" if seed % 2 == 1 else "plain")
+        self.zone = random.Random(f"zone {seed}").choice(ZONES)  # of all its sessions
         self.steps = []  # those that have begun
         self.database = f"seed{seed}_{next(servers.numbers)}"
         self.oracle = Oracle(servers.postgres)
+        self.oracle.connection.execute(f"SET TIME ZONE '{self.zone}'")
+        self.ledger = None  # see frozen/ledger.py
         self.own, self.node = None, 0
         self.unverified = set()
         self.outcomes = collections.Counter()
@@ -175,7 +186,8 @@ class Run:
             try:
                 for step in steps:
                     self.steps.append(step)
-                    self.definitions = {}
+                    if not getattr(step, "keeps_answers", False):
+                        self.definitions = {}
                     step.play(self)
                 self.end_transaction()
             finally:
@@ -184,7 +196,30 @@ class Run:
                        for name in self.oracle.table_names()}
 
     def connect(self, node):
-        return connect(self.cluster, node, self.database, self.mode)
+        connection = connect(self.cluster, node, self.database, self.mode)
+        succeed(connection, f"SET TIME ZONE '{self.zone}'")
+        run = self
+
+        class PatientCursor(psycopg.Cursor):
+            def execute(self, *arguments, **options):
+                send = super().execute
+                return run.patiently(connection, lambda: send(*arguments, **options))
+        connection.cursor_factory = PatientCursor
+        return connection
+
+    def patiently(self, connection, send):
+        """Repeats a statement that has failed for an outage of the store, and ends that outage."""
+        proxy, deadline = self.servers.proxy, time.monotonic() + WAIT_SECONDS
+        while True:
+            try:
+                return send()
+            except psycopg.errors.CannotConnectNow:
+                if not (proxy and proxy.refusals and time.monotonic() < deadline
+                        and connection.info.transaction_status.name == "IDLE"):
+                    raise
+            proxy.end_outage()
+            self.outcomes["statements that lacked the store"] += 1
+            time.sleep(RETRY_SECONDS)
 
     def move_to(self, node):
         if self.own is not None:
@@ -214,7 +249,8 @@ class Run:
         """send(cursor, text) must give the same result or the same SQLSTATE on both servers."""
         def outcome(connection, is_oracle):
             try:
-                return send(connection.cursor(), answers.dialect(text, is_oracle)), None, ""
+                return self.patiently(connection, lambda: send(
+                    connection.cursor(), answers.dialect(text, is_oracle))), None, ""
             except psycopg.Error as error:
                 if error.sqlstate is None:
                     raise

@@ -6,24 +6,27 @@ import os
 import random
 
 import answers
+import outages
 import s3_server
 from history import NODES
 from runner import Difference
-from steps import Aside, Setting
+from steps import Aside, Connect, Setting
 
 BUCKET = "model"
 QUERY_CANCELED = "57014"
 RULES = ["merge", "merge", "discard", "discard", "override"]
 COOLING_SHARE = 0.14  # of the steps, after which parts go cold
+WITH_OUTAGES = ("rollups", "frozen")
 # The counters of pg_stat_tier that show that the histories have met cold rows.
 EVIDENCE = {"cache_misses": "reads of the store", "recalled_writes": "recalled writes"}
 
 
-def start_store(stack):
+def start_store(servers):
     """Returns the flags for the nodes. Their environment then names this store and no other."""
-    server = stack.enter_context(s3_server.S3Server())
+    server = servers.enter_context(s3_server.S3Server())
     s3_server.clear_environment(server.folder)
-    os.environ.update(server.variables())
+    servers.proxy = servers.enter_context(outages.Proxy(server.ports["plain"]))
+    os.environ.update(server.variables(), AWS_ENDPOINT_URL=servers.proxy.url())
     server.start()
     server.request("PUT", f"/{BUCKET}")
     return [f"--object-store=s3://{BUCKET}/cold"]
@@ -44,6 +47,7 @@ class Cool:
     """The snapshot of an open transaction keeps the files, for which tier_now() would wait. The
     call is then cut short, and the parts go cold while the transaction goes on."""
     node: int
+    keeps_answers = True
 
     def play(self, run):
         with run.connect(self.node) as connection:
@@ -65,6 +69,7 @@ class Cool:
 @dataclasses.dataclass
 class OutsideTransactions:
     step: object
+    keeps_answers = True
 
     def play(self, run):
         if run.oracle.status() == "IDLE":
@@ -75,15 +80,23 @@ class OutsideTransactions:
 
 
 def with_tiering(seed, family, steps):
-    """The history of the seed keeps its own steps. The relational ones assume the default rule."""
+    """The history of the seed keeps its own steps. Some families assume the default rule."""
     rng = random.Random(f"tiering {seed} {family}")
-    changes_rule = family != "relational"
+    changes_rule = family not in ("relational", "writers")
     if changes_rule:
         yield Setting("ts.dedup.rule", rng.choice(RULES))
+    outage_steps = 0
     for step in steps:
+        if outage_steps > 0:
+            outage_steps -= 1
+            step = outages.During(step, rng.choice([1, 1, 0.5]))
         yield step
         if rng.random() < COOLING_SHARE:
             yield Cool(rng.randrange(NODES))
+            if family in WITH_OUTAGES and rng.random() < 0.4:
+                # The session's node has just read the new cold parts into its cache.
+                yield OutsideTransactions(Connect(rng.randrange(NODES)))
+                outage_steps = rng.randint(1, 4)
         if rng.random() < 0.015:
             yield OutsideTransactions(Aside("VACUUM (COLD)", rng.randrange(NODES)))
         if rng.random() < 0.02 and changes_rule:
@@ -93,5 +106,6 @@ def with_tiering(seed, family, steps):
 
 def problem(outcomes, families):
     wanted = ["cooled parts", "reads of the store"] + ["recalled writes"] * ("series" in families)
+    wanted += ["refused requests"] * any(family in WITH_OUTAGES for family in families)
     missing = [name for name in wanted if outcomes[name] == 0]
     return missing and f"the histories had no {' and no '.join(missing)}"
