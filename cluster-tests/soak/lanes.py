@@ -106,6 +106,7 @@ class Client:
         if done.returncode in (1, 3):
             raise Interrupted(done.stderr.strip())
         expect(done.returncode, 0, f"exit code of tidemark {arguments[0]} ({done.stderr})")
+        return done.stdout
 
 
 @dataclasses.dataclass

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Ordinary tables, transactions, sessions and queries."""
 
+import csv
 import json
 
 import psycopg
@@ -122,6 +123,13 @@ def query_in_parallel(client):
     expect(client.sql(query), [(2 * HISTORY_ROWS, HISTORY_ROWS // 2)], "a scan of old rows")
 
 
+def scan_over_grpc(client):
+    """Every node serves such scans of cold rows, and so starts its threads for them early."""
+    text = client.command("scan", "defaultdb.history", "--stale", "--tags=host=7", "--limit=3",
+                          "--format=csv", f"--endpoints={client.cluster.clients[client.node]}")
+    expect([row["v"] for row in csv.DictReader(text.splitlines())], ["7", "71", "135"], "a scan")
+
+
 def lanes():
     return [
         [Feature("transfers", 0.4, transfer),
@@ -132,6 +140,7 @@ def lanes():
          Feature("locks and savepoints", 1, lock_and_roll_back),
          Feature("short connections", 1, connect_briefly)],
         [Feature("SQL over HTTP", 1, query_over_http),
+         Feature("gRPC scans", 3, scan_over_grpc),
          Feature("last rows", 2, read_last_rows),
          Feature("catalog and statistics", 5, read_catalog),
          Feature("spilling", 10, spill),
