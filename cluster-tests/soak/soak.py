@@ -38,8 +38,8 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", help="the directory of tidemarkd and tidemark")
     parser.add_argument("--seconds", type=float, default=3600,
-                        help="the length of the load (3600); the data stops growing after about "
-                             "150, so a soak of less than 300 may fail")
+                        help="the length of the load (3600); a soak of a few minutes can miss a "
+                             "slow leak, and can take a swing in the number of parts for growth")
     parser.add_argument("--speed", type=float, default=1,
                         help="a factor for the rate of all operations (1)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9),
