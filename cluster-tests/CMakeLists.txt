@@ -48,12 +48,15 @@ tidemark_add_ctest(cluster.upgrade cluster ${SECONDS_MAX} cluster_upgrade)
 set_tests_properties(cluster.upgrade PROPERTIES
     RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 add_dependencies(cluster_upgrade tidemarkd tidemark)
-# The same from release 0.2.0, with users, a slot, row marks, a backup and an archive.
-tidemark_add_ctest(cluster.upgrade.0_2 cluster ${SECONDS_MAX}
-    ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
-    python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/upgrade_0_2.py" "${CMAKE_BINARY_DIR}/bin")
-set_tests_properties(cluster.upgrade.0_2 PROPERTIES
-    RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
+# The same from release 0.2.0, with users, a slot, row marks, a backup and an archive, and from
+# release 0.3.0, with constraints and frozen buckets.
+foreach(release 0_2 0_3)
+    tidemark_add_ctest(cluster.upgrade.${release} cluster ${SECONDS_MAX}
+        ${CMAKE_COMMAND} -E env "PYTHONPATH=${CMAKE_SOURCE_DIR}/scripts"
+        python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/upgrade_${release}.py" "${CMAKE_BINARY_DIR}/bin")
+    set_tests_properties(cluster.upgrade.${release} PROPERTIES
+        RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
+endforeach()
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/demo_keep.py" "${CMAKE_BINARY_DIR}/bin")
@@ -110,6 +113,12 @@ set_tests_properties(cluster.sql-model PROPERTIES RESOURCE_LOCK cluster COST 100
 tidemark_add_ctest(cluster.sql-model-tier cluster ${SECONDS_MAX} /usr/bin/python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin" --tier --only series --seeds 2)
 set_tests_properties(cluster.sql-model-tier PROPERTIES SKIP_RETURN_CODE 77)
+# The same with the threads of queries and of cold reads. The gate runs it only under ThreadSanitizer.
+tidemark_add_ctest(cluster.sql-model-threads nightly ${SECONDS_MAX} /usr/bin/python3
+    "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin"
+    --tier --mode parallel --first 1 --seeds 2)
+set_tests_properties(cluster.sql-model-threads PROPERTIES COST 1000 SKIP_RETURN_CODE 77)
+tidemark_threaded(cluster.sql-model-threads tidemarkd tidemark)
 # Statements from pieces of valid ones, for a minute. TIDEMARK_ROUNDS=full runs a million.
 tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-splice/splice.py" "${CMAKE_BINARY_DIR}/bin")

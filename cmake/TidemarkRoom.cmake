@@ -10,7 +10,8 @@
 #                          with the libraries of DEPS, and with LIBS (imported
 #                          targets or names) for what it needs outside.
 #   <room>/test/test_X.c   executable test_X with the room, testkit and TEST_DEPS;
-#                          ctest unit.<room>.X
+#                          ctest unit.<room>.X. It also gets the label "threaded" if
+#                          its source starts a thread, a live node or a fake server.
 #   <room>/test/fuzz_X.c   executable fuzz_X around LLVMFuzzerTestOneInput(). In the
 #                          preset "fuzz" it explores; in all others it runs the kept
 #                          inputs in <room>/test/corpus/X/ and mutations of them.
@@ -31,6 +32,13 @@ set(TIDEMARK_TEST_ENVIRONMENT
     "TSAN_OPTIONS=second_deadlock_stack=1:suppressions=${CMAKE_SOURCE_DIR}/cmake/tsan.supp")
 
 add_custom_target(fuzz_targets COMMENT "All fuzz targets")
+add_custom_target(threaded_tests COMMENT "The programs of the tests labelled threaded")
+
+# (test, targets...): the gate runs this test under ThreadSanitizer, and builds only these for it.
+function(tidemark_threaded test)
+    set_property(TEST ${test} APPEND PROPERTY LABELS threaded)
+    add_dependencies(threaded_tests ${ARGN})
+endfunction()
 
 function(tidemark_own_code target)
     target_include_directories(${target} PRIVATE "${CMAKE_SOURCE_DIR}")
@@ -75,6 +83,11 @@ function(tidemark_room)
         string(REGEX REPLACE "^test_" "" module ${name})
         tidemark_test_executable(${name} CUNIT "${source}" ${room_NAME} ${room_TEST_DEPS})
         tidemark_add_ctest(unit.${room_NAME}.${module} unit 300 ${name})
+        file(STRINGS "${source}" threads LIMIT_COUNT 1 REGEX
+            "pthread_create|#include .*(/live_[a-z]+|/fake_server|node/host/[a-z_]+|_threads)\\.h")
+        if(threads)
+            tidemark_threaded(unit.${room_NAME}.${module} ${name})
+        endif()
     endforeach()
 
     file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/test/fuzz_*.c")

@@ -98,6 +98,13 @@ TEST(fatal_signal, a_json_log_gets_objects)
     EXPECT_STR(c.output + strlen(c.output) - 3, "\"}\n");
 }
 
+#ifdef __has_feature
+#if __has_feature(thread_sanitizer)
+#define HANGS_ON_OVERFLOW /* ThreadSanitizer does, so its build leaves this test out */
+#endif
+#endif
+
+#ifndef HANGS_ON_OVERFLOW
 /* NOLINTNEXTLINE(misc-no-recursion): it must overflow the stack */
 static size_t descend(size_t depth)
 {
@@ -130,6 +137,7 @@ TEST(fatal_signal, a_stack_overflow_is_logged_with_the_statement_of_its_thread)
     EXPECT_CONTAINS(c.output, "signal=SIGSEGV statement=\"select\"\n");
     EXPECT_CONTAINS(c.output, " test_fatal_signal+0x");
 }
+#endif
 
 static void report_like_a_sanitizer(int number, siginfo_t *info, void *context)
 {
