@@ -6,6 +6,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/executor/executor.h"
+#include "sql/rollups/rollup_discards.h"
 #include "sql/rollups/rollups.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
@@ -158,7 +159,9 @@ static void recompute(struct sql_execution *x, const struct table *view, const c
                           (struct rollup_change){.action = ROLLUP_RECOMPUTE,
                                                  .first = (int64_t)first,
                                                  .last = (int64_t)(end - 1)});
-    (void)sql_transaction_change_buckets(x->transaction, x->context, view, &body);
+    if (sql_transaction_change_buckets(x->transaction, x->context, view, &body)) {
+        rollup_warn_of_discards(x, &buckets, (int64_t)first, (int64_t)(end - 1));
+    }
 }
 
 static void run_refresh(struct sql_execution *x)
