@@ -125,7 +125,8 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
         put_example(loss, false, catalog, out);
         buf_printf(out,
                    ", because the buckets of that time are frozen; REFRESH MATERIALIZED VIEW with "
-                   "RECOMPUTE FROZEN replaces them by what the table has now");
+                   "RECOMPUTE FROZEN replaces them by what the table has now, so write all "
+                   "rows of that time first");
     } else if (kind == WRITE_LOSS_FROZEN_DELETES) {
         buf_printf(out, "a materialized view still counts the deleted rows");
         put_example(loss, false, catalog, out);
@@ -135,8 +136,9 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
         buf_printf(out, "a materialized view follows this change in buckets that are older than "
                         "its start_offset");
         put_example(loss, false, catalog, out);
-        buf_printf(out, "; only drop_chunks() and a DELETE of all rows before a time keep such "
-                        "buckets, if they are whole and stored");
+        buf_printf(
+            out, "; such buckets are kept only by drop_chunks(), and by a DELETE in SQL that tests "
+                 "only the time, has an upper bound, and leaves no older row");
     } else if (kind == WRITE_LOSS_STALE_BUCKETS) {
         buf_printf(out, "the DELETE has frozen buckets without the last changes of their rows");
         put_example(loss, false, catalog, out);

@@ -7,6 +7,7 @@
  * looks for conflicts itself, and proposes the steps again with a new snapshot (conflicts.h). It
  * does the same if a claim on a key is contested (key_checks.h). */
 #include "proto/cluster_version.h"
+#include "sql/catalog/sql_catalog.h"
 #include "sql/changes/keys/key_checks.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/single_command.h"
@@ -233,12 +234,36 @@ static bool try_rows(struct sql_transaction *t, struct sql_context *c)
                                  sql_transaction_fail_commit(t, c, &e);
 }
 
+static bool creates_materialized_view(struct sql_transaction *t)
+{
+    struct catalog *catalog = sql_transaction_definitions(t);
+    bool found = false;
+    for (size_t i = 0; !found && i < catalog_table_count(catalog); i++) {
+        const struct table *view = catalog_table(catalog, i);
+        found = table_is_rollup(view) && sql_transaction_has_created(t, table_relation_id(view));
+    }
+    catalog_unref(catalog);
+    return found;
+}
+
+/* A dump creates a view before it adds the old rows, in one transaction or in several. */
+static bool restores_dump(struct sql_transaction *t, const struct sql_context *c)
+{
+    return t->steps.size > 0 && sql_is_dump_session(c) &&
+           (!t->now.has_changes || creates_materialized_view(t));
+}
+
 static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
 {
+    const struct write_loss followed = t->losses.of[WRITE_LOSS_FOLLOWED];
+    bool restores = restores_dump(t, c);
     while (!try_rows(t, c)) {
         if (!sql_transaction_await_refused(t, c)) {
             return false;
         }
+    }
+    if (restores) {
+        t->losses.of[WRITE_LOSS_FOLLOWED] = followed;
     }
     return true;
 }

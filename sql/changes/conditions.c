@@ -142,7 +142,7 @@ static void sort_condition(const struct sql_changed_table *t, struct sql_node *n
         }
     } else if (reads_only(t, node, THE_TAGS)) {
         sql_list_add(t->binding->arena, &out->of_tags, node);
-        out->is_prefix &= reads_only(t, node, NO_COLUMN);
+        out->is_of_time &= reads_only(t, node, NO_COLUMN);
     } else if (reads_only(t, node, THE_TIME)) {
         out->is_prefix &= sort_time_condition(t, node, out);
     } else {
@@ -153,10 +153,12 @@ static void sort_condition(const struct sql_changed_table *t, struct sql_node *n
 struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
                                                struct sql_node *where)
 {
-    struct sql_condition_parts out = {.has_others = t->others != NULL, .is_prefix = true};
+    struct sql_condition_parts out = {
+        .has_others = t->others != NULL, .is_of_time = true, .is_prefix = true};
     if (where != NULL) {
         sort_condition(t, where, &out);
     }
-    out.is_prefix &= out.ends.count > 0 && !out.has_others;
+    out.is_of_time &= out.ends.count > 0 && !out.has_others;
+    out.is_prefix &= out.is_of_time;
     return out;
 }

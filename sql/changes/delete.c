@@ -10,6 +10,7 @@
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/changes/rollups/bucket_changes.h"
+#include "sql/changes/rollups/bucket_purge.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/series.h"
@@ -29,12 +30,14 @@ enum { COUNT_COLUMN, FIRST_COLUMN, LAST_COLUMN, KEY_COLUMNS };
 struct delete_plan {
     const struct table *table;
     const struct sql_edit_plan *rows;
-    const struct sql_query *returning; /* may be NULL */
-    const struct sql_query *by_series; /* the columns above; NULL: the rows are no range */
-    const struct sql_query *in_total;  /* the same without keys; NULL: not of all series */
-    const struct sql_query *purged; /* as 'in_total'; NULL: no view keeps the buckets of the rows */
+    const struct sql_query *returning;        /* may be NULL */
+    const struct sql_query *by_series;        /* the columns above; NULL: the rows are no range */
+    const struct sql_query *in_total;         /* the same without keys; NULL: not of all series */
+    const struct sql_purge *purge;            /* NULL: no view keeps the buckets of the rows */
     const struct sql_bucket_remains *remains; /* NULL: the table has no views */
     const struct sql_bucket_delete *buckets;  /* in place of all that, for a materialized view */
+    size_t parameter_count;                   /* of the statement */
+    bool reads_clock;                         /* as one more parameter */
 };
 
 static void *parse_delete(struct sql_parser *p)
@@ -96,8 +99,33 @@ static void bind_for_views(const struct sql_changed_table *t, struct sql_node *w
     }
     struct sql_condition_parts parts = sql_sort_conditions(t, where);
     plan->remains = sql_bind_bucket_remains(t, &parts);
-    if (parts.is_prefix && sql_has_start_offset(catalog, t->table)) {
-        plan->purged = bind_range(t, where, true);
+    if (parts.is_of_time && sql_has_start_offset(catalog, t->table)) {
+        plan->purge = sql_bind_purge(t, &parts, bind_range(t, where, true));
+    }
+}
+
+/* Returns the condition that the statement runs with. */
+static struct sql_node *bind_clock(const struct sql_changed_table *t, struct sql_node *where,
+                                   struct delete_plan *plan)
+{
+    struct sql_node *replaced = sql_has_start_offset(t->binding->arena->context->catalog, t->table)
+                                    ? sql_bind_clock_parameter(t, where)
+                                    : NULL;
+    if (replaced == NULL) {
+        return where;
+    }
+    plan->reads_clock = true;
+    plan->rows = sql_bind_edit(t, replaced, NULL);
+    return replaced;
+}
+
+static void bind_ranges(const struct sql_changed_table *t, struct sql_node *where,
+                        struct delete_plan *plan)
+{
+    struct sql_conditions conditions = sql_split_conditions(t, where);
+    if (!conditions.has_others) {
+        plan->by_series = bind_range(t, where, false);
+        plan->in_total = conditions.reads_tags ? NULL : bind_range(t, where, true);
     }
 }
 
@@ -124,15 +152,13 @@ static void bind_delete(struct sql_binding *b)
     if (plan->rows->query == NULL || table_has_row_ids(t.table)) {
         return;
     }
-    bind_for_views(&t, d->where, plan);
-    if (d->returning.count > 0 || d->others != NULL) {
-        return;
+    plan->parameter_count = b->parameter_count;
+    struct sql_node *where = bind_clock(&t, d->where, plan);
+    bind_for_views(&t, where, plan);
+    if (d->returning.count == 0 && d->others == NULL) {
+        bind_ranges(&t, where, plan);
     }
-    struct sql_conditions conditions = sql_split_conditions(&t, d->where);
-    if (!conditions.has_others) {
-        plan->by_series = bind_range(&t, d->where, false);
-        plan->in_total = conditions.reads_tags ? NULL : bind_range(&t, d->where, true);
-    }
+    b->parameter_count = plan->parameter_count;
 }
 
 /* The range that was found. */
@@ -182,15 +208,6 @@ static void find_range(struct sql_execution *x, const struct sql_query *query, s
     sql_tag_encoder_deinit(&tags);
 }
 
-static void keep_buckets(struct sql_execution *x, const struct delete_plan *plan)
-{
-    struct selection s = {.change = {.all_series = true, .first = INT64_MAX, .last = INT64_MIN}};
-    find_range(x, plan->purged, &s);
-    if (s.change.row_count > 0) {
-        sql_keep_old_buckets(x, plan->table, s.change.last);
-    }
-}
-
 static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
 {
     sql_return_rows(x, plan->returning);
@@ -227,13 +244,16 @@ static void run_delete(struct sql_execution *x)
         sql_run_bucket_delete(x, plan->buckets);
         return;
     }
-    if (plan->purged != NULL) {
-        keep_buckets(x, plan);
+    const struct sql_datum *parameters = x->parameters;
+    if (plan->reads_clock) {
+        x->parameters = sql_add_clock_parameter(x, plan->parameter_count);
     }
+    bool is_purge = plan->purge != NULL && sql_begin_purge(x, plan->purge);
     delete_rows(x, plan);
     if (plan->remains != NULL) {
-        sql_report_bucket_remains(x, plan->remains);
+        sql_report_bucket_remains(x, plan->remains, is_purge);
     }
+    x->parameters = parameters;
 }
 
 static const struct sql_statement_kind kinds[] = {

@@ -65,7 +65,8 @@ struct sql_condition_parts {
     struct sql_list starts;  /* lower bounds of the time */
     struct sql_list ends;    /* its upper bounds, and whatever else reads only the time */
     bool has_others;         /* some are in no list */
-    bool is_prefix;          /* together they select all rows before a time */
+    bool is_of_time;         /* they read only the time, and 'ends' is not empty */
+    bool is_prefix;          /* besides, their form shows that they select all rows before a time */
 };
 
 /* For all three, the statement must have been bound once, so that all parameters have types. */

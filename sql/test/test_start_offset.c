@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The start_offset of a refresh policy (rule R14). */
 #include "sql/test/access_fixture.h"
+#include "sql/test/transfer_fixture.h"
 #include "sql/test/views_fixture.h"
 
 #define POLICY(view, offset)                                                                       \
@@ -43,6 +44,51 @@ TEST(start_offset, r14_a_purge_deletes_exactly_its_rows_and_keeps_their_whole_bu
     }
 }
 
+TEST(start_offset, a_purge_says_nothing_of_a_view_without_buckets_before_the_offset)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 4, HYPERTABLE, DAYS "; " VIEW_OF("years", "'1 year', ts"));
+    PREPARE(c, POLICY("days", "'1 month'") "; " POLICY("years", "'11 months'"));
+    EXPECT_RUN(c, PURGE, NOTICED "DELETE 406");
+    EXPECT_CONTAINS(c->message, "\"days\"");
+    session_fixture_close(&f);
+}
+
+#define DUMPED                                                                                     \
+    "CREATE TABLE public.n (ts timestamptz NOT NULL, v int8) WITH (tsdb.hypertable); "             \
+    "CREATE MATERIALIZED VIEW public.x WITH (start_offset = '1 day') AS "                          \
+    "SELECT time_bucket('1 day', ts), sum(v) FROM public.n GROUP BY 1"
+#define OLD_ROW "INSERT INTO public.n VALUES ('2023-01-01', 1)"
+
+TEST(start_offset, the_old_rows_of_a_dump_give_no_warning)
+{
+    struct session_fixture f;
+    struct session_client *c = open_policy(&f, HYPERTABLE);
+    PREPARE(c, "SET search_path = ''; BEGIN; " DUMPED "; " OLD_ROW);
+    EXPECT_RUN(c, "COMMIT", "COMMIT");
+    lead(&f.node);
+    EXPECT_RUN(c, OLD_ROW, "INSERT 0 1");
+    EXPECT_RUN(c, "DELETE FROM public.n WHERE v = 1", "DELETE 2" WARNED);
+    session_fixture_close(&f);
+}
+
+TEST(start_offset, the_old_rows_of_an_import_warn_only_if_the_view_was_there)
+{
+    struct transfer_fixture f;
+    struct session_client *c = transfer_fixture_open(&f, 4);
+    PREPARE(c, DUMPED "; " OLD_ROW);
+    lead(&f.session.node);
+    PREPARE(c, "EXPORT INTO CSV " URL("x") " FROM DATABASE d");
+    PREPARE(c, "DROP DATABASE d CASCADE");
+    EXPECT(strstr(session_run(c, "IMPORT DATABASE CSV DATA (" URL("x") ")"), "WARNING") == NULL);
+    EXPECT_RUN(c, "SELECT sum FROM x", "1");
+    PREPARE(c, "TRUNCATE n");
+    EXPECT_CONTAINS(session_run(c, "IMPORT DATABASE CSV DATA (" URL("x") ") WITH data_only"),
+                    WARNED);
+    transfer_fixture_close(&f);
+}
+
 TEST(start_offset, a_purge_keeps_the_months_of_a_stacked_view_whose_source_follows)
 {
     struct session_fixture f;
@@ -65,8 +111,7 @@ TEST(start_offset, r14_a_purge_keeps_a_month_that_is_only_partly_older_than_the_
         {"DELETE FROM r WHERE ts < '2023-12-05 09:00'", NOTICED "DELETE 630"},
         {"DELETE FROM r WHERE ts < '2023-12-23'", NOTICED "DELETE 70"},
         {"SELECT n FROM months WHERE b = '2023-12-01'", "124"},
-        {"BEGIN; DELETE FROM r WHERE ts < '2023-12-25'",
-         "BEGIN\n" NOTICED "WARNING 01000\nDELETE 8"},
+        {"BEGIN; DELETE FROM r WHERE ts < '2023-12-25'", "BEGIN\nWARNING 01000\nDELETE 8"},
     };
     struct session_fixture f;
     struct session_client *c = views_fixture_open(&f, 4, HYPERTABLE, MONTHS);
@@ -83,7 +128,7 @@ TEST(start_offset, the_view_follows_other_changes_of_old_buckets_with_a_warning)
         {"INSERT INTO r VALUES ('2023-09-20 01:00', 10, 'b')", "INSERT 0 1" WARNED},
         {"UPDATE r SET v = 100 WHERE k = 'b'", "UPDATE 1" WARNED},
         {"DELETE FROM r WHERE k = 'a' AND ts < '2023-07-02'", "DELETE 4" WARNED},
-        {"DELETE FROM r WHERE ts > '2023-07-01' AND ts < '2023-07-03'", "DELETE 4" WARNED},
+        {"DELETE FROM r WHERE ts >= '2023-07-03' AND ts < '2023-07-04'", "DELETE 4" WARNED},
         {TOTAL("days"), "828"},
         {"TRUNCATE r", "TRUNCATE TABLE" WARNED},
         {TOTAL("days"), "NULL"},
@@ -120,14 +165,14 @@ TEST(start_offset, r14_a_purge_after_a_change_of_its_rows_succeeds_with_a_warnin
     session_fixture_close(&f);
 }
 
-TEST(start_offset, a_purge_needs_no_right_on_the_view)
+TEST(start_offset, a_purge_and_its_notice_need_no_right_on_the_view)
 {
     struct access_fixture f;
     access_fixture_open_at(&f, 4);
     PREPARE(&f.root, "CREATE MATERIALIZED VIEW x WITH (start_offset = '1 day') AS SELECT sum(v) "
                      "FROM t GROUP BY time_bucket('1h', ts); GRANT DELETE ON t TO ann");
     lead(&f.node);
-    EXPECT_RUN(&f.ann, "DELETE FROM t WHERE ts < '2000-01-01'", "DELETE 2");
+    EXPECT_RUN(&f.ann, "DELETE FROM t WHERE ts < '2000-01-01'", NOTICED "DELETE 2");
     EXPECT_RUN(&f.root, "TABLE x", "30");
     access_fixture_close(&f);
 }

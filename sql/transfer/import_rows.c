@@ -15,7 +15,7 @@
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
 #include "sql/changes/sql_row_writer.h"
-#include "sql/session/sql_transaction.h"
+#include "sql/changes/transaction_state.h"
 #include "sql/transfer/exact_text.h"
 #include "sql/transfer/import_state.h"
 
@@ -96,6 +96,9 @@ static bool commit_request(void *self, struct bytes request)
     }
     f->request_line = 0;
     f->importer->has_added_rows |= f->targets.table->declared.kind != TABLE_REPLACING;
+    if (f->importer->creates) { /* its new views are meant to count the old rows */
+        x->transaction->losses.of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
+    }
     if (!table_is_rollup(f->targets.table)) { /* records of buckets are no rows to the user */
         f->importer->row_count += sql_row_writer_row_count(f->writer) - f->committed_count;
     }

@@ -56,8 +56,9 @@ const struct table *sql_next_view_of(const struct catalog *catalog, const struct
 bool sql_has_start_offset(const struct catalog *catalog, const struct table *t); /* one of them */
 /* Where the stored buckets end that are older than the offset. INT64_MIN: the view has none. */
 int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const struct table *view);
-/* Before a DELETE of all rows of a table up to the stored time 'last'. */
-void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t last);
+/* Before a DELETE of all rows of a table up to the stored time 'last'. The oldest is at 'first'. */
+void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
+                          int64_t last);
 
 /* --- bucket_remains.c --- */
 
@@ -67,7 +68,8 @@ struct sql_bucket_remains;
 const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
                                                          const struct sql_condition_parts *parts);
 /* After it has run: warns if it has selected frozen buckets, and names those that it has cut. */
-void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r);
+void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
+                               bool is_purge);
 /* Names the buckets that a TRUNCATE of the table cuts. */
 void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t);
 

@@ -7,7 +7,6 @@
  * buckets that are older and lose rows, as expiry does. The statement waits until they are stored.
  * Its step freezes them even if one has become dirty since, because the DELETE must not fail for a
  * view. The commit then warns. */
-#include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/transaction_state.h"
@@ -79,7 +78,8 @@ static int64_t kept_end(struct sql_execution *x, const struct table *t, const st
     return whole <= end ? whole : rollup_round_up(&scale, last + 1);
 }
 
-void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t last)
+void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
+                          int64_t last)
 {
     struct sql_context *c = x->context;
     const struct table *view = NULL;
@@ -91,12 +91,11 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
             continue;
         }
         int64_t end = kept_end(x, t, view, last);
-        if (end == INT64_MIN) {
+        if (end <= first) { /* no bucket before it loses a row */
             continue;
         }
         (void)sql_await_buckets(x, view, end - 1);
-        if (sql_transaction_keep_buckets(x->transaction, c, t, view, end - 1) &&
-            sql_may_see(c->settings, view->database, view->name)) {
+        if (sql_transaction_keep_buckets(x->transaction, c, t, view, end - 1)) {
             sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
                                "\"%.63s\" keeps its buckets before %s as frozen ones, because they "
                                "are older than its start_offset",

@@ -25,7 +25,6 @@ struct sql_bucket_remains {
     const struct sql_query *starts;
     const struct sql_query *of_tags;
     const struct sql_query *ends;
-    bool is_prefix;
     bool has_others;
 };
 
@@ -50,8 +49,7 @@ const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_change
                                                          const struct sql_condition_parts *parts)
 {
     struct sql_bucket_remains *r = sql_new(t->binding->arena, 1, sizeof *r);
-    *r = (struct sql_bucket_remains){
-        .table = t->table, .is_prefix = parts->is_prefix, .has_others = parts->has_others};
+    *r = (struct sql_bucket_remains){.table = t->table, .has_others = parts->has_others};
     r->starts = bind_test(t, parts->starts);
     r->of_tags = bind_test(t, parts->of_tags);
     r->ends = bind_test(t, parts->ends);
@@ -264,14 +262,14 @@ static void warn_of_cut(struct sql_execution *x, const struct cut_bucket *b, boo
 
 /* A DELETE cuts a bucket if its times reach across the end of the frozen part, or cover all that
  * follows it. Any other leaves a bucket that counts exactly the rows that nobody has deleted. */
-static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains *r)
+static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains *r, bool is_purge)
 {
     const struct table *view = NULL;
     for (size_t place = 0;
          !sql_failed(x->context) &&
          (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
         struct cut_bucket b;
-        if (!find_cut(x, x->view, view, r->is_prefix ? r->table : NULL, &b)) {
+        if (!find_cut(x, x->view, view, is_purge ? r->table : NULL, &b)) {
             continue;
         }
         int64_t live = b.frozen.until + 1;
@@ -317,20 +315,21 @@ void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t
     x->backend->unpin(x->backend->self, v);
 }
 
-void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r)
+void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
+                               bool is_purge)
 {
     /* Whether a condition on a value has selected the expired rows cannot be known. */
     if (r->has_others && x->row_count == 0) {
         return;
     }
     if (x->row_count > 0) {
-        report_cuts(x, r);
+        report_cuts(x, r, is_purge);
     }
     const struct table *view = NULL;
     for (size_t place = 0;
          !sql_failed(x->context) &&
          (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
-        bool is_meant = r->is_prefix && view->declared.rollup.start_offset.is_set;
+        bool is_meant = is_purge && view->declared.rollup.start_offset.is_set;
         if (!is_meant && has_remains(x, r, view)) {
             write_losses_add(&x->transaction->losses,
                              &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
