@@ -34,6 +34,7 @@ struct sql_row_writer {
     uint64_t size_total;
     struct sql_arena scratch;
     bool scratch_used;
+    bool has_loaded_buckets;
     uint8_t date[ROW_DATE_SIZE]; /* the date that was parsed last, and its seconds since 1970 */
     int64_t date_s;
 

@@ -238,7 +238,7 @@ static uint64_t memory_size(const struct sql_row_writer *w)
                                w->request.row_count);
 }
 
-static void encode_buckets(const struct sql_row_writer *w, struct buf *body)
+static void encode_buckets(struct sql_row_writer *w, struct buf *body)
 {
     uint64_t now_ms = (uint64_t)w->context->settings->now / 1000000;
     struct cursor values = cursor_of(buf_bytes(&w->fields[0].column->values));
@@ -246,6 +246,10 @@ static void encode_buckets(const struct sql_row_writer *w, struct buf *body)
     sql_put_bucket_change(body, w->table,
                           (struct rollup_change){.action = ROLLUP_LOAD, .time_ms = now_ms});
     while (wire_next(&values, &record)) {
+        if (!w->has_loaded_buckets) {
+            sql_tell_of_loaded_buckets(w->context, w->table, record.bytes);
+        }
+        w->has_loaded_buckets = true;
         rollup_change_put_record(body, record.bytes);
     }
 }

@@ -145,7 +145,8 @@ TEST(view_buckets, that_have_all_expired_stay_away_after_an_export)
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
     lead_and_expire(&f.node);
     PREPARE(c, VIEW_OF("x", "'1 month', ts"));
-    PREPARE(c, "INSERT INTO x (\"stored buckets\") SELECT export_buckets('months')");
+    EXPECT_RUN(c, "INSERT INTO x (\"stored buckets\") SELECT export_buckets('months')",
+               "NOTICE 00000\nINSERT 0 1");
     EXPECT_RUN(c, "SELECT count(*) FROM months; SELECT count(*) FROM x", "0\n0");
     session_fixture_close(&f);
 }

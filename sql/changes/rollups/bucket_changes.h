@@ -31,6 +31,9 @@ bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_
 
 /* --- bucket_steps.c --- */
 
+/* Sends a notice if this first record of a load freezes buckets. */
+void sql_tell_of_loaded_buckets(struct sql_context *c, const struct table *view,
+                                struct bytes encoded);
 /* Appends the change to 'body', which may have keys or records, and sets its view. */
 void sql_put_bucket_change(struct buf *body, const struct table *view, struct rollup_change change);
 /* Adds the step, and releases the body. */

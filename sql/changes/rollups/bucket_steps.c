@@ -4,6 +4,7 @@
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/changes/rollups/bucket_changes.h"
 #include "sql/changes/transaction_state.h"
+#include "tsdb/rollup/rollup_export.h"
 
 void sql_put_bucket_change(struct buf *body, const struct table *view, struct rollup_change change)
 {
@@ -58,4 +59,24 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
     static const struct sql_column column = {SQL_BUCKETS_COLUMN, SQL_BYTEA, -1};
     *out = (struct sql_targets){view, 1, &hidden, &column};
     return sql_need_rights(a->context, ACCESS_DEFINE, view->database, view->name);
+}
+
+/* All records of an export have the same frozen boundary. A malformed one is refused later. */
+void sql_tell_of_loaded_buckets(struct sql_context *c, const struct table *view,
+                                struct bytes encoded)
+{
+    const struct table *source = catalog_table_of_id(c->catalog, view->declared.rollup.source_id);
+    struct rollup_record record = {0};
+    struct err e;
+    if (rollup_record_read(&record, view, source, encoded, &e) == ERR_OK &&
+        record.frozen > INT64_MIN) {
+        struct sql_arena a = {.context = c};
+        sql_session_notice(c->settings->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "\"%.63s\" takes its buckets before %s from the export, and no longer "
+                           "computes them for any series. To keep buckets of other rows, load the "
+                           "export into a database of its own",
+                           view->name, sql_view_time_text(&a, view, record.frozen));
+        sql_arena_deinit(&a);
+    }
+    rollup_record_deinit(&record);
 }
