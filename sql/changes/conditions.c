@@ -121,6 +121,7 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
         return false;
     }
     if (is_between || node->text[0] == '=') {
+        out->is_of_time &= is_between; /* a single time is a correction, even the oldest one */
         struct sql_node *time = node->args.items[is_left ? 0 : 1];
         struct sql_node *low = node->args.items[is_left ? 1 : 0];
         sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));

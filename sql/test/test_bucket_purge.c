@@ -46,6 +46,15 @@ TEST(bucket_purge, r14_a_purge_is_known_by_its_effect)
     }
 }
 
+TEST(bucket_purge, the_view_follows_a_delete_of_one_time_even_of_the_oldest)
+{
+    struct session_fixture f;
+    struct session_client *c = open_days(&f, HYPERTABLE);
+    EXPECT_RUN(c, "DELETE FROM r WHERE ts = '2023-07-01'", "DELETE 1" WARNED);
+    EXPECT_RUN(c, TOTAL("days"), "735");
+    session_fixture_close(&f);
+}
+
 TEST(bucket_purge, a_purge_by_the_clock_keeps_the_parameters_of_its_statement)
 {
     struct session_fixture f;
