@@ -41,7 +41,7 @@ FAMILIES = {"series": history.steps_of, "relational": relational.history.steps_o
 # What a long run of a family must have met.
 EVIDENCE = {"rollups": ["stored buckets", "dropped rows"],
             "frozen": ["compared frozen rows", "dropped buckets", "expiries", "protected rows",
-                       "recomputed rows"],
+                       "partly protected buckets", "recomputed rows"],
             "writers": ["concurrent commits", "retries"]}
 BATCH_SEEDS = 25
 REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, in a long run

@@ -10,12 +10,13 @@ import datetime
 import history
 import writes
 from shapes import COLUMN, PRIMARY, TIME, Column, Shape, creation
-from steps import Connect, Control, Write
+from steps import Connect, Write
 from tables import UTC, literal
 
 from frozen import statements
 from frozen.ledger import INSTANT, TABLE, View
 from frozen.periods import DAY, HOUR, MINUTE, QUARTER, ZONES, random_period
+from frozen.purges import OLDEST, Delete, Transaction
 
 ROUNDS = 20
 HOSTS = ["a", "b", "c"]
@@ -42,6 +43,7 @@ class History(history.History):
         for column in self.table.columns[1:]:
             self.note_values(column)
         self.views = []
+        self.offset = None  # the time that the last start_offset stands for
         self.progress = 0  # the share of the rounds that have begun
 
     def any_time(self, share=1):
@@ -109,8 +111,19 @@ def delete(h):
     first, end = h.period()
     host = f" AND host = '{h.rng.choice(HOSTS)}'" * h.chance(0.7)
     end = min(end, first + h.rng.choice([1, 5, 60]) * DAY)
-    return [Write(f"DELETE FROM {TABLE} WHERE ts >= {literal(first)} AND ts < {literal(end)}{host}",
-                  TABLE)]
+    return [Delete(f"ts >= {literal(first)} AND ts < {literal(end)}{host}", may_purge=not host)]
+
+
+def delete_oldest(h):
+    """Most are purges. Many end near the offset of the last policy, on either side."""
+    end = h.cutoff()
+    if h.offset and h.chance(0.6):
+        end = h.offset + h.rng.randint(-48, 24) * HOUR
+    return [h.pick([(3, Delete(f"ts < {literal(end)}")),
+                    (3, Delete(f"ts::date < '{end.date()}'")),
+                    (3, Delete(f"ts >= {OLDEST} AND ts < {literal(end)}")),
+                    (1, Delete(f"ts > {OLDEST} AND ts < {literal(end)}")),
+                    (1, Delete(f"ts = {OLDEST}", may_purge=False))])]
 
 
 def write(h):
@@ -122,8 +135,8 @@ def write(h):
 
 
 def transaction(h):
-    return [Control("BEGIN"), *write(h), *write(h),
-            Control("ROLLBACK" if h.chance(0.25) else "COMMIT")]
+    steps = [step for _ in range(2) for step in h.pick([(4, write), (1, delete_oldest)])(h)]
+    return [Transaction(steps, "ROLLBACK" if h.chance(0.25) else "COMMIT")]
 
 
 def drop_buckets(h):
@@ -146,14 +159,16 @@ def expire(h):
 
 
 def set_policy(h):
-    return [statements.Policy(h.view().name, h.moving_cutoff() if h.chance(0.85) else None)]
+    start = h.moving_cutoff() if h.chance(0.85) else None
+    h.offset = start or h.offset
+    return [statements.Policy(h.view().name, start), *(delete_oldest(h) if h.chance(0.6) else [])]
 
 
 ROUND = [
     (22, write), (4, transaction), (3, create_view), (3, stack_view), (1, drop_view),
     (12, lambda h: [statements.DropChunks(TABLE, h.cutoff())]), (10, drop_buckets),
     (10, lambda h: [statements.Recompute(h.view().name, *h.period())]), (4, delete_buckets),
-    (5, set_policy), (5, lambda h: [statements.DeleteBefore(h.cutoff())]),
+    (10, set_policy), (8, delete_oldest),
     (2, lambda h: [statements.ExpireLater(h.rng.choice([TABLE, h.view().name]))]),
     (4, lambda h: history.maintenance(h, h.table)), (0.7, lambda h: history.kill(h, h.table)),
     (4, lambda h: [Connect(h.node())]),

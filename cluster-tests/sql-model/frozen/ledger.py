@@ -3,8 +3,8 @@
 
 A view aggregates the rows of its frozen buckets, and the later rows of its source.
 The source is the table, whose rows PostgreSQL has, or the rows of another view. The ledger
-knows only the buckets that a user sees. It names a bucket by its start, and so does not depend on
-how Tidemark stores it.
+knows only the buckets that a user sees. It names a bucket by its start. Only a purge depends on the
+width in which Tidemark stores it.
 
 A statement that removes old data may choose where it stops. So the ledger asks Tidemark which
 buckets have frozen and which have gone, and the step says which ones may and which ones must.
@@ -151,14 +151,32 @@ class Ledger:
     def ask(self, text):
         return self.run.succeed(self.run.own, text).rows
 
+    def reported_ends(self):
+        return {name.decode(): time_of(text) if text else NEVER for name, text in
+                self.ask("SELECT relname, frozen_until FROM pg_stat_materialized_views")}
+
+    def stored_widths(self):
+        """Of the days or hours by which a month or a local day can freeze."""
+        return {name.decode(): datetime.timedelta(seconds=float(seconds)) for name, seconds in
+                self.ask("SELECT relname, extract(epoch FROM bucket_width)"
+                         " FROM pg_stat_materialized_views")}
+
+    def freeze(self, name, rows, until):
+        """Keeps those of the view's rows that freeze, and returns their number."""
+        rows = [row for row in rows if self.frozen_until[name] <= row.time < until]
+        self.frozen_until[name] = until
+        self.kept[name] += rows
+        buckets = {self.views[name].bucket(row.time) for row in rows}
+        self.run.outcomes["frozen buckets"] += len(buckets)
+        return len(rows)
+
     def follow_freezing(self, before, limits, is_expiry=False):
         """'before' is what rows() gave before the statement. 'limits' has the views that it may
         freeze, each with a time. No bucket may freeze that starts at that time or later.
 
-        A bucket freezes as a whole. Only expiry can stop within one, because a table cannot keep
-        its rows for a year only because a view has such buckets."""
-        for name, text in self.ask("SELECT relname, frozen_until FROM pg_stat_materialized_views"):
-            name, until = name.decode(), time_of(text) if text else NEVER
+        A bucket freezes as a whole. Expiry can stop within one, because a table cannot keep its
+        rows for a year only because a view has such buckets. For purges, see purges.py."""
+        for name, until in self.reported_ends().items():
             view, known = self.views[name], self.frozen_until[name]
             if until == self.reported.get(name, NEVER):
                 continue
@@ -167,11 +185,8 @@ class Ledger:
                 raise Difference("other frozen buckets",
                                  f"{name} is frozen until {until}, and was until {known}")
             self.reported[name] = until
-            until = max(known, until if is_expiry else view.round_up(until))
-            self.frozen_until[name] = until
-            rows = [row for row in before[name] if known <= row.time < until]
-            self.kept[name] += rows
-            self.run.outcomes["frozen buckets"] += len({view.bucket(row.time) for row in rows})
+            self.freeze(name, before[name],
+                        max(known, until if is_expiry else view.round_up(until)))
 
     def limits_of_readers(self, name, cutoff):
         """For follow_freezing(). A view gives up the whole bucket that has the cutoff."""

@@ -273,29 +273,3 @@ class Policy(Step):
         for text in self.texts(self.start and age_of(self.start)):
             ledger.ask(text)
         ledger.offsets[self.name] = self.start
-
-
-@dataclasses.dataclass
-class DeleteBefore(Step):
-    """It deletes exactly its rows. A view with a policy first freezes those of their buckets that
-    are wholly older than its offset. The views follow all other changes."""
-    end: datetime.datetime
-    name = TABLE
-
-    def text(self):
-        return f"DELETE FROM {TABLE} WHERE ts < {literal(self.end)}"
-
-    def apply(self, run, ledger):
-        before = ledger.rows()
-        last = max((row.time for row in before[TABLE] if row.time < self.end), default=None)
-        offsets = {name: view.round_down(ledger.offsets[name])
-                   for name, view in ledger.views.items() if ledger.offsets.get(name)}
-        run.on_both(self.text(), lambda cursor, text: cursor.execute(text).rowcount)
-        ledger.follow_freezing(before, {name: min(self.end, end) for name, end in offsets.items()})
-        for name, end in offsets.items():
-            protected = [row.time for row in before[name]
-                         if last and row.time <= last and row.time < end]
-            if protected and max(protected) >= ledger.frozen_until[name]:
-                raise Difference("a policy protected too little", f"{name} at {max(protected)}")
-            run.outcomes["protected rows"] += len(protected)
-        run.changed(TABLE)
