@@ -167,7 +167,8 @@ static void done_change(struct member_request *r, const struct member_reply *rep
         call_fail(&a->call, reply->code, reply->text, reply->leader);
         return;
     }
-    Tidemark__V1__ChangeResponse response = TIDEMARK__V1__CHANGE_RESPONSE__INIT;
+    Tidemark__V1__ChangeResponse response;
+    tidemark__v1__change_response__init(&response);
     response.index = reply->index;
     call_reply_message(&a->call, &response.base);
 }

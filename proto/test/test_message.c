@@ -26,7 +26,8 @@ TEST(message, generated_structs_and_generated_numbers_give_the_same_bytes)
 
 TEST(message, encoding_appends_to_the_buffer)
 {
-    Tidemark__V1__ChangeResponse response = TIDEMARK__V1__CHANGE_RESPONSE__INIT;
+    Tidemark__V1__ChangeResponse response;
+    tidemark__v1__change_response__init(&response);
     struct buf encoded = {0};
     buf_put_u8(&encoded, 'x');
     response.index = 5;
