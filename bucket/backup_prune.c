@@ -60,6 +60,13 @@ static enum err_code judge_all(struct pruning *p, size_t keep_count, struct err 
     for (size_t age = 0; code == ERR_OK && (age == 0 || age < backups->count); age++) {
         size_t position = backups->count - 1 - age;
         struct backup_record record;
+        if (age >= keep_count && backups->items[position].is_archived) {
+            char url[IO_PATH_MAX];
+            return err_set(e, ERR_INVALID,
+                           "%s is in an archive storage class, so its cluster is unknown; if that "
+                           "backup may go, delete this object and prune again",
+                           backup_series_record_url(p->series, backups->items[position].name, url));
+        }
         code = backup_series_load(p->series, position, &record, e);
         if (code == ERR_OK) {
             code = judge(p, &record, age < keep_count, e);

@@ -73,7 +73,9 @@ enum err_code backup_upload_open(const struct backup_upload_options *options,
         code = err_set(e, ERR_RANGE, "%s has no backup number left; name another prefix",
                        u->series.place);
     }
-    if (code == ERR_OK && u->series.backups.count > 0) {
+    /* Without the record of the newest backup, this one shares nothing with it. */
+    if (code == ERR_OK && u->series.backups.count > 0 &&
+        !u->series.backups.items[u->series.chosen].is_archived) {
         code = backup_series_load(&u->series, u->series.chosen, &u->previous, e);
     }
     if (code != ERR_OK) {

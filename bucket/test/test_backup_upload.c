@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "bucket/backup_upload.h"
 
+#include "base/mem.h"
 #include "bucket/backup_prune.h"
 #include "bucket/test/backup_fixture.h"
 #include "testkit/test.h"
@@ -67,6 +68,34 @@ TEST(backup_upload, a_chunk_in_an_archive_storage_class_is_not_shared)
     EXPECT_OK(backup_series_init(&series, f.store, PLACE, true, NULL));
     EXPECT_OK(backup_prune(&series, 1, false, &pruned, NULL));
     backup_series_deinit(&series);
+    EXPECT_OK(verify_all(&f));
+    store_fixture_deinit(&f);
+}
+
+TEST(backup_upload, a_record_in_an_archive_storage_class_stops_only_pruning)
+{
+    struct store_fixture f;
+    struct source s;
+    struct backup_series series;
+    struct backup_prune_result pruned;
+    store_fixture_init(&f);
+    EXPECT_OK(back_up(&f, 1));
+    fake_store_find(&f.fake, PLACE "/backups/")->is_archived = true;
+    source_init(&s, 2);
+    EXPECT_OK(source_back_up(&s, &f));
+    EXPECT_UINT(s.sent_size, 3 * (uint64_t)FILE_SIZE);
+    EXPECT_OK(backup_series_init(&series, f.store, PLACE, true, NULL));
+    EXPECT_ERR(backup_prune(&series, 1, false, &pruned, &f.err), ERR_INVALID);
+    EXPECT_CONTAINS(f.err.text, "delete this object and prune again");
+    backup_series_deinit(&series);
+
+    char *url = mem_strdup(fake_store_find(&f.fake, PLACE "/backups/")->url);
+    EXPECT_OK(object_store_remove(f.store, url, NULL));
+    mem_free(url);
+    EXPECT_OK(backup_series_init(&series, f.store, PLACE, true, NULL));
+    EXPECT_OK(backup_prune(&series, 1, false, &pruned, NULL));
+    backup_series_deinit(&series);
+    EXPECT_UINT(fake_store_count(&f.fake, PLACE "/files/part-1"), 0);
     EXPECT_OK(verify_all(&f));
     store_fixture_deinit(&f);
 }

@@ -33,7 +33,7 @@ static struct record_writer *begin_list(struct cli *cli)
     return cli_list(cli, "backups", columns, sizeof columns / sizeof columns[0]);
 }
 
-/* A corrupt record does not hide the others. */
+/* A record that is corrupt or in an archive storage class does not hide the others. */
 static enum err_code list_series(struct cli *cli, const struct backup_series *s, struct err *e)
 {
     struct backup_record record;
@@ -42,14 +42,17 @@ static enum err_code list_series(struct cli *cli, const struct backup_series *s,
     }
     struct record_writer *w = begin_list(cli);
     enum err_code code = ERR_OK;
-    for (size_t i = 0; i < s->backups.count && (code == ERR_OK || code == ERR_CORRUPT); i++) {
+    bool goes_on = true;
+    for (size_t i = 0; i < s->backups.count && goes_on; i++) {
         char url[IO_PATH_MAX];
         enum err_code loaded = backup_series_load(s, i, &record, e);
         if (loaded == ERR_OK) {
             list_backup(w, backup_series_record_url(s, s->backups.items[i].name, url),
                         record.description);
+        } else {
+            code = loaded;
+            goes_on = loaded == ERR_CORRUPT || s->backups.items[i].is_archived;
         }
-        code = loaded != ERR_OK ? loaded : code;
         backup_record_deinit(&record);
     }
     record_close(w);
