@@ -50,28 +50,47 @@ bool tsdb_name_is_valid(const char *name)
 
 /* --- opening --- */
 
+/* The listed parts that have no file. Only the tier state tells which of them are damage. */
+struct missing_parts {
+    struct missing_part {
+        const struct part_info *info;
+        struct err why;
+    } *items;
+    size_t count, capacity;
+};
+
+static void log_damage(const struct tsdb *db, const struct err *why)
+{
+    log_error(db->log, "tsdb", "part-damaged", "reason=\"%s\"", why->text);
+}
+
 /* A part that is damaged, or gone, is refilled from another node (safety-rules.md E4);
  * the rest of the state can be used meanwhile. */
 static enum err_code open_part(struct tsdb *db, const struct part_info *info, struct part **out,
-                               struct err *e)
+                               struct missing_parts *missing, struct err *e)
 {
     struct err why;
     enum err_code code = part_open(db->io, db->dir, info, out, &why);
-    if (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND) {
-        log_error(db->log, "tsdb", "part-damaged", "reason=\"%s\"", why.text);
-        *out = part_lost(info);
-        return ERR_OK;
+    if (code == ERR_NOT_FOUND) {
+        missing->items = mem_grow(missing->items, &missing->capacity, missing->count + 1,
+                                  sizeof *missing->items);
+        missing->items[missing->count++] = (struct missing_part){info, why};
+    } else if (code == ERR_CORRUPT || code == ERR_IO) {
+        log_damage(db, &why);
+    } else {
+        return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why.text);
     }
-    return code == ERR_OK ? ERR_OK : err_set(e, code, "%s", why.text);
+    *out = part_lost(info);
+    return ERR_OK;
 }
 
 static enum err_code open_parts(struct tsdb *db, struct manifest *m, struct part_set *set,
-                                struct err *e)
+                                struct missing_parts *missing, struct err *e)
 {
     struct part **parts = mem_array(m->part_count + 1, sizeof(struct part *));
     enum err_code code = ERR_OK;
     for (size_t i = m->part_count; i-- > 0 && code == ERR_OK;) {
-        code = open_part(db, &m->parts[i], &parts[i], e);
+        code = open_part(db, &m->parts[i], &parts[i], missing, e);
         if (code == ERR_OK) {
             part_set_extents(parts[i], &m->extents[i]);
             part_use_cache(parts[i], db->part_cache);
@@ -144,7 +163,8 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
         return code;
     }
     struct part_set *parts = part_set_new();
-    code = open_parts(db, &m, parts, e);
+    struct missing_parts missing = {0};
+    code = open_parts(db, &m, parts, &missing, e);
     if (code == ERR_OK) {
         code =
             manifest_load(&m, parts->items[PART_GROUP_SERIES], parts->counts[PART_GROUP_SERIES], e);
@@ -153,6 +173,12 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
     if (code == ERR_OK) {
         code = tier_load(db, &m, &parts, &tier, e);
     }
+    for (size_t i = 0; i < missing.count; i++) {
+        if (!tier_load_await(db, parts, missing.items[i].info, &missing.items[i].why)) {
+            log_damage(db, &missing.items[i].why);
+        }
+    }
+    mem_free(missing.items);
     if (code == ERR_OK) {
         adopt(db, &m, parts, tier);
         code = sections_load(db, buf_bytes(&m.sections), e);

@@ -24,6 +24,12 @@ struct part *tier_load_cold_part(const struct tsdb *db, const struct cold_entry 
 
 /* --- local files --- */
 
+static struct part *await_file(const struct tsdb *db, const struct part *p, const struct err *why)
+{
+    log_info(db->log, "tsdb", "thawed-part-missing", "reason=\"%s\"", why->text);
+    return complete(db, part_awaited(part_info(p)), part_extents(p));
+}
+
 static struct part *open_file(const struct tsdb *db, const struct part_set *before,
                               const struct part *cold)
 {
@@ -35,8 +41,7 @@ static struct part *open_file(const struct tsdb *db, const struct part_set *befo
     }
     struct err why;
     if (part_open(db->io, db->dir, part_info(cold), &p, &why) != ERR_OK) {
-        log_info(db->log, "tsdb", "thawed-part-missing", "reason=\"%s\"", why.text);
-        p = part_awaited(part_info(cold));
+        return await_file(db, cold, &why);
     }
     return complete(db, p, part_extents(cold));
 }
@@ -61,6 +66,20 @@ void tier_load_files(const struct tsdb *db, const struct tier_state *s,
 }
 
 /* --- opening a checkpoint --- */
+
+bool tier_load_await(const struct tsdb *db, struct part_set *parts, const struct part_info *info,
+                     const struct err *why)
+{
+    for (size_t i = 0; i < parts->thawed_count; i++) {
+        struct part *lost = parts->thawed[i];
+        if (hash128_equal(part_info(lost)->hash, info->hash)) {
+            parts->thawed[i] = await_file(db, lost, why);
+            part_close(lost);
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool follows(const struct tier_state *s, const struct part_info *p)
 {

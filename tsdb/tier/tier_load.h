@@ -22,4 +22,10 @@ MUST_CHECK enum err_code tier_load(const struct tsdb *db, const struct manifest 
 void tier_load_files(const struct tsdb *db, const struct tier_state *s,
                      const struct part_set *before, struct part_set *parts);
 
+/* For a set from tier_load(), and a listed part that has no file. A manifest lists a thawed part
+ * that is being rewritten, also on a node that has never had its file. Such a part is marked as
+ * awaited. False: the part is not thawed. */
+bool tier_load_await(const struct tsdb *db, struct part_set *parts, const struct part_info *info,
+                     const struct err *why);
+
 #endif
