@@ -44,7 +44,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} stores no new log entries"
+          summary: "{{ $labels.instance }} stores or applies no new log entries"
           description: The cluster has one replica less. Check the node's disk and its log.
 
       - alert: TidemarkApplyLag

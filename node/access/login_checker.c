@@ -245,9 +245,10 @@ void login_checker_tick(struct login_checker *c)
 
 static enum guard_verdict refuse_unconfirmed(struct err *why)
 {
-    (void)err_set(why, ERR_UNAVAILABLE,
-                  "this node does not know the login, but has no contact with the leader and "
-                  "may have missed a new user, password or token; retry, or use another node");
+    (void)err_set(
+        why, ERR_UNAVAILABLE,
+        "this node does not know the login, but lags or has no contact with the "
+        "leader and may have missed a new user, password or token; retry, or use another node");
     return GUARD_UNAVAILABLE;
 }
 

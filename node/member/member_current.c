@@ -24,7 +24,7 @@ bool member_is_cut_off(const struct member *m)
     if (m->state == MEMBER_STANDALONE) {
         return false;
     }
-    if (m->now_ms >= m->forwarder.leader_seen_ms + MEMBER_CUT_OFF_MS) {
+    if (m->now_ms >= m->forwarder.leader_seen_ms + MEMBER_CUT_OFF_MS || member_waits_for_store(m)) {
         return true;
     }
     if (m->replica == NULL || member_is_leader(m)) {

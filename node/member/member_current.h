@@ -4,6 +4,7 @@
 #define TIDEMARK_NODE_MEMBER_MEMBER_CURRENT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct member;
 
@@ -15,7 +16,13 @@ bool member_has_caught_up(const struct member *m);
 /* The node has no peers, or it was restarted with a state that already lists it as a member. */
 bool member_has_joined_before(const struct member *m);
 /* The node cannot pass writes to a leader: it is not a member, or it has had no leader for
- * MEMBER_CUT_OFF_MS. */
+ * MEMBER_CUT_OFF_MS. Or it cannot apply them, because it waits for the object store. */
 bool member_is_cut_off(const struct member *m);
+
+/* The node has stopped applying, because its checkpoint needs a part that the store does not give. */
+bool member_waits_for_store(const struct member *m);
+/* The store's error, if that peer's downloads fail and it has not applied this node's checkpoint.
+ * Otherwise NULL. */
+const char *member_peer_store_trouble(const struct member *m, uint64_t id);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "node/archive/archiver.h"
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "node/member/tier/member_tier.h"
 
@@ -109,7 +110,14 @@ static void put_no_leader(const struct member *m, char *dst, size_t size)
     }
     (void)snprintf(dst, size, "no leader is known: %zu of %zu voters connected, %zu needed", here,
                    voters, voters / 2 + 1);
+    size_t used = strlen(dst);
     member_doubt_message(m, dst, size);
+    /* Nobody tells a node that it was removed. The others just ignore its elections. */
+    if (dst[used] == '\0' && here > voters / 2 && member_is_cut_off(m)) {
+        (void)snprintf(dst + used, size - used,
+                       "; this node may have been removed: see whether 'tidemark node list' on "
+                       "another node shows it");
+    }
 }
 
 static void put_stalled(const struct member *m, char *dst, size_t size)
@@ -179,7 +187,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->cluster_version = m->upgrade.version;
     s->formed = m->formed;
     s->healthy = is_healthy(m);
-    s->stalled = member_raft_is_stalled(m);
+    s->stalled = member_raft_is_stalled(m) || member_waits_for_store(m);
     s->contradicted = member_contradiction_text(m)[0] != '\0';
     s->in_doubt = m->doubt.protocol != NULL;
     s->disk_full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);

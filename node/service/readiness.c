@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 void readiness_judge(const struct member_status *s, bool draining, struct readiness *out)
 {
@@ -23,6 +24,10 @@ void readiness_judge(const struct member_status *s, bool draining, struct readin
         (void)snprintf(applied->why, sizeof applied->why,
                        "%" PRIu64 " committed changes are not applied%s", lag,
                        s->stalled ? ", and this node makes no progress" : "");
+        size_t used = strlen(applied->why);
+        if (s->stalled && s->message[0] != '\0') {
+            (void)snprintf(applied->why + used, sizeof applied->why - used, ": %s", s->message);
+        }
     } else if (s->in_doubt) {
         (void)snprintf(applied->why, sizeof applied->why,
                        "the end of the log is not confirmed yet after a power failure");

@@ -70,7 +70,9 @@ static const struct metric node_metrics[] = {
      "1: a leader is known. A standalone node is its own leader.", OF(has_leader), false},
     {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
     {"tidemark_stalled", METRICS_GAUGE,
-     "1: this follower stores nothing although its leader has committed more.", OF(stalled), false},
+     "1: this follower stores nothing although its leader has committed more, or waits for the "
+     "object store.",
+     OF(stalled), false},
     {"tidemark_contradiction", METRICS_GAUGE,
      "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
      OF(contradiction), false},

@@ -152,6 +152,10 @@ static void done_member(struct member_request *member_request, const struct memb
     }
     r->index = reply->index;
     r->result = reply->result;
+    bool is_read = r->kind == SQL_REQUEST_PIN || r->kind == SQL_REQUEST_CATCH_UP;
+    if (is_read && reply->code == ERR_UNAVAILABLE && member_waits_for_store(c->gateway->member)) {
+        r->result.cold = true; /* no failover helps, so the read is not repeated */
+    }
     if (reply->code == ERR_OK && r->kind == SQL_REQUEST_PIN) {
         pin(c);
         return;

@@ -21,7 +21,8 @@ static const struct sql_ending throttled = {SQLSTATE_TOO_MANY_CONNECTIONS, LOGIN
                                             NULL};
 /* libpq tries its next host after this code, and after no other. */
 static const struct sql_ending unconfirmed = {
-    SQLSTATE_CANNOT_CONNECT_NOW, "the login failed, but this node has no contact with the leader",
+    SQLSTATE_CANNOT_CONNECT_NOW,
+    "the login failed, but this node lags or has no contact with the leader",
     "The node may have missed a new user, password or token. Check the login, or use another "
     "node."};
 

@@ -92,6 +92,9 @@ TEST(readiness, a_stalled_follower_is_not_ready_however_small_its_lag)
     EXPECT(!r.ready && !readiness_is_healthy(&s, false));
     EXPECT_STR(readiness_why(&r),
                "212 committed changes are not applied, and this node makes no progress");
+    (void)memcpy(s.message, "the store is down", 18);
+    readiness_judge(&s, false, &r);
+    EXPECT_CONTAINS(readiness_why(&r), "makes no progress: the store is down");
 }
 
 TEST(readiness, a_contradiction_makes_a_node_unhealthy_but_leaves_it_ready)

@@ -37,6 +37,17 @@ TEST(majority, who_is_left_alone_says_how_many_are_missing)
     world_destroy(w);
 }
 
+TEST(majority, a_node_that_was_removed_while_it_runs_suspects_that)
+{
+    struct world *w = open_world();
+    struct node *removed = &w->nodes[leader_of(w) == &w->nodes[0] ? 1 : 0];
+    struct ask a;
+    change(w, MEMBER_REMOVE, removed, &a);
+    world_run_for(w, 15 * WORLD_SECOND);
+    EXPECT_CONTAINS(member_status(removed->member).message, "this node may have been removed");
+    world_destroy(w);
+}
+
 /* A client over HTTP gives no deadline. */
 TEST(majority, what_no_majority_confirms_is_answered)
 {

@@ -335,10 +335,8 @@ static void read_in_an_outage(const struct world_options *options)
 }
 
 /* The others have rewritten the part, so only the store has it. */
-TEST(tiering, o14_a_node_that_lags_in_a_thaw_waits_through_an_outage)
+static struct node *lag_in_a_thaw(struct world *w)
 {
-    const struct world_options options = calm_options();
-    struct world *w = open_stage(&options);
     cool(w);
     struct node *absent = follower(w);
     node_crash(absent, false);
@@ -347,6 +345,65 @@ TEST(tiering, o14_a_node_that_lags_in_a_thaw_waits_through_an_outage)
     tier_script_pass_claims(w);
     tier_bucket_set_down(w->tiering->bucket, true);
     node_start(absent);
+    return absent;
+}
+
+TEST(tiering, o14_a_restart_does_not_turn_an_awaited_part_into_damage)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    struct node *absent = lag_in_a_thaw(w);
+    tier_script_pass(w, 10000);
+    node_crash(absent, false);
+    node_start(absent);
+    tier_script_pass(w, 10000);
+    struct member_status status = member_status(absent->member);
+    EXPECT_CONTAINS(status.message, "waits for its file from the object store");
+    EXPECT_CONTAINS(status.message, "the fake store is down");
+    tier_bucket_set_down(w->tiering->bucket, false);
+    tier_script_wait_for_deletion(w);
+    EXPECT_UINT(member_status(absent->member).damage.parts_found, 0);
+    close_stage(w);
+}
+
+static void note_refusal(struct member_request *r, const struct member_reply *reply)
+{
+    (void)r;
+    EXPECT_ERR(reply->code, ERR_STATE);
+    EXPECT_CONTAINS(reply->text, "the fake store is down");
+}
+
+TEST(tiering, o14_a_node_that_waits_for_the_store_turns_clients_away)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    struct node *absent = lag_in_a_thaw(w);
+    tier_script_pass(w, 10000);
+    EXPECT(member_status(absent->member).stalled);
+    EXPECT(member_is_cut_off(absent->member));
+    (void)tier_script_await(w, TIER_READER);
+    tier_clients_connect(w->tiering->clients, TIER_READER, absent);
+    (void)tier_script_await(w, TIER_READER);
+    tier_clients_read(w->tiering->clients, 0);
+    const struct connection_result *r = tier_script_await(w, TIER_READER);
+    EXPECT_STR(r->state, "57P03");
+    EXPECT_CONTAINS(r->message, "this node lags, so use another one");
+    EXPECT_CONTAINS(r->message, "the fake store is down");
+    struct member_request transfer = {.done = note_refusal};
+    member_transfer(tier_script_leader(w)->member, absent->name, &transfer);
+    tier_script_pass(w, 2000);
+    tier_bucket_set_down(w->tiering->bucket, false);
+    tier_script_wait_for_deletion(w);
+    EXPECT(!member_status(absent->member).stalled);
+    EXPECT(!member_is_cut_off(absent->member));
+    close_stage(w);
+}
+
+TEST(tiering, o14_a_node_that_lags_in_a_thaw_waits_through_an_outage)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    struct node *absent = lag_in_a_thaw(w);
     uint64_t incarnation = absent->incarnation;
     tier_script_pass(w, 10000);
     REQUIRE_UINT(absent->incarnation, incarnation); /* it has not given up its checkpoint */

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "node/member/member_access.h"
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 
 uint64_t member_leadership_successor(const struct member *m)
@@ -55,6 +56,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     }
     const struct server *to = member_server_named(m, name, true);
     struct event ev = {.type = EVENT_TRANSFER, .id = to == NULL ? 0 : to->id};
+    const char *trouble = to == NULL ? NULL : member_peer_store_trouble(m, to->id);
     struct err e;
     if (m->state == MEMBER_STANDALONE) {
         member_reply_error(r, ERR_STATE, "a standalone node has no leadership to transfer");
@@ -68,6 +70,8 @@ void member_transfer(struct member *m, const char *name, struct member_request *
                            member_why_not_here(m, "only the leader can transfer leadership"));
     } else if (ev.id == member_hard(m)->directory_id) {
         member_reply_error(r, ERR_STATE, "'%s' leads already", name);
+    } else if (trouble != NULL) {
+        member_reply_error(r, ERR_STATE, "'%s' lags, so choose another node: %s", name, trouble);
     } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "node/member/tier/tier_mover.h"
 #include "proto/cluster_version.h"
@@ -47,6 +48,14 @@ const struct tier_report *tier_mover_leader(const struct member *m)
         m->replica == NULL ? NULL : find_peer(m, replica_status(m->replica).leader);
     bool is_recent = p != NULL && p->is_current && m->now_ms < p->heard_ms + LEADER_SILENT_MS;
     return is_recent && p->report.log_index != 0 ? &p->report : NULL;
+}
+
+const char *member_peer_store_trouble(const struct member *m, uint64_t id)
+{
+    const struct tier_peer *p = find_peer(m, id);
+    bool waits = p != NULL && p->is_current && p->report.trouble.cause == TIER_STORE_FAILS &&
+                 member_peer_find(m, id)->applied_index < member_control(m)->checkpoint_index;
+    return waits ? p->report.trouble.text : NULL;
 }
 
 void tier_members_send_report(struct member *m)

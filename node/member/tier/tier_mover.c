@@ -245,6 +245,8 @@ static void step_aside(struct member *m)
     if (!tier_fetch_stalls_checkpoint(m) || m->now_ms < t->stalled_ms + STALLED_MS) {
         return;
     }
+    t->is_stuck = t->stalled_index == m->applied_index && m->replica != NULL &&
+                  replica_status(m->replica).commit_heard > m->applied_index;
     if (t->stalled_index == m->applied_index) {
         struct err why;
         (void)err_set(&why, ERR_UNAVAILABLE, "this node lags, so use another one: %s",
@@ -257,6 +259,12 @@ static void step_aside(struct member *m)
     if (member_is_leader(m) && ev.id != 0) {
         (void)member_raft_step(m, &ev, NULL); /* refused while one is under way */
     }
+}
+
+bool member_waits_for_store(const struct member *m)
+{
+    const struct tier_mover *t = m->tier;
+    return t->is_stuck && t->stalled_index == m->applied_index && tier_fetch_stalls_checkpoint(m);
 }
 
 static void work(struct member *m)

@@ -82,6 +82,7 @@ struct tier_mover {
     /* While this node's checkpoint waits for the store. */
     uint64_t stalled_ms;    /* when it last looked */
     uint64_t stalled_index; /* what it had applied then */
+    bool is_stuck;          /* it lagged then, and had applied nothing since the look before */
     struct tier_counters counters;
 
     struct tier_surveyor surveyor;
