@@ -160,6 +160,33 @@ static void decide_for(struct node *a, struct node *b)
     EXPECT_STR(message_of(b, text), "");
 }
 
+/* A and C are the majority that holds C's checkpoint, and C's log may end right there. A can
+ * continue that log only while it has the checkpoint's own entry, and it sends no snapshot. */
+TEST(divergence, the_entry_of_the_third_nodes_checkpoint_stays_in_the_log)
+{
+    if (weaken_skip()) {
+        return;
+    }
+    struct world *w = open_scene(&(struct world_options){.seed = 1, .fixed_sizes = true});
+    struct node *a = follower(w, 0);
+    struct node *b = follower(w, 1);
+    struct node *c = follower(w, 2);
+    uint64_t held = member_status(c->member).checkpoint_index;
+    node_crash(c, false);
+    divert(b);
+    REQUIRE(wait_until_says(w, a, "no majority agrees"));
+    uint64_t disputed = member_status(a->member).checkpoint_index;
+    uint64_t limit_us = w->now_us + LIMIT_S * WORLD_SECOND;
+    while (member_status(a->member).checkpoint_index == disputed) { /* the next one cuts the log */
+        CHECK(w->now_us < limit_us);
+        world_run_for(w, 50 * WORLD_MS);
+    }
+    EXPECT_UINT(member_status(a->member).replica.first_index, held);
+    node_start(c);
+    world_run(w); /* ends with one state hash on all */
+    world_destroy(w);
+}
+
 /* C has been down for so long that A and B have cut their logs behind it: what was
  * acknowledged since is in their checkpoints alone, and these differ. */
 static bool keeps_what_was_acknowledged(uint64_t seed, unsigned weaken)

@@ -66,6 +66,25 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
     }
 }
 
+static bool some_peer_differs(const struct member *m)
+{
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct peer *p = member_peer_find(m, m->configuration.servers[i].id);
+        if (p != NULL && p->differs) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* How far the checkpoint of a majority lets the log be truncated. While checkpoints differ, that
+ * checkpoint's own entry stays. The voter that has to decide may have a log that ends there. libraft
+ * continues a log only from an entry that it still has, and a disputed snapshot is not sent (E4). */
+static uint64_t reach_of_majority(const struct member *m, uint64_t majority)
+{
+    return majority > 0 && some_peer_differs(m) ? majority - 1 : majority;
+}
+
 /* How far the Raft log may be truncated. Sets retained_by to what keeps the rest. */
 static uint64_t find_reach(struct member *m)
 {
@@ -73,7 +92,8 @@ static uint64_t find_reach(struct member *m)
     uint64_t reach = index;
     m->checkpointer.truncation.retained_by[0] = '\0';
     uint64_t majority = member_checkpoint_majority(m);
-    if (!is_weakened(m->options.weaken, WEAKEN_CUTS) && lower(&reach, majority)) {
+    if (!is_weakened(m->options.weaken, WEAKEN_CUTS) &&
+        lower(&reach, reach_of_majority(m, majority))) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by,
                        "checkpoint of a majority, at %" PRIu64, majority);
