@@ -16,6 +16,7 @@ enum { TEXT_SIZE = 4096, POSITION_SIZE = 512 };
 struct scene {
     unsigned weaken;
     bool power;
+    bool keeps_log; /* as in production, so that no follower is sent a snapshot */
     uint64_t grace_ms;
     uint64_t leader_away_us; /* 0: the leader stays up */
 };
@@ -48,6 +49,13 @@ static void play(void *arg)
     struct world *w =
         world_create(&(struct world_options){.seed = 1, .calm = true, .weaken = s->weaken});
     w->grace_ms = s->grace_ms;
+    if (s->keeps_log) {
+        w->log_keep = 0;
+        for (size_t i = 0; i < w->node_count; i++) { /* so that the members use log_keep */
+            node_crash(&w->nodes[i], false);
+            node_start(&w->nodes[i]);
+        }
+    }
     world_run_for(w, 4 * WORLD_SECOND);
     struct node *leader = &w->nodes[leader_of(w)->number];
     struct node *follower = &w->nodes[(leader->number + 1) % 3];
@@ -98,9 +106,10 @@ TEST(lost_tail, a11_a_leader_that_stays_away_longer_than_the_grace_period_loses_
     expect_holds(s);
 }
 
+/* A snapshot would refill the follower even without the rule, so the leader keeps its log. */
 TEST(lost_tail, a13_a_live_leader_refills_a_follower_that_comes_back_with_less)
 {
-    struct scene s = {.power = true, .grace_ms = 10000};
+    struct scene s = {.power = true, .keeps_log = true, .grace_ms = 10000};
     expect_holds(s);
     if (MEMBER_CAN_WEAKEN) {
         s.weaken = WEAKEN_LOST_ACKS;
