@@ -10,6 +10,8 @@
  * Checks, defaults and materialized views keep their digits, because stored rows rely on them.
  *
  * With a zone, the origin and the offset of time_bucket() take their defaults if they are null. */
+#include <stdlib.h>
+
 #include "sql/binder/binder.h"
 #include "sql/functions/time/sql_time_unit.h"
 
@@ -44,9 +46,17 @@ static bool may_have_extra_digits(enum sql_type type, struct sql_datum datum)
 
 void sql_round_to_microseconds(struct sql_arena *a, enum sql_type type, struct sql_datum *datum)
 {
-    if (may_have_extra_digits(type, *datum)) {
-        (void)sql_apply_modifier(a, type, MICROSECOND_DIGITS, &datum->value);
+    if (!may_have_extra_digits(type, *datum)) {
+        return;
     }
+    /* PostgreSQL reads exactly half a microsecond of an interval as none. */
+    if (type == SQL_INTERVAL && abs(datum->value.interval->nanos) == MICROSECOND / 2) {
+        struct sql_interval whole = *datum->value.interval;
+        whole.nanos = 0;
+        datum->value = sql_interval_value(a, whole);
+        return;
+    }
+    (void)sql_apply_modifier(a, type, MICROSECOND_DIGITS, &datum->value);
 }
 
 static bool cast_and_round(struct sql_call *call)
