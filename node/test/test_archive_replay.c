@@ -2,6 +2,7 @@
 #include "node/archive/archive_replay.h"
 
 #include "node/test/solo_archive.h"
+#include "proto/cluster_version.h"
 
 #define SECOND_FILE "/archive/000000010000000000000002"
 
@@ -176,7 +177,7 @@ TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
     EXPECT(fake_disk_has(s.disk, SECOND_FILE));
     EXPECT(!fake_disk_has(s.disk, "/archive/000000010000000000000003"));
     EXPECT_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 4);
-    EXPECT_UINT(member_status(s.member).cluster_version, 3);
+    EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MAX);
     fake_disk_remove(s.disk, SECOND_FILE);
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
     EXPECT_CONTAINS(e.text, "although 000000010000000000000003-");
