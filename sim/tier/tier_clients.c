@@ -2,6 +2,7 @@
 #include "sim/tier/tier_clients.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -177,6 +178,20 @@ void tier_clients_end_transaction(struct tier_clients *c)
 
 /* --- answers --- */
 
+/* A running clone replaces its claim, so the one that the administrator has read may be gone. */
+static bool is_dismissed_claim_gone(const struct tier_clients *c)
+{
+    const struct fake_objects *objects = &c->world->tiering->bucket->store.objects;
+    char name[32];
+    (void)snprintf(name, sizeof name, "/claims/%016" PRIx64, c->dismissed_claim);
+    for (size_t i = 0; i < objects->count; i++) {
+        if (strstr(objects->items[i].url, name) != NULL) {
+            return false;
+        }
+    }
+    return c->dismissed_claim != 0;
+}
+
 static void check_error(struct tier_clients *c, enum tier_role role,
                         const struct connection_result *r)
 {
@@ -184,6 +199,10 @@ static void check_error(struct tier_clients *c, enum tier_role role,
         "08006 3D000 40001 40003 40P01 53100 53200 57014 57P01 57P03 58030";
     static const char repeats[] = "42P07 55000";
     const struct node *n = c->of[role].node;
+    if (role == TIER_ADMIN && sqlstate_is(r->state, SQLSTATE_UNDEFINED_OBJECT) &&
+        is_dismissed_claim_gone(c)) {
+        return;
+    }
     if (sqlstate_is(r->state, SQLSTATE_DATA_CORRUPTED)) {
         if (!tiering_may_see_damage(n)) {
             world_fail(c->world, "%s reports damage where there is none: %s", n->name, r->message);

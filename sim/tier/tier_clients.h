@@ -34,8 +34,9 @@ struct tier_clients {
     bool writes_current;
     uint64_t current_count; /* acknowledged writes of current rows */
 
-    unsigned read_table; /* of the open read; TIER_TABLES: there is none */
-    unsigned reads_left; /* in the reader's transaction */
+    unsigned read_table;      /* of the open read; TIER_TABLES: there is none */
+    unsigned reads_left;      /* in the reader's transaction */
+    uint64_t dismissed_claim; /* by the administrator's open statement; 0: none */
     bool is_in_transaction;
     bool has_moment;
     struct tier_moment moment; /* of the reader's view */

@@ -170,8 +170,10 @@ void tier_script_wait_for_deletion(struct world *w)
             (void)snprintf(text, sizeof text, "SELECT tier_dismiss_claim('%016" PRIx64 "')",
                            s.foreign_claims[0]);
             tier_script_connect(w, TIER_ADMIN);
+            w->tiering->clients->dismissed_claim = s.foreign_claims[0];
             tier_clients_send(w->tiering->clients, TIER_ADMIN, text);
             (void)tier_script_await(w, TIER_ADMIN);
+            w->tiering->clients->dismissed_claim = 0;
         }
     }
 }
