@@ -268,6 +268,8 @@ def create_view(h):
     name, source = h.relation_name(VIEW), h.relation(*TABLES, VIEW)
     if h.tables and h.chance(0.5):
         query = reads.Queries(h).query(1, top=False)
+        if "ASOF" in query.text:  # its stand-in in the oracle would depend on all columns
+            return None
         columns = [h.name(kind) for kind in query.kinds]
         items = ", ".join(column + UNLIMITED.get(prefix(column), "") for column in columns)
         return Statement(f"CREATE VIEW {name} AS SELECT {items} FROM ({query.text}) q"
