@@ -57,6 +57,8 @@ foreach(release 0_2 0_3)
     set_tests_properties(cluster.upgrade.${release} PROPERTIES
         RESOURCE_LOCK cluster COST 1000 SKIP_REGULAR_EXPRESSION "skipped: ")
 endforeach()
+# Each builds its release first, which takes minutes. The gate has time only for the newest.
+set_property(TEST cluster.upgrade cluster.upgrade.0_2 APPEND PROPERTY LABELS nightly)
 # What the README shows first.
 tidemark_add_ctest(cluster.demo cluster 300
     python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/demo_keep.py" "${CMAKE_BINARY_DIR}/bin")
