@@ -220,6 +220,9 @@ class ColdWrites(unittest.TestCase):
 
     def test_only_vacuum_cold_rewrites_cold_parts_and_sizes_count_them(self):
         self.sql("CHECKPOINT")
+        written = max(n["checkpoint_index"] for n in cluster.nodes().values())
+        cluster.wait("the follower's part",
+                     lambda: cluster.nodes()[f"n{self.node + 1}"]["checkpoint_index"] >= written)
         size = self.value("SELECT hypertable_size('m')")
         self.cool()
         self.assertEqual(self.value("SELECT hypertable_size('m')"), size)
