@@ -240,12 +240,14 @@ class Capacity(unittest.TestCase):
     def kill_leader_while_it_moves(self):
         c = self.cluster
         leader = c.await_leader()
-        uploaded = c.metric(leader, "tidemark_tier_uploaded_bytes_total")
+        name = "tidemark_tier_uploaded_bytes_total"
+        uploaded = [c.metric(i, name) for i in range(3)]
         self.append(node=leader)
         with connect(c, leader) as connection:
             connection.pgconn.send_query(b"SELECT tier_now()")
-            c.wait("an upload",
-                   lambda: c.metric(leader, "tidemark_tier_uploaded_bytes_total") > uploaded)
+            # The node that uploads leads now, also if there was an election meanwhile.
+            leader, *_ = c.wait("an upload",
+                                lambda: [i for i in range(3) if c.metric(i, name) > uploaded[i]])
             c.stop(leader, signal.SIGKILL)
             connection.close()
         self.append(1, node=(leader + 1) % 3)
