@@ -141,6 +141,7 @@ TEST(key_conflicts, the_checks_do_not_move_the_snapshot_and_follow_savepoints)
 }
 
 /* The rivals take no locks, so they can commit after the statement. */
+/* NOLINTBEGIN(bugprone-suspicious-missing-comma): the macros join their strings */
 static const char *const late_rivals[][5] = {
     {EVENTS, EVENT EVENT_UP, EVENT, "SELECT n FROM h", "1"},
     {EVENTS, EVENT " ON CONFLICT DO NOTHING", EVENT, "SELECT count(*) FROM h", "1"},
@@ -150,6 +151,7 @@ static const char *const late_rivals[][5] = {
      "NULL"},
     {LOG("ON UPDATE CASCADE"), "UPDATE p SET id = 7 WHERE id = 2", READING, "SELECT p FROM s", "7"},
 };
+/* NOLINTEND(bugprone-suspicious-missing-comma): see above */
 
 TEST(key_conflicts, the_commit_of_an_upsert_or_a_cascade_fails_with_40001)
 {
