@@ -119,7 +119,7 @@ set_tests_properties(cluster.sql-model-tier PROPERTIES SKIP_RETURN_CODE 77)
 tidemark_add_ctest(cluster.sql-model-threads nightly ${SECONDS_MAX} /usr/bin/python3
     "${CMAKE_CURRENT_SOURCE_DIR}/sql-model/model.py" "${CMAKE_BINARY_DIR}/bin"
     --tier --mode parallel --first 1 --seeds 2)
-set_tests_properties(cluster.sql-model-threads PROPERTIES COST 1000 SKIP_RETURN_CODE 77)
+set_tests_properties(cluster.sql-model-threads PROPERTIES RUN_SERIAL ON SKIP_RETURN_CODE 77)
 tidemark_threaded(cluster.sql-model-threads tidemarkd tidemark)
 # Statements from pieces of valid ones, for a minute. TIDEMARK_ROUNDS=full runs a million.
 tidemark_add_ctest(cluster.sql-splice sanitized 3600 python3
