@@ -246,8 +246,8 @@ class Capacity(unittest.TestCase):
         with connect(c, leader) as connection:
             connection.pgconn.send_query(b"SELECT tier_now()")
             # The node that uploads leads now, also if there was an election meanwhile.
-            leader, *_ = c.wait("an upload",
-                                lambda: [i for i in range(3) if c.metric(i, name) > uploaded[i]])
+            leader = c.wait("an upload", lambda: [
+                i for i in range(3) if c.metric(i, name) > uploaded[i]] or None)[0]
             c.stop(leader, signal.SIGKILL)
             connection.close()
         self.append(1, node=(leader + 1) % 3)
