@@ -172,12 +172,12 @@ TEST(mem, what_was_freed_can_be_given_back)
         freed[i] = (uintptr_t)blocks[i] + SIZE / 2;
         mem_free(blocks[i]);
     }
-    EXPECT(is_resident(freed[BLOCKS / 2]));
+    EXPECT(is_resident(freed[BLOCKS / 2]) || TEST_SANITIZED); /* which has a heap of its own */
     mem_give_back();
     for (size_t i = 0; i + 1 < BLOCKS; i++) {
         kept += is_resident(freed[i]) ? 1 : 0;
     }
-    EXPECT(kept < BLOCKS / 10 || TEST_SANITIZED); /* which has a heap of its own */
+    EXPECT(kept < BLOCKS / 10 || TEST_SANITIZED);
     mem_free(blocks[BLOCKS - 1]);
 }
 

@@ -52,7 +52,7 @@ TEST(sql_http_query, a_slot_keeps_the_changes_that_the_response_leaves_out)
     EXPECT_CONTAINS(f.body, "\"truncated\":true");
     expect_changes_left(&f, "[[\"9\"]]");
     /* Four such rows fit in the size limit. */
-    EXPECT_INT(live_http_sql(&f, "SELECT lpad(data, 4000000) FROM "
+    EXPECT_INT(live_http_sql(&f, "SELECT data || repeat(repeat('x', 4000), 1000) FROM "
                                  "pg_logical_slot_get_changes('s', NULL, NULL)"),
                200);
     expect_changes_left(&f, "[[\"6\"]]");
