@@ -60,7 +60,8 @@ enum err_code table_list(struct cli *cli, const Tidemark__V1__ListTablesRequest 
     return code;
 }
 
-static enum err_code no_table(const struct cli_table *name,
+/* The list has only the tables on which the user has a right. */
+static enum err_code no_table(const struct cli *cli, const struct cli_table *name,
                               const Tidemark__V1__ListTablesResponse *answer, struct err *e)
 {
     const char **words = mem_array(answer->n_tables + 1, sizeof *words);
@@ -73,7 +74,9 @@ static enum err_code no_table(const struct cli_table *name,
         return err_set(e, ERR_NOT_FOUND, "no table '%s.%s'; did you mean '%s.%s'?", name->database,
                        name->table, name->database, near);
     }
-    return err_set(e, ERR_NOT_FOUND, "no table '%s.%s'", name->database, name->table);
+    bool has_login = cli->credentials.authorization[0] != '\0';
+    return err_set(e, ERR_NOT_FOUND, "no table '%s.%s'%s", name->database, name->table,
+                   has_login ? ", or the user has no right on it" : "");
 }
 
 /* Asks for the table alone, or for 'all' of its database, which may take many megabytes.
@@ -114,7 +117,7 @@ enum err_code table_lookup(struct cli *cli, const struct cli_table *name, bool s
         code = ask_for(cli, name, true, stale, out, e);
     }
     if (code == ERR_OK && out->table == NULL) {
-        code = no_table(name, out->answer, e);
+        code = no_table(cli, name, out->answer, e);
         table_lookup_deinit(out);
     }
     return code;
