@@ -164,6 +164,16 @@ class Messages(Case):
         self.assertEqual(rejects["j/binary"]["payload_hex"], "ff0001")
         self.assertEqual(subscriber.log().count("mqtt-message-rejected"), 1)
 
+    def test_a_misspelt_tag_and_further_refused_records_are_reported(self):
+        subscriber = self.subscribed(*self.route(), "--tags=knid")
+        for number in (1, 2):
+            self.broker.publish([("d/a", '{"kind": "k", "v": 1}')])
+            subscriber.await_metrics(messages_stored=number)
+        self.broker.publish([("d/b", '[{"v": "a"}, {"v": 2}, {"v": "b"}, {"v": "c"}]')])
+        subscriber.await_metrics(messages_rejected=1)
+        self.assertRegex(self.rejects(subscriber)["d/b"]["reason"], r"^record 1: .*\(2 more ")
+        self.assertEqual(subscriber.log().count('mqtt-tag-absent topic="d/{device}" tag="knid"'), 1)
+
     def test_a_huge_message_is_rejected_and_not_dropped(self):
         size = 17 * 2**20
         subscriber = self.subscribed(*self.route(), "--mqtt-version=5")
@@ -321,6 +331,11 @@ class Connections(Case):
         self.sql("REVOKE INSERT ON t FROM pump")
         self.broker.publish([("j/d", "3")])
         self.expect_failure(subscriber, "INSERT")
+        self.sql("CREATE TABLE visible (v int8); GRANT INSERT ON visible TO pump")
+        refused = subprocess.run(self.cluster.command(
+            "import", *login, f"--table={self.database}.t", str(self.file("t.jsonl", "{}"))),
+            capture_output=True, text=True, timeout=60, check=False)
+        self.assertIn("or the user has no right on it", refused.stderr)
         self.sql("GRANT INSERT ON t TO pump")
         subscriber.start()
         subscriber.await_metrics(messages_stored=1)

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/text/ascii.h"
@@ -24,6 +25,7 @@ struct entry {
     size_t text_size, topic_size, payload_size;
     size_t line_count; /* of the text, if that is line protocol */
     int64_t arrival_us;
+    size_t refusal_count; /* of its records or lines that the response lists */
     bool is_rejected;
 };
 
@@ -34,6 +36,7 @@ struct mqtt_batch {
     struct buf data;
     size_t added_count;      /* also the messages that have no entry */
     int64_t arrival_next_us; /* the earliest one, so that no row replaces an earlier row */
+    bool has_warned_of_tag[MQTT_ROUTES_MAX];
 
     /* The request that is being built or sent. */
     struct entry *members[MQTT_IN_FLIGHT_MAX];
@@ -284,24 +287,58 @@ static void reject_entry(struct mqtt_batch *b, struct entry *entry, const char *
     }
 }
 
-static enum err_code take_refusal(struct mqtt_batch *b, const struct mqtt_route *route,
-                                  const Tidemark__V1__RefusedLine *refusal, struct err *e)
+/* NULL: no member has it. *number is that of the record or line within its message. */
+static struct entry *find_refused(const struct mqtt_batch *b, const struct mqtt_route *route,
+                                  const Tidemark__V1__RefusedLine *refusal, uint64_t *number)
 {
-    size_t i = route->format == MQTT_LINES ? 0 : refusal->document;
-    uint64_t line = refusal->line;
-    for (; route->format == MQTT_LINES && i < b->member_count && line > b->members[i]->line_count;
-         i++) {
-        line -= b->members[i]->line_count;
+    bool has_lines = route->format == MQTT_LINES;
+    size_t i = has_lines ? 0 : refusal->document;
+    *number = has_lines ? refusal->line : refusal->record;
+    for (; has_lines && i < b->member_count && *number > b->members[i]->line_count; i++) {
+        *number -= b->members[i]->line_count;
     }
-    if (i >= b->member_count) {
-        return err_set(e, ERR_CORRUPT, "the node refuses a message that was not sent");
+    return i < b->member_count ? b->members[i] : NULL;
+}
+
+/* A message is rejected once, with the first of its reasons and the count of the others. */
+static enum err_code take_refusals(struct mqtt_batch *b, const struct mqtt_route *route,
+                                   const Tidemark__V1__WriteLinesResponse *r, struct err *e)
+{
+    uint64_t number = 0;
+    for (size_t i = 0; i < r->n_refusals; i++) {
+        struct entry *entry = find_refused(b, route, r->refusals[i], &number);
+        if (entry == NULL) {
+            return err_set(e, ERR_CORRUPT, "the node refuses a message that was not sent");
+        }
+        entry->refusal_count++;
     }
-    char *reason = route->format == MQTT_LINES
-                       ? mem_format("line %" PRIu64 ": %s", line, refusal->reason)
-                       : mem_format("record %" PRIu64 ": %s", refusal->record, refusal->reason);
-    reject_entry(b, b->members[i], reason);
-    mem_free(reason);
+    for (size_t i = 0; i < r->n_refusals; i++) {
+        struct entry *entry = find_refused(b, route, r->refusals[i], &number);
+        CHECK(entry != NULL);
+        char others[48] = "";
+        if (entry->refusal_count > 1) {
+            (void)snprintf(others, sizeof others, " (%zu more refused)", entry->refusal_count - 1);
+        }
+        char *reason =
+            mem_format("%s %" PRIu64 ": %s%s", route->format == MQTT_LINES ? "line" : "record",
+                       number, r->refusals[i]->reason, others);
+        reject_entry(b, entry, reason);
+        mem_free(reason);
+    }
     return ERR_OK;
+}
+
+/* With a misspelt tag, the records of all devices are one series and may replace each other. */
+static void warn_of_absent_tag(struct mqtt_batch *b, const struct mqtt_route *route,
+                               struct bytes name)
+{
+    bool *has_warned = &b->has_warned_of_tag[route - b->options.config->routes];
+    if (name.size > 0 && !*has_warned) {
+        *has_warned = true;
+        log_warn(b->options.log, "mqtt", "mqtt-tag-absent",
+                 "topic=\"%s\" tag=\"%.*s\" remedy=\"check the spelling in --tags\"", route->topic,
+                 (int)name.size, (const char *)name.data);
+    }
 }
 
 /* The first loss of each kind is logged, and the metrics count them all. */
@@ -325,9 +362,8 @@ static enum err_code take_answer(struct mqtt_batch *b, const struct mqtt_route *
         return code;
     }
     const Tidemark__V1__WriteLinesResponse *r = (Tidemark__V1__WriteLinesResponse *)message;
-    for (size_t i = 0; code == ERR_OK && i < r->n_refusals; i++) {
-        code = take_refusal(b, route, r->refusals[i], e);
-    }
+    code = take_refusals(b, route, r, e);
+    warn_of_absent_tag(b, route, bytes_of(r->absent_tag.data, r->absent_tag.len));
     for (size_t i = 0; i < b->member_count; i++) {
         count(b, MQTT_STORED, b->members[i]->is_rejected ? 0 : 1);
     }
