@@ -144,6 +144,14 @@ class Tables(unittest.TestCase):
         self.assertIn("line 3: column 'ts': the value has a time of day", err)
         self.assertEqual(self.sql("SELECT * FROM t"), ["2026-02-13,1"])
 
+    def test_dates_and_local_times_do_not_have_the_precision_of_the_table(self):
+        for precision in (3, 9):
+            self.define(f"CREATE TABLE t (ts timestamptz({precision}) NOT NULL, d date,"
+                        f" l timestamp){HYPERTABLE}")
+            self.load("ts,d,l\n2026-01-01,9999-12-31,1900-01-01 00:00:00.000001\n")
+            self.assertEqual(self.sql("SELECT d, l::text FROM t"),
+                             ["9999-12-31,1900-01-01 00:00:00.000001"])
+
     def test_types_of_sql_are_read_in_the_dialect_of_the_file(self):
         self.define("CREATE TABLE t (n numeric, d date, l timestamp, z timestamptz, u uuid,"
                     " s text, o bool)")

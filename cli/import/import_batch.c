@@ -182,10 +182,10 @@ static bool is_tag_number(const struct import_plan *p, const struct import_colum
 }
 
 /* Dates in further columns may be spelled like those of the time column. */
-static bool is_like_time_column(const struct import_plan *p, struct bytes text, int64_t *time)
+static bool is_like_time_column(const struct import_plan *p, const struct value *v, int64_t *time)
 {
     return p->time_format_detected.kind >= TIME_YMD &&
-           time_text_parse(&p->time_format_detected, text, p->precision, time, NULL) == ERR_OK;
+           time_text_parse(&p->time_format_detected, v->text, v->precision, time, NULL) == ERR_OK;
 }
 
 static bool is_infinity(struct bytes text)
@@ -193,18 +193,19 @@ static bool is_infinity(struct bytes text)
     return ascii_is_word(text, "infinity") || ascii_is_word(text, "-infinity");
 }
 
-/* Each column of an ordinary table has its own precision, to which the node rounds. */
+/* Each column of an ordinary table has its own precision, to which the node rounds. So has a date
+ * or a timestamp without zone in any table. */
 static enum err_code read_time(const struct import_plan *p, const struct import_column *c,
                                struct value *v, struct err *e)
 {
     int64_t time = 0;
     v->precision = p->precision;
-    if (v->precision == 0) {
+    if (v->precision == 0 || c->form != IMPORT_STORED) {
         v->precision = time_text_digits(&p->time_format, v->text) > 6 ? 9 : 6;
     }
     if (!is_tag_number(p, c, v->text, &time) && !(p->as_text && is_infinity(v->text)) &&
         time_text_parse(&p->time_format, v->text, v->precision, &time, e) != ERR_OK &&
-        !is_like_time_column(p, v->text, &time)) {
+        !is_like_time_column(p, v, &time)) {
         return e->code;
     }
     v->bits = (uint64_t)time;
