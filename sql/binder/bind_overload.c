@@ -185,7 +185,7 @@ static const char *advice_for(const char *name, struct sql_list args)
         const char *advice;
     } habits[] = {
         {" == ", "Use = to compare."},
-        {" mean ", "Use avg()."},
+        {" mean average ", "Use avg()."},
         {" median ", "Use percentile_cont(0.5) WITHIN GROUP (ORDER BY value)."},
         {" ifnull nvl isnull ", "Use coalesce()."},
         {" getdate sysdate ", "Use now()."},
@@ -193,17 +193,10 @@ static const char *advice_for(const char *name, struct sql_list args)
         {" unix_timestamp ", "Use extract(epoch FROM time)."},
         {" date_format strftime ", "Use to_char()."},
         {" group_concat ", "Use string_agg()."},
-        {" percentile_agg approx_percentile approx_percentile_array approx_percentile_rank tdigest "
-         "uddsketch ",
-         "Use percentile_cont(0.95) WITHIN GROUP (ORDER BY value)."},
-        {" time_weight average interpolated_average integral ", "Use twa(time, value)."},
-        {" stats_agg ", "Use avg(), stddev(), corr() or regr_slope() on the values."},
-        {" hyperloglog approx_count_distinct distinct_count ", "Use count(DISTINCT value)."},
+        {" tdigest ", "Use percentile_agg() or uddsketch()."},
         {" gauge_agg ", "Use last(value, time) - first(value, time)."},
         {" extrapolated_delta extrapolated_rate interpolated_delta interpolated_rate increase ",
          "Use delta(counter_agg(time, value)) or rate(counter_agg(time, value))."},
-        {" candlestick_agg candlestick ",
-         "Use first(price, time), max(), min() and last(price, time)."},
         {" state_agg compact_state_agg heartbeat_agg duration_in ",
          "Add up lead(time) OVER (ORDER BY time) - time for each state."},
         {" freq_agg mcv_agg topn count_min_sketch ",

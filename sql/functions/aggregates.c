@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "sql/functions/sql_space.h"
+#include "sql/functions/sql_state_format.h"
 #include "sql/types/sql_time.h"
 
 static bool count_step(struct sql_call *call, void *state)
@@ -55,6 +56,11 @@ struct sum_of_objects {
     struct sum sum;
     struct sql_space space;
 };
+
+static sql_wide integer_sum(const struct sum *s)
+{
+    return (s->carry * ((sql_wide)1 << 64)) + s->total.integer;
+}
 
 static bool sum_integers(struct sum *s, const union sql_value *values, size_t count)
 {
@@ -213,7 +219,7 @@ static bool sum_finish(struct sql_call *call, void *state)
     }
     if (call->types[0] <= SQL_INT8 && type == SQL_NUMERIC) {
         call->result.numeric =
-            sql_numeric_of(call->arena, (s->carry * ((sql_wide)1 << 64)) + s->total.integer, 0);
+            sql_numeric_of(call->arena, integer_sum(s), 0);
     } else {
         call->result = sql_copy(call->arena, type, s->total);
     }
@@ -449,22 +455,218 @@ static bool array_finish(struct sql_call *call, void *state)
     return true;
 }
 
+/* --- stored states --- */
+
+static void count_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    if (*(const int64_t *)state > 0) {
+        buf_put_varint(out, *(const uint64_t *)state);
+    }
+}
+
+static void count_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    (void)call;
+    *(int64_t *)state += sql_read_count(in, *(int64_t *)state);
+}
+
+static void count_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    int64_t count = values[0].null ? 0 : values[0].value.integer;
+    if (count < 0 || count > SQL_STATE_COUNT_MAX) {
+        sql_state_fail_parts(call);
+    }
+    *(int64_t *)state = count;
+}
+
+#define INTEGER_SUM_MAX ((sql_wide)SQL_STATE_COUNT_MAX << 63)
+
+static void set_integer_sum(struct sum *s, sql_wide total)
+{
+    s->total.integer = (int64_t)total;
+    s->carry = (int64_t)((total - s->total.integer) >> 64);
+}
+
+static void sum_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    const struct sum *s = state;
+    if (s->count == 0) {
+        return;
+    }
+    buf_put_varint(out, (uint64_t)s->count);
+    if (call->types[0] <= SQL_INT8) {
+        sql_put_signed(out, integer_sum(s));
+    } else {
+        sql_put_value(out, call->types[0], s->total);
+    }
+}
+
+static void sum_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct sum *s = state;
+    struct sum other = {.count = sql_read_count(in, s->count)};
+    if (call->types[0] <= SQL_INT8) {
+        sql_wide total = integer_sum(s) + sql_read_signed(in, INTEGER_SUM_MAX);
+        in->bad |= total > INTEGER_SUM_MAX || total < -INTEGER_SUM_MAX;
+        set_integer_sum(s, total);
+        s->count += other.count;
+        return;
+    }
+    struct sql_arena scratch = {.context = call->context};
+    other.total = sql_read_value(in, &scratch, call->types[0]);
+    if (!in->bad) {
+        sum_merge(call, s, &other);
+    }
+    sql_arena_deinit(&scratch);
+}
+
+static size_t sum_parts(const struct sql_state_call *call, struct sql_state_part *parts)
+{
+    parts[1] = (struct sql_state_part){"count", 1, SQL_INT8};
+    return call->function->variant != 0 ? 2 : 1;
+}
+
+/* A restored sum counts as one row, so an average cannot share its state. */
+static void sum_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    struct sum *s = state;
+    struct sql_arena *a = call->arena;
+    s->count = values[0].null ? 0 : 1;
+    if (call->function->variant != 0) {
+        count_restore(call, &s->count, values + 1);
+    }
+    if (values[0].null != (s->count == 0)) {
+        sql_state_fail_parts(call);
+    }
+    if (values[0].null || sql_failed(call->context)) {
+        return;
+    }
+    s->total = values[0].value;
+    if (call->result_type == SQL_NUMERIC) {
+        s->total.numeric = sql_numeric_multiply(a, s->total.numeric, sql_numeric_of(a, s->count, 0));
+    } else if (call->result_type == SQL_INTERVAL && s->count > 1) {
+        s->total = sql_interval_value(
+            a, sql_interval_scale(call->context, s->total.interval, (double)s->count, 1));
+    } else if (sql_type_storage(call->result_type) == SQL_AS_REAL) {
+        s->total.real *= (double)s->count;
+    }
+    if (call->result_type == SQL_NUMERIC && call->types[0] <= SQL_INT8) {
+        sql_wide total = 0;
+        if (!sql_wide_of_numeric(a, s->total.numeric, &total)) {
+            sql_state_fail_parts(call);
+        }
+        set_integer_sum(s, total);
+    }
+}
+
+static void choice_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    const struct choice *c = state;
+    if (c->present) {
+        sql_put_value(out, call->types[0], c->value);
+    }
+}
+
+static void choice_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct sql_arena scratch = {.context = call->context};
+    struct choice other = {.present = true, .value = sql_read_value(in, &scratch, call->types[0])};
+    if (!in->bad) {
+        call->function->aggregate->merge(call, state, &other);
+    }
+    sql_arena_deinit(&scratch);
+}
+
+static void choice_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    (void)call;
+    *(struct choice *)state = (struct choice){.present = !values[0].null, .value = values[0].value};
+}
+
+static void by_key_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    const struct choice_by_key *k = state;
+    if (!k->choice.present) {
+        return;
+    }
+    sql_put_value(out, call->types[1], k->key);
+    buf_put_u8(out, k->choice.null);
+    if (!k->choice.null) {
+        sql_put_value(out, call->types[0], k->choice.value);
+    }
+}
+
+static void by_key_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct sql_arena scratch = {.context = call->context};
+    union sql_value key = sql_read_value(in, &scratch, call->types[1]);
+    struct sql_datum datum = {.null = sql_read_flag(in)};
+    if (!datum.null) {
+        datum.value = sql_read_value(in, &scratch, call->types[0]);
+    }
+    if (!in->bad) {
+        choose_by_key(call, state, key, datum);
+    }
+    sql_arena_deinit(&scratch);
+}
+
+static size_t by_key_parts(const struct sql_state_call *call, struct sql_state_part *parts)
+{
+    parts[1] =
+        (struct sql_state_part){call->function->variant < 0 ? "min" : "max", 2, call->types[1]};
+    return 2;
+}
+
+static void by_key_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    if (values[1].null && !values[0].null) {
+        sql_state_fail_parts(call);
+    }
+    if (!values[1].null && (!values[0].null || (call->function->flags & SQL_CALLED_ON_NULL) != 0)) {
+        choose_by_key(call, state, values[1].value, values[0]);
+    }
+}
+
+static const struct sql_state_codec count_codec = {.format = SQL_FORMAT_COUNT,
+                                                   .encode = count_encode,
+                                                   .merge = count_decode,
+                                                   .restore = count_restore};
+static const struct sql_state_codec sum_codec = {.format = SQL_FORMAT_SUM,
+                                                 .encode = sum_encode,
+                                                 .merge = sum_decode,
+                                                 .restore = sum_restore,
+                                                 .parts = sum_parts};
+static const struct sql_state_codec choice_codec = {.format = SQL_FORMAT_CHOICE,
+                                                    .keeps_arguments = true,
+                                                    .encode = choice_encode,
+                                                    .merge = choice_decode,
+                                                    .restore = choice_restore};
+static const struct sql_state_codec by_key_codec = {.format = SQL_FORMAT_KEYED_CHOICE,
+                                                    .keeps_arguments = true,
+                                                    .encode = by_key_encode,
+                                                    .merge = by_key_decode,
+                                                    .restore = by_key_restore,
+                                                    .parts = by_key_parts};
+
+/* --- the registry --- */
+
 static const struct sql_aggregate counting = {sizeof(int64_t), count_step, count_finish,
-                                              count_many,      count_rows, count_merge};
+                                              count_many,      count_rows, count_merge, &count_codec};
 static const struct sql_aggregate of_words = {sizeof(struct sum), sum_step, sum_finish,
-                                              sum_many,           sum_rows, sum_merge};
+                                              sum_many,           sum_rows, sum_merge, &sum_codec};
 static const struct sql_aggregate of_objects = {
-    sizeof(struct sum_of_objects), sum_step, sum_finish, sum_many, sum_rows, sum_merge};
+    sizeof(struct sum_of_objects), sum_step, sum_finish, sum_many, sum_rows, sum_merge, &sum_codec};
 static const struct sql_aggregate extreme = {sizeof(struct choice), extreme_step, choice_finish,
-                                             extreme_many,          extreme_rows, extreme_merge};
+                                             extreme_many,          extreme_rows, extreme_merge, &choice_codec};
 static const struct sql_aggregate by_key = {.state_size = sizeof(struct choice_by_key),
                                             .step = by_key_step,
                                             .finish = choice_finish,
-                                            .merge = by_key_merge};
+                                            .merge = by_key_merge, .codec = &by_key_codec};
 static const struct sql_aggregate bits = {.state_size = sizeof(struct choice),
                                           .step = bits_step,
                                           .finish = choice_finish,
-                                          .merge = bits_merge};
+                                          .merge = bits_merge, .codec = &choice_codec};
 static const struct sql_aggregate strings = {
     .state_size = sizeof(struct sql_space), .step = string_step, .finish = string_finish};
 static const struct sql_aggregate arrays = {

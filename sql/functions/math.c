@@ -3,7 +3,7 @@
 #include <math.h>
 
 #include "base/random.h"
-#include "sql/functions/sql_function.h"
+#include "sql/functions/sql_state_format.h"
 #include "sql/types/sql_loops.h"
 #include "sql/types/sql_text.h"
 
@@ -299,6 +299,20 @@ struct histogram {
     double last;
 };
 
+/* The bounds of a state that was restored from its counts are NaN, and match any. */
+static inline bool adopt_buckets(struct sql_call *call, struct histogram *h, double first, double last,
+                          size_t count)
+{
+    if (h->counts == NULL) {
+        *h = (struct histogram){sql_array_new(call->arena, SQL_INT4, count), first, last};
+    } else if (isnan(h->first)) {
+        *h = (struct histogram){h->counts, first, last};
+    }
+    return (h->counts->count == count && ((h->first == first && h->last == last) || isnan(first))) ||
+           sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "the buckets of histogram() must be the same for all rows of a group");
+}
+
 static bool histogram_step(struct sql_call *call, void *state)
 {
     enum { BUCKETS_MAX = 1000 * 1000 };
@@ -311,15 +325,7 @@ static bool histogram_step(struct sql_call *call, void *state)
                         "histogram() needs a lower bound below the upper one, and 1 to %d buckets",
                         BUCKETS_MAX);
     }
-    if (h->counts == NULL) {
-        *h = (struct histogram){sql_array_new(call->arena, SQL_INT4, (size_t)count + 2), first,
-                                last};
-    }
-    if (h->counts->count != (size_t)count + 2 || h->first != first || h->last != last) {
-        return sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
-                        "the buckets of histogram() must be the same for all rows of a group");
-    }
-    return width_bucket(call) &&
+    return adopt_buckets(call, h, first, last, (size_t)count + 2) && width_bucket(call) &&
            sql_check_integer(call->context, SQL_INT4,
                              ++h->counts->values[call->result.integer].integer);
 }
@@ -335,8 +341,65 @@ static bool histogram_finish(struct sql_call *call, void *state)
     return true;
 }
 
-static const struct sql_aggregate histogram = {
-    .state_size = sizeof(struct histogram), .step = histogram_step, .finish = histogram_finish};
+static void histogram_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    const struct histogram *h = state;
+    if (h->counts == NULL) {
+        return;
+    }
+    sql_put_real(out, h->first);
+    sql_put_real(out, h->last);
+    buf_put_varint(out, h->counts->count);
+    for (size_t i = 0; i < h->counts->count; i++) {
+        buf_put_varint(out, (uint64_t)h->counts->values[i].integer);
+    }
+}
+
+static void histogram_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct histogram *h = state;
+    double first = sql_read_real(in);
+    double last = sql_read_real(in);
+    uint64_t count = cursor_varint(in);
+    in->bad |= count < 3 || count > in->size || !(first < last || (isnan(first) && isnan(last)));
+    if (in->bad || !adopt_buckets(call, h, first, last, count)) {
+        return;
+    }
+    for (size_t i = 0; i < count && !in->bad; i++) {
+        uint64_t more = cursor_varint(in);
+        in->bad = in->bad || more > INT32_MAX ||
+                  !sql_check_integer(call->context, SQL_INT4,
+                                     h->counts->values[i].integer += (int64_t)more);
+    }
+}
+
+static void histogram_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    if (values[0].null) {
+        return;
+    }
+    const struct sql_array *given = values[0].value.array;
+    struct histogram *h = state;
+    bool is_valid = given->count >= 3;
+    adopt_buckets(call, h, NAN, NAN, given->count);
+    for (size_t i = 0; i < given->count && is_valid; i++) {
+        is_valid = given->nulls[i] == 0 && given->values[i].integer >= 0;
+        h->counts->values[i] = given->values[i];
+    }
+    if (!is_valid) {
+        sql_state_fail_parts(call);
+    }
+}
+
+static const struct sql_state_codec histogram_codec = {.format = SQL_FORMAT_HISTOGRAM,
+                                                       .encode = histogram_encode,
+                                                       .merge = histogram_decode,
+                                                       .restore = histogram_restore};
+static const struct sql_aggregate histogram = {.state_size = sizeof(struct histogram),
+                                               .step = histogram_step,
+                                               .finish = histogram_finish,
+                                               .codec = &histogram_codec};
 
 static uint64_t size_of(int64_t x)
 {

@@ -31,6 +31,13 @@ static const struct sql_function_set *const sets[] = {
     &sql_basic_aggregates,
     &sql_window_functions,
     &sql_percentile_functions,
+    /* After the aggregates whose names their accessors share, for sql_function_named(). */
+    &sql_counter_functions,
+    &sql_time_weight_functions,
+    &sql_stats_functions,
+    &sql_sketch_functions,
+    &sql_hyperloglog_functions,
+    &sql_candlestick_functions,
     &sql_session_functions,
     &sql_object_functions, &sql_definition_functions,
     &sql_privilege_functions,

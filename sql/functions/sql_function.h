@@ -47,6 +47,7 @@ enum sql_function_flag {
 };
 
 struct sql_function;
+struct sql_state_codec;
 
 /* What one call in the text of a statement keeps from row to row. */
 struct sql_site {
@@ -106,11 +107,13 @@ struct sql_aggregate {
      * ordered-set aggregate gets values of its last argument, and the others in 'args'. */
     bool (*step_many)(struct sql_call *call, void *state, const union sql_value *values,
                       size_t count);
-    /* The same for rows of any groups. args[i] has the values of argument i. */
+    /* The same for rows of any groups. args[i] has the values of argument i. With
+     * SQL_CALLED_ON_NULL, a batch that has nulls goes to step(). */
     bool (*step_rows)(struct sql_call *call, struct sql_states states,
                       const union sql_value *const *args, size_t count);
     /* Optional, for several threads: takes in the state of later rows, and copies what it keeps. */
     bool (*merge)(struct sql_call *call, void *state, const void *later);
+    const struct sql_state_codec *codec; /* optional: the state can be stored (sql_state.h) */
 };
 
 /* The variant of a window function. */
@@ -216,6 +219,13 @@ extern const struct sql_function_set sql_time_operators;
 extern const struct sql_function_set sql_generic_functions;
 extern const struct sql_function_set sql_basic_aggregates;
 extern const struct sql_function_set sql_window_functions;
+/* In functions/summaries/. */
+extern const struct sql_function_set sql_counter_functions;
+extern const struct sql_function_set sql_time_weight_functions;
+extern const struct sql_function_set sql_stats_functions;
+extern const struct sql_function_set sql_sketch_functions;
+extern const struct sql_function_set sql_hyperloglog_functions;
+extern const struct sql_function_set sql_candlestick_functions;
 
 /* NULL after the last. */
 const struct sql_function_set *sql_function_set_at(size_t index);

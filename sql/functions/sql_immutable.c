@@ -80,6 +80,18 @@ static bool reads_no_clock_or_zone(struct signature s)
     return s.count > 0 && strcmp(s.name, "make_timestamptz") != 0;
 }
 
+static bool is_always(struct signature s)
+{
+    (void)s;
+    return true;
+}
+
+/* The interpolating accessors add an interval to a time. */
+static bool takes_no_interval(struct signature s)
+{
+    return s.count < 3 || s.types[2] != SQL_INTERVAL;
+}
+
 static const struct {
     const struct sql_function_set *set;
     bool (*rule)(struct signature s);
@@ -103,6 +115,12 @@ static const struct {
     {&sql_field_functions, extracts_without_zone},
     {&sql_bucket_functions, truncates_without_zone},
     {&sql_clock_functions, reads_no_clock_or_zone},
+    {&sql_counter_functions, is_always},
+    {&sql_time_weight_functions, takes_no_interval},
+    {&sql_stats_functions, is_always},
+    {&sql_sketch_functions, is_always},
+    {&sql_hyperloglog_functions, is_always},
+    {&sql_candlestick_functions, is_always},
 };
 
 static bool has_function(const struct sql_function_set *set, const struct sql_function *f)

@@ -6,7 +6,7 @@
  *
  * sql_state_format.h has the layouts. A state does not name its aggregate or the types of the
  * arguments, so whoever stores it must remember the call. Any bytes may be given as a state. Those
- * that are malformed fail the statement with SQLSTATE 22P03. A failure sets the context's error.
+ * that are malformed fail the statement with an SQLSTATE of class 22. A failure sets the context's error.
  *
  * A call with DISTINCT or ORDER BY has no such state. FILTER belongs to the step that reads rows.
  * Sums of floats depend on the order of the merges in their last digits. Among rows that min(),
@@ -28,7 +28,7 @@ enum sql_merging {
     SQL_MERGES_NEVER, /* it has no state that can be stored */
     SQL_MERGES_ALWAYS,
     /* A state covers all the time from its first row to its last. States merge in any order, but
-     * the statement fails with SQLSTATE 22000 if two of them share an instant. */
+     * the statement fails with SQLSTATE 22023 if two of them share an instant. */
     SQL_MERGES_DISJOINT_TIMES,
 };
 
@@ -75,7 +75,7 @@ size_t sql_state_parts(const struct sql_state_call *call,
 /* --- on the state of an accumulator. 'call' is the one that its step() gets. --- */
 
 /* Appends the bytes. The state may take further rows afterwards. */
-bool sql_state_encode(struct sql_call *call, void *state, struct buf *out);
+bool sql_state_encode(struct sql_call *call, const void *state, struct buf *out);
 /* Borrows 'encoded' for the call. The state may have taken rows, and may take more. */
 bool sql_state_merge(struct sql_call *call, void *state, struct bytes encoded);
 

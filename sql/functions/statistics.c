@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "sql/functions/sql_space.h"
+#include "sql/functions/sql_state_format.h"
 #include "sql/types/sql_loops.h"
 #include "sql/types/sql_numeric_power.h"
 
@@ -237,6 +238,25 @@ static bool numeric_step(struct sql_call *call, void *state)
     return numeric_many(call, state, call->args, 1);
 }
 
+static bool numeric_merge(struct sql_call *call, void *state, const void *later)
+{
+    struct numeric_sums *s = state;
+    struct numeric_sums other = *(const struct numeric_sums *)later;
+    if (other.count == 0) {
+        return true;
+    }
+    struct sql_arena a = {.context = call->context};
+    if (s->count > 0) {
+        other.sum.numeric = sql_numeric_add(&a, s->sum.numeric, other.sum.numeric);
+        other.squares.numeric = sql_numeric_add(&a, s->squares.numeric, other.squares.numeric);
+    }
+    s->count += other.count;
+    s->sum = sql_space_keep(call, &s->spaces[0], SQL_NUMERIC, other.sum);
+    s->squares = sql_space_keep(call, &s->spaces[1], SQL_NUMERIC, other.squares);
+    sql_arena_deinit(&a);
+    return !sql_failed(call->context);
+}
+
 static bool numeric_finish(struct sql_call *call, void *state)
 {
     const struct numeric_sums *s = state;
@@ -357,26 +377,261 @@ static bool pair_finish(struct sql_call *call, void *state)
     return sql_return_real(call, results[wanted]);
 }
 
+/* --- stored states --- */
+
+static void put_moments(struct buf *out, const struct moments *m)
+{
+    sql_put_real(out, m->sum);
+    sql_put_real(out, m->squares);
+}
+
+static struct moments read_moments(struct cursor *in, int64_t count)
+{
+    double sum = sql_read_real(in);
+    return (struct moments){(double)count, sum, sql_read_real(in)};
+}
+
+static void real_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    const struct moments *m = state;
+    if (m->count > 0) {
+        buf_put_varint(out, (uint64_t)m->count);
+        put_moments(out, m);
+    }
+}
+
+static void real_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    const struct moments *m = state;
+    struct moments other = read_moments(in, sql_read_count(in, (int64_t)m->count));
+    real_merge(call, state, &other);
+}
+
+static void integer_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    struct integer_sums s;
+    memcpy(&s, state, sizeof s);
+    if (s.count > 0) {
+        buf_put_varint(out, (uint64_t)s.count);
+        sql_put_signed(out, s.sum);
+        sql_put_signed(out, (sql_wide)s.low_squares);
+        sql_put_signed(out, (sql_wide)s.high_squares);
+    }
+}
+
+static void integer_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct integer_sums s;
+    memcpy(&s, state, sizeof s);
+    s.count = sql_read_count(in, s.count);
+    sql_wide limit = (sql_wide)s.count << 64;
+    s.sum = sql_read_signed(in, limit);
+    sql_wide low = sql_read_signed(in, limit);
+    sql_wide high = sql_read_signed(in, limit);
+    in->bad |= low < 0 || high < 0;
+    s.low_squares = (unsigned_wide)low;
+    s.high_squares = (unsigned_wide)high;
+    integer_merge(call, state, &s);
+}
+
+static void numeric_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    const struct numeric_sums *s = state;
+    if (s->count > 0) {
+        buf_put_varint(out, (uint64_t)s->count);
+        sql_put_value(out, SQL_NUMERIC, s->sum);
+        sql_put_value(out, SQL_NUMERIC, s->squares);
+    }
+}
+
+static void numeric_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    struct sql_arena a = {.context = call->context};
+    struct numeric_sums other = {.count = sql_read_count(in, ((struct numeric_sums *)state)->count)};
+    other.sum = sql_read_value(in, &a, SQL_NUMERIC);
+    other.squares = sql_read_value(in, &a, SQL_NUMERIC);
+    if (!in->bad) {
+        numeric_merge(call, state, &other);
+    }
+    sql_arena_deinit(&a);
+}
+
+static void pair_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    const struct pairs *p = state;
+    if (p->y.count > 0) {
+        real_encode(call, &p->y, out);
+        put_moments(out, &p->x);
+        sql_put_real(out, p->products);
+    }
+}
+
+static void pair_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    int64_t count = sql_read_count(in, (int64_t)((struct pairs *)state)->y.count);
+    struct pairs other = {.y = read_moments(in, count)};
+    other.x = read_moments(in, count);
+    other.products = sql_read_real(in);
+    pair_merge(call, state, &other);
+}
+
+/* --- states from finished values --- */
+
+enum { SPREAD_PART, COUNT_PART, MEAN_PART, SPREAD_PART_COUNT };
+
+static size_t spread_parts(const struct sql_state_call *call, struct sql_state_part *parts)
+{
+    parts[COUNT_PART] = (struct sql_state_part){"count", 1, SQL_INT8};
+    parts[MEAN_PART] = (struct sql_state_part){"avg", 1, call->result};
+    return SPREAD_PART_COUNT;
+}
+
+/* The number of rows. 0 also after an error. The spread of a sample of one row is null. */
+static int64_t restored_count(struct sql_call *call, const struct sql_datum *values)
+{
+    int64_t count = values[COUNT_PART].null ? 0 : values[COUNT_PART].value.integer;
+    if (count < 0 || count > SQL_STATE_COUNT_MAX || values[MEAN_PART].null != (count == 0) ||
+        values[SPREAD_PART].null != (count <= (call->function->variant & OF_SAMPLE))) {
+        sql_state_fail_parts(call);
+        return 0;
+    }
+    return count;
+}
+
+static void real_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    int variant = call->function->variant;
+    double count = (double)restored_count(call, values);
+    double spread = values[SPREAD_PART].null ? 0 : values[SPREAD_PART].value.real;
+    if (spread < 0) {
+        sql_state_fail_parts(call);
+    } else if (count > 0) {
+        *(struct moments *)state = (struct moments){
+            count, values[MEAN_PART].value.real * count,
+            ((variant & AS_ROOT) != 0 ? spread * spread : spread) * (count - (variant & OF_SAMPLE))};
+    }
+}
+
+static void numeric_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    struct sql_arena *a = call->arena;
+    struct numeric_sums *s = state;
+    int variant = call->function->variant;
+    s->count = restored_count(call, values);
+    if (s->count == 0) {
+        return;
+    }
+    const struct sql_numeric *count = sql_numeric_of(a, s->count, 0);
+    const struct sql_numeric *mean = values[MEAN_PART].value.numeric;
+    const struct sql_numeric *spread =
+        values[SPREAD_PART].null ? sql_numeric_of(a, 0, 0) : values[SPREAD_PART].value.numeric;
+    if (spread->negative) {
+        sql_state_fail_parts(call);
+    }
+    if ((variant & AS_ROOT) != 0) {
+        spread = sql_numeric_multiply(a, spread, spread);
+    }
+    const struct sql_numeric *sum = sql_numeric_multiply(a, mean, count);
+    const struct sql_numeric *of_mean = sql_numeric_multiply(a, sum, mean);
+    if (call->types[0] != SQL_NUMERIC) {
+        /* The sum of integers is whole, which undoes the rounding of their mean. */
+        enum { SCALE = 4 };
+        sum = sql_numeric_round(a, sum, 0, SQL_ROUND_HALF_AWAY);
+        of_mean = sql_numeric_divide_to(a, sql_numeric_multiply(a, sum, sum), count, SCALE,
+                                        SQL_ROUND_HALF_AWAY);
+    }
+    s->sum.numeric = sum;
+    s->squares.numeric = sql_numeric_add(
+        a, of_mean,
+        sql_numeric_multiply(a, spread, sql_numeric_of(a, s->count - (variant & OF_SAMPLE), 0)));
+}
+
+static void integer_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    struct sql_arena *a = call->arena;
+    struct numeric_sums exact = {0};
+    numeric_restore(call, &exact, values);
+    if (exact.count == 0) {
+        return;
+    }
+    const struct sql_numeric *base = sql_numeric_of(a, (sql_wide)1 << 64, 0);
+    const struct sql_numeric *squares =
+        sql_numeric_round(a, exact.squares.numeric, 0, SQL_ROUND_HALF_AWAY);
+    sql_wide sum = 0;
+    sql_wide low = 0;
+    sql_wide high = 0;
+    if (!sql_wide_of_numeric(a, exact.sum.numeric, &sum) ||
+        !sql_wide_of_numeric(a, sql_numeric_modulo(a, squares, base), &low) ||
+        !sql_wide_of_numeric(a, sql_numeric_divide_to(a, squares, base, 0, SQL_ROUND_TRUNCATE),
+                             &high) ||
+        high > (sql_wide)exact.count << 63) {
+        sql_state_fail_parts(call);
+    }
+    struct integer_sums s = {sum, (unsigned_wide)low, (unsigned_wide)high, exact.count};
+    memcpy(state, &s, sizeof s);
+}
+
+static size_t pair_parts(const struct sql_state_call *call, struct sql_state_part *parts)
+{
+    (void)call;
+    static const char *const names[SQL_STATE_PARTS_MAX] = {"regr_count", "regr_avgy", "regr_avgx",
+                                                           "regr_syy",   "regr_sxx",  "regr_sxy"};
+    for (size_t i = 0; i < SQL_COUNT(names); i++) {
+        parts[i] = (struct sql_state_part){names[i], 3, i == 0 ? SQL_INT8 : SQL_FLOAT8};
+    }
+    return SQL_COUNT(names);
+}
+
+static void pair_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    int64_t count = values[0].null ? 0 : values[0].value.integer;
+    bool is_valid = count >= 0 && count <= SQL_STATE_COUNT_MAX;
+    for (size_t i = 1; i < SQL_STATE_PARTS_MAX; i++) {
+        is_valid = is_valid && values[i].null == (count == 0);
+    }
+    double n = (double)count;
+    if (!is_valid || (count > 0 && (values[3].value.real < 0 || values[4].value.real < 0))) {
+        sql_state_fail_parts(call);
+    } else if (count > 0) {
+        *(struct pairs *)state = (struct pairs){{n, values[1].value.real * n, values[3].value.real},
+                                                {n, values[2].value.real * n, values[4].value.real},
+                                                values[5].value.real};
+    }
+}
+
+/* --- the registry --- */
+
+#define CODEC(which, prefix, list_parts) \
+    {.format = (which), .is_shared = true, .encode = prefix##_encode, .merge = prefix##_decode, .restore = prefix##_restore, .parts = (list_parts)}
+
+static const struct sql_state_codec real_codec = CODEC(SQL_FORMAT_REAL_SPREAD, real, spread_parts);
+static const struct sql_state_codec integer_codec = CODEC(SQL_FORMAT_WHOLE_SPREAD, integer, spread_parts);
+static const struct sql_state_codec numeric_codec = CODEC(SQL_FORMAT_EXACT_SPREAD, numeric, spread_parts);
+static const struct sql_state_codec pair_codec = CODEC(SQL_FORMAT_PAIRS, pair, pair_parts);
+
 static const struct sql_aggregate of_reals = {.state_size = sizeof(struct moments),
                                               .step = real_step,
                                               .finish = real_finish,
                                               .step_many = real_many,
                                               .step_rows = real_rows,
-                                              .merge = real_merge};
+                                              .merge = real_merge, .codec = &real_codec};
 static const struct sql_aggregate of_integers = {.state_size = sizeof(struct integer_sums),
                                                  .step = integer_step,
                                                  .finish = integer_finish,
                                                  .step_many = integer_many,
-                                                 .merge = integer_merge};
+                                                 .merge = integer_merge, .codec = &integer_codec};
 static const struct sql_aggregate of_numerics = {.state_size = sizeof(struct numeric_sums),
                                                  .step = numeric_step,
                                                  .finish = numeric_finish,
-                                                 .step_many = numeric_many};
+                                                 .step_many = numeric_many, .merge = numeric_merge, .codec = &numeric_codec};
 static const struct sql_aggregate of_pairs = {.state_size = sizeof(struct pairs),
                                               .step = pair_step,
                                               .finish = pair_finish,
                                               .step_rows = pair_rows,
-                                              .merge = pair_merge};
+                                              .merge = pair_merge, .codec = &pair_codec};
 
 #define OF(name, which, result, type, methods)                                                     \
     {name, result, {type}, .variant = (which), .aggregate = &(methods)}

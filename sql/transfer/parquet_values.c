@@ -176,7 +176,7 @@ static uint64_t word_of_text(struct export_column *k, union sql_value value)
 {
     enum sql_type type = item_type_of(k);
     bool is_printed =
-        type == SQL_INET || type == SQL_CIDR || (type == SQL_UUID && k->field.type != PARQUET_UUID);
+        sql_type_is_summary(type) || type == SQL_INET || type == SQL_CIDR || (type == SQL_UUID && k->field.type != PARQUET_UUID);
     if (sql_type_storage(type) == SQL_AS_TEXT && !is_printed) {
         return parquet_column_word_of(k->out, *value.text);
     }

@@ -361,9 +361,9 @@ static double input_real(enum sql_type type, struct cursor *in)
 static bool input_text(struct sql_arena *a, enum sql_type type, struct bytes data,
                        union sql_value *out)
 {
-    if (type == SQL_BYTEA || type == SQL_UUID) {
+    if (sql_type_is_bytes(type) || type == SQL_UUID) {
         *out = sql_text(a, data);
-        return type == SQL_BYTEA || data.size == SQL_UUID_SIZE || malformed(a->context, type);
+        return type != SQL_UUID || data.size == SQL_UUID_SIZE || malformed(a->context, type);
     }
     if (type == SQL_INET || type == SQL_CIDR) {
         struct sql_inet inet;

@@ -33,6 +33,7 @@ int64_t sql_json_member_count(struct bytes value);
 bool sql_jsonb_input(struct sql_arena *a, struct bytes text, union sql_value *out);
 
 int sql_jsonb_compare(struct bytes a, struct bytes b);
+/* Stored results of hyperloglog() depend on it, so it must not change. */
 uint64_t sql_jsonb_hash(struct bytes value);
 /* The operator @>. */
 bool sql_jsonb_contains(struct bytes whole, struct bytes part);

@@ -180,7 +180,7 @@ static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes t
     if (type == SQL_JSON && !sql_json_check(a->context, text)) {
         return false;
     }
-    if (type == SQL_BYTEA) {
+    if (sql_type_is_bytes(type)) {
         uint8_t *data = sql_take(a, text.size);
         size_t size = 0;
         bool hex = text.size >= 2 && text.data[0] == '\\' && text.data[1] == 'x';
@@ -450,7 +450,7 @@ void sql_format(const struct sql_context *c, enum sql_type type, union sql_value
     if (storage == SQL_AS_REAL) {
         buf_put(out, digits,
                 digits_of_real(value.real, type == SQL_FLOAT4, DIGITS_POSTGRES, digits));
-    } else if (type == SQL_BYTEA) {
+    } else if (sql_type_is_bytes(type)) {
         quote_put_hex(out, "\\x", *value.text);
     } else if (type == SQL_UUID) {
         sql_uuid_print(value.text->data, out);

@@ -7,7 +7,7 @@
  *             timestamptz as sql_time.h describes them
  *   real      float8; float4, widened exactly
  *   text      text, varchar, bpchar, name, "char", json, jsonb (all UTF-8), unknown, void; the
- *             bytes of bytea, uuid (sql_uuid.h), inet and cidr (sql_inet.h)
+ *             bytes of bytea, summaries, uuid (sql_uuid.h), inet and cidr (sql_inet.h)
  *   numeric, interval, array
  *
  * The last four are pointers to immutable objects, which somebody else owns. Null is not a
@@ -56,6 +56,12 @@ enum sql_type {
     SQL_INT2VECTOR, /* an array that starts at 0 and is printed with blanks */
     SQL_OIDVECTOR,
     SQL_RECORD, /* an array with a type for each item */
+    SQL_TIME_WEIGHT, /* from here on, summaries: states of aggregates (sql_state_format.h) */
+    SQL_STATS_1D,
+    SQL_STATS_2D,
+    SQL_UDDSKETCH,
+    SQL_HYPERLOGLOG,
+    SQL_CANDLESTICK,
     SQL_TYPE_END,
 
     /* Only in the signatures of functions. */
@@ -147,6 +153,17 @@ const char *sql_type_name(enum sql_type type); /* "integer", "text[]" */
 enum sql_type sql_type_of_oid(uint32_t oid);
 enum sql_type sql_type_of_name(const char *name);   /* a name of pg_type */
 enum sql_type sql_type_element(enum sql_type type); /* of an array, int2vector or oidvector */
+
+static inline bool sql_type_is_summary(enum sql_type type)
+{
+    return type >= SQL_TIME_WEIGHT && type <= SQL_CANDLESTICK;
+}
+
+/* Whether its text and binary forms are those of bytea. */
+static inline bool sql_type_is_bytes(enum sql_type type)
+{
+    return type == SQL_BYTEA || sql_type_is_summary(type);
+}
 
 static inline bool sql_is_null(struct sql_vector v, size_t row)
 {

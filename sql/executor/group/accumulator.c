@@ -191,6 +191,18 @@ static void step_by_vectors(struct sql_accumulator *a, struct sql_grouped g,
     }
 }
 
+static bool must_see_nulls(const struct sql_accumulator *a, const struct sql_vector *args,
+                           size_t row_count)
+{
+    const struct sql_call *call = &a->invocation.call;
+    for (size_t i = 0; i < call->count && (call->function->flags & SQL_CALLED_ON_NULL) != 0; i++) {
+        if (args[i].nulls != NULL && memchr(args[i].nulls, 1, row_count) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void dispatch(struct sql_accumulator *a, struct sql_grouped g, struct sql_vector *args)
 {
     struct sql_call *call = &a->invocation.call;
@@ -202,7 +214,7 @@ static void dispatch(struct sql_accumulator *a, struct sql_grouped g, struct sql
         step_by_runs(a, g, args);
         return;
     }
-    if (a->methods->step_rows != NULL) {
+    if (a->methods->step_rows != NULL && !must_see_nulls(a, args, g.rows.count)) {
         step_by_vectors(a, g, args);
         return;
     }

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "sql/types/sql_text.h"
+
 bool sql_return_json(struct sql_call *call, struct buf *text)
 {
     if (call->result_type != SQL_JSONB) {
@@ -74,4 +76,26 @@ struct sql_datum sql_json_datum(struct sql_arena *a, enum sql_type type, struct 
     union sql_value value = sql_text(a, buf_bytes(&text));
     buf_deinit(&text);
     return (struct sql_datum){.value = value};
+}
+
+void sql_json_put_member(struct sql_call *call, const char *before, const char *key,
+                         enum sql_type type, union sql_value value, struct buf *out)
+{
+    buf_printf(out, "%s\"%s\":", before, key);
+    sql_json_put_scalar(call->context, type, value, out);
+}
+
+struct sql_datum sql_json_read_member(struct sql_call *call, struct bytes object, const char *key,
+                                      enum sql_type type, const char *source)
+{
+    struct bytes part = sql_json_field(call->context, object, bytes_str(key));
+    if (part.size == 0) {
+        sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE, "%s() needs a result of %s()",
+                 call->function->name, source);
+        return (struct sql_datum){.null = true};
+    }
+    struct sql_datum datum = sql_json_datum(call->arena, SQL_TEXT, part);
+    datum.null = datum.null || sql_failed(call->context) ||
+                 !sql_input(call->arena, type, *datum.value.text, &datum.value);
+    return datum;
 }

@@ -32,4 +32,11 @@ bool sql_json_index(struct sql_arena *a, struct bytes step, int64_t *out);
 /* A part as json, jsonb or text. As text, a string loses its quotes and JSON's null is null. */
 struct sql_datum sql_json_datum(struct sql_arena *a, enum sql_type type, struct bytes part);
 
+/* For the results of aggregates that are objects. Appends 'before', the key and a scalar. */
+void sql_json_put_member(struct sql_call *call, const char *before, const char *key,
+                         enum sql_type type, union sql_value value, struct buf *out);
+/* Fails if the object lacks the member. 'source' is the aggregate that makes such objects. */
+struct sql_datum sql_json_read_member(struct sql_call *call, struct bytes object, const char *key,
+                                      enum sql_type type, const char *source);
+
 #endif

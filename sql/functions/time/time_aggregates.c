@@ -1,158 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Aggregates over the times of a series, with the names that KWDB or TimescaleDB give them.
- * aggregates.c has first() and last(). Where TimescaleDB has a type of its own for a result, these
- * have jsonb. */
+ * aggregates.c has first() and last(), and summaries/ has those that rollup() joins. */
 #include <math.h>
-#include <stdlib.h>
 
 #include "sql/core/sql_check.h"
 #include "sql/functions/json/sql_json_values.h"
-#include "sql/functions/sql_space.h"
-#include "sql/types/sql_text.h"
+#include "sql/functions/time/sql_timeline.h"
 #include "sql/types/sql_time.h"
-
-static bool check_finite(struct sql_call *call, int64_t code)
-{
-    return sql_time_is_finite(code) || sql_fail(call->context, SQLSTATE_DATETIME_FIELD_OVERFLOW,
-                                                "%s() needs finite times", call->function->name);
-}
-
-static double nanos_between(int64_t earlier, int64_t later)
-{
-    return (double)(sql_time_nanos(later) - sql_time_nanos(earlier));
-}
-
-struct point {
-    int64_t time;
-    double value;
-};
-
-static bool add_point(struct sql_call *call, void *state)
-{
-    struct point p = {call->args[0].integer, call->args[1].real};
-    return check_finite(call, p.time) && sql_space_append(call, state, bytes_of(&p, sizeof p));
-}
-
-static int compare_points(const void *a, const void *b)
-{
-    const struct point *p = a;
-    const struct point *q = b;
-    return p->time != q->time ? (p->time > q->time) - (p->time < q->time)
-                              : sql_compare_reals(p->value, q->value);
-}
-
-static const struct point *sort_points(const struct sql_space *space, size_t *count)
-{
-    struct point *points = (void *)space->data;
-    *count = space->size / sizeof *points;
-    for (size_t i = 1; i < *count; i++) {
-        if (compare_points(&points[i - 1], &points[i]) > 0) {
-            qsort(points, *count, sizeof *points, compare_points);
-            break;
-        }
-    }
-    return points;
-}
-
-/* The mean of the line through the points. Several values of one time count as their mean. */
-static bool weighted_finish(struct sql_call *call, void *state)
-{
-    size_t count = 0;
-    const struct point *points = sort_points(state, &count);
-    if (count == 0) {
-        return sql_return_null(call);
-    }
-    struct point previous = points[0];
-    double area = 0;
-    for (size_t first = 0, end = 0; first < count; first = end) {
-        struct point p = {points[first].time, 0};
-        for (; end < count && points[end].time == p.time; end++) {
-            p.value += points[end].value;
-        }
-        p.value /= (double)(end - first);
-        area +=
-            first > 0 ? (previous.value + p.value) / 2 * nanos_between(previous.time, p.time) : 0;
-        previous = p;
-    }
-    double span = nanos_between(points[0].time, previous.time);
-    return sql_return_real(call, span > 0 ? area / span : previous.value);
-}
-
-/* --- results in jsonb --- */
-
-static void put_member(struct sql_call *call, const char *before, const char *key,
-                       enum sql_type type, union sql_value value, struct buf *out)
-{
-    buf_printf(out, "%s\"%s\":", before, key);
-    sql_json_put_scalar(call->context, type, value, out);
-}
-
-/* 'source' is the aggregate that makes such objects. */
-static struct sql_datum read_member(struct sql_call *call, struct bytes object, const char *key,
-                                    enum sql_type type, const char *source)
-{
-    struct bytes part = sql_json_field(call->context, object, bytes_str(key));
-    if (part.size == 0) {
-        sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE, "%s() needs a result of %s()",
-                 call->function->name, source);
-        return (struct sql_datum){.null = true};
-    }
-    struct sql_datum datum = sql_json_datum(call->arena, SQL_TEXT, part);
-    datum.null = datum.null || sql_failed(call->context) ||
-                 !sql_input(call->arena, type, *datum.value.text, &datum.value);
-    return datum;
-}
-
-/* --- counters. A value below the one before it means that the counter has restarted at zero. --- */
-
-static void put_rate(struct sql_call *call, const char *key, double increase, double seconds,
-                     struct buf *out)
-{
-    if (seconds > 0) {
-        put_member(call, ",", key, SQL_FLOAT8, sql_real(increase / seconds), out);
-    } else {
-        buf_printf(out, ",\"%s\":null", key);
-    }
-}
-
-static bool counter_finish(struct sql_call *call, void *state)
-{
-    size_t count = 0;
-    const struct point *points = sort_points(state, &count);
-    if (count == 0) {
-        return sql_return_null(call);
-    }
-    double lost = 0; /* by restarts */
-    int64_t resets = 0;
-    for (size_t i = 1; i < count; i++) {
-        bool is_reset = points[i].value < points[i - 1].value;
-        lost += is_reset ? points[i - 1].value : 0;
-        resets += is_reset ? 1 : 0;
-    }
-    struct point last = points[count - 1];
-    struct point before = points[count > 1 ? count - 2 : 0];
-    double increase = last.value - points[0].value + lost;
-    double seconds = nanos_between(points[0].time, last.time) / (double)SQL_SECOND;
-    struct buf text = {0};
-    put_member(call, "{", "delta", SQL_FLOAT8, sql_real(increase), &text);
-    put_member(call, ",", "time_delta", SQL_FLOAT8, sql_real(seconds), &text);
-    put_member(call, ",", "num_resets", SQL_INT8, sql_integer(resets), &text);
-    put_rate(call, "rate", increase, seconds, &text);
-    put_rate(call, "irate_right", last.value - (last.value < before.value ? 0 : before.value),
-             nanos_between(before.time, last.time) / (double)SQL_SECOND, &text);
-    buf_printf(&text, "}");
-    return sql_return_json(call, &text);
-}
-
-/* The function has the name of its member. */
-static bool counter_member(struct sql_call *call)
-{
-    struct sql_datum datum = read_member(call, sql_json_arg(call, 0), call->function->name,
-                                         call->function->result, "counter_agg");
-    call->result = datum.value;
-    call->result_null = datum.null;
-    return !sql_failed(call->context);
-}
 
 /* --- Largest Triangle Three Buckets: Steinarsson, "Downsampling Time Series for Visual
  * Representation", 2013 --- */
@@ -171,25 +25,25 @@ static bool chart_step(struct sql_call *call, void *state)
                         "the resolution of lttb() must be at least 3, and the same for all rows");
     }
     chart->resolution = resolution;
-    return add_point(call, &chart->points);
+    return sql_points_add(call, &chart->points, (struct sql_point){call->args[0].integer, call->args[1].real});
 }
 
 /* Of the points from 'first' to before 'next', the one that makes the largest triangle with 'left'
  * and the mean of the points from 'next' to before 'end'. */
-static const struct point *pick_point(const struct point *left, const struct point *first,
-                                      const struct point *next, const struct point *end)
+static const struct sql_point *pick_point(const struct sql_point *left, const struct sql_point *first,
+                                      const struct sql_point *next, const struct sql_point *end)
 {
     double right_x = 0;
     double right_y = 0;
-    for (const struct point *p = next; p < end; p++) {
-        right_x += nanos_between(left->time, p->time);
+    for (const struct sql_point *p = next; p < end; p++) {
+        right_x += sql_nanos_between(left->time, p->time);
         right_y += p->value - left->value;
     }
-    const struct point *best = first;
+    const struct sql_point *best = first;
     double largest = 0;
-    for (const struct point *p = first; p < next; p++) {
+    for (const struct sql_point *p = first; p < next; p++) {
         double area = fabs((right_x * (p->value - left->value)) -
-                           (right_y * nanos_between(left->time, p->time)));
+                           (right_y * sql_nanos_between(left->time, p->time)));
         if (area > largest) {
             best = p;
         }
@@ -211,7 +65,7 @@ static bool chart_finish(struct sql_call *call, void *state)
 {
     const struct chart *chart = state;
     size_t count = 0;
-    const struct point *points = sort_points(&chart->points, &count);
+    const struct sql_point *points = sql_points_sort(&chart->points, &count);
     if (count == 0) {
         return sql_return_null(call);
     }
@@ -219,16 +73,16 @@ static bool chart_finish(struct sql_call *call, void *state)
     if (!SQL_CHECK(call->context, buckets == count || buckets >= 3)) {
         return false;
     }
-    const struct point *p = points;
+    const struct sql_point *p = points;
     struct buf text = {0};
     for (size_t i = 0; i < buckets && text.size <= SQL_LIMIT_VALUE_SIZE; i++) {
         p = buckets == count ? &points[i]
                              : pick_point(p, points + bucket_start(i, buckets, count),
                                           points + bucket_start(i + 1, buckets, count),
                                           points + bucket_start(i + 2, buckets, count));
-        put_member(call, i == 0 ? "[{" : "},{", "time", SQL_TIMESTAMPTZ, sql_integer(p->time),
+        sql_json_put_member(call, i == 0 ? "[{" : "},{", "time", SQL_TIMESTAMPTZ, sql_integer(p->time),
                    &text);
-        put_member(call, ",", "value", SQL_FLOAT8, sql_real(p->value), &text);
+        sql_json_put_member(call, ",", "value", SQL_FLOAT8, sql_real(p->value), &text);
     }
     buf_printf(&text, "}]");
     return sql_return_json(call, &text);
@@ -244,8 +98,8 @@ static bool unnest_chart(struct sql_call *call)
     call->done = !json_reader_next(&m);
     call->position.integer = (int64_t)m.at;
     if (!call->done) {
-        call->row[0] = read_member(call, m.value, "time", SQL_TIMESTAMPTZ, "lttb");
-        call->row[1] = read_member(call, m.value, "value", SQL_FLOAT8, "lttb");
+        call->row[0] = sql_json_read_member(call, m.value, "time", SQL_TIMESTAMPTZ, "lttb");
+        call->row[1] = sql_json_read_member(call, m.value, "value", SQL_FLOAT8, "lttb");
     }
     return !sql_failed(call->context);
 }
@@ -275,7 +129,7 @@ static bool elapsed_step(struct sql_call *call, void *state)
     struct range *r = state;
     r->unit = (double)sql_interval_span(call->args[1].interval);
     extend(r, call->args[0].integer);
-    return check_finite(call, call->args[0].integer) &&
+    return sql_check_finite_time(call, call->args[0].integer) &&
            (r->unit > 0 || sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                                     "the unit must be greater than zero"));
 }
@@ -283,7 +137,7 @@ static bool elapsed_step(struct sql_call *call, void *state)
 static bool elapsed_finish(struct sql_call *call, void *state)
 {
     const struct range *r = state;
-    return r->present ? sql_return_real(call, nanos_between(r->first, r->last) / r->unit)
+    return r->present ? sql_return_real(call, sql_nanos_between(r->first, r->last) / r->unit)
                       : sql_return_null(call);
 }
 
@@ -303,18 +157,55 @@ static bool time_finish(struct sql_call *call, void *state)
     return sql_return_integer(call, call->function->variant != 0 ? r->last : r->first);
 }
 
-static const struct sql_aggregate weighted = {
-    .state_size = sizeof(struct sql_space), .step = add_point, .finish = weighted_finish};
-static const struct sql_aggregate counter = {
-    .state_size = sizeof(struct sql_space), .step = add_point, .finish = counter_finish};
+static void range_encode(struct sql_call *call, const void *state, struct buf *out)
+{
+    (void)call;
+    const struct range *r = state;
+    if (r->present) {
+        sql_put_signed(out, r->first);
+        sql_put_signed(out, r->last);
+        sql_put_real(out, r->unit);
+    }
+}
+
+static void times_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    (void)call;
+    struct range *r = state;
+    extend(r, sql_read_time(in));
+    extend(r, sql_read_time(in));
+    r->unit = sql_read_real(in);
+}
+
+static void elapsed_decode(struct sql_call *call, void *state, struct cursor *in)
+{
+    const struct range *r = state;
+    times_decode(call, state, in);
+    in->bad |= !sql_time_is_finite(r->first) || !sql_time_is_finite(r->last) || !(r->unit > 0);
+}
+
+static void times_restore(struct sql_call *call, void *state, const struct sql_datum *values)
+{
+    (void)call;
+    if (!values[0].null) {
+        extend(state, values[0].value.integer);
+    }
+}
+
+static const struct sql_state_codec elapsed_codec = {
+    .format = SQL_FORMAT_TIME_RANGE, .encode = range_encode, .merge = elapsed_decode};
+static const struct sql_state_codec times_codec = {.format = SQL_FORMAT_TIME_RANGE,
+                                                   .encode = range_encode,
+                                                   .merge = times_decode,
+                                                   .restore = times_restore};
 static const struct sql_aggregate chart = {
     .state_size = sizeof(struct chart), .step = chart_step, .finish = chart_finish};
 static const struct sql_column chart_columns[] = {
     {"time", SQL_TIMESTAMPTZ, 0}, {"value", SQL_FLOAT8, 0}, {NULL, SQL_NONE, 0}};
 static const struct sql_aggregate elapsed = {
-    .state_size = sizeof(struct range), .step = elapsed_step, .finish = elapsed_finish};
+    .state_size = sizeof(struct range), .step = elapsed_step, .finish = elapsed_finish, .codec = &elapsed_codec};
 static const struct sql_aggregate times = {
-    .state_size = sizeof(struct range), .step = time_step, .finish = time_finish};
+    .state_size = sizeof(struct range), .step = time_step, .finish = time_finish, .codec = &times_codec};
 
 /* The binder calls these for firstts(value) and its like, and adds the time of the row. */
 #define TIME_OF(name, last, call_flags)                                                            \
@@ -326,13 +217,6 @@ static const struct sql_aggregate times = {
      .aggregate = &times}
 
 static const struct sql_function functions[] = {
-    {"twa", SQL_FLOAT8, {SQL_TIMESTAMPTZ, SQL_FLOAT8}, .aggregate = &weighted},
-    {"counter_agg", SQL_JSONB, {SQL_TIMESTAMPTZ, SQL_FLOAT8}, .aggregate = &counter},
-    {"delta", SQL_FLOAT8, {SQL_JSONB}, .call = counter_member},
-    {"rate", SQL_FLOAT8, {SQL_JSONB}, .call = counter_member},
-    {"irate_right", SQL_FLOAT8, {SQL_JSONB}, .call = counter_member},
-    {"time_delta", SQL_FLOAT8, {SQL_JSONB}, .call = counter_member},
-    {"num_resets", SQL_INT8, {SQL_JSONB}, .call = counter_member},
     {"lttb", SQL_JSONB, {SQL_TIMESTAMPTZ, SQL_FLOAT8, SQL_INT4}, .aggregate = &chart},
     {"unnest", SQL_RECORD, {SQL_JSONB}, unnest_chart, SQL_RETURNS_SET, .columns = chart_columns},
     {"elapsed",
