@@ -25,6 +25,11 @@ TABLES = {name: [[tuple(c.split()) for c in part.split(",") if c.strip()]
 }.items()}
 ROW_COUNTS = {"readings": 1100}  # more than one batch
 
+# Each of these types is a family of its own. Its values are aggregates over the rows (ts, x).
+SUMMARIES = {
+    "uddsketch": "percentile_agg(x)", "hyperloglog": "hyperloglog(16, x)",
+    "statssummary1d": "stats_agg(x)", "statssummary2d": "stats_agg(x, -x)",
+    "candlestick": "candlestick_agg(ts, x, x)", "timeweightsummary": "time_weight('locf', ts, x)"}
 FAMILIES = {name: family for family, names in {
     "int": "int2 int4 int8 int smallint integer bigint oid",
     "number": "float4 float8 real numeric decimal float double uint64",
@@ -41,6 +46,7 @@ FAMILIES = {name: family for family, names in {
     "lsn": "pg_lsn",
     "object": "regclass regtype regproc regprocedure regoper regrole regnamespace",
     "array": "anyarray int2vector oidvector",
+    **{name: name for name in SUMMARIES},
 }.items() for name in names.split()}
 
 
@@ -101,6 +107,10 @@ EXPRESSIONS = {
     "array": ["ARRAY[ROW(1, 'a')]", "ARRAY['a', NULL]", "ARRAY[now()]", "'1 2'::int2vector",
               "ARRAY[interval '1 day']", "ARRAY(SELECT generate_series(1, 2000))"],
     "object": ["'metrics'::regclass", "'int4'::regtype", "0::regproc", "4294967295::oid"],
+    **{name: [f"'\\x10'::{name}", f"NULL::{name}"] + [
+        f"(SELECT {call} FROM unnest('{{{values}}}'::float8[]) WITH ORDINALITY u (x, n), "
+        "to_timestamp(n) ts)" for values in ("1", "3,-2,0,7.5", "1e308,1e-320,NaN,-Infinity")]
+       for name, call in SUMMARIES.items()},
     None: ["NULL", "ROW(1, 'a')", "ROW()", "ROW(NULL, ROW(1.5))", "''", "'1'", "random()", "$1"],
 }
 

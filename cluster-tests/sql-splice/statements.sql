@@ -188,6 +188,9 @@ SELECT rank(3) WITHIN GROUP (ORDER BY i4 DESC), string_agg(DISTINCT s, ',' ORDER
 SELECT k, dev, grouping(k, dev), sum(u8), avg(i2), min(seen) FROM mixed GROUP BY GROUPING SETS ((k, dev), ROLLUP (k), ()) HAVING count(*) > 1
 SELECT first(f8), last(s), last_row(u8), firstts(i4), twa(ts, f8), last(*) FROM mixed GROUP BY k
 SELECT histogram(f8, 0, 10, 4), delta(counter_agg(ts, i4)), rate(counter_agg(ts, f8)), num_resets(counter_agg(ts, u8)) FROM mixed GROUP BY k
+SELECT approx_percentile(0.9, rollup(p)), approx_percentile_array(ARRAY[0, 0.5], rollup(u)), approx_percentile_rank(2, rollup(p)), error(rollup(u)), mean(rollup(p)), distinct_count(rollup(h)), stderror(rollup(a)) FROM (SELECT percentile_agg(f8) p, uddsketch(20, 0.01, i4) u, hyperloglog(64, s) h, approx_count_distinct(u8) a FROM mixed GROUP BY k) q
+SELECT k, stddev(rolling(a) OVER w, 'pop'), kurtosis(a), slope(rollup(b) OVER w), covariance(b), vwap(rollup(c) OVER w), open_time(c), high(candlestick(now(), 1, 2, 0, 1, NULL)) FROM (SELECT k, stats_agg(f8) a, stats_agg(f4, i8) b, candlestick_agg(ts, f8, i2) c FROM mixed GROUP BY k) q WINDOW w AS (ORDER BY k ROWS 2 PRECEDING)
+SELECT average(rollup(t) OVER w), integral(t, 'hour'), interpolated_average(t, slot, '1 hour', lag(t) OVER w, lead(t) OVER w), delta(rollup(c) OVER w), irate_left(c), last_val(t::bytea::timeweightsummary) FROM (SELECT time_bucket('1 hour', ts) slot, time_weight('Linear', ts, f8) t, counter_agg(ts, i4) c FROM mixed GROUP BY 1) q WINDOW w AS (ORDER BY slot)
 SELECT time, value FROM unnest((SELECT lttb(ts, f8, 5) FROM mixed))
 SELECT time_bucket_gapfill('2 hours', ts) AS slot, k, locf(max(s)), interpolate(avg(f8)), interpolate(min(i4), 'prev') FROM mixed WHERE ts >= '2025-03-29 18:00' AND ts < '2025-03-30 12:00' GROUP BY slot, k
 SELECT time_bucket_gapfill(3, i4, 0, 20), locf(sum(u8), 0, true), count(*) FROM mixed GROUP BY 1 ORDER BY 1 DESC

@@ -156,11 +156,14 @@ TEST(sql_function, the_manual_names_every_function)
     struct buf page = {0};
     REQUIRE_OK(io_read_file(io_posix(), TEST_DATA_DIR "/../../docs/reference/sql-functions.md",
                             SQL_LIMIT_STATEMENT_SIZE, &page, NULL));
-    struct buf types = {0};
-    REQUIRE_OK(io_read_file(io_posix(), TEST_DATA_DIR "/../../docs/reference/sql-types.md",
-                            SQL_LIMIT_STATEMENT_SIZE, &types, NULL));
-    buf_put_bytes(&page, buf_bytes(&types));
-    buf_deinit(&types);
+    static const char *const others[] = {(TEST_DATA_DIR "/../../docs/reference/sql-types.md"),
+                                         (TEST_DATA_DIR "/../../docs/reference/sql-summaries.md")};
+    for (size_t i = 0; i < SQL_COUNT(others); i++) {
+        struct buf other = {0};
+        REQUIRE_OK(io_read_file(io_posix(), others[i], SQL_LIMIT_STATEMENT_SIZE, &other, NULL));
+        buf_put_bytes(&page, buf_bytes(&other));
+        buf_deinit(&other);
+    }
     buf_put_u8(&page, 0);
     EXPECT(!is_documented((const char *)page.data, "time_buck"));
     const struct sql_function_set *set = NULL;

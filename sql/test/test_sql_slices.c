@@ -152,6 +152,16 @@ static const struct {
     {"SELECT i / 2, array_agg(s ORDER BY x, s), percentile_disc(0.5) WITHIN GROUP (ORDER BY x), "
      "string_agg(host, '') FROM m GROUP BY 1 ORDER BY 1",
      SPILLS},
+    {"SELECT b, percentile_agg(x / 7), hyperloglog(64, s), approx_count_distinct(i), "
+     "candlestick_agg(time, x, rack), slope(stats_agg(x, i))::real, kurtosis(stats_agg(x))::real, "
+     "stddev(i::numeric) FROM m GROUP BY 1 ORDER BY 1",
+     DIVIDES},
+    {"SELECT rollup(p), rollup(h), rollup(c), sum(num_vals(t)) FROM (SELECT percentile_agg(x) p, "
+     "hyperloglog(64, s) h, candlestick_agg(time, x, i) c, stats_agg(x) t FROM m GROUP BY i) q",
+     DIVIDES | SPILLS},
+    {"SELECT host, rollup(w), rollup(c) FROM (SELECT host, time_weight('locf', time, x) w, "
+     "counter_agg(time, i) c FROM m GROUP BY host, epoch_ns(time) / 200000000) q GROUP BY 1 ORDER BY 1",
+     SPILLS},
     {"SELECT DISTINCT s, b FROM m", SPILLS},
     {"SELECT DISTINCT ON (i) i, host, x FROM m ORDER BY i DESC, x, host", SPILLS},
     {"SELECT host, time, x + 1 FROM m ORDER BY 3 DESC LIMIT 700 OFFSET 3", DIVIDES},
