@@ -97,6 +97,7 @@ TYPES = {
     "array": ["int[]", "text[]", "float8[]", "numeric[]", "int8[]", "jsonb[]", "char(2)[]"],
     "object": ["regclass", "regtype", "regproc", "regprocedure", "regoper", "regrole",
                "regnamespace", "oid"],
+    **{name: [name] for name in SUMMARIES},
 }
 EXPRESSIONS = {
     "text": ["repeat('ab', 3000)", "repeat('é', 2000000)"],

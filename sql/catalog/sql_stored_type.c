@@ -54,6 +54,9 @@ static struct form form_of(enum sql_type type, int32_t modifier)
         bool storable = plain_type_of(item) != 0 || form_of(item, -1).stored != 0;
         return storable ? (struct form){type, VALUE_BYTES, 0, true} : (struct form){0};
     }
+    if (sql_type_is_summary(type)) {
+        return (struct form){type, VALUE_BYTES, 0, true};
+    }
     if (type == SQL_NUMERIC && modifier >= 0) {
         struct sql_numeric_limit limit = sql_numeric_limit_of(modifier);
         if (limit.precision - (limit.scale < 0 ? limit.scale : 0) <= INTEGER_DIGITS_MAX) {

@@ -218,8 +218,7 @@ static bool sum_finish(struct sql_call *call, void *state)
         return sql_return_null(call);
     }
     if (call->types[0] <= SQL_INT8 && type == SQL_NUMERIC) {
-        call->result.numeric =
-            sql_numeric_of(call->arena, integer_sum(s), 0);
+        call->result.numeric = sql_numeric_of(call->arena, integer_sum(s), 0);
     } else {
         call->result = sql_copy(call->arena, type, s->total);
     }
@@ -544,7 +543,8 @@ static void sum_restore(struct sql_call *call, void *state, const struct sql_dat
     }
     s->total = values[0].value;
     if (call->result_type == SQL_NUMERIC) {
-        s->total.numeric = sql_numeric_multiply(a, s->total.numeric, sql_numeric_of(a, s->count, 0));
+        s->total.numeric =
+            sql_numeric_multiply(a, s->total.numeric, sql_numeric_of(a, s->count, 0));
     } else if (call->result_type == SQL_INTERVAL && s->count > 1) {
         s->total = sql_interval_value(
             a, sql_interval_scale(call->context, s->total.interval, (double)s->count, 1));
@@ -652,21 +652,31 @@ static const struct sql_state_codec by_key_codec = {.format = SQL_FORMAT_KEYED_C
 /* --- the registry --- */
 
 static const struct sql_aggregate counting = {sizeof(int64_t), count_step, count_finish,
-                                              count_many,      count_rows, count_merge, &count_codec};
-static const struct sql_aggregate of_words = {sizeof(struct sum), sum_step, sum_finish,
-                                              sum_many,           sum_rows, sum_merge, &sum_codec};
-static const struct sql_aggregate of_objects = {
-    sizeof(struct sum_of_objects), sum_step, sum_finish, sum_many, sum_rows, sum_merge, &sum_codec};
+                                              count_many,      count_rows, count_merge,
+                                              &count_codec,    false};
+static const struct sql_aggregate of_words = {sizeof(struct sum), sum_step,  sum_finish, sum_many,
+                                              sum_rows,           sum_merge, &sum_codec, false};
+static const struct sql_aggregate of_objects = {sizeof(struct sum_of_objects),
+                                                sum_step,
+                                                sum_finish,
+                                                sum_many,
+                                                sum_rows,
+                                                sum_merge,
+                                                &sum_codec,
+                                                false};
 static const struct sql_aggregate extreme = {sizeof(struct choice), extreme_step, choice_finish,
-                                             extreme_many,          extreme_rows, extreme_merge, &choice_codec};
+                                             extreme_many,          extreme_rows, extreme_merge,
+                                             &choice_codec,         false};
 static const struct sql_aggregate by_key = {.state_size = sizeof(struct choice_by_key),
                                             .step = by_key_step,
                                             .finish = choice_finish,
-                                            .merge = by_key_merge, .codec = &by_key_codec};
+                                            .merge = by_key_merge,
+                                            .codec = &by_key_codec};
 static const struct sql_aggregate bits = {.state_size = sizeof(struct choice),
                                           .step = bits_step,
                                           .finish = choice_finish,
-                                          .merge = bits_merge, .codec = &choice_codec};
+                                          .merge = bits_merge,
+                                          .codec = &choice_codec};
 static const struct sql_aggregate strings = {
     .state_size = sizeof(struct sql_space), .step = string_step, .finish = string_finish};
 static const struct sql_aggregate arrays = {

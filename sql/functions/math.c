@@ -300,15 +300,16 @@ struct histogram {
 };
 
 /* The bounds of a state that was restored from its counts are NaN, and match any. */
-static inline bool adopt_buckets(struct sql_call *call, struct histogram *h, double first, double last,
-                          size_t count)
+static inline bool adopt_buckets(struct sql_call *call, struct histogram *h, double first,
+                                 double last, size_t count)
 {
     if (h->counts == NULL) {
         *h = (struct histogram){sql_array_new(call->arena, SQL_INT4, count), first, last};
     } else if (isnan(h->first)) {
         *h = (struct histogram){h->counts, first, last};
     }
-    return (h->counts->count == count && ((h->first == first && h->last == last) || isnan(first))) ||
+    return (h->counts->count == count &&
+            ((h->first == first && h->last == last) || isnan(first))) ||
            sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "the buckets of histogram() must be the same for all rows of a group");
 }

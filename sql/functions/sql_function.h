@@ -114,6 +114,7 @@ struct sql_aggregate {
     /* Optional, for several threads: takes in the state of later rows, and copies what it keeps. */
     bool (*merge)(struct sql_call *call, void *state, const void *later);
     const struct sql_state_codec *codec; /* optional: the state can be stored (sql_state.h) */
+    bool grows; /* with merge(): the state grows with its rows, and their order does not matter */
 };
 
 /* The variant of a window function. */

@@ -203,11 +203,13 @@ static void derive_aggregate(struct derived *d, enum sql_state_step step)
 {
     const struct sql_aggregate *methods = d->original.function->aggregate;
     d->function.aggregate = &d->methods;
-    d->methods = (struct sql_aggregate){.state_size = methods->state_size,
-                                        .step = take_state,
-                                        .step_rows = take_states,
-                                        .finish = step == SQL_STATE_FINAL ? give_result : give_state,
-                                        .merge = methods->merge != NULL ? take_copy : NULL};
+    d->methods =
+        (struct sql_aggregate){.state_size = methods->state_size,
+                               .step = take_state,
+                               .step_rows = take_states,
+                               .finish = step == SQL_STATE_FINAL ? give_result : give_state,
+                               .merge = methods->merge != NULL ? take_copy : NULL,
+                               .grows = methods->grows};
     if (step == SQL_STATE_PARTIAL) {
         d->function.flags = d->original.function->flags;
         d->function.args[0] = SQL_NONE;
@@ -233,9 +235,8 @@ static void derive_scalar(struct derived *d, enum sql_state_step step)
     d->function.call = is_summary(&d->original) ? restore_summary : restore_state;
 }
 
-const struct sql_function *sql_state_function(struct sql_arena *a,
-                                              const struct sql_state_call *call,
-                                              enum sql_state_step step)
+const struct sql_function *
+sql_state_function(struct sql_arena *a, const struct sql_state_call *call, enum sql_state_step step)
 {
     static const char *const steps[] = {"partial", "combine", "final", "finish", "restore"};
     char name[2 * SQL_LIMIT_NAME_SIZE];

@@ -450,7 +450,8 @@ static void numeric_encode(struct sql_call *call, const void *state, struct buf 
 static void numeric_decode(struct sql_call *call, void *state, struct cursor *in)
 {
     struct sql_arena a = {.context = call->context};
-    struct numeric_sums other = {.count = sql_read_count(in, ((struct numeric_sums *)state)->count)};
+    struct numeric_sums other = {.count =
+                                     sql_read_count(in, ((struct numeric_sums *)state)->count)};
     other.sum = sql_read_value(in, &a, SQL_NUMERIC);
     other.squares = sql_read_value(in, &a, SQL_NUMERIC);
     if (!in->bad) {
@@ -509,9 +510,10 @@ static void real_restore(struct sql_call *call, void *state, const struct sql_da
     if (spread < 0) {
         sql_state_fail_parts(call);
     } else if (count > 0) {
-        *(struct moments *)state = (struct moments){
-            count, values[MEAN_PART].value.real * count,
-            ((variant & AS_ROOT) != 0 ? spread * spread : spread) * (count - (variant & OF_SAMPLE))};
+        *(struct moments *)state =
+            (struct moments){count, values[MEAN_PART].value.real * count,
+                             ((variant & AS_ROOT) != 0 ? spread * spread : spread) *
+                                 (count - (variant & OF_SAMPLE))};
     }
 }
 
@@ -604,12 +606,19 @@ static void pair_restore(struct sql_call *call, void *state, const struct sql_da
 
 /* --- the registry --- */
 
-#define CODEC(which, prefix, list_parts) \
-    {.format = (which), .is_shared = true, .encode = prefix##_encode, .merge = prefix##_decode, .restore = prefix##_restore, .parts = (list_parts)}
+#define CODEC(which, prefix, list_parts)                                                           \
+    {.format = (which),                                                                            \
+     .is_shared = true,                                                                            \
+     .encode = prefix##_encode,                                                                    \
+     .merge = prefix##_decode,                                                                     \
+     .restore = prefix##_restore,                                                                  \
+     .parts = (list_parts)}
 
 static const struct sql_state_codec real_codec = CODEC(SQL_FORMAT_REAL_SPREAD, real, spread_parts);
-static const struct sql_state_codec integer_codec = CODEC(SQL_FORMAT_WHOLE_SPREAD, integer, spread_parts);
-static const struct sql_state_codec numeric_codec = CODEC(SQL_FORMAT_EXACT_SPREAD, numeric, spread_parts);
+static const struct sql_state_codec integer_codec =
+    CODEC(SQL_FORMAT_WHOLE_SPREAD, integer, spread_parts);
+static const struct sql_state_codec numeric_codec =
+    CODEC(SQL_FORMAT_EXACT_SPREAD, numeric, spread_parts);
 static const struct sql_state_codec pair_codec = CODEC(SQL_FORMAT_PAIRS, pair, pair_parts);
 
 static const struct sql_aggregate of_reals = {.state_size = sizeof(struct moments),
@@ -617,21 +626,26 @@ static const struct sql_aggregate of_reals = {.state_size = sizeof(struct moment
                                               .finish = real_finish,
                                               .step_many = real_many,
                                               .step_rows = real_rows,
-                                              .merge = real_merge, .codec = &real_codec};
+                                              .merge = real_merge,
+                                              .codec = &real_codec};
 static const struct sql_aggregate of_integers = {.state_size = sizeof(struct integer_sums),
                                                  .step = integer_step,
                                                  .finish = integer_finish,
                                                  .step_many = integer_many,
-                                                 .merge = integer_merge, .codec = &integer_codec};
+                                                 .merge = integer_merge,
+                                                 .codec = &integer_codec};
 static const struct sql_aggregate of_numerics = {.state_size = sizeof(struct numeric_sums),
                                                  .step = numeric_step,
                                                  .finish = numeric_finish,
-                                                 .step_many = numeric_many, .merge = numeric_merge, .codec = &numeric_codec};
+                                                 .step_many = numeric_many,
+                                                 .merge = numeric_merge,
+                                                 .codec = &numeric_codec};
 static const struct sql_aggregate of_pairs = {.state_size = sizeof(struct pairs),
                                               .step = pair_step,
                                               .finish = pair_finish,
                                               .step_rows = pair_rows,
-                                              .merge = pair_merge, .codec = &pair_codec};
+                                              .merge = pair_merge,
+                                              .codec = &pair_codec};
 
 #define OF(name, which, result, type, methods)                                                     \
     {name, result, {type}, .variant = (which), .aggregate = &(methods)}

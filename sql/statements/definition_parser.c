@@ -106,9 +106,11 @@ bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
                            "\"%s\" cannot keep %d digits of a second: its table keeps %u",
                            field->name, field->written.modifier, precision);
     }
-    if (out->is_declared && !has_declarations) {
+    bool is_summary = sql_type_is_summary(type >= SQL_ARRAY ? sql_type_element(type) : type);
+    uint32_t needed = is_summary ? CLUSTER_VERSION_4 : CLUSTER_VERSION_3;
+    if (out->is_declared && catalog_cluster_version(c->catalog) < needed) {
         struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, CLUSTER_VERSION_3, "this type");
+        (void)cluster_version_refuse(&e, ERR_INVALID, needed, "this type");
         return sql_fail_at(c, field->position, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s",
                            field->name, e.text);
     }

@@ -44,7 +44,8 @@ static void access_with(const struct sql_function *function, struct bytes encode
         row.args[i].value = sql_text(&f.arena, encoded);
         if (!sql_type_is_summary(call.types[i])) {
             const char *text = call.types[i] == SQL_TEXT ? "pop" : "0.9";
-            row.args[i].null = !sql_input(&f.arena, call.types[i], bytes_str(text), &row.args[i].value);
+            row.args[i].null =
+                !sql_input(&f.arena, call.types[i], bytes_str(text), &row.args[i].value);
         }
     }
     if (has_summary) {
@@ -67,7 +68,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct sql_function *f = NULL;
     for (size_t i = 0; (f = state_aggregate_at(i)) != NULL; i++) {
         struct sql_state_call call = state_call_of(f, element);
-        if (sql_state_merging(&call) != SQL_MERGES_NEVER && f->aggregate->codec->format == data[1]) {
+        if (sql_state_merging(&call) != SQL_MERGES_NEVER &&
+            f->aggregate->codec->format == data[1]) {
             merge(&call, encoded);
         }
     }

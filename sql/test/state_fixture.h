@@ -79,7 +79,8 @@ static inline struct sql_datum state_run(struct state_fixture *f, const struct s
             args[i] = rows[row].args[i].value;
             nulls[i] = rows[row].args[i].null;
         }
-        if (memchr(nulls, 1, of->count) == NULL || (of->function->flags & SQL_CALLED_ON_NULL) != 0) {
+        if (memchr(nulls, 1, of->count) == NULL ||
+            (of->function->flags & SQL_CALLED_ON_NULL) != 0) {
             bool ok = methods != NULL ? methods->step(&call, state) : of->function->call(&call);
             CHECK(ok || sql_failed(&f->context));
         }

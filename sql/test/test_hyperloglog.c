@@ -62,13 +62,14 @@ TEST(hyperloglog, the_default_is_almost_exact_for_few_values)
 
 TEST(hyperloglog, neither_order_nor_merging_changes_a_byte)
 {
-    EXPECT_SQL("WITH v AS (SELECT size, n FROM unnest('{3,32,33,200,2000}'::int[]) size, "
-               "generate_series(1, size) n) "
-               "SELECT count(*), bool_and(whole = merged) FROM "
-               "(SELECT size, hyperloglog(256, n ORDER BY n DESC) whole FROM v GROUP BY 1) a JOIN "
-               "(SELECT size, rollup(h) merged FROM (SELECT size, hyperloglog(256, n) h FROM "
-               "(TABLE v UNION ALL TABLE v) u GROUP BY size, floor(ln(n))) p GROUP BY 1) b USING (size)",
-               "5|t");
+    EXPECT_SQL(
+        "WITH v AS (SELECT size, n FROM unnest('{3,32,33,200,2000}'::int[]) size, "
+        "generate_series(1, size) n) "
+        "SELECT count(*), bool_and(whole = merged) FROM "
+        "(SELECT size, hyperloglog(256, n ORDER BY n DESC) whole FROM v GROUP BY 1) a JOIN "
+        "(SELECT size, rollup(h) merged FROM (SELECT size, hyperloglog(256, n) h FROM "
+        "(TABLE v UNION ALL TABLE v) u GROUP BY size, floor(ln(n))) p GROUP BY 1) b USING (size)",
+        "5|t");
 }
 
 TEST(hyperloglog, equal_values_count_once)

@@ -23,8 +23,8 @@ struct trial {
 static double draw(struct random *r, uint64_t shape)
 {
     double u = ldexp((double)random_between(r, 1, UINT64_C(1) << 53), -53);
-    const double values[SHAPES] = {100 + u,           -log(u),        1 / (u * u),
-                                   round(u * 40) - 20, pow(10, 6 * u), tan(3 * (u - 0.5))};
+    const double values[SHAPES] = {
+        100 + u, -log(u), 1 / (u * u), round(u * 40) - 20, pow(10, 6 * u), tan(3 * (u - 0.5))};
     return values[shape];
 }
 
@@ -110,7 +110,8 @@ TEST(sql_sketch, neither_order_nor_merging_changes_a_byte)
         }
         struct sql_sketch merged = {0};
         for (size_t end = COUNT, size = 0; end > 0; end -= size) {
-            size = 1 + random_below(&t.random, random_chance(&t.random, 1, 4) ? end : (end + 99) / 100);
+            size = 1 +
+                   random_below(&t.random, random_chance(&t.random, 1, 4) ? end : (end + 99) / 100);
             struct cursor in = cursor_of(sketch_of(&t, end - size, end));
             sql_sketch_merge(&t.call, &merged, &in);
             EXPECT(cursor_done(&in));
@@ -123,11 +124,12 @@ TEST(sql_sketch, neither_order_nor_merging_changes_a_byte)
 /* The values fill their range, which is the worst case. */
 TEST(sql_sketch, the_error_and_the_size_of_the_default_follow_the_range_of_the_values)
 {
-    EXPECT_SQL("SELECT ratio, round(100 * error(s)::numeric, 1), length(s::bytea) < 600 FROM ("
-               "SELECT ratio, percentile_agg(7 * power(ratio::float8, n / 3000.0)) s "
-               "FROM generate_series(0, 3000) n, unnest('{1.4,2,20,500,300000,1e10}'::numeric[]) ratio "
-               "GROUP BY 1) q ORDER BY 1",
-               "1.4|0.1|t\n2|0.2|t\n20|0.8|t\n500|1.6|t\n300000|3.2|t\n10000000000|6.4|t");
+    EXPECT_SQL(
+        "SELECT ratio, round(100 * error(s)::numeric, 1), length(s::bytea) < 600 FROM ("
+        "SELECT ratio, percentile_agg(7 * power(ratio::float8, n / 3000.0)) s "
+        "FROM generate_series(0, 3000) n, unnest('{1.4,2,20,500,300000,1e10}'::numeric[]) ratio "
+        "GROUP BY 1) q ORDER BY 1",
+        "1.4|0.1|t\n2|0.2|t\n20|0.8|t\n500|1.6|t\n300000|3.2|t\n10000000000|6.4|t");
 }
 
 TEST(sql_sketch, extreme_values_keep_their_order)

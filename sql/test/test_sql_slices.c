@@ -160,7 +160,8 @@ static const struct {
      "hyperloglog(64, s) h, candlestick_agg(time, x, i) c, stats_agg(x) t FROM m GROUP BY i) q",
      DIVIDES | SPILLS},
     {"SELECT host, rollup(w), rollup(c) FROM (SELECT host, time_weight('locf', time, x) w, "
-     "counter_agg(time, i) c FROM m GROUP BY host, epoch_ns(time) / 200000000) q GROUP BY 1 ORDER BY 1",
+     "counter_agg(time, i) c FROM m GROUP BY host, epoch_ns(time) / 200000000) q GROUP BY 1 ORDER "
+     "BY 1",
      SPILLS},
     {"SELECT DISTINCT s, b FROM m", SPILLS},
     {"SELECT DISTINCT ON (i) i, host, x FROM m ORDER BY i DESC, x, host", SPILLS},

@@ -67,7 +67,8 @@ static void make_rows(struct state_fixture *f, const struct sql_state_call *call
             text = samples[k].type == call->types[i] ? samples[k].texts[random_below(r, 4)] : NULL;
         }
         if (text == NULL && call->types[i] == SQL_TIMESTAMPTZ) {
-            *datum = (struct sql_datum){sql_integer((int64_t)(n / call->count) * SQL_SECOND), false};
+            *datum =
+                (struct sql_datum){sql_integer((int64_t)(n / call->count) * SQL_SECOND), false};
         } else if (text == NULL || random_chance(r, 1, 8)) {
             *datum = (struct sql_datum){.null = true};
         } else {
@@ -104,7 +105,8 @@ static size_t check_aggregates(checker *check)
         for (size_t k = 0; k < (is_open ? SQL_COUNT(samples) : 3); k++) {
             struct sql_state_call call = state_call_of(function, samples[k].type);
             if (sql_state_merging(&call) == SQL_MERGES_NEVER ||
-                strncmp(function->name, "roll", 4) == 0 || strcmp(function->name, "stats_agg") == 0) {
+                strncmp(function->name, "roll", 4) == 0 ||
+                strcmp(function->name, "stats_agg") == 0) {
                 continue;
             }
             test_context("%s(%s)", function->name, sql_type_name(call.types[0]));
@@ -131,14 +133,16 @@ static void check_pieces(struct state_fixture *f, const struct sql_state_call *c
             state_step(f, call, SQL_STATE_PARTIAL, rows + starts[i], starts[i + 1] - starts[i]);
     }
     struct sql_datum want = state_run(f, call, rows, ROWS);
-    expect_same(f, call->result, state_step(f, call, SQL_STATE_FINAL, states, PIECES + 1), want, false);
+    expect_same(f, call->result, state_step(f, call, SQL_STATE_FINAL, states, PIECES + 1), want,
+                false);
     struct state_row all = {{state_step(f, call, SQL_STATE_COMBINE, states, PIECES + 1)}};
     expect_same(f, call->result, state_step(f, call, SQL_STATE_FINISH, &all, 1), want, false);
 
     want = state_run(f, call, rows, 0);
     struct state_row none = {{state_step(f, call, SQL_STATE_PARTIAL, rows, 0)}};
     expect_same(f, call->result, state_step(f, call, SQL_STATE_FINISH, &none, 1), want, false);
-    expect_same(f, call->result, state_step(f, call, SQL_STATE_FINISH, states + PIECES, 1), want, false);
+    expect_same(f, call->result, state_step(f, call, SQL_STATE_FINISH, states + PIECES, 1), want,
+                false);
 }
 
 TEST(sql_state, merged_pieces_give_the_result_of_all_rows)
@@ -238,8 +242,8 @@ TEST(sql_state, each_aggregate_says_how_it_merges)
         char word[SQL_LIMIT_NAME_SIZE + 3];
         (void)snprintf(word, sizeof word, " %s ", f->name);
         struct sql_state_call call = state_call_of(f, SQL_TEXT);
-        bool is_ordered = f->result == SQL_TIME_WEIGHT || f->result == SQL_JSONB ||
-                          strcmp(f->name, "twa") == 0;
+        bool is_ordered =
+            f->result == SQL_TIME_WEIGHT || f->result == SQL_JSONB || strcmp(f->name, "twa") == 0;
         enum sql_merging want = is_ordered ? SQL_MERGES_DISJOINT_TIMES : SQL_MERGES_ALWAYS;
         bool has_none = (f->flags & SQL_ORDERED_SET) != 0 || strstr(never, word) != NULL;
         test_context("%s", f->name);
@@ -275,7 +279,8 @@ TEST(sql_state, finished_values_that_contradict_each_other_are_refused)
         struct state_fixture f;
         state_fixture_open(&f);
         struct sql_state_call call = call_named("avg", SQL_NONE);
-        struct state_row values = {{{{.numeric = sql_numeric_of(&f.arena, 5, 0)}, false}, counts[i]}};
+        struct state_row values = {
+            {{{.numeric = sql_numeric_of(&f.arena, 5, 0)}, false}, counts[i]}};
         EXPECT(state_step(&f, &call, SQL_STATE_RESTORE, &values, 1).null);
         EXPECT_STR(f.context.error.state, "22023");
         state_fixture_close(&f);

@@ -41,7 +41,8 @@ static const struct golden {
     {"stats_agg", SQL_FLOAT8, "1|2;3|6", "@"},
     {"candlestick_agg", SQL_FLOAT8, (T1 "|2|1;" T3 "|1|3"), "@"},
     {"percentile_agg", SQL_FLOAT8, "-2;0;1;1;1.003;NaN", "@"},
-    {"uddsketch", SQL_FLOAT8, "8|0.1|1;8|0.1|2;8|0.1|3;8|0.1|4;8|0.1|5;8|0.1|7;8|0.1|9;8|0.1|12;8|0.1|20", "@"},
+    {"uddsketch", SQL_FLOAT8,
+     "8|0.1|1;8|0.1|2;8|0.1|3;8|0.1|4;8|0.1|5;8|0.1|7;8|0.1|9;8|0.1|12;8|0.1|20", "@"},
     {"hyperloglog", SQL_INT4, "16|1;16|2;16|3", "@"},
     {"approx_count_distinct", SQL_INT8, "1;2", "@"},
     {"approx_count_distinct", SQL_FLOAT8, "1.5;NaN", "@"},
@@ -89,7 +90,8 @@ TEST(sql_state_format, the_bytes_of_version_1_are_written_and_read)
         struct state_row stored = {0};
         EXPECT(sql_input(&f.arena, SQL_BYTEA, bytes_str(g->state), &stored.args[0].value));
         const char *want = state_print(&f, call.result, state_run(&f, &call, rows, n / call.count));
-        EXPECT_STR(state_print(&f, call.result, state_step(&f, &call, SQL_STATE_FINAL, &stored, 1)), want);
+        EXPECT_STR(state_print(&f, call.result, state_step(&f, &call, SQL_STATE_FINAL, &stored, 1)),
+                   want);
         state_fixture_close(&f);
     }
 }

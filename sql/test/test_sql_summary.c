@@ -2,58 +2,75 @@
 #include "sql/functions/summaries/sql_summary.h"
 
 #include "sql/test/sql_fixture.h"
+#include "sql/test/tables_fixture.h"
 
-#define PAIRS "WITH p AS (SELECT n, (n * n % 17)::float8 + 1e6 y, sqrt(n::float8) x FROM generate_series(1, 300) n) "
+#define PAIRS                                                                                      \
+    "WITH p AS (SELECT n, (n * n % 17)::float8 + 1e6 y, sqrt(n::float8) x FROM "                   \
+    "generate_series(1, 300) n) "
 
 TEST(sql_summary, stats_agg_agrees_with_the_plain_aggregates_also_after_rollup)
 {
-    EXPECT_SQL(PAIRS
-               "SELECT count(*), max(abs(got / want - 1)) < 1e-7 FROM (SELECT unnest(ARRAY["
-               "average(a), sum(a), stddev(a), variance(a, 'pop'), num_vals(a), average_x(b), sum_y(b), "
-               "stddev_x(b, 'population'), variance_y(b), slope(b), intercept(b), x_intercept(b), corr(b), "
-               "covariance(b), covariance(b, 'pop'), determination_coeff(b), skewness(a, 'pop'), "
-               "kurtosis(a, 'pop'), skewness_y(b), kurtosis_y(b)]) got, unnest(wanted) want FROM "
-               "(SELECT stats_agg(y) a, stats_agg(y, x) b FROM p UNION ALL SELECT rollup(a), rollup(b) "
-               "FROM (SELECT stats_agg(y) a, stats_agg(y, x) b FROM p GROUP BY floor(x)) g) s, "
-               "(SELECT ARRAY[avg(y), sum(y), stddev(y), var_pop(y), count(*), avg(x), sum(y), "
-               "stddev_pop(x), variance(y), regr_slope(y, x), regr_intercept(y, x), "
-               "-regr_intercept(y, x) / regr_slope(y, x), corr(y, x), covar_samp(y, x), covar_pop(y, x), "
-               "regr_r2(y, x), avg(d ^ 3) / stddev_pop(y) ^ 3, avg(d ^ 4) / var_pop(y) ^ 2, "
-               "sum(d ^ 3) / 299 / stddev(y) ^ 3, sum(d ^ 4) / 299 / variance(y) ^ 2] wanted "
-               "FROM (SELECT *, y - avg(y) OVER () d FROM p) d) w) q",
-               "40|t");
+    EXPECT_SQL(
+        PAIRS
+        "SELECT count(*), max(abs(got / want - 1)) < 1e-7 FROM (SELECT unnest(ARRAY["
+        "average(a), sum(a), stddev(a), variance(a, 'pop'), num_vals(a), average_x(b), sum_y(b), "
+        "stddev_x(b, 'population'), variance_y(b), slope(b), intercept(b), x_intercept(b), "
+        "corr(b), "
+        "covariance(b), covariance(b, 'pop'), determination_coeff(b), skewness(a, 'pop'), "
+        "kurtosis(a, 'pop'), skewness_y(b), kurtosis_y(b)]) got, unnest(wanted) want FROM "
+        "(SELECT stats_agg(y) a, stats_agg(y, x) b FROM p UNION ALL SELECT rollup(a), rollup(b) "
+        "FROM (SELECT stats_agg(y) a, stats_agg(y, x) b FROM p GROUP BY floor(x)) g) s, "
+        "(SELECT ARRAY[avg(y), sum(y), stddev(y), var_pop(y), count(*), avg(x), sum(y), "
+        "stddev_pop(x), variance(y), regr_slope(y, x), regr_intercept(y, x), "
+        "-regr_intercept(y, x) / regr_slope(y, x), corr(y, x), covar_samp(y, x), covar_pop(y, x), "
+        "regr_r2(y, x), avg(d ^ 3) / stddev_pop(y) ^ 3, avg(d ^ 4) / var_pop(y) ^ 2, "
+        "sum(d ^ 3) / 299 / stddev(y) ^ 3, sum(d ^ 4) / 299 / variance(y) ^ 2] wanted "
+        "FROM (SELECT *, y - avg(y) OVER () d FROM p) d) w) q",
+        "40|t");
 }
 
 TEST(sql_summary, a_measure_that_the_values_do_not_determine_is_null)
 {
-    EXPECT_SQL("SELECT stddev(s), stddev(s, 'pop'), skewness(s, 'pop') FROM (SELECT stats_agg(1) s) q", "NULL|0|NULL");
-    EXPECT_SQL("SELECT slope(s), corr(s), x_intercept(s), variance_x(s) FROM (SELECT stats_agg(n, 0.1) s "
-               "FROM generate_series(1, 77) n) q", "NULL|NULL|0.1|0");
+    EXPECT_SQL(
+        "SELECT stddev(s), stddev(s, 'pop'), skewness(s, 'pop') FROM (SELECT stats_agg(1) s) q",
+        "NULL|0|NULL");
+    EXPECT_SQL(
+        "SELECT slope(s), corr(s), x_intercept(s), variance_x(s) FROM (SELECT stats_agg(n, 0.1) s "
+        "FROM generate_series(1, 77) n) q",
+        "NULL|NULL|0.1|0");
     EXPECT_SQL("SELECT stddev(stats_agg(1), 'all')", "ERROR 22023");
 }
 
 #define TRADES                                                                                     \
-    "WITH t AS (SELECT to_timestamp(s) ts, price, size FROM (VALUES (3, 9, 1), (1, 5, 2), (1, 4, 1), " \
+    "WITH t AS (SELECT to_timestamp(s) ts, price, size FROM (VALUES (3, 9, 1), (1, 5, 2), (1, 4, " \
+    "1), "                                                                                         \
     "(2, 9, 4), (4, 2, 1), (5, NULL, 1), (4, 3, 1)) v (s, price, size)) "
 
 TEST(sql_summary, a_candlestick_does_not_depend_on_the_order_of_trades)
 {
-    EXPECT_SQL(TRADES "SELECT open(c), high(c), low(c), close(c), volume(c), vwap(c), epoch_ns(open_time(c)), "
-               "epoch_ns(high_time(c)), epoch_ns(low_time(c)), epoch_ns(close_time(c)) FROM ("
-               "SELECT candlestick_agg(ts, price, size) c FROM t UNION "
-               "SELECT candlestick_agg(ts, price, size ORDER BY ts DESC, price DESC) FROM t UNION "
-               "SELECT rollup(c) FROM (SELECT candlestick_agg(ts, price, size) c FROM t GROUP BY price) g) q",
-               "4|9|2|3|10|6.4|1000000000|2000000000|4000000000|4000000000");
+    EXPECT_SQL(
+        TRADES
+        "SELECT open(c), high(c), low(c), close(c), volume(c), vwap(c), epoch_ns(open_time(c)), "
+        "epoch_ns(high_time(c)), epoch_ns(low_time(c)), epoch_ns(close_time(c)) FROM ("
+        "SELECT candlestick_agg(ts, price, size) c FROM t UNION "
+        "SELECT candlestick_agg(ts, price, size ORDER BY ts DESC, price DESC) FROM t UNION "
+        "SELECT rollup(c) FROM (SELECT candlestick_agg(ts, price, size) c FROM t GROUP BY price) "
+        "g) q",
+        "4|9|2|3|10|6.4|1000000000|2000000000|4000000000|4000000000");
     EXPECT_SQL(TRADES "SELECT high(c), volume(c), vwap(c) FROM (SELECT candlestick_agg(ts, price, "
-               "nullif(size, 4)) c FROM t) q", "9|NULL|NULL");
-    EXPECT_SQL("SELECT open(c), low(c), vwap(c) FROM (SELECT candlestick(now(), 3, 9, 1, 5, 10) c) q", "3|1|5");
+                      "nullif(size, 4)) c FROM t) q",
+               "9|NULL|NULL");
+    EXPECT_SQL(
+        "SELECT open(c), low(c), vwap(c) FROM (SELECT candlestick(now(), 3, 9, 1, 5, 10) c) q",
+        "3|1|5");
 }
 
 TEST(sql_summary, the_summary_of_no_rows_is_null)
 {
     EXPECT_SQL("SELECT stats_agg(x), stats_agg(x, i), percentile_agg(x), approx_count_distinct(x), "
                "candlestick_agg(time, x, i), time_weight('locf', time, x), rollup(NULL::uddsketch) "
-               "FROM m WHERE x IS NULL", "NULL|NULL|NULL|NULL|NULL|NULL|NULL");
+               "FROM m WHERE x IS NULL",
+               "NULL|NULL|NULL|NULL|NULL|NULL|NULL");
 }
 
 TEST(sql_summary, summaries_work_in_windows)
@@ -62,7 +79,8 @@ TEST(sql_summary, summaries_work_in_windows)
                "distinct_count(approx_count_distinct(n / 2) OVER (ORDER BY n)), "
                "open(candlestick_agg(to_timestamp(n), n, 1) OVER w), "
                "integral(time_weight('locf', to_timestamp(n), n) OVER (ORDER BY n)) "
-               "FROM (SELECT n, stats_agg(n) s, percentile_agg(n) p FROM generate_series(1, 3) n GROUP BY n) q "
+               "FROM (SELECT n, stats_agg(n) s, percentile_agg(n) p FROM generate_series(1, 3) n "
+               "GROUP BY n) q "
                "WINDOW w AS (ORDER BY n ROWS 1 PRECEDING) ORDER BY n",
                "1|1|1|1|0\n1.5|2|2|1|1\n2.5|3|2|2|3");
 }
@@ -70,7 +88,8 @@ TEST(sql_summary, summaries_work_in_windows)
 TEST(sql_summary, a_summary_passes_through_text_and_bytea)
 {
     EXPECT_SQL("SELECT pg_typeof(s), num_vals(s::text::uddsketch), mean(s::bytea::uddsketch), "
-               "(ARRAY[s])[1] = s FROM (SELECT percentile_agg(x) s FROM m) q", "uddsketch|4|1.75|t");
+               "(ARRAY[s])[1] = s FROM (SELECT percentile_agg(x) s FROM m) q",
+               "uddsketch|4|1.75|t");
     EXPECT_SQL("SELECT open(stats_agg(1))", "ERROR 42883");
     EXPECT_SQL("SELECT open(stats_agg(1)::bytea::candlestick)", "ERROR 22P03");
     EXPECT_SQL("SELECT num_vals('\\x1001'::uddsketch)", "ERROR 22P03");
@@ -78,5 +97,42 @@ TEST(sql_summary, a_summary_passes_through_text_and_bytea)
 
 TEST(sql_summary, an_accessor_with_the_name_of_an_aggregate_is_scalar)
 {
-    EXPECT_SQL("SELECT sum(sum(s)), max((SELECT sum(s))) FROM (SELECT stats_agg(x) s FROM m GROUP BY host) q", "7|8");
+    EXPECT_SQL("SELECT sum(sum(s)), max((SELECT sum(s))) FROM (SELECT stats_agg(x) s FROM m GROUP "
+               "BY host) q",
+               "7|8");
+}
+
+/* All groups exist before their sketches grow. */
+TEST(sql_summary, sketches_that_exceed_the_memory_of_a_statement_spill)
+{
+    static const char text[] =
+        "SELECT count(*), sum(num_vals(p)), sum(distinct_count(h)) FROM (SELECT uddsketch(1000, "
+        "1e-6, n) p, "
+        "approx_count_distinct(n / 500) h FROM generate_series(0, 149999) n GROUP BY n % 500) q";
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    f.settings.memory_limit = (size_t)8 * LIMIT_MIB;
+    EXPECT_STR(sql_fixture_run(&f, bytes_str(text)), "500|150000|150000");
+    f.settings.spill = NULL;
+    EXPECT_STR(sql_fixture_run(&f, bytes_str(text)), "ERROR 53200");
+    sql_fixture_close(&f);
+}
+
+TEST(sql_summary, tables_and_views_hold_summaries)
+{
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    PREPARE(c, "CREATE VIEW v AS SELECT to_timestamp(n % 2) ts, percentile_agg(n) p, "
+               "candlestick_agg(to_timestamp(n), n, 1) c FROM generate_series(1, 9) n GROUP BY 1");
+    PREPARE(c, "CREATE TABLE plain AS TABLE v");
+    PREPARE(c, "CREATE TABLE series (ts timestamptz NOT NULL, p uddsketch, c candlestick)");
+    PREPARE(c, "SELECT create_hypertable('series', 'ts')");
+    PREPARE(c, "INSERT INTO series TABLE plain");
+    EXPECT_RUN(c, "SELECT mean(rollup(p)), close(rollup(c)) FROM series", "5|9");
+    session_fixture_close(&f);
+    c = tables_fixture_open_at(&f, 3);
+    EXPECT_RUN(c, "CREATE TABLE t AS SELECT percentile_agg(1)", "ERROR 0A000");
+    EXPECT_CONTAINS(c->message, "cluster version 4");
+    EXPECT_RUN(c, "CREATE TABLE t (p uddsketch[])", "ERROR 0A000");
+    session_fixture_close(&f);
 }

@@ -175,8 +175,8 @@ static uint64_t word_of_time(struct export_column *k, int64_t code, size_t count
 static uint64_t word_of_text(struct export_column *k, union sql_value value)
 {
     enum sql_type type = item_type_of(k);
-    bool is_printed =
-        sql_type_is_summary(type) || type == SQL_INET || type == SQL_CIDR || (type == SQL_UUID && k->field.type != PARQUET_UUID);
+    bool is_printed = sql_type_is_summary(type) || type == SQL_INET || type == SQL_CIDR ||
+                      (type == SQL_UUID && k->field.type != PARQUET_UUID);
     if (sql_type_storage(type) == SQL_AS_TEXT && !is_printed) {
         return parquet_column_word_of(k->out, *value.text);
     }

@@ -186,7 +186,8 @@ enum err_code sql_encoding_convert_binary(const struct sql_encoding *encoding,
                                           enum sql_direction direction, enum sql_type type,
                                           struct bytes value, struct buf *out, struct err *e)
 {
-    bool is_bytes = sql_type_is_bytes(type) || type == SQL_CHAR || (type >= SQL_UUID && type <= SQL_CIDR);
+    bool is_bytes =
+        sql_type_is_bytes(type) || type == SQL_CHAR || (type >= SQL_UUID && type <= SQL_CIDR);
     if (sql_type_storage(type) == SQL_AS_TEXT && !is_bytes) {
         return sql_encoding_convert(encoding, direction, value, out, e);
     }

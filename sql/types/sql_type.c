@@ -59,7 +59,8 @@ static const struct type_entry types[SQL_TYPE_END] = {
     [SQL_OIDVECTOR] = TYPE("oidvector", "oidvector", 30, 1013, -1, 'A', SQL_AS_ARRAY),
     [SQL_RECORD] = TYPE("record", "record", 2249, 2287, -1, 'P', SQL_AS_ARRAY),
     /* Drivers expect to know every type whose OID is below 10,000. */
-    [SQL_TIME_WEIGHT] = TYPE("timeweightsummary", "timeweightsummary", 16300, 16301, -1, 'U', SQL_AS_TEXT),
+    [SQL_TIME_WEIGHT] =
+        TYPE("timeweightsummary", "timeweightsummary", 16300, 16301, -1, 'U', SQL_AS_TEXT),
     [SQL_STATS_1D] = TYPE("statssummary1d", "statssummary1d", 16302, 16303, -1, 'U', SQL_AS_TEXT),
     [SQL_STATS_2D] = TYPE("statssummary2d", "statssummary2d", 16304, 16305, -1, 'U', SQL_AS_TEXT),
     [SQL_UDDSKETCH] = TYPE("uddsketch", "uddsketch", 16306, 16307, -1, 'U', SQL_AS_TEXT),

@@ -55,7 +55,7 @@ enum sql_type {
     SQL_VOID,
     SQL_INT2VECTOR, /* an array that starts at 0 and is printed with blanks */
     SQL_OIDVECTOR,
-    SQL_RECORD, /* an array with a type for each item */
+    SQL_RECORD,      /* an array with a type for each item */
     SQL_TIME_WEIGHT, /* from here on, summaries: states of aggregates (sql_state_format.h) */
     SQL_STATS_1D,
     SQL_STATS_2D,

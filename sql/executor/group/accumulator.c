@@ -256,14 +256,15 @@ static void step_inputs(struct sql_accumulator *a, const struct sql_vector *inpu
 
 /* --- DISTINCT and held-back rows --- */
 
-/* A state that can be merged has a bounded size. After one row, all are held back, so that they
- * keep their order. */
+/* A state that can be merged has a bounded size, unless it says otherwise. A copy that grows too
+ * much is dropped. After one row, all are held back, so that they keep their order. */
 static bool holds_back(const struct sql_accumulator *a)
 {
     /* One batch can double all buffers. An ordered set grows in small chunks. */
     size_t size = a->blocks->arena.size * (is_ordered_set(a) ? 1 : 2);
+    bool grows = a->methods->merge == NULL || (a->methods->grows && !a->blocks->are_partial);
     return a->plan->order.count > 0 || a->sorter != NULL ||
-           (a->has_groups && a->has_grown && a->methods->merge == NULL &&
+           (a->has_groups && a->has_grown && grows &&
             sql_spill_wanted(a->op->run->context, size, 0));
 }
 

@@ -136,7 +136,8 @@ static bool make_candle(struct sql_call *call)
         c.prices[i] = (struct sql_point){call->args[0].integer, call->args[1 + i].real};
     }
     c.volume = c.lacks_volume ? 0 : call->args[VOLUME].real;
-    c.turnover = (c.prices[HIGH].value + c.prices[LOW].value + c.prices[CLOSE].value) / 3 * c.volume;
+    c.turnover =
+        (c.prices[HIGH].value + c.prices[LOW].value + c.prices[CLOSE].value) / 3 * c.volume;
     struct buf encoded = {0};
     buf_put_u8(&encoded, SQL_FORMAT_CANDLESTICK);
     buf_put_u8(&encoded, SQL_STATE_VERSION);
@@ -180,8 +181,18 @@ static const struct sql_aggregate of_summaries = {.state_size = sizeof(struct ca
                                                   .codec = &codec};
 
 static const struct sql_function functions[] = {
-    {"candlestick_agg", SQL_CANDLESTICK, {SQL_TIMESTAMPTZ, SQL_FLOAT8, SQL_FLOAT8}, .flags = SQL_CALLED_ON_NULL, .parameters = "ts,price,volume", .aggregate = &of_rows},
-    {"candlestick", SQL_CANDLESTICK, {SQL_TIMESTAMPTZ, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8}, make_candle, SQL_CALLED_ON_NULL, .parameters = "ts,open,high,low,close,volume"},
+    {"candlestick_agg",
+     SQL_CANDLESTICK,
+     {SQL_TIMESTAMPTZ, SQL_FLOAT8, SQL_FLOAT8},
+     .flags = SQL_CALLED_ON_NULL,
+     .parameters = "ts,price,volume",
+     .aggregate = &of_rows},
+    {"candlestick",
+     SQL_CANDLESTICK,
+     {SQL_TIMESTAMPTZ, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8},
+     make_candle,
+     SQL_CALLED_ON_NULL,
+     .parameters = "ts,open,high,low,close,volume"},
     {"rollup", SQL_CANDLESTICK, {SQL_CANDLESTICK}, .aggregate = &of_summaries},
     {"open", SQL_FLOAT8, {SQL_CANDLESTICK}, access_price, .variant = OPEN},
     {"high", SQL_FLOAT8, {SQL_CANDLESTICK}, access_price, .variant = HIGH},

@@ -106,8 +106,8 @@ static bool add_summary(struct sql_call *call, struct counter *c, struct bytes s
     reading.arena = &scratch;
     struct sql_datum encoded = sql_json_read_member(&reading, json_reader_trim(summary), "state",
                                                     SQL_BYTEA, "counter_agg");
-    struct cursor in = sql_state_body(encoded.null ? bytes_str("") : *encoded.value.text,
-                                      SQL_FORMAT_COUNTER);
+    struct cursor in =
+        sql_state_body(encoded.null ? bytes_str("") : *encoded.value.text, SQL_FORMAT_COUNTER);
     decode(call, c, &in);
     sql_arena_deinit(&scratch);
     return cursor_done(&in) || sql_state_fail_malformed(call);

@@ -367,15 +367,21 @@ static const struct sql_aggregate of_rows = {.state_size = sizeof(struct distinc
                                              .finish = sql_summary_finish,
                                              .step_rows = step_rows,
                                              .merge = sql_summary_merge,
-                                             .codec = &codec};
+                                             .codec = &codec,
+                                             .grows = true};
 static const struct sql_aggregate of_summaries = {.state_size = sizeof(struct distinct),
                                                   .step = sql_summary_roll_up,
                                                   .finish = sql_summary_finish,
                                                   .merge = sql_summary_merge,
-                                                  .codec = &codec};
+                                                  .codec = &codec,
+                                                  .grows = true};
 
 static const struct sql_function functions[] = {
-    {"hyperloglog", SQL_HYPERLOGLOG, {SQL_INT4, SQL_ANY}, .parameters = "buckets,value", .aggregate = &of_rows},
+    {"hyperloglog",
+     SQL_HYPERLOGLOG,
+     {SQL_INT4, SQL_ANY},
+     .parameters = "buckets,value",
+     .aggregate = &of_rows},
     {"approx_count_distinct", SQL_HYPERLOGLOG, {SQL_ANY}, .aggregate = &of_rows},
     {"rollup", SQL_HYPERLOGLOG, {SQL_HYPERLOGLOG}, .aggregate = &of_summaries},
     {"distinct_count", SQL_INT8, {SQL_HYPERLOGLOG}, .call = access_sketch},

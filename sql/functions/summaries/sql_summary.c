@@ -19,8 +19,8 @@ bool sql_summary_roll_up(struct sql_call *call, void *state)
 bool sql_summary_merge(struct sql_call *call, void *state, const void *later)
 {
     struct buf encoded = {0};
-    bool ok =
-        sql_state_encode(call, later, &encoded) && sql_state_merge(call, state, buf_bytes(&encoded));
+    bool ok = sql_state_encode(call, later, &encoded) &&
+              sql_state_merge(call, state, buf_bytes(&encoded));
     buf_deinit(&encoded);
     return ok;
 }

@@ -24,7 +24,8 @@ struct stats {
 };
 
 /* 'p' and 'q' are the shares of 'a' and 'b' in the 'n' rows of both. */
-static inline void add_powers(struct powers *a, const struct powers *b, double p, double q, double n)
+static inline void add_powers(struct powers *a, const struct powers *b, double p, double q,
+                              double n)
 {
     double d = b->mean - a->mean;
     double shift = d * d * p * q * n;
@@ -46,8 +47,8 @@ static inline void add_stats(struct stats *a, const struct stats *b, size_t vari
     double n = (double)(a->count + b->count);
     double p = (double)a->count / n;
     double q = (double)b->count / n;
-    a->products += b->products + ((b->of[Y].mean - a->of[Y].mean) *
-                                  (b->of[X].mean - a->of[X].mean) * p * q * n);
+    a->products += b->products +
+                   ((b->of[Y].mean - a->of[Y].mean) * (b->of[X].mean - a->of[X].mean) * p * q * n);
     for (size_t i = 0; i < variables; i++) {
         add_powers(&a->of[i], &b->of[i], p, q, n);
     }
@@ -187,7 +188,8 @@ static bool read_summary(struct sql_call *call, struct stats *s, double *divisor
                         "the method of %s() must be 'population' or 'sample'",
                         call->function->name);
     }
-    bool ok = sql_summary_read(call, 0, call->types[0] == SQL_STATS_2D ? &pair_codec : &single_codec, s);
+    bool ok =
+        sql_summary_read(call, 0, call->types[0] == SQL_STATS_2D ? &pair_codec : &single_codec, s);
     *divisor = (double)s->count - (is_sample ? 1 : 0);
     return ok;
 }
@@ -247,8 +249,13 @@ static bool access_relation(struct sql_call *call)
     return sql_summary_return(call, results[wanted].is_defined, results[wanted].value);
 }
 
-#define METHODS(step_row, step_batch, state_codec) \
-    {.state_size = sizeof(struct stats), .step = (step_row), .finish = sql_summary_finish, .step_rows = (step_batch), .merge = merge, .codec = &(state_codec)}
+#define METHODS(step_row, step_batch, state_codec)                                                 \
+    {.state_size = sizeof(struct stats),                                                           \
+     .step = (step_row),                                                                           \
+     .finish = sql_summary_finish,                                                                 \
+     .step_rows = (step_batch),                                                                    \
+     .merge = merge,                                                                               \
+     .codec = &(state_codec)}
 
 static const struct sql_aggregate of_values = METHODS(step, step_rows, single_codec);
 static const struct sql_aggregate of_pairs = METHODS(step, step_rows, pair_codec);
@@ -256,11 +263,13 @@ static const struct sql_aggregate of_1d = METHODS(sql_summary_roll_up, NULL, sin
 static const struct sql_aggregate of_2d = METHODS(sql_summary_roll_up, NULL, pair_codec);
 
 #define PLAIN(name, type, function, which) {name, SQL_FLOAT8, {type}, function, .variant = (which)}
-#define BY_METHOD(name, type, function, which) \
-    {name, SQL_FLOAT8, {type, SQL_TEXT}, function, .variant = (which), .parameters = "summary,method=sample"}
-#define MEASURE(form, name, which) \
-    form(name, SQL_STATS_1D, access_measure, which), form(name "_y", SQL_STATS_2D, access_measure, which), \
-    form(name "_x", SQL_STATS_2D, access_measure, (which) + OF_X)
+#define BY_METHOD(name, type, function, which)                                                     \
+    {name,     SQL_FLOAT8,         {type, SQL_TEXT},                                               \
+     function, .variant = (which), .parameters = "summary,method=sample"}
+#define MEASURE(form, name, which)                                                                 \
+    form(name, SQL_STATS_1D, access_measure, which),                                               \
+        form(name "_y", SQL_STATS_2D, access_measure, which),                                      \
+        form(name "_x", SQL_STATS_2D, access_measure, (which) + OF_X)
 
 static const struct sql_function functions[] = {
     {"stats_agg", SQL_STATS_1D, {SQL_FLOAT8}, .aggregate = &of_values},

@@ -76,7 +76,8 @@ static bool access_percentiles(struct sql_call *call)
 static bool access_rank(struct sql_call *call)
 {
     struct sql_sketch_reader r;
-    return read_sketch(call, &r) && sql_return_real(call, sql_sketch_rank(&r, call->args[0].real)) &&
+    return read_sketch(call, &r) &&
+           sql_return_real(call, sql_sketch_rank(&r, call->args[0].real)) &&
            (!r.in.bad || sql_state_fail_malformed(call));
 }
 
@@ -103,20 +104,38 @@ static const struct sql_aggregate of_rows = {.state_size = sizeof(struct sql_ske
                                              .finish = sql_summary_finish,
                                              .step_rows = step_rows,
                                              .merge = sql_summary_merge,
-                                             .codec = &codec};
+                                             .codec = &codec,
+                                             .grows = true};
 static const struct sql_aggregate of_summaries = {.state_size = sizeof(struct sql_sketch),
                                                   .step = sql_summary_roll_up,
                                                   .finish = sql_summary_finish,
                                                   .merge = sql_summary_merge,
-                                                  .codec = &codec};
+                                                  .codec = &codec,
+                                                  .grows = true};
 
 static const struct sql_function functions[] = {
     {"percentile_agg", SQL_UDDSKETCH, {SQL_FLOAT8}, .aggregate = &of_rows},
-    {"uddsketch", SQL_UDDSKETCH, {SQL_INT4, SQL_FLOAT8, SQL_FLOAT8}, .parameters = "size,max_error,value", .aggregate = &of_rows},
+    {"uddsketch",
+     SQL_UDDSKETCH,
+     {SQL_INT4, SQL_FLOAT8, SQL_FLOAT8},
+     .parameters = "size,max_error,value",
+     .aggregate = &of_rows},
     {"rollup", SQL_UDDSKETCH, {SQL_UDDSKETCH}, .aggregate = &of_summaries},
-    {"approx_percentile", SQL_FLOAT8, {SQL_FLOAT8, SQL_UDDSKETCH}, access_percentile, .parameters = "percentile,sketch"},
-    {"approx_percentile_array", SQL_ARRAY_OF(SQL_FLOAT8), {SQL_ARRAY_OF(SQL_FLOAT8), SQL_UDDSKETCH}, access_percentiles, .parameters = "percentiles,sketch"},
-    {"approx_percentile_rank", SQL_FLOAT8, {SQL_FLOAT8, SQL_UDDSKETCH}, access_rank, .parameters = "value,sketch"},
+    {"approx_percentile",
+     SQL_FLOAT8,
+     {SQL_FLOAT8, SQL_UDDSKETCH},
+     access_percentile,
+     .parameters = "percentile,sketch"},
+    {"approx_percentile_array",
+     SQL_ARRAY_OF(SQL_FLOAT8),
+     {SQL_ARRAY_OF(SQL_FLOAT8), SQL_UDDSKETCH},
+     access_percentiles,
+     .parameters = "percentiles,sketch"},
+    {"approx_percentile_rank",
+     SQL_FLOAT8,
+     {SQL_FLOAT8, SQL_UDDSKETCH},
+     access_rank,
+     .parameters = "value,sketch"},
     {"num_vals", SQL_FLOAT8, {SQL_UDDSKETCH}, access_head, .variant = COUNT},
     {"error", SQL_FLOAT8, {SQL_UDDSKETCH}, access_head, .variant = ERROR},
     {"mean", SQL_FLOAT8, {SQL_UDDSKETCH}, access_head, .variant = MEAN},

@@ -25,13 +25,15 @@ static bool chart_step(struct sql_call *call, void *state)
                         "the resolution of lttb() must be at least 3, and the same for all rows");
     }
     chart->resolution = resolution;
-    return sql_points_add(call, &chart->points, (struct sql_point){call->args[0].integer, call->args[1].real});
+    return sql_points_add(call, &chart->points,
+                          (struct sql_point){call->args[0].integer, call->args[1].real});
 }
 
 /* Of the points from 'first' to before 'next', the one that makes the largest triangle with 'left'
  * and the mean of the points from 'next' to before 'end'. */
-static const struct sql_point *pick_point(const struct sql_point *left, const struct sql_point *first,
-                                      const struct sql_point *next, const struct sql_point *end)
+static const struct sql_point *pick_point(const struct sql_point *left,
+                                          const struct sql_point *first,
+                                          const struct sql_point *next, const struct sql_point *end)
 {
     double right_x = 0;
     double right_y = 0;
@@ -80,8 +82,8 @@ static bool chart_finish(struct sql_call *call, void *state)
                              : pick_point(p, points + bucket_start(i, buckets, count),
                                           points + bucket_start(i + 1, buckets, count),
                                           points + bucket_start(i + 2, buckets, count));
-        sql_json_put_member(call, i == 0 ? "[{" : "},{", "time", SQL_TIMESTAMPTZ, sql_integer(p->time),
-                   &text);
+        sql_json_put_member(call, i == 0 ? "[{" : "},{", "time", SQL_TIMESTAMPTZ,
+                            sql_integer(p->time), &text);
         sql_json_put_member(call, ",", "value", SQL_FLOAT8, sql_real(p->value), &text);
     }
     buf_printf(&text, "}]");
@@ -202,10 +204,14 @@ static const struct sql_aggregate chart = {
     .state_size = sizeof(struct chart), .step = chart_step, .finish = chart_finish};
 static const struct sql_column chart_columns[] = {
     {"time", SQL_TIMESTAMPTZ, 0}, {"value", SQL_FLOAT8, 0}, {NULL, SQL_NONE, 0}};
-static const struct sql_aggregate elapsed = {
-    .state_size = sizeof(struct range), .step = elapsed_step, .finish = elapsed_finish, .codec = &elapsed_codec};
-static const struct sql_aggregate times = {
-    .state_size = sizeof(struct range), .step = time_step, .finish = time_finish, .codec = &times_codec};
+static const struct sql_aggregate elapsed = {.state_size = sizeof(struct range),
+                                             .step = elapsed_step,
+                                             .finish = elapsed_finish,
+                                             .codec = &elapsed_codec};
+static const struct sql_aggregate times = {.state_size = sizeof(struct range),
+                                           .step = time_step,
+                                           .finish = time_finish,
+                                           .codec = &times_codec};
 
 /* The binder calls these for firstts(value) and its like, and adds the time of the row. */
 #define TIME_OF(name, last, call_flags)                                                            \
