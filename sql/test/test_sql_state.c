@@ -87,7 +87,8 @@ static void expect_same(struct state_fixture *f, enum sql_type type, struct sql_
     }
     double a = type == SQL_NUMERIC ? sql_numeric_real(got.value.numeric) : got.value.real;
     double b = type == SQL_NUMERIC ? sql_numeric_real(want.value.numeric) : want.value.real;
-    EXPECT(fabs(a - b) <= 1e-12 * (1 + fabs(b)));
+    /* A large stddev() of integers has no decimals, so it keeps only about nine digits. */
+    EXPECT(fabs(a - b) <= (type == SQL_NUMERIC ? 1e-8 : 1e-12) * (1 + fabs(b)));
 }
 
 typedef void checker(struct state_fixture *f, const struct sql_state_call *call,
