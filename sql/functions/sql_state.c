@@ -8,15 +8,15 @@
 
 static const struct sql_state_codec *codec_of(const struct sql_function *f)
 {
-    return f->aggregate != NULL ? f->aggregate->codec : NULL;
+    return f->aggregate->codec;
 }
 
 enum sql_merging sql_state_merging(const struct sql_state_call *call)
 {
-    const struct sql_state_codec *codec = codec_of(call->function);
-    if (codec == NULL) {
+    if (call->function->aggregate == NULL || codec_of(call->function) == NULL) {
         return SQL_MERGES_NEVER;
     }
+    const struct sql_state_codec *codec = codec_of(call->function);
     for (size_t i = 0; i < call->count && codec->keeps_arguments; i++) {
         if (call->types[i] == SQL_RECORD || call->types[i] == SQL_ARRAY_OF(SQL_RECORD)) {
             return SQL_MERGES_NEVER;
@@ -34,9 +34,9 @@ bool sql_state_is_shared(const struct sql_state_call *a, const struct sql_state_
 {
     const struct sql_function *f = a->function;
     const struct sql_function *g = b->function;
-    return codec_of(f) != NULL && f->aggregate == g->aggregate && f->flags == g->flags &&
-           (codec_of(f)->is_shared || f->variant == g->variant) && a->count == b->count &&
-           memcmp(a->types, b->types, a->count * sizeof *a->types) == 0;
+    return sql_state_merging(a) != SQL_MERGES_NEVER && f->aggregate == g->aggregate &&
+           f->flags == g->flags && (codec_of(f)->is_shared || f->variant == g->variant) &&
+           a->count == b->count && memcmp(a->types, b->types, a->count * sizeof *a->types) == 0;
 }
 
 /* The result of such a call is its encoded state. */

@@ -75,7 +75,7 @@ static double share_below(const struct trial *t, double value)
     while (count < COUNT && t->values[count] < value) {
         count++;
     }
-    return (double)count / COUNT;
+    return (double)count / (double)COUNT;
 }
 
 TEST(sql_sketch, percentiles_and_ranks_are_within_the_error_of_the_sketch)
