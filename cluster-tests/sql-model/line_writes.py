@@ -80,7 +80,8 @@ def write_lines(h, shape, count=None):
     if is_new:
         roles = [COLUMN] * h.rng.randint(1, 4) + [PRIMARY] * h.rng.randint(0, 2)
     else:
-        roles = [h.rng.choice([COLUMN, COLUMN, PRIMARY])] if h.chance(0.25) else []
+        third = COLUMN if shape.keeps_key else PRIMARY
+        roles = [h.rng.choice([COLUMN, COLUMN, third])] if h.chance(0.25) else []
     definition = shape.created_in_oracle() if is_new else ""
     added = sorted((new_line_column(h, role) for role in roles), key=lambda column: column.name)
     shape.columns += added

@@ -68,9 +68,7 @@ BEGIN
     RETURN NEW;
 END $$;
 CREATE TRIGGER inserting BEFORE INSERT ON {table} FOR EACH ROW EXECUTE FUNCTION {table}_rules();
-"""
-TAG_TRIGGERS = """
-CREATE TRIGGER changed AFTER DELETE OR UPDATE OF {tag_names} ON {table} FOR EACH ROW
+CREATE TRIGGER changed AFTER DELETE {or_update} ON {table} FOR EACH ROW
     WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION {table}_rules();
 """
 DESCRIPTION = """
@@ -108,12 +106,13 @@ class Table:
         (time,), tags = self.names("time"), self.names("tag")
         same_series = " AND ".join(
             ["true", *(f"t.{c} IS NOT DISTINCT FROM NEW.{c}" for c in self.names("primary"))])
-        return (TRIGGERS + TAG_TRIGGERS * bool(tags)).format(
+        return TRIGGERS.format(
             table=self.name, time=time, key=", ".join([time, *self.names("primary")]),
             same_series=same_series, same_row=f"t.{time} = NEW.{time} AND {same_series}",
             lacks_value=" OR ".join(f"NEW.{c} IS NULL" for _, c, _, need in self.columns if need),
             series=self.as_json("NEW", "primary"), tags=self.as_json("NEW", "tag"),
-            tag_names=", ".join(tags), joins_rows="joins_rows" in self.traits,
+            or_update=f"OR UPDATE OF {', '.join(tags)}" if tags else "",
+            joins_rows="joins_rows" in self.traits,
             spread_tags=", ".join(f"{c} = NEW.{c}" for c in tags or [time]),
             other_tags=f"{self.as_json('t', 'tag')} <> {self.as_json('NEW', 'tag')}",
             take_tags="".join(f"NEW.{c} := stored.{c};" for c in tags),

@@ -315,13 +315,24 @@ def rewrite(h, shape):
         h, shape, new_column(h, COLUMN, ["int4", "int8", "bool", "text"], h.chance(0.4)))
 
 
-def alter_unused(h, shape):
+def must_keep_key(h, shape):
     """A new primary tag would give first() and last() rows of equal time, of which either is
     right."""
+    return any(re.search(r"first\(|last\(", view.query) for view in h.views_of(shape))
+
+
+def lines(h, shape):
+    if shape not in h.shapes:
+        return []
+    shape.keeps_key = must_keep_key(h, shape)
+    return write_lines(h, shape)
+
+
+def alter_unused(h, shape):
     used = used_columns(h, shape)
     rest = dataclasses.replace(shape, columns=[c for c in shape.columns if c not in used])
     rest.needs_sql = lambda: True  # so that each action is a statement
-    rest.keeps_key = any(re.search(r"first\(|last\(", view.query) for view in h.views_of(shape))
+    rest.keeps_key = must_keep_key(h, shape)
     if shape in h.hypertables or not rest.columns:
         return []
     steps = alters.alter(h, rest)
@@ -352,7 +363,7 @@ def transaction(h, shape):
 
 ROUND = [
     (40, write), (10, transaction), (3, create_view), (4, stack_view), (1.5, drop_view),
-    (4, lambda h, shape: write_lines(h, shape) if shape in h.shapes else []), (4, alter_unused),
+    (4, lines), (4, alter_unused),
     (6, history.maintenance), (1, history.kill), (1, history.setting), (3, writes.import_file),
     (5, lambda h, _: [Connect(h.node())]), (7, rewrite), (4, rename_any),
 ]
