@@ -177,6 +177,13 @@ class Json(unittest.TestCase):
             self.assertEqual(self.rows(f"SELECT device, air_temp FROM {table} ORDER BY ts"), ROWS)
         self.assertEqual(self.import_file("rows.jsonl", text, "--time-column=ts").returncode, 1)
 
+    def test_a_duplicate_key_refuses_only_its_own_record(self):
+        self.sql.execute("CREATE TABLE t (id int PRIMARY KEY, v int)")
+        text = "\n".join(json.dumps({"id": key, "v": v}) for v, key in enumerate([1, 2, 3, 2, 4]))
+        self.expect_refusals(self.post(text), (4, 4, "Key (id)=(2)"))
+        self.assertEqual(self.rows("SELECT id, v FROM t ORDER BY id"),
+                         [(1, 0), (2, 1), (3, 2), (4, 4)])
+
     def test_every_kind_of_table_keeps_its_rules(self):
         for kind, definition in KINDS.items():
             with self.subTest(kind):

@@ -280,6 +280,7 @@ static void note_unique(struct key_pair *p, const struct constraint *k)
     for (size_t row = 0; row < p->row_count; row++) {
         bool had_key = sql_index_filter_passes(filter, &old_results, row);
         bool has_key = sql_index_filter_passes(filter, &new_results, row);
+        p->row = row;
         (void)read_key(p, had_key ? p->old : NULL, row, &p->old_key);
         (void)read_key(p, has_key ? p->new : NULL, row, &p->new_key);
         if (bytes_equal(buf_bytes(&p->old_key), buf_bytes(&p->new_key))) {
