@@ -180,7 +180,7 @@ class Json(unittest.TestCase):
     def test_a_duplicate_key_refuses_only_its_own_record(self):
         self.sql.execute("CREATE TABLE t (id int PRIMARY KEY, v int)")
         text = "\n".join(json.dumps({"id": key, "v": v}) for v, key in enumerate([1, 2, 3, 2, 4]))
-        self.expect_refusals(self.post(text), (4, 4, "Key (id)=(2)"))
+        self.expect_refusals(self.post(text), (4, 4, r"=\(2\) already exists"))
         self.assertEqual(self.rows("SELECT id, v FROM t ORDER BY id"),
                          [(1, 0), (2, 1), (3, 2), (4, 4)])
 
